@@ -2,8 +2,6 @@ package cts
 
 import (
 	"context"
-	"slices"
-	"strings"
 
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
@@ -15,14 +13,12 @@ import (
 // hotIdentities is how many decoded identities are kept in memory.
 const hotIdentities = 10_000
 
-// maxSearch bounds how many identities a search reads that has no index.
-const maxSearch = 100_000
-
 // Directory is the identities of a store: found by name or attribute, and changed one after
 // the other, so that no change is lost.
 type Directory struct {
 	ground
-	hot *memory.Identities
+	hot     *memory.Identities
+	indexes indexes
 }
 
 // observe keeps what is in memory up to date with what was applied.
@@ -30,8 +26,10 @@ func (s *Directory) observe(effect record.Effect) {
 	switch e := effect.(type) {
 	case record.IdentityChanged:
 		s.hot.Changed(e.Key)
+		s.indexes.changed(e.Key)
 	case record.Restoring, record.Restored:
 		s.hot.Clear()
+		s.indexes.clear()
 	}
 }
 
@@ -69,87 +67,6 @@ func readIdentity(v state.View, key []byte) (identity.Identity, error) {
 		return identity.Identity{}, identity.ErrNotFound
 	}
 	return record.DecodeIdentity(value)
-}
-
-// SearchIdentity returns the one identity that has a value of an attribute:
-// identity.ErrNotFound for none, identity.ErrAmbiguous for several. Values
-// compare without case. An identity's name counts as its uid, userName and
-// _id. These and mail have an index; for other attributes the realm is read
-// through, at most 100,000 identities of it, and identity.ErrUnavailable
-// returned if there are more.
-func (s *Directory) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (found identity.Identity, err error) {
-	if len(value) > record.LongestName || len(attribute) > record.MaxName {
-		return found, identity.ErrNotFound
-	}
-	err = s.leases.Look(ctx, func(v state.View) error {
-		if record.Indexed(attribute) {
-			found, err = searchIndex(v, r, attribute, value)
-		} else {
-			found, err = searchAll(ctx, v, r, attribute, value)
-		}
-		return err
-	})
-	return found, err
-}
-
-func searchIndex(v state.View, r realm.Name, attribute, value string) (identity.Identity, error) {
-	names := map[string]bool{}
-	if !strings.EqualFold(attribute, "mail") {
-		key := record.IdentityKey(r, value)
-		if _, ok, err := v.Get(key); err != nil {
-			return identity.Identity{}, err
-		} else if ok {
-			names[identity.Key(value)] = true
-		}
-	}
-	prefix := record.AttributePrefix(r, attribute, value)
-	err := v.Keys(prefix, nil, func(key []byte) (bool, error) {
-		names[string(key[len(prefix):])] = true
-		return len(names) < 2, nil
-	})
-	if err != nil {
-		return identity.Identity{}, err
-	}
-	if len(names) > 1 {
-		return identity.Identity{}, identity.ErrAmbiguous
-	}
-	for name := range names {
-		return readIdentity(v, record.IdentityKey(r, name))
-	}
-	return identity.Identity{}, identity.ErrNotFound
-}
-
-func searchAll(ctx context.Context, v state.View, r realm.Name, attribute, value string) (found identity.Identity, err error) {
-	seen, matches := 0, 0
-	want := identity.Key(value)
-	err = v.Scan(record.IdentitiesPrefix(r), nil, func(_, stored []byte) (bool, error) {
-		if seen++; seen > maxSearch || ctx.Err() != nil {
-			return false, identity.ErrUnavailable
-		}
-		one, err := record.DecodeIdentity(stored)
-		if err != nil {
-			return false, err
-		}
-		for name, values := range one.Attributes {
-			if strings.EqualFold(name, attribute) &&
-				slices.ContainsFunc(values, func(v string) bool { return identity.Key(v) == want }) {
-				found = one
-				matches++
-				break
-			}
-		}
-		return matches < 2, nil
-	})
-	switch {
-	case err != nil:
-		return identity.Identity{}, err
-	case matches == 0:
-		return identity.Identity{}, identity.ErrNotFound
-	case matches > 1:
-		return identity.Identity{}, identity.ErrAmbiguous
-	default:
-		return found, nil
-	}
 }
 
 // Identities lists a realm's identities in the order of identity.Key, beginning

@@ -103,6 +103,24 @@ func (s *suite) searches(t *testing.T) {
 	if got, err := s.SearchIdentity(t.Context(), "/", "mail", "team@example.com"); err != nil || got.Name != "carl" {
 		t.Errorf("after bob has left the team: %q, %v", got.Name, err)
 	}
+	// An index in memory follows what is changed after it was made.
+	for _, step := range []struct {
+		user, number, want string
+		err                error
+	}{{"amy", "7", "", identity.ErrAmbiguous}, {"carl", "8", "amy", nil}, {"amy", "9", "", identity.ErrNotFound}, {"carl", "7", "carl", nil}} {
+		if _, err := s.UpdateIdentity(t.Context(), "/", step.user, identity.SetAttributes{Attributes: map[string][]string{"employeeNumber": {step.number}}}); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := s.SearchIdentity(t.Context(), "/", "employeeNumber", "7"); got.Name != step.want || !errors.Is(err, step.err) {
+			t.Errorf("after %s has got number %s: %q, %v; want %q, %v", step.user, step.number, got.Name, err, step.want, step.err)
+		}
+	}
+	if err := s.DeleteIdentity(t.Context(), "/", "carl"); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := s.SearchIdentity(t.Context(), "/", "employeeNumber", "7"); !errors.Is(err, identity.ErrNotFound) {
+		t.Errorf("after carl is gone: %q, %v", got.Name, err)
+	}
 }
 
 func (s *suite) updates(t *testing.T) {

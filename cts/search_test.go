@@ -1,0 +1,78 @@
+package cts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+
+	"sojourn/actors/identity"
+)
+
+// linkedUsers is a store with so many users, each with a value of an attribute that it does not index.
+func linkedUsers(tb testing.TB, n int) *Store {
+	s := openStore(tb, testConfig(tb, tb.TempDir()))
+	var writers sync.WaitGroup
+	for first := range 64 {
+		writers.Go(func() {
+			for i := first; i < n; i += 64 {
+				who := identity.Identity{Realm: "/", Name: fmt.Sprint("user", i), Attributes: map[string][]string{
+					"aliasList": {fmt.Sprint("google-", i)}, "mail": {fmt.Sprint("user", i, "@example.com")}, "givenName": {"Anna"}, "sn": {"Lee"},
+				}}
+				if err := s.PutIdentity(tb.Context(), who, true); err != nil {
+					tb.Error(err)
+					return
+				}
+			}
+		})
+	}
+	writers.Wait()
+	return s
+}
+
+// hurried ends after it has been asked so many times.
+type hurried struct {
+	context.Context
+
+	left *int
+}
+
+func (h hurried) Err() error {
+	if *h.left--; *h.left < 0 {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
+
+// A realm that cannot be read within one request is read by several, and nobody is told "not found" meanwhile.
+func TestSearchGoesOn(t *testing.T) {
+	s := linkedUsers(t, 100)
+	for tries := 1; tries < 20; tries++ {
+		got, err := s.SearchIdentity(hurried{t.Context(), new(20)}, "/", "aliasList", "google-99")
+		switch {
+		case errors.Is(err, identity.ErrUnavailable):
+		case err != nil || got.Name != "user99" || tries < 5:
+			t.Fatalf("try %d: %q, %v", tries, got.Name, err)
+		default:
+			return
+		}
+	}
+	t.Error("each search begins anew")
+}
+
+func BenchmarkSearch(b *testing.B) {
+	s := linkedUsers(b, 200_000)
+	for _, first := range []bool{true, false} {
+		b.Run(fmt.Sprint("first=", first), func(b *testing.B) {
+			for i := 0; b.Loop(); i++ {
+				if first {
+					s.indexes.clear()
+				}
+				if _, err := s.SearchIdentity(b.Context(), "/", "aliasList", fmt.Sprint("google-", i%200_000)); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
