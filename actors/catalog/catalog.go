@@ -114,7 +114,7 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 			}
 			return true
 		})
-	case realm.KindSettings:
+	case realm.KindSettings, realm.KindIdentityProvider:
 		if value, ok := c.realms.Load(r); ok {
 			value.(*realmCache).settingsChanges.Add(1)
 		}
@@ -289,7 +289,26 @@ func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settin
 	if err != nil {
 		c.logger.Error("stored settings are at fault, and count as absent", "realm", r, "err", err)
 	}
+	if settings.IdentityProviders, err = c.identityProviders(ctx, r); err != nil {
+		return nil, fmt.Errorf("read identity providers of %s: %w", r, err)
+	}
 	return &settings, nil
+}
+
+// identityProviders are those of a realm that can be read.
+func (c *Catalog) identityProviders(ctx context.Context, r realm.Name) (all realm.IdentityProviders, err error) {
+	documents, err := c.documents.Documents(ctx, realm.KindIdentityProvider, r)
+	for _, d := range documents {
+		written, _ := realm.DecodeIdentityProvider(d.ID, d.Body)
+		p, err := realm.DecodeIdentityProvider(d.ID, node.ResolveDocument(d.Body, c.Value))
+		if err != nil || written == nil {
+			c.logger.Error("a stored identity provider is at fault, and counts as absent", "realm", r, "provider", d.ID, "err", err)
+			continue
+		}
+		p.Secret = written.Secret // it is looked up when it is needed: secrets are replaced
+		all = append(all, p)
+	}
+	return all, err
 }
 
 // bodies are all documents of a kind in a realm, by their ids.

@@ -30,9 +30,9 @@ func DefaultAccount() Account {
 func (a Account) Stale(proved, now time.Time) bool { return a.Fresh > 0 && now.Sub(proved) >= a.Fresh }
 
 // Changes reports whether people may change an attribute of their own profile. An earlier release may
-// have stored a list that is refused today.
+// have stored a list that is refused today. Who could write the own links would be anybody at an identity provider.
 func (a Account) Changes(attribute string) bool {
-	return slices.Contains(a.Attributes, attribute) && CheckOwnAttribute(attribute) == nil
+	return slices.Contains(a.Attributes, attribute) && CheckOwnAttribute(attribute) == nil && !strings.EqualFold(attribute, "aliasList")
 }
 
 // Reaches reports whether an attribute says where somebody is sent codes and links.

@@ -22,7 +22,14 @@ const (
 	KindEmailTemplate DocumentKind = "emailTemplate" // ID is the template's name
 	KindWebhook       DocumentKind = "webhook"       // ID is the webhook's name
 	KindClient        DocumentKind = "client"        // ID is what an application calls itself, see Client
+
+	KindIdentityProvider DocumentKind = "identityProvider" // ID is the provider's name; the body keeps _type
 )
+
+// OwnKinds are the kinds of documents that configure a realm and are kept in it.
+func OwnKinds() []DocumentKind {
+	return []DocumentKind{KindTree, KindNode, KindScript, KindWebhook, KindEmailTemplate, KindClient, KindIdentityProvider, KindSettings}
+}
 
 // Kinds of documents that the cluster keeps for itself, under Root but for
 // KindVersion. They configure nothing: no API shows or takes them. What the first

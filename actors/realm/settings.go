@@ -131,6 +131,8 @@ type Settings struct {
 
 	// Provider gives tokens to applications; nil: the realm has none.
 	Provider *Provider
+	// IdentityProviders are others at whom users may sign in. Each is a document of its own.
+	IdentityProviders IdentityProviders
 
 	// Deployment is what all realms share.
 	Deployment Deployment

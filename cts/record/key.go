@@ -138,8 +138,8 @@ func IdentityKey(r realm.Name, name string) []byte {
 	return append(IdentitiesPrefix(r), identity.Key(name)...)
 }
 
-// Indexed reports whether identities can be found by an attribute without a
-// scan. Attribute names compare without case.
+// Indexed reports whether the store has keys by which identities are found by an
+// attribute. Attribute names compare without case.
 func Indexed(attribute string) bool {
 	switch strings.ToLower(attribute) {
 	case "mail", "uid", "username", "_id":

@@ -28,6 +28,7 @@ const (
 	Script      Kind = 6 // what a script of a step has done that must not be done twice
 	Grant       Kind = 7 // how often what an application was given has been continued
 	Assertion   Kind = 8 // by which an application has shown who it is, once
+	Push        Kind = 9 // a message that waits for a phone, or how many a user has not approved
 )
 
 // ID names a token among those of its kind.

@@ -258,7 +258,7 @@ func (c Config) empty(r *api.Request, in realm.Name) error {
 	if err := c.expelAll(r, in); err != nil {
 		return err
 	}
-	for _, kind := range []realm.DocumentKind{realm.KindTree, realm.KindNode, realm.KindScript, realm.KindWebhook, realm.KindEmailTemplate, realm.KindClient, realm.KindSettings, realm.KindVersion} {
+	for _, kind := range append(realm.OwnKinds(), realm.KindVersion) {
 		documents, err := c.Documents.Documents(r.Context(), kind, in)
 		if err != nil {
 			return err

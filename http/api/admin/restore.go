@@ -207,7 +207,7 @@ func (re *restoring) everybody(in realm.Name, show func([]identity.Identity) err
 // ofRealm are the kinds of documents that make a realm. Versions of trees are left alone: journeys
 // that have begun end on them.
 func (re *restoring) ofRealm() []realm.DocumentKind {
-	kinds := []realm.DocumentKind{realm.KindTree, realm.KindNode, realm.KindScript, realm.KindWebhook, realm.KindEmailTemplate, realm.KindClient, realm.KindSettings}
+	kinds := realm.OwnKinds()
 	if re.within == realm.Root {
 		kinds = append(kinds, realm.KindGlobal)
 	}
