@@ -2,7 +2,7 @@ package script
 
 import (
 	"bytes"
-	_ "embed" // for stockClaims
+	_ "embed" // for the texts of Stock
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -16,10 +16,21 @@ import (
 const Attribute = "_program"
 
 // Contexts of scripts: Decision is that of most scripts of journeys, ClaimsContext that of those
-// that make claims.
+// that make claims, ProfileContext that of those for what identity providers say.
 const (
-	Decision      = "AUTHENTICATION_TREE_DECISION_NODE"
-	ClaimsContext = "OIDC_CLAIMS"
+	Decision       = "AUTHENTICATION_TREE_DECISION_NODE"
+	ClaimsContext  = "OIDC_CLAIMS"
+	ProfileContext = "SOCIAL_IDP_PROFILE_TRANSFORMATION"
+)
+
+// Unset is the id by which AM says that there is no script.
+const Unset = "[Empty]"
+
+// Ids of scripts that need not be stored. StockProfile takes what an identity provider says as this server reads it;
+// StockAccount makes an account's attributes of that, and is no UUID.
+const (
+	StockProfile = "6f1d8a52-3b7e-4c90-a4d5-0e2c7b9f1a36"
+	StockAccount = "58c824ae-84ed-4724-82cd-db128fc3f6c"
 )
 
 // Stored is what a script's document says of it.
@@ -31,10 +42,16 @@ type Stored struct {
 // NewProgram is what runs of a stored script. libraries are those of its realm, by name. An
 // error says why this script cannot run here.
 func NewProgram(s Stored, libraries map[string]string) (*Program, error) {
-	if s.Language != "" && !strings.EqualFold(s.Language, "JAVASCRIPT") {
+	p := &Program{Name: s.Name, Text: plain(s.Text)}
+	switch {
+	case strings.EqualFold(s.Language, "GROOVY") && s.Context == ProfileContext:
+		var err error
+		if p.Text, err = fromGroovy(p.Text); err != nil {
+			return nil, err
+		}
+	case s.Language != "" && !strings.EqualFold(s.Language, "JAVASCRIPT"):
 		return nil, errors.New("it is written in " + s.Language + ", and JavaScript alone runs here")
 	}
-	p := &Program{Name: s.Name, Text: plain(s.Text)}
 	if s.Context != Decision {
 		p.Context = s.Context
 	}
@@ -84,6 +101,12 @@ func Stock(id string) (Stored, bool) {
 		return Stored{Name: "Scripted Decision Node Script", Text: `action.goTo("true");`, Evaluator: "2.0"}, true
 	case "36863ffb-40ec-48b9-94b1-9a99f71cc3b5":
 		return Stored{Name: "OIDC Claims Script", Text: stockClaims, Context: ClaimsContext, Evaluator: "2.0"}, true
+	case StockAccount, "ed685f9f-5909-4726-86e8-22bd38b47663":
+		return Stored{Name: "Normalized Profile to Managed User", Text: stockAccount, Context: ProfileContext, Evaluator: "2.0"}, true
+	case "58d29080-4563-480b-89bb-1e7719776a21", "bae1d54a-e97d-4997-aa5d-c027f21af82c", "484e6246-dbc6-4288-97e6-54e55431402e", // Google, Facebook, Apple
+		"73cecbfc-dad0-4395-be6a-6858ee3a80e5", "a7a78773-445b-4eca-bb93-409e86bced81", // Microsoft, GitHub
+		StockProfile:
+		return Stored{Name: "Profile Normalization", Text: "normalizedProfile;", Context: ProfileContext, Evaluator: "2.0"}, true
 	}
 	return Stored{}, false
 }
@@ -93,6 +116,9 @@ func Stock(id string) (Stored, bool) {
 //
 //go:embed claims.js
 var stockClaims string
+
+//go:embed profile.js
+var stockAccount string
 
 // Resolved is what a node is given under Attribute: a Program, or why there is none.
 type Resolved struct {

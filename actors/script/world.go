@@ -54,9 +54,18 @@ type World struct {
 	Device bool
 	// Claims is what a script finds that makes claims, nil for others: it has no journey.
 	Claims *Claims
+	// Profile is what a script finds that says what it means, nil for others. It ends with an object.
+	Profile *Profile
 	// Now and Seed are the same each time that a script is run again.
 	Now  time.Time
 	Seed [32]byte
+}
+
+// Profile is what an identity provider has said of somebody: as it came, and in the form that all have.
+type Profile struct {
+	Provider   string         `json:"provider"`
+	Raw        map[string]any `json:"raw"`
+	Normalized map[string]any `json:"normalized"`
 }
 
 // Journey is the tree that a script stands in: its name, the kind of object that it is about, such
@@ -98,7 +107,8 @@ type Result struct {
 	Outcome string
 	// Claims are values in JSON by their names.
 	Claims map[string]json.RawMessage
-	// Config is a configuration, an object in JSON, of a script that Configures.
+	// Config is a configuration, an object in JSON, of a script that Configures; and what one
+	// has made of a Profile.
 	Config    json.RawMessage
 	Callbacks []callback.Callback
 	Suspend   *Suspend

@@ -36,7 +36,7 @@ const readLast = `__end(typeof outcome === "undefined" ? undefined : outcome, ty
 func parts() []string {
 	return []string{
 		"values", "classes", "errors", "texts", "numbers", "lists", "maps", "json", "streams", "decimals", "formats", "times", "codes", "patterns", "java", "language",
-		"state", "identities", "callbacks", "newer", "questions", "utils", "openidm", "http", "action", "claims", "jwt", "tokens",
+		"state", "identities", "callbacks", "newer", "questions", "utils", "openidm", "http", "action", "claims", "profiles", "jwt", "tokens",
 		"packages", "run",
 	}
 }

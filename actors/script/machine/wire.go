@@ -35,7 +35,7 @@ func encode(w *script.World, p *script.Program) (string, error) {
 		"name": p.Name, "logger": "scripts." + cmp.Or(p.Context, script.Decision) + "." + w.Script + ".(" + p.Name + ")", "next": p.Next, "libraries": libraries, "realm": w.Realm, "cookie": w.Cookie,
 		"shared": filled(w.Shared), "transient": filled(w.Transient), "secure": filled(w.Secure), "inputs": w.Inputs,
 		"callbacks": callbacks, "headers": filled(w.Headers), "parameters": filled(w.Parameters), "cookies": filled(w.Cookies),
-		"session": w.Session, "settings": w.Settings, "resumed": w.Resumed, "journey": w.Journey, "locales": w.Locales, "resumeURI": w.ResumeURI, "now": w.Now.UnixMilli(), "configures": w.Configures, "device": w.Device, "claims": w.Claims,
+		"session": w.Session, "settings": w.Settings, "resumed": w.Resumed, "journey": w.Journey, "locales": w.Locales, "resumeURI": w.ResumeURI, "now": w.Now.UnixMilli(), "configures": w.Configures, "device": w.Device, "claims": w.Claims, "profile": w.Profile,
 	})
 	if err != nil {
 		return "", &script.Error{Text: "its state is no JSON: " + err.Error()}

@@ -41,6 +41,9 @@ globalThis.__begin = (text) => {
     if (world.claims) {
       result.claims = claimsIn(value);
       result.outcome = outcome; // nobody but a test of what is there looks at it
+    } else if (world.profile) {
+      if (!isPlain(raw(value))) throw new Error('Script must end with an object.');
+      result.config = raw(value);
     } else if (world.configures) {
       if (!isPlain(raw(config))) throw new Error("Script must set 'config' to an object.");
       result.config = raw(config);

@@ -1,0 +1,54 @@
+package machine_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"sojourn/actors/script"
+)
+
+func profileOf(t *testing.T, s script.Stored) string {
+	t.Helper()
+	s.Name, s.Context = "S", script.ProfileContext
+	p, err := script.NewProgram(s, nil)
+	if err != nil {
+		return err.Error()
+	}
+	w := world()
+	w.Profile = &script.Profile{
+		Provider: "office", Raw: map[string]any{"sub": "1", "name": map[string]any{"last": "Lee"}}, Normalized: map[string]any{"username": "ann", "email": "a@example.com"},
+	}
+	r, err := patient().Run(t.Context(), p, &w, newHost())
+	if err != nil {
+		return fmt.Sprint(err)
+	}
+	return string(r.Config)
+}
+
+func TestProfiles(t *testing.T) {
+	stock, _ := script.Stock(script.StockAccount)
+	const imports = "import static org.forgerock.json.JsonValue.field\nimport org.forgerock.json.JsonValue\n"
+	for name, tt := range map[string]struct {
+		script.Stored
+
+		want string
+	}{
+		"what is built in": {stock, `{"userName":"ann","mail":"a@example.com"}`},
+		"an older one": {script.Stored{Text: `var made = org.forgerock.json.JsonValue.json(org.forgerock.json.JsonValue.object());
+			made.put("id", rawProfile.get("sub")); made.put("at", selectedIdp); made`}, `{"id":"1","at":"office"}`},
+		"a newer one": {script.Stored{Evaluator: "2.0", Text: `({sn: rawProfile.get("name").get("last")})`}, `{"sn":"Lee"}`},
+		"Groovy": {script.Stored{Language: "GROOVY", Text: imports + `
+			JsonValue user = json(object(
+				field("sn", rawProfile.name.last), // "in" a comment
+				field("mail", normalizedProfile.email)))
+			if (normalizedProfile.phone.isNotNull()) user.put("telephoneNumber", normalizedProfile.phone)
+			return user`}, `{"sn":"Lee","mail":"a@example.com"}`},
+		"Groovy that JavaScript would read otherwise": {script.Stored{Language: "GROOVY", Text: `return json(object(field("a", "${rawProfile.sub}")))`}, "write it in JavaScript"},
+		"Groovy that it cannot read":                  {script.Stored{Language: "GROOVY", Text: imports + `rawProfile.each { it }`}, "line 3"},
+	} {
+		if got := profileOf(t, tt.Stored); !strings.Contains(got, tt.want) {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
