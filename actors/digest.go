@@ -57,6 +57,15 @@ func (d *digester) Of(answers []callback.Answer) (record.Digest, error) {
 	return record.Digest(w.hash.Sum(w.sum[:0])[:16]), nil
 }
 
+// answered is what a request says to its step. Who was sent elsewhere answers by the parameters that they come back with.
+func answered(r *journey.ResumeRequest) []callback.Answer {
+	sent := r.Request.Parameters
+	if len(sent["code"])+len(sent["error"]) == 0 || len(r.Answers) > 1 || len(r.Answers) == 1 && r.Answers[0].Type != callback.Redirect {
+		return r.Answers
+	}
+	return []callback.Answer{{Type: callback.Redirect, Values: []any{sent["state"], sent["code"], sent["error"]}}}
+}
+
 // plain appends answers as encoding/json writes them, which members of other releases use
 // throughout. What nearly all clients send needs none of its rules; false for the rest.
 func plain(text []byte, answers []callback.Answer) ([]byte, bool) {

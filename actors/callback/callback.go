@@ -44,6 +44,8 @@ const (
 	Consent          Type = "ConsentMappingCallback"
 	Terms            Type = "TermsAndConditionsCallback"
 	Question         Type = "KbaCreateCallback"
+	ProviderChoice   Type = "SelectIdPCallback"
+	Provider         Type = "IdPCallback"
 )
 
 // Entry is one named value of a callback. As an output, Name is the wire name

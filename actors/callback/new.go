@@ -241,6 +241,35 @@ func NewDeviceSigning(userID, challenge string, p Prompt) Callback {
 	}
 }
 
+// NewRedirect sends a browser elsewhere. What it comes back with are parameters of the next request.
+func NewRedirect(to string) Callback {
+	return Callback{Type: Redirect, Output: []Entry{{"redirectUrl", to}, {"redirectMethod", "GET"}, {"trackingCookie", true}}}
+}
+
+// NewProviderChoice asks for one of several identity providers, each an object with its name under "provider".
+func NewProviderChoice(providers []any) Callback {
+	return Callback{Type: ProviderChoice, Output: []Entry{{"providers", providers}, {"value", ""}}, Input: []Entry{{"", ""}}}
+}
+
+// NewProvider asks an application to sign in at an identity provider by itself, and for the token that it gets.
+func NewProvider(name, clientID, returnTo, nonce string, scopes, levels []string) Callback {
+	return Callback{
+		Type: Provider,
+		Output: []Entry{
+			{"provider", name},
+			{"clientId", clientID},
+			{"redirectUri", returnTo},
+			{"scopes", list(scopes)},
+			{"nonce", nonce},
+			{"acrValues", list(levels)},
+			{"request", ""},
+			{"requestUri", ""},
+			{"acceptsJSON", false},
+		},
+		Input: []Entry{{"token", ""}, {"token_type", ""}},
+	}
+}
+
 // list is never null on the wire.
 func list(texts []string) []string {
 	if texts == nil {

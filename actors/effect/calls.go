@@ -17,36 +17,45 @@ func (s *Scripts) callServer(ctx context.Context, once Once, r realm.Name, c nod
 	if s == nil {
 		return node.Called{Fault: "no other server is called here"}, nil
 	}
-	v := &visit{scripts: s, ctx: ctx, once: once, realm: r, program: &script.Program{Name: "of a node"}}
-	ask := func(again bool) (node.Called, error) {
+	got, fault, err := kept(ctx, s, once, r, c.Request, c.Once, func(again bool) node.Called {
 		if again && !harmless(c.Request.Method) {
-			return node.Called{Fault: errLost.Error()}, nil
+			return node.Called{Fault: errLost.Error()}
 		}
 		// Also when nobody waits for it any more: who asks again must find what came of it.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.Time)
 		defer cancel()
 		answer, err := s.config.Call(ctx, c.Request)
 		if refused, ok := errors.AsType[*script.Error](err); ok {
-			return node.Called{Fault: refused.Text}, nil
+			return node.Called{Fault: refused.Text}
 		}
 		if err != nil {
-			return node.Called{Fault: err.Error()}, nil
+			return node.Called{Fault: err.Error()}
 		}
-		return node.Called{Answer: answer}, nil
+		return node.Called{Answer: answer}
+	})
+	if fault != "" {
+		got = node.Called{Fault: fault}
 	}
+	if err == nil && got.Fault != "" {
+		s.config.Log.Warn("a node has no answer of a server", "realm", r, "err", got.Fault)
+	}
+	return got, err
+}
+
+// kept makes a call of a node. With keeps a step that is run again finds what that has brought, and ask is told
+// when nobody knows. fault says why it cannot be kept.
+func kept[T any](ctx context.Context, s *Scripts, once Once, r realm.Name, about any, keeps bool, ask func(again bool) T) (got T, fault string, err error) {
+	v := &visit{scripts: s, ctx: ctx, once: once, realm: r, program: &script.Program{Name: "of a node"}}
 	for {
-		got, err := do(v, "call", c.Request, c.Once, ask)
+		got, err = do(v, "call", about, keeps, func(again bool) (T, error) { return ask(again), nil })
 		if errors.Is(err, errAgain) {
 			v.next = 0
 			continue
 		}
-		if fault, own := errors.AsType[*script.Error](err); own {
-			got, err = node.Called{Fault: fault.Text}, nil
+		if own, is := errors.AsType[*script.Error](err); is {
+			return got, own.Text, nil
 		}
-		if err == nil && got.Fault != "" {
-			s.config.Log.Warn("a node has no answer of a server", "realm", r, "err", got.Fault)
-		}
-		return got, err
+		return got, "", err
 	}
 }
 

@@ -51,6 +51,7 @@ type vertex struct {
 	next map[tree.Outcome]tree.NodeID
 
 	node  node.Node
+	pure  bool
 	page  *page
 	inner *inner
 	err   error
@@ -203,7 +204,7 @@ func (c *compiler) vertex(id tree.NodeID, typeName, version string, next map[tre
 	case node.InnerTree:
 		v.inner = &inner{name: n.Tree, errorOutcome: n.ErrorOutcome}
 	default:
-		v.node = n
+		v.node, v.pure = n, made.Pure
 	}
 	return v
 }

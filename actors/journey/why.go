@@ -157,7 +157,7 @@ func locked() node.Refusal {
 func (d *Done) Why(visits []Visit) node.Refusal {
 	switch {
 	case d.Err != nil:
-		return node.Refusal{Reason: node.Fault, Text: d.Err.Error()}
+		return node.Refusal{Reason: reasonOf(d.Err), Text: d.Err.Error()}
 	case d.Message == textLockedOut: // AM's words for an inactive account as well
 		if n := len(visits); n > 0 && visits[n-1].Found != "" {
 			return visits[n-1].why()
@@ -277,7 +277,7 @@ func (r *run) whyAsked(ask Ask) node.Reason {
 	switch {
 	case r.s.Step == 0:
 		return ""
-	case r.reason != "" && r.reason != node.NoSuchUser && r.reason != node.Fault:
+	case r.reason != "" && r.reason != node.NoSuchUser && r.reason != node.NotLinked && r.reason != node.Fault:
 		return r.reason
 	case r.s.Asked.same(ask):
 		return node.Repeated
@@ -314,9 +314,17 @@ func shownOf(c callback.Callback) []byte {
 func (r *run) whyFailed(d Done) node.Reason {
 	switch {
 	case d.Err != nil:
-		return node.Fault
+		return reasonOf(d.Err)
 	case r.reason != "":
 		return r.reason
 	}
 	return node.Denied
+}
+
+// reasonOf is that of an error which has ended a journey.
+func reasonOf(err error) node.Reason {
+	if refusal, is := errors.AsType[node.Refusal](err); is {
+		return refusal.Reason
+	}
+	return node.Fault
 }

@@ -55,6 +55,13 @@ func (e *Ending) ClearRetry(id string) {
 	}
 }
 
+// AddNodeType adds a name to NodeTypes, once: a tree may come round again.
+func (e *Ending) AddNodeType(name string) {
+	if !slices.Contains(e.NodeTypes, name) {
+		e.NodeTypes = append(slices.Clone(e.NodeTypes), name)
+	}
+}
+
 // Merged is a new map with the entries of both; those of over win.
 func Merged(under, over map[string]string) map[string]string {
 	if len(under)+len(over) == 0 {

@@ -14,6 +14,8 @@ type Made struct {
 	// Inputs and Outcomes are what New has said: see Config.Reads and Config.Leaves.
 	Inputs   []string
 	Outcomes []tree.Outcome
+	// Pure is Type.Pure, for this node.
+	Pure bool
 }
 
 // Make makes a node. Exports are read as they are: null is the default, numbers and booleans
@@ -29,7 +31,7 @@ func (t *Type) Make(raw tree.Config) (Made, error) {
 	if len(c.faults) > 0 {
 		return Made{}, fmt.Errorf("%s %s: %s", t.Name, raw.ID, strings.Join(c.faults, "; "))
 	}
-	return Made{Node: n, Inputs: c.inputs, Outcomes: t.outcomes(c)}, err
+	return Made{Node: n, Inputs: c.inputs, Outcomes: t.outcomes(c), Pure: t.Pure && !c.impure}, err
 }
 
 func (t *Type) read(raw tree.Config) (*Config, Node, error) {

@@ -133,6 +133,9 @@ func typed(kind, text string) any {
 	return text
 }
 
+// HasPlaceholder reports whether a text has one.
+func HasPlaceholder(text string) bool { return placeholder.MatchString(text) }
+
 // noValue leaves each placeholder its default.
 func noValue(string) (string, bool) { return "", false }
 

@@ -17,6 +17,10 @@ const (
 	WrongCode       Reason = "code"     // good once, or for recovery
 	WrongAnswer     Reason = "answer"   // to a security question
 	NoPasskey       Reason = "passkey"  // none was used, or made
+	NoApproval      Reason = "push"     // a phone has denied it, or not answered
+	NoProvider      Reason = "provider" // an identity provider has vouched for nobody
+	NotLinked       Reason = "unlinked" // it has, for somebody who has no account
+	LinkedElsewhere Reason = "linked"   // or who has another one
 	PasswordExpired Reason = "expired"
 	NameTaken       Reason = "taken"
 	UnfitPassword   Reason = "unfit"    // a new one, by the rules for them
@@ -62,11 +66,13 @@ func Apart(cookies []Cookie) (Reason, []Cookie) {
 }
 
 // Refusal is what it means that a node was left by an outcome: why, and the same in words for
-// the operator.
-type Refusal struct {
+// the operator. A node that has no such outcome returns it as its error.
+type Refusal struct { //nolint:errname // an error for few
 	Reason Reason
 	Text   string
 }
+
+func (r Refusal) Error() string { return r.Text }
 
 // Refusals are those of a type, by outcome.
 type Refusals map[tree.Outcome]Refusal

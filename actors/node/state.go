@@ -110,8 +110,14 @@ func (s *State) Attribute(name string) any {
 }
 
 // PutSharedAttribute and PutTransientAttribute set a managed object's
-// attribute in one scope, leaving the other attributes there as they are.
+// attribute in one scope, leaving the other attributes there as they are. What is put into the shared one is
+// not hidden by an earlier value, such as one that an identity provider has told.
 func (s *State) PutSharedAttribute(name string, value any) {
+	for _, scope := range []*Values{&s.Transient, &s.Secure} {
+		if _, there := object(*scope)[name]; there {
+			*scope = with(*scope, KeyAttributes, without(object(*scope), name))
+		}
+	}
 	s.Shared = with(s.Shared, KeyAttributes, nest(object(s.Shared), strings.Split(name, "/"), value))
 }
 

@@ -121,8 +121,7 @@ func whole(s node.State) string {
 }
 
 // TestAttributesAreMerged puts attributes of a managed object, some of them
-// nested, in two scopes. What was put last in a scope counts there; the
-// transient scope comes before the shared one.
+// nested, in two scopes. What was put last counts.
 func TestAttributesAreMerged(t *testing.T) {
 	names := rapid.SampledFrom([]string{"userName", "mail", "sn"})
 	rapid.Check(t, func(rt *rapid.T) {
@@ -137,6 +136,7 @@ func TestAttributesAreMerged(t *testing.T) {
 			} else {
 				s.PutSharedAttribute(name, value)
 				want[shared][name] = value
+				delete(want[transient], name)
 			}
 			if whole(copied) != before {
 				rt.Fatal("a copy changed")

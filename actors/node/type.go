@@ -14,7 +14,7 @@ type Type struct {
 	// Name is AM's, without a "product-" prefix; Title is what AM's editor
 	// shows.
 	Name, Title string
-	// Pure says that Process depends on configuration, locale and state alone:
+	// Pure says that Process depends on configuration, settings, locale and state alone:
 	// no effect, no randomness, no headers, no clock. A journey that meets only
 	// pure nodes before its first callbacks is kept nowhere until it is
 	// answered.
@@ -22,6 +22,8 @@ type Type struct {
 	// Suspends says that the node may return Suspend: only then does its Context
 	// say how the journey can be resumed. Such a node is not Pure.
 	Suspends bool
+	// SkipsPage is an outcome by which the node, as the last of a page, leaves that whatever the others ask.
+	SkipsPage tree.Outcome
 	// Open types have attributes that they do not declare: see Config.Others.
 	Open bool
 	// Named says that the configuration names the outcomes.
@@ -54,6 +56,7 @@ type Config struct {
 	faults   []string
 	inputs   []string
 	outcomes []tree.Outcome
+	impure   bool
 }
 
 // Reads says which keys of the state the node reads; "*" is all. Transient
@@ -64,6 +67,9 @@ func (c *Config) Reads(keys ...string) { c.inputs = append(c.inputs, keys...) }
 func (c *Config) Leaves(outcomes ...tree.Outcome) {
 	c.outcomes = append(append([]tree.Outcome{}, c.outcomes...), outcomes...)
 }
+
+// Impure says that this node is not as Pure as others of its type.
+func (c *Config) Impure() { c.impure = true }
 
 // Rule says more of an attribute than its name and its title in AM's editor.
 type Rule func(*Property)

@@ -2,9 +2,9 @@ package nodes
 
 import (
 	"errors"
-	"slices"
 
 	"sojourn/actors/callback"
+	"sojourn/actors/identity"
 	"sojourn/actors/node"
 )
 
@@ -21,9 +21,7 @@ func anonymousUser() node.Type {
 				c.State.PutShared(node.KeyUsername, name)
 				c.State.Remove(node.KeyUniversalID)
 				c.Ending.User, c.Ending.UniversalID = name, ""
-				if !slices.Contains(c.Ending.NodeTypes, "Anonymous") { // a tree may come round again
-					c.Ending.NodeTypes = append(slices.Clone(c.Ending.NodeTypes), "Anonymous")
-				}
+				c.Ending.AddNodeType("Anonymous")
 			}), nil
 		},
 	}
@@ -103,8 +101,8 @@ func (n identifyExistingUser) Process(c *node.Context) (node.Action, error) {
 		c.State.PutShared(node.KeyUsername, values[0])
 		c.State.PutSharedAttribute(n.identifier, values[0])
 	}
-	if aliases := found.Identity.Attributes["aliasList"]; len(aliases) > 0 {
-		c.State.PutTransientAttribute("aliasList", listOf(aliases))
+	if aliases := found.Identity.Attributes[identity.AttributeLinks]; len(aliases) > 0 {
+		c.State.PutTransientAttribute(identity.AttributeLinks, listOf(aliases))
 	}
 	return node.Goto(node.True), nil
 }

@@ -65,7 +65,7 @@ const (
 func (n pollingWait) Process(c *node.Context) (node.Action, error) {
 	end, early := string(c.ID)+waitEnd, string(c.ID)+waitEarly
 	if n.exitable && len(c.Answers) > 0 {
-		pressed, err := c.Answer(1).Int(0)
+		pressed, err := c.Answer(len(c.Asked) - 1).Int(0)
 		if err != nil {
 			return nil, err
 		}
@@ -94,9 +94,14 @@ func (n pollingWait) leave(c *node.Context, outcome tree.Outcome) node.Action {
 	return node.Goto(outcome)
 }
 
+const waitingText = "Waiting for response..."
+
+func (n pollingWait) waiting(text string) callback.Callback {
+	return callback.NewPollingWait(int64(n.seconds)*1000, strings.ReplaceAll(text, "{{time}}", strconv.Itoa(n.seconds)))
+}
+
 func (n pollingWait) ask(c *node.Context) node.Action {
-	text := strings.ReplaceAll(c.Localise(n.waitText, "Waiting for response..."), "{{time}}", strconv.Itoa(n.seconds))
-	callbacks := []callback.Callback{callback.NewPollingWait(int64(n.seconds)*1000, text)}
+	callbacks := []callback.Callback{n.waiting(c.Localise(n.waitText, waitingText))}
 	if n.exitable {
 		options := []string{c.Localise(n.exitText, "Cancel")}
 		callbacks = append(callbacks, callback.NewConfirmation(callback.Information, options, 0, notPressed))

@@ -153,7 +153,7 @@ func (n deviceBinding) bind(c *node.Context, found node.Found, signed, name, id 
 	if name != "" {
 		device.Name = factor.NameOf(name)
 	}
-	device.Later = map[string]json.RawMessage{"deviceId": json.RawMessage(literal(id))}
+	device = device.With("deviceId", id)
 	raw, err := key.MarshalJSON()
 	if err == nil {
 		err = json.Unmarshal(raw, &device.Key)

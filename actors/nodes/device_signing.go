@@ -132,8 +132,7 @@ func (n deviceSigning) verify(c *node.Context, signed string) (node.Action, erro
 	if json.Unmarshal([]byte(literal(devices[at].Key)), &key) != nil || !token.isBy(key) {
 		return n.refuse(c, "INVALID_SIGNATURE"), nil
 	}
-	devices[at].LastAccess = c.Now.UnixMilli()
-	if _, err := storeDevice(c, found, devices[at], factor.Bound, 0); err != nil { // a store need not take the date
+	if err := noteUse(c, found.Identity, factor.Bound, devices[at]); err != nil {
 		return nil, err
 	}
 	identify(c, found.Identity, found.UniversalID)

@@ -54,7 +54,9 @@ const (
 )
 
 // objectInputs are the state keys that Collected reads.
-func objectInputs() []string { return []string{node.KeyAttributes, node.KeyPassword, node.KeyTerms} }
+func objectInputs() []string {
+	return []string{node.KeyAttributes, node.KeyPassword, node.KeyTerms, keyLink}
+}
 
 // collectedObject is what a journey has collected for a managed object, and the terms that were
 // accepted in it, but for the ignored attributes. A password is never one of its attributes, whatever a tree calls it.

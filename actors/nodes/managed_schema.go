@@ -49,14 +49,14 @@ func attributeOf(name string) schemaAttribute {
 }
 
 // isShown reports whether people see an attribute, and may give it: none that a managed user's
-// schema hides, and none by which this server knows an account, its role or its devices.
+// schema hides, and none by which this server knows an account, its role, its links or its devices.
 func isShown(attribute string) bool {
 	top, _, _ := strings.Cut(attribute, "/")
 	hidden := []string{
-		"_id", "_rev", "_meta", "aliasList", "consentedMappings", "effectiveApplications", "effectiveAssignments",
+		"_id", "_rev", "_meta", "consentedMappings", "effectiveApplications", "effectiveAssignments",
 		"effectiveGroups", "effectiveRoles", "lastSync", "memberOfOrgIDs", identity.AttributeAgent,
 	}
-	return !isSecret(attribute) && !slices.Contains(hidden, top) && !identity.TellsAccounts(top) && !identity.GivesRole(top) &&
+	return !isSecret(attribute) && !slices.Contains(hidden, top) && !identity.TellsAccounts(top) && !identity.GivesRole(top) && !identity.HasLinks(top) &&
 		!strings.HasSuffix(strings.ToLower(top), "deviceprofiles")
 }
 

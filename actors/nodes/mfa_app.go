@@ -26,19 +26,54 @@ const (
 	maxSecret = 256
 )
 
+// appLook is what the nodes that register an app are told alike.
+type appLook struct {
+	issuer, attribute, color, image string
+	message                         map[string]string
+	codes                           bool
+}
+
+func appLookOf(c *node.Config) appLook {
+	return appLook{
+		issuer:  c.Text("issuer", "Issuer", node.Default("ForgeRock"), node.Required),
+		color:   strings.TrimPrefix(c.Text("bgColor", "Background Color", node.Default("032b75")), "#"),
+		image:   c.Text("imgUrl", "Logo Image URL"),
+		codes:   c.Flag("generateRecoveryCodes", "Generate Recovery Codes", node.Default(true)),
+		message: c.Dict("scanQRCodeMessage", "QR code message"),
+		attribute: map[string]string{
+			"COMMON_NAME": "cn", "EMAIL_ADDRESS": "mail", "EMPLOYEE_NUMBER": "employeeNumber", "GIVEN_NAME": "givenName", "LAST_NAME": "sn",
+		}[c.Text("accountName", "Account Name", node.Default("USERNAME"),
+			node.OneOf("USERNAME", "COMMON_NAME", "EMAIL_ADDRESS", "EMPLOYEE_NUMBER", "GIVEN_NAME", "LAST_NAME"))],
+	}
+}
+
+// show shows an address as a code to scan, and then the way on.
+func (l appLook) show(c *node.Context, address string, then callback.Callback) (node.Action, error) {
+	script, err := drawingScript(address)
+	if err != nil {
+		return nil, err
+	}
+	return node.Ask{Callbacks: []callback.Callback{
+		callback.NewTextOutput(callback.Information, c.Localise(l.message, "Scan this code with your authenticator app")),
+		callback.NewTextOutput(callback.Script, script),
+		callback.NewHiddenValue(appField, address),
+		then,
+	}}, nil
+}
+
 // appRegistration shows a secret to an authenticator app, and keeps it with the user, or leaves
 // that to a later node.
 type appRegistration struct {
-	issuer, attribute, color, image string
-	message                         map[string]string
-	digits                          string
-	secret                          int // hexadecimal digits
-	counted                         bool
-	period                          int
-	hash                            factor.Hash
-	checksum                        bool
-	offset                          int
-	codes, postponed                bool
+	appLook
+
+	digits    string
+	secret    int // hexadecimal digits
+	counted   bool
+	period    int
+	hash      factor.Hash
+	checksum  bool
+	offset    int
+	postponed bool
 }
 
 func appRegistrationType() node.Type {
@@ -47,20 +82,12 @@ func appRegistrationType() node.Type {
 		Title: "OATH Registration",
 		New: func(c *node.Config) (node.Node, error) {
 			n := appRegistration{
-				issuer:  c.Text("issuer", "Issuer", node.Default("ForgeRock"), node.Required),
-				color:   strings.TrimPrefix(c.Text("bgColor", "Background Color", node.Default("032b75")), "#"),
-				image:   c.Text("imgUrl", "Logo Image URL"),
-				codes:   c.Flag("generateRecoveryCodes", "Generate Recovery Codes", node.Default(true)),
-				message: c.Dict("scanQRCodeMessage", "QR code message"),
+				appLook: appLookOf(c),
 				secret:  min(max(c.Whole("minSharedSecretLength", "Minimum Secret Key Length", node.Default(minSecret)), minSecret), maxSecret),
 				counted: c.Text("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
 				period:  c.Whole("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1)),
 				hash:    hashOf(c),
 			}
-			n.attribute = map[string]string{
-				"COMMON_NAME": "cn", "EMAIL_ADDRESS": "mail", "EMPLOYEE_NUMBER": "employeeNumber", "GIVEN_NAME": "givenName", "LAST_NAME": "sn",
-			}[c.Text("accountName", "Account Name", node.Default("USERNAME"),
-				node.OneOf("USERNAME", "COMMON_NAME", "EMAIL_ADDRESS", "EMPLOYEE_NUMBER", "GIVEN_NAME", "LAST_NAME"))]
 			n.digits = "6"
 			if c.Text("passwordLength", "One Time Password Length", node.Default("SIX_DIGITS"), node.OneOf("SIX_DIGITS", "EIGHT_DIGITS")) == "EIGHT_DIGITS" {
 				n.digits = "8"
@@ -116,16 +143,7 @@ func (n appRegistration) offer(c *node.Context) (node.Action, error) {
 		return nil, err
 	}
 	address := n.address(drawn, cmp.Or(firstOf(found.Identity, n.attribute), found.Identity.Name, c.User()))
-	script, err := drawingScript(address)
-	if err != nil {
-		return nil, err
-	}
-	return node.Ask{Callbacks: []callback.Callback{
-		callback.NewTextOutput(callback.Information, c.Localise(n.message, "Scan this code with your authenticator app")),
-		callback.NewTextOutput(callback.Script, script),
-		callback.NewHiddenValue(appField, address),
-		callback.NewConfirmation(callback.Information, []string{"Next"}, 0, 0),
-	}}, nil
+	return n.show(c, address, callback.NewConfirmation(callback.Information, []string{"Next"}, 0, 0))
 }
 
 // address is what an app is told, as Google's and AM's apps read it.
@@ -141,9 +159,13 @@ func (n appRegistration) address(secret []byte, account string) string {
 			about = append(about, [2]string{"algorithm", strings.TrimPrefix(string(n.hash), "HMAC_")})
 		}
 	}
-	about = append(about, [2]string{"b", n.color}, [2]string{"image", n.image})
+	return appAddress("otpauth://"+kind, n.issuer, account, append(about, [2]string{"b", n.color}, [2]string{"image", n.image}))
+}
+
+// appAddress is an address that tells an app of an account, with those parameters that have a value.
+func appAddress(begins, issuer, account string, about [][2]string) string {
 	var b strings.Builder
-	b.WriteString("otpauth://" + kind + "/" + escaped(n.issuer) + ":" + escaped(account))
+	b.WriteString(begins + "/" + escaped(issuer) + ":" + escaped(account))
 	mark := "?"
 	for _, one := range about {
 		if one[1] != "" {

@@ -3,7 +3,6 @@ package nodes
 import (
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"time"
 
 	"sojourn/actors/callback"
@@ -83,20 +82,15 @@ func (n tokenVerifier) Process(c *node.Context) (node.Action, error) {
 	if _, unstored := appOf(c); unstored {
 		return n.ask(), nil
 	}
-	found := node.Do(c, node.Lookup{User: c.User()})
-	switch {
-	case len(factor.Of(found.Identity, factor.OATH)) > 0:
+	switch apps, err := devicesOf(node.Do(c, node.Lookup{User: c.User()}).Identity, factor.OATH); {
+	case err != nil:
+		return nil, err
+	case len(apps) > 0:
 		return n.ask(), nil
-	case len(found.Identity.Attributes[string(factor.OATH)]) > 0: // who has one must not get another by a password alone
-		return nil, errSealed
 	}
 	c.State.PutShared(keyMethod, "oath")
 	return node.Goto(unregistered), nil
 }
-
-// errSealed ends a journey of somebody whose devices were brought here from an AM that encrypts
-// them.
-var errSealed = errors.New("the user's " + string(factor.OATH) + " cannot be read: bring them here unencrypted, or remove them")
 
 func (n tokenVerifier) ask() node.Ask {
 	options := []string{"Submit"}

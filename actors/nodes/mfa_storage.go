@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"sojourn/actors/factor"
+	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 )
@@ -111,6 +112,33 @@ func (deviceBindingStorage) Process(c *node.Context) (node.Action, error) {
 	return node.Truth(outcome == passed), err
 }
 
+// devicesOf are somebody's devices of a kind. Those from an AM that encrypts them end the journey: who has one must not get
+// another by a password alone.
+func devicesOf(who identity.Identity, kind factor.Kind) ([]factor.Device, error) {
+	all := factor.Of(who, kind)
+	if len(all) == 0 && len(who.Attributes[string(kind)]) > 0 {
+		return nil, fmt.Errorf("the user's %s cannot be read: bring them here unencrypted, or remove them", kind)
+	}
+	return all, nil
+}
+
+// noteUse notes that a device has let somebody in. A store need not take the date, and nothing is tried again where somebody
+// has changed the user meanwhile: they may have removed the device.
+func noteUse(c *node.Context, who identity.Identity, kind factor.Kind, used factor.Device) error {
+	for _, device := range factor.Of(who, kind) {
+		if device.UUID != used.UUID {
+			continue
+		}
+		device.LastAccess = c.Now.UnixMilli()
+		change, err := device.Put(who, kind, c.Now)
+		if err != nil {
+			return err
+		}
+		node.Do(c, node.Update{User: who.Name, Change: change, Optional: true})
+	}
+	return nil
+}
+
 // newDevice is one of this moment.
 func newDevice(c *node.Context, name string) (factor.Device, error) {
 	id, err := uuid.NewRandomFromReader(c.Rand)
@@ -157,7 +185,7 @@ func storeDevice(c *node.Context, found node.Found, device factor.Device, kind f
 		if err != nil {
 			return failed, err
 		}
-		if kind == factor.OATH {
+		if kind == factor.OATH || kind == factor.Push {
 			change.Attributes[kind.Choice()] = []string{factor.Chosen}
 		}
 		found = node.Do(c, node.Update{User: found.Identity.Name, Change: change})

@@ -1,6 +1,9 @@
 package nodes
 
-import "sojourn/actors/node"
+import (
+	"sojourn/actors/node"
+	"sojourn/actors/realm"
+)
 
 // Builtin is the registry of every node type that this server has.
 func Builtin() *node.Registry {
@@ -58,6 +61,9 @@ func Builtin() *node.Registry {
 		deviceMatchType(),
 		deviceSaveType(),
 		deviceSigningType(),
+		geofenceType(),
+		locationMatchType(),
+		tamperingType(),
 
 		// Things that log in by a key of their own.
 		thingLoginType(),
@@ -74,15 +80,31 @@ func Builtin() *node.Registry {
 		oneTimePasswordTextType(),
 		optOutType(),
 		passkeyStorageType(),
+		pushRegistrationType(),
+		pushResultType(),
+		pushSenderType(),
+		pushWaitType(),
 		recoveryCollectorType(),
 		recoveryDisplayType(),
 		registrationOptionsType(),
 		registrationType(),
 		tokenVerifierType(),
 
+		// Identity providers.
+		olderProviderType("SocialFacebookNode", "Social Facebook", realm.TypeFacebook, "facebook", "public_profile,email"),
+		olderProviderType("SocialGoogleNode", "Social Google", realm.TypeGoogle, "google", "profile email"),
+		olderProviderType("SocialNode", "OAuth 2.0", realm.TypeOAuth2, "", ""),
+		providerChoiceType(),
+		providerHandlerType("SocialProviderHandlerNode", "Legacy Social Provider Handler Node", false),
+		providerHandlerType("SocialProviderHandlerNodeV2", "Social Provider Handler Node", true),
+		provisionType(),
+
 		// Other servers.
 		pwnedPasswordType(),
 		restType(),
+		twilioCollectorType(),
+		twilioRecipientType(),
+		twilioSenderType(),
 
 		// The way of a journey, and its measurement.
 		authLevelDecisionType(),

@@ -105,6 +105,8 @@ func TestEveryTemplateIsAConfiguration(t *testing.T) {
 		switch typ.Name {
 		case "AttributeValueDecisionNode":
 			template["comparisonValue"] = "1"
+		case "DeviceGeoFencingNode":
+			template["locations"] = []string{"1,1"}
 		case "ConfigProviderNode":
 			template["nodeType"] = "MessageNode"
 		case "QueryFilterDecisionNode":
@@ -115,6 +117,7 @@ func TestEveryTemplateIsAConfiguration(t *testing.T) {
 				template[name] = []string{"1"}
 			}
 		}
+		delete(template, "cfgAttributeMappingClasses") // which need not be there
 		c := config(t, typ.Name, compact(template))
 		d, _ := types.Describe(c)
 		if typ.Name != node.PageType && !typ.Open && len(d.Faults) > 0 {

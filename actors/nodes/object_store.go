@@ -1,6 +1,9 @@
 package nodes
 
 import (
+	"slices"
+
+	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 )
@@ -51,6 +54,9 @@ func (n patchObject) Process(c *node.Context) (node.Action, error) {
 	if o.Name == user.User || o.Name == c.State.Text(node.KeyUsername) {
 		o.Name = "" // by which the user was found, and maybe one of several
 	}
+	if !slices.Contains(n.ignored, identity.AttributeLinks) && !withLink(c, &o, user) {
+		return node.Goto(failure), nil
+	}
 	return outcome(node.Do(c, node.PatchObject{User: user, Object: o}), patched), nil
 }
 
@@ -72,10 +78,11 @@ func createObjectType() node.Type {
 }
 
 func (createObject) Process(c *node.Context) (node.Action, error) {
-	if !isComplete(c.State.Attribute) {
+	o := collectedObject(c.State, nil)
+	if !isComplete(c.State.Attribute) || !withLink(c, &o, node.Lookup{}) {
 		return node.Goto(failure), nil
 	}
-	return outcome(node.Do(c, node.CreateObject{Object: collectedObject(c.State, nil), At: c.Now}), created), nil
+	return outcome(node.Do(c, node.CreateObject{Object: o, At: c.Now}), created), nil
 }
 
 func outcome(stored node.Found, done tree.Outcome) node.Goto {

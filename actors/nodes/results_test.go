@@ -12,6 +12,9 @@ import (
 )
 
 func (p *player) result(name, rest string) any {
+	if brought := p.elsewhere(name, rest); brought != nil {
+		return brought
+	}
 	who := identity.Identity{Realm: "/alpha", Name: "demo"}
 	switch name {
 	case "authenticated":
@@ -40,10 +43,10 @@ func (p *player) result(name, rest string) any {
 		}
 		return bound
 	case "found":
-		if rest == "" {
-			return node.Found{}
+		if refused, is := map[string]error{"": nil, "several": identity.ErrAmbiguous, "taken": identity.ErrTaken}[rest]; is {
+			return node.Found{Refused: refused}
 		}
-		p.decode(strings.ReplaceAll(rest, `"KEYS1"`, compact(thingKeys(p.t, 1))), &who)
+		p.decode(strings.NewReplacer(`"KEYS1"`, compact(thingKeys(p.t, 1)), `"PHONE"`, compact(storedPhone)).Replace(rest), &who)
 		p.who = who
 		return node.Found{OK: true, Identity: who, UniversalID: p.universal(who)}
 	case "changed":

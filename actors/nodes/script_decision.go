@@ -45,7 +45,7 @@ func decisionType() node.Type {
 
 // Process is described at node.Node.
 func (n *decision) Process(c *node.Context) (node.Action, error) {
-	ran, err := n.run(c, false)
+	ran, err := n.run(c, func(*script.World) {})
 	switch {
 	case err != nil:
 		return nil, err

@@ -100,7 +100,7 @@ func textOf(raw json.RawMessage) (string, error) {
 
 // Process is described at node.Node.
 func (n *designed) Process(c *node.Context) (node.Action, error) {
-	ran, err := n.run(c, false)
+	ran, err := n.run(c, func(*script.World) {})
 	switch {
 	case err != nil:
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"sojourn/actors/node"
+	"sojourn/actors/script"
 	"sojourn/actors/tree"
 )
 
@@ -56,7 +57,7 @@ func configKey(id tree.NodeID) string { return string(id) + ".config" }
 func (n *configProvider) Process(c *node.Context) (node.Action, error) {
 	key := configKey(c.ID)
 	if arrives := c.Answers == nil && !c.Resumed; arrives || !c.State.Has(key) {
-		ran, err := n.run(c, true)
+		ran, err := n.run(c, func(w *script.World) { w.Configures = true })
 		switch {
 		case err != nil:
 			return nil, err

@@ -40,10 +40,10 @@ func named(keys []string) []string {
 	return keys
 }
 
-// run runs the script in the journey's world, to configure a node or to decide.
-func (n running) run(c *node.Context, configures bool) (node.Scripted, error) {
+// run runs the script in the journey's world. with adds what is there for this kind of script alone.
+func (n running) run(c *node.Context, with func(*script.World)) (node.Scripted, error) {
 	var none node.Scripted
-	if n.script.Fault != "" {
+	if n.script.Fault != "" || n.script.Program == nil {
 		return none, errors.New("script: " + n.script.Fault)
 	}
 	for _, key := range n.inputs {
@@ -56,16 +56,17 @@ func (n running) run(c *node.Context, configures bool) (node.Scripted, error) {
 		Shared: n.shown(c.State.Shared), Transient: n.shown(c.State.Transient), Secure: n.shown(c.State.Secure),
 		Inputs: n.inputs, Asked: c.Asked, Answers: c.Answers,
 		Headers: c.Request.Headers, Parameters: c.Request.Parameters, Cookies: c.Request.AllCookies(), Session: c.Request.Session,
-		Resumed: c.Resumed, Now: c.Now, Settings: n.settings, Configures: configures, Device: n.device,
+		Resumed: c.Resumed, Now: c.Now, Settings: n.settings, Device: n.device,
 		Locales: c.Request.Locales,
 	}
+	with(&w)
 	if t := c.Tree; t != nil {
 		w.Journey = script.Journey{Name: t.Name, Resource: t.IdentityResource, Inner: t.InnerOnly, MustRun: t.MustRun}
 	}
 	if _, err := io.ReadFull(c.Rand, w.Seed[:]); err != nil {
 		return none, fmt.Errorf("draw the seed of a script: %w", err)
 	}
-	if strings.Contains(n.script.Text, "suspend") {
+	if w.Profile == nil && strings.Contains(n.script.Text, "suspend") {
 		var err error
 		if w.ResumeURI, err = c.ResumeURI(); err != nil {
 			return none, err

@@ -78,6 +78,10 @@ func (j Journey) encode(types Types) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
+	providers, err := j.encodeProviders()
+	if err != nil {
+		return nil, err
+	}
 	none := map[string]any{}
 	doc := map[string]any{
 		"tree":       json.RawMessage(definition),
@@ -86,11 +90,11 @@ func (j Journey) encode(types Types) (json.RawMessage, error) {
 		"scripts":    scripts,
 
 		"emailTemplates": templates,
+		providersSection: providers,
 		// frodo reads each of these without asking whether it is there.
-		"circlesOfTrust":          none,
-		"saml2Entities":           none,
-		"socialIdentityProviders": none,
-		"themes":                  []any{},
+		"circlesOfTrust": none,
+		"saml2Entities":  none,
+		"themes":         []any{},
 	}
 	if len(designs) > 0 {
 		doc["nodeTypes"] = designs

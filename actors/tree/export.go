@@ -55,6 +55,8 @@ type Journey struct {
 	Scripts map[string]Script
 	// EmailTemplates are those that came with the journey, by name.
 	EmailTemplates map[string]json.RawMessage
+	// Providers are the identity providers that came with it, by name. They are the realm's, and not among its Documents.
+	Providers map[string]json.RawMessage
 }
 
 // DecodeExport reads a file of journeys in any of the forms that are around:
@@ -170,6 +172,9 @@ func (d *importer) journey(s source) error {
 	if err := j.addEmailTemplates(s.sections["emailTemplates"]); err != nil {
 		return fmt.Errorf("/emailTemplates%w", err)
 	}
+	if j.Providers, err = amjson.Object(s.sections[providersSection]); err != nil {
+		return fmt.Errorf("/%s: %w", providersSection, err)
+	}
 	for _, id := range j.dropStrangers() {
 		d.ignore("node %q, which is not part of journey %q", id, name)
 	}
@@ -179,7 +184,7 @@ func (d *importer) journey(s source) error {
 	if err := j.checkIDs(); err != nil {
 		return err
 	}
-	for _, section := range sections(s.sections, "meta", "origin", "tree", "nodes", "innerNodes", "innernodes", "nodeTypes", "scripts", "emailTemplates") {
+	for _, section := range sections(s.sections, "meta", "origin", "tree", "nodes", "innerNodes", "innernodes", "nodeTypes", "scripts", "emailTemplates", providersSection) {
 		d.ignore("section %q of journey %q", section, name)
 	}
 	d.journeys = append(d.journeys, j)

@@ -25,7 +25,7 @@ func JudgeImport(s *Set, e Export, types Types) []Judged {
 	with, bad := s.With(e), map[string]bool{}
 	all := make([]Judged, len(e.Journeys))
 	for i, j := range e.Journeys {
-		all[i] = Judged{j, append(Judge(with, j.Tree.Name, types), templates(j)...)}
+		all[i] = Judged{j, slices.Concat(Judge(with, j.Tree.Name, types), templates(j), providers(j))}
 		bad[j.Tree.Name] = all[i].Report.Err() != nil
 	}
 	for changed := true; changed; {
@@ -133,6 +133,7 @@ const (
 	KindEmptyPage          Kind = "empty-page"          // a page without children; warning, for AM takes it
 	KindNested             Kind = "nested"              // a page or an inner tree in a page
 	KindEmailTemplate      Kind = "email-template"      // a template that no mail can be made of
+	KindProvider           Kind = "identity-provider"   // an identity provider that cannot be asked; warning
 	KindPageOutcomes       Kind = "page-outcomes"       // a child with several outcomes that is not the last
 )
 

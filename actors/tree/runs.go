@@ -14,7 +14,7 @@ func (c Config) Runs() string {
 		return c.Type
 	}
 	var id string
-	if json.Unmarshal(c.Attributes["script"], &id) != nil || !IsUUID(NodeID(id)) {
+	if json.Unmarshal(c.Attributes["script"], &id) != nil || !IsScriptID(id) {
 		return ""
 	}
 	if uses, err := amjson.Text(c.Attributes["useScript"]); err == nil && uses == "false" { // Device Match names one that it need not run

@@ -101,14 +101,21 @@ func (s Script) encode(text any) ([]byte, error) {
 	return out, nil
 }
 
-// ScriptIDs are the scripts that the journey's nodes name, sorted: the values
-// of an attribute called script that look like a script's id.
+// IsScriptID reports whether a text looks like the id of a script: a UUID, though one of AM's own lacks its last digit.
+func IsScriptID(text string) bool { return IsUUID(NodeID(text)) || IsUUID(NodeID(text+"0")) }
+
+// ScriptIDs are the scripts that the journey's nodes and identity providers name, sorted.
 func (j Journey) ScriptIDs() []string {
 	var ids []string
 	for _, c := range j.Nodes {
 		var id string
-		if json.Unmarshal(c.Attributes["script"], &id) == nil && IsUUID(NodeID(id)) {
+		if json.Unmarshal(c.Attributes["script"], &id) == nil && IsScriptID(id) {
 			ids = append(ids, id)
+		}
+	}
+	for name, raw := range j.Providers {
+		if p, err := realm.DecodeIdentityProvider(name, raw); err == nil && IsScriptID(p.Script) {
+			ids = append(ids, p.Script)
 		}
 	}
 	slices.Sort(ids)

@@ -16,6 +16,9 @@ import (
 // who may use it has to be decided here, where it is read.
 const policies = `
 anyone	* authenticate
+anyone	POST push/sns/message?register
+anyone	POST push/sns/message?authenticate
+anyone	POST push/sns/message?refresh
 anyone	GET health/live
 anyone	GET health/ready
 anyone	GET serverinfo/*
@@ -157,6 +160,11 @@ admin	GET realm-config/agents/OAuth2Client/{id}
 admin	PUT realm-config/agents/OAuth2Client/{id}
 admin	PATCH realm-config/agents/OAuth2Client/{id}
 admin	DELETE realm-config/agents/OAuth2Client/{id}
+admin	GET realm-config/services/SocialIdentityProviders
+admin	POST realm-config/services/SocialIdentityProviders?nextdescendents
+admin	GET realm-config/services/SocialIdentityProviders/{type}/{id}
+admin	PUT realm-config/services/SocialIdentityProviders/{type}/{id}
+admin	DELETE realm-config/services/SocialIdentityProviders/{type}/{id}
 admin	GET realm-config/webhooks
 admin	GET realm-config/webhooks/{id}
 admin	PUT realm-config/webhooks/{id}
@@ -219,6 +227,8 @@ caller	PATCH users/{id}
 caller	DELETE users/{id}
 caller	GET users/{id}/oauth2/applications
 caller	DELETE users/{id}/oauth2/applications/{client}
+caller	GET users/{id}/providers
+caller	DELETE users/{id}/providers/{name}
 caller	GET users/{id}/devices/2fa/{kind}
 caller	POST users/{id}/devices/2fa/{kind}?check
 caller	POST users/{id}/devices/2fa/{kind}?skip

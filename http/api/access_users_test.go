@@ -45,6 +45,8 @@ POST users/{id}/devices/2fa/{kind}/{uuid}?recoveryCodes                         
 POST users/{id}/devices/2fa/{kind}?check                                           | o    | o         | o         | o u U b B
 POST users/{id}/devices/2fa/{kind}?skip {"value":true}                             | o    | o         | o         | o u U b B
 POST users/{id}/devices/2fa/{kind}?reset                                           | o    | o         | o         | o u U b B
+GET users/{id}/providers                                                           | o    | o u U b B | o u U b B | o u U b B
+DELETE users/{id}/providers/{name}                                                 | o    | o         | o u b     | o u U b B
 GET users/{id}/devices/profile                                                     | o    | o u U b B | o u U b B | o u U b B
 GET users/{id}/devices/profile/{identifier}                                        | o    | o u U b B | o u U b B | o u U b B
 PUT users/{id}/devices/profile/{identifier} {"alias":"Mine"}                       | o    | o         | o         | o u U b B
@@ -102,7 +104,7 @@ func allowed(t *testing.T, r *apitest.Rig, caller identity.Identity, what string
 		}
 		body = strings.NewReplacer("{id}", all[letter].Name, "{handle}", string(theirs.Handle())).Replace(body)
 		if w := r.Ask(apitest.Asked{Method: method, Path: placed(all[letter].Realm) + "/" + path, Body: body, Cookie: token}); w.Code != 403 {
-			if w.Code >= 500 || w.Code == 404 && !strings.Contains(path, "applications") {
+			if w.Code >= 500 || w.Code == 404 && !strings.Contains(path, "applications") && !strings.Contains(path, "providers/") {
 				t.Errorf("%s of %s by %s: %d %s", what, letter, caller.Name, w.Code, w.Body)
 			}
 			may = append(may, letter)

@@ -25,6 +25,16 @@ func (h *Handler) Beside(scope Scope, serve func(*Request, error)) http.Handler 
 	})
 }
 
+// Requery makes a request beside /json one with another query, and in the realm which that names.
+func (r *Request) Requery(query string) (err error) {
+	r.HTTP = r.HTTP.Clone(r.Context())
+	r.HTTP.URL.RawQuery = query
+	if r.Query, err = parseQuery(query); err != nil {
+		return err
+	}
+	return r.h.enter(r, place{realm: realm.Root}, r.endpoint)
+}
+
 // Below serves what stands below another path than /json, with the realm in the path as there.
 // names are the first parts behind it. serve gets each request, or why it means nothing.
 func (h *Handler) Below(path string, names []string, serve func(*Request, error)) http.Handler {

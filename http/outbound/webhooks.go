@@ -239,7 +239,7 @@ func (s *Webhooks) tell(ctx context.Context, e ended) {
 			}
 			pause *= 4
 		}
-		err = s.attempt(ctx, e.session.Principal.Realm, e.name, e.values())
+		err = s.Call(ctx, e.session.Principal.Realm, e.name, e.values())
 		if _, final := errors.AsType[finalError](err); err == nil || final || ctx.Err() != nil {
 			break
 		}
@@ -263,7 +263,7 @@ func (e *ended) values() map[string]string {
 // Deliver has a webhook pass on a message. A *mail.UnsentError is one that is not to be sent
 // again, also since it may have been taken.
 func (s *Webhooks) Deliver(ctx context.Context, m mail.Message) error {
-	err := s.attempt(ctx, realm.Name(m.Realm), m.Webhook, map[string]string{"id": m.ID, "to": m.To, "subject": m.Subject, "text": m.Body})
+	err := s.Call(ctx, realm.Name(m.Realm), m.Webhook, map[string]string{"id": m.ID, "to": m.To, "subject": m.Subject, "text": m.Body})
 	_, final := errors.AsType[finalError](err)
 	if _, lost := errors.AsType[lostError](err); final || lost {
 		return &mail.UnsentError{Text: err.Error()}
@@ -271,9 +271,9 @@ func (s *Webhooks) Deliver(ctx context.Context, m mail.Message) error {
 	return err
 }
 
-// attempt makes a call once. The definition is read each time: an administrator
-// may mend it meanwhile.
-func (s *Webhooks) attempt(ctx context.Context, r realm.Name, name string, values map[string]string) error {
+// Call calls a webhook once; realm.ErrNoDocument where there is none. The definition is read each time: an
+// administrator may mend it meanwhile.
+func (s *Webhooks) Call(ctx context.Context, r realm.Name, name string, values map[string]string) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTime)
 	defer cancel()
 	d, err := s.config.Documents.Document(ctx, realm.KindWebhook, r, name)

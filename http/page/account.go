@@ -112,14 +112,14 @@ func (p *Pages) known(v *view, who wire.SessionInfo, path string, query url.Valu
 }
 
 // account shows what is known of who is signed in, and leads to where it is changed. Its own form
-// takes back what an application has.
+// takes back what an application or an identity provider has.
 func (p *Pages) account(v *view) {
 	who, fields, ok := p.visit(v)
 	if !ok {
 		return
 	}
 	if fields != nil {
-		p.takeBack(v, who, fields.Get(fieldApplication))
+		p.takeBack(v, who, fields)
 		return
 	}
 	about, ok := p.about(v, who)
@@ -153,6 +153,11 @@ func (p *Pages) account(v *view) {
 	if !ok {
 		return
 	}
+	linked, others, ok := p.providers(v, who)
+	if !ok {
+		return
+	}
+	v.Sections = slices.Insert(v.Sections, 2, section{Title: v.Say.Linked, Rows: linked, About: v.Say.RemoveAbout})
 	v.Sections = append(v.Sections, section{Title: v.Say.Applications, Rows: applications})
 	v.Sections[1].Rows = append(v.Sections[1].Rows, row{What: v.Say.Sessions, Do: link(v.Say.Show, v.Base+"/XUI/sessions")})
 	v.Sections = slices.DeleteFunc(v.Sections, func(s section) bool { return len(s.Rows) == 0 })
@@ -160,7 +165,7 @@ func (p *Pages) account(v *view) {
 		v.Alert, v.Address = good(v.Say.Saved), at // once
 	}
 	if links := p.TreeLinks(v.r.Context(), v.r.Realm); links != nil {
-		v.Next = v.to(links.Account, url.Values{"realm": {who.Realm}, "goto": {at}})
+		v.Next = v.to(links.Account, url.Values{"realm": {who.Realm}, "goto": {at}}, others)
 	}
 	if v.r.Settings.Account.Deletable {
 		v.Next = append(v.Next, link(v.Say.DeleteAccount, at+"/delete"))
@@ -168,6 +173,22 @@ func (p *Pages) account(v *view) {
 	v.Next = append(v.Next, step{Text: v.Say.SignOut, URL: v.Base + "/XUI/logout", Post: true})
 	v.Title, v.Who = v.Say.Account, who.Username
 	v.write(http.StatusOK, "sections")
+}
+
+// takeBack ends what an application has of a user, or the link to a provider. What is not there any more is as well.
+func (p *Pages) takeBack(v *view, who wire.SessionInfo, fields url.Values) {
+	from, name := "/oauth2/applications/", fields.Get(fieldApplication)
+	if fields.Has(paramProvider) {
+		from, name = "/providers/", fields.Get(paramProvider)
+	}
+	out := p.own(v, who, http.MethodDelete, from+url.PathEscape(name), nil, nil)
+	switch {
+	case out == nil:
+	case name != "" && (out.Status == http.StatusOK || out.Status == http.StatusNotFound):
+		v.changed()
+	default:
+		v.notice(http.StatusBadRequest, bad(v.Say.NotSaved), link(v.Say.Account, v.Base+accountPath))
+	}
 }
 
 // entries shows a form of the account's, and what is wrong with what was sent.

@@ -2,7 +2,6 @@ package page
 
 import (
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 
@@ -32,16 +31,4 @@ func (p *Pages) applications(v *view, who wire.SessionInfo) (rows []row, ok bool
 		rows = append(rows, has)
 	}
 	return rows, ok
-}
-
-// takeBack ends what an application has of a user. One that has nothing any more is as well.
-func (p *Pages) takeBack(v *view, who wire.SessionInfo, application string) {
-	out := p.own(v, who, http.MethodDelete, "/oauth2/applications/"+url.PathEscape(application), nil, nil)
-	switch {
-	case out == nil:
-	case application != "" && (out.Status == http.StatusOK || out.Status == http.StatusNotFound):
-		v.changed()
-	default:
-		v.notice(http.StatusBadRequest, bad(v.Say.NotSaved), link(v.Say.Account, v.Base+accountPath))
-	}
 }

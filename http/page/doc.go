@@ -7,6 +7,7 @@
 //	    post      the page asks the API in the visitor's name: cookies go both ways
 //	    question  a step becomes a form (form.New), whose answers come back (form.Read)
 //	    refused   a failure becomes words, and a way on
+//	  comesBack   from an identity provider: a cookie has the authId, and the page that was left
 //	  account     what is known of the visitor; visit reads the form of a page that changes it
 //	    own       the page asks the API about the visitor, who may have to log in again first
 //

@@ -221,6 +221,9 @@ func (p *Pages) question(v *view, s *wire.Step, a *alert, given form.Answers) {
 	if f.Redirect != nil {
 		v.remember(s, f.Redirect)
 		v.leadsAway()
+		if !f.Redirect.Post && v.Alert == nil && len(f.Fields) == 0 && !v.back { // there is nothing to read, and it is no circle
+			v.Leave = f.Redirect.URL
+		}
 	}
 	v.write(http.StatusOK, "form")
 }

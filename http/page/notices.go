@@ -63,7 +63,9 @@ func (p *Pages) refused(v *view, f *wire.Failure, out *api.Reply, given form.Ans
 		v.notice(http.StatusOK, bad(texts.TooManyDevices), again)
 	case f.Message == "User Locked Out.", code(f) == "112", code(f) == "104":
 		v.notice(http.StatusOK, bad(v.locked()), link(texts.UseOther, v.login()))
-	case v.r.HTTP.Method != http.MethodPost: // nothing was answered that could be wrong
+	case v.r.Query.Get(paramProvider) != "": // to begin again would be to go there again
+		v.notice(http.StatusOK, a, link(texts.OtherWay, v.address("authIndexType", "authIndexValue", "service", paramProvider)), again)
+	case v.r.HTTP.Method != http.MethodPost || v.back: // nothing was answered that could be wrong
 		v.notice(http.StatusOK, a, again)
 	default:
 		p.begin(v, a, given)
@@ -97,6 +99,14 @@ func (v *view) because() language.Notice {
 		return v.Say.WrongAnswer
 	case node.NoPasskey:
 		return v.Say.NoPasskey
+	case node.NoApproval:
+		return v.Say.NoApproval
+	case node.NoProvider:
+		return v.Say.NoProvider
+	case node.NotLinked:
+		return v.Say.NotLinked
+	case node.LinkedElsewhere:
+		return v.Say.LinkedElsewhere
 	case node.PasswordExpired:
 		return v.Say.Expired
 	case node.NameTaken:
@@ -118,8 +128,8 @@ func (v *view) because() language.Notice {
 // explains itself. Nobody is asked to check what the form does not ask for.
 func (v *view) fitting(a *alert, f *form.Form) *alert {
 	if a == nil && v.why != "" && !f.Explains && (f.Typed || v.why != node.Repeated) {
-		if v.why == node.NoPasskey && f.Passkey == "" || v.why == node.PasswordExpired && f.Chooses {
-			return nil // the journey goes on in another way, or asks for the new one
+		if v.why == node.NoPasskey && f.Passkey == "" || v.why == node.PasswordExpired && f.Chooses || v.why == node.NotLinked && !signsIn(f) {
+			return nil // the journey goes on in another way, asks for the new one, or makes an account
 		}
 		a = bad(v.because())
 	}
@@ -134,6 +144,11 @@ func (v *view) fitting(a *alert, f *form.Form) *alert {
 		return bad(v.Say.WrongEntry)
 	}
 	return a
+}
+
+// signsIn reports whether a form is one at which people begin: it offers identity providers, or asks for name and password.
+func signsIn(f *form.Form) bool {
+	return f.Names && f.Password && !f.Chooses || slices.ContainsFunc(slices.Concat(f.Fields, f.Beside), func(one form.Field) bool { return one.As == form.AsProviders })
 }
 
 // locked says for how long an account is. One that is inactive stays so.

@@ -136,7 +136,7 @@ func (p *Pages) Serve(r *api.Request, fault error) {
 	switch r.HTTP.Method {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodPost:
-		if path != backPath && p.foreign.Check(r.HTTP) != nil {
+		if path != ReturnPath && p.foreign.Check(r.HTTP) != nil {
 			p.tellForeign(r)
 			v.notice(http.StatusForbidden, bad(v.Say.Elsewhere), v.startAgain())
 			return
@@ -149,8 +149,8 @@ func (p *Pages) Serve(r *api.Request, fault error) {
 	serve(v)
 }
 
-// backPath is where identity providers send forms to.
-const backPath = "/XUI/return"
+// ReturnPath is where identity providers send people back to, below the context path.
+const ReturnPath = "/XUI/return"
 
 // at is what is served at a path below the context path.
 func (p *Pages) at(path string) func(*view) {
@@ -171,7 +171,7 @@ func (p *Pages) at(path string) func(*view) {
 		return p.device
 	case accountPath + "/delete":
 		return p.removeAccount
-	case backPath:
+	case ReturnPath:
 		return p.back
 	case "/console":
 		return p.console

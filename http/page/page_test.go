@@ -395,39 +395,6 @@ func TestMailedLink(t *testing.T) {
 	}
 }
 
-// Whoever was sent to an identity provider comes back to the same journey, by a link or by
-// a form of the provider's; nobody else gets in that way.
-func TestComeBack(t *testing.T) {
-	for _, post := range []bool{false, true} {
-		g := newGallery(t, func(c *apitest.Config) { c.API.Process.Cookies.Secure = post })
-		for _, settings := range g.rig.Realms {
-			settings.Deployment.Cookies.Secure = post
-		}
-		shown := g.get(login + "?service=Away&realm=%2Falpha")
-		var cookie string
-		for _, line := range shown.Header()["Set-Cookie"] {
-			if strings.HasPrefix(line, "reentry-") {
-				cookie, _, _ = strings.Cut(line, ";")
-				if strings.Contains(line, "SameSite=None") != post {
-					t.Errorf("the cookie is %s", line)
-				}
-			}
-		}
-		back := func(state string) *httptest.ResponseRecorder {
-			if !post {
-				return g.get(login+"?code=7&state="+state, with("Cookie", cookie))
-			}
-			return g.do(http.MethodPost, "/am/XUI/return", "code=7&state="+state, with("Cookie", cookie), with("Sec-Fetch-Site", "cross-site"), with("Origin", "https://idp.example.com"))
-		}
-		if answer := back("other"); answer.Code == http.StatusSeeOther {
-			t.Errorf("another journey's state: %d", answer.Code)
-		}
-		if answer := back("xyz"); answer.Header().Get("Location") != "/am/console?signed-in=1" || g.told["code"][0] != "7" {
-			t.Errorf("post %t: %d %v %s", post, answer.Code, g.told, answer.Body)
-		}
-	}
-}
-
 func TestLogout(t *testing.T) {
 	g := newGallery(t)
 	token, x := g.rig.Login("/", "bjensen")

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"maps"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -52,27 +53,37 @@ func (v *view) remember(s *wire.Step, to *form.Redirect) {
 	v.cookies = append(v.cookies, c.String())
 }
 
-// comesBack goes on with the journey of somebody who was elsewhere. It is false for
-// everybody else.
+// comesBack goes on with the journey of somebody who was elsewhere, as the page that they have left: in its realm and
+// language, and with links that have nothing of what the provider has sent. It is false for everybody else.
 func (p *Pages) comesBack(v *view, sent url.Values) bool {
 	name := returnsTo(sent)
 	kept, err := v.r.HTTP.Cookie(name)
 	if err != nil || !sent.Has("state") && !sent.Has("RelayState") && !sent.Has("code") && !sent.Has("error") {
 		return false
 	}
-	v.cookies = append(v.cookies, (&http.Cookie{Name: name, Path: v.Base + "/XUI", MaxAge: -1}).String()) //nolint:gosec // it takes the cookie away
 	authID, was, _ := strings.Cut(kept.Value, "~")
 	raw, err := base64.RawURLEncoding.DecodeString(was)
 	query, queryErr := url.ParseQuery(string(raw))
 	if err != nil || queryErr != nil {
 		return false
 	}
-	v.Action = v.Base + "/XUI/" + question(query.Encode()) // where the journey was
+	v.sent = []byte(sent.Encode())
+	if err := v.r.Requery(query.Encode()); err != nil {
+		p.outage(v, err)
+		return true
+	}
+	*v = *p.view(v.r)
+	v.back, v.Action = true, v.address()
+	maps.Copy(sent, query) // a provider chooses neither realm nor journey
+	out := p.post(v, "authenticate", sent.Encode(), version, append(wire.AppendString([]byte(`{"authId":`), authID), '}'))
+	answer := read(out)
+	if out.Status == http.StatusServiceUnavailable {
+		fields := map[string]string{fieldAgain: p.sealed([]byte(sent.Encode()), v.r.Now)}
+		v.later(out.Header().Get("Retry-After"), step{Text: v.Say.TryAgain, URL: v.Base + ReturnPath, Post: true, Fields: fields})
+		return true
+	}
 	v.Address = v.Action
-	maps.Copy(query, sent)
-	v.told = query
-	body := append(wire.AppendString([]byte(`{"authId":`), authID), '}')
-	answer, out := p.journey(v, body)
+	v.cookies = append(v.cookies, (&http.Cookie{Name: name, Path: v.Base + "/XUI", MaxAge: -1}).String()) //nolint:gosec // it takes the cookie away
 	if answer.Failure != nil && expired(answer.Failure) {
 		p.begin(v, bad(v.Say.TooLong), form.Answers{})
 		return true
@@ -81,13 +92,20 @@ func (p *Pages) comesBack(v *view, sent url.Values) bool {
 	return true
 }
 
-// back is where identity providers send a form to: the one page that takes posts of other
-// sites, and only from browsers that it has sent there.
+// back is where identity providers send people to: the one page that takes posts of other sites, and only from
+// browsers that it has sent there.
 func (p *Pages) back(v *view) {
+	sent := v.r.HTTP.URL.Query()
 	if v.r.HTTP.Method == http.MethodPost {
-		if fields, err := p.fields(v); err == nil && p.comesBack(v, fields) {
-			return
-		}
+		sent, _ = p.fields(v) // what cannot be read names no journey
 	}
-	v.notice(http.StatusForbidden, bad(v.Say.Elsewhere), v.startAgain())
+	if p.comesBack(v, sent) {
+		return
+	}
+	if host, port, err := net.SplitHostPort(v.r.HTTP.Host); err == nil && host == "localhost" && p.Site == "" && v.r.HTTP.Method == http.MethodGet {
+		v.redirect("//127.0.0.1:" + port + v.r.HTTP.URL.RequestURI()) // who tries a server out may have left from its other name
+		return
+	}
+	v.Address = v.Base + "/XUI/"
+	v.notice(http.StatusForbidden, bad(v.Say.Elsewhere), link(v.Say.StartAgain, v.Address))
 }

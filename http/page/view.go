@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"html/template"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -56,8 +57,8 @@ type view struct {
 	policy   string
 	original *original // where a copy of the page may be sent again
 	cookies  []string
-	sent     []byte     // the form that came
-	told     url.Values // by an identity provider, for the journey
+	sent     []byte // the form that came
+	back     bool   // from an identity provider: nothing was answered here
 }
 
 // alert says what has happened.
@@ -125,9 +126,6 @@ func ours(name string) bool { return name == "arg" || name == "service" }
 
 // query is the page's query as the API takes it: AM's short forms are written out.
 func (v *view) query() string {
-	if v.told != nil {
-		return v.told.Encode()
-	}
 	raw := v.r.HTTP.URL.RawQuery
 	short := false
 	for _, name := range [...]string{"arg=", "service=", "authlevel=", "module=", "user=", "resource"} {
@@ -316,10 +314,14 @@ func (v *view) Footer() []step {
 	if v.First && (v.Form == nil || !v.Form.Chooses) {
 		offered := []step{link(v.Say.Forgot, v.Theme.Forgotten), link(v.Say.Register, v.Theme.Registration)}
 		if v.links != nil {
-			offered = append(offered, v.to(v.links.Login, v.here())...)
+			query := v.here()
+			if v.r.Query.Get("ForceAuth") == "true" { // who is asked again may answer in any way
+				query.Set("ForceAuth", "true")
+			}
+			offered = append(offered, v.to(v.links.Login, query, v.r.Settings.IdentityProviders)...)
 		}
 		for _, way := range offered {
-			if way.URL != "" && !v.at(way.URL) && !slices.ContainsFunc(all, func(other step) bool { return treeOf(other.URL) == treeOf(way.URL) && treeOf(way.URL) != "" }) {
+			if way.URL != "" && !v.at(way.URL) && !slices.ContainsFunc(all, func(other step) bool { return sameWay(other.URL, way.URL) }) {
 				all = append(all, way)
 			}
 		}
@@ -330,14 +332,23 @@ func (v *view) Footer() []step {
 	return all
 }
 
-// to are links to journeys, with parameters of the page.
-func (v *view) to(links []realm.TreeLink, query url.Values) []step {
-	all := make([]step, len(links))
+// to are links to journeys, with parameters of the page. One whose text has {{provider}} is there for each of these.
+func (v *view) to(links []realm.TreeLink, query url.Values, providers realm.IdentityProviders) (all []step) {
 	query.Del("authIndexType")
 	query.Del("authIndexValue")
-	for i, l := range links {
+	for _, l := range links {
 		query.Set("service", l.Tree)
-		all[i] = link(l.Text(v.Say.Tag), v.Base+"/XUI/?"+query.Encode())
+		text := l.Text(v.Say.Tag)
+		if !strings.Contains(text, "{{provider}}") {
+			all = append(all, link(text, v.Base+"/XUI/?"+query.Encode()))
+			continue
+		}
+		each := maps.Clone(query)
+		for _, p := range providers {
+			if each.Set(paramProvider, p.Name); !p.Disabled {
+				all = append(all, link(strings.ReplaceAll(text, "{{provider}}", p.Title()), v.Base+"/XUI/?"+each.Encode()))
+			}
+		}
 	}
 	return all
 }
@@ -348,13 +359,20 @@ func (v *view) at(to string) bool {
 	return tree != "" && (tree == v.r.Query.Get("service") || tree == v.r.Query.Get("authIndexValue"))
 }
 
+// sameWay reports whether two links lead to one journey, and to one provider in it.
+func sameWay(a, b string) bool {
+	return treeOf(a) != "" && treeOf(a) == treeOf(b) && parameterOf(a, paramProvider) == parameterOf(b, paramProvider)
+}
+
 // treeOf is the journey that a link names, empty for none.
-func treeOf(to string) string {
+func treeOf(to string) string { return parameterOf(to, "service") }
+
+func parameterOf(to, name string) string {
 	u, err := url.Parse(to)
 	if err != nil {
 		return ""
 	}
-	return u.Query().Get("service")
+	return u.Query().Get(name)
 }
 
 // Languages are links to the same page in the others.

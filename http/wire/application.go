@@ -13,3 +13,9 @@ type Application struct {
 	// Expires is always null, as in AM where refresh tokens are renewed.
 	Expires *time.Time `json:"expiryDateTime"`
 }
+
+// LinkedProvider is an identity provider at which a user may sign in.
+type LinkedProvider struct {
+	ID   string `json:"_id"`
+	Name string `json:"name"`
+}

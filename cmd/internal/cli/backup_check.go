@@ -22,7 +22,7 @@ it is whole, opens with the cluster secret, and was made by a release that this 
 member is asked. The exit code is 0 for a good backup and 1 for any other, and then
 the standard error says why.
 
-OTHERS are nodes, scripts, settings, email templates and webhooks.
+OTHERS are nodes, scripts, settings, email templates, webhooks and identity providers.
 
 "sojourn backup check" without FILE writes a backup into a file of the name "check", as
 "sojourn backup ./check" does.`,

@@ -36,7 +36,16 @@ sojourn init --yes --cluster 10.0.0.1:7946 --join 10.0.0.1:7946,10.0.0.2:7946,10
 		"doctor": `sojourn doctor --config sojourn.yaml
 sojourn doctor --config sojourn.yaml --server http://127.0.0.1:8080/am`,
 
-		"clients": `sojourn clients add grafana --redirect https://grafana.example.com/login/generic_oauth`,
+		"providers": `sojourn providers add google --client-id 1234.apps.googleusercontent.com --client-secret-file secret.txt`,
+		"providers add": `sojourn providers add github --client-id Ov23li --client-secret-file -
+sojourn providers add microsoft --tenant example.com --client-id 6731de76 --client-secret-file secret.txt
+sojourn providers add apple --client-id com.example.login --team-id A1B2 --key-id C3D4 --client-secret-file AuthKey.p8
+sojourn providers add office --title "Head office" --issuer https://sso.example.com --client-id shop --client-secret-file -`,
+		"providers list": `sojourn providers list --realm /alpha`,
+		"providers set": `sojourn providers set google --client-secret-file secret.txt --redirect ""
+sojourn providers set github --enabled=false`,
+		"providers remove": `sojourn providers remove github`,
+		"clients":          `sojourn clients add grafana --redirect https://grafana.example.com/login/generic_oauth`,
 		"clients add": `sojourn clients add grafana --redirect https://grafana.example.com/login/generic_oauth
 sojourn clients add shop --public --redirect https://shop.example.com/ --realm /alpha
 sojourn clients add reports --service --scope read`,

@@ -26,7 +26,8 @@ these journeys. The file is judged first, as "journeys check" does, with the mem
 own journeys as possible inner trees. Each journey is stored as a whole or not at all:
 one with errors keeps no other out, and makes the exit code 1. With --force it is
 stored in spite of them, but for one that cannot be read. Journeys that run go on with
-the version they began with.
+the version they began with. Of the identity providers that come with a journey, the
+realm gets those that it lacks.
 
 FILE may be a folder, as for "journeys check". Where it has journeys of several realms,
 those of --realm are taken.`,
@@ -52,6 +53,7 @@ those of --realm are taken.`,
 			if err != nil && !errors.Is(err, errJudged) {
 				return err
 			}
+			tellProviders(ctx, env, c, name, good)
 			return storeJourneys(ctx, env, c, name, export, good, *force)
 		})
 	}

@@ -104,7 +104,7 @@ func judgeNamed(j tree.Journey, faults map[string][]*script.Error, has *beside) 
 		}
 		s, there := came[name]
 		switch _, stock := script.Stock(name); {
-		case there && strings.EqualFold(s.Language, "GROOVY"):
+		case there && strings.EqualFold(s.Language, "GROOVY") && len(faults[name]) > 0:
 			problem(id, kindScript, "journeys fail here, for its script %q is Groovy: write it in JavaScript", s.Name)
 		case there && len(faults[name]) > 0:
 			problem(id, kindScript, "its script %q cannot run as written: %s", s.Name, strings.Join(faultsOf(s, faults[name]), "; "))

@@ -188,7 +188,7 @@ type Webhooks struct {
 
 // Scripts are those of journeys' nodes.
 type Scripts struct {
-	// Hosts are the servers that scripts may call, and nodes that a journey tells of one:
+	// Hosts are the servers that scripts may call, nodes that a journey tells of one, and identity providers:
 	// "name" or "name:port", "*.example.com" for all below a name, "*" for all. This machine,
 	// its link and cloud metadata need an entry of their own, without a star. Default: none.
 	Hosts []string `yaml:"hosts"`

@@ -106,8 +106,9 @@ webhooks:
   hosts: []
 
 scripts:
-  # Servers that scripts of journeys may call: name, name:port, *.example.com, or *
-  # for all. This machine and its link need an entry without a star.
+  # Servers that scripts of journeys may call, and identity providers that have no
+  # template: name, name:port, *.example.com, or * for all. This machine and its link
+  # need an entry without a star.
   hosts: []
   # A folder with a file for each variable (esv.mail.host) and secret that scripts
   # ask for, and each placeholder of a node. Variables may stand in the environment

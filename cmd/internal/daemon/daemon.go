@@ -83,6 +83,7 @@ type Daemon struct {
 	audit     *audit.Trail
 	traces    *traces.Tracer // nil when nobody collects them
 	scripts   *workers.Workers
+	pushes    *effect.Pushes
 	journeys  *actors.Journeys
 	server    *server.Server // nil once it has served
 
@@ -224,7 +225,11 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 	d.atEnd(port.Close)
-	if d.journeys, err = actors.New(d.journeysConfig(catalog, users, transactions, mailer, scripts, port.Addr())); err != nil {
+	if err := d.openPushes(users, port.Addr()); err != nil {
+		return nil, err
+	}
+	providers := d.openProviders(dial, port.Addr())
+	if d.journeys, err = actors.New(d.journeysConfig(catalog, users, transactions, mailer, scripts, providers, port.Addr())); err != nil {
 		return nil, fmt.Errorf("start journeys: %w", err)
 	}
 	d.atEnd(surely(d.journeys.Close))
@@ -239,7 +244,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	api, err := d.makeAPI(catalog, users, transactions, from)
+	api, err := d.makeAPI(catalog, users, transactions, from, port.Addr())
 	if err != nil {
 		return nil, err
 	}

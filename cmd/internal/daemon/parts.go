@@ -83,7 +83,9 @@ func (d *Daemon) hashingConfig() userstore.HashingConfig {
 	}
 }
 
-func (d *Daemon) journeysConfig(catalog *catalog.Catalog, users identity.Repository, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, port net.Addr) actors.Config {
+func (d *Daemon) journeysConfig(
+	catalog *catalog.Catalog, users identity.Repository, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.Providers, port net.Addr,
+) actors.Config {
 	c := d.config
 	site := ownSite(c.HTTP, port, hostname())
 	return actors.Config{
@@ -104,7 +106,8 @@ func (d *Daemon) journeysConfig(catalog *catalog.Catalog, users identity.Reposit
 			Users: users, Sessions: d.sessions, Suffix: c.UserSuffix, Meter: &d.measured.meters, Cookies: d.keys.Codec(),
 			Host: site[strings.Index(site, "://")+3:],
 			Mail: mailer, Documents: d.store.Configuration, Value: catalog.Value, Transactions: transactions, Scripts: scripts, Answers: d.hashing,
-			Changed: usersOfJourneys(d.audit, c.UserSuffix), Directories: d.others, Logger: c.part("journeys"),
+			Changed: usersOfJourneys(d.audit, c.UserSuffix), Directories: d.others, Providers: providers, Pushes: d.pushes, Program: catalog.Script,
+			Logger: c.part("journeys"),
 		},
 		Sessions:   d.sessions,
 		Stored:     d.store.Tokens,

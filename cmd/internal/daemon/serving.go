@@ -139,7 +139,7 @@ func trusts(catalog *catalog.Catalog) func(context.Context) bool {
 
 // makeAPI mounts the rooms of the API, each over what it needs of this member.
 func (d *Daemon) makeAPI(
-	catalog *catalog.Catalog, profiles identity.Repository, transactions *effect.Transactions, from func(*http.Request) string,
+	catalog *catalog.Catalog, profiles identity.Repository, transactions *effect.Transactions, from func(*http.Request) string, port net.Addr,
 ) (*api.Handler, error) {
 	c := d.config
 	stores, shared := audited{resources{
@@ -172,6 +172,7 @@ func (d *Daemon) makeAPI(
 		login.Config{
 			Journeys:     logins.Watched{Journeys: d.journeys, Book: d.logins.Book, Begun: d.measured.logins.Begun},
 			Transactions: transactions,
+			Phones:       d.pushes,
 			AuthIDs:      d.keys.AuthIDs,
 			Current:      d.keys.Current,
 			Sealer:       d.keys.Codec(),
@@ -201,6 +202,7 @@ func (d *Daemon) makeAPI(
 			Archive:      stores,
 			Process:      shared,
 			NodeTypes:    nodes.Builtin(),
+			ReturnTo:     returnTo(c.HTTP, port),
 			CheckWebhook: d.webhooks.Check,
 			JudgeScript:  judge.Judge{Machines: d.scripts}.Script,
 			JudgeDraft:   judge.Judge{Machines: d.scripts}.Draft,

@@ -21,6 +21,7 @@ import (
 const (
 	theApp     = "app"
 	thePasskey = "passkey"
+	thePhone   = "phone"
 )
 
 // The page that a case's browser shows.
@@ -48,6 +49,10 @@ func profile(device, user string) (factor.Kind, string, error) {
 	switch device {
 	case theApp:
 		d.Secret = "3132333435363738393031323334353637383930"
+	case thePhone:
+		kind = factor.Push
+		d.Secret = factor.Secret(base64.StdEncoding.EncodeToString(newPhone().Secret))
+		d = d.With(factor.MechanismID, thePhone).With(factor.Address, thePhone)
 	case thePasskey:
 		kind = factor.WebAuthn
 		challenge := base64.StdEncoding.EncodeToString([]byte("a challenge"))
@@ -62,7 +67,7 @@ func profile(device, user string) (factor.Kind, string, error) {
 		}
 		d.Credential, d.Key = made.Credential, made.Key
 	default:
-		return "", "", fmt.Errorf("users have the devices %s and %s, not %q", theApp, thePasskey, device)
+		return "", "", fmt.Errorf("users have the devices %s, %s and %s, not %q", theApp, thePasskey, thePhone, device)
 	}
 	text, err := json.Marshal(d)
 	return kind, string(text), err

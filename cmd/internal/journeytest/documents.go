@@ -23,7 +23,7 @@ func newDocuments(r realm.Name, e tree.Export, types tree.Types) (documents, err
 		if err != nil {
 			return nil, fmt.Errorf("journey %q: %w", j.Tree.Name, err)
 		}
-		for _, one := range all {
+		for _, one := range append(all, j.ProviderDocuments(r)...) {
 			one.Rev = "1"
 			d[place{one.Kind, one.ID}] = one
 		}

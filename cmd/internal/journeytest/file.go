@@ -3,6 +3,7 @@ package journeytest
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -20,6 +21,7 @@ type File struct {
 
 	journey            string
 	users              map[string]user
+	providers          []string
 	variables, secrets map[string]string
 }
 
@@ -66,7 +68,12 @@ type step struct {
 	ask     []question // nil: anything
 	header  string
 	answers []answer // nil: none
+	// What somebody does elsewhere before the answers are sent: the claims of a provider, or a word.
+	provider value
+	phone    string
 }
+
+func (s *step) isElsewhere() bool { return s.phone != "" || s.provider.any != nil }
 
 // question is what a callback should be. An empty text is any.
 type question struct{ callback, text string }
@@ -120,7 +127,7 @@ func Read(text []byte) (File, error) {
 	var name string
 	var journeys textfile.Texts
 	err = textfile.Members(n, map[string]any{
-		"journeys": &journeys, "realm": &name, "journey": &f.journey, "users": &f.users,
+		"journeys": &journeys, "realm": &name, "journey": &f.journey, "users": &f.users, "providers": &f.providers,
 		"variables": &f.variables, "secrets": &f.secrets, "cases": &f.Cases,
 	})
 	if err != nil {
@@ -192,7 +199,16 @@ func (s *step) UnmarshalYAML(n *yaml.Node) error {
 		return textfile.Fault(n, `a step is a list of answers, "resume", or has ask and answer; it is not %s`, textfile.Shape(n))
 	}
 	var ask, answers yaml.Node
-	err := textfile.Members(n, map[string]any{"ask": &ask, "answer": &answers, "header": &s.header})
+	err := textfile.Members(n, map[string]any{"ask": &ask, "answer": &answers, "header": &s.header, "provider": &s.provider, "phone": &s.phone})
+	if _, claims := s.provider.any.(map[string]any); err == nil && !claims && s.provider.any != nil && s.provider.any != denied {
+		err = textfile.Fault(n, "provider has what it says of the user, such as {sub: 1}, or %q", denied)
+	}
+	if words := []string{scanned, approved, denied, wrongNumber, ignored}; err == nil && s.phone != "" && !slices.Contains(words, s.phone) {
+		err = textfile.Fault(n, "phone is one of %s, not %q", strings.Join(words, ", "), s.phone)
+	}
+	if s.isElsewhere() {
+		s.answers = []answer{}
+	}
 	if err == nil && !ask.IsZero() {
 		s.ask, err = questions(&ask)
 	}

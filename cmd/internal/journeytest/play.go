@@ -89,6 +89,11 @@ func (s *step) take(ctx context.Context, p player, now reply, last bool) (next r
 	case now.suspended:
 		return now, `the journey is suspended, and the step "resume" takes it up`, nil
 	}
+	if s.isElsewhere() {
+		if text, err = p.meanwhile(ctx, s, now.asked); text != "" || err != nil {
+			return now, text, err
+		}
+	}
 	answers, text, err := s.fill(p, now.asked)
 	if text != "" || err != nil {
 		return now, text, err

@@ -16,6 +16,8 @@ type player interface {
 	state(key string) (any, error)
 	// use is what a device of the user answers to a page.
 	use(device string, asked []callback.Callback) (string, error)
+	// meanwhile does what a step says of a provider or a phone. text says why that cannot be.
+	meanwhile(ctx context.Context, s *step, asked []callback.Callback) (text string, err error)
 	// check compares all that a client does not see with what the case says.
 	check(end reply) (faults []string)
 }

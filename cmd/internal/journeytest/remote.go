@@ -63,3 +63,7 @@ func (*remote) resume(context.Context, bool) (reply, error)     { return reply{}
 func (*remote) state(string) (any, error)                       { return nil, errUnseen }
 func (*remote) use(string, []callback.Callback) (string, error) { return "", errUnseen }
 func (*remote) check(reply) []string                            { return nil }
+
+func (*remote) meanwhile(context.Context, *step, []callback.Callback) (string, error) {
+	return "", errUnseen
+}

@@ -72,7 +72,7 @@ func (s Script) Run(ctx context.Context, in Visit) (Visited, error) {
 		}
 		f.users[name] = who
 	}
-	w, err := newWorld(&f, &Case{}, documents{})
+	w, err := newWorld(&f, &Case{}, documents{}, nil)
 	if err != nil {
 		return Visited{}, err
 	}

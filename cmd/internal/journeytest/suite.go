@@ -33,6 +33,9 @@ func New(f File, journeys tree.Export) (*Suite, error) {
 	if s.documents, err = newDocuments(f.Realm, journeys, nodes.Builtin()); err != nil {
 		return nil, err
 	}
+	if err := s.documents.addProviders(f.Realm, f.providers); err != nil {
+		return nil, err
+	}
 	deployment := realm.DefaultDeployment()
 	deployment.Site = origin
 	s.catalog = catalog.New(s.documents, nodes.Builtin(), deployment, slog.New(slog.DiscardHandler), noon)

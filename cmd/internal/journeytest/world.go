@@ -13,7 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
+	"sojourn/actors/factor/phonetest"
 	"sojourn/actors/mail"
 	"sojourn/actors/passkey"
 	"sojourn/actors/passkey/passkeytest"
@@ -34,6 +36,9 @@ type world struct {
 	runner *effect.Runner
 
 	passkey *passkeytest.Authenticator
+	phone   phonetest.Phone
+	pushes  *effect.Pushes
+	pushed  map[string]string // last
 
 	calls    []call // that are still to be made
 	asked    int
@@ -46,8 +51,8 @@ type world struct {
 // noon is when every case begins.
 func noon() time.Time { return time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC) }
 
-func newWorld(f *File, c *Case, d documents) (*world, error) {
-	w := &world{documents: d, now: noon(), passkey: newPasskey(), chance: rand.NewChaCha8([32]byte{1}), calls: c.calls}
+func newWorld(f *File, c *Case, d documents, programs *catalog.Catalog) (*world, error) {
+	w := &world{documents: d, phone: newPhone(), now: noon(), passkey: newPasskey(), chance: rand.NewChaCha8([32]byte{1}), calls: c.calls}
 	now := func() time.Time { return w.now }
 	var err error
 	if w.users, err = newUsers(f.Realm, f.users, now); err != nil {
@@ -70,8 +75,13 @@ func newWorld(f *File, c *Case, d documents) (*world, error) {
 	if err != nil {
 		return nil, err
 	}
+	w.pushes, err = effect.NewPushes(effect.PushesConfig{Tokens: tokens{}, Key: []byte("a case"), Users: w.users, Gateway: w.gateway, Base: origin, Now: now, Rand: w.chance})
+	if err != nil {
+		return nil, err
+	}
 	w.runner, err = effect.New(effect.Config{
 		Users: w.users, Suffix: "ou=am-config", Host: host, Meter: &effect.Meters{}, Cookies: cookies{}, Mail: w, Documents: w, Value: given(f.variables), Scripts: scripts, Logger: logger,
+		Providers: providers{}, Pushes: w.pushes, Program: programs.Script,
 	})
 	return w, err
 }
@@ -156,7 +166,7 @@ func (w *world) Send(m mail.Message) error {
 	return nil
 }
 
-// tokens are what scripts note of their calls.
+// tokens are what scripts note of their calls, or messages to phones.
 type tokens map[token.ID]token.Token
 
 func (t tokens) Token(ctx context.Context, k token.Kind, id token.ID, _ uint64) (token.Token, error) {

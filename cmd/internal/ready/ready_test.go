@@ -114,7 +114,7 @@ func TestAllLanguages(t *testing.T) {
 // untried are outcomes that no file of cases takes. Cases have no persistent cookies, and the others are there for who
 // changes the journey: a passkey that has the name is asked for whoever comes, and an app that was just shown a
 // secret is there. Only a directory has passwords that nobody can renew any more. What is a wrong password to a
-// journey is tried by that of Login.
+// journey is tried by that of Login. A provider is always chosen, and the gateway of cases takes every message.
 func untried() map[string][]string {
 	return map[string][]string{
 		"RememberMe, Is it remembered": {"true"},
@@ -123,6 +123,10 @@ func untried() map[string][]string {
 		"Login, Check":                 {"EXPIRED"},
 		"NameAndPassword, Check":       {"LOCKED", "CANCELLED", "EXPIRED"},
 		"ConfirmIdentity, Check":       {"LOCKED", "CANCELLED", "EXPIRED"},
+		"Provider, Which":              {"false"},
+		"AddProvider, Which":           {"false"},
+		"ProviderRegistration, Which":  {"false"},
+		"Push, Ask the phone":          {"FAILURE"},
 		"NewApp, Try it":               {"notRegisteredOutcome"},
 	}
 }

@@ -32,6 +32,7 @@ const (
 	scriptFile   = ".script.json"
 	templateFile = ".emailTemplate.json"
 	clientFile   = ".oauth2.app.json"
+	providerFile = ".idp.json"
 	settingsName = "settings.json"
 	realmName    = "realm.json"
 )
@@ -107,6 +108,9 @@ func realmFiles(ctx context.Context, c *client.Client, name string) (map[string]
 	for _, id := range slices.Sorted(maps.Keys(have.Templates)) {
 		body := without(have.Templates[id], "_rev", "_type")
 		files[fileName(files, id, templateFile)] = map[string]any{"emailTemplate": map[string]any{id: body}}
+	}
+	for _, id := range slices.Sorted(maps.Keys(have.Providers)) {
+		files[fileName(files, id, providerFile)] = map[string]any{"idp": map[string]any{id: without(have.Providers[id], "_rev")}}
 	}
 	clients, err := c.OAuthClients(ctx, name)
 	return files, each(clients, err, "clients", "a client", func(raw json.RawMessage) error {
@@ -206,7 +210,7 @@ func writeFolder(dir string, files map[string]any) error {
 	}
 	for _, entry := range old {
 		name := entry.Name()
-		ours := name == settingsName || slices.ContainsFunc([]string{journeyFile, scriptFile, templateFile, clientFile}, func(end string) bool { return strings.HasSuffix(name, end) })
+		ours := name == settingsName || slices.ContainsFunc([]string{journeyFile, scriptFile, templateFile, clientFile, providerFile}, func(end string) bool { return strings.HasSuffix(name, end) })
 		if _, stays := files[name]; ours && !stays && entry.Type().IsRegular() {
 			if err := os.Remove(filepath.Join(dir, name)); err != nil {
 				return fmt.Errorf("remove what is gone: %w", err)
@@ -242,6 +246,7 @@ type Content struct {
 	Set       *tree.Set
 	Scripts   map[string]tree.Script
 	Templates map[string]json.RawMessage // of mails
+	Providers map[string]json.RawMessage
 }
 
 // FetchTrees reads the trees of a realm, without their nodes.
@@ -258,13 +263,13 @@ func FetchTrees(ctx context.Context, c *client.Client, name string) (*tree.Set, 
 	})
 }
 
-// Fetch reads the trees, nodes, scripts and email templates of a realm.
+// Fetch reads the trees, nodes, scripts, email templates and identity providers of a realm.
 func Fetch(ctx context.Context, c *client.Client, name string) (Content, error) {
 	set, err := FetchTrees(ctx, c, name)
 	if err != nil {
 		return Content{}, err
 	}
-	have := Content{set, map[string]tree.Script{}, map[string]json.RawMessage{}}
+	have := Content{set, map[string]tree.Script{}, map[string]json.RawMessage{}, map[string]json.RawMessage{}}
 	nodes, err := c.Nodes(ctx, name)
 	if err := each(nodes, err, "nodes", "a node", func(raw json.RawMessage) error {
 		n, err := tree.DecodeNode(raw)
@@ -277,6 +282,17 @@ func Fetch(ctx context.Context, c *client.Client, name string) (Content, error) 
 	if err := each(scripts, err, "scripts", "a script", func(raw json.RawMessage) error {
 		s, err := tree.DecodeScript(raw)
 		have.Scripts[s.ID] = s
+		return err
+	}); err != nil {
+		return Content{}, err
+	}
+	providers, err := c.IdentityProviders(ctx, name)
+	if client.IsStatus(err, http.StatusNotFound) { // a member of a release that has none
+		err = nil
+	}
+	if err := each(providers, err, "identity providers", "an identity provider", func(raw json.RawMessage) error {
+		id, err := idOf(raw)
+		have.Providers[id] = raw
 		return err
 	}); err != nil {
 		return Content{}, err
@@ -310,11 +326,14 @@ func idOf(raw json.RawMessage) (string, error) {
 	return named.ID, err
 }
 
-// Journey is a journey with its nodes, scripts and email templates, if it is there.
+// Journey is a journey with its nodes, scripts, email templates and identity providers, if it is there.
 func (c Content) Journey(name string) (tree.Journey, bool) {
 	j, ok := c.Set.Journey(name)
 	if !ok {
 		return j, false
+	}
+	if j.AsksProviders() {
+		j.Providers = c.Providers
 	}
 	for _, id := range j.ScriptIDs() {
 		if script, ok := c.Scripts[id]; ok {

@@ -56,6 +56,7 @@ const (
 func Kinds() []realm.DocumentKind {
 	return []realm.DocumentKind{
 		realm.KindRealm, realm.KindGlobal, realm.KindSettings, realm.KindTree, realm.KindNode, realm.KindScript, realm.KindEmailTemplate, realm.KindClient,
+		realm.KindIdentityProvider,
 	}
 }
 
@@ -146,10 +147,8 @@ func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 		var writes []realm.Write
 		for _, d := range group {
 			was, there := stored[keyOf(d)]
-			if d.Kind == realm.KindClient {
-				if d.Body, err = clientBody(d, was.Body); err != nil {
-					return err
-				}
+			if d.Body, err = withSecret(d, was.Body); err != nil {
+				return err
 			}
 			if !there || string(was.Body) != string(d.Body) {
 				writes = append(writes, realm.Write{Document: d})
@@ -182,9 +181,15 @@ func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 	return nil
 }
 
-// clientBody is a client as it is to be stored: with the secret that it has, unless the folder says
-// another.
-func clientBody(d realm.Document, before json.RawMessage) (json.RawMessage, error) {
+// withSecret is a document as it is to be stored: a client or an identity provider with the secret that it has, unless
+// the folder says another.
+func withSecret(d realm.Document, before json.RawMessage) (json.RawMessage, error) {
+	if d.Kind == realm.KindIdentityProvider {
+		return realm.StoredProvider(d.ID, d.Body, before)
+	}
+	if d.Kind != realm.KindClient {
+		return d.Body, nil
+	}
 	w := settings.ClientWrite{Before: before}
 	_, _ = rand.Read(w.Salt[:]) // it never fails
 	return settings.StoredClient(d.ID, d.Body, w)

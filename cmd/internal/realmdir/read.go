@@ -126,8 +126,17 @@ func (r *reader) file(f realmFile, at place) {
 	})
 	r.each(f.path, members["application"], at, func(id string, raw json.RawMessage) error {
 		d := realm.Document{Kind: realm.KindClient, Realm: at.realm, ID: id, Body: raw}
-		if _, err := clientBody(d, nil); err != nil {
+		if _, err := withSecret(d, nil); err != nil {
 			return err
+		}
+		return r.add(d, f.path)
+	})
+	r.each(f.path, members["idp"], at, func(id string, raw json.RawMessage) error {
+		d := realm.Document{Kind: realm.KindIdentityProvider, Realm: at.realm, ID: id, Body: raw}
+		if _, err := withSecret(d, nil); err != nil { // exports of a whole AM have some that cannot be asked: the rest holds
+			r.fault(f.path, lineOf(r.texts[f.path], id), err)
+			r.state.kept[keyOf(d)] = true
+			return nil
 		}
 		return r.add(d, f.path)
 	})
@@ -297,10 +306,15 @@ func (r *reader) addJourneys(name realm.Name) {
 			continue
 		}
 		r.group(documents)
+		for _, d := range j.ProviderDocuments(name) {
+			if _, own := r.plain[keyOf(d)]; !own { // a file of its own knows better
+				r.plain[keyOf(d)] = plainDocument{d.Body, file}
+			}
+		}
 	}
 }
 
-// addPlain adds scripts and email templates that have files of their own.
+// addPlain adds the documents that stand for themselves.
 func (r *reader) addPlain() {
 	var all []realm.Document
 	for key, d := range r.plain {

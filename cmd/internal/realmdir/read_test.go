@@ -64,6 +64,9 @@ func TestReadRealms(t *testing.T) {
 			"alpha/grafana.oauth2.app.json": `{"meta":{},"script":{},"application":{"grafana":{"_id":"grafana","_provider":{},"coreOAuth2ClientConfig":{"scopes":{"inherited":false,"value":["openid"]}}}}}`,
 			"alpha/settings.json":           `{"service":{"oauth-oidc":{}}}`,
 		}, []documentKey{{realm.KindClient, "/alpha", "grafana"}, {realm.KindSettings, "/alpha", "oauth-oidc"}}, nil},
+		{"identity providers", map[string]string{
+			"alpha/all.idp.json": `{"idp":{"google":{"_type":{"_id":"googleConfig"},"clientId":"1"},` + "\n" + `"x":{"_type":{"_id":"twitterConfig"}}}}`,
+		}, []documentKey{{realm.KindIdentityProvider, "/alpha", "google"}}, []string{"alpha/all.idp.json:2 "}},
 		{
 			"a client that nobody comes back to",
 			map[string]string{"alpha/a.json": "{\"application\":{\n\"a\":{\"coreOAuth2ClientConfig\":{\"redirectionUris\":[\"/cb\"]}}}}"},

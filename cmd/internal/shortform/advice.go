@@ -11,15 +11,30 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// devices are the types of nodes that need what no script can do: an app on a phone, or somebody
-// else's login page.
-var devices = regexp.MustCompile(`^(Push|Social|SelectIdP|Saml2|Combined)`)
+// successors says what takes the place of types that need what no script can do, by how their names begin.
+func successors() [][2]string {
+	return [][2]string{
+		{"Saml2", "SAML is not spoken here; ask the provider by OpenID Connect, with SocialProviderHandlerNodeV2"},
+		{"WriteFederationInformation", "SAML is not spoken here; PatchObjectNode links an account to a provider of OpenID Connect"},
+		{"CombinedMultiFactorRegistration", "use PushRegistrationNode, then OathRegistrationNode"},
+		{"SocialOpenIdConnect", "use SocialProviderHandlerNodeV2, with a provider of the realm"},
+		{"SocialOAuthIgnoreProfile", "use ProvisionDynamicAccountNode, or a realm that needs no profiles"},
+		{"ProvisionIdmAccount", "use CreateObjectNode after a SocialProviderHandlerNodeV2"},
+		{"Oidc", "use SocialProviderHandlerNodeV2 with the clientType NATIVE, which takes an ID token"},
+		{"Backchannel", "nothing takes its place here; PushAuthenticationSenderNode asks a user's phone"},
+	}
+}
 
 // Instead is what a type could be that is not known here, or what can take its place.
 func Instead(typeName string) string {
 	types := nodes.Builtin()
-	if typeName == "" || devices.MatchString(typeName) {
+	if typeName == "" {
 		return ": nothing takes its place here"
+	}
+	for _, other := range successors() {
+		if strings.HasPrefix(strings.TrimPrefix(typeName, "product-"), other[0]) {
+			return ": " + other[1]
+		}
 	}
 	known := map[string]string{}
 	for _, t := range types.Types() {

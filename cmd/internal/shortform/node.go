@@ -112,6 +112,12 @@ func (j *journey) node(n *yaml.Node, names ...string) configured {
 		}
 		return c
 	}
+	switch { // frodo exports neither without these
+	case strings.HasPrefix(c.Type, providerHandler):
+		c.Attributes["script"] = json.RawMessage(strconv.Quote(script.Unset))
+	case c.Type == "SelectIdPNode":
+		c.Attributes["filteredProviders"] = json.RawMessage("[]")
+	}
 	for _, p := range attributes {
 		switch {
 		case p.Name() == "nodes" && c.Type == tree.PageType:
@@ -188,14 +194,19 @@ func (j *journey) children(n *yaml.Node, page []string) (json.RawMessage, []tree
 	return j.marshal(n, list), outcomes
 }
 
+// providerHandler begins the names of the types that have a script for profiles.
+const providerHandler = "SocialProviderHandlerNode"
+
 // script makes a script of a text, which may lie in a file, or of a text with attributes. An id
 // is that of a script of the realm.
 func (j *journey) script(n *yaml.Node, typeName string, names []string) json.RawMessage {
-	if tree.IsUUID(tree.NodeID(n.Value)) {
+	if tree.IsScriptID(n.Value) {
 		return j.raw(n)
 	}
 	context := script.Decision
-	if typeName != "ScriptedDecisionNode" {
+	if strings.HasPrefix(typeName, providerHandler) {
+		context = script.ProfileContext
+	} else if typeName != "ScriptedDecisionNode" {
 		context = "CONFIG_PROVIDER_NODE"
 	}
 	made := map[string]any{

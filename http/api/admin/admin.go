@@ -60,6 +60,8 @@ type Config struct {
 	Process realm.Deployment
 	// NodeTypes are those that trees may use.
 	NodeTypes *node.Registry
+	// ReturnTo is where identity providers send people back to, unless they are set up with another address.
+	ReturnTo string
 	// CheckWebhook says why this member would not call a webhook. The client is
 	// told the error's text.
 	CheckWebhook func(realm.Webhook) error
@@ -105,6 +107,7 @@ func (c Config) Mount() (api.Table, error) {
 	own = append(own, c.emailTemplates().operations("emailTemplates")...)
 	own = append(own, c.webhooks().operations("webhooks")...)
 	own = append(own, c.clients()...)
+	own = append(own, c.providers()...)
 	own = append(own, c.settings(false)...)
 	global := append(c.realms(), c.settings(true)...)
 	return api.Table{

@@ -75,7 +75,7 @@ func (c Config) readScript(r *api.Request, id string) (realm.Document, error) {
 		}
 	}
 	switch {
-	case !tree.IsUUID(tree.NodeID(id)):
+	case !tree.IsScriptID(id):
 		return realm.Document{}, api.BadRequest("The script's id must be a UUID")
 	case s.Text == "":
 		return realm.Document{}, api.InvalidAttribute("script", "")
@@ -237,7 +237,7 @@ func (c Config) deleteScript(r *api.Request) error {
 			return api.Error{Status: http.StatusConflict, Message: "The script is used by node " + d.ID}
 		}
 	}
-	if err := c.makesClaims(r, id); err != nil {
+	if err := c.servesOthers(r, id); err != nil {
 		return err
 	}
 	if _, err := c.Documents.DeleteDocument(r.Context(), realm.KindScript, r.Realm, id, p); err != nil {
@@ -246,14 +246,19 @@ func (c Config) deleteScript(r *api.Request) error {
 	return r.Answer(append(wire.AppendString(append(r.Buf[:0], `{"_id":`...), id), '}'))
 }
 
-// makesClaims is an error where applications are told of users by a script. In the place of AM's own
-// comes what is built in.
-func (c Config) makesClaims(r *api.Request, id string) error {
+// servesOthers is an error where a script tells applications of users, or reads what an identity provider tells.
+// In the place of AM's own comes what is built in.
+func (c Config) servesOthers(r *api.Request, id string) error {
 	if _, stock := script.Stock(id); stock {
 		return nil
 	}
 	if p := r.Settings.Provider; p != nil && strings.EqualFold(p.ClaimsScript, id) {
 		return api.Error{Status: http.StatusConflict, Message: "The script is used by the OAuth2 provider"}
+	}
+	for _, p := range r.Settings.IdentityProviders {
+		if strings.EqualFold(p.Script, id) {
+			return api.Error{Status: http.StatusConflict, Message: "The script is used by identity provider " + p.Name}
+		}
 	}
 	clients, err := c.Documents.Documents(r.Context(), realm.KindClient, r.Realm)
 	if err != nil {

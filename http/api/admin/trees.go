@@ -55,8 +55,8 @@ func readTree(r *api.Request, name string) (realm.Document, error) {
 	return realm.Document{Kind: realm.KindTree, Realm: r.Realm, ID: name, Body: stored}, err
 }
 
-// putJourney stores a journey as frodo exports it, with its nodes, scripts and email
-// templates, in one step. AM has no such call: frodo writes one thing after the other.
+// putJourney stores a journey as frodo exports it, with its nodes, scripts, email templates
+// and identity providers, in one step. AM has no such call: frodo writes one thing after the other.
 // Inner trees are the caller's to bring first. With force=true a journey is stored
 // that cannot run as it is, as AM would store it. Faults of scripts are warnings.
 func (c Config) putJourney(r *api.Request) error {
@@ -88,6 +88,11 @@ func (c Config) putJourney(r *api.Request) error {
 	if err != nil {
 		return api.BadRequest(api.ShortenTo(err.Error(), api.MaxDetail))
 	}
+	providers, err := c.newProviders(r, export.Journeys[0])
+	if err != nil {
+		return err
+	}
+	documents = append(providers, documents...)
 	writes := make([]realm.Write, len(documents))
 	for i, d := range documents {
 		writes[i].Document = d

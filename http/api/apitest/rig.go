@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/factor"
 	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/nodes"
@@ -114,6 +115,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		},
 		Login: login.Config{
 			Journeys: noJourneys{},
+			Phones:   noJourneys{},
 			AuthIDs:  sync.OnceValue(func() *wire.AuthIDKeys { return &wire.AuthIDKeys{Active: bytes.Repeat([]byte{7}, wire.MinKey)} }),
 			Current:  func(context.Context) error { return nil },
 			Begins:   func(context.Context) bool { return true },
@@ -188,6 +190,14 @@ func settingsOf(names ...string) *realm.Settings {
 type noJourneys struct{}
 
 var errNoJourneys = errors.New("no journeys in this test")
+
+func (noJourneys) Answer(context.Context, realm.Name, bool, string, string) error {
+	return factor.ErrNotAsked
+}
+
+func (noJourneys) Move(context.Context, realm.Name, string, string, string) error {
+	return factor.ErrNotAsked
+}
 
 func (noJourneys) Start(context.Context, journey.StartRequest) (journey.Reply, error) {
 	return journey.Reply{}, errNoJourneys

@@ -49,6 +49,8 @@ type Config struct {
 	Journeys Journeys
 	// Transactions may be nil: then there are none.
 	Transactions Transactions
+	// Phones answer what journeys ask them.
+	Phones Phones
 	// AuthIDs are the keys that sign and verify the authId. It is asked for each
 	// request that has one: the same pointer means the same keys. One that is
 	// too short makes a request panic.
@@ -71,14 +73,14 @@ type handler struct {
 	signers sync.Pool // of *signer
 }
 
-// Mount serves authenticate.
+// Mount serves authenticate, and push.
 func (c Config) Mount() (api.Table, error) {
-	if c.Journeys == nil || c.AuthIDs == nil || c.Current == nil || c.Begins == nil {
-		return api.Table{}, errors.New("login: Journeys, AuthIDs, Current and Begins are required")
+	if c.Journeys == nil || c.Phones == nil || c.AuthIDs == nil || c.Current == nil || c.Begins == nil {
+		return api.Table{}, errors.New("login: Journeys, Phones, AuthIDs, Current and Begins are required")
 	}
 	h := &handler{Config: c}
 	return api.Table{
-		Endpoints: []api.Endpoint{{Name: "authenticate", Versions: []string{"1.2", "2.1"}, Form: api.Login, Serve: h.authenticate}},
+		Endpoints: []api.Endpoint{{Name: "authenticate", Versions: []string{"1.2", "2.1"}, Form: api.Login, Serve: h.authenticate}, h.push()},
 		Explain:   explain,
 	}, nil
 }

@@ -86,6 +86,7 @@ type stand struct {
 	journeys *journeys
 	sessions *sessions
 	realms   realms
+	phones   phones
 	log      *bytes.Buffer
 }
 
@@ -115,6 +116,7 @@ func newStand(tb testing.TB) *stand {
 	}
 	s.room = login.Config{
 		Journeys: s.journeys,
+		Phones:   &s.phones,
 		AuthIDs:  func() *wire.AuthIDKeys { return &authIDs },
 		Current:  func(context.Context) error { return nil },
 		Begins:   func(context.Context) bool { return true },

@@ -105,6 +105,8 @@ func (c Config) Mount() (api.Table, error) {
 			{Method: "DELETE", Path: "{id}", Access: api.Caller, Run: c.remove},
 			{Method: "GET", Path: "{id}/oauth2/applications", Access: api.Caller, Run: c.listApplications},
 			{Method: "DELETE", Path: "{id}/oauth2/applications/{client}", Access: api.Caller, Run: c.endApplication},
+			{Method: "GET", Path: "{id}/providers", Access: api.Caller, Run: c.listProviders},
+			{Method: "DELETE", Path: "{id}/providers/{name}", Access: api.Caller, Run: c.unlinkProvider},
 			{Method: "GET", Path: "{id}/devices/2fa/{kind}", Access: api.Caller, Run: c.listDevices},
 			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "check", Access: api.Caller, Run: c.checkOptOut},
 			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "skip", Access: api.Caller, Run: c.optOut},

@@ -129,7 +129,8 @@
         const page = await send(form);
         if (!page) return;
         const fresh = $('form[data-wait]', page);
-        if (fresh && fresh.elements.t?.value === form.elements.t.value) {
+        const shown = (one) => `${one.elements.t?.value} ${$('.big, .qr', one)?.outerHTML}`;
+        if (fresh && shown(fresh) === shown(form)) {
           form.elements.authId.value = fresh.elements.authId.value;
           const [was, is] = [$('.note', form), $('.note', fresh)];
           if (was && is && was.innerHTML !== is.innerHTML) was.innerHTML = is.innerHTML;

@@ -231,7 +231,7 @@ func (b *builder) further(f Field, c callback.Callback) {
 		b.show(f)
 	case "ConsentMappingCallback":
 		b.consent(f, c)
-	case "SelectIdPCallback":
+	case callback.ProviderChoice:
 		b.providers(f, c)
 	case "DeviceProfileCallback":
 		f.As, f.Text, f.Value = AsDevice, Clean(text(c, "message")), wanted(c)
@@ -239,7 +239,7 @@ func (b *builder) further(f Field, c callback.Callback) {
 	case "LanguageCallback":
 		b.language(f)
 	case "DeviceBindingCallback", "DeviceSigningVerifierCallback", "AppIntegrityCallback", "PingOneProtectInitializeCallback",
-		"PingOneProtectEvaluationCallback", "IdPCallback", "ReCaptchaCallback", "ReCaptchaEnterpriseCallback", "NameValueOutputCallback":
+		"PingOneProtectEvaluationCallback", callback.Provider, "ReCaptchaCallback", "ReCaptchaEnterpriseCallback", "NameValueOutputCallback":
 		// What they ask for only native applications and scripts of others have: the
 		// journey is told so, and has a way for it.
 		b.Native = true

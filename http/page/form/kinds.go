@@ -74,7 +74,7 @@ func absent(c callback.Callback, in callback.Entry) (mark, value string) {
 	switch c.Type {
 	case "ConsentMappingCallback":
 		return "c", ""
-	case "SelectIdPCallback":
+	case callback.ProviderChoice:
 		return "s", localLogin
 	case "DeviceProfileCallback", "ReCaptchaCallback":
 		return "s", ""

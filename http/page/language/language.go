@@ -31,113 +31,119 @@ type Notice struct {
 
 // Texts are what pages say. Names in braces are filled in.
 type Texts struct {
-	SignIn         string `json:"signIn"`
-	To             string `json:"to"` // {host}
-	Again          string `json:"again"`
-	Continue       string `json:"continue"`
-	Show           string `json:"show"`
-	Hide           string `json:"hide"`
-	Or             string `json:"or"`
-	Moment         string `json:"moment"`
-	Error          string `json:"error"`
-	Forgot         string `json:"forgot"`
-	Register       string `json:"register"`
-	TryAgain       string `json:"tryAgain"`
-	StartAgain     string `json:"startAgain"`
-	UseOther       string `json:"useOther"`
-	GoOnAs         string `json:"goOnAs"` // {name}
-	SignOut        string `json:"signOut"`
-	SignOutAndUse  string `json:"signOutAndUse"`
-	NotYou         string `json:"notYou"`
-	SignOutAsk     string `json:"signOutAsk"`
-	SignInAgain    string `json:"signInAgain"`
-	OnYourWay      string `json:"onYourWay"`
-	Confirmed      string `json:"confirmed"`
-	Passkey        string `json:"passkey"`
-	NewPasskey     string `json:"newPasskey"`
-	NeedsScript    string `json:"needsScript"`
-	Scan           string `json:"scan"`
-	OpenApp        string `json:"openApp"`
-	TypeKey        string `json:"typeKey"`
-	KeepCodes      string `json:"keepCodes"`
-	Repeat         string `json:"repeat"`
-	NotEqual       string `json:"notEqual"`
-	Question       string `json:"question"`
-	OtherQuestion  string `json:"otherQuestion"`
-	OwnQuestion    string `json:"ownQuestion"`
-	Answer         string `json:"answer"`
-	Choose         string `json:"choose"`
-	Terms          string `json:"terms"`
-	Agree          string `json:"agree"`
-	Allow          string `json:"allow"`
-	Deny           string `json:"deny"`
-	Provider       string `json:"with"` // {name}
-	Language       string `json:"language"`
-	PageLink       string `json:"pageLink"`
-	ReferTo        string `json:"referTo"` // {id}
-	SignedInAs     string `json:"signedInAs"`
-	Sessions       string `json:"sessions"`
-	SessionsAbout  string `json:"sessionsAbout"`
-	ThisSession    string `json:"thisSession"`
-	Since          string `json:"since"`
-	LastUsed       string `json:"lastUsed"`
-	UnknownPlace   string `json:"unknownPlace"`
-	End            string `json:"end"`
-	EndOthers      string `json:"endOthers"`
-	NotAllOfThem   string `json:"notAllOfThem"`
-	Account        string `json:"account"`
-	HowYouSignIn   string `json:"howYouSignIn"`
-	Remembered     string `json:"remembered"`
-	FullName       string `json:"fullName"`
-	Change         string `json:"change"`
-	Save           string `json:"save"`
-	PasskeyDevice  string `json:"passkeyDevice"`
-	AppDevice      string `json:"appDevice"`
-	OtherDevice    string `json:"otherDevice"`
-	CodesLeft      string `json:"codesLeft"` // {n}
-	NewCodes       string `json:"newCodes"`
-	Remove         string `json:"remove"`
-	RemoveAbout    string `json:"removeAbout"`
-	DeleteAccount  string `json:"deleteAccount"`
-	DeleteAbout    string `json:"deleteAbout"`
-	AsksAccess     string `json:"asksAccess"` // {name}
-	WhatItGets     string `json:"whatItGets"`
-	EitherWay      string `json:"eitherWay"` // {host}
-	CanTakeBack    string `json:"canTakeBack"`
-	Applications   string `json:"applications"`
-	TakeBack       string `json:"takeBack"`
-	Mismatch       Notice `json:"mismatch"`
-	WrongPassword  Notice `json:"wrongPassword"`
-	WrongEntry     Notice `json:"wrongEntry"`
-	WrongCode      Notice `json:"wrongCode"`
-	WrongAnswer    Notice `json:"wrongAnswer"`
-	Expired        Notice `json:"expired"`
-	NameTaken      Notice `json:"nameTaken"`
-	UnfitPassword  Notice `json:"unfitPassword"`
-	NotSignedIn    Notice `json:"notSignedIn"`
-	NoAccess       Notice `json:"noAccess"`
-	LastTries      Notice `json:"lastTries"` // {n}
-	LockedFor      Notice `json:"lockedFor"` // {n}
-	Locked         Notice `json:"locked"`
-	NoPasskey      Notice `json:"noPasskey"`
-	TooLong        Notice `json:"tooLong"`
-	Mail           Notice `json:"mail"`
-	LinkUsed       Notice `json:"linkUsed"`
-	TooManyDevices Notice `json:"tooManyDevices"`
-	SignedInOther  Notice `json:"signedInOther"` // {name}
-	NoPage         Notice `json:"noPage"`
-	Busy           Notice `json:"busy"`
-	Broken         Notice `json:"broken"`
-	Elsewhere      Notice `json:"elsewhere"`
-	SignedOut      Notice `json:"signedOut"`
-	Idle           Notice `json:"idle"`
-	Resume         Notice `json:"resume"`
-	Done           Notice `json:"done"`
-	NotKept        Notice `json:"notKept"`
-	Saved          Notice `json:"saved"`
-	NotSaved       Notice `json:"notSaved"`
-	Deleted        Notice `json:"deleted"`
-	BadApplication Notice `json:"badApplication"`
+	SignIn          string `json:"signIn"`
+	To              string `json:"to"` // {host}
+	Again           string `json:"again"`
+	Continue        string `json:"continue"`
+	Show            string `json:"show"`
+	Hide            string `json:"hide"`
+	Or              string `json:"or"`
+	Moment          string `json:"moment"`
+	Error           string `json:"error"`
+	Forgot          string `json:"forgot"`
+	Register        string `json:"register"`
+	TryAgain        string `json:"tryAgain"`
+	StartAgain      string `json:"startAgain"`
+	UseOther        string `json:"useOther"`
+	OtherWay        string `json:"otherWay"`
+	Linked          string `json:"linked"`
+	GoOnAs          string `json:"goOnAs"` // {name}
+	SignOut         string `json:"signOut"`
+	SignOutAndUse   string `json:"signOutAndUse"`
+	NotYou          string `json:"notYou"`
+	SignOutAsk      string `json:"signOutAsk"`
+	SignInAgain     string `json:"signInAgain"`
+	OnYourWay       string `json:"onYourWay"`
+	Confirmed       string `json:"confirmed"`
+	Passkey         string `json:"passkey"`
+	NewPasskey      string `json:"newPasskey"`
+	NeedsScript     string `json:"needsScript"`
+	Scan            string `json:"scan"`
+	OpenApp         string `json:"openApp"`
+	TypeKey         string `json:"typeKey"`
+	KeepCodes       string `json:"keepCodes"`
+	Repeat          string `json:"repeat"`
+	NotEqual        string `json:"notEqual"`
+	Question        string `json:"question"`
+	OtherQuestion   string `json:"otherQuestion"`
+	OwnQuestion     string `json:"ownQuestion"`
+	Answer          string `json:"answer"`
+	Choose          string `json:"choose"`
+	Terms           string `json:"terms"`
+	Agree           string `json:"agree"`
+	Allow           string `json:"allow"`
+	Deny            string `json:"deny"`
+	Provider        string `json:"with"` // {name}
+	Language        string `json:"language"`
+	PageLink        string `json:"pageLink"`
+	ReferTo         string `json:"referTo"` // {id}
+	SignedInAs      string `json:"signedInAs"`
+	Sessions        string `json:"sessions"`
+	SessionsAbout   string `json:"sessionsAbout"`
+	ThisSession     string `json:"thisSession"`
+	Since           string `json:"since"`
+	LastUsed        string `json:"lastUsed"`
+	UnknownPlace    string `json:"unknownPlace"`
+	End             string `json:"end"`
+	EndOthers       string `json:"endOthers"`
+	NotAllOfThem    string `json:"notAllOfThem"`
+	Account         string `json:"account"`
+	HowYouSignIn    string `json:"howYouSignIn"`
+	Remembered      string `json:"remembered"`
+	FullName        string `json:"fullName"`
+	Change          string `json:"change"`
+	Save            string `json:"save"`
+	PasskeyDevice   string `json:"passkeyDevice"`
+	AppDevice       string `json:"appDevice"`
+	OtherDevice     string `json:"otherDevice"`
+	CodesLeft       string `json:"codesLeft"` // {n}
+	NewCodes        string `json:"newCodes"`
+	Remove          string `json:"remove"`
+	RemoveAbout     string `json:"removeAbout"`
+	DeleteAccount   string `json:"deleteAccount"`
+	DeleteAbout     string `json:"deleteAbout"`
+	AsksAccess      string `json:"asksAccess"` // {name}
+	WhatItGets      string `json:"whatItGets"`
+	EitherWay       string `json:"eitherWay"` // {host}
+	CanTakeBack     string `json:"canTakeBack"`
+	Applications    string `json:"applications"`
+	TakeBack        string `json:"takeBack"`
+	Mismatch        Notice `json:"mismatch"`
+	WrongPassword   Notice `json:"wrongPassword"`
+	WrongEntry      Notice `json:"wrongEntry"`
+	WrongCode       Notice `json:"wrongCode"`
+	WrongAnswer     Notice `json:"wrongAnswer"`
+	Expired         Notice `json:"expired"`
+	NameTaken       Notice `json:"nameTaken"`
+	UnfitPassword   Notice `json:"unfitPassword"`
+	NotSignedIn     Notice `json:"notSignedIn"`
+	NoAccess        Notice `json:"noAccess"`
+	LastTries       Notice `json:"lastTries"` // {n}
+	LockedFor       Notice `json:"lockedFor"` // {n}
+	Locked          Notice `json:"locked"`
+	NoPasskey       Notice `json:"noPasskey"`
+	NoApproval      Notice `json:"noApproval"`
+	NoProvider      Notice `json:"noProvider"`
+	NotLinked       Notice `json:"notLinked"`
+	LinkedElsewhere Notice `json:"linkedElsewhere"`
+	TooLong         Notice `json:"tooLong"`
+	Mail            Notice `json:"mail"`
+	LinkUsed        Notice `json:"linkUsed"`
+	TooManyDevices  Notice `json:"tooManyDevices"`
+	SignedInOther   Notice `json:"signedInOther"` // {name}
+	NoPage          Notice `json:"noPage"`
+	Busy            Notice `json:"busy"`
+	Broken          Notice `json:"broken"`
+	Elsewhere       Notice `json:"elsewhere"`
+	SignedOut       Notice `json:"signedOut"`
+	Idle            Notice `json:"idle"`
+	Resume          Notice `json:"resume"`
+	Done            Notice `json:"done"`
+	NotKept         Notice `json:"notKept"`
+	Saved           Notice `json:"saved"`
+	NotSaved        Notice `json:"notSaved"`
+	Deleted         Notice `json:"deleted"`
+	BadApplication  Notice `json:"badApplication"`
 
 	// Rules are the sentences for policies, by AM's names for them.
 	Rules map[string]string `json:"rules"`

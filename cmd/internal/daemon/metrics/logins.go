@@ -72,13 +72,13 @@ func (c *LoginCounter) Reported(r actors.Report) {
 // reasonOf sums up why journeys fail.
 func reasonOf(cause node.Reason) Reason {
 	switch cause {
-	case node.WrongPassword, node.NoSuchUser, node.WrongCode, node.WrongAnswer, node.NoPasskey:
+	case node.WrongPassword, node.NoSuchUser, node.WrongCode, node.WrongAnswer, node.NoPasskey, node.NoApproval:
 		return Credentials
 	case node.AccountLocked, node.AccountInactive:
 		return Locked
 	case node.Fault:
 		return Fault
-	case node.PasswordExpired, node.NameTaken, node.UnfitPassword, node.Repeated, node.Denied:
+	case node.PasswordExpired, node.NameTaken, node.UnfitPassword, node.Repeated, node.Denied, node.NoProvider, node.NotLinked, node.LinkedElsewhere:
 	}
 	return Other
 }

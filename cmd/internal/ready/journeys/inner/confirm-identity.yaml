@@ -1,7 +1,7 @@
 # Other journeys ask here for a passkey or the password, and for the name only if nobody is known
 journeys:
   ConfirmIdentity:
-    description: Asks for a passkey, or for the password and a code of the authenticator app of who has one.
+    description: Asks for a passkey, or for the password or else an identity provider, and a code of the authenticator app of who has one.
     innerTreeOnly: true
     nodes:
       Do we know who:
@@ -12,7 +12,19 @@ journeys:
         type: WebAuthnAuthenticationNode
         userVerificationRequirement: REQUIRED # a key that is left in a machine is not enough
         isRecoveryCodeAllowed: true
-        then: {success: success, recoveryCode: Recovery code, else: Password}
+        then: {success: success, recoveryCode: Recovery code, else: Has a password}
+      Has a password:
+        type: AttributePresentDecisionNode
+        presentAttribute: password
+        then: {true: Password, false: Has a provider}
+      Has a provider: # which may let anybody in who sits at this browser: so only for who has no other way
+        type: SelectIdPNode
+        offerOnlyExisting: true
+        identityAttribute: userName
+        then: {socialAuthentication: Ask it, localAuthentication: Password}
+      Ask it:
+        type: SocialProviderHandlerNodeV2
+        then: {ACCOUNT_EXISTS: App, else: failure}
       Recovery code:
         type: RecoveryCodeCollectorDecisionNode
         recoveryCodeType: WEB_AUTHN

@@ -1,0 +1,50 @@
+package effect
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"sojourn/actors/journey"
+	"sojourn/actors/node"
+	"sojourn/actors/realm"
+	"sojourn/cts/token"
+)
+
+// onceOnly is a provider that takes a code once. The member that brings it may lose its power then.
+type onceOnly struct {
+	Providers
+
+	secrets []realm.ProviderSecret
+	dies    bool
+}
+
+func (p *onceOnly) Redeem(_ context.Context, r node.Redeem) (node.Vouched, error) {
+	switch p.secrets = append(p.secrets, r.Provider.Secret); {
+	case len(p.secrets) > 1:
+		return node.Vouched{}, errors.New("invalid_grant")
+	case p.dies:
+		panic(errPower)
+	}
+	return node.Vouched{Subject: "1"}, nil
+}
+
+func TestCodeIsRedeemedOnce(t *testing.T) {
+	for _, dies := range []bool{false, true} {
+		store, p, at := &tokens{stored: map[token.ID]token.Token{}}, &onceOnly{dies: dies}, time.Now()
+		redeem := func() (v node.Vouched) {
+			defer func() { _ = recover() }()
+			e := member(t, store, &server{}, at)
+			e.config.Providers, e.config.Value = p, func(string) (string, bool) { return "s3cret", true }
+			proof := node.Redeem{Authorize: node.Authorize{Provider: &realm.IdentityProvider{Name: "p", Secret: "&{esv.secret}"}}, Kind: node.Code, Proof: "c"}
+			v, _ = e.redeem(t.Context(), Once{Journey: journey.ID{1}, Until: at.Add(time.Hour)}, realm.Root, proof)
+			return v
+		}
+		redeem()
+		at = at.Add(time.Minute)
+		if again := redeem(); again.Lost != dies || (again.Subject == "1") == dies || p.secrets[0] != "s3cret" {
+			t.Errorf("the first member dies: %t; another finds %+v, and the provider was sent %q", dies, again, string(p.secrets[0]))
+		}
+	}
+}

@@ -1,0 +1,113 @@
+package effect
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"sojourn/actors/factor"
+	"sojourn/actors/factor/phonetest"
+	"sojourn/actors/journey"
+	"sojourn/actors/node"
+	"sojourn/actors/realm"
+	"sojourn/cts/token"
+)
+
+// pushing is a store with a gateway, and a phone behind that.
+type pushing struct {
+	*Pushes
+
+	t     *testing.T
+	store *tokens
+	phone phonetest.Phone
+	sent  []map[string]string
+}
+
+func newPushing(t *testing.T) *pushing {
+	t.Helper()
+	p := &pushing{t: t, store: &tokens{stored: map[token.ID]token.Token{}}, phone: phonetest.Phone{Mechanism: "m", Secret: []byte(strings.Repeat("p", 32))}}
+	var err error
+	p.Pushes, err = NewPushes(PushesConfig{Tokens: p.store, Key: []byte("key"), Now: time.Now, Rand: zeros{}, Gateway: func(_ context.Context, _ realm.Name, _ string, values map[string]string) error {
+		p.sent = append(p.sent, values)
+		return nil
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// ask is a step of a journey, which draws a challenge.
+func (p *pushing) ask(step uint32, challenge string) node.Pushed {
+	m := factor.Message{User: "ann", Challenge: []byte(challenge), Until: time.Now().Add(time.Hour)}
+	m.Device.Secret = factor.Secret(base64.StdEncoding.EncodeToString(p.phone.Secret))
+	m.Signed = p.phone.Sign(map[string]any{"u": "m", "c": base64.StdEncoding.EncodeToString(m.Challenge)})
+	pushed, err := p.push(p.t.Context(), Once{Journey: journey.ID{1}, Step: step}, realm.Root, m)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return pushed
+}
+
+func (p *pushing) says(in realm.Name, sent map[string]string, more map[string]any) error {
+	post, err := p.phone.Answer(sent["id"], sent["message"], more)
+	if err != nil {
+		return err
+	}
+	return p.Answer(p.t.Context(), in, false, post.MessageID, post.Token)
+}
+
+func TestStepThatIsRunAgainSendsTheSameMessage(t *testing.T) {
+	p := newPushing(t)
+	if first, again := p.ask(1, "one"), p.ask(1, "two"); first.Message.ID != again.Message.ID || len(p.sent) != 2 || p.sent[0]["message"] != p.sent[1]["message"] {
+		t.Errorf("sent: %v", p.sent)
+	}
+	for _, stored := range p.store.stored {
+		if strings.Contains(string(stored.Body), base64.StdEncoding.EncodeToString(p.phone.Secret)) {
+			t.Error("the store has the phone's secret")
+		}
+	}
+}
+
+func TestOneAnswerCounts(t *testing.T) {
+	p := newPushing(t)
+	p.ask(1, "one")
+	if err := p.says("/other", p.sent[0], nil); !errors.Is(err, factor.ErrNotAsked) {
+		t.Errorf("in another realm: %v", err)
+	}
+	p.store.down = true
+	if err := p.says(realm.Root, p.sent[0], nil); err == nil || errors.Is(err, factor.ErrNotAsked) {
+		t.Errorf("while the store is away: %v", err)
+	}
+	p.store.down = false
+	var taken atomic.Int32
+	var all sync.WaitGroup
+	for i := range 20 {
+		all.Go(func() {
+			if p.says(realm.Root, p.sent[0], map[string]any{"n": i}) == nil {
+				taken.Add(1)
+			}
+		})
+	}
+	if all.Wait(); taken.Load() != 1 {
+		t.Errorf("%d answers were taken", taken.Load())
+	}
+}
+
+func TestNobodyIsAskedWithoutEnd(t *testing.T) {
+	p := newPushing(t)
+	for step := range uint32(2 * maxUnapproved) {
+		p.ask(step, "c")
+	}
+	if len(p.sent) != maxUnapproved {
+		t.Fatalf("%d were sent", len(p.sent))
+	}
+	if err := p.says(realm.Root, p.sent[0], nil); err != nil || p.ask(100, "c").Fault != "" {
+		t.Errorf("after an approval: %v, %d sent", err, len(p.sent))
+	}
+}

@@ -1,0 +1,284 @@
+package idp
+
+import (
+	"cmp"
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+
+	"sojourn/actors/node"
+	"sojourn/actors/realm"
+	"sojourn/actors/script"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func newKey() *ecdsa.PrivateKey { return must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
+
+// world answers at addresses, and notes what it was asked there. Nothing leaves the process.
+type world struct {
+	key *ecdsa.PrivateKey
+
+	mu      sync.Mutex
+	answers map[string]any // JSON, an error, or "hang"
+	asked   map[string]script.Request
+}
+
+const office = "https://office.example"
+
+func newWorld() (*world, *Providers) {
+	w := &world{key: newKey(), answers: map[string]any{}, asked: map[string]script.Request{}}
+	for _, issuer := range []string{office, "https://accounts.google.com", "https://appleid.apple.com"} {
+		w.answers[issuer+"/.well-known/openid-configuration"] = map[string]any{
+			"issuer": issuer, "authorization_endpoint": issuer + "/auth", "token_endpoint": issuer + "/token", "jwks_uri": issuer + "/keys",
+		}
+		w.answers[issuer+"/keys"] = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: w.key.Public()}}}
+	}
+	return w, New(Config{Call: w.call, ReturnTo: "https://login.example/return", Now: time.Now})
+}
+
+func (w *world) call(ctx context.Context, r script.Request) (script.Response, error) {
+	at, _, _ := strings.Cut(r.URL, "?")
+	w.mu.Lock()
+	w.asked[at] = r
+	answer, there := w.answers[at]
+	w.mu.Unlock()
+	if err, fails := answer.(error); fails {
+		return script.Response{}, err
+	}
+	if answer == "hang" {
+		<-ctx.Done()
+		return script.Response{}, ctx.Err()
+	}
+	status := map[bool]int{true: 200, false: 404}[there]
+	return script.Response{Status: status, Headers: map[string][]string{"Content-Type": {"application/json"}}, Body: string(must(json.Marshal(answer)))}, nil
+}
+
+// idToken is a good one of an issuer's, but for some claims.
+func idToken(key any, algorithm jose.SignatureAlgorithm, issuer string, but map[string]any) string {
+	claims := map[string]any{"iss": issuer, "sub": "1", "aud": "shop", "nonce": "n", "exp": time.Now().Add(time.Hour).Unix()}
+	maps.Copy(claims, but)
+	return must(jwt.Signed(must(jose.NewSigner(jose.SigningKey{Algorithm: algorithm, Key: key}, nil))).Claims(claims).Serialize())
+}
+
+func (w *world) gives(issuer string, claims map[string]any) {
+	w.answers[issuer+"/token"] = map[string]any{"access_token": "a", "id_token": idToken(w.key, jose.ES256, issuer, claims)}
+}
+
+func provider(typ, more string) *realm.IdentityProvider {
+	return must(realm.DecodeIdentityProvider("p", fmt.Appendf(nil, `{"_type":{"_id":%q},"clientId":"shop","clientSecret":"s3cret"%s}`, typ, more)))
+}
+
+func code(p *realm.IdentityProvider) node.Redeem {
+	return node.Redeem{Authorize: node.Authorize{Provider: p, State: "s", Nonce: "n", Verifier: "v"}, Kind: node.Code, Proof: "c"}
+}
+
+func TestAuthorize(t *testing.T) {
+	_, all := newWorld()
+	got := must(all.Authorize(t.Context(), code(provider(realm.TypeOIDC, `,"issuer":"`+office+`","acrValues":["a","b"]`)).Authorize))
+	want := office + "/auth?acr_values=a+b&client_id=shop&code_challenge=TJRIXgwhrmxBzh3-e2v6zupato5AokdvUCCOUm9QYIA&code_challenge_method=S256&nonce=n" +
+		"&redirect_uri=https%3A%2F%2Flogin.example%2Freturn&response_type=code&scope=openid+profile+email&state=s"
+	if got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestIDTokens(t *testing.T) {
+	for name, tt := range map[string]struct {
+		claims map[string]any
+		spoil  func(*world, *node.Redeem)
+		want   string
+	}{
+		"a good one":          {},
+		"a clock that is off": {claims: map[string]any{"exp": time.Now().Add(-time.Second).Unix()}},
+		"an old one":          {claims: map[string]any{"exp": time.Now().Add(-time.Hour).Unix()}, want: "expired"},
+		"another nonce":       {claims: map[string]any{"nonce": "other"}, want: "nonce of another login"},
+		"no nonce":            {claims: map[string]any{"nonce": nil}, want: "nonce of another login"},
+		"another issuer":      {claims: map[string]any{"iss": "https://other.example"}, want: "different provider"},
+		"another audience":    {claims: map[string]any{"aud": "other"}, want: "audience"},
+		"for another party":   {claims: map[string]any{"aud": []string{"shop", "other"}, "azp": "other"}, want: "another application"},
+		"nobody":              {claims: map[string]any{"sub": ""}, want: `has no "sub"`},
+		"another key": {want: "signature", spoil: func(w *world, _ *node.Redeem) {
+			w.key = newKey()
+			w.gives(office, nil)
+		}},
+		"signed with a shared key": {want: "HS256", spoil: func(_ *world, r *node.Redeem) {
+			r.Kind, r.Proof = node.IDToken, idToken([]byte(strings.Repeat("s", 32)), jose.HS256, office, nil)
+		}},
+		"an application's": {spoil: func(w *world, r *node.Redeem) {
+			r.Kind, r.Proof = node.IDToken, idToken(w.key, jose.ES256, office, nil)
+		}},
+		"an access token alone":  {want: "proves nothing", spoil: func(_ *world, r *node.Redeem) { r.Kind = node.AccessToken }},
+		"none":                   {want: "there is none", spoil: func(w *world, _ *node.Redeem) { w.answers[office+"/token"] = map[string]any{"access_token": "a"} }},
+		"sent back by another":   {want: "sent back by", spoil: func(_ *world, r *node.Redeem) { r.Issuer = "https://other.example" }},
+		"a code that is refused": {want: "status 404", spoil: func(w *world, _ *node.Redeem) { delete(w.answers, office+"/token") }},
+		"a profile of another": {want: "another one than", spoil: func(w *world, r *node.Redeem) {
+			r.Provider.UserInfo, w.answers[office+"/me"] = office+"/me", map[string]any{"sub": "2"}
+		}},
+		"a discovery of another": {want: "it is set up as", spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer = office + "/" }},
+		"one of several issuers": {claims: map[string]any{"iss": office + "/7"}, spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer, r.Provider.Issuers = office+`/\d`, true }},
+		"none of them": {claims: map[string]any{"iss": office + "/7.example"}, want: "its issuer is", spoil: func(_ *world, r *node.Redeem) {
+			r.Provider.Issuer, r.Provider.Issuers = office+`/\d`, true
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, all := newWorld()
+			w.gives(office, tt.claims)
+			r := code(provider(realm.TypeOIDC, `,"issuer":"`+office+`"`))
+			if tt.spoil != nil {
+				tt.spoil(w, &r)
+			}
+			v, err := all.Redeem(t.Context(), r)
+			if said := fmt.Sprint(err); tt.want == "" && v.Subject != "1" || tt.want != "" && (v.Subject != "" || !strings.Contains(said, tt.want)) || strings.Contains(said, "s3cret") {
+				t.Errorf("%q, %v", v.Subject, err)
+			}
+		})
+	}
+}
+
+// Each template finds what its provider's documentation has.
+func TestTemplates(t *testing.T) {
+	const graph, github = "https://graph.microsoft.com/v1.0/me", "https://api.github.com/user"
+	tenant, tenantTokens := realm.MicrosoftTenant("t1")
+	for name, tt := range map[string]struct {
+		typ, more, user string
+		claims, answers map[string]any
+		want            string
+	}{
+		"Google": {
+			typ: realm.TypeGoogle, claims: map[string]any{"email": "a@example.com", "email_verified": true, "given_name": "Ann"},
+			want: "email:a@example.com givenName:Ann id:1 username:a@example.com",
+		},
+		"an address that is not verified": {typ: realm.TypeGoogle, claims: map[string]any{"email": "a@example.com", "email_verified": false}, want: "id:1"},
+		"Apple, where a browser brings the name and nothing else": {
+			typ: realm.TypeApple, claims: map[string]any{"email": "a@example.com", "email_verified": "true"}, user: `{"name":{"lastName":"Lee"},"email":"b@example.com"}`,
+			want: "email:a@example.com familyName:Lee id:1 username:a@example.com",
+		},
+		"any tenant at Microsoft": {typ: realm.TypeMicrosoft, answers: map[string]any{graph: map[string]any{"id": "1", "mail": "a@example.com", "surname": "Lee"}}, want: "familyName:Lee id:1"},
+		"one tenant": {
+			typ: realm.TypeMicrosoft, more: fmt.Sprintf(`,"authorizationEndpoint":%q,"tokenEndpoint":%q`, tenant, tenantTokens),
+			answers: map[string]any{graph: map[string]any{"id": "1", "mail": "a@example.com"}}, want: "email:a@example.com id:1 username:a@example.com",
+		},
+		"GitHub, whose ids are numbers": {typ: realm.TypeGitHub, want: "email:a@example.com id:9007199254740993 username:a@example.com", answers: map[string]any{
+			github:             json.RawMessage(`{"id":9007199254740993,"login":"ann","email":null}`),
+			github + "/emails": json.RawMessage(`[{"email":"b@example.com","verified":true},{"email":"a@example.com","primary":true,"verified":true}]`),
+		}},
+		"Facebook": {typ: realm.TypeFacebook, want: "givenName:Ann id:1 photoUrl:https://p", answers: map[string]any{
+			"https://graph.facebook.com/me": json.RawMessage(`{"id":"1","first_name":"Ann","picture":{"data":{"url":"https://p"}}}`),
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, all := newWorld()
+			r := code(provider(tt.typ, tt.more))
+			r.User, w.answers[r.Provider.Token] = tt.user, map[string]any{"access_token": "a"}
+			w.gives(r.Provider.Issuer, tt.claims)
+			maps.Copy(w.answers, tt.answers)
+			v, err := all.Redeem(t.Context(), r)
+			if got := fmt.Sprint(v.Profile); err != nil || got != "map["+tt.want+"]" {
+				t.Errorf("%s, %v", got, err)
+			}
+			sent := must(url.ParseQuery(w.asked[cmp.Or(r.Provider.Token, r.Provider.Issuer+"/token")].Body))
+			if sent.Get("code_verifier") != "v" || sent.Get("client_secret") != "s3cret" || sent.Get("redirect_uri") != "https://login.example/return" {
+				t.Errorf("it was sent %v", sent)
+			}
+		})
+	}
+}
+
+func TestAppleSecret(t *testing.T) {
+	w, all := newWorld()
+	key, r := newKey(), code(provider(realm.TypeApple, `,"teamId":"T","keyId":"K"`))
+	w.gives(r.Provider.Issuer, nil)
+	if _, err := all.Redeem(t.Context(), r); err == nil || !strings.Contains(err.Error(), ".p8") {
+		t.Errorf("without a key: %v", err)
+	}
+	r.Provider.Secret = realm.ProviderSecret(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))}))
+	must(all.Redeem(t.Context(), r))
+	secret := must(jwt.ParseSigned(must(url.ParseQuery(w.asked[r.Provider.Issuer+"/token"].Body)).Get("client_secret"), []jose.SignatureAlgorithm{jose.ES256}))
+	var said jwt.Claims
+	err := errors.Join(secret.Claims(key.Public(), &said), said.Validate(jwt.Expected{Issuer: "T", Subject: "shop", AnyAudience: jwt.Audience{r.Provider.Issuer}}))
+	if err != nil || secret.Headers[0].KeyID != "K" {
+		t.Errorf("%+v, %v", said, err)
+	}
+}
+
+func TestAccessTokensOfOthers(t *testing.T) {
+	for app, takes := range map[string]bool{"shop": true, "game": false} {
+		w, all := newWorld()
+		r := code(provider(realm.TypeFacebook, ""))
+		r.Kind = node.AccessToken
+		w.answers[r.Provider.Introspection] = map[string]any{"data": map[string]any{"app_id": app, "is_valid": true}}
+		w.answers["https://graph.facebook.com/me"] = map[string]any{"id": "1"}
+		if _, err := all.Redeem(t.Context(), r); (err == nil) != takes {
+			t.Errorf("one of %s: %v", app, err)
+		}
+	}
+}
+
+// Those who wait for a provider are bounded in number and time, and others do not wait at all.
+func TestHanging(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, all := newWorld()
+		hangs, other := code(provider(realm.TypeOIDC, `,"issuer":"`+office+`"`)), code(provider(realm.TypeGoogle, ""))
+		w.answers[office+"/token"] = "hang"
+		w.gives(other.Provider.Issuer, nil)
+		began := time.Now()
+		var waiting sync.WaitGroup
+		for range maxWaiting {
+			waiting.Go(func() {
+				if _, err := all.Redeem(t.Context(), hangs); err == nil || time.Since(began) != patience {
+					t.Errorf("after %v: %v", time.Since(began), err)
+				}
+			})
+		}
+		synctest.Wait()
+		_, full := all.Redeem(t.Context(), hangs)
+		if _, err := all.Redeem(t.Context(), other); err != nil || full == nil || time.Since(began) != 0 {
+			t.Errorf("after %v one more: %v; at another provider: %v", time.Since(began), full, err)
+		}
+		waiting.Wait()
+		w.gives(office, nil)
+		must(all.Redeem(t.Context(), hangs))
+
+		time.Sleep(2 * keptFor)
+		w.answers[office+"/.well-known/openid-configuration"] = errors.New("away")
+		if _, err := all.Authorize(t.Context(), hangs.Authorize); err != nil {
+			t.Errorf("what its discovery has said does not hold while that is away: %v", err)
+		}
+	})
+}
+
+func FuzzProfile(f *testing.F) {
+	f.Add(`{"sub":1,"email":"a@b","email_verified":false,"address":{"country":"DE"}}`, `{"name":{"firstName":"A"}}`)
+	f.Fuzz(func(t *testing.T, text, user string) {
+		var claims map[string]any
+		if json.Unmarshal([]byte(text), &claims) != nil {
+			return
+		}
+		v, _ := Vouch(node.Redeem{Authorize: node.Authorize{Provider: provider(realm.TypeApple, "")}, User: user}, claims)
+		if claims[claimVerified] == false && (v.Profile[claimEmail] != nil || v.Raw[claimEmail] != nil) {
+			t.Errorf("%v", v.Profile)
+		}
+	})
+}

@@ -1,0 +1,150 @@
+package nodes_test
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/url"
+	"strings"
+
+	"sojourn/actors/callback"
+	"sojourn/actors/factor"
+	"sojourn/actors/factor/phonetest"
+	"sojourn/actors/idp"
+	"sojourn/actors/node"
+	"sojourn/actors/realm"
+	"sojourn/actors/script"
+)
+
+// The commands of transcripts for identity providers and phones are
+//
+//	providers NAME...         those of the realm; "off" is disabled, and "scripted" has a script
+//	authorized [FAULT]        the address of a provider
+//	back [QUERY]              comes back from there with a code and the state, unless QUERY has others
+//	vouched JSON|lost|FAULT   the claims that a code was good for
+//	program                   a script that was looked for
+//	transformed JSON          what a script has made of a profile
+//	pushed [FAULT]            a message is kept, and sent
+//	asked NUMBER|-            a message waits for the user's phone since an earlier node
+//	phone scan|approve|deny|NUMBER|silent|forgotten   what has come of the message
+
+// storedPhone is the user's, as an account has it.
+const storedPhone = `{"uuid":"p1","deviceName":"Pixel","sharedSecret":"cHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHA=","deviceMechanismUID":"m1","deviceId":"a1","issuer":"Shop"}`
+
+func providersOf(names ...string) (all realm.IdentityProviders) {
+	for _, name := range names {
+		p := realm.ProviderTemplate(realm.TypeGoogle)
+		p.Name, p.ClientID, p.Discovery, p.Disabled, p.Look = name, "shop", "https://provider.example/", name == "off", nil
+		if name == "scripted" {
+			p.Script = "s1"
+		}
+		all = append(all, &p)
+	}
+	return all
+}
+
+func authorized(a node.Authorize) node.Authorization {
+	return node.Authorization{URL: "https://provider.example/?" + url.Values{"state": {a.State}, "nonce": {a.Nonce}}.Encode()}
+}
+
+// cameBack are the parameters by which somebody does, from where a page leads.
+func cameBack(asked []callback.Callback) url.Values {
+	for _, c := range asked {
+		address, _ := c.Out("redirectUrl").(string)
+		if to, err := url.Parse(address); err == nil && address != "" {
+			return url.Values{"state": to.Query()["state"], "code": {"a-code"}}
+		}
+	}
+	return url.Values{}
+}
+
+func (p *player) back(query string) {
+	sent := cameBack(p.asked)
+	others, err := url.ParseQuery(query)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	maps.Copy(sent, others)
+	p.request.Parameters, p.answers, p.brought = sent, []callback.Answer{{Type: callback.Redirect}}, nil
+}
+
+// ask is what a Push Sender would have left.
+func (p *player) ask(number string) {
+	p.message = factor.Message{ID: "AUTHENTICATE:1", User: "demo", Challenge: []byte("c"), Number: strings.Trim(number, "-"), Until: p.now.Add(p.duration("2m"))}
+	p.decode(storedPhone, &p.message.Device)
+	var err error
+	if p.message.Signed, err = p.message.Device.Sign(map[string]string{"u": "m1", "c": base64.StdEncoding.EncodeToString(p.message.Challenge)}); err != nil {
+		p.t.Fatal(err)
+	}
+	p.add(&p.state.Shared, `{"username":"demo","pushMessageId":"AUTHENTICATE:1"}`)
+	if p.message.Number != "" {
+		p.add(&p.state.Shared, compact(map[string]string{"pushNumberChallengeKey": number}))
+	}
+}
+
+// elsewhere is what one of these commands says that an effect brings, nil for another command.
+func (p *player) elsewhere(name, rest string) any {
+	switch name {
+	case "authorized":
+		if rest != "" {
+			return node.Authorization{Fault: rest}
+		}
+		return authorized(p.last.(node.Authorize))
+	case "vouched":
+		var claims map[string]any
+		if json.Unmarshal([]byte(rest), &claims) != nil {
+			return node.Vouched{Fault: rest, Lost: rest == "lost"}
+		}
+		vouched, err := idp.Vouch(p.last.(node.Redeem), claims)
+		if err != nil {
+			p.t.Fatal(err)
+		}
+		vouched.Tokens = map[string]string{node.AccessToken: "a-token"}
+		return vouched
+	case "program":
+		return script.Resolved{Program: &script.Program{Name: "S"}}
+	case "transformed":
+		w := p.last.(node.RunScript).World
+		return node.Scripted{Result: script.Result{Config: json.RawMessage(rest), Shared: w.Shared, Transient: w.Transient, Secure: w.Secure}}
+	case "pushed":
+		p.message = p.last.(node.Push).Message
+		p.message.ID = map[bool]string{true: "REGISTER:1", false: "AUTHENTICATE:1"}[p.message.Registers]
+		if p.message.Signed != "" {
+			claims, err := userPhone().Read(p.message.Signed)
+			p.said = fmt.Sprintf("the phone reads %s, %v\n", compact(claims), err)
+		}
+		return node.Pushed{Message: p.message, Endpoint: "https://login.example/push", Fault: rest}
+	case "phone":
+		return node.Pushed{Message: p.phone(rest)}
+	}
+	return nil
+}
+
+func userPhone() phonetest.Phone {
+	return phonetest.Phone{Mechanism: "m1", Secret: []byte(strings.Repeat("p", 32))}
+}
+
+func (p *player) phone(does string) factor.Message {
+	var post phonetest.Post
+	var err error
+	switch does {
+	case "silent":
+		return p.message
+	case "forgotten":
+		return factor.Message{}
+	case "scan", "scan nowhere":
+		for _, c := range p.asked {
+			if code, _ := c.Out("value").(string); code != "" {
+				_, post, err = phonetest.Scan(code, map[string]string{"scan": "a1"}[does])
+			}
+		}
+	default:
+		post, err = userPhone().Answer(p.message.ID, p.message.Signed, map[string]any{"deny": does == "deny", "challengeResponse": does})
+	}
+	answered, refused := p.message.Answered(post.Token, p.now)
+	if err != nil || answered.Answer == "" {
+		p.t.Fatalf("the phone cannot %s: %v, %v", does, err, refused)
+	}
+	return answered
+}

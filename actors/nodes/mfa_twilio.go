@@ -1,0 +1,214 @@
+package nodes
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"sojourn/actors/callback"
+	"sojourn/actors/node"
+	"sojourn/actors/script"
+	"sojourn/actors/tree"
+)
+
+// Twilio's nodes for its service Verify, which makes a code, sends it and judges it. Their first generation has no
+// identifierSharedState, and no outcome for errors.
+
+const (
+	// keyVerification has where a code that was sent is judged, and the login for that: the node that asks for it is
+	// told neither.
+	keyVerification = "twilioVerification"
+	// keyRecipient is where the number or address stands unless a node says otherwise.
+	keyRecipient = "userIdentifier"
+
+	twilioTime               = 8 * time.Second
+	twilioError tree.Outcome = "error"
+)
+
+// twilio is what its nodes have in common.
+type twilio struct {
+	key   string
+	newer bool
+}
+
+func twilioOf(c *node.Config) twilio {
+	key := c.Text("identifierSharedState", "Identifier Shared State")
+	return twilio{cmp.Or(key, keyRecipient), key != ""}
+}
+
+// post returns the status of a verification, which is empty for one that is not there any more.
+func (twilio) post(c *node.Context, address, login string, form url.Values) (status string, err error) {
+	got := node.Do(c, node.CallServer{Time: twilioTime, Once: true, Request: script.Request{
+		Method: "POST", URL: address, Body: form.Encode(),
+		Headers: map[string][]string{"Authorization": {"Basic " + login}, "Content-Type": {"application/x-www-form-urlencoded"}},
+	}})
+	var said struct {
+		Status any `json:"status"`
+		Code   int `json:"code"`
+	}
+	unread := json.Unmarshal([]byte(got.Answer.Body), &said)
+	status, _ = said.Status.(string)
+	switch {
+	case got.Fault != "":
+		return "", fmt.Errorf("ask Twilio: %s", got.Fault)
+	case form.Has("Code") && (got.Answer.Status == 404 || got.Answer.Status == 429): // used, old, or tried too often
+		return "", nil
+	case got.Answer.Status/100 != 2 || unread != nil:
+		return "", fmt.Errorf("ask Twilio: status %d, its error %d", got.Answer.Status, said.Code)
+	}
+	return status, nil
+}
+
+func (n twilio) fail(c *node.Context, err error) (node.Action, error) {
+	if !n.newer {
+		return nil, err
+	}
+	c.Reason = err.Error()
+	return node.Goto(twilioError), nil
+}
+
+// twilioSender has a code sent.
+type twilioSender struct {
+	twilio
+
+	service, login, channel string
+	asks                    bool
+}
+
+func twilioSenderType() node.Type {
+	return node.Type{
+		Name:  "VerifyAuthSenderNode",
+		Title: "Twilio Verify Sender",
+		New: func(c *node.Config) (node.Node, error) {
+			login := c.Text("accountSID", "Account SID", node.Required) + ":" + c.Text("authToken", "Authentication Token")
+			n := twilioSender{
+				service: strings.TrimSuffix(c.Text("url", "Services", node.Default("https://verify.twilio.com/v2/Services")), "/") + "/" +
+					url.PathEscape(c.Text("serviceSID", "Service SID", node.Required)),
+				login:   base64.StdEncoding.EncodeToString([]byte(login)),
+				channel: strings.ToLower(c.Text("channel", "Channel", node.Default("SMS"), node.OneOf("SMS", "CALL", "EMAIL", "WHATSAPP"))),
+				asks:    c.Flag("requestIdentifier", "Request Identifier"),
+				twilio:  twilioOf(c),
+			}
+			if c.Reads(n.key); n.newer {
+				c.Leaves(node.True, twilioError)
+			}
+			return n, nil
+		},
+	}
+}
+
+func (n twilioSender) Process(c *node.Context) (node.Action, error) {
+	to, prompt := c.State.Text(n.key), "Telephone Number"
+	if to == "" && len(c.Answers) > 0 {
+		var err error
+		if to, err = c.Answer(0).Text(0); err != nil {
+			return nil, err
+		}
+	}
+	if n.channel == "email" {
+		to, prompt = strings.TrimSpace(to), "Email Address"
+	} else if to = strings.Map(digit, to); to != "" {
+		to = "+" + to
+	}
+	switch {
+	case to == "" && n.asks:
+		return node.Ask{Callbacks: []callback.Callback{callback.NewName(prompt, "")}}, nil
+	case to == "":
+		return n.fail(c, fmt.Errorf("%w: %s", node.ErrMissingInput, n.key))
+	}
+	if _, err := n.post(c, n.service+"/Verifications", n.login, url.Values{"To": {to}, "Channel": {n.channel}}); err != nil {
+		return n.fail(c, err)
+	}
+	c.State.PutShared(n.key, to)
+	c.State.PutTransient(keyVerification, n.login+" "+n.service)
+	if n.newer {
+		return node.Goto(node.True), nil
+	}
+	return node.Goto(node.Next), nil
+}
+
+func digit(r rune) rune {
+	if r < '0' || r > '9' {
+		return -1
+	}
+	return r
+}
+
+// twilioCollector asks for the code.
+type twilioCollector struct {
+	twilio
+
+	hidden bool
+}
+
+func twilioCollectorType() node.Type {
+	return node.Type{
+		Name:     "VerifyAuthCollectorDecisionNode",
+		Title:    "Twilio Verify Collector Decision",
+		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "Twilio does not take the code"}},
+		New: func(c *node.Config) (node.Node, error) {
+			n := twilioCollector{hidden: c.Flag("hideCode", "Hide Code", node.Default(true)), twilio: twilioOf(c)}
+			c.Reads(n.key, keyVerification)
+			if c.Leaves(node.True, node.False); n.newer {
+				c.Leaves(twilioError)
+			}
+			return n, nil
+		},
+	}
+}
+
+func (n twilioCollector) Process(c *node.Context) (node.Action, error) {
+	login, service, sent := strings.Cut(c.State.Text(keyVerification), " ")
+	if !sent {
+		return n.fail(c, fmt.Errorf("%w: %s", node.ErrMissingInput, keyVerification))
+	}
+	code := ""
+	if len(c.Answers) > 0 {
+		var err error
+		if code, err = c.Answer(0).Text(0); err != nil {
+			return nil, err
+		}
+	}
+	switch code = strings.Join(strings.Fields(code), ""); {
+	case code == "" && n.hidden:
+		return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("One Time Password")}}, nil
+	case code == "":
+		return node.Ask{Callbacks: []callback.Callback{callback.NewName("One Time Password", "")}}, nil
+	case len(code) < 4 || len(code) > 10: // which Twilio would call an error
+		return node.Goto(node.False), nil
+	}
+	status, err := n.post(c, service+"/VerificationCheck", login, url.Values{"To": {c.State.Text(n.key)}, "Code": {code}})
+	if err != nil {
+		return n.fail(c, err)
+	}
+	return node.Truth(status == "approved"), nil
+}
+
+// twilioRecipient takes the number or address from the user's account.
+type twilioRecipient struct{ attribute, key string }
+
+func twilioRecipientType() node.Type {
+	return node.Type{
+		Name:  "VerifyAuthIdentifierNode",
+		Title: "Twilio Verify Identifier",
+		New: func(c *node.Config) (node.Node, error) {
+			c.Reads(node.KeyUsername)
+			c.Leaves(node.True, node.False, twilioError)
+			return twilioRecipient{c.Text("identifierAttribute", "Identifier Attribute", node.Default("telephoneNumber")), twilioOf(c).key}, nil
+		},
+	}
+}
+
+func (n twilioRecipient) Process(c *node.Context) (node.Action, error) {
+	found := node.Do(c, node.Lookup{User: c.User()})
+	to := firstOf(found.Identity, n.attribute)
+	if !found.OK {
+		return node.Goto(twilioError), nil
+	}
+	c.State.PutShared(n.key, to)
+	return node.Truth(to != ""), nil
+}

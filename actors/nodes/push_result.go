@@ -1,0 +1,110 @@
+package nodes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"sojourn/actors/callback"
+	"sojourn/actors/factor"
+	"sojourn/actors/identity"
+	"sojourn/actors/node"
+	"sojourn/actors/tree"
+)
+
+// Outcomes of a Push Result Verifier.
+const (
+	pushApproved tree.Outcome = "TRUE"
+	pushDenied   tree.Outcome = "FALSE"
+	pushExpired  tree.Outcome = "EXPIRED"
+	pushWaiting  tree.Outcome = "WAITING"
+)
+
+// pushResult looks whether the phone has answered. An answer is good for the journey that has asked, once.
+type pushResult struct{}
+
+func pushResultType() node.Type {
+	return node.Type{
+		Name:   "PushResultVerifierNode",
+		Title:  "Push Result Verifier Node",
+		Proves: []tree.Outcome{pushApproved},
+		Refusals: node.Refusals{
+			pushDenied:  {Reason: node.NoApproval, Text: "the login was denied at the phone, or the wrong number chosen"},
+			pushExpired: {Reason: node.NoApproval, Text: "the phone has not answered in time"},
+		},
+		New: func(c *node.Config) (node.Node, error) {
+			c.Reads(node.KeyUsername, keyPush)
+			c.Leaves(pushApproved, pushDenied, pushExpired, pushWaiting)
+			return pushResult{}, nil
+		},
+	}
+}
+
+func (pushResult) Process(c *node.Context) (node.Action, error) {
+	id := c.State.Text(keyPush)
+	if id == "" {
+		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyPush)
+	}
+	m, waits := answerTo(c, id)
+	if waits {
+		return node.Goto(pushWaiting), nil
+	}
+	c.State.Remove(keyPush)
+	c.State.Remove(keyPushNumber)
+	switch {
+	case m.Answer == "":
+		return node.Goto(pushExpired), nil
+	case !m.Approved || m.Registers:
+		return node.Goto(pushDenied), nil
+	}
+	found := node.Do(c, node.Lookup{User: c.User()})
+	if !identity.Same(found.Identity.Name, m.User) || !slices.ContainsFunc(factor.Of(found.Identity, factor.Push), m.Device.Replaces) {
+		c.Reason = "the phone that has approved is not the user's, or not any more"
+		return node.Goto(pushDenied), nil
+	}
+	identify(c, found.Identity, found.UniversalID)
+	c.State.PutShared(keyPushContent, m.Said)
+	c.Ending.AddNodeType("AuthenticatorPush")
+	return node.Goto(pushApproved), noteUse(c, found.Identity, factor.Push, m.Device)
+}
+
+// pushWait is a Polling Wait that shows the number to choose at the phone. Who comes early after the phone has
+// answered need not wait on.
+type pushWait struct {
+	pollingWait
+
+	numberText map[string]string
+}
+
+func pushWaitType() node.Type {
+	return node.Type{
+		Name:  "PushWaitNode",
+		Title: "Push Wait Node",
+		New: func(c *node.Config) (node.Node, error) {
+			n := pushWait{pollingWait: pollingWait{exitable: true}}
+			n.seconds = c.Whole("secondsToWait", "Seconds To Wait", node.Default(5))
+			n.waitText = c.Dict("waitingMessage", "Waiting Message")
+			n.numberText = c.Dict("challengeMessage", "Push Challenge Message")
+			n.exitText = c.Dict("exitMessage", "Exit Message")
+			c.Reads(string(c.ID)+waitEnd, string(c.ID)+waitEarly, keyPush, keyPushNumber)
+			c.Leaves(waitDone, waitExited)
+			return n, nil
+		},
+	}
+}
+
+func (n pushWait) Process(c *node.Context) (node.Action, error) {
+	action, err := n.pollingWait.Process(c)
+	ask, asks := action.(node.Ask)
+	if !asks {
+		return action, err
+	}
+	if id := c.State.Text(keyPush); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Last: true}).Message.Answer != "" {
+		return n.leave(c, waitDone), nil
+	}
+	if number := c.State.Text(keyPushNumber); number != "" {
+		text := strings.ReplaceAll(c.Localise(n.numberText, "Choose this number in the app on your phone"), "{{challenge}}", number)
+		ask.Callbacks = []callback.Callback{n.waiting(text), callback.NewHiddenValue("pushChallengeNumber", number), ask.Callbacks[1]}
+	}
+	return ask, nil
+}

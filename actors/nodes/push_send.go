@@ -1,0 +1,177 @@
+package nodes
+
+import (
+	"encoding/base64"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"sojourn/actors/factor"
+	"sojourn/actors/identity"
+	"sojourn/actors/node"
+	"sojourn/actors/tree"
+)
+
+// Keys of the state that the nodes for push share with each other, and with scripts.
+const (
+	keyPush        = "pushMessageId"
+	keyPushNumber  = "pushNumberChallengeKey"
+	keyPushPhone   = "pushMechanismUid"
+	keyPushContent = "pushContent"
+	keyPushFailure = "PushAuthFailureReason"
+)
+
+// Outcomes of a Push Sender.
+const (
+	pushSent    tree.Outcome = "SENT"
+	noPhone     tree.Outcome = "NOT_REGISTERED"
+	pushSkipped tree.Outcome = "SKIPPED"
+)
+
+// maxPayload bounds what a message has of the state, in bytes: the services of Apple and Google take 4 KiB in all.
+const maxPayload = 3 << 10
+
+// pushSender asks the user's phone to approve the login. A user without a phone and an unknown one have the same outcome.
+type pushSender struct {
+	timeout                      time.Duration
+	text                         map[string]string
+	mandatory, context, captures bool
+	payload                      []string
+	kind                         string
+}
+
+func pushSenderType() node.Type {
+	return node.Type{
+		Name:     "PushAuthenticationSenderNode",
+		Title:    "Push Sender",
+		Refusals: node.Refusals{noPhone: {Text: "the user has no phone for push"}},
+		New: func(c *node.Config) (node.Node, error) {
+			n := pushSender{
+				timeout:   time.Duration(min(c.Whole("messageTimeout", "Message Timeout", node.Default(120_000), node.AtLeast(1)), int(maxPushTime/time.Millisecond))) * time.Millisecond,
+				text:      c.Dict("userMessage", "User Message"),
+				mandatory: c.Flag("mandatory", "Remove 'skip' option"),
+				context:   c.Flag("contextInfo", "Share Context info"),
+				payload:   c.List("customPayload", "Custom Payload Attributes"),
+				kind:      strings.ToLower(c.Text("pushType", "Push Type", node.Default("DEFAULT"), node.OneOf("DEFAULT", "CHALLENGE", "BIOMETRIC"))),
+				captures:  c.Flag("captureFailure", "Capture failure"),
+			}
+			c.Reads(append([]string{node.KeyUsername, keyPush, keyDeviceProfile}, n.payload...)...)
+			if c.Leaves(pushSent, noPhone); !n.mandatory {
+				c.Leaves(pushSkipped)
+			}
+			if n.captures {
+				c.Leaves(failure)
+			}
+			return n, nil
+		},
+	}
+}
+
+func (n pushSender) Process(c *node.Context) (node.Action, error) {
+	switch {
+	case c.User() == "":
+		return n.fail(c, "MISSING_USERNAME", errNobody)
+	case c.State.Has(keyPush):
+		return n.fail(c, "SENDER_ALREADY_USED", errors.New("a message was sent before, and no Push Result Verifier has seen its end"))
+	}
+	who := node.Do(c, node.Lookup{User: c.User()}).Identity
+	phones, err := devicesOf(who, factor.Push)
+	switch {
+	case err != nil:
+		return nil, err
+	case !n.mandatory && firstOf(who, factor.Push.Choice()) == factor.Declined:
+		return node.Goto(pushSkipped), nil
+	case len(phones) == 0:
+		c.State.PutShared(keyMethod, "push")
+		return node.Goto(noPhone), nil
+	}
+	m, err := n.message(c, who, phones[0])
+	if err != nil {
+		return n.fail(c, "TRANSMISSION_FAILURE", err)
+	}
+	pushed := node.Do(c, node.Push{Message: m})
+	if m = pushed.Message; pushed.Fault != "" || m.ID == "" {
+		return n.fail(c, "TRANSMISSION_FAILURE", errors.New("no message was sent to the phone: "+pushed.Fault))
+	}
+	c.State.PutShared(keyPush, m.ID)
+	c.State.PutShared(keyPushPhone, m.Device.Member(factor.MechanismID))
+	if c.State.Remove(keyPushNumber); m.Number != "" {
+		c.State.PutShared(keyPushNumber, m.Number)
+	}
+	return node.Goto(pushSent), nil
+}
+
+func (n pushSender) fail(c *node.Context, word string, err error) (node.Action, error) {
+	if !n.captures {
+		return nil, err
+	}
+	c.Reason = err.Error()
+	c.State.PutShared(keyPushFailure, word)
+	return node.Goto(failure), nil
+}
+
+// message is what a phone is asked. Its claims have AM's letters, and are all texts.
+func (n pushSender) message(c *node.Context, who identity.Identity, phone factor.Device) (m factor.Message, err error) {
+	phone.RecoveryCodes = nil
+	m = factor.Message{User: who.Name, Device: phone, Until: c.Now.Add(n.timeout)}
+	m.Text = strings.NewReplacer("{{user}}", who.Name, "{{issuer}}", phone.Member(factor.Issuer)).
+		Replace(c.Localise(n.text, "Login attempt from {{user}} at {{issuer}}"))
+	if m.Challenge, err = draw(c, 32, "a challenge"); err != nil {
+		return m, err
+	}
+	payload := map[string]any{}
+	for _, key := range n.payload {
+		if c.State.Has(key) {
+			payload[key] = c.State.Get(key)
+		}
+	}
+	claims := map[string]string{
+		"u": phone.Member(factor.MechanismID), "d": who.Name, "m": m.Text, "k": n.kind, "p": literal(payload),
+		"c": base64.StdEncoding.EncodeToString(m.Challenge), "l": base64.StdEncoding.EncodeToString([]byte(balancerCookie(c))),
+		"i": strconv.FormatInt(c.Now.UnixMilli(), 10), "t": strconv.Itoa(int(n.timeout / time.Second)),
+	}
+	if len(claims["p"]) > maxPayload {
+		return m, errors.New("customPayload: more than 3 KiB")
+	}
+	if n.context {
+		claims["x"] = literal(contextOf(c))
+	}
+	if n.kind == "challenge" {
+		numbers, err := drawNumbers(c)
+		if err != nil {
+			return m, err
+		}
+		m.Number = numbers[0]
+		slices.Sort(numbers) // so its place tells nothing
+		claims["n"] = strings.Join(numbers, ",")
+	}
+	m.Signed, err = phone.Sign(claims)
+	return m, err
+}
+
+// contextOf tells a phone's owner who is asking.
+func contextOf(c *node.Context) map[string]any {
+	agent := strings.Join(c.Request.Headers["User-Agent"], " ")
+	told := map[string]any{"remoteIp": c.Request.ClientIP, "userAgent": strings.ToValidUTF8(agent[:min(len(agent), 256)], "")}
+	profile, _ := collectedProfile(c) // there need be none
+	if at, known := profile.Place(); known {
+		told["location"] = map[string]any{"latitude": at.Latitude, "longitude": at.Longitude}
+	}
+	return told
+}
+
+// drawNumbers are three different ones of two digits.
+func drawNumbers(c *node.Context) (numbers []string, err error) {
+	for len(numbers) < 3 {
+		drawn, err := draw(c, 1, "a number")
+		if err != nil {
+			return nil, err
+		}
+		if number := strconv.Itoa(10 + int(drawn[0])%90); drawn[0] < 180 && !slices.Contains(numbers, number) {
+			numbers = append(numbers, number)
+		}
+	}
+	return numbers, nil
+}

@@ -1,0 +1,226 @@
+package nodes
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"sojourn/actors/identity"
+	"sojourn/actors/node"
+	"sojourn/actors/realm"
+	"sojourn/actors/tree"
+	"sojourn/cts/session"
+)
+
+// keyUserInfo has the attributes of somebody whom one of the older nodes has found no account for, and those among
+// them by which it has searched.
+const keyUserInfo = "userInfo"
+
+// olderProvider is a node from before realms had identity providers: it is told of one itself, and maps what that says
+// by tables.
+type olderProvider struct {
+	provider         *realm.IdentityProvider
+	account, profile mapping
+	intoSession, iss bool
+}
+
+// olderProviderType is such a type, whose attributes are those of a template by default.
+func olderProviderType(name, title, typ, provider, scopes string) node.Type {
+	preset := realm.ProviderTemplate(typ)
+	if typ == realm.TypeGoogle { // by OAuth 2.0 alone
+		preset.Authorization, preset.Token = "https://accounts.google.com/o/oauth2/v2/auth", "https://oauth2.googleapis.com/token"
+		preset.UserInfo = "https://www.googleapis.com/oauth2/v3/userinfo"
+	}
+	or := func(value string) node.Rule {
+		if value == "" {
+			return node.Required
+		}
+		return node.Default(value)
+	}
+	return node.Type{
+		Name:     name,
+		Title:    title,
+		Proves:   []tree.Outcome{accountExists},
+		Refusals: node.Refusals{noAccount: {Reason: node.NotLinked, Text: "no account is linked to that at the identity provider"}},
+		New: func(c *node.Config) (node.Node, error) {
+			p := realm.ProviderTemplate(typ)
+			p.ClientID, p.Secret = c.Text("clientId", "Client ID", node.Required), realm.ProviderSecret(c.Text("clientSecret", "Client Secret"))
+			p.Authorization = c.Text("authorizeEndpoint", "Authentication Endpoint URL", or(preset.Authorization))
+			p.Token = c.Text("tokenEndpoint", "Access Token Endpoint URL", or(preset.Token))
+			p.UserInfo = c.Text("userInfoEndpoint", "User Profile Service URL", or(preset.UserInfo))
+			p.Scopes = []string{c.Text("scopeString", "OAuth Scope", or(scopes))}
+			p.ReturnTo = c.Text("redirectURI", "Redirect URL")
+			p.Name = c.Text("provider", "Social Provider", or(provider))
+			p.Subject = c.Text("authenticationIdKey", "Auth ID Key", node.Default(preset.Subject))
+			p.Basic = c.Flag("basicAuth", "Use Basic Auth", node.Default(true))
+			if typ == realm.TypeOAuth2 {
+				c.Text("scopeDelimiter", "Scope Delimiter")
+			}
+			n := olderProvider{provider: &p}
+			err := errors.Join(
+				ownClass("cfgAccountProviderClass", c.Text("cfgAccountProviderClass", "Account Provider"), defaultAccounts),
+				n.account.read("cfgAccountMapperClass", []string{c.Text("cfgAccountMapperClass", "Account Mapper")},
+					c.Dict("cfgAccountMapperConfiguration", "Account Mapper Configuration")),
+				n.profile.read("cfgAttributeMappingClasses", c.List("cfgAttributeMappingClasses", "Attribute Mapper"),
+					c.Dict("cfgAttributeMappingConfiguration", "Attribute Mapper Configuration")))
+			n.intoSession = c.Flag("saveUserAttributesToSession", "Save attributes in the session", node.Default(true))
+			n.iss = c.Flag("cfgMixUpMitigation", "OAuth 2.0 Mix-Up Mitigation enabled")
+			p.Issuer = c.Text("issuer", "Token Issuer")
+			if !n.iss {
+				p.Issuer = ""
+			}
+			c.Reads(keyVisit(c.ID))
+			c.Leaves(accountExists, noAccount)
+			return n, err
+		},
+	}
+}
+
+// AM's own classes, whose work these nodes do.
+const (
+	defaultAccounts = "DefaultAccountProvider"
+	jsonMapper      = "JsonAttributeMapper"
+)
+
+func ownClass(attribute, class, own string) error {
+	if class != "" && !strings.HasSuffix("."+class, "."+own) {
+		return fmt.Errorf("%s: the class %.200q is not run here: use a Social Provider Handler with a script", attribute, class)
+	}
+	return nil
+}
+
+// mapping makes attributes of what a provider says.
+type mapping struct {
+	attributes map[string]string // by claim
+	prefixes   map[string]string // of values, by attribute or "*"
+}
+
+// read takes AM's mappers, "class|attribute,attribute|prefix", and their table.
+func (m *mapping) read(attribute string, mappers []string, table map[string]string) error {
+	m.attributes, m.prefixes = table, map[string]string{}
+	for _, mapper := range mappers {
+		parts := strings.SplitN(mapper, "|", 3)
+		if err := ownClass(attribute, parts[0], jsonMapper); err != nil {
+			return err
+		}
+		if len(parts) == 3 {
+			for name := range strings.SplitSeq(parts[1], ",") {
+				m.prefixes[strings.TrimSpace(name)] = parts[2]
+			}
+		}
+	}
+	return nil
+}
+
+func (m mapping) of(raw map[string]any) map[string]any {
+	made := map[string]any{}
+	for _, claim := range slices.Sorted(maps.Keys(m.attributes)) {
+		var at any = raw
+		for name := range strings.SplitSeq(claim, ".") {
+			object, _ := at.(map[string]any)
+			at = object[name]
+		}
+		attribute := m.attributes[claim]
+		for _, value := range texts(at) {
+			had, _ := made[attribute].([]any)
+			made[attribute] = append(had, cmp.Or(m.prefixes[attribute], m.prefixes["*"])+value)
+		}
+	}
+	return made
+}
+
+func (n olderProvider) Process(c *node.Context) (node.Action, error) {
+	if sent := c.Request.Parameters; n.iss && c.Answers != nil && len(sent["code"]) > 0 && len(sent["iss"]) == 0 {
+		return nil, notVouched(n.provider, "the browser has come back without an issuer, which cfgMixUpMitigation demands")
+	}
+	ask, vouched, err := visit(c, n.provider, false)
+	if ask != nil || err != nil {
+		return ask, err
+	}
+	vouched.Raw = maps.Clone(vouched.Raw)
+	vouched.Raw[n.provider.Subject] = vouched.Subject // with all its digits
+	names, attributes := n.account.of(vouched.Raw), n.profile.of(vouched.Raw)
+	if len(n.account.attributes) == 0 {
+		names[identity.AttributeLinks] = []any{n.provider.Link(vouched.Subject)}
+	}
+	for name, value := range attributes {
+		if n.intoSession && !session.Protected(name) {
+			c.Ending.SetProperty(name, firstText(value))
+		}
+	}
+	for _, attribute := range slices.Sorted(maps.Keys(names)) {
+		found, err := accountBy(c, attribute, firstText(names[attribute]))
+		if err != nil {
+			return nil, err
+		}
+		if found.OK {
+			return signedInElsewhere(c, found)
+		}
+	}
+	c.State.PutShared(keyUserInfo, map[string]any{"attributes": attributes, "userNames": names})
+	if address := firstText(attributes["mail"]); address != "" {
+		c.State.PutShared(node.KeyEmail, address)
+	}
+	return node.Goto(noAccount), nil
+}
+
+func accountBy(c *node.Context, attribute, value string) (node.Found, error) {
+	switch {
+	case identity.HasLinks(attribute):
+		return linkedTo(c, value)
+	case isName(attribute):
+		return node.Do(c, node.Lookup{User: value}), nil
+	}
+	return node.Do(c, node.Lookup{Attribute: attribute, Value: value}), nil
+}
+
+// provision makes an account for somebody whom a provider has vouched for, with whatever that has told.
+type provision struct{}
+
+func provisionType() node.Type {
+	return node.Type{
+		Name:  "ProvisionDynamicAccountNode",
+		Title: "Provision Dynamic Account",
+		New: func(c *node.Config) (node.Node, error) {
+			c.Reads(append(objectInputs(), keyUserInfo)...)
+			return provision{}, ownClass("accountProviderClass", c.Text("accountProviderClass", "Account Provider"), defaultAccounts)
+		},
+	}
+}
+
+func (provision) Process(c *node.Context) (node.Action, error) {
+	o := collectedObject(c.State, nil)
+	told, _ := c.State.Get(keyUserInfo).(map[string]any)
+	if told == nil && !c.State.Has(keyLink) {
+		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyUserInfo)
+	}
+	for _, part := range []string{"attributes", "userNames"} {
+		attributes, _ := told[part].(map[string]any)
+		for _, name := range slices.Sorted(maps.Keys(attributes)) {
+			if collect(o.Attributes, name, attributes[name], nil); isName(name) {
+				o.Name = firstText(attributes[name])
+			}
+		}
+	}
+	// AM draws a name that nobody could type.
+	who := identity.Identity{Attributes: o.Attributes}
+	o.Name = cmp.Or(o.Name, firstOf(who, "mail"), firstText(listOf(who.Links())))
+	o.Password = cmp.Or(o.Password, identity.Secret(c.State.Text(node.KeyPassword)))
+	var made node.Found
+	if withLink(c, &o, node.Lookup{}) {
+		made = node.Do(c, node.CreateObject{Object: o, At: c.Now})
+	}
+	switch {
+	case errors.Is(made.Refused, identity.ErrTaken):
+		return nil, node.Refusal{Reason: node.NotLinked, Text: "no account is made: another one has its name"}
+	case !made.OK:
+		return nil, fmt.Errorf("no account is made: %w", cmp.Or(made.Refused, errors.New(cmp.Or(c.Reason, "the store of users does not take it"))))
+	}
+	identify(c, made.Identity, made.UniversalID)
+	c.State.PutShared(node.KeyUsername, made.Identity.Name)
+	c.State.Remove(keyLink)
+	return node.Goto(node.Next), nil
+}

@@ -1,0 +1,110 @@
+package nodes
+
+import (
+	"errors"
+	"slices"
+
+	"sojourn/actors/callback"
+	"sojourn/actors/node"
+	"sojourn/actors/realm"
+	"sojourn/actors/tree"
+)
+
+// keyProvider names the identity provider that somebody has chosen.
+const keyProvider = "selectedIdp"
+
+// Outcomes of a Select Identity Provider.
+const (
+	elsewhere tree.Outcome = "socialAuthentication"
+	here      tree.Outcome = realm.LocalLogin
+)
+
+// providerChoice asks where somebody signs in. With one way alone it does not ask.
+type providerChoice struct {
+	local, linked bool
+	attribute     string
+	only          []string
+}
+
+func providerChoiceType() node.Type {
+	return node.Type{
+		Name:      "SelectIdPNode",
+		Title:     "Select Identity Provider",
+		Pure:      true,
+		SkipsPage: elsewhere,
+		New: func(c *node.Config) (node.Node, error) {
+			n := providerChoice{
+				local:  c.Flag("includeLocalAuthentication", "Include local authentication", node.Default(true)),
+				linked: c.Flag("offerOnlyExisting", "Offer only existing providers"),
+			}
+			c.Text("passwordAttribute", "Password attribute", node.Default("password"))
+			n.attribute = identityAttribute(c, "mail")
+			n.only = c.List("filteredProviders", "Filter Enabled Providers")
+			if c.Leaves(elsewhere); n.local {
+				c.Leaves(here)
+			}
+			if n.linked {
+				c.Impure()
+			}
+			return n, nil
+		},
+	}
+}
+
+func (n providerChoice) Process(c *node.Context) (node.Action, error) {
+	chosen := ""
+	if len(c.Answers) > 0 {
+		var err error
+		if chosen, err = c.Answer(0).Text(0); err != nil {
+			return nil, err
+		}
+		if n.local && (chosen == "" || chosen == realm.LocalLogin) { // SDKs leave it empty where nobody has pressed a button
+			return node.Goto(here), nil
+		}
+	}
+	offered, local := n.offered(c)
+	switch {
+	case offered.Named(chosen) != nil:
+	case len(offered) == 1 && !local:
+		chosen = offered[0].Name
+	case len(offered) > 0:
+		return node.Ask{Callbacks: []callback.Callback{choiceOf(offered, local)}}, nil
+	case n.local:
+		return node.Goto(here), nil
+	default:
+		return nil, errors.New(`there is no identity provider to offer: "sojourn providers list" shows those of the realm`)
+	}
+	c.State.PutShared(keyProvider, chosen)
+	return node.Goto(elsewhere), nil
+}
+
+// offered are the providers that somebody may choose, and whether a login here is among the ways.
+func (n providerChoice) offered(c *node.Context) (offered realm.IdentityProviders, local bool) {
+	all := c.Settings.IdentityProviders
+	offered = slices.DeleteFunc(slices.Clone(all), func(p *realm.IdentityProvider) bool {
+		return p.Disabled || len(n.only) > 0 && !slices.Contains(n.only, p.Name)
+	})
+	if !n.linked || len(offered) == 0 {
+		return offered, n.local
+	}
+	who, _ := findIdentified(c, n.attribute) // nobody has no links
+	offered = slices.DeleteFunc(offered, func(p *realm.IdentityProvider) bool {
+		return !slices.ContainsFunc(who.Links(), func(link string) bool { return all.Of(link) == p })
+	})
+	return offered, n.local && who.Hash != ""
+}
+
+func choiceOf(offered realm.IdentityProviders, local bool) callback.Callback {
+	var all []any
+	for _, p := range offered {
+		look := map[string]any{"buttonDisplayName": p.Title()}
+		for name, value := range p.Look {
+			look[name] = value
+		}
+		all = append(all, map[string]any{"provider": p.Name, "uiConfig": look})
+	}
+	if local {
+		all = append(all, map[string]any{"provider": realm.LocalLogin})
+	}
+	return callback.NewProviderChoice(all)
+}

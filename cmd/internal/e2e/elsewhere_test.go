@@ -1,0 +1,62 @@
+package e2e
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"sojourn/actors/factor/phonetest"
+	"sojourn/internal/testenv"
+)
+
+// TestElsewhereInABrowser has people sign in at npm's oidc-provider, on another site, and by a phone. The provider "club" sends
+// them back by a form, as Apple does. BROWSER names a folder with the packages of .ci/pages.
+func TestElsewhereInABrowser(t *testing.T) {
+	packages := os.Getenv("BROWSER")
+	if packages == "" {
+		t.Skip("set BROWSER, as .ci/run does")
+	}
+	b := newBehind(t, "--set", "cookie.secure=true") // browsers take localhost for safe
+	free := httptest.NewServer(nil)
+	free.Close()
+	const secret = "a secret: 100% + more"
+	b.admin(t, secret, "providers", "add", "office", "--title", "Head office", "--issuer", free.URL, "--client-id", "office", "--client-secret-file", "-")
+	_, err := b.members[0].client(t).PutIdentityProvider(t.Context(), "/", "oidcConfig", "club",
+		fmt.Appendf(nil, `{"issuer":%q,"clientId":"club","clientSecret":%q,"responseMode":"FORM_POST"}`, free.URL, secret))
+	must(t, err)
+	b.admin(t, "", "journeys", "add", "providers", "provider-registration", "push")
+	b.members[0].importJourneys(t, "beside.yaml")
+	for _, way := range []string{"click", "keyboard", "phone", "plain"} {
+		b.admin(t, phonePassword, "users", "add", way, "--password-stdin")
+		b.admin(t, "", "users", "set", way, "mail="+way+"@example.com")
+	}
+
+	last := b.gateway(t)
+	var phone phonetest.Phone
+	hand := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var post phonetest.Post
+		value, err := io.ReadAll(r.Body)
+		if err == nil && r.URL.Path == "/scan" {
+			phone, post, err = phonetest.Scan(string(value), "a phone")
+		} else if err == nil {
+			post, err = phone.Answer(last().ID, last().Message, map[string]any{"challengeResponse": string(value)})
+		}
+		if err == nil {
+			_, err = posts(r.Context(), post)
+		}
+		if err != nil {
+			t.Error(err)
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	}))
+	defer hand.Close()
+	walk := exec.CommandContext(t.Context(), "node", filepath.Join(packages, "elsewhere.mjs"), b.site+"/am", free.URL, hand.URL, cmp.Or(os.Getenv("WAY"), testenv.Size("", "click,plain")))
+	walk.Stdout, walk.Stderr = t.Output(), t.Output()
+	must(t, walk.Run())
+}

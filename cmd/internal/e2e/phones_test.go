@@ -1,0 +1,254 @@
+package e2e
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/rsa"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+
+	"sojourn/actors/callback"
+	"sojourn/actors/factor/phonetest"
+	"sojourn/http/client"
+	"sojourn/http/wire"
+	"sojourn/internal/testenv"
+)
+
+// pushed is what a gateway is sent.
+type pushed struct{ To, ID, Message string }
+
+// gateway gives a cluster one, and returns the last message that this has got.
+func (b *behind) gateway(t *testing.T) (last func() pushed) {
+	t.Helper()
+	var mu sync.Mutex
+	var got pushed
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		if json.NewDecoder(r.Body).Decode(&got) != nil {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+	}))
+	t.Cleanup(server.Close)
+	webhook, err := json.Marshal(map[string]any{
+		"url": server.URL, "headers": map[string]string{"Content-Type": "application/json"}, "body": `{"to":"${to}","id":"${id}","message":"${message}"}`,
+	})
+	must(t, err)
+	must(t, b.members[0].client(t).PutWebhook(t.Context(), "/", "push", webhook))
+	return func() pushed {
+		mu.Lock()
+		defer mu.Unlock()
+		return got
+	}
+}
+
+// posts sends what a phone says, and reports whether that is taken.
+func posts(ctx context.Context, post phonetest.Post) (bool, error) {
+	body, err := json.Marshal(post)
+	if err != nil {
+		return false, err
+	}
+	in, err := http.NewRequestWithContext(ctx, http.MethodPost, post.URL, bytes.NewReader(body))
+	if err != nil {
+		return false, err
+	}
+	in.Header = http.Header{"Content-Type": {"application/json"}, "Accept-Api-Version": {phonetest.Version}, "Cookie": {"amlbcookie=01"}}
+	out, err := http.DefaultClient.Do(in)
+	if err != nil {
+		return false, err
+	}
+	if _ = out.Body.Close(); out.StatusCode != http.StatusOK && out.StatusCode != http.StatusBadRequest {
+		return false, fmt.Errorf("a phone is answered %s", out.Status)
+	}
+	return out.StatusCode == http.StatusOK, nil
+}
+
+// holder has a phone, and signs in at any member.
+type holder struct {
+	t *testing.T
+	c *client.Client
+}
+
+// next answers a step with values for its first inputs. A failure has neither step nor success.
+func (h holder) next(step *wire.Step, values ...any) wire.Reply {
+	h.t.Helper()
+	if step == nil {
+		h.t.Fatal("the journey is over")
+	}
+	for _, c := range step.Callbacks {
+		for i := 0; i < len(c.Input) && len(values) > 0; i++ {
+			c.Input[i].Value, values = values[0], values[1:]
+		}
+	}
+	reply, err := h.c.Next(h.t.Context(), "/", *step)
+	if !client.IsStatus(err, http.StatusUnauthorized) {
+		must(h.t, err)
+	}
+	return reply
+}
+
+func (h holder) begin(tree string, values ...any) *wire.Step {
+	h.t.Helper()
+	reply, err := h.c.Start(h.t.Context(), client.Journey{Tree: tree})
+	must(h.t, err)
+	return h.next(reply.Step, values...).Step
+}
+
+// shown is what a step has for a phone.
+func shown(step *wire.Step, of callback.Type, name string) string {
+	for _, c := range step.Callbacks {
+		if text, _ := c.Out(name).(string); c.Type == of {
+			return text
+		}
+	}
+	return ""
+}
+
+// TestPhones has a phone register for push and bind a key, in each store of journeys. What it answers counts once,
+// while members are killed.
+func TestPhones(t *testing.T) {
+	testenv.OnlyLong(t, "starts three members")
+	b := newBehind(t)
+	last := b.gateway(t)
+	b.admin(t, "", "journeys", "add", "push")
+	b.members[0].importJourneys(t, "phones.yaml")
+	c, err := client.New(client.Config{Base: b.site + "/am"})
+	must(t, err)
+	for _, store := range []string{"In-Memory", "CTS", "JWT"} {
+		must(t, b.members[0].client(t).PutSettings(t.Context(), "/", "authentication", fmt.Appendf(nil, `{"trees":{"authenticationSessionsStateManagement":%q}}`, store)))
+		b.admin(t, phonePassword, "users", "add", store, "--password-stdin")
+		t.Log(store)
+		holder{t, c}.pushes(b, store, last)
+		holder{t, c}.binds(b, store)
+	}
+}
+
+const phonePassword = "Correct-Horse-1"
+
+// race sends what phones say at the same time, to all members in turn, and returns which one is taken.
+func (h holder) race(all ...phonetest.Post) (winner int) {
+	h.t.Helper()
+	taken := make([]bool, len(all))
+	var sent sync.WaitGroup
+	for i, post := range all {
+		sent.Go(func() {
+			var err error
+			if taken[i], err = posts(h.t.Context(), post); err != nil {
+				h.t.Error(err)
+			}
+		})
+	}
+	sent.Wait()
+	winner = -1
+	for i, is := range taken {
+		if is && winner >= 0 {
+			h.t.Errorf("several are taken: %v", taken)
+		}
+		if is {
+			winner = i
+		}
+	}
+	return winner
+}
+
+func (h holder) pushes(b *behind, user string, last func() pushed) {
+	t := h.t
+	step := h.begin("Push", user, phonePassword)
+	phones, all := make([]phonetest.Phone, 6), make([]phonetest.Post, 6)
+	for i := range phones {
+		var err error
+		phones[i], all[i], err = phonetest.Scan(shown(step, callback.HiddenValue, "value"), fmt.Sprint("phone", i))
+		must(t, err)
+	}
+	var phone phonetest.Phone
+	b.without(t, func() {
+		winner := h.race(all...)
+		if winner < 0 || h.next(h.next(step).Step).Success == nil {
+			t.Fatalf("phone %d has scanned the code, and nobody is signed in", winner)
+		}
+		phone = phones[winner]
+	})
+	says := func(more map[string]any) phonetest.Post {
+		post, err := phone.Answer(last().ID, last().Message, more)
+		must(t, err)
+		return post
+	}
+	number := func(step *wire.Step) string { return shown(step, callback.HiddenValue, "value") }
+
+	// Yes and no at the same time.
+	step = h.begin("Push", user, phonePassword)
+	if last().To != phone.Address {
+		t.Errorf("%s has scanned the code, and %s is asked", phone.Address, last().To)
+	}
+	for i := range all {
+		all[i] = says(map[string]any{"challengeResponse": number(step), "deny": i%2 == 1, "try": i})
+	}
+	b.without(t, func() {
+		if winner, end := h.race(all...), h.next(step); winner < 0 || (end.Success != nil) != (winner%2 == 0) || end.Step != nil {
+			t.Errorf("answer %d is taken, and the journey says %+v", winner, end)
+		}
+	})
+
+	// An approval outlives a member, and is good for no other login.
+	step = h.begin("Push", user, phonePassword)
+	yes := says(map[string]any{"challengeResponse": number(step)})
+	other := h.begin("Push", user, phonePassword)
+	if h.race(yes) != 0 {
+		t.Error("the approval is not taken")
+	}
+	b.without(t, func() {
+		if yes.MessageID = last().ID; h.race(yes) == 0 || h.next(other).Step == nil {
+			t.Error("it is taken for another login")
+		}
+		if end, again := h.next(step), h.next(step); end.Success == nil || again.Success != nil && again.Success.TokenID != end.Success.TokenID {
+			t.Errorf("the login ends in %+v, and again in %+v", end, again)
+		}
+	})
+}
+
+// binds signs as the SDK for Android does.
+func (h holder) binds(b *behind, user string) {
+	t := h.t
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	must(t, err)
+	sign := func(step *wire.Step, of callback.Type) string {
+		with := new(jose.SignerOptions).WithType("JWS").WithHeader("kid", "k1")
+		if of == callback.DeviceBinding {
+			with.WithHeader("jwk", jose.JSONWebKey{Key: key.Public(), KeyID: "k1", Use: "sig", Algorithm: "RS512"})
+		}
+		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.RS512, Key: key}, with)
+		must(t, err)
+		now := time.Now().Unix()
+		token, err := jwt.Signed(signer).Claims(map[string]any{
+			"sub": shown(step, of, "userId"), "iss": "com.example.app", "challenge": shown(step, of, "challenge"), "platform": "android", "iat": now, "nbf": now, "exp": now + 60,
+		}).Serialize()
+		must(t, err)
+		return token
+	}
+	step := h.begin("Bind", user)
+	b.without(t, func() {
+		if end := h.next(step, sign(step, callback.DeviceBinding), "Pixel", "device-1"); end.Success == nil {
+			t.Fatalf("no key is bound: %+v", end)
+		}
+	})
+	step, other := h.begin("Bind", user), h.begin("Bind", user)
+	signed := sign(step, callback.DeviceSigning)
+	b.without(t, func() {
+		end, again := h.next(step, signed), h.next(step, signed)
+		if end.Success == nil || again.Success != nil && again.Success.TokenID != end.Success.TokenID {
+			t.Errorf("the login ends in %+v, and again in %+v", end, again)
+		}
+		if end := h.next(other, signed); end.Success != nil {
+			t.Error("a signature is good for another login")
+		}
+	})
+}

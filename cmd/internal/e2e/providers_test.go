@@ -1,0 +1,176 @@
+package e2e
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"sojourn/internal/testenv"
+)
+
+// behind is a cluster of three behind a proxy.
+type behind struct {
+	*front
+
+	members []*member
+	flags   []string
+}
+
+func newBehind(t *testing.T, flags ...string) *behind {
+	t.Helper()
+	b := &behind{front: newFront(t)}
+	b.flags = append([]string{"--set", "http.publicURL=" + b.site, "--set", "scripts.hosts=127.0.0.1", "--set", "webhooks.hosts=127.0.0.1"}, flags...)
+	b.members = founded(t, 3, b.flags...)
+	for _, m := range b.members {
+		b.hosts = append(b.hosts, m.HTTP)
+	}
+	return b
+}
+
+// admin runs a command of an administrator's, and returns what that prints.
+func (b *behind) admin(t *testing.T, stdin string, args ...string) string {
+	t.Helper()
+	m := b.members[0]
+	out, _ := m.place.run(t, 0, stdin, append(args, "--server", m.base(), "--secret", m.place.secretFile)...)
+	return out
+}
+
+// without does something while a member is killed: the next one each time.
+func (b *behind) without(t *testing.T, do func()) {
+	t.Helper()
+	m := b.members[0]
+	m.kill(t)
+	do()
+	m = m.place.start(t, append([]string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", b.members[1].Cluster + "," + b.members[2].Cluster}, b.flags...)...)
+	m.whole(t, len(b.members))
+	b.members = append(b.members[1:], m)
+}
+
+// hanging is a provider that tells where it is, and never gives a token.
+func hanging(t *testing.T) (issuer string, waiting *atomic.Int32) {
+	t.Helper()
+	waiting = new(atomic.Int32)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		at := "http://" + r.Host
+		switch r.URL.Path {
+		case "/auth":
+			http.Redirect(w, r, r.FormValue("redirect_uri")+"?code=c&state="+r.FormValue("state"), http.StatusFound)
+		case "/token":
+			_ = r.ParseForm() // then it learns when its client has gone
+			waiting.Add(1)
+			<-r.Context().Done()
+		default:
+			_ = json.NewEncoder(w).Encode(map[string]string{"issuer": at, "authorization_endpoint": at + "/auth", "token_endpoint": at + "/token", "jwks_uri": at + "/keys"})
+		}
+	}))
+	t.Cleanup(server.Close)
+	return server.URL, waiting
+}
+
+// TestOwnProvider has the people of one realm sign in to another, while members are killed.
+func TestOwnProvider(t *testing.T) {
+	testenv.OnlyLong(t, "starts three members")
+	b := newBehind(t)
+	const password = "Correct-Horse-1"
+	base := b.site + "/am"
+	b.admin(t, "", "realms", "create", "/office")
+	b.admin(t, "", "realms", "create", "/shop")
+	b.admin(t, "", "journeys", "add", "login", "--realm", "/office")
+	b.admin(t, "", "journeys", "add", "login", "providers", "provider-registration", "--realm", "/shop")
+	for _, name := range []string{"ann", "bob"} {
+		b.admin(t, password, "users", "add", name, "--password-stdin", "--realm", "/office")
+		b.admin(t, "", "users", "set", name, "mail="+name+"@example.com", "givenName="+name, "sn=Lee", "--realm", "/office")
+	}
+	b.admin(t, password, "users", "add", "robert", "--password-stdin", "--realm", "/shop")
+	b.admin(t, "", "users", "set", "robert", "mail=bob@example.com", "--realm", "/shop")
+	var client struct{ Issuer, Secret string }
+	must(t, json.Unmarshal([]byte(b.admin(t, "", "clients", "add", "shop", "--redirect", base+"/XUI/return", "--realm", "/office", "--json")), &client))
+	back := strings.TrimSpace(b.admin(t, client.Secret, "providers", "add", "office", "--issuer", client.Issuer, "--client-id", "shop", "--client-secret-file", "-", "--realm", "/shop"))
+	slow, waiting := hanging(t)
+	b.admin(t, "", "providers", "add", "slow", "--issuer", slow, "--client-id", "shop", "--realm", "/shop")
+
+	// leave signs in at a provider, and returns where that sends the browser back to.
+	leave := func(who *browser, journey, provider string) string {
+		where, page, err := who.visit(base+"/XUI/?realm=/shop&service="+journey+"&provider="+provider, nil, back)
+		if err != nil || !strings.HasPrefix(where, back) {
+			t.Errorf("on the way to %s: %v at %s: %s", provider, err, where, afterBody(page.body))
+		}
+		return where
+	}
+	sees := func(who *browser, address string, form url.Values, want string) visited {
+		t.Helper()
+		where, page, err := who.visit(address, form, "")
+		if err != nil || !strings.Contains(afterBody(page.body), want) {
+			t.Errorf("%q is not at %s: %v: %s", want, where, err, afterBody(page.body))
+		}
+		return page
+	}
+	const signedIn, refused = "You are signed in", "did not work"
+	ann := func() *browser { return newBrowser(t, "ann", password) }
+
+	t.Log("who has no account is refused, and then makes one")
+	who := ann()
+	sees(who, leave(who, "Provider", "office"), nil, "No account here is linked")
+	where := leave(who, "ProviderRegistration", "office")
+	b.without(t, func() { sees(who, where, nil, "ann@example.com") })
+
+	t.Log("the account of an address is linked after its password")
+	who = newBrowser(t, "bob", password)
+	asks := sees(who, leave(who, "Provider", "office"), nil, "Is it you?")
+	b.without(t, func() {
+		sees(who, base+"/XUI/?realm=/shop", url.Values{"IDToken1": {password}, "authId": {hidden(asks.body, "authId")}, "t": {hidden(asks.body, "t")}}, "robert")
+	})
+	who = newBrowser(t, "bob", password)
+	b.without(t, func() { sees(who, leave(who, "Provider", "office"), nil, "robert") })
+
+	t.Log("a state is one browser's, and a code one login's")
+	who, other := ann(), ann()
+	mine, theirs := leave(who, "Provider", "office"), leave(other, "Provider", "office")
+	sees(other, mine, nil, "opened from somewhere else")
+	sees(who, mine, nil, signedIn)
+	sees(who, mine, nil, "opened from somewhere else")
+	code := func(address string) string {
+		u, err := url.Parse(address)
+		must(t, err)
+		return u.Query().Get("code")
+	}
+	sees(other, strings.Replace(theirs, code(theirs), code(mine), 1), nil, refused)
+	who, other = ann(), ann()
+	mine, theirs = leave(who, "Provider", "office"), leave(other, "Provider", "office")
+	sees(other, strings.Replace(theirs, code(theirs), code(mine), 1), nil, refused) // one that nobody has used
+
+	t.Log("a provider opens no account that is disabled")
+	b.admin(t, "", "users", "disable", "robert", "--realm", "/shop")
+	who = newBrowser(t, "bob", password)
+	sees(who, leave(who, "Provider", "office"), nil, "This account is locked")
+
+	t.Log("one that hangs stops nobody else")
+	const many = 150
+	var hung sync.WaitGroup
+	var ended atomic.Int32
+	for range many {
+		who := ann()
+		hung.Go(func() {
+			sees(who, leave(who, "Provider", "slow"), nil, refused)
+			ended.Add(1)
+		})
+	}
+	eventually(t, readyLimit, "all wait for the provider", func() bool { return waiting.Load() == many })
+	began, who := time.Now(), ann()
+	sees(who, leave(who, "Provider", "office"), nil, signedIn)
+	if t.Logf("a login at another one took %v while %d waited", time.Since(began), many); ended.Load() == many {
+		t.Error("it has waited for them")
+	}
+	hung.Wait()
+	for _, m := range b.members {
+		if log := m.log.String(); strings.Contains(log, client.Secret) || strings.Contains(log, code(mine)) {
+			t.Errorf("a secret is in the log of %s", m.Name)
+		}
+	}
+}

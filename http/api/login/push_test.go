@@ -1,0 +1,57 @@
+package login_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"sojourn/actors/factor"
+	"sojourn/actors/factor/phonetest"
+	"sojourn/actors/realm"
+	"sojourn/cts/session"
+)
+
+// phones note what they were told last.
+type phones struct {
+	told string
+	fail error
+}
+
+func (p *phones) Answer(_ context.Context, r realm.Name, registers bool, id, token string) error {
+	p.told = fmt.Sprintln(r, registers, id, token)
+	return p.fail
+}
+
+func (p *phones) Move(_ context.Context, r realm.Name, user, mechanism, token string) error {
+	p.told = fmt.Sprintln(r, user, mechanism, token)
+	return p.fail
+}
+
+func TestPush(t *testing.T) {
+	const answer = `{"messageId":"m","jwt":"t"}`
+	for _, tt := range []struct {
+		action, body string
+		fail         error
+		status       int
+		told         string
+	}{
+		{"register", answer, nil, http.StatusOK, "/ true m t\n"},
+		{"authenticate", answer, nil, http.StatusOK, "/ false m t\n"},
+		{"refresh", `{"username":"u","mechanismUid":"1","jwt":"t"}`, nil, http.StatusOK, "/ u 1 t\n"},
+		{"authenticate", answer, factor.ErrNotAsked, http.StatusBadRequest, "/ false m t\n"},
+		{"authenticate", answer, factor.ErrNumber, http.StatusBadRequest, "/ false m t\n"},
+		{"authenticate", answer, session.OutOfTime(context.DeadlineExceeded), http.StatusServiceUnavailable, "/ false m t\n"},
+		{"authenticate", `[`, nil, http.StatusBadRequest, ""},
+		{"authenticate", `{"jwt":"` + strings.Repeat("t", 2*factor.MaxToken) + `"}`, nil, http.StatusRequestEntityTooLarge, ""},
+	} {
+		s := newStand(t)
+		s.phones.fail = tt.fail
+		out := s.do(s.request("/am/json/push/sns/message?_action="+tt.action, tt.body, func(r *http.Request) { r.Header.Set("Accept-API-Version", phonetest.Version) }))
+
+		if out.Code != tt.status || s.phones.told != tt.told {
+			t.Errorf("%s %.40s, %v: %d %s, told %q", tt.action, tt.body, tt.fail, out.Code, out.Body, s.phones.told)
+		}
+	}
+}

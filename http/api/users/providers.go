@@ -1,0 +1,66 @@
+package users
+
+import (
+	"slices"
+
+	"sojourn/actors/identity"
+	"sojourn/actors/realm"
+	"sojourn/http/api"
+	"sojourn/http/wire"
+	"sojourn/internal/amjson"
+)
+
+// listProviders tells at which of the realm's identity providers a user may sign in.
+func (c Config) listProviders(r *api.Request) error {
+	name, _, err := subject(r, realm.Reader)
+	if err != nil {
+		return err
+	}
+	who, err := c.Profiles.Lookup(r.Context(), r.Realm, name)
+	if err != nil {
+		return err
+	}
+	var bodies [][]byte
+	all, links := r.Settings.IdentityProviders, who.Links()
+	for _, p := range all {
+		if slices.ContainsFunc(links, func(link string) bool { return all.Of(link) == p }) {
+			body, err := amjson.Marshal(wire.LinkedProvider{ID: p.Name, Name: p.Title()})
+			if err != nil {
+				return err
+			}
+			bodies = append(bodies, body)
+		}
+	}
+	return api.AnswerList(r, bodies)
+}
+
+// unlinkProvider has nobody at a provider be a user any more.
+func (c Config) unlinkProvider(r *api.Request) error {
+	if err := fresh(r, realm.Support); err != nil {
+		return err
+	}
+	var gone *realm.IdentityProvider
+	err := c.edit(r, realm.Support, func(who identity.Identity) (map[string][]string, error) {
+		changed := map[string][]string{}
+		for attribute, links := range who.Attributes {
+			for _, link := range links {
+				if p := r.Settings.IdentityProviders.Of(link); identity.HasLinks(attribute) && p != nil && p.Name == api.ResourceName(r) {
+					gone = p
+					changed[attribute] = slices.DeleteFunc(slices.Clone(links), func(one string) bool { return r.Settings.IdentityProviders.Of(one) == p })
+				}
+			}
+		}
+		if len(changed) == 0 {
+			return nil, identity.ErrNotFound
+		}
+		return changed, nil
+	})
+	if err != nil {
+		return err
+	}
+	body, err := amjson.Marshal(wire.LinkedProvider{ID: gone.Name, Name: gone.Title()})
+	if err != nil {
+		return err
+	}
+	return r.Answer(body)
+}
