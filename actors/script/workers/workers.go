@@ -107,14 +107,17 @@ func (s *Workers) once(ctx context.Context, j machine.Job, ask machine.Ask) (str
 	})
 	defer leave()
 	out, err := w.converse(j, func(what, arguments string) (string, bool, error) {
+		dropped := make(chan struct{})
 		patient := time.AfterFunc(max(patience, time.Since(began)), func() {
 			w.drop()
 			leave()
+			close(dropped)
 		})
 		answer, err := ask(what, arguments)
 		if patient.Stop() {
 			return answer, false, err
 		}
+		<-dropped // else the worker may have the next script when it is told to drop this one
 		if err == nil {
 			err = script.ErrAgain
 		}
