@@ -29,7 +29,7 @@ const at = (shown) => (asked.includes(shown)
   ? `${base}/oauth2/authorize?client_id=plans&redirect_uri=${encodeURIComponent('http://elsewhere.test/back?a=1')}&state=${shown}` : `${base}/XUI/?service=${shown}`);
 
 // Looks. Some pages go on by themselves where there is script.
-const moving = ['Binding', 'Device', 'Evaluate', 'IdP', 'Integrity', 'NewPasskey', 'Passkey', 'Protect', 'Signing', 'Soon', 'busy', 'post'];
+const moving = ['Away', 'Binding', 'Device', 'Evaluate', 'IdP', 'Integrity', 'NewPasskey', 'Passkey', 'Protect', 'Signing', 'Soon', 'busy', 'post'];
 const looks = {
   desk: {},
   phone: { viewport: { width: 320, height: 640 }, colorScheme: 'dark' },
