@@ -201,7 +201,7 @@ func storeProvider(ctx context.Context, env Env, c *client.Client, in, name stri
 		return nil, fmt.Errorf("store identity provider %s in realm %s: %w", name, in, err)
 	}
 	if at, err := url.Parse(cmp.Or(p.Token, p.Discovery)); err == nil && !slices.Contains(realm.ProviderHosts(), at.Host+":443") &&
-		!strings.HasPrefix(usual, at.Scheme+"://"+at.Host+"/") {
+		!strings.HasPrefix(usual, at.Scheme+"://"+strings.Replace(at.Host, "127.0.0.1:", "localhost:", 1)+"/") { // or it is this server
 		fmt.Fprintf(env.Stderr, "members ask it only if scripts.hosts lists %s\n", command.Printable(at.Host))
 	}
 	p.ReturnTo = cmp.Or(p.ReturnTo, usual)
