@@ -63,7 +63,7 @@ func (p *Pages) refused(v *view, f *wire.Failure, out *api.Reply, given form.Ans
 		v.notice(http.StatusOK, bad(texts.TooManyDevices), again)
 	case f.Message == "User Locked Out.", code(f) == "112", code(f) == "104":
 		v.notice(http.StatusOK, bad(v.locked()), link(texts.UseOther, v.login()))
-	case v.r.Query.Get(paramProvider) != "": // to begin again would be to go there again
+	case v.r.Query.Get(paramProvider) != "" && len(v.r.Settings.IdentityProviders) > 0: // to begin again would be to go there again
 		v.notice(http.StatusOK, a, link(texts.OtherWay, v.address("authIndexType", "authIndexValue", "service", paramProvider)), again)
 	case v.r.HTTP.Method != http.MethodPost || v.back: // nothing was answered that could be wrong
 		v.notice(http.StatusOK, a, again)

@@ -74,8 +74,11 @@ func (p *Pages) comesBack(v *view, sent url.Values) bool {
 	}
 	*v = *p.view(v.r)
 	v.back, v.Action = true, v.address()
-	maps.Copy(sent, query) // a provider chooses neither realm nor journey
-	out := p.post(v, "authenticate", sent.Encode(), version, append(wire.AppendString([]byte(`{"authId":`), authID), '}'))
+	for _, name := range [...]string{"realm", "authIndexType", "authIndexValue"} { // which no provider chooses
+		sent.Del(name)
+	}
+	maps.Copy(query, sent)
+	out := p.post(v, "authenticate", query.Encode(), version, append(wire.AppendString([]byte(`{"authId":`), authID), '}'))
 	answer := read(out)
 	if out.Status == http.StatusServiceUnavailable {
 		fields := map[string]string{fieldAgain: p.sealed([]byte(sent.Encode()), v.r.Now)}

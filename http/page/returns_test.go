@@ -3,6 +3,7 @@ package page_test
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -46,12 +47,7 @@ func TestComeBack(t *testing.T) {
 // Who comes back while no member can answer loses nothing, and reads that in the language of the page that was left.
 func TestComeBackToAnOutage(t *testing.T) {
 	g := newGallery(t)
-	var cookie string
-	for _, c := range g.get(login + "?service=Away&realm=%2Falpha&locale=de").Result().Cookies() { //nolint:bodyclose // a recorder's
-		if strings.HasPrefix(c.Name, "reentry-") {
-			cookie = c.Name + "=" + c.Value
-		}
-	}
+	cookie := reentry(g.get(login + "?service=Away&realm=%2Falpha&locale=de"))
 	g.busy = 1
 	shown := g.get("/am/XUI/return?code=7&state=xyz&realm=%2F", with("Cookie", cookie))
 	if shown.Code != http.StatusServiceUnavailable || shown.Header().Get("Content-Language") != "de" || strings.Contains(strings.Join(shown.Header()["Set-Cookie"], ""), "reentry-") {
@@ -77,4 +73,34 @@ func TestLinksToProviders(t *testing.T) {
 	if !strings.Contains(shown, `provider=a%26b&amp;service=Provider">With &lt;A&gt;<`) || !strings.Contains(shown, "With c") || strings.Contains(shown, "With off") {
 		t.Errorf("%s", shown)
 	}
+}
+
+// The state is the provider's, whatever the page was opened with. The realm is the page's: in another one the step would be refused.
+func TestWhoseParametersCount(t *testing.T) {
+	g := newGallery(t)
+	cookie := reentry(g.get(login + "?service=Away&state=of-an-application"))
+	answer := g.get("/am/XUI/return?code=7&state=xyz&realm=%2Falpha&authIndexValue=Login", with("Cookie", cookie))
+	if answer.Code != http.StatusSeeOther || strings.Join(g.told["state"], ",") != "xyz" {
+		t.Errorf("%d %v", answer.Code, g.told)
+	}
+}
+
+// In a realm without identity providers the parameter is somebody else's: a wrong password brings the form back.
+func TestParameterProviderOfOthers(t *testing.T) {
+	g := newGallery(t)
+	const at = login + "?provider=billing"
+	fields := parse(t, g.get(at).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"wrong"}, "IDToken2": {"wrong"}})
+	if again := g.do(http.MethodPost, at, fields.Encode()).Body.String(); !strings.Contains(again, "did not match") || !strings.Contains(again, `name="IDToken2"`) {
+		t.Errorf("%s", again[strings.Index(again, "<body>"):])
+	}
+}
+
+// reentry is the cookie by which a browser comes back from where a page leads.
+func reentry(shown *httptest.ResponseRecorder) (cookie string) {
+	for _, line := range shown.Header()["Set-Cookie"] {
+		if strings.HasPrefix(line, "reentry-") {
+			cookie, _, _ = strings.Cut(line, ";")
+		}
+	}
+	return cookie
 }
