@@ -3,6 +3,7 @@ journey: ResetPassword
 users:
   bjensen: {password: Secret1!, mail: barbara@example.com}
   carol: {password: Secret1!, mail: carol@example.com, devices: [app]}
+  dora: {mail: dora@example.com, aliasList: google-3}
 
 cases:
   - name: a new password for who gives the name
@@ -43,3 +44,7 @@ cases:
     readOnly: true
     steps: [[bjensen], resume, [a new and long one]]
     end: {failure: Your new password could not be stored. The old one is still good.}
+
+  - name: a first one for who has come by an identity provider
+    steps: [[dora], resume, [a new and long one]]
+    stored: {dora: {password: a new and long one, aliasList: google-3}}
