@@ -11,18 +11,15 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// threeSites are the members of one cluster. The second and the third have these networks, if any.
-func threeSites(t *testing.T, networks ...Net) []*site {
+// threeSites are the members of one cluster.
+func threeSites(t *testing.T) []*site {
 	t.Helper()
 	founder := testConfig(t, func(c *config.Config) { c.Name, c.Cluster.Addr = "m1", "127.0.0.1:0" })
 	founder.Build.Version = "1.2.3"
 	founder.Hashing = password.Params{Memory: 64, Time: 1, Threads: 1}
 	all := []*site{{member: start(t, founder, nil), t: t}}
-	for i, name := range []string{"m2", "m3"} {
+	for _, name := range []string{"m2", "m3"} {
 		c := founder
-		if i < len(networks) {
-			c.Net = networks[i]
-		}
 		c.Name, c.Data, c.Cluster.Join = name, t.TempDir(), []string{all[0].ClusterAddr()}
 		all = append(all, &site{member: start(t, c, nil), t: t})
 	}
