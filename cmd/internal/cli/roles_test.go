@@ -63,6 +63,12 @@ func (o *office) file(name, text string) string {
 // as runs a command line for somebody; an empty name is whoever has the secret.
 func (o *office) as(who, stdin string, args ...string) (code int, stdout, stderr string) {
 	o.t.Helper()
+	return o.until(time.Minute, who, stdin, args...)
+}
+
+// until is as, and interrupts the command after a while.
+func (o *office) until(patience time.Duration, who, stdin string, args ...string) (code int, stdout, stderr string) {
+	o.t.Helper()
 	env := Env{Stdin: strings.NewReader(stdin), Environ: []string{"SOJOURN_SERVER=" + o.server}}
 	if who == "" {
 		env.Environ = append(env.Environ, "SOJOURN_SECRET_FILE="+o.secret)
@@ -71,11 +77,8 @@ func (o *office) as(who, stdin string, args ...string) (code int, stdout, stderr
 	}
 	var out, errs bytes.Buffer
 	env.Stdout, env.Stderr = &out, &errs
-	ctx, cancel := context.WithTimeout(o.t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(o.t.Context(), patience)
 	defer cancel()
-	if slices.Contains(args, "watch") {
-		time.AfterFunc(200*time.Millisecond, cancel)
-	}
 	code = Main(ctx, env, args)
 	return code, out.String(), errs.String()
 }
@@ -239,13 +242,17 @@ func TestCommandsByRole(t *testing.T) {
 		}
 		for _, who := range people {
 			o.must("", `{"username":"anna","oathDeviceProfiles":["{\"uuid\":\"o1\"}"]}`, "users", "import", "-", "--overwrite", "--realm=/alpha")
-			code, _, said := o.as(who.name, "another-password", append(strings.Fields(name), args[1:]...)...)
+			may, patience := slices.Contains(who.may, takes), time.Minute
+			if may && name == "sessions watch" { // it does not end by itself
+				patience = 200 * time.Millisecond
+			}
+			code, _, said := o.until(patience, who.name, "another-password", append(strings.Fields(name), args[1:]...)...)
 			refused := strings.Contains(said, "403 Forbidden")
 			done := code == 0 || slices.ContainsFunc([]string{"there is no", "has no session", "already", "no member", "409 Conflict"}, func(text string) bool { return strings.Contains(said, text) })
 			if code == command.ExitMisuse || !refused && !done {
 				t.Errorf("%s: sojourn %q shows nothing of roles: %s", who.name, args, said)
 			}
-			if refused == slices.Contains(who.may, takes) {
+			if refused == may {
 				t.Errorf("sojourn %s takes the role %s, and %s of %s may use it: %t; %s", name, takes, who.name, who.realm, !refused, said)
 			}
 		}
