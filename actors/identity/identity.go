@@ -31,8 +31,7 @@ type Identity struct {
 	Realm      realm.Name          `json:"realm"`
 	Name       string              `json:"name"`
 	Attributes map[string][]string `json:"attributes,omitempty"`
-	// Hash is the password's hash, empty for an identity that cannot log in
-	// with a password.
+	// Hash is the password's hash, empty where there is none or a directory keeps it.
 	Hash   Hash   `json:"hash,omitempty"`
 	Status Status `json:"status,omitempty"`
 	// Admin may use the administration API of every realm; only an identity of
@@ -57,6 +56,8 @@ type Identity struct {
 	// RealmAdmin may use the administration API of its realm and all below it, which is not
 	// the top level: earlier releases do not know of such, and let none in.
 	RealmAdmin bool `json:"realmAdmin,omitempty"`
+	// InDirectory says that the user stands in one, and is not stored here.
+	InDirectory bool `json:"-"`
 	// Later is what a later release has stored beside all these: it stays with the
 	// identity, whatever changes.
 	Later map[string]json.RawMessage `json:"-"`
@@ -70,6 +71,9 @@ type Failures struct {
 	Near  int       `json:"near,omitempty"`  // failures at Known places, also during a lock
 	Locks int       `json:"locks,omitempty"` // locks since the last success, for the multiplier
 }
+
+// HasPassword reports whether the user can log in with one. A directory does not tell, so all of its users count.
+func (i Identity) HasPassword() bool { return i.Hash != "" || i.InDirectory }
 
 // Locked reports whether the account is refused at now: inactive, or under a
 // running lock.

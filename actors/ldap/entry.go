@@ -33,7 +33,7 @@ func (c Config) read(r realm.Name, e *ldap.Entry) (entry, error) {
 	if err := identity.CheckForeign(name); err != nil {
 		return entry{}, fmt.Errorf("%s of an entry of the directory: %w", c.NameAttribute, err)
 	}
-	who := identity.Identity{Realm: r, Name: name, Status: c.status(e)}
+	who := identity.Identity{Realm: r, Name: name, Status: c.status(e), InDirectory: true}
 	until, err := c.lockedUntil(e.GetEqualFoldAttributeValue(lockedTimeAttribute))
 	if err != nil {
 		return entry{}, fmt.Errorf("entry of %q: %w", name, err)

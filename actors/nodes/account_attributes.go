@@ -30,7 +30,7 @@ func (n attributePresentDecision) Process(c *node.Context) (node.Action, error) 
 		return nil, err
 	}
 	if n.name == node.KeyPassword {
-		return node.Truth(who.Hash != ""), nil
+		return node.Truth(who.HasPassword()), nil
 	}
 	return node.Truth(len(valuesOf(who, n.name)) > 0), nil
 }

@@ -18,11 +18,10 @@ func (o filteredUser) Values(attribute string) []string {
 	return valuesOf(o.Identity, attribute)
 }
 
-// Has takes an object for present when one of its attributes is, and a password when
-// there is its hash.
+// Has takes an object for present when one of its attributes is.
 func (o filteredUser) Has(attribute string) bool {
 	if isPassword(attribute) {
-		return o.Hash != ""
+		return o.HasPassword()
 	}
 	if len(valuesOf(o.Identity, attribute)) > 0 {
 		return true

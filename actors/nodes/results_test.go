@@ -46,6 +46,7 @@ func (p *player) result(name, rest string) any {
 		if refused, is := map[string]error{"": nil, "several": identity.ErrAmbiguous, "taken": identity.ErrTaken}[rest]; is {
 			return node.Found{Refused: refused}
 		}
+		rest, who.InDirectory = strings.CutSuffix(rest, " in a directory")
 		p.decode(strings.NewReplacer(`"KEYS1"`, compact(thingKeys(p.t, 1)), `"PHONE"`, compact(storedPhone)).Replace(rest), &who)
 		p.who = who
 		return node.Found{OK: true, Identity: who, UniversalID: p.universal(who)}

@@ -91,7 +91,7 @@ func (n providerChoice) offered(c *node.Context) (offered realm.IdentityProvider
 	offered = slices.DeleteFunc(offered, func(p *realm.IdentityProvider) bool {
 		return !slices.ContainsFunc(who.Links(), func(link string) bool { return all.Of(link) == p })
 	})
-	return offered, n.local && who.Hash != ""
+	return offered, n.local && who.HasPassword()
 }
 
 func choiceOf(offered realm.IdentityProviders, local bool) callback.Callback {
