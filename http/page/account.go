@@ -132,8 +132,11 @@ func (p *Pages) account(v *view) {
 			{What: v.Say.FullName, Facts: []fact{{Text: about.fullName()}}, Do: link(v.Say.Change, at+"/profile")},
 			{What: v.Say.Prompt("Email Address"), Facts: []fact{{Text: about.text("mail")}}},
 		}},
-		{Title: v.Say.HowYouSignIn, Rows: []row{{What: v.Say.Prompt("Password"), Do: link(v.Say.Change, at+"/password")}}},
+		{Title: v.Say.HowYouSignIn},
 		{Title: v.Say.Remembered},
+	}
+	if !about.noPassword {
+		v.Sections[1].Rows = []row{{What: v.Say.Prompt("Password"), Do: link(v.Say.Change, at+"/password")}}
 	}
 	for _, kind := range wire.DeviceKinds() {
 		devices, ok := p.devices(v, who, kind)

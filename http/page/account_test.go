@@ -62,6 +62,20 @@ func TestAccount(t *testing.T) {
 	}
 }
 
+// Who has no password is not led to a form that asks for the old one.
+func TestAccountWithoutPassword(t *testing.T) {
+	g, with := owner(t)
+	if _, err := g.rig.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/alpha", Name: "dora", Status: identity.Active}, false); err != nil {
+		t.Fatal(err)
+	}
+	without, _ := g.rig.Login("/alpha", "dora")
+	for token, want := range map[session.TokenID]bool{with: true, without: false} {
+		if page := g.get(account, as(token)).Body.String(); strings.Contains(page, account+"/password") != want || !strings.Contains(page, "/XUI/sessions") {
+			t.Errorf("with a password: %t\n%s", want, page)
+		}
+	}
+}
+
 // People see which applications they let have what, and take it back from one.
 func TestAllowed(t *testing.T) {
 	g, token := owner(t)

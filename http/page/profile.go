@@ -12,37 +12,40 @@ import (
 	"sojourn/http/wire"
 )
 
-// attributes are those of a profile.
-type attributes map[string][]string
+// owner is what the API tells people of themselves.
+type owner struct {
+	attributes map[string][]string
+	noPassword bool
+}
 
-// UnmarshalJSON leaves out what is no list of texts.
-func (a *attributes) UnmarshalJSON(raw []byte) error {
+// UnmarshalJSON leaves out attributes that are no lists of texts.
+func (o *owner) UnmarshalJSON(raw []byte) error {
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal(raw, &all); err != nil {
 		return err
 	}
-	*a = attributes{}
+	*o = owner{attributes: map[string][]string{}, noPassword: all["_noPassword"] != nil}
 	for name, value := range all {
 		var texts []string
 		if json.Unmarshal(value, &texts) == nil {
-			(*a)[name] = texts
+			o.attributes[name] = texts
 		}
 	}
 	return nil
 }
 
-func (a attributes) text(name string) string { return strings.Join(a[name], ", ") }
+func (o *owner) text(name string) string { return strings.Join(o.attributes[name], ", ") }
 
 // fullName is what somebody is called.
-func (a attributes) fullName() string {
-	if name := strings.TrimSpace(a.text("givenName") + " " + a.text("sn")); name != "" {
+func (o *owner) fullName() string {
+	if name := strings.TrimSpace(o.text("givenName") + " " + o.text("sn")); name != "" {
 		return name
 	}
-	return a.text("cn")
+	return o.text("cn")
 }
 
 // about is the profile of who is signed in: none for somebody who has none.
-func (p *Pages) about(v *view, who wire.SessionInfo) (all attributes, ok bool) {
+func (p *Pages) about(v *view, who wire.SessionInfo) (all owner, ok bool) {
 	ok = p.known(v, who, "", nil, &all)
 	return all, ok
 }
@@ -75,7 +78,7 @@ func (p *Pages) profile(v *view) {
 	}
 	var a *alert
 	if fields != nil {
-		changes := attributes{}
+		changes := map[string][]string{}
 		for _, e := range profileEntries {
 			if text := fields.Get(e.name); fields.Has(e.name) && text != about.text(e.name) {
 				changes[e.name] = slices.DeleteFunc([]string{text}, func(text string) bool { return text == "" })

@@ -37,6 +37,8 @@ type User struct {
 	Role string
 	// LockedUntil (_lockedUntil, our own) ends a running lock; outwards only.
 	LockedUntil string
+	// NoPassword (_noPassword, our own) tells people that they have none to change; outwards only.
+	NoPassword bool
 	// Left (_left, our own) names attributes that an export leaves out, since their names mean
 	// something else to the API; outwards only.
 	Left []string
@@ -66,6 +68,9 @@ func AppendUser(b []byte, u User) []byte {
 	b = AppendString(append(b, `,"username":`...), u.Name)
 	if u.Admin != nil && *u.Admin {
 		b = append(b, `,"_admin":true`...)
+	}
+	if u.NoPassword {
+		b = append(b, `,"_noPassword":true`...)
 	}
 	if u.Role != "" {
 		b = AppendString(append(b, `,"_role":`...), u.Role)

@@ -64,7 +64,9 @@ func (c Config) read(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return answerUser(r, own(r, found), false, "")
+	u := showUser(r, own(r, found))
+	u.NoPassword = !found.HasPassword()
+	return api.Written(r, api.AppendSelected(r, nil, wire.AppendUser(nil, u)), u.Rev, false, "")
 }
 
 // own is a user as that one sees the own profile: a session that was stolen must not tell by

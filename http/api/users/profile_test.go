@@ -55,11 +55,17 @@ func TestOwnProfile(t *testing.T) {
 		t.Errorf("by an administrator: %d", w.Code)
 	}
 	r = apitest.New(t, func(c *apitest.Config) {
-		c.Users.Profiles = directory{"bjensen": {Name: "bjensen", Attributes: map[string][]string{"cn": {"B"}, "userPassword": {"secret"}}}}
+		c.Users.Profiles = directory{
+			"bjensen": {Name: "bjensen", InDirectory: true, Attributes: map[string][]string{"cn": {"B"}, "userPassword": {"secret"}}},
+			"dora":    {Name: "dora"},
+		}
 	})
 	token, _ = r.Login("/alpha", "bjensen")
 	r.Want("in a directory", apitest.Asked{Method: "GET", Path: path + "bjensen", Cookie: token}, 200,
 		`{"_id":"bjensen","_rev":"#","realm":"/alpha","username":"bjensen","cn":["B"],"inetUserStatus":["Active"]}`)
+	token, _ = r.Login("/alpha", "dora")
+	r.Want("without a password", apitest.Asked{Method: "GET", Path: path + "dora", Cookie: token}, 200,
+		`{"_id":"dora","_rev":"#","realm":"/alpha","username":"dora","_noPassword":true,"inetUserStatus":["Active"]}`)
 }
 
 // People change what their realm lets them of the own profile, and administrators the rest.
