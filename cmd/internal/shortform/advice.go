@@ -13,6 +13,10 @@ import (
 
 // successors says what takes the place of types that need what no script can do, by how their names begin.
 func successors() [][2]string {
+	const (
+		byDevice   = "no service for risks is asked here; DeviceMatchNode and DeviceGeoFencingNode judge the device, and a ScriptedDecisionNode can ask a service over HTTP"
+		byProvider = "this is not checked here; let an identity provider do it, and ask that with SocialProviderHandlerNodeV2"
+	)
 	return [][2]string{
 		{"Saml2", "SAML is not spoken here; ask the provider by OpenID Connect, with SocialProviderHandlerNodeV2"},
 		{"WriteFederationInformation", "SAML is not spoken here; PatchObjectNode links an account to a provider of OpenID Connect"},
@@ -22,6 +26,13 @@ func successors() [][2]string {
 		{"ProvisionIdmAccount", "use CreateObjectNode after a SocialProviderHandlerNodeV2"},
 		{"Oidc", "use SocialProviderHandlerNodeV2 with the clientType NATIVE, which takes an ID token"},
 		{"Backchannel", "nothing takes its place here; PushAuthenticationSenderNode asks a user's phone"},
+		{"PushReg", "use PushRegistrationNode"},
+		{"PingOneProtect", byDevice},
+		{"AutonomousAccess", byDevice},
+		{"Passthrough", "there are no connectors here; LdapDecisionNode asks a directory, and a ScriptedDecisionNode any service over HTTP"},
+		{"Kerberos", byProvider},
+		{"Certificate", byProvider},
+		{"Radius", byProvider},
 	}
 }
 
@@ -32,7 +43,7 @@ func Instead(typeName string) string {
 		return ": nothing takes its place here"
 	}
 	for _, other := range successors() {
-		if strings.HasPrefix(strings.TrimPrefix(typeName, "product-"), other[0]) {
+		if strings.HasPrefix(strings.ToLower(strings.TrimPrefix(typeName, "product-")), strings.ToLower(other[0])) {
 			return ": " + other[1]
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -197,4 +198,19 @@ func FuzzExpand(f *testing.F) {
 			t.Errorf("%v, of %s", err, raw)
 		}
 	})
+}
+
+// What takes the place of a type is found in any letter case, and is a type that there is.
+func TestSuccessors(t *testing.T) {
+	if got := Instead("product-BackChannelInitNode"); !strings.Contains(got, "PushAuthenticationSenderNode") {
+		t.Errorf("advice for a backchannel: %q", got)
+	}
+	types := nodes.Builtin()
+	for _, other := range successors() {
+		for _, name := range regexp.MustCompile(`\w+Node(V2)?`).FindAllString(other[1], -1) {
+			if _, known := types.Describe(tree.Config{Type: name}); !known {
+				t.Errorf("%s: there is no %s", other[0], name)
+			}
+		}
+	}
 }
