@@ -62,6 +62,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await page.reload();
   await press('Your account');
   await says('Ann Lee');
+  must(await page.locator('a[href$="/password"]').count() === 0, 'she is to change a password that she has not');
   await press('Link your account at club');
   await press('Continue');
   await as(`new-${way}`);
@@ -102,6 +103,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await types(way, password);
   await does('scan', await page.getAttribute('a[href^="pushauth:"]', 'href'));
   await sees('Your recovery codes');
+  const [code] = (await page.innerText('.codes')).split(/\s+/);
   await press('Continue');
   await sees('You are signed in');
   await afresh('?service=Push');
@@ -112,6 +114,21 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await types(way, password);
   await does('choose', await page.innerText('.big'));
   await sees('You are signed in');
+
+  // Other journeys ask the phone as well. When the gateway fails she is told so, and a recovery code serves.
+  await opens('/XUI/?service=AddProvider');
+  await sees('Is it you?');
+  await types(password);
+  await says('Choose this number');
+  await does('choose', await page.innerText('.big'));
+  await page.waitForSelector('button:has-text("Sign in with club")');
+  await fetch(`${phone}/outage`, { method: 'POST' });
+  await afresh('?service=Push');
+  await types(way, password);
+  await sees('We cannot reach your phone');
+  await types(code);
+  await sees('You are signed in');
+  await fetch(`${phone}/mended`, { method: 'POST' });
 };
 
 await live(base, life, only);

@@ -38,16 +38,24 @@ func TestElsewhereInABrowser(t *testing.T) {
 	}
 
 	last := b.gateway(t)
+	broken := httptest.NewServer(http.NotFoundHandler())
+	defer broken.Close()
 	var phone phonetest.Phone
 	hand := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var post phonetest.Post
 		value, err := io.ReadAll(r.Body)
-		if err == nil && r.URL.Path == "/scan" {
+		switch {
+		case err != nil:
+		case r.URL.Path == "/outage":
+			err = b.members[0].client(t).PutWebhook(t.Context(), "/", "push", fmt.Appendf(nil, `{"url":%q}`, broken.URL))
+		case r.URL.Path == "/mended":
+			last = b.gateway(t)
+		case r.URL.Path == "/scan":
 			phone, post, err = phonetest.Scan(string(value), "a phone")
-		} else if err == nil {
+		default:
 			post, err = phone.Answer(last().ID, last().Message, map[string]any{"challengeResponse": string(value)})
 		}
-		if err == nil {
+		if err == nil && post.URL != "" {
 			_, err = posts(r.Context(), post)
 		}
 		if err != nil {

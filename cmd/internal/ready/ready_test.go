@@ -126,7 +126,8 @@ func untried() map[string][]string {
 		"Provider, Which":              {"false"},
 		"AddProvider, Which":           {"false"},
 		"ProviderRegistration, Which":  {"false"},
-		"Push, Ask the phone":          {"FAILURE"},
+		"PhoneApproval, Ask the phone": {"FAILURE"},
+		"PhoneApproval, Not reached":   {"true", "false"},
 		"NewApp, Try it":               {"notRegisteredOutcome"},
 	}
 }

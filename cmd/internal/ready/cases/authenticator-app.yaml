@@ -3,8 +3,10 @@ journeys:
   - ../journeys/inner/confirm-identity.yaml
   - ../journeys/inner/name-and-password.yaml
   - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: AuthenticatorApp
 users:
+  paul: {password: Secret1!, mail: paul@example.com, devices: [phone]}
   demo: Secret1!
   carol: {password: Secret1!, devices: [app]}
   mallory: {password: Secret1!, mail: mallory@example.com}
@@ -36,6 +38,13 @@ cases:
       - [{use: app}]
       - header: Your recovery codes
         answer: []
+
+  - name: who has a phone approves a new app there
+    steps: [[paul, Secret1!], phone: approve, [], [{use: app}], []]
+
+  - name: or there is none
+    steps: [[paul, Secret1!], phone: deny]
+    end: failure
 
   - name: an app that shows wrong codes is not kept
     steps: [[demo, Secret1!], [], ["1"], ["2"], ["3"], ["4"]]

@@ -3,6 +3,7 @@ journeys:
   - ../journeys/inner/confirm-identity.yaml
   - ../journeys/inner/name-and-password.yaml
   - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: ForgottenUsername
 users: {bjensen: {password: Secret1!, mail: barbara@example.com}}
 

@@ -1,6 +1,10 @@
-journeys: [../journeys/forgotten-password.yaml, ../journeys/inner/app-code.yaml]
+journeys:
+  - ../journeys/forgotten-password.yaml
+  - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: ResetPassword
 users:
+  paul: {password: Secret1!, mail: paul@example.com, devices: [phone]}
   bjensen: {password: Secret1!, mail: barbara@example.com}
   carol: {password: Secret1!, mail: carol@example.com, devices: [app]}
   dora: {mail: dora@example.com, aliasList: google-3}
@@ -34,6 +38,15 @@ cases:
   - name: who has an authenticator app needs it as well
     steps: [[carol], resume, [{use: app}], [a new and long one]]
     stored: {carol: {password: a new and long one}}
+
+  - name: who has a phone approves it there
+    steps: [[paul], resume, phone: approve, [a new and long one]]
+    stored: {paul: {password: a new and long one}}
+
+  - name: or keeps the password
+    steps: [[paul], resume, phone: deny]
+    end: failure
+    stored: {paul: {password: Secret1!}}
 
   - name: the mail alone is not enough
     steps: [[carol], resume, [a], [a], [a], [a]]

@@ -3,6 +3,7 @@ journeys:
   - ../journeys/inner/confirm-identity.yaml
   - ../journeys/inner/name-and-password.yaml
   - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: Passkey
 users:
   bjensen: {password: Secret1!, devices: [passkey]}

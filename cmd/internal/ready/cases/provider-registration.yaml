@@ -2,6 +2,7 @@ journeys:
   - ../journeys/provider-registration.yaml
   - ../journeys/inner/which-provider.yaml
   - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: ProviderRegistration
 providers: [google]
 users:

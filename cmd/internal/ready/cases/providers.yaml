@@ -4,6 +4,7 @@ journeys:
   - ../journeys/inner/confirm-identity.yaml
   - ../journeys/inner/name-and-password.yaml
   - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: Provider
 providers: [google, office]
 users:

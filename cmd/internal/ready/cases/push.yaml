@@ -1,7 +1,9 @@
 journeys:
   - ../journeys/push.yaml
+  - ../journeys/inner/confirm-identity.yaml
   - ../journeys/inner/name-and-password.yaml
   - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: Push
 users:
   demo: Secret1!
@@ -54,4 +56,34 @@ cases:
 
   - name: who has an app adds no phone without it
     steps: [[carol, Secret1!], [a], [b], [c], [d]]
+    end: failure
+
+  - name: who is signed in adds one
+    journey: AddPhone
+    signedIn: demo
+    steps: [[Secret1!], phone: scan, []]
+
+  - name: but no thief of a session
+    journey: AddPhone
+    signedIn: demo
+    steps: [[a], [a], [a], [a]]
+    end: failure
+
+  - name: and no second one
+    journey: AddPhone
+    signedIn: paul
+    steps: [[Secret1!], phone: approve]
+    end: {failure: "Your account has a phone already. To use another, remove that one first."}
+
+  - name: nor one that does not scan
+    journey: AddPhone
+    signedIn: demo
+    steps: [[Secret1!], phone: ignore]
+    end: failure
+
+  - name: nor one that cannot be kept
+    journey: AddPhone
+    signedIn: demo
+    readOnly: true
+    steps: [[Secret1!], phone: scan]
     end: failure

@@ -1,4 +1,9 @@
-journeys: [../journeys/registration.yaml, ../journeys/inner/confirm-identity.yaml, ../journeys/inner/name-and-password.yaml, ../journeys/inner/app-code.yaml]
+journeys:
+  - ../journeys/registration.yaml
+  - ../journeys/inner/confirm-identity.yaml
+  - ../journeys/inner/name-and-password.yaml
+  - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: Registration
 users:
   bjensen: {password: Secret1!, mail: barbara@example.com}

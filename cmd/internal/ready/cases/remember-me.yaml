@@ -1,4 +1,8 @@
-journeys: [../journeys/remember-me.yaml, ../journeys/inner/name-and-password.yaml, ../journeys/inner/app-code.yaml]
+journeys:
+  - ../journeys/remember-me.yaml
+  - ../journeys/inner/name-and-password.yaml
+  - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: RememberMe
 users:
   bjensen: Secret1!

@@ -2,9 +2,11 @@ journeys:
   - ../journeys/step-up.yaml
   - ../journeys/inner/name-and-password.yaml
   - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
   - ../journeys/inner/mailed-code.yaml
 journey: StepUp
 users:
+  paul: {password: Secret1!, mail: paul@example.com, devices: [phone]}
   bjensen: {password: Secret1!, devices: [passkey]}
   carol: {password: Secret1!, devices: [app]}
   demo: {password: Secret1!, mail: demo@example.com}
@@ -19,6 +21,15 @@ cases:
     signedIn: carol
     steps: [[{use: app}]]
     session: {AuthLevel: "10"}
+  - name: by the phone
+    signedIn: paul
+    steps: [phone: approve]
+    session: {AuthLevel: "10"}
+  - name: whose no is not made up for by a mail
+    signedIn: paul
+    steps: [phone: deny]
+    end: failure
+    mails: []
   - name: by mail
     signedIn: demo
     steps: [[{state: oneTimePassword}]]

@@ -1,6 +1,13 @@
-journeys: [../journeys/update-password.yaml, ../journeys/inner/confirm-identity.yaml, ../journeys/inner/name-and-password.yaml, ../journeys/inner/app-code.yaml]
+journeys:
+  - ../journeys/update-password.yaml
+  - ../journeys/inner/confirm-identity.yaml
+  - ../journeys/inner/name-and-password.yaml
+  - ../journeys/inner/app-code.yaml
+  - ../journeys/inner/phone-approval.yaml
 journey: UpdatePassword
-users: {bjensen: {password: Secret1!, mail: barbara@example.com}}
+users:
+  bjensen: {password: Secret1!, mail: barbara@example.com}
+  paul: {password: Secret1!, devices: [phone]}
 
 cases:
   - name: who is signed in gives the old password and a new one
@@ -35,3 +42,8 @@ cases:
     readOnly: true
     steps: [[Secret1!], [a new and long one]]
     end: {failure: Your new password could not be stored. The old one is still good.}
+
+  - name: who has a phone is asked there as well
+    signedIn: paul
+    steps: [[Secret1!], phone: deny]
+    end: failure

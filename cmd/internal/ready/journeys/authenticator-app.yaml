@@ -10,11 +10,15 @@ journeys:
       Has an app:
         type: AttributePresentDecisionNode
         presentAttribute: oathDeviceProfiles
-        then: {true: Code, false: New app}
+        then: {true: Code, false: Phone}
       Code:
         type: InnerTreeEvaluatorNode
         tree: AppCode
         then: {true: success, false: failure}
+      Phone: # else who knows the password of somebody with a phone adds an app
+        type: InnerTreeEvaluatorNode
+        tree: PhoneApproval
+        then: {true: New app, false: failure}
       New app:
         type: InnerTreeEvaluatorNode
         tree: NewApp

@@ -1,7 +1,7 @@
 # Ask who is signed in for a second factor, which lifts the session to level 10
 journeys:
   StepUp:
-    description: A passkey, a code of an app or a code by mail lifts a session to level 10.
+    description: A passkey, a code of an app, a phone or a code by mail lifts a session to level 10.
     mustRun: true
     nodes:
       Do we know who:
@@ -18,7 +18,15 @@ journeys:
       Has an app:
         type: AttributePresentDecisionNode
         presentAttribute: oathDeviceProfiles
-        then: {true: App, false: Mail}
+        then: {true: App, false: Has a phone}
+      Has a phone:
+        type: AttributePresentDecisionNode
+        presentAttribute: pushDeviceProfiles
+        then: {true: Phone, false: Mail}
+      Phone:
+        type: InnerTreeEvaluatorNode
+        tree: PhoneApproval
+        then: {true: Level 10, false: failure}
       App:
         type: InnerTreeEvaluatorNode
         tree: AppCode

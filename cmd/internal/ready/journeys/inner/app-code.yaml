@@ -1,13 +1,17 @@
-# Other journeys ask here for a code of the authenticator app, if somebody has one
+# Other journeys ask here for a code of the app or approval on the phone, if somebody has one
 journeys:
   AppCode:
-    description: Asks who has an authenticator app for a code of it, or for a recovery code. Others go on.
+    description: Asks who has an authenticator app for a code of it, or for a recovery code. Who has a phone for push instead is asked there. Others go on.
     innerTreeOnly: true
     nodes:
       Code:
         type: OathTokenVerifierNode
         isRecoveryCodeAllowed: true
-        then: {successOutcome: success, notRegisteredOutcome: success, failureOutcome: Once more, recoveryCodeOutcome: Recovery code}
+        then: {successOutcome: success, notRegisteredOutcome: Phone, failureOutcome: Once more, recoveryCodeOutcome: Recovery code}
+      Phone:
+        type: InnerTreeEvaluatorNode
+        tree: PhoneApproval
+        then: {true: success, false: failure}
       Recovery code:
         type: RecoveryCodeCollectorDecisionNode
         recoveryCodeType: OATH
