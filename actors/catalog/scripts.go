@@ -140,7 +140,7 @@ func (c *Catalog) Script(ctx context.Context, r realm.Name, id string) (*script.
 // script is one of the realm's, or else of those that every AM has.
 func (c *Catalog) script(ctx context.Context, r realm.Name, id string, into *compiledTree) (s script.Stored, found bool, err error) {
 	s, found = script.Stock(id)
-	if id == "" || id == script.Unset {
+	if id == "" || id == realm.Unset {
 		return s, false, nil
 	}
 	d, err := c.documents.Document(ctx, realm.KindScript, r, id)

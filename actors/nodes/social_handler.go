@@ -51,7 +51,7 @@ func providerHandlerType(name, title string, newer bool) node.Type {
 				c.Leaves(interrupted)
 			}
 			var err error
-			if n.running, err = runningOf(c, id); id == "" || id == script.Unset {
+			if n.running, err = runningOf(c, id); id == "" || id == realm.Unset {
 				stock, _ := script.Stock(script.StockAccount)
 				n.script.Program, err = script.NewProgram(stock, nil)
 				n.id, n.script.Fault = script.StockAccount, ""

@@ -26,6 +26,9 @@ const (
 	KindIdentityProvider DocumentKind = "identityProvider" // ID is the provider's name; the body keeps _type
 )
 
+// Unset stands in a document where it names no script or tree, as in AM.
+const Unset = "[Empty]"
+
 // OwnKinds are the kinds of documents that configure a realm and are kept in it.
 func OwnKinds() []DocumentKind {
 	return []DocumentKind{KindTree, KindNode, KindScript, KindWebhook, KindEmailTemplate, KindClient, KindIdentityProvider, KindSettings}

@@ -189,7 +189,7 @@ func DecodeIdentityProvider(name string, raw json.RawMessage) (*IdentityProvider
 	r.only("jwtRequestParameterOption", "NONE")
 	r.only("userInfoResponseType", "JSON")
 	r.only("encryptedIdTokens", "false")
-	if p.Script == "[Empty]" {
+	if p.Script == Unset {
 		p.Script = ""
 	}
 	if p.Discovery == "" && p.Keys == "" && p.Issuer != "" && !p.Issuers {

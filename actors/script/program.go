@@ -23,9 +23,6 @@ const (
 	ProfileContext = "SOCIAL_IDP_PROFILE_TRANSFORMATION"
 )
 
-// Unset is the id by which AM says that there is no script.
-const Unset = "[Empty]"
-
 // Ids of scripts that need not be stored. StockProfile takes what an identity provider says as this server reads it;
 // StockAccount makes an account's attributes of that, and is no UUID.
 const (

@@ -213,16 +213,13 @@ func texts(group, name string, to *[]string, check func(string) error) attribute
 	return a
 }
 
-// unsaid is what AM keeps for a tree that nobody has named.
-const unsaid = "[Empty]"
-
 func treeName(group, name string, to *string) attribute {
 	return value(group, name, "a tree's name", to, func(raw json.RawMessage) (string, error) {
 		text, err := amjson.Text(raw)
 		switch {
 		case err == nil && text == "":
 			return "", errors.New("a tree's name is needed")
-		case text == unsaid:
+		case text == realm.Unset:
 			return *to, nil
 		}
 		return text, err

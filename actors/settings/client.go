@@ -95,7 +95,7 @@ func advancedOfClient(d *clientDraft) []attribute {
 		texts(advancedClient, "customProperties", &d.Properties, nil).
 			does("what scripts of claims find in clientProperties: `name=value`, `list[0]=value`, `map[key]=value`"),
 		count(advancedClient, "refreshTokenGracePeriod", &d.RefreshGrace, time.Second, 0).does("0: the provider's"),
-		orEmpty(advancedClient, "treeName", "the name of a journey; `"+unsaid+"`: the realm's", &d.Journey).
+		orEmpty(advancedClient, "treeName", "the name of a journey; `"+realm.Unset+"`: the realm's", &d.Journey).
 			does("the journey that its users log in by"),
 		none(advancedClient, "tokenEndpointAuthMethod", "client_secret_basic", "a client may prove itself in each way that it can"),
 		none(advancedClient, "responseTypes", strings.Split("code,token,id_token,code token,token id_token,code id_token,code token id_token,device_code,device_code id_token", ","), "code is the one that is served"),
@@ -159,10 +159,10 @@ func overridesOfClient(d *clientDraft) []attribute {
 		"evaluateScope":                 "org.forgerock.oauth2.core.plugins.registry.DefaultScopeEvaluator",
 		"authorizeEndpointDataProvider": "org.forgerock.oauth2.core.plugins.registry.DefaultEndpointDataProvider",
 	} {
-		classes[kind+"Class"], classes[kind+"PluginType"], scripts[kind+"Script"] = class, "PROVIDER", unsaid
+		classes[kind+"Class"], classes[kind+"PluginType"], scripts[kind+"Script"] = class, "PROVIDER", realm.Unset
 	}
-	classes["accessTokenModificationPluginType"], scripts["accessTokenModificationScript"] = "PROVIDER", unsaid
-	scripts["accessTokenMayActScript"], scripts["oidcMayActScript"] = unsaid, unsaid
+	classes["accessTokenModificationPluginType"], scripts["accessTokenModificationScript"] = "PROVIDER", realm.Unset
+	scripts["accessTokenMayActScript"], scripts["oidcMayActScript"] = realm.Unset, realm.Unset
 	return slices.Concat([]attribute{
 		flag(overrides, "providerOverridesEnabled", &d.overridden).does("this group takes the place of the provider's settings"),
 		flag(overrides, "issueRefreshToken", &o.GivesRefresh).does("as in the provider"),

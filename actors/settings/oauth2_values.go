@@ -219,13 +219,13 @@ func journeys(group, name string, to *map[string]string) attribute {
 func orEmpty(group, name, values string, to *string) attribute {
 	return value(group, name, values, to, func(raw json.RawMessage) (string, error) {
 		text, err := amjson.Text(raw)
-		if strings.EqualFold(text, unsaid) {
+		if strings.EqualFold(text, realm.Unset) {
 			text = ""
 		}
 		return text, err
-	}, func(text string) any { return cmp.Or(text, unsaid) })
+	}, func(text string) any { return cmp.Or(text, realm.Unset) })
 }
 
 func scriptID(group, name string, to *string) attribute {
-	return orEmpty(group, name, "the id of a script; `"+unsaid+"`: none", to)
+	return orEmpty(group, name, "the id of a script; `"+realm.Unset+"`: none", to)
 }

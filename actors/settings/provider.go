@@ -53,7 +53,7 @@ func tokens(p *realm.Provider) []attribute {
 		flag(core, "issueRefreshTokenOnRefreshedToken", &p.RenewsRefresh).
 			does("each refresh gives a new one, and the old one is good no more"),
 	}, unused(core, "access tokens say nothing to who has them: ask introspect", map[string]any{
-		"statelessTokensEnabled": false, "macaroonTokensEnabled": false, "accessTokenMayActScript": unsaid, "oidcMayActScript": unsaid,
+		"statelessTokensEnabled": false, "macaroonTokensEnabled": false, "accessTokenMayActScript": realm.Unset, "oidcMayActScript": realm.Unset,
 	}), unused(core, "there are no policies", map[string]any{"usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes"}))
 }
 
@@ -74,7 +74,7 @@ func issuing(p *realm.Provider) []attribute {
 			choice[realm.PKCE]{"public", realm.PublicPKCE}, choice[realm.PKCE]{"passwordless", realm.PublicPKCE},
 		).does("of whom PKCE is wanted: `true` of all clients, the others of public ones"),
 	}, unused(advanced, "that grant type or kind of request is not served", map[string]any{
-		"moduleMessageEnabledInPasswordGrant": false, "passwordGrantAuthService": unsaid, "allowedAudienceValues": []string{},
+		"moduleMessageEnabledInPasswordGrant": false, "passwordGrantAuthService": realm.Unset, "allowedAudienceValues": []string{},
 		"parRequestUriLifetime": 90, "requirePushedAuthorizationRequests": false, "requestObjectProcessing": "OIDC",
 		"nbfClaimRequiredInRequestObject": false, "expClaimRequiredInRequestObject": false,
 		"maxAgeOfRequestObjectNbfClaim": 0, "maxDifferenceBetweenRequestObjectNbfAndExp": 0,
@@ -141,9 +141,9 @@ func plugins(d *draft) []attribute {
 		"validateScope": "DefaultScopeValidator", "evaluateScope": "DefaultScopeEvaluator", "authorizeEndpointDataProvider": "DefaultEndpointDataProvider",
 	} {
 		classes[kind+"Class"] = "org.forgerock.oauth2.core.plugins.registry." + class
-		classes[kind+"PluginType"], scripts[kind+"Script"] = "JAVA", unsaid
+		classes[kind+"PluginType"], scripts[kind+"Script"] = "JAVA", realm.Unset
 	}
-	scripts["accessTokenModificationScript"], classes["accessTokenModificationPluginType"] = unsaid, "SCRIPTED"
+	scripts["accessTokenModificationScript"], classes["accessTokenModificationPluginType"] = realm.Unset, "SCRIPTED"
 	for _, name := range []string{"accessTokenEnricherClass", "accessTokenModifierClass", "oidcClaimsClass", "userCodeGeneratorClass"} {
 		classes[name] = nil
 	}

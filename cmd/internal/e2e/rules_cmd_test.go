@@ -32,7 +32,7 @@ func cmdRules() rules {
 			},
 			"cmd/internal/cli/command": {"cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "http/client", "http/wire", "actors/realm"},
 			"cmd/internal/doctor":      {"cmd/internal/config", "cmd/internal/textfile", "http/client", "http/wire"},
-			"cmd/internal/shortform":   {"internal/amjson", "cmd/internal/textfile", "actors/node", "actors/nodes", "actors/script", "actors/tree"},
+			"cmd/internal/shortform":   {"internal/amjson", "cmd/internal/textfile", "actors/node", "actors/nodes", "actors/realm", "actors/script", "actors/tree"},
 			"cmd/internal/ready":       {"cmd/internal/shortform", "cmd/internal/textfile", "actors/tree"},
 			"cmd/internal/realmdir":    {"cmd/internal/shortform", "cmd/internal/textfile", "http/client", "actors/node", "actors/nodes", "actors/tree", "actors/realm", "actors/settings"},
 			"cmd/internal/e2e/sim":     {},

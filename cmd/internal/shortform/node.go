@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"sojourn/actors/node"
+	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/textfile"
@@ -114,7 +115,7 @@ func (j *journey) node(n *yaml.Node, names ...string) configured {
 	}
 	switch { // frodo exports neither without these
 	case strings.HasPrefix(c.Type, providerHandler):
-		c.Attributes["script"] = json.RawMessage(strconv.Quote(script.Unset))
+		c.Attributes["script"] = json.RawMessage(strconv.Quote(realm.Unset))
 	case c.Type == "SelectIdPNode":
 		c.Attributes["filteredProviders"] = json.RawMessage("[]")
 	}

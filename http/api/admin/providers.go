@@ -36,7 +36,7 @@ func showProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if named, _ := wire.Member(shown, "transform"); named == "" || named == script.Unset { // frodo reads one, whatever it is
+	if named, _ := wire.Member(shown, "transform"); named == "" || named == realm.Unset { // frodo reads one, whatever it is
 		shown = merged(shown, []byte(`{"transform":"`+script.StockProfile+`"}`))
 	}
 	return api.WithMeta(shown, d.ID, d.Rev, nil)
