@@ -162,7 +162,11 @@ func (v *visitor) fill(ctx context.Context, f form.Form, field form.Field, value
 		v.say(form.Plain(field.Text))
 		return nil
 	case form.AsCode:
-		v.say("Type this key into your authenticator app: " + strings.ReplaceAll(field.Value, "\n", " "))
+		if field.Value == "" { // a phone for push needs more than a key
+			v.say("Open this address on your phone: " + string(field.App))
+		} else {
+			v.say("Type this key into your authenticator app: " + strings.ReplaceAll(field.Value, "\n", " "))
+		}
 		return nil
 	case form.AsNumber:
 		v.say("The number is " + field.Value)
