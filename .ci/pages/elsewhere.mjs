@@ -74,6 +74,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await afresh(`?locale=de&goto=${encodeURIComponent(`${base}/XUI/account`)}`);
   await press('Mit Head office anmelden');
   await as(way);
+  await press('Verknüpfen');
   await sees('Sind Sie es?');
   await types(password);
   await says('Verknüpfte Konten');

@@ -59,7 +59,7 @@ func (b *browser) visit(address string, form url.Values, until string) (where st
 				return address, page, err
 			}
 			address, form = next.String(), nil
-		case form == nil && strings.Contains(page.body, `name="IDToken2"`):
+		case form == nil && strings.Contains(page.body, `<input id="IDToken2"`):
 			b.logins++
 			form = url.Values{"IDToken1": {b.user}, "IDToken2": {b.password}, "authId": {hidden(page.body, "authId")}, "t": {hidden(page.body, "t")}}
 		default:

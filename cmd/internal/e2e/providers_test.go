@@ -122,10 +122,11 @@ func TestOwnProvider(t *testing.T) {
 
 	t.Log("the account of an address is linked after its password")
 	who = newBrowser(t, "bob", password)
-	asks := sees(who, leave(who, "Provider", "office"), nil, "Is it you?")
-	b.without(t, func() {
-		sees(who, base+"/XUI/?realm=/shop", url.Values{"IDToken1": {password}, "authId": {hidden(asks.body, "authId")}, "t": {hidden(asks.body, "t")}}, "robert")
-	})
+	answers := func(asks visited, field, value, want string) visited {
+		return sees(who, base+"/XUI/?realm=/shop", url.Values{field: {value}, "authId": {hidden(asks.body, "authId")}, "t": {hidden(asks.body, "t")}}, want)
+	}
+	asks := answers(sees(who, leave(who, "Provider", "office"), nil, "Link them"), "IDToken2", "0", "Is it you?")
+	b.without(t, func() { answers(asks, "IDToken1", password, "robert") })
 	who = newBrowser(t, "bob", password)
 	b.without(t, func() { sees(who, leave(who, "Provider", "office"), nil, "robert") })
 

@@ -35,17 +35,17 @@ cases:
     end: failure
 
   - name: the account of the address is linked after its password, and is else as it was
-    steps: [[google], provider: {sub: 1, email: demo@example.com, family_name: Other}, [Secret1!]]
+    steps: [[google], provider: {sub: 1, email: demo@example.com, family_name: Other}, [Link them], [Secret1!]]
     session: {UserId: demo}
     stored: {demo: {aliasList: google-1, sn: Demo}}
 
   - name: the address alone opens no account
-    steps: [[google], provider: {sub: 1, email: demo@example.com}, [a], [b], [c], [d]]
+    steps: [[google], provider: {sub: 1, email: demo@example.com}, [Link them], [a], [b], [c], [d]]
     end: failure
     stored: {demo: {aliasList: []}}
 
   - name: nor one without a password
-    steps: [[google], provider: {sub: 1, email: emil@example.com}, [''], [a], [b], [c], [d]]
+    steps: [[google], provider: {sub: 1, email: emil@example.com}, [Link them], [''], [a], [b], [c], [d]]
     end: failure
 
   - name: an address that nobody vouches for finds nobody
@@ -53,22 +53,27 @@ cases:
     end: failure
 
   - name: who has no password is asked at the provider that is linked
-    steps: [[office], provider: {sub: 9, email: dora@example.com}, provider: {sub: 3}]
+    steps: [[office], provider: {sub: 9, email: dora@example.com}, [Link them], provider: {sub: 3}]
     stored: {dora: {aliasList: [google-3, office-9]}}
 
   - name: and must be the same there
-    steps: [[office], provider: {sub: 9, email: dora@example.com}, provider: {sub: 4}]
+    steps: [[office], provider: {sub: 9, email: dora@example.com}, [Link them], provider: {sub: 4}]
     end: failure
     stored: {dora: {aliasList: google-3}}
 
   - name: and say yes
-    steps: [[office], provider: {sub: 9, email: dora@example.com}, provider: deny]
+    steps: [[office], provider: {sub: 9, email: dora@example.com}, [Link them], provider: deny]
     end: failure
 
   - name: a directory that takes no link
     readOnly: true
-    steps: [[google], provider: {sub: 1, email: demo@example.com}, [Secret1!]]
+    steps: [[google], provider: {sub: 1, email: demo@example.com}, [Link them], [Secret1!]]
     end: {failure: The accounts could not be linked. Ask your administrator.}
+
+  - name: nor is one linked against its owner's will
+    steps: [[google], provider: {sub: 1, email: demo@example.com}, [Cancel]]
+    end: failure
+    stored: {demo: {aliasList: []}}
 
   - name: who is signed in links an account of another address
     journey: AddProvider

@@ -23,6 +23,17 @@ journeys:
       Find by address:
         type: IdentifyExistingUserNode
         identityAttribute: mail
+        then: {true: Shall we link, false: Nobody}
+      Shall we link: # else people take the next page for the provider's, and give its password
+        type: MessageNode
+        message:
+          en: An account here has your email address. Sign in to that account once, and the two are linked.
+          de: Ein Konto hier hat Ihre E-Mail-Adresse. Melden Sie sich einmal bei diesem Konto an, dann sind beide verknüpft.
+          fr: Un compte d’ici a votre adresse e-mail. Connectez-vous une fois à ce compte, et les deux seront liés.
+          es: Una cuenta de aquí tiene su correo. Inicie sesión una vez en esa cuenta y las dos quedarán vinculadas.
+          ar: يوجد هنا حساب يحمل بريدك الإلكتروني. سجِّل الدخول إليه مرة واحدة ليُربط الحسابان.
+        messageYes: {en: Link them, de: Verknüpfen, fr: Les lier, es: Vincularlas, ar: اربطهما}
+        messageNo: {en: Cancel, de: Abbrechen, fr: Annuler, es: Cancelar, ar: إلغاء}
         then: {true: Is it you, false: Nobody}
       Nobody:
         type: SetFailureDetailsNode
