@@ -51,7 +51,7 @@ func TestDenylist(t *testing.T) {
 			}
 		}
 		must(t, c.all((*member).close))
-		c.form(t)
+		c.begin()
 		for _, token := range tokens[1:] {
 			g.agree(t, token, false)
 		}
@@ -91,17 +91,11 @@ func inThreeWith(t *testing.T, edit func(*config.Config), test func(t *testing.T
 			}
 			time.Sleep(probeTime)
 		}()
-		c.form(t)
+		c.begin()
 		demo, err := c.members[0].running.Seed(t.Context())
 		must(t, err)
 		test(t, c, newGuesser(t, c, demo))
 	})
-}
-
-// form starts all members and waits until they answer.
-func (c *cluster) form(t *testing.T) {
-	t.Helper()
-	c.begin()
 }
 
 // agree wants all members to call a session valid, or none.

@@ -53,7 +53,7 @@ func answerPages(t *testing.T, seed uint64, dir string) {
 		}
 		time.Sleep(probeTime)
 	}()
-	c.form(t)
+	c.begin()
 	load, err := load.New(load.Config{Bases: c.bases(), Operator: c.operator(), Dial: c.dial, Seed: seed, Users: 1})
 	must(t, err)
 	must(t, load.Prepare(t.Context())) // for its trees

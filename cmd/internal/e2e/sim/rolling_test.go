@@ -38,7 +38,7 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 		}
 		time.Sleep(probeTime)
 	}()
-	c.form(t)
+	c.begin()
 	load, err := load.New(load.Config{
 		Bases: c.bases(), Operator: c.operator(), Dial: c.dial,
 		Seed: seed, Writers: 4, Readers: 2, Pause: 50 * time.Millisecond, Users: 5, Watchers: 1, WatchPause: 40 * time.Millisecond,
@@ -88,7 +88,7 @@ func TestComingBack(t *testing.T) {
 			must(t, c.all((*member).close))
 			time.Sleep(probeTime)
 		}()
-		c.form(t)
+		c.begin()
 		at := c.members[0]
 		firstAnswer := func() int {
 			must(t, at.close())

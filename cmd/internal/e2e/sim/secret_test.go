@@ -31,7 +31,7 @@ func TestChangeSecret(t *testing.T) {
 		must(t, err)
 		c.secret, err = secret.Parse([]byte(text))
 		must(t, err)
-		c.form(t)
+		c.begin()
 		demo, err := c.members[0].running.Seed(t.Context())
 		must(t, err)
 		g := newGuesser(t, c, demo)

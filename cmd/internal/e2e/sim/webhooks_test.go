@@ -77,7 +77,7 @@ func TestWebhooks(t *testing.T) {
 			must(t, r.server.Close())
 			time.Sleep(probeTime)
 		}()
-		c.form(t)
+		c.begin()
 		demo, err := c.members[0].running.Seed(t.Context())
 		must(t, err)
 		h := &hooked{guesser: newGuesser(t, c, demo), receiver: r}
