@@ -104,12 +104,7 @@ func monitored(t *testing.T, dir string, told *monitor, happen func(*testing.T, 
 		s.Metrics.Addr, s.Metrics.WithoutPassword = fmt.Sprint(host, ":", metricsPort), true
 		s.Journeys.Replicas = 1
 	}
-	defer func() {
-		if err := c.all((*member).close); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(probeTime)
-	}()
+	defer c.end()
 	c.begin()
 	demo, err := c.members[0].running.Seed(t.Context())
 	must(t, err)

@@ -221,6 +221,15 @@ func (c *cluster) begin() {
 	}
 }
 
+// end stops all members, and waits for what outlives them.
+func (c *cluster) end() {
+	c.t.Helper()
+	if err := c.all((*member).close); err != nil {
+		c.t.Error(err)
+	}
+	time.Sleep(probeTime)
+}
+
 // look is how often a cluster is asked whether it is whole.
 const look = 100 * time.Millisecond
 

@@ -85,12 +85,7 @@ func inThreeWith(t *testing.T, edit func(*config.Config), test func(t *testing.T
 		network := simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 		c := newCluster(t, network, 3, dir)
 		c.edit = edit
-		defer func() {
-			if err := c.all((*member).close); err != nil {
-				t.Error(err)
-			}
-			time.Sleep(probeTime)
-		}()
+		defer c.end()
 		c.begin()
 		demo, err := c.members[0].running.Seed(t.Context())
 		must(t, err)

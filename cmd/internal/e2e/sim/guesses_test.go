@@ -48,12 +48,7 @@ func guess(t *testing.T, seed uint64, dir string, count int) {
 	draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 	c := newCluster(t, network, 3, dir)
-	defer func() {
-		if err := c.all((*member).close); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(probeTime)
-	}()
+	defer c.end()
 	c.begin()
 	demo, err := c.members[0].running.Seed(t.Context())
 	must(t, err)

@@ -24,12 +24,7 @@ func TestLameNetworkShows(t *testing.T) {
 func limp(t *testing.T, seed uint64, dir string) {
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 	c := newCluster(t, network, 3, dir)
-	defer func() {
-		if err := c.all((*member).close); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(probeTime)
-	}()
+	defer c.end()
 	c.begin()
 	demo, err := c.members[0].running.Seed(t.Context())
 	must(t, err)

@@ -47,12 +47,7 @@ func answerPages(t *testing.T, seed uint64, dir string) {
 	draw := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 	c := newCluster(t, network, 3, dir)
-	defer func() {
-		if err := c.all((*member).close); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(probeTime)
-	}()
+	defer c.end()
 	c.begin()
 	load, err := load.New(load.Config{Bases: c.bases(), Operator: c.operator(), Dial: c.dial, Seed: seed, Users: 1})
 	must(t, err)

@@ -32,12 +32,7 @@ func TestRollingRestart(t *testing.T) {
 func restartAll(t *testing.T, seed uint64, dir string) {
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 	c := newCluster(t, network, least, dir)
-	defer func() {
-		if err := c.all((*member).close); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(probeTime)
-	}()
+	defer c.end()
 	c.begin()
 	load, err := load.New(load.Config{
 		Bases: c.bases(), Operator: c.operator(), Dial: c.dial,
@@ -84,10 +79,7 @@ func TestComingBack(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, simnet.New(1, simnet.Options{Latency: time.Millisecond}), least, dir)
-		defer func() {
-			must(t, c.all((*member).close))
-			time.Sleep(probeTime)
-		}()
+		defer c.end()
 		c.begin()
 		at := c.members[0]
 		firstAnswer := func() int {

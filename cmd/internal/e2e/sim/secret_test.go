@@ -22,10 +22,7 @@ func TestChangeSecret(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond}), least, dir)
-		defer func() {
-			must(t, c.all((*member).close))
-			time.Sleep(probeTime)
-		}()
+		defer c.end()
 		c.edit = func(s *config.Config) { s.Encryption.Enabled = true }
 		text, err := secret.Generate(rand.Reader)
 		must(t, err)

@@ -104,12 +104,7 @@ func simulate(t *testing.T, seed uint64, dir string) told {
 	draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 	c := newCluster(t, network, least+draw.IntN(4)/3*(most-least), dir)
-	defer func() {
-		if err := c.all((*member).close); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(probeTime)
-	}()
+	defer c.end()
 	c.begin()
 
 	load, err := load.New(load.Config{
