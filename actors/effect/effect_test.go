@@ -6,6 +6,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"sojourn/actors/node"
+	"sojourn/actors/realm"
 )
 
 // Every effect that package node has is done by Run.
@@ -30,5 +33,14 @@ func TestRunDoesAllEffects(t *testing.T) {
 	}
 	if effects == 0 {
 		t.Error("no effects were found")
+	}
+}
+
+func TestReadValue(t *testing.T) {
+	set := func(name string) (string, bool) { return "that of " + name, true }
+	for want, config := range map[string]Config{"that of a.b": {Value: set}, "": {}} {
+		if got, err := (&Runner{config}).Run(t.Context(), Once{}, realm.Root, node.ReadValue{Name: "a.b"}); got != want || err != nil {
+			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
 	}
 }

@@ -89,6 +89,8 @@ func (p *player) result(name, rest string) any {
 			return node.Called{Answer: script.Response{Status: code, Body: body}}
 		}
 		return node.Called{Fault: rest}
+	case "value":
+		return strings.Replace(rest, "authorities", authorities(p.t), 1)
 	case "right", "wrong":
 		return name == "right"
 	case "measured":

@@ -12,9 +12,15 @@ import (
 	"sojourn/actors/tree"
 )
 
-// thingRegistration keeps the key of a thing that shows it has the key. Nobody vouches for the thing: a tree
-// that is open to strangers asks something else as well.
+// Ways in which things register. AM's others need software statements.
+const (
+	withCertificate = "POP_WITH_CERTIFICATE"
+	withoutTrust    = "POP_WITHOUT_TRUST" // a tree that is open to strangers asks something else as well
+)
+
+// thingRegistration keeps the key of a thing that shows it has the key.
 type thingRegistration struct {
+	certificate, ownName         bool // it needs one; for the name that it asks for
 	creates, rotates, overwrites bool
 	presets, claims              map[string]string // by attribute; attributes by claim
 	names                        *regexp.Regexp    // nil: any
@@ -25,18 +31,18 @@ func thingRegistrationType() node.Type {
 		Name:     "IotRegistrationNode",
 		Title:    "Register Thing",
 		Proves:   []tree.Outcome{passed},
-		Refusals: node.Refusals{failed: {Text: "the thing cannot be registered"}},
+		Refusals: node.Refusals{failed: {Text: "the thing cannot be registered: its token or certificate is not valid, or it may not have that name"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(challengeKey(c.ID))
 			c.Leaves(passed, failed)
-			c.Text("jwtRegistrationMethod", "JWT Registration Method", node.Required, node.OneOf("POP_WITHOUT_TRUST")) // AM's others need certificates
-			c.Flag("verifySubject", "Verify Certificate Subject", node.Default(true))
 			n := thingRegistration{
-				creates:    c.Flag("createIdentity", "Create Identity"),
-				rotates:    c.Flag("allowKeyRotation", "Rotate Confirmation Key"),
-				presets:    c.Dict("defaultAttributeValues", "Default Values for Thing Attributes"),
-				claims:     c.Dict("claimToAttributeMapping", "Claim to Attribute Mapping"),
-				overwrites: c.Flag("allowAttributeOverwrite", "Overwrite Attributes"),
+				certificate: c.Text("jwtRegistrationMethod", "JWT Registration Method", node.Default(withCertificate), node.OneOf(withCertificate, withoutTrust)) == withCertificate,
+				ownName:     c.Flag("verifySubject", "Verify Certificate Subject", node.Default(true)),
+				creates:     c.Flag("createIdentity", "Create Identity"),
+				rotates:     c.Flag("allowKeyRotation", "Rotate Confirmation Key"),
+				presets:     c.Dict("defaultAttributeValues", "Default Values for Thing Attributes"),
+				claims:      c.Dict("claimToAttributeMapping", "Claim to Attribute Mapping"),
+				overwrites:  c.Flag("allowAttributeOverwrite", "Overwrite Attributes"),
 			}
 			pattern := c.Text("nameValidationRegex", "Name Validation Regex")
 			var err error
@@ -63,6 +69,11 @@ func (n thingRegistration) Process(c *node.Context) (node.Action, error) {
 	if !read || asked == "" || token.said.Nonce != asked || key == nil || key.KeyID == "" || !token.holds(c.Now, meansRealm(c, nil)) || !token.isBy(*key) ||
 		n.names != nil && !n.names.MatchString(token.said.Subject) {
 		return node.Goto(failed), nil
+	}
+	if n.certificate {
+		if is, err := certified(c, *key); !is || n.ownName && !isCalled(key.Certificates[0].Subject, token.said.Subject) {
+			return node.Goto(failed), err
+		}
 	}
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{*key}})
 	if err != nil {

@@ -1,0 +1,81 @@
+package nodes_test
+
+import (
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"encoding/base64"
+	"encoding/json"
+	"encoding/pem"
+	"math/big"
+	"testing"
+	"time"
+)
+
+// Keys of those who sign certificates, by the numbers of thingKey.
+const (
+	maker   byte = 101 // is trusted
+	factory byte = 102 // the maker vouches for
+)
+
+// certificate says what a certificate is to say.
+type certificate struct {
+	CN, UID string
+	// For and By are keys. Who is Through vouches in the place of By, who vouches for them.
+	For, By, Through byte
+}
+
+// der is the certificate, which holds for the year 2026. Only maker and factory may vouch.
+func (c certificate) der(t *testing.T) []byte {
+	t.Helper()
+	about := func(key byte) *x509.Certificate {
+		return &x509.Certificate{
+			SerialNumber: big.NewInt(int64(key)), Subject: pkix.Name{Organization: []string{thingPublic(key).KeyID}},
+			NotBefore: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), NotAfter: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
+			BasicConstraintsValid: true, IsCA: key == maker || key == factory, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		}
+	}
+	own := about(c.For)
+	if own.Subject.CommonName = c.CN; c.UID != "" {
+		own.Subject.ExtraNames = []pkix.AttributeTypeAndValue{{Type: asn1.ObjectIdentifier{0, 9, 2342, 19200300, 100, 1, 1}, Value: c.UID}}
+	}
+	der, err := x509.CreateCertificate(nil, own, about(c.By), thingKey(c.For).Public(), thingKey(c.By))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return der
+}
+
+// confirms is the claim "cnf" of the N-th thing, with the certificate.
+func (c certificate) confirms(t *testing.T, n byte) map[string]any {
+	t.Helper()
+	chain := []certificate{c}
+	if c.Through != 0 {
+		chain = []certificate{{CN: c.CN, For: c.For, By: c.Through}, {For: c.Through, By: c.By}}
+	}
+	var key map[string]any
+	if err := json.Unmarshal([]byte(compact(thingPublic(n))), &key); err != nil {
+		t.Fatal(err)
+	}
+	var texts []string
+	for _, one := range chain {
+		texts = append(texts, base64.StdEncoding.EncodeToString(one.der(t)))
+	}
+	key["x5c"] = texts
+	return map[string]any{"kid": key["kid"], "jwk": key}
+}
+
+// authorities are what an operator sets who trusts the maker.
+func authorities(t *testing.T) string {
+	t.Helper()
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate{For: maker, By: maker}.der(t)}))
+}
+
+// certified answers as the first thing, with a certificate.
+func (p *player) certified(rest string) {
+	c := certificate{CN: "sensor", For: 1, By: maker}
+	if rest != "" {
+		p.decode(rest, &c)
+	}
+	p.thing("1 " + compact(map[string]any{"cnf": c.confirms(p.t, 1)}))
+}
