@@ -155,6 +155,22 @@ func TestFindAsOneWhoLooksAtAll(t *testing.T) {
 	})
 }
 
+// A request that came behind the end of its login is still found after a restart.
+func TestLateRequestIsKept(t *testing.T) {
+	c, folder := noon(), t.TempDir()
+	b, r := book(t, "one", folder, c), report(1, c, &journey.Done{Success: true})
+	b.Moved(r)
+	c.now = c.now.Add(time.Second)
+	b.Refused(logbook.Login{ID: r.Journey.String(), Began: r.Started, Expires: r.Expires}, report(2, c, nil).Request, journey.ErrGone)
+	if err := b.Close(); err != nil {
+		t.Fatal(err)
+	}
+	found, err := alone(closed(t, book(t, "one", folder, c))).Logins(t.Context(), logbook.Query{Text: "tx2", Limit: 10})
+	if err != nil || len(found) != 1 || found[0].Outcome != logbook.Succeeded || len(found[0].Steps) != 2 {
+		t.Errorf("found %+v, %v", found, err)
+	}
+}
+
 func told(l *logbook.Login) string {
 	return fmt.Sprint(l.Latest.UTC().Format("15:04:05.000000000"), " ", l.ID[:4], " ", l.User, " ", l.Realm, " ", l.Outcome, " ", l.Reason)
 }

@@ -173,7 +173,7 @@ func (b *Book) recount() error {
 }
 
 // resume takes up the logins that went on when the member ended. The last journal may be from before
-// the end of some of them.
+// the end of some of them. Requests that came behind an end are in no archive yet, and stay.
 func (b *Book) resume(journals []file) error {
 	for _, f := range slices.Backward(journals) {
 		b.journals = append(b.journals, f.name)
@@ -208,7 +208,7 @@ func (b *Book) resume(journals []file) error {
 		return err
 	}
 	for _, l := range ended {
-		if l.Outcome == logbook.Succeeded || l.Outcome == logbook.Failed {
+		if (l.Outcome == logbook.Succeeded || l.Outcome == logbook.Failed) && !b.open[l.ID].Latest.After(l.Latest) {
 			delete(b.open, l.ID)
 		}
 	}
