@@ -3,7 +3,6 @@ package nodes
 import (
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/asn1"
 	"errors"
 	"slices"
 
@@ -35,11 +34,11 @@ func certified(c *node.Context, key jose.JSONWebKey) (bool, error) {
 }
 
 // userID is the attribute UID of a name (RFC 4519).
-var userID = asn1.ObjectIdentifier{0, 9, 2342, 19200300, 100, 1, 1}
+const userID = "0.9.2342.19200300.100.1.1"
 
 // isCalled reports whether a certificate's subject has a name, as its CN or its UID.
 func isCalled(subject pkix.Name, name string) bool {
 	return subject.CommonName == name || slices.ContainsFunc(subject.Names, func(part pkix.AttributeTypeAndValue) bool {
-		return part.Type.Equal(userID) && part.Value == name
+		return part.Type.String() == userID && part.Value == name
 	})
 }
