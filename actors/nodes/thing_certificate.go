@@ -14,8 +14,8 @@ import (
 // thingAuthorities is AM's name for the certificates of those who vouch for things.
 const thingAuthorities = "am.services.iot.cert.verification"
 
-// certified reports whether one of these vouches for a key. That the first of a key's certificates is one
-// for that key, jose has seen to when it read them.
+// certified reports whether one of thingAuthorities vouches for a key; an error says that the operator has
+// set none. Package jose reads no key whose first certificate is for another one.
 func certified(c *node.Context, key jose.JSONWebKey) (bool, error) {
 	trusted := x509.VerifyOptions{
 		Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), CurrentTime: c.Now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
