@@ -71,6 +71,8 @@ func answer(c net.Conn, code uint16, diagnostic string, attributes map[string]st
 			entry.AppendChild(list)
 			reply(entry)
 			reply(result(ldap.ApplicationSearchResultDone, ldap.LDAPResultSuccess, ""))
+		case ldap.ApplicationCompareRequest:
+			reply(result(ldap.ApplicationCompareResponse, ldap.LDAPResultInsufficientAccessRights, ""))
 		default:
 			return
 		}

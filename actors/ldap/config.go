@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/url"
 	"slices"
@@ -53,10 +54,12 @@ type Config struct {
 	// LoginAttributes are compared with the name that a user types, beside
 	// NameAttribute. A name that two entries have opens neither. Default none.
 	LoginAttributes []string
-	// Attributes are read into identities, with the options of RFC 4511 ("*"
-	// for all user attributes). userPassword never is. Default cn, sn, givenName,
-	// mail, telephoneNumber, the groups (isMemberOf, memberOf), and what is Writable.
+	// Attributes are read into identities in addition to the defaults: cn, sn, givenName, mail,
+	// telephoneNumber, groups, authenticators, identity provider links and what is Writable.
+	// "*" means all user attributes. userPassword is never read.
 	Attributes []string
+	// IgnoredAttributes are never read, so they count as absent even if the ACL hides them.
+	IgnoredAttributes []string
 	// StatusAttribute holds "Active" or anything else for an account that may
 	// not log in. Default "inetUserStatus". An absent one means active, and
 	// nsAccountLock "true" inactive, whatever it says.
@@ -91,6 +94,9 @@ type Config struct {
 	Timeout time.Duration
 	// IdleTimeout is how long an unused connection is kept. Default 1 minute.
 	IdleTimeout time.Duration
+
+	// Log receives warnings about unreadable attributes. Default: none are logged.
+	Log *slog.Logger
 }
 
 // passwordAttribute is never read, searched or written as an attribute.
@@ -109,16 +115,9 @@ func (c Config) withDefaults() Config {
 	if !contains(c.LoginAttributes, c.NameAttribute) {
 		c.LoginAttributes = append([]string{c.NameAttribute}, c.LoginAttributes...)
 	}
-	if len(c.Attributes) == 0 {
-		c.Attributes = []string{"cn", "sn", "givenName", "mail", "telephoneNumber", "isMemberOf", "memberOf"}
-		locks := func(name string) bool {
-			return slices.ContainsFunc(c.locks(), func(l lock) bool { return strings.EqualFold(l.attribute, name) })
-		}
-		for _, name := range c.Writable {
-			if !contains(c.Attributes, name) && !strings.EqualFold(name, passwordAttribute) && !locks(name) {
-				c.Attributes = append(c.Attributes, name)
-			}
-		}
+	c.Attributes = c.attributesToRead()
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
 	}
 	if c.Dial == nil {
 		c.Dial = new(net.Dialer).DialContext
@@ -163,11 +162,7 @@ func (c Config) check() error {
 	if _, err := ldap.CompileFilter(c.Filter); err != nil {
 		fault("filter %q: %w", c.Filter, err)
 	}
-	for _, name := range slices.Concat([]string{c.NameAttribute, c.StatusAttribute}, c.LoginAttributes, c.Writable) {
-		if !attributeName(name) {
-			fault("%q is not the name of an attribute", name)
-		}
-	}
+	faults = append(faults, c.checkAttributeNames()...)
 	if contains(c.LoginAttributes, passwordAttribute) || contains(c.Attributes, passwordAttribute) {
 		fault("%s can neither be searched nor read", passwordAttribute)
 	}
@@ -187,6 +182,27 @@ func (c Config) check() error {
 		fault("limits and timeouts cannot be below zero")
 	}
 	return errors.Join(faults...)
+}
+
+// checkAttributeNames returns the errors in the lists of attributes.
+func (c Config) checkAttributeNames() (faults []error) {
+	names := slices.Concat([]string{c.NameAttribute, c.StatusAttribute}, c.LoginAttributes, c.Writable, c.IgnoredAttributes)
+	for _, name := range c.Attributes {
+		if name != "*" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	for _, name := range names {
+		if !attributeName(name) {
+			faults = append(faults, fmt.Errorf("%q is not the name of an attribute", name))
+		}
+	}
+	for _, name := range c.IgnoredAttributes {
+		if contains(c.Writable, name) {
+			faults = append(faults, fmt.Errorf("%s is both ignored and writable: remove it from one of the lists", name))
+		}
+	}
+	return faults
 }
 
 func (c Config) scope() int {

@@ -162,7 +162,8 @@ func (d *Directories) settings(to identity.Directory) (Config, error) {
 		BindDN: to.BindDN, BindPassword: func() (string, error) { return string(to.BindPassword), nil },
 		BaseDN: to.BaseDN, Scope: to.Scope, Filter: cmp.Or(to.Filter, "(objectClass=*)"),
 		NameAttribute: to.NameAttribute, LoginAttributes: strings.Fields(to.LoginAttributes), Writable: []string{passwordAttribute},
-		Connections: maxConnections, Timeout: timeout, ConnectTimeout: min(timeout, 5*time.Second),
+		IgnoredAttributes: securityAttributes(), // a node only checks passwords here
+		Connections:       maxConnections, Timeout: timeout, ConnectTimeout: min(timeout, 5*time.Second),
 	}
 	if err := c.withDefaults().check(); err != nil {
 		return refuse("%v", err)

@@ -11,6 +11,10 @@
 // and are identity.ErrReadOnly. A change that would change nothing succeeds:
 // ClearFailures of an account without a lock does.
 //
+// Authenticators, identity provider links and the entry's stable ID are read
+// whether or not they are writable. An authenticator attribute that the ACL hides
+// is returned with a value that is not a device, so that it never looks absent.
+//
 // Referrals are not followed and aliases not dereferenced: a login asks the
 // configured servers and no other.
 package ldap

@@ -2,6 +2,7 @@ package ldap
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,7 +20,7 @@ type entry struct {
 }
 
 func (c Config) wanted() []string {
-	all := append([]string{c.NameAttribute}, c.Attributes...)
+	all := slices.Concat([]string{c.NameAttribute}, c.Attributes, idAttributes())
 	for _, l := range c.locks() {
 		all = append(all, l.attribute)
 	}
@@ -41,21 +42,37 @@ func (c Config) read(r realm.Name, e *ldap.Entry) (entry, error) {
 	who.Failures.Until = until
 	who.Attributes = map[string][]string{}
 	for _, attribute := range e.Attributes {
-		if c.shown(attribute.Name) {
-			who.Attributes[attribute.Name] = attribute.Values
+		if name := canonicalName(attribute.Name); c.shown(name) && !identity.TellsAccounts(name) {
+			who.Attributes[name] = append(who.Attributes[name], attribute.Values...)
 		}
 	}
+	if id := stableID(e); id != "" {
+		who.Attributes[uuidAttribute] = []string{id}
+	}
 	return entry{dn: e.DN, who: who, raw: e}, nil
+}
+
+// readAll reads search results. It skips invalid entries, which nobody can log in with.
+func (c Config) readAll(r realm.Name, results []*ldap.Entry) []entry {
+	var entries []entry
+	for _, raw := range results {
+		if e, err := c.read(r, raw); err == nil {
+			entries = append(entries, e)
+		}
+	}
+	return entries
 }
 
 // shown tells an attribute that was asked for from one that only says whether
 // the account is locked.
 func (c Config) shown(name string) bool {
 	switch {
-	case strings.EqualFold(name, passwordAttribute):
+	case strings.EqualFold(name, passwordAttribute), contains(c.IgnoredAttributes, name):
 		return false
-	case contains(c.Attributes, name), contains(c.Attributes, "*"):
+	case contains(c.Attributes, name):
 		return true
+	case contains(c.Attributes, "*"):
+		return !strings.EqualFold(name, guidAttribute) // binary; its text form is the stable ID
 	}
 	return strings.EqualFold(name, c.NameAttribute)
 }

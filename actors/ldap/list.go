@@ -25,7 +25,7 @@ const pageSize = 500 // entries that the directory is asked for at a time
 // named after. All whom f fits are among them, and perhaps others. Directories have no
 // order of their own: each call reads all that match, and keeps no more than it returns.
 func (d *Repository) Users(ctx context.Context, r realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error) {
-	var found []identity.Identity
+	var found []entry
 	err := d.search.withRetry(ctx, func(c *conn) error {
 		found = nil
 		page := ldap.NewControlPaging(pageSize)
@@ -40,16 +40,16 @@ func (d *Repository) Users(ctx context.Context, r realm.Name, f filter.Filter, a
 			if err != nil {
 				return err
 			}
-			for _, raw := range result.Entries {
-				if e, err := d.config.read(r, raw); err == nil && identity.Key(e.who.Name) > identity.Key(after) { // else nobody logs in with it
-					found = append(found, e.who)
+			for _, e := range d.config.readAll(r, result.Entries) {
+				if identity.Key(e.who.Name) > identity.Key(after) {
+					found = append(found, e)
 				}
 			}
-			slices.SortStableFunc(found, func(a, b identity.Identity) int { return cmp.Compare(identity.Key(a.Name), identity.Key(b.Name)) })
+			slices.SortStableFunc(found, func(a, b entry) int { return cmp.Compare(identity.Key(a.who.Name), identity.Key(b.who.Name)) })
 			found = slices.Clip(found[:min(limit, len(found))])
 			next, ok := ldap.FindControl(result.Controls, ldap.ControlTypePaging).(*ldap.ControlPaging)
 			if !ok || len(next.Cookie) == 0 {
-				return nil
+				return d.markUnreadable(ctx, c, found)
 			}
 			page.SetCookie(next.Cookie)
 		}
@@ -60,7 +60,11 @@ func (d *Repository) Users(ctx context.Context, r realm.Name, f filter.Filter, a
 	case err != nil:
 		return nil, fmt.Errorf("list users: %w", unavailable(err))
 	}
-	return found, nil
+	var users []identity.Identity
+	for _, e := range found {
+		users = append(users, e.who)
+	}
+	return users, nil
 }
 
 // narrow is a filter of the directory's that fits whomever f fits.

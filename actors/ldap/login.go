@@ -142,6 +142,9 @@ func (d *Repository) findOrDecoy(ctx context.Context, r realm.Name, name string)
 	case !errors.Is(err, identity.ErrNotFound):
 		return e, err
 	}
+	if err := d.imitateVerification(ctx); err != nil {
+		return entry{}, fmt.Errorf("search: %w", unavailable(err))
+	}
 	return entry{dn: d.config.DecoyDN}, nil
 }
 

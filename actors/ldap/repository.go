@@ -2,6 +2,7 @@ package ldap
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -20,7 +21,9 @@ type Repository struct {
 	search *pool // bound as the service account
 	binds  *pool // bound as whoever logged in last
 
-	ambiguous atomic.Uint64
+	ambiguous   atomic.Uint64
+	schema      atomic.Pointer[schemaInfo]
+	lastWarning atomic.Int64 // Unix nanoseconds; see warnUnreadable
 }
 
 // Metrics is what a Repository does now and did so far.
@@ -104,26 +107,45 @@ func equal(attribute, value string) string {
 
 func (d *Repository) one(ctx context.Context, r realm.Name, filter string) (entry, error) {
 	const two = 2 // enough to know that a match is not the only one
-	request := ldap.NewSearchRequest(d.config.BaseDN, d.config.scope(), ldap.NeverDerefAliases,
-		two, int(d.config.Timeout/time.Second)+1, false, "(&"+d.config.Filter+filter+")", d.config.wanted(), nil)
-	var result *ldap.SearchResult
+	var found entry
 	err := d.search.withRetry(ctx, func(c *conn) error {
-		return c.do(ctx, d.config.Timeout, func() (err error) {
-			result, err = c.Search(request)
+		results, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.scope(), two, "(&"+d.config.Filter+filter+")", d.config.wanted()...)
+		switch {
+		case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded), len(results) > 1:
+			return identity.ErrAmbiguous
+		case err != nil:
 			return err
-		})
+		case len(results) == 0:
+			return identity.ErrNotFound
+		}
+		if found, err = d.config.read(r, results[0]); err != nil {
+			return err
+		}
+		return d.markUnreadable(ctx, c, []entry{found})
 	})
 	switch {
-	case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded):
-		return entry{}, identity.ErrAmbiguous
+	case errors.Is(err, identity.ErrAmbiguous), errors.Is(err, identity.ErrNotFound):
+		return entry{}, err
 	case err != nil:
 		return entry{}, fmt.Errorf("search: %w", unavailable(err))
-	case len(result.Entries) == 0:
-		return entry{}, identity.ErrNotFound
-	case len(result.Entries) > 1:
-		return entry{}, identity.ErrAmbiguous
 	}
-	return d.config.read(r, result.Entries[0])
+	return found, nil
+}
+
+// searchEntries runs one search for at most limit entries; 0 means no limit. If the server stops
+// early, it returns the entries received so far together with the error.
+func (d *Repository) searchEntries(ctx context.Context, c *conn, base string, scope, limit int, filter string, attributes ...string) ([]*ldap.Entry, error) {
+	request := ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases,
+		limit, int(d.config.Timeout/time.Second)+1, false, filter, attributes, nil)
+	var entries []*ldap.Entry
+	err := c.do(ctx, d.config.Timeout, func() error {
+		result, err := c.Search(request)
+		if result != nil {
+			entries = result.Entries
+		}
+		return err
+	})
+	return entries, err
 }
 
 // unavailable makes identity.ErrUnavailable of a result code: a search base

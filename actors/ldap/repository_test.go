@@ -126,6 +126,7 @@ func TestLookup(t *testing.T) {
 		Realm: "/alpha", Name: "demo", Status: identity.Active, InDirectory: true,
 		Attributes: map[string][]string{
 			"uid": {"demo"}, "cn": {"Demo", "D. User"}, "sn": {"User"}, "mail": {"demo@example.com"},
+			"entryUUID": {demoID},
 		},
 	}
 	if err != nil || !reflect.DeepEqual(who, want) {
@@ -468,6 +469,8 @@ func TestNewRefuses(t *testing.T) {
 		"password read":      {func(c *Config) { c.Attributes = []string{"userpassword"} }, "neither be searched nor read"},
 		"password searched":  {func(c *Config) { c.LoginAttributes = []string{"userPassword"} }, "neither be searched nor read"},
 		"name writable":      {func(c *Config) { c.Writable = []string{"UID"} }, "cannot be writable"},
+		"attribute to read":  {func(c *Config) { c.Attributes = []string{"cn;lang-de"} }, "not the name of an attribute"},
+		"ignored, writable":  {func(c *Config) { c.IgnoredAttributes, c.Writable = []string{"kbaInfo"}, []string{"KBAINFO"} }, "both ignored and writable"},
 		"no bind password":   {func(c *Config) { c.BindDN = "cn=service" }, "bind password"},
 		"below zero":         {func(c *Config) { c.Timeout = -1 }, "below zero"},
 		"all faults at once": {func(c *Config) { c.Servers, c.BaseDN = nil, "" }, "no servers\nbase DN"},

@@ -25,6 +25,7 @@ include   /etc/ldap/schema/core.schema
 include   /etc/ldap/schema/cosine.schema
 include   /etc/ldap/schema/inetorgperson.schema
 include   {{.Schema}}
+{{.Global}}
 pidfile   {{.Dir}}/slapd.pid
 modulepath /usr/lib/ldap
 moduleload back_mdb
@@ -43,6 +44,7 @@ overlay   ppolicy
 ppolicy_default "cn=policy,dc=example,dc=com"
 ppolicy_use_lockout
 overlay   memberof
+{{.ACL}}
 access to attrs=userPassword by self write by dn.exact="cn=service,dc=example,dc=com" =xw by anonymous auth
 access to attrs=cn by dn.exact="cn=service,dc=example,dc=com" read
 access to * by dn.exact="cn=service,dc=example,dc=com" write by self write
@@ -63,6 +65,13 @@ type slapd struct {
 // unseen.
 func startSlapd(t *testing.T) *slapd {
 	t.Helper()
+	return startSlapdWith(t, "", "")
+}
+
+// startSlapdWith adds lines to slapd.conf: global ones such as attribute types, and access rules
+// that take precedence over the usual ones.
+func startSlapdWith(t *testing.T, global, acl string) *slapd {
+	t.Helper()
 	if _, err := exec.LookPath("/usr/sbin/slapd"); err != nil {
 		t.Fatalf("%v: install Debian's package slapd (apt-get install slapd)", err)
 	}
@@ -73,7 +82,7 @@ func startSlapd(t *testing.T) *slapd {
 		t.Fatal(err)
 	}
 	var conf strings.Builder
-	values := map[string]string{"Dir": s.dir, "Schema": schema}
+	values := map[string]string{"Dir": s.dir, "Schema": schema, "Global": global, "ACL": acl}
 	if err := template.Must(template.New("slapd.conf").Parse(slapdConf)).Execute(&conf, values); err != nil {
 		t.Fatal(err)
 	}

@@ -40,6 +40,7 @@ func (d *Repository) Update(ctx context.Context, r realm.Name, name string, c id
 	case identity.SetAttributes:
 		for attribute, values := range c.Attributes {
 			replace(attribute, values)
+			e.clearVariants(request, attribute)
 		}
 	case identity.Matched:
 		if c.Hash != "" {
@@ -50,7 +51,7 @@ func (d *Repository) Update(ctx context.Context, r realm.Name, name string, c id
 		}
 		for attribute, values := range c.Attributes {
 			written = append(written, attribute)
-			exchange(request, attribute, e.who.Attributes[attribute], values)
+			e.exchange(request, attribute, values)
 		}
 	default:
 		return identity.Identity{}, fmt.Errorf("%T in a directory: %w", c, identity.ErrReadOnly)
@@ -58,6 +59,9 @@ func (d *Repository) Update(ctx context.Context, r realm.Name, name string, c id
 	for _, attribute := range written {
 		if !contains(d.config.Writable, attribute) || strings.EqualFold(attribute, passwordAttribute) {
 			return identity.Identity{}, fmt.Errorf("attribute %q: %w", attribute, identity.ErrReadOnly)
+		}
+		if contains(e.unreadableAttributes(), attribute) {
+			return identity.Identity{}, fmt.Errorf("attribute %q cannot be read, so it is not overwritten: %w", attribute, identity.ErrReadOnly)
 		}
 	}
 	err = d.search.with(ctx, func(conn *conn) error {
@@ -74,15 +78,27 @@ func (d *Repository) Update(ctx context.Context, r realm.Name, name string, c id
 
 // exchange takes away the values that are to go and adds the new ones. A directory refuses
 // that as a whole when somebody else has taken away one of them.
-func exchange(request *ldap.ModifyRequest, attribute string, from, to []string) {
+func (e entry) exchange(request *ldap.ModifyRequest, attribute string, to []string) {
 	without := func(all, others []string) []string {
 		return slices.DeleteFunc(slices.Clone(all), func(value string) bool { return slices.Contains(others, value) })
 	}
-	if gone := without(from, to); len(gone) > 0 {
-		request.Delete(attribute, gone)
+	for _, stored := range e.raw.Attributes {
+		if gone := without(stored.Values, to); len(gone) > 0 && canonicalName(stored.Name) == attribute {
+			request.Delete(stored.Name, gone)
+		}
 	}
-	if added := without(to, from); len(added) > 0 {
+	if added := without(to, e.who.Attributes[attribute]); len(added) > 0 {
 		request.Add(attribute, added)
+	}
+}
+
+// clearVariants removes the values that the entry stores under the attribute's name with options.
+// They are read as values of the attribute, but replacing the attribute leaves them in place.
+func (e entry) clearVariants(request *ldap.ModifyRequest, attribute string) {
+	for _, stored := range e.raw.Attributes {
+		if strings.Contains(stored.Name, ";") && canonicalName(stored.Name) == attribute {
+			request.Replace(stored.Name, nil)
+		}
 	}
 }
 

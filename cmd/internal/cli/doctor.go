@@ -214,16 +214,21 @@ func ofNeighbours(c config.Config) []doctorCheck {
 	}
 	for _, directory := range c.LDAP {
 		for _, server := range directory.Servers {
-			all = append(all, one(func(ctx context.Context) doctor.Finding {
-				return doctor.Directory(ctx, directory.Realm, server, func(ctx context.Context, server string) error {
-					alone := directory
-					alone.Servers = []string{server} // else another answers in its place
-					return daemon.TryDirectory(ctx, alone, c.CA)
-				})
-			}))
+			all = append(all, func(ctx context.Context) []doctor.Finding { return checkDirectory(ctx, directory, server, c.CA) })
 		}
 	}
 	return all
+}
+
+// checkDirectory checks one server of an LDAP directory, without failover to the others.
+func checkDirectory(ctx context.Context, directory config.LDAP, server, ca string) []doctor.Finding {
+	directory.Servers = []string{server}
+	access, err := daemon.TryDirectory(ctx, directory, ca)
+	found := []doctor.Finding{doctor.Directory(directory.Realm, server, err)}
+	if err != nil {
+		return found
+	}
+	return append(found, doctor.CheckDirectoryAccess(directory.Realm, server, access)...)
 }
 
 // ofCluster asks a running member for the others, and them for their clocks.

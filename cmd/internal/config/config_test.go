@@ -349,7 +349,8 @@ func TestDirectoriesAreListed(t *testing.T) {
 	want := []string{
 		"realm=/alpha f.yaml:2", "servers=ldap://a:1,ldap://b:1 f.yaml:3", "startTLS=false default", "plaintext=true f.yaml:4",
 		"caFile= default", "bindDN= default", "passwordFile= default", "baseDN= default", "userAttribute=uid default",
-		"filter=(objectClass=person) default", "writable=userPassword,inetUserStatus f.yaml:5", "connections=8 default", "timeout=5s default",
+		"filter=(objectClass=person) default", "attributes= default", "ignoredAttributes= default",
+		"writable=userPassword,inetUserStatus f.yaml:5", "connections=8 default", "timeout=5s default",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("listed:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

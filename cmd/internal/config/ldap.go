@@ -29,6 +29,13 @@ type LDAP struct {
 	UserAttribute string `yaml:"userAttribute"`
 	// Filter is what an entry must also match. Default (objectClass=person).
 	Filter string `yaml:"filter"`
+	// Attributes are read in addition to the defaults: names, email address, phone
+	// number, groups, authenticators, identity provider links and what is in
+	// writable. Default: none.
+	Attributes []string `yaml:"attributes"`
+	// IgnoredAttributes are never read and count as absent. Users whose
+	// authenticators are stored in one of them log in without these. Default: none.
+	IgnoredAttributes []string `yaml:"ignoredAttributes"`
 	// Writable are the attributes that may be changed in the directory: to lock
 	// accounts the one by which it does that (inetUserStatus, nsAccountLock,
 	// pwdAccountLockedTime or userAccountControl), userPassword to let users renew

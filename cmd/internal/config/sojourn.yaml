@@ -252,6 +252,8 @@ traces:
 #     baseDN: ou=people,dc=example,dc=com
 #     userAttribute: uid
 #     filter: (objectClass=person)
+#     attributes: [employeeType]
+#     ignoredAttributes: []
 #     writable: [inetUserStatus]
 #     connections: 8
 #     timeout: 5s

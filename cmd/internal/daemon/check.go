@@ -83,7 +83,7 @@ func Check(c config.Config) []config.Fault {
 	for i, one := range c.LDAP {
 		_, err := realm.Parse(one.Realm)
 		blame(fmt.Sprintf("ldap[%d].realm", i), err)
-		directory, err := openDirectory(one, trusting(known))
+		directory, err := openDirectory(one, trusting(known), nil)
 		blame(fmt.Sprintf("ldap[%d]", i), err)
 		if err == nil {
 			directory.Close()

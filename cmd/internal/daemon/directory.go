@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"sojourn/actors/identity"
+	"sojourn/actors/ldap"
 	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
 )
@@ -12,20 +13,20 @@ import (
 // nobody is a name that no user has.
 const nobody = "nobody@sojourn.invalid"
 
-// TryDirectory says why a directory would not find users: it connects, logs in as the
-// configuration says and searches, as for a login. ca is the setting of that name.
-func TryDirectory(ctx context.Context, c config.LDAP, ca string) error {
+// TryDirectory connects to an LDAP directory, binds and searches as a login would, and then
+// examines the bind account's access to users' authenticators. ca is the setting of that name.
+func TryDirectory(ctx context.Context, c config.LDAP, ca string) (ldap.Access, error) {
 	known, err := authorities(ca)
 	if err != nil {
-		return err
+		return ldap.Access{}, err
 	}
-	directory, err := openDirectory(c, trusting(known))
+	directory, err := openDirectory(c, trusting(known), nil)
 	if err != nil {
-		return err
+		return ldap.Access{}, err
 	}
 	defer directory.Close()
-	if _, err := directory.Lookup(ctx, realm.Name(c.Realm), nobody); !errors.Is(err, identity.ErrNotFound) {
-		return err
+	if _, err := directory.Lookup(ctx, realm.Name(c.Realm), nobody); err != nil && !errors.Is(err, identity.ErrNotFound) {
+		return ldap.Access{}, err
 	}
-	return nil
+	return directory.CheckAccess(ctx, realm.Name(c.Realm))
 }

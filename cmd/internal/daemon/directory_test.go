@@ -61,7 +61,7 @@ func converse(c net.Conn, code byte) {
 		if _, err := io.ReadFull(c, body); err != nil {
 			return
 		}
-		answer := map[byte]byte{0x60: 0x61, 0x63: 0x65, 0x66: 0x67}[body[3]] // bind, search, modify
+		answer := map[byte]byte{0x60: 0x61, 0x63: 0x65, 0x66: 0x67, 0x6e: 0x6f}[body[3]] // bind, search, modify, compare
 		if answer == 0 {
 			return
 		}
@@ -134,16 +134,29 @@ func TestUsersOfADirectory(t *testing.T) {
 
 // That a directory has no such user is how it ought to answer.
 func TestTryDirectory(t *testing.T) {
-	if err := TryDirectory(t.Context(), directoryServer(t, 0), ""); err != nil {
+	if _, err := TryDirectory(t.Context(), directoryServer(t, 0), ""); err != nil {
 		t.Errorf("a directory that answers: %v", err)
 	}
 	const insufficientAccessRights = 50
-	if err := TryDirectory(t.Context(), directoryServer(t, insufficientAccessRights), ""); err == nil {
+	if _, err := TryDirectory(t.Context(), directoryServer(t, insufficientAccessRights), ""); err == nil {
 		t.Error("a directory that refuses is taken for good")
 	}
 	gone := directoryServer(t, 0)
 	gone.Servers = []string{"ldap://127.0.0.1:1"}
-	if err := TryDirectory(t.Context(), gone, ""); err == nil || !strings.Contains(err.Error(), "refused") {
+	if _, err := TryDirectory(t.Context(), gone, ""); err == nil || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("no directory: %v", err)
+	}
+}
+
+func TestDirectoryAttributesAreConfigurable(t *testing.T) {
+	c := directoryServer(t, 0)
+	c.Attributes, c.IgnoredAttributes = []string{"employeeType"}, []string{"kbaInfo"}
+	directory, err := openDirectory(c, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer directory.Close()
+	if read := directory.Attributes(); !slices.Contains(read, "employeeType") || !slices.Contains(read, "mail") || slices.Contains(read, "kbaInfo") {
+		t.Errorf("attributes read: %q", read)
 	}
 }

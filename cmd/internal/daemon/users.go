@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"fmt"
+	"log/slog"
 
 	"sojourn/actors/identity"
 	"sojourn/actors/ldap"
@@ -32,7 +33,7 @@ func (d *Daemon) openUsers() (identity.Repository, error) {
 		if err != nil {
 			return nil, fmt.Errorf("ldap: %w", err)
 		}
-		opened, err := openDirectory(c, d.trust())
+		opened, err := openDirectory(c, d.trust(), d.config.Log)
 		if err != nil {
 			return nil, fmt.Errorf("ldap for realm %s: %w", name, err)
 		}
@@ -44,21 +45,24 @@ func (d *Daemon) openUsers() (identity.Repository, error) {
 }
 
 // openDirectory trusts those who are known, but where the directory has authorities of its own.
-func openDirectory(c config.LDAP, known *tls.Config) (*ldap.Repository, error) {
+func openDirectory(c config.LDAP, known *tls.Config, log *slog.Logger) (*ldap.Repository, error) {
 	settings := ldap.Config{
-		Servers:        c.Servers,
-		StartTLS:       c.StartTLS,
-		Plaintext:      c.Plaintext,
-		BindDN:         c.BindDN,
-		BindPassword:   func() (string, error) { return textfile.ReadPassword(c.PasswordFile) },
-		BaseDN:         c.BaseDN,
-		Filter:         c.Filter,
-		NameAttribute:  c.UserAttribute,
-		Writable:       c.Writable,
-		Connections:    c.Connections,
-		ConnectTimeout: c.Timeout,
-		Timeout:        c.Timeout,
-		TLS:            known,
+		Servers:           c.Servers,
+		StartTLS:          c.StartTLS,
+		Plaintext:         c.Plaintext,
+		BindDN:            c.BindDN,
+		BindPassword:      func() (string, error) { return textfile.ReadPassword(c.PasswordFile) },
+		BaseDN:            c.BaseDN,
+		Filter:            c.Filter,
+		NameAttribute:     c.UserAttribute,
+		Attributes:        c.Attributes,
+		IgnoredAttributes: c.IgnoredAttributes,
+		Writable:          c.Writable,
+		Connections:       c.Connections,
+		ConnectTimeout:    c.Timeout,
+		Timeout:           c.Timeout,
+		TLS:               known,
+		Log:               log,
 	}
 	if c.CAFile != "" {
 		roots, err := textfile.ReadAuthorities(c.CAFile)

@@ -236,7 +236,6 @@ func TestMail(t *testing.T) {
 }
 
 func TestDirectory(t *testing.T) {
-	ask := func(err error) Lookup { return func(context.Context, string) error { return err } }
-	expect(t, Directory(t.Context(), "/alpha", "ldap://x", ask(nil)), OK, "ldap://x of realm /alpha")
-	expect(t, Directory(t.Context(), "/alpha", "ldap://x", ask(errors.New("no such account"))), Fault, "no such account")
+	expect(t, Directory("/alpha", "ldap://x", nil), OK, "ldap://x of realm /alpha")
+	expect(t, Directory("/alpha", "ldap://x", errors.New("no such account")), Fault, "no such account")
 }

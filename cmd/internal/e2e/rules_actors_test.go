@@ -37,7 +37,7 @@ func actorsRules() rules {
 			"actors/userstore":           {"cts/session", "actors/identity", "actors/password", "actors/realm", "internal/telemetry"},
 			"actors":                     append(pureCore(), "actors/catalog", "actors/effect", "actors/replica", "actors/userstore", "actors/internal/*", "cluster/placement", "cts/session", "cts/token", "cts/clientside", "internal/actorsystem"),
 			"actors/internal/*":          pureCore(),
-			"actors/ldap":                {"actors/identity", "actors/realm", "internal/filter"},
+			"actors/ldap":                {"actors/factor", "actors/identity", "actors/node", "actors/realm", "internal/filter"},
 		},
 		pure: []string{
 			"actors/internal/record",

@@ -1,0 +1,120 @@
+package ldap
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+)
+
+// schemaLifetime is how long a schemaInfo is cached.
+const schemaLifetime = 5 * time.Minute
+
+// schemaInfo is what a server's schema says about the authenticator attributes.
+type schemaInfo struct {
+	// known is false if the server does not reveal which attributes it defines.
+	known bool
+	// defined lists the authenticator attributes that the schema defines and that are read.
+	defined []string
+	expires time.Time
+}
+
+// loadSchema returns the cached schemaInfo, and asks the server if that has expired.
+func (d *Repository) loadSchema(ctx context.Context, c *conn) (schemaInfo, error) {
+	if cached := d.schema.Load(); cached != nil && time.Now().Before(cached.expires) {
+		return *cached, nil
+	}
+	candidates := slices.DeleteFunc(authenticatorAttributes(), func(name string) bool { return !d.config.shown(name) })
+	if len(candidates) == 0 {
+		return schemaInfo{known: true}, nil
+	}
+	info, err := d.readSubschema(ctx, c, candidates)
+	if err == nil && !info.known {
+		info, err = d.probeSchema(ctx, c, candidates)
+	}
+	if err != nil {
+		return schemaInfo{}, err
+	}
+	info.expires = time.Now().Add(schemaLifetime)
+	d.schema.Store(&info)
+	return info, nil
+}
+
+// definitionNames matches the names in an attribute type description (RFC 4512, section 4.1.2).
+var definitionNames = regexp.MustCompile(`\bNAME\s+('[^']*'|\([^)]*\))`)
+
+// readSubschema looks for the candidates in the server's published schema.
+func (d *Repository) readSubschema(ctx context.Context, c *conn, candidates []string) (schemaInfo, error) {
+	location, err := d.readValues(ctx, c, "", "(objectClass=*)", "subschemaSubentry")
+	if err != nil || len(location) == 0 {
+		return schemaInfo{}, err
+	}
+	definitions, err := d.readValues(ctx, c, location[0], "(objectClass=subschema)", "attributeTypes")
+	if err != nil {
+		return schemaInfo{}, err
+	}
+	var names []string
+	for _, definition := range definitions {
+		if match := definitionNames.FindStringSubmatch(definition); match != nil {
+			names = append(names, strings.FieldsFunc(match[1], func(r rune) bool { return strings.ContainsRune("()' ", r) })...)
+		}
+	}
+	defined := slices.DeleteFunc(slices.Clone(candidates), func(name string) bool { return !contains(names, name) })
+	return schemaInfo{known: len(names) > 0, defined: defined}, nil
+}
+
+// readValues returns the values of one attribute of one entry, or none if the server refuses.
+func (d *Repository) readValues(ctx context.Context, c *conn, dn, filter, attribute string) ([]string, error) {
+	entries, err := d.searchEntries(ctx, c, dn, ldap.ScopeBaseObject, 0, filter, attribute)
+	if isTransient(err) {
+		return nil, err
+	}
+	if len(entries) == 0 {
+		return nil, nil
+	}
+	return entries[0].GetEqualFoldAttributeValues(attribute), nil
+}
+
+// undefinedAttribute is a name that no schema defines.
+const undefinedAttribute = "sojournUndefinedAttribute"
+
+// probeSchema is for servers whose ACL hides the schema. OpenLDAP rejects a Compare of an unknown
+// attribute with undefinedAttributeType before it checks any ACL. Other servers may respond the
+// same for all attributes, so we first check that this one rejects a made-up name.
+func (d *Repository) probeSchema(ctx context.Context, c *conn, candidates []string) (schemaInfo, error) {
+	if undefined, err := d.isUndefined(ctx, c, undefinedAttribute); err != nil || !undefined {
+		return schemaInfo{}, err
+	}
+	info := schemaInfo{known: true}
+	for _, name := range candidates {
+		undefined, err := d.isUndefined(ctx, c, name)
+		if err != nil {
+			return schemaInfo{}, err
+		}
+		if !undefined {
+			info.defined = append(info.defined, name)
+		}
+	}
+	return info, nil
+}
+
+func (d *Repository) isUndefined(ctx context.Context, c *conn, attribute string) (bool, error) {
+	err := c.do(ctx, d.config.Timeout, func() error {
+		_, err := c.Compare(d.config.BaseDN, attribute, "x")
+		return err
+	})
+	if isTransient(err) {
+		return false, err
+	}
+	return ldap.IsErrorWithCode(err, ldap.LDAPResultUndefinedAttributeType), nil
+}
+
+// isTransient reports whether an operation failed for a reason that may pass. Such a failure says
+// nothing about the schema and must not be cached as "no such attribute".
+func isTransient(err error) bool {
+	return err != nil && (!answered(err) ||
+		ldap.IsErrorAnyOf(err, ldap.LDAPResultBusy, ldap.LDAPResultUnavailable, ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultOther))
+}

@@ -1,0 +1,128 @@
+package ldap
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+)
+
+// unreadableValue replaces the values of an authenticator attribute that the service account may
+// not read. It does not parse as a device, so journeys fail instead of skipping the second factor.
+const unreadableValue = "unreadable: the LDAP bind account has no read access to this attribute"
+
+const (
+	// absenceBatch limits the entries that one search verifies, to stay below servers' size limits.
+	absenceBatch = 100
+	// warningInterval limits the log to one warning about unreadable attributes in this time.
+	warningInterval = time.Minute
+	// noAttributes requests entries without any attribute (RFC 4511, section 4.5.1.8).
+	noAttributes = "1.1"
+)
+
+// markUnreadable sets unreadableValue for each authenticator attribute that the server neither
+// returned for an entry nor confirms to be absent from it.
+//
+// A search result omits a hidden attribute just like an absent one. But a filter on an attribute
+// that the ACL hides evaluates to Undefined, so (!(attribute=*)) matches only where the attribute
+// really is absent. A filter on an attribute that the schema lacks is Undefined too, so only
+// defined attributes are verified. This costs one search if the schema defines any, and otherwise
+// none. The result is not cached, because ACLs can differ from entry to entry.
+func (d *Repository) markUnreadable(ctx context.Context, c *conn, entries []entry) error {
+	schema, err := d.loadSchema(ctx, c)
+	if err != nil {
+		return err
+	}
+	byMissing := map[string][]entry{}
+	for _, e := range entries {
+		missing := slices.DeleteFunc(slices.Clone(schema.defined), func(name string) bool { return len(e.who.Attributes[name]) > 0 })
+		if len(missing) > 0 {
+			key := strings.Join(missing, " ")
+			byMissing[key] = append(byMissing[key], e)
+		}
+	}
+	for key, group := range byMissing {
+		for batch := range slices.Chunk(group, absenceBatch) {
+			if err := d.markBatch(ctx, c, batch, strings.Fields(key)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// markBatch verifies all missing attributes in one search, and one by one only if that fails.
+func (d *Repository) markBatch(ctx context.Context, c *conn, batch []entry, missing []string) error {
+	suspects, err := d.findUnconfirmed(ctx, c, batch, missing)
+	if err != nil || len(suspects) == 0 {
+		return err
+	}
+	for _, attribute := range missing {
+		hidden, err := d.findUnconfirmed(ctx, c, suspects, []string{attribute})
+		if err != nil {
+			return err
+		}
+		for _, e := range hidden {
+			e.who.Attributes[attribute] = []string{unreadableValue}
+		}
+	}
+	d.warnUnreadable(suspects[0])
+	return nil
+}
+
+// findUnconfirmed returns the entries for which the server does not confirm that all the
+// attributes are absent.
+func (d *Repository) findUnconfirmed(ctx context.Context, c *conn, entries []entry, attributes []string) ([]entry, error) {
+	var filter strings.Builder
+	filter.WriteString("(&" + d.config.Filter + "(|")
+	for _, e := range entries {
+		filter.WriteString(equal(d.config.NameAttribute, e.who.Name))
+	}
+	filter.WriteString(")")
+	for _, attribute := range attributes {
+		filter.WriteString("(!(" + attribute + "=*))")
+	}
+	filter.WriteString(")")
+	confirmed, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.scope(), 0, filter.String(), noAttributes)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(entries), func(e entry) bool {
+		return slices.ContainsFunc(confirmed, func(raw *ldap.Entry) bool { return raw.DN == e.dn })
+	}), nil
+}
+
+// imitateVerification sends the search that markUnreadable sends for a user, so that a login with
+// an unknown name takes as many round trips as one with a wrong password.
+func (d *Repository) imitateVerification(ctx context.Context) error {
+	return d.search.withRetry(ctx, func(c *conn) error {
+		schema, err := d.loadSchema(ctx, c)
+		if err != nil || len(schema.defined) == 0 {
+			return err
+		}
+		var decoy entry
+		decoy.who.Name = "decoy"
+		_, err = d.findUnconfirmed(ctx, c, []entry{decoy}, schema.defined)
+		return err
+	})
+}
+
+// unreadableAttributes returns the attributes that markUnreadable has marked in the entry.
+func (e entry) unreadableAttributes() []string {
+	return slices.DeleteFunc(authenticatorAttributes(), func(name string) bool {
+		return !slices.Contains(e.who.Attributes[name], unreadableValue)
+	})
+}
+
+func (d *Repository) warnUnreadable(e entry) {
+	attributes := e.unreadableAttributes()
+	now, last := time.Now().UnixNano(), d.lastWarning.Load()
+	if len(attributes) == 0 || now-last < int64(warningInterval) || !d.lastWarning.CompareAndSwap(last, now) {
+		return
+	}
+	d.config.Log.Warn("cannot read a user's authenticators from the LDAP directory, so logins that depend on them fail: "+
+		"grant bindDN read access to the attributes, or list them in ignoredAttributes if no user has them",
+		"realm", e.who.Realm, "user", e.who.Name, "attributes", strings.Join(attributes, ","), "bindDN", d.config.BindDN)
+}
