@@ -124,5 +124,5 @@ func (d *Repository) warnUnreadable(e entry) {
 	}
 	d.config.Log.Warn("cannot read a user's authenticators from the LDAP directory, so logins that depend on them fail: "+
 		"grant bindDN read access to the attributes, or list them in ignoredAttributes if no user has them",
-		"realm", e.who.Realm, "user", e.who.Name, "attributes", strings.Join(attributes, ","), "bindDN", d.config.BindDN)
+		"realm", e.who.Realm, "user", e.who.Name, "attributes", strings.Join(attributes, ","), "bindDn", d.config.BindDN)
 }
