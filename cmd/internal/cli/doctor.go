@@ -36,7 +36,8 @@ func doctorCommand(env command.Env) *cobra.Command {
 		Long: `Look for what keeps a member from working, or soon will, with the configuration that
 "serve" would use with the same flags, environment and file: its secret, disk, memory,
 ports, certificates and the members, mail server and directories that it needs. Where a
-member runs, --server names it: then the clocks and programs of all members are compared.
+member runs, --server names it: then the clocks and programs of all members are compared,
+and outdated built-in journeys are reported.
 
 Nothing is changed, no mail is sent and no user logs in. Each line is ok, a warning or a
 fault, with what would help. A fault makes the exit code 1.`,
@@ -99,7 +100,10 @@ func examine(ctx context.Context, env command.Env, flags *configFlags, member co
 	member.SecretFile, member.SecretShared, member.CAFile = c.SecretFile, c.SecretShared, c.CA
 	checks := slices.Concat(ofMachine(c, member.Server != ""), ofNeighbours(c))
 	if member.Server != "" {
-		checks = append(checks, func(ctx context.Context) []doctor.Finding { return ofCluster(ctx, &member) })
+		own := member // the checks run concurrently
+		checks = append(checks,
+			func(ctx context.Context) []doctor.Finding { return ofCluster(ctx, &member) },
+			func(ctx context.Context) []doctor.Finding { return checkBuiltInJourneys(ctx, own, c.RealmsDir) })
 	} else {
 		fmt.Fprintln(env.Stderr, "no running member was asked: --server names one")
 	}

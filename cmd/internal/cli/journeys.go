@@ -16,9 +16,9 @@ import (
 
 // journeysCommand is the command "journeys".
 func journeysCommand(env command.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "journeys", Short: "Check, list, add, import and export journeys"}
+	cmd := &cobra.Command{Use: "journeys", Short: "Check, list, add, update, import and export journeys"}
 	member := command.AddRealm(env, cmd)
-	return command.Group(cmd, journeysCheck(env), journeysTest(env, member), journeysAdd(env, member), journeysList(env, member), journeysImport(env, member), journeysExport(env, member), journeysDelete(env, member))
+	return command.Group(cmd, journeysCheck(env), journeysTest(env, member), journeysAdd(env, member), journeysUpdate(env, member), journeysList(env, member), journeysImport(env, member), journeysExport(env, member), journeysDelete(env, member))
 }
 
 func journeysCheck(env command.Env) *cobra.Command {

@@ -27,7 +27,7 @@ type office struct {
 }
 
 // openOffice runs a member until the test ends.
-func openOffice(t *testing.T) *office {
+func openOffice(t *testing.T, flags ...string) *office {
 	t.Helper()
 	o := &office{t: t, dir: t.TempDir()}
 	o.secret = filepath.Join(o.dir, "secret")
@@ -38,7 +38,7 @@ func openOffice(t *testing.T) *office {
 	if err != nil {
 		t.Fatal(err)
 	}
-	member, err := serveDev(t, program, o.secret, filepath.Join(o.dir, "data"), "--name", "m1", "--set", "limits.minFreeDisk=64MiB")
+	member, err := serveDev(t, program, o.secret, filepath.Join(o.dir, "data"), append(flags, "--name", "m1", "--set", "limits.minFreeDisk=64MiB")...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,6 +133,7 @@ func tried(o *office) [][]string {
 		{"journeys export", in},
 		{"journeys import", filepath.Join(o.dir, "journeys.json"), in},
 		{"journeys add", "registration", in},
+		{"journeys update", "--yes", in},
 		{"journeys delete", "Registration", in},
 		{"scripts list", in},
 		{"scripts check", in},

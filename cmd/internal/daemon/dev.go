@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"crypto/rand"
-	_ "embed"
 	"encoding/json"
 	"fmt"
 	"path"
@@ -15,11 +14,6 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/ready"
 )
-
-// devJourneys are what "serve --dev" offers beside the ready journeys, and in the place of one of the same name.
-//
-//go:embed dev/journeys.yaml
-var devJourneys []byte
 
 // Demo is how to log in to a member that Seed has filled.
 type Demo struct{ Realm, Journey, User, Password string }
@@ -62,9 +56,9 @@ func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
 // devTargets lets a login lead to any program on this machine: to try forward auth out.
 const devTargets = `{"validGotoDestinations":["http://127.0.0.1:*/*","http://127.0.0.1:*/*?*","http://localhost:*/*","http://localhost:*/*?*"]}`
 
-// demonstrated are the ready journeys and those of devJourneys.
+// demonstrated are the ready journeys and those of ready.Dev.
 func demonstrated() ([]tree.Journey, error) {
-	own, err := ready.Decode(devJourneys)
+	own, err := ready.Dev()
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,8 @@
 // A file of journeys has the name by which "sojourn journeys add" knows it, and in cases the file of
 // the same name tries it. What several of them ask in the same way stands in journeys/inner, and
 // comes with them.
+//
+// PlanUpdate finds stored copies that an earlier release shipped, by the fingerprints in versions.txt.
 package ready
 
 import (
@@ -22,6 +24,9 @@ import (
 
 //go:embed journeys
 var files embed.FS
+
+//go:embed dev/journeys.yaml
+var devJourneys []byte
 
 // File has one or several journeys that belong together.
 type File struct {
@@ -124,6 +129,10 @@ func Journeys(names ...string) (tree.Export, error) {
 	}
 	return tree.Join(all), nil
 }
+
+// Dev returns the journeys that "serve --dev" stores in addition to the built-in ones, and instead
+// of those with the same name.
+func Dev() (tree.Export, error) { return Decode(devJourneys) }
 
 // All are the journeys of all files.
 func All() (tree.Export, error) {

@@ -1,0 +1,212 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"sojourn/actors/tree"
+	"sojourn/cmd/internal/cli/command"
+	"sojourn/cmd/internal/doctor"
+	"sojourn/cmd/internal/ready"
+	"sojourn/cmd/internal/realmdir"
+	"sojourn/http/client"
+)
+
+// updateRow is one built-in journey or email template of a realm.
+type updateRow struct {
+	Realm string `json:"realm"`
+	ready.Item
+
+	// Updated is true if this run has stored the item. Status is the one from before.
+	Updated bool `json:"updated"`
+}
+
+const replaceByHand = `  sojourn journeys add FILE --realm REALM
+  sojourn journeys add FILE --show | sojourn journeys import - NAME --realm REALM`
+
+func journeysUpdate(env command.Env, member *command.Member) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "update", Short: "Show and apply updates to built-in journeys",
+		Long: `Compare the built-in journeys and email templates that are stored in all realms, or in
+--realm, with those of this binary. Nothing is changed without --yes.
+
+  current   the version of this release
+  outdated  an earlier version that was not edited; --yes replaces it
+  missing   an inner journey or email template that an update needs; --yes adds it
+  edited    changed by you, or your own under the same name; never replaced
+
+A journey counts as edited if its settings, nodes or scripts were changed. Moving nodes
+in an editor does not count. Logins in progress finish on the version they started with.
+
+To replace an edited journey and its email templates, save it with "journeys export",
+and then run these commands with the values from the listing:
+
+` + replaceByHand,
+		Args: command.Wants(),
+	}
+	yes := cmd.Flags().Bool("yes", false, "apply the updates")
+	asJSON := command.JSONFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		within, err := member.Within()
+		if err != nil {
+			return err
+		}
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
+			realms := []string{name}
+			if !cmd.Flag("realm").Changed && within == "" { // only the top level may list realms
+				if realms, err = c.Realms(ctx); err != nil {
+					return fmt.Errorf("list realms: %w", err)
+				}
+			}
+			rows, err := planUpdates(ctx, c, realms)
+			if err != nil {
+				return err
+			}
+			if *yes {
+				err = applyUpdates(ctx, c, rows)
+			}
+			err = errors.Join(err, command.List(env, *asJSON, rows, []string{"REALM", "KIND", "NAME", "STATUS", "FILE", "NOTE"}, updateRow.formatCells))
+			if err == nil {
+				summarizeUpdates(env, rows)
+			}
+			return err
+		})
+	}
+	return cmd
+}
+
+func (r updateRow) formatCells() []string {
+	note := r.Blocked
+	if r.Updated {
+		note = "updated"
+	}
+	return []string{r.Realm, string(r.Kind), r.Name, string(r.Status), r.File, note}
+}
+
+// planUpdates returns the built-in items of the realms, in the order in which to store them.
+func planUpdates(ctx context.Context, c *client.Client, realms []string) ([]updateRow, error) {
+	catalog, err := ready.LoadCatalog()
+	if err != nil {
+		return nil, err
+	}
+	rows := []updateRow{}
+	for _, name := range slices.Sorted(slices.Values(realms)) {
+		content, err := realmdir.Fetch(ctx, c, name)
+		if err != nil {
+			return nil, fmt.Errorf("realm %s: %w", name, err)
+		}
+		var journeys []tree.Journey
+		for _, journey := range slices.Sorted(maps.Keys(content.Set.Trees)) {
+			j, _ := content.Set.Journey(journey) // without identity providers and their scripts, which belong to the realm
+			for _, id := range j.ScriptIDs() {
+				if script, ok := content.Scripts[id]; ok {
+					j.Scripts[id] = script
+				}
+			}
+			journeys = append(journeys, j)
+		}
+		for _, item := range catalog.PlanUpdate(journeys, content.Templates) {
+			rows = append(rows, updateRow{Realm: name, Item: item})
+		}
+	}
+	return rows, nil
+}
+
+// applyUpdates stores the items that need it and marks their rows. It stops at the first error, so
+// that no journey is stored without what it calls.
+func applyUpdates(ctx context.Context, c *client.Client, rows []updateRow) error {
+	if !slices.ContainsFunc(rows, updateRow.NeedsWrite) {
+		return nil
+	}
+	if err := requireOneRelease(ctx, c); err != nil {
+		return err
+	}
+	for i, row := range rows {
+		var err error
+		switch {
+		case !row.NeedsWrite():
+			continue
+		case row.Kind == ready.KindEmailTemplate:
+			_, err = c.PutEmailTemplate(ctx, row.Realm, row.Name, row.Template)
+		default:
+			err = storeJourney(ctx, c, row.Realm, row.Journey, false)
+		}
+		if client.IsStatus(err, http.StatusConflict) {
+			return fmt.Errorf("cannot update realm %s: %w\nFor realms that are served from a directory (realmsDir), replace the files "+
+				`there with the output of "sojourn journeys add FILE --show"`, row.Realm, err)
+		}
+		if err != nil {
+			return fmt.Errorf("update %s in realm %s: %w", row.Name, row.Realm, err)
+		}
+		rows[i].Updated = true
+	}
+	return nil
+}
+
+// requireOneRelease fails during a rolling upgrade: older members may be unable to run new journeys.
+func requireOneRelease(ctx context.Context, c *client.Client) error {
+	members, err := c.Members(ctx)
+	if client.IsStatus(err, http.StatusForbidden) { // a realm's administrator cannot list members
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("list members: %w", err)
+	}
+	if found := doctor.Versions(members); found.Verdict != doctor.OK {
+		return fmt.Errorf("nothing was updated, because %s; finish the rolling upgrade first", found.Text)
+	}
+	return nil
+}
+
+func summarizeUpdates(env command.Env, rows []updateRow) {
+	var updated, pending, manual int
+	for _, row := range rows {
+		switch {
+		case row.Updated:
+			updated++
+		case row.NeedsWrite():
+			pending++
+		case row.Status != ready.Current:
+			manual++
+		}
+	}
+	switch {
+	case updated > 0:
+		fmt.Fprintf(env.Stderr, "updates applied: %d\n", updated)
+	case pending > 0:
+		fmt.Fprintf(env.Stderr, "updates available: %d; run again with --yes to apply them\n", pending)
+	default:
+		fmt.Fprintln(env.Stderr, "no updates to apply")
+	}
+	if manual > 0 {
+		fmt.Fprintf(env.Stderr, "edited or blocked, and left unchanged: %d. To replace a journey and its email templates by hand, "+
+			"save it with \"sojourn journeys export\" and run:\n%s\n", manual, replaceByHand)
+	}
+}
+
+// checkBuiltInJourneys is the check of "doctor" for outdated built-in journeys. It reports nothing
+// if the member cannot be reached, which another check does.
+func checkBuiltInJourneys(ctx context.Context, member command.Member, realmsDir string) (found []doctor.Finding) {
+	_ = member.With(ctx, func(ctx context.Context, c *client.Client) error {
+		realms, err := c.Realms(ctx)
+		if err != nil {
+			return err
+		}
+		rows, err := planUpdates(ctx, c, realms)
+		var outdated []string
+		for _, row := range rows {
+			if row.Status == ready.Outdated {
+				outdated = append(outdated, row.Name+" in "+row.Realm)
+			}
+		}
+		found = append(found, doctor.CheckBuiltInJourneys(outdated, realmsDir, err))
+		return nil
+	})
+	return found
+}

@@ -1,0 +1,115 @@
+package cli
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"sojourn/actors/nodes"
+	"sojourn/actors/tree"
+	"sojourn/cmd/internal/ready"
+	"sojourn/cmd/internal/ready/readytest"
+)
+
+func encodeJourneys(t *testing.T, export tree.Export) string {
+	t.Helper()
+	text, err := tree.EncodeExport(export.Journeys, tree.Meta{}, nodes.Builtin())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// listStatuses runs "journeys update" and returns the statuses by realm and name.
+func (o *office) listStatuses(args ...string) map[string]ready.Status {
+	o.t.Helper()
+	var rows []updateRow
+	if err := json.Unmarshal([]byte(o.must("", "", append([]string{"journeys", "update", "--json"}, args...)...)), &rows); err != nil {
+		o.t.Fatal(err)
+	}
+	statuses := map[string]ready.Status{}
+	for _, row := range rows {
+		statuses[row.Realm+" "+row.Name] = row.Status
+	}
+	return statuses
+}
+
+// runDoctor returns the line that "doctor" prints about built-in journeys.
+func (o *office) runDoctor() string {
+	o.t.Helper()
+	_, stdout, _ := o.as("", "", "doctor", "--secret", o.secret, "--data", filepath.Join(o.dir, "data"), "--server", o.server, "--set", "limits.minFreeDisk=64MiB")
+	for line := range strings.Lines(stdout) {
+		if words := strings.Fields(line); words[1] == "journeys" {
+			return strings.Join(words, " ")
+		}
+	}
+	return stdout
+}
+
+func TestJourneysUpdateRecognizesEarlierReleases(t *testing.T) {
+	o := openOffice(t)
+	stored := map[string]tree.Export{
+		"/v2": readytest.LoadJourneys(t, "0.2.0"), "/v3": readytest.LoadJourneys(t, "0.3.0"), "/dev3": readytest.LoadDevJourneys(t),
+	}
+	for realm, export := range stored {
+		o.must("", "", "realms", "create", realm)
+		o.must("", encodeJourneys(t, export), "journeys", "import", "-", "--realm", realm)
+	}
+	before := o.listStatuses()
+	for name, status := range before {
+		if status == ready.Edited {
+			t.Errorf("%s is not recognized", name)
+		}
+	}
+	if before["/v2 Login"] != ready.Outdated || before["/ Login"] != ready.Current || before["/v3 resetPassword"] == "" || before["/dev3 Login"] == "" {
+		t.Errorf("before the update: %v", before)
+	}
+	if line := o.runDoctor(); !strings.HasPrefix(line, "warning journeys outdated") {
+		t.Errorf("doctor before the update: %s", line)
+	}
+	o.must("", "", "journeys", "update", "--yes", "--realm", "/v3")
+	if got := o.listStatuses("--realm", "/v2"); got["/v2 Login"] != ready.Outdated || got["/v3 Login"] != "" {
+		t.Errorf("/v2 after listing it and updating /v3: %v", got)
+	}
+	o.must("", "", "journeys", "update", "--yes")
+	for name, status := range o.listStatuses() {
+		if status != ready.Current {
+			t.Errorf("%s is %s after the update", name, status)
+		}
+	}
+	if line := o.runDoctor(); !strings.HasPrefix(line, "ok journeys") {
+		t.Errorf("doctor after the update: %s", line)
+	}
+}
+
+func TestJourneysUpdateKeepsEditedJourneys(t *testing.T) {
+	o := openOffice(t)
+	edited := strings.Replace(encodeJourneys(t, readytest.LoadJourneys(t, "0.2.0")), `"en":"Sign in"`, `"en":"Welcome"`, 1)
+	o.must("", edited, "journeys", "import", "-")
+	code, _, advice := o.as("", "", "journeys", "update", "--yes")
+	if code != 0 || !strings.Contains(advice, replaceByHand) || !strings.Contains(o.must("", "", "journeys", "export", "Login"), "Welcome") {
+		t.Errorf("exit code %d: %s", code, advice)
+	}
+	o.must("", o.must("", "", "journeys", "add", "login", "--show"), "journeys", "import", "-", "Login")
+	if status := o.listStatuses()["/ Login"]; status != ready.Current {
+		t.Errorf("Login is %s after it was replaced by hand", status)
+	}
+}
+
+func TestJourneysUpdateExplainsReadOnlyRealms(t *testing.T) {
+	realms := t.TempDir()
+	if err := os.Mkdir(filepath.Join(realms, "root"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(realms, "root", "Login.journey.json"), []byte(encodeJourneys(t, readytest.LoadJourneys(t, "0.2.0"))), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	o := openOffice(t, "--realms", realms)
+	code, stdout, stderr := o.as("", "", "journeys", "update", "--yes")
+	if code != 1 || !slices.Contains(strings.Fields(stdout), "outdated") || !strings.Contains(stderr, realms) || !strings.Contains(stderr, "journeys add FILE --show") {
+		t.Errorf("exit code %d: %s%s", code, stdout, stderr)
+	}
+}

@@ -1,0 +1,105 @@
+package ready
+
+import (
+	"crypto/sha256"
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"sojourn/actors/tree"
+)
+
+// versions has one line for each version of a built-in journey or email template that was ever
+// shipped: the kind, the name and the fingerprint. Fingerprints are recorded instead of computed
+// from old files, because the expansion of a file depends on the node types of the release.
+//
+//go:embed versions.txt
+var versions string
+
+// Kind says whether an Item is a journey or an email template.
+type Kind string
+
+// The kinds of items.
+const (
+	KindJourney       Kind = "journey"
+	KindEmailTemplate Kind = "emailTemplate"
+)
+
+// formatVersion returns the line of versions.txt for one version of an item.
+func formatVersion(kind Kind, name, fingerprint string) string {
+	return fmt.Sprintf("%s %s %s\n", kind, name, fingerprint)
+}
+
+// wasShipped reports whether some release had this version of an item.
+func (c Catalog) wasShipped(kind Kind, name, fingerprint string) bool {
+	return strings.Contains(c.versions, "\n"+formatVersion(kind, name, fingerprint))
+}
+
+// fingerprintJourney hashes a journey with its nodes and scripts. It ignores email templates, which
+// are items of their own, and the positions of nodes in an editor.
+//
+// Changing what is hashed invalidates versions.txt.
+func fingerprintJourney(j tree.Journey) string {
+	definition := decodeObject(must(j.Tree.Encode()), "staticNodes")
+	vertices, _ := definition["nodes"].(map[string]any)
+	for _, vertex := range vertices {
+		removeMembers(vertex, "x", "y")
+	}
+	return hashJSON([]any{definition, fingerprintParts(j)})
+}
+
+// fingerprintParts hashes each node and script of a journey, by its ID.
+func fingerprintParts(j tree.Journey) map[string]string {
+	parts := map[string]string{}
+	for id, node := range j.Nodes {
+		attributes := decodeObject(must(json.Marshal(node.Attributes)))
+		children, _ := attributes["nodes"].([]any)
+		for _, child := range children {
+			removeMembers(child, "displayName") // the title of the node type, which a release may reword
+		}
+		parts[string(id)] = hashJSON([]any{node.Type, attributes})
+	}
+	for id, script := range j.Scripts {
+		parts[id] = hashJSON(decodeObject(must(tree.EncodeScript(script)), "_rev", "createdBy", "creationDate", "lastModifiedBy", "lastModifiedDate"))
+	}
+	return parts
+}
+
+// fingerprintTemplate hashes an email template without the members that the API adds.
+func fingerprintTemplate(template json.RawMessage) string {
+	return hashJSON(decodeObject(template, "_id", "_rev", "_type"))
+}
+
+// decodeObject decodes a JSON object without its null members and without the named ones.
+func decodeObject(raw []byte, without ...string) map[string]any {
+	object := map[string]any{}
+	if json.Unmarshal(raw, &object) != nil { // such as a number out of range, which no built-in item has
+		return map[string]any{"undecodable": string(raw)}
+	}
+	maps.DeleteFunc(object, func(name string, value any) bool { return value == nil || slices.Contains(without, name) })
+	return object
+}
+
+func removeMembers(value any, names ...string) {
+	object, _ := value.(map[string]any)
+	for _, name := range names {
+		delete(object, name)
+	}
+}
+
+// hashJSON hashes the JSON encoding of a value, in which object members are sorted.
+func hashJSON(value any) string {
+	sum := sha256.Sum256(must(json.Marshal(value)))
+	return fmt.Sprintf("%x", sum[:16])
+}
+
+// must is for encoding values that were decoded from JSON, which cannot fail.
+func must(encoded []byte, err error) []byte {
+	if err != nil {
+		panic(err)
+	}
+	return encoded
+}

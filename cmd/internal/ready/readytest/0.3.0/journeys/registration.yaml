@@ -1,0 +1,168 @@
+# Create an account. Its name is the email address, which a link proves first
+journeys:
+  Registration:
+    description: A new account. Its name is the email address, which a link by mail proves first.
+    loginLink: &create
+      en: Create an account
+      de: Konto anlegen
+      fr: Créer un compte
+      es: Crear una cuenta
+      ar: إنشاء حساب
+    nodes:
+      Who are you:
+        type: PageNode
+        pageHeader: *create
+        nodes:
+          - type: AttributeCollectorNode
+            attributesToCollect: [givenName, sn, mail]
+            required: true
+            validateInputs: true
+        then: Address as name
+      Address as name:
+        type: ScriptedDecisionNode
+        script: |
+          var mail = nodeState.get("objectAttributes").mail;
+          nodeState.mergeShared({username: mail, objectAttributes: {userName: mail}});
+          action.goTo("outcome");
+        outcomes: [outcome]
+        then: Find by address
+      Find by address:
+        type: IdentifyExistingUserNode
+        identityAttribute: mail
+        then: {true: Tell the owner, false: Find by name}
+      Find by name:
+        type: IdentifyExistingUserNode
+        identityAttribute: userName
+        then: {true: Tell the owner, false: Send a link}
+
+      # Both show the same: the mail alone tells whether there is an account.
+      Tell the owner:
+        type: EmailSuspendNode
+        emailTemplateName: alreadyRegistered
+        emailSuspendMessage: &sent
+          en: We have sent you a link. Open it to go on.
+          de: Wir haben Ihnen einen Link geschickt. Öffnen Sie ihn, um weiterzugehen.
+          fr: Nous vous avons envoyé un lien. Ouvrez-le pour continuer.
+          es: Le hemos enviado un enlace. Ábralo para continuar.
+          ar: أرسلنا إليك رابطًا. افتحه للمتابعة.
+        then: Sign in
+      Sign in:
+        type: InnerTreeEvaluatorNode
+        tree: ConfirmIdentity
+        then: {true: success, false: failure}
+      Send a link:
+        type: EmailSuspendNode
+        emailTemplateName: registration
+        emailSuspendMessage: *sent
+        then: Password
+      Password:
+        type: PageNode
+        pageHeader:
+          en: Choose a password
+          de: Wählen Sie ein Passwort
+          fr: Choisissez un mot de passe
+          es: Elija una contraseña
+          ar: اختر كلمة مرور
+        nodes: [{type: ValidatedPasswordNode, validateInput: true}]
+        then: Create
+      Create:
+        type: CreateObjectNode
+        then: {CREATED: success, FAILURE: Not created}
+      Not created:
+        type: SetFailureDetailsNode
+        failureMessage:
+          en: Your account could not be created. If you have one already, sign in.
+          de: Ihr Konto konnte nicht angelegt werden. Wenn Sie schon eines haben, melden Sie sich an.
+          fr: Votre compte n’a pas pu être créé. Si vous en avez déjà un, connectez-vous.
+          es: No se pudo crear su cuenta. Si ya tiene una, inicie sesión.
+          ar: تعذّر إنشاء حسابك. إن كان لديك حساب فسجِّل الدخول.
+        then: failure
+emailTemplates:
+  registration:
+    mimeType: text/plain
+    subject:
+      en: Confirm your email address
+      de: Bestätigen Sie Ihre E-Mail-Adresse
+      fr: Confirmez votre adresse e-mail
+      es: Confirme su correo electrónico
+      ar: أكِّد بريدك الإلكتروني
+    message:
+      en: |
+        Somebody began to create an account with this address at {{object.site}}.
+
+        If that was you, open this link to go on. It works once:
+        {{object.resumeURI}}
+
+        If not, do nothing. No account is created.
+      de: |
+        Jemand hat begonnen, mit dieser Adresse ein Konto bei {{object.site}} anzulegen.
+
+        Waren Sie das, dann öffnen Sie diesen Link, um weiterzugehen. Er gilt einmal:
+        {{object.resumeURI}}
+
+        Wenn nicht, dann tun Sie nichts. Es wird kein Konto angelegt.
+      fr: |
+        Quelqu’un a commencé à créer un compte avec cette adresse sur {{object.site}}.
+
+        Si c’était vous, ouvrez ce lien pour continuer. Il ne sert qu’une fois :
+        {{object.resumeURI}}
+
+        Sinon, ne faites rien. Aucun compte ne sera créé.
+      es: |
+        Alguien ha empezado a crear una cuenta con esta dirección en {{object.site}}.
+
+        Si fue usted, abra este enlace para continuar. Sirve una sola vez:
+        {{object.resumeURI}}
+
+        Si no, no haga nada. No se creará ninguna cuenta.
+      ar: |
+        بدأ أحدهم إنشاء حساب بهذا العنوان في {{object.site}}.
+
+        إن كنت أنت، فافتح هذا الرابط للمتابعة. يعمل الرابط مرة واحدة:
+        {{object.resumeURI}}
+
+        وإلا فلا تفعل شيئًا. لن يُنشأ أي حساب.
+  alreadyRegistered:
+    mimeType: text/plain
+    subject:
+      en: You have an account already
+      de: Sie haben schon ein Konto
+      fr: Vous avez déjà un compte
+      es: Ya tiene una cuenta
+      ar: لديك حساب بالفعل
+    message:
+      en: |
+        Somebody began to create an account with this address at {{object.site}}. There is one already.
+
+        If that was you, open this link to sign in. It works once:
+        {{object.resumeURI}}
+
+        If not, do nothing. Your account stays as it is.
+      de: |
+        Jemand hat begonnen, mit dieser Adresse ein Konto bei {{object.site}} anzulegen. Es gibt schon eines.
+
+        Waren Sie das, dann öffnen Sie diesen Link, um sich anzumelden. Er gilt einmal:
+        {{object.resumeURI}}
+
+        Wenn nicht, dann tun Sie nichts. Ihr Konto bleibt, wie es ist.
+      fr: |
+        Quelqu’un a commencé à créer un compte avec cette adresse sur {{object.site}}. Il en existe déjà un.
+
+        Si c’était vous, ouvrez ce lien pour vous connecter. Il ne sert qu’une fois :
+        {{object.resumeURI}}
+
+        Sinon, ne faites rien. Votre compte reste le même.
+      es: |
+        Alguien ha empezado a crear una cuenta con esta dirección en {{object.site}}. Ya existe una.
+
+        Si fue usted, abra este enlace para iniciar sesión. Sirve una sola vez:
+        {{object.resumeURI}}
+
+        Si no, no haga nada. Su cuenta no cambia.
+      ar: |
+        بدأ أحدهم إنشاء حساب بهذا العنوان في {{object.site}}، ويوجد حساب به بالفعل.
+
+        إن كنت أنت، فافتح هذا الرابط لتسجيل الدخول. يعمل الرابط مرة واحدة:
+        {{object.resumeURI}}
+
+        وإلا فلا تفعل شيئًا. يبقى حسابك كما هو.

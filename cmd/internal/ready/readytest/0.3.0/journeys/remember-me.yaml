@@ -1,0 +1,33 @@
+# Sign in with a password, and stay signed in on this device if you like
+journeys:
+  RememberMe:
+    description: Name and password, which a browser may be spared for up to 30 days.
+    nodes:
+      Is it remembered:
+        type: PersistentCookieDecisionNode
+        idleTimeout: &week 168 # hours
+        then: {true: success, false: Name and password}
+      Name and password:
+        type: InnerTreeEvaluatorNode
+        tree: NameAndPassword
+        then: {true: App, false: failure}
+      App:
+        type: InnerTreeEvaluatorNode
+        tree: AppCode
+        then: {true: Ask, false: failure}
+      Ask:
+        type: MessageNode
+        message:
+          en: Stay signed in on this device? Say no if others use it.
+          de: Auf diesem Gerät angemeldet bleiben? Sagen Sie nein, wenn andere es benutzen.
+          fr: Rester connecté sur cet appareil ? Répondez non si d’autres l’utilisent.
+          es: ¿Mantener la sesión iniciada en este dispositivo? Diga que no si otros lo usan.
+          ar: هل تبقى مسجَّل الدخول على هذا الجهاز؟ اختر «لا» إن كان آخرون يستخدمونه.
+        messageYes: {en: "Yes", de: Ja, fr: Oui, es: Sí, ar: نعم}
+        messageNo: {en: "No", de: Nein, fr: Non, es: "No", ar: لا}
+        then: {true: Remember, false: success}
+      Remember:
+        type: SetPersistentCookieNode
+        idleTimeout: *week
+        maxLife: 720
+        then: success

@@ -1,0 +1,207 @@
+package ready
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"sojourn/actors/tree"
+)
+
+// Status compares a stored item with the built-in item of the same name.
+type Status string
+
+// The statuses of an item.
+const (
+	Current  Status = "current"  // the version of this release
+	Outdated Status = "outdated" // an earlier version, unedited
+	Edited   Status = "edited"   // no version that was ever shipped
+	Missing  Status = "missing"  // not stored, and needed by an update
+)
+
+// Item is a built-in journey, with its nodes and scripts, or a built-in email template in a realm.
+type Item struct {
+	Kind   Kind   `json:"kind"`
+	Name   string `json:"name"`
+	Status Status `json:"status"`
+	// File is the name under which "sojourn journeys add" knows the item.
+	File string `json:"file"`
+	// Blocked says why an outdated journey cannot be updated safely. It is empty if it can.
+	Blocked string `json:"blocked,omitempty"`
+
+	// Journey or Template is the version of this release. Journey has no email templates.
+	Journey  tree.Journey    `json:"-"`
+	Template json.RawMessage `json:"-"`
+}
+
+// NeedsWrite reports whether an update stores the item.
+func (i Item) NeedsWrite() bool {
+	return (i.Status == Outdated || i.Status == Missing) && i.Blocked == ""
+}
+
+// Catalog holds the built-in journeys of this release and the fingerprints of earlier versions.
+type Catalog struct {
+	builtIn, dev tree.Export
+	files        map[string]string // file names, by journey name
+	versions     string
+}
+
+// LoadCatalog decodes the built-in journeys.
+func LoadCatalog() (Catalog, error) {
+	dev, err := Dev()
+	if err != nil {
+		return Catalog{}, err
+	}
+	c := Catalog{dev: dev, files: map[string]string{}, versions: versions}
+	var all []tree.Export
+	for _, f := range Files() {
+		export, err := Decode(f.Text)
+		if err != nil {
+			return Catalog{}, fmt.Errorf("%s: %w", f.Name, err)
+		}
+		all = append(all, export)
+		for _, j := range export.Journeys {
+			c.files[j.Tree.Name] = f.Name
+		}
+	}
+	c.builtIn = tree.Join(all)
+	return c, nil
+}
+
+// PlanUpdate compares the journeys (with their scripts) and email templates of a realm with the
+// built-in ones. It returns the items in the order in which to store them: email templates, then
+// inner journeys, then their callers. An interrupted update therefore leaves nothing missing.
+func (c Catalog) PlanUpdate(journeys []tree.Journey, templates map[string]json.RawMessage) []Item {
+	p := planner{
+		builtIn: new(tree.Set).With(c.builtIn), stored: new(tree.Set).With(tree.Export{Journeys: journeys}),
+		storedJourneys: journeys, items: c.classifyJourneys(journeys),
+	}
+	needed := map[string]bool{}
+	for name, item := range p.items {
+		if item.Status != Outdated {
+			continue
+		}
+		item.Blocked = p.findObstacle(name)
+		p.items[name] = item
+		for _, inner := range listReachable(p.builtIn, name) {
+			needed[inner] = needed[inner] || item.NeedsWrite()
+		}
+	}
+	var items []Item
+	for _, j := range c.builtIn.Journeys {
+		if item := p.items[j.Tree.Name]; item.Status != Missing || needed[item.Name] {
+			items = append(items, item)
+		}
+	}
+	templateItems := c.classifyTemplates(items, templates)
+	for i := range items {
+		items[i].Journey.EmailTemplates = nil
+	}
+	return append(templateItems, items...)
+}
+
+type planner struct {
+	builtIn, stored *tree.Set
+	storedJourneys  []tree.Journey
+	items           map[string]Item // all built-in journeys, by name
+}
+
+// classifyJourneys returns an item for each built-in journey, by name.
+func (c Catalog) classifyJourneys(stored []tree.Journey) map[string]Item {
+	current := map[string]bool{}
+	for _, j := range slices.Concat(c.builtIn.Journeys, c.dev.Journeys) {
+		current[fingerprintJourney(j)] = true
+	}
+	items := map[string]Item{}
+	for _, j := range c.builtIn.Journeys {
+		items[j.Tree.Name] = Item{Kind: KindJourney, Name: j.Tree.Name, Status: Missing, File: c.files[j.Tree.Name], Journey: j}
+	}
+	for _, j := range stored {
+		if item, ok := items[j.Tree.Name]; ok {
+			fingerprint := fingerprintJourney(j)
+			item.Status = c.classify(item, fingerprint, current[fingerprint])
+			items[item.Name] = item
+		}
+	}
+	return items
+}
+
+func (c Catalog) classify(item Item, fingerprint string, current bool) Status {
+	switch {
+	case current:
+		return Current
+	case c.wasShipped(item.Kind, item.Name, fingerprint):
+		return Outdated
+	}
+	return Edited
+}
+
+// listReachable returns a journey's name and the names of its inner journeys at any depth.
+func listReachable(set *tree.Set, name string) []string {
+	reach, _ := set.Reach(name)
+	return reach.Trees
+}
+
+// findObstacle returns why updating a journey would run or overwrite the operator's own work, or
+// "" if it would not.
+func (p planner) findObstacle(name string) string {
+	calledToday := listReachable(p.stored, name)
+	for _, called := range listReachable(p.builtIn, name) {
+		switch item := p.items[called]; item.Status {
+		case Edited:
+			if !slices.Contains(calledToday, called) {
+				return fmt.Sprintf("the new version calls %s, which is edited", called)
+			}
+		case Outdated, Missing:
+			if other := p.findSharingJourney(item.Journey); other != "" {
+				return fmt.Sprintf("storing %s would change nodes or scripts that journey %s also uses", called, other)
+			}
+		case Current:
+		}
+	}
+	return ""
+}
+
+// findSharingJourney returns another stored journey that storing j would change, or "". Nodes and
+// scripts are stored by ID, and a copy of a journey may have kept the IDs.
+func (p planner) findSharingJourney(j tree.Journey) string {
+	next := fingerprintParts(j)
+	for _, other := range p.storedJourneys {
+		if other.Tree.Name == j.Tree.Name {
+			continue
+		}
+		for id, fingerprint := range fingerprintParts(other) {
+			if next[id] != "" && next[id] != fingerprint {
+				return other.Tree.Name
+			}
+		}
+	}
+	return ""
+}
+
+// classifyTemplates returns the email templates of the journeys that are current after the update.
+// Those of edited and blocked journeys are left out: a new version might need other variables.
+func (c Catalog) classifyTemplates(journeys []Item, stored map[string]json.RawMessage) []Item {
+	byName := map[string]Item{}
+	for _, j := range journeys {
+		if j.Status != Current && !j.NeedsWrite() {
+			continue
+		}
+		for name, template := range j.Journey.EmailTemplates {
+			item := Item{Kind: KindEmailTemplate, Name: name, Status: Missing, File: j.File, Template: template}
+			if raw, ok := stored[name]; ok {
+				fingerprint := fingerprintTemplate(raw)
+				item.Status = c.classify(item, fingerprint, fingerprint == fingerprintTemplate(template))
+			}
+			if item.Status != Missing || j.NeedsWrite() {
+				byName[name] = item
+			}
+		}
+	}
+	var items []Item
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		items = append(items, byName[name])
+	}
+	return items
+}
