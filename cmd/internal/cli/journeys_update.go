@@ -127,7 +127,8 @@ func applyUpdates(ctx context.Context, c *client.Client, rows []updateRow) error
 	if err := requireOneRelease(ctx, c); err != nil {
 		return err
 	}
-	for i, row := range rows {
+	for i := range rows {
+		row := &rows[i]
 		var err error
 		switch {
 		case !row.NeedsWrite():
@@ -144,7 +145,7 @@ func applyUpdates(ctx context.Context, c *client.Client, rows []updateRow) error
 		if err != nil {
 			return fmt.Errorf("update %s in realm %s: %w", row.Name, row.Realm, err)
 		}
-		rows[i].Updated = true
+		row.Updated = true
 	}
 	return nil
 }

@@ -2,6 +2,9 @@ package cli
 
 import (
 	"encoding/json"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +15,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/ready"
 	"sojourn/cmd/internal/ready/readytest"
+	"sojourn/http/client"
 )
 
 func encodeJourneys(t *testing.T, export tree.Export) string {
@@ -111,5 +115,23 @@ func TestJourneysUpdateExplainsReadOnlyRealms(t *testing.T) {
 	code, stdout, stderr := o.as("", "", "journeys", "update", "--yes")
 	if code != 1 || !slices.Contains(strings.Fields(stdout), "outdated") || !strings.Contains(stderr, realms) || !strings.Contains(stderr, "journeys add FILE --show") {
 		t.Errorf("exit code %d: %s%s", code, stdout, stderr)
+	}
+}
+
+func TestJourneysUpdateWaitsForTheRollingUpgrade(t *testing.T) {
+	member := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			t.Errorf("%s %s during a rolling upgrade", r.Method, r.URL)
+		}
+		_, _ = io.WriteString(w, `{"result":[{"name":"m1","state":"alive","version":"0.4.0"},{"name":"m2","state":"alive","version":"0.3.0"}]}`)
+	}))
+	defer member.Close()
+	c, err := client.New(client.Config{Base: member.URL, Operator: "token"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := []updateRow{{Realm: "/", Item: ready.Item{Kind: ready.KindEmailTemplate, Name: "welcome", Status: ready.Outdated, Template: []byte("{}")}}}
+	if err := applyUpdates(t.Context(), c, rows); err == nil || !strings.Contains(err.Error(), "m2 0.3.0") {
+		t.Errorf("applyUpdates: %v", err)
 	}
 }

@@ -39,7 +39,7 @@ func (c Catalog) wasShipped(kind Kind, name, fingerprint string) bool {
 }
 
 // fingerprintJourney hashes a journey with its nodes and scripts. It ignores email templates, which
-// are items of their own, and the positions of nodes in an editor.
+// are separate items, and the positions of nodes in an editor.
 //
 // Changing what is hashed invalidates versions.txt.
 func fingerprintJourney(j tree.Journey) string {
