@@ -249,6 +249,8 @@ type Report struct {
 	// Suspended says that the journey waits for somebody to come back to it, Resumed that
 	// somebody has.
 	Suspended, Resumed bool
+	// Rejected says why the step rejected a password or code, if the login continues nevertheless.
+	Rejected string
 	// Done is set at the journey's end. Why then says what it has failed by, and Cause the
 	// same as a value, for what has one.
 	Done  *journey.Done
@@ -268,6 +270,7 @@ func (j *Journey) report() {
 	}
 	switch {
 	case j.done == nil:
+		r.Rejected = j.describeRejection()
 	case j.done.Success:
 		r.User = j.done.Session.Principal.Username
 	case j.denied != "":

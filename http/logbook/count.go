@@ -39,8 +39,8 @@ func ParseBy(text string) (By, error) {
 // MaxKinds bounds what a member tells apart when it counts.
 const MaxKinds = 100_000
 
-// Count is how many logins of one kind have succeeded and failed. Those that nobody went on with
-// are neither.
+// Count is how many logins of one kind have succeeded and failed. An abandoned login is neither,
+// but each wrong password or code in it counts as failed.
 type Count struct {
 	// Realm is that of a journey or a user, empty for all else.
 	Realm     string `json:"realm,omitempty"`

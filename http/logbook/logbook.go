@@ -11,9 +11,11 @@ import (
 	"time"
 )
 
-// Login is one run of a tree, from its first answer on.
+// Login is one run of a tree, from its first answer on. A wrong password or code after which the
+// run continues is also reported as a separate failed Login, with one step.
 type Login struct {
-	// ID is the journey's or, where no journey began, the request's transaction id.
+	// ID is the journey's or, where no journey began, the request's transaction id. A failed
+	// attempt has a separate ID.
 	ID    string `json:"_id"`
 	Realm string `json:"realm"`
 	Tree  string `json:"tree"`

@@ -25,8 +25,10 @@ The members remember them for 30 days, unless logins.keep and logins.most say ot
 is listed from its first answer on, not when its page is opened.
 
 With --count they are not listed but counted: for each journey, say, how many succeeded and failed,
-those of which most failed first; minutes from the latest on. Logins that nobody went on with are
-neither.
+those of which most failed first; minutes from the latest on. An abandoned login is neither.
+
+If a journey asks again after a wrong password or code, that attempt is listed and counted at once
+as a separate failed login, whatever happens to the login afterwards.
 
 TIME is how long ago, such as 18h, 3d or 2w, or when: 22:00, 2026-12-21 or "2026-12-21 22:00".`,
 		Example: `  sojourn logins --failed --since 1h

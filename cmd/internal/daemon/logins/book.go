@@ -104,9 +104,13 @@ func (b *Book) Moved(r actors.Report) {
 	case r.Suspended:
 		s.Outcome = logbook.Suspended
 	}
-	b.note(logbook.Login{
+	l := logbook.Login{
 		ID: r.Journey.String(), Realm: string(r.Realm), Tree: r.Tree, User: kept(r.User, maxName), Device: device, Began: r.Started, Expires: r.Expires,
-	}, s)
+	}
+	if r.Rejected != "" {
+		b.recordFailedAttempt(l, s, r.Rejected)
+	}
+	b.note(l, s)
 }
 
 // from notes where a request came from, and returns with what.

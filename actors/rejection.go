@@ -1,0 +1,53 @@
+package actors
+
+import (
+	"slices"
+
+	"sojourn/actors/journey"
+	"sojourn/actors/node"
+)
+
+// describeRejection returns why this step rejected a password, code or security answer, or "" if
+// it rejected none. It is for steps after which the login continues.
+func (j *Journey) describeRejection() string {
+	if j.ask == nil {
+		return ""
+	}
+	reason := j.ask.Because
+	if j.start != nil && j.state.User() != "" && j.state.Ending.User == "" && reason == "" {
+		// A first question carries no reason, but credentials from headers may have been checked.
+		return findRejection(j.state.Visits(), node.WrongPassword, node.NoSuchUser, node.AccountLocked, node.AccountInactive)
+	}
+	var general string
+	switch reason { //nolint:exhaustive // the other reasons are not about guessed credentials
+	case node.WrongPassword:
+		general = "wrong password"
+	case node.WrongCode:
+		general = "wrong code"
+	case node.WrongAnswer:
+		general = "a security question was answered wrongly"
+	case node.AccountLocked:
+		general = "the account is locked"
+	case node.AccountInactive:
+		general = "the account is inactive"
+	default:
+		return ""
+	}
+	// Clients get one reason for a wrong password and an unknown user. Operators get the real one.
+	if exact := findRejection(j.state.Visits(), reason, node.NoSuchUser); exact != "" {
+		return exact
+	}
+	return general
+}
+
+// findRejection returns the text of the last visit that has one of the reasons, or "". It is the
+// text that the login would have failed with, had it ended at that node.
+func findRejection(visits []journey.Visit, reasons ...node.Reason) string {
+	var failure journey.Done
+	for i := range slices.Backward(visits) {
+		if why := failure.Why(visits[i : i+1]); slices.Contains(reasons, why.Reason) {
+			return why.Text
+		}
+	}
+	return ""
+}
