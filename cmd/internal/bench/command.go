@@ -17,6 +17,7 @@ import (
 
 type benchFlags struct {
 	server, user, passwordFile, journey string
+	binary                              string
 	pid, rounds, members, sessions      int
 	subjects                            []string
 	stores                              bool
@@ -68,6 +69,7 @@ keeps few:
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&f.server, "server", "", "`URL` of a running member, as in http://127.0.0.1:8080/am, in place of starting one")
+	fs.StringVar(&f.binary, "binary", "", "sojourn `file` that the members run, to compare releases under the same load (default: this binary)")
 	fs.IntVar(&f.pid, "pid", 0, "process `id` of that member")
 	fs.StringVar(&f.user, "user", "", "a user of that member, with the default hash")
 	fs.StringVar(&f.passwordFile, "password-file", "", "`file` with the user's password")
@@ -155,6 +157,9 @@ func (f *benchFlags) check() ([]Demand, error) {
 	slices.SortFunc(demands, func(a, b Demand) int { return strings.Compare(a.Subject, b.Subject) })
 	if f.server != "" && (f.pid == 0 || f.user == "" || f.passwordFile == "") {
 		return nil, command.Misuse("--server needs --pid, --user and --password-file")
+	}
+	if f.server != "" && f.binary != "" {
+		return nil, command.Misuse("--server and --binary cannot be combined: with --server, bench starts no member")
 	}
 	if f.server != "" && f.members > 1 {
 		return nil, command.Misuse("--server and --members: a cluster is compared with a member of bench's own")

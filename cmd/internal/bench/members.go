@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -43,7 +44,10 @@ type benchTarget struct {
 	cheap  User // with a bcrypt hash of cost 4; only where bench started it, as what follows
 	least  User // with a hash that costs nothing
 	folder string
+	binary string // that the members run
 	close  func() error
+
+	defaults defaultsRealm
 }
 
 func (f *benchFlags) servers(ctx context.Context, env command.Env, program string, line command.Progress) (_ *benchServers, err error) {
@@ -61,6 +65,7 @@ func (f *benchFlags) servers(ctx context.Context, env command.Env, program strin
 		s.closers = append(s.closers, echo.Close)
 		s.echo = append(s.echo, memberOf(echo))
 	}
+	program = cmp.Or(f.binary, program) // the echo servers stay ours, as a common yardstick
 	if s.alone, err = f.alone(ctx, program); err != nil {
 		return nil, err
 	}
@@ -113,7 +118,7 @@ func startMembers(ctx context.Context, program string, count int, stores bool) (
 	if err != nil {
 		return nil, fmt.Errorf("make a temporary folder: %w", err)
 	}
-	t := &benchTarget{folder: folder, close: func() error { return os.RemoveAll(folder) }}
+	t := &benchTarget{folder: folder, binary: program, close: func() error { return os.RemoveAll(folder) }}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, t.close())

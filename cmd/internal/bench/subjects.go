@@ -57,6 +57,7 @@ func subjects() []entry {
 	login := func(_ *subjectMaker, at *benchTarget, name string) Subject { return Login(name, at.server, at.user) }
 	loginCheap := func(_ *subjectMaker, at *benchTarget, name string) Subject { return Login(name, at.server, at.cheap) }
 	loginLight := func(_ *subjectMaker, at *benchTarget, name string) Subject { return Login(name, at.server, at.least) }
+	loginDefault := func(_ *subjectMaker, at *benchTarget, name string) Subject { return newDefaultLogin(name, at) }
 	step := func(_ *subjectMaker, at *benchTarget, name string) Subject { return Step(name, at.server) }
 	stepSingle := func(_ *subjectMaker, at *benchTarget, name string) Subject {
 		s := Step(name, at.server)
@@ -129,6 +130,10 @@ less move the ratio by tenths;`},
 		{name: "login-light", sets: beside, own: true, make: loginLight, help: `two requests; a user with a hash that costs nothing (PBKDF2 of one
 round), so that nothing has to be taken off`},
 		{name: "cluster-login-light", sets: beside, cpuOf: "login-light", make: loginLight, help: "login-light at two members compares without it"},
+		{name: "login-default", sets: usual | beside, own: true, make: loginDefault, help: `two requests in the configuration of a new cluster: account lockout
+is on, and the journey is the built-in Login. Each worker has its
+own user, with the hash of login-light`},
+		{name: "cluster-login-default", sets: beside, cpuOf: "login-default", make: loginDefault, help: "login-default, with the two requests sent to two members"},
 		{
 			name: "login-zero", sets: usual, own: true, less: hashed, help: "the user of login in one request, by header lines",
 			make: func(_ *subjectMaker, at *benchTarget, name string) Subject {

@@ -21,7 +21,8 @@ sojourn backup check sojourn.backup --max-age 26h --json`,
 sojourn restore sojourn.backup --yes --old-secret old-secret
 sojourn restore sojourn.backup --realm /alpha
 sojourn restore sojourn.backup --realm /alpha --user anna --yes`,
-		"bench":      `sojourn bench --subjects validate,login --rounds 3`,
+		"bench": `sojourn bench --subjects validate,login --rounds 3
+sojourn bench --subjects login-default --binary ./sojourn-0.3.0`,
 		"chaos":      `sojourn chaos --members 3 --scenario kill,leave --for 2m`,
 		"completion": `sojourn completion bash > /etc/bash_completion.d/sojourn`,
 		"version":    `sojourn version --json`,
