@@ -71,18 +71,9 @@ func (u *testUsers) Prove(ctx context.Context, r realm.Name, name string, _ iden
 	return identity.Mismatch, who, err
 }
 
-func (u *testUsers) ChangePassword(_ context.Context, r realm.Name, name string, _, _ identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
-	who, err := u.identity(r, name)
-	return identity.Match, who, err
-}
-
 func (u *testUsers) Update(_ context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	who, err := u.identity(r, name)
 	return identity.Apply(who, c), err
-}
-
-func (u *testUsers) ResetPassword(_ context.Context, r realm.Name, name string, _ identity.Secret) (identity.Identity, error) {
-	return u.identity(r, name)
 }
 
 func (u *testUsers) Create(_ context.Context, who identity.Identity, _ identity.Secret) (identity.Identity, error) {

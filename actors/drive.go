@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/effect"
+	"sojourn/actors/identity"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
@@ -20,6 +22,7 @@ import (
 // drive takes the journey's step, and creates the session of a journey that succeeded.
 func (j *Journey) drive(ctx context.Context) (err error) {
 	j.env.World = j.world(ctx)
+	defer j.returnPermit(false)
 	switch {
 	case j.next != nil: // a start that needed nobody
 	case j.start != nil:
@@ -46,7 +49,8 @@ func (j *Journey) drive(ctx context.Context) (err error) {
 
 // world does the effects of a step, each under its own name.
 func (j *Journey) world(ctx context.Context) journey.World {
-	once := effect.Once{Journey: j.id, Step: j.step, Digest: j.digest, Until: j.ref.Expires, Passwords: j.settings.Passwords}
+	once := effect.Once{Journey: j.id, Step: j.step, Digest: j.digest, Until: j.ref.Expires, Passwords: j.settings.Passwords, Lockout: j.settings.Lockout}
+	once.DeferRelease = func(r identity.Release) { j.permit = &r }
 	if j.caller != nil {
 		once.Session = j.caller.ID
 	}
@@ -57,11 +61,26 @@ func (j *Journey) world(ctx context.Context) journey.World {
 		if err := mayWait(ctx); err != nil {
 			return nil, time.Time{}, err
 		}
-		once.Request, once.User, once.Met = j.env.Request, now.User(), now.Account
+		if _, reads := wanted.(node.Lookup); !reads { // which may take long
+			j.returnPermit(false)
+		}
+		once.Request, once.User = j.env.Request, now.User()
+		once.Authorize = func(who identity.Identity, changes account.Changes) error {
+			return now.AuthorizeChange(j.plan.Of(*now), j.env, who, changes)
+		}
 		result, err := j.all.effects.Run(ctx, once, j.plan.Realm, wanted)
 		once.N++
 		j.env.Now = j.all.config.Now()
 		return result, j.env.Now, err
+	}
+}
+
+// returnPermit completes the release of a correct password's permit, if one is pending. stored reports
+// whether it was written with the session.
+func (j *Journey) returnPermit(stored bool) {
+	if j.permit != nil {
+		j.permit.Done(stored)
+		j.permit = nil
 	}
 }
 
@@ -112,8 +131,9 @@ func (j *Journey) createSession(ctx context.Context) error {
 			return err
 		}
 	}
-	c.Session = x
+	c.Session, c.Release = x, j.permit
 	made, err := j.all.config.Sessions.Create(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.Transaction()), c)
+	j.returnPermit(made.Released)
 	var size *session.SizeError
 	switch {
 	case errors.Is(err, session.ErrNotFound):

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"sojourn/actors/catalog"
+	"sojourn/actors/identity"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/realm"
@@ -115,6 +116,8 @@ type outcome struct {
 	denied session.Handle
 	// replaced is the session that is to end once the journey's end is committed.
 	replaced *session.Session
+	// permit is the release of a correct password's permit, while it waits to be written with the session.
+	permit *identity.Release
 
 	// What is answered. delegated is the record that the asker is to accept.
 	reply     journey.Reply

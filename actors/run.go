@@ -176,7 +176,7 @@ func (j *Journey) finish(ctx context.Context) error {
 		j.reply = journey.Reply{Ref: j.answer.Request.Ref, Ask: j.ask, Realm: j.plan.Realm}
 		return nil
 	}
-	state, err := j.state.Encode(!j.all.config.View().AllSpeak(placement.FifthRelease))
+	state, err := j.state.Encode(j.all.stateFormat())
 	if err != nil {
 		return err
 	}
@@ -356,8 +356,27 @@ func (j *Journey) prepare(ctx context.Context) error {
 func (all *Journeys) env(id journey.ID, answers record.Digest, settings *realm.Settings, r *node.Request) journey.Env {
 	return journey.Env{
 		Now: all.config.Now(), Rand: all.config.Rand, Settings: settings, Request: r,
-		Suspending: all, Journey: id, Answers: answers, LoginPage: all.config.LoginPage,
+		Suspending: all, Journey: id, Answers: answers, LoginPage: all.config.LoginPage, MixedCluster: all.mixed(),
 	}
+}
+
+// mixed reports whether the cluster has members of release 0.3.0 or earlier.
+func (all *Journeys) mixed() bool {
+	if all.config.Mixed != nil {
+		return all.config.Mixed()
+	}
+	return !all.config.View().AllSpeak(placement.AccountSecurity)
+}
+
+// stateFormat returns the newest format of a waiting journey that all members read.
+func (all *Journeys) stateFormat() journey.Format {
+	switch {
+	case !all.mixed():
+		return journey.FormatWithLogin
+	case all.config.View().AllSpeak(placement.FifthRelease):
+		return journey.FormatBinary
+	}
+	return journey.FormatJSON
 }
 
 // recall finds the plan that a trace names. A member that began such a journey

@@ -32,20 +32,25 @@ type Sessions interface {
 // tooLarge is what a user reads whose session does not fit into a cookie.
 const tooLarge = "The session is too large."
 
-// outlived reports whether the account of a journey went while its session was made.
-// Whoever removes an account ends its sessions after that, so that what this does not
-// find is found there. A directory tells nobody that it removes accounts.
+// outlived reports whether the journey's account was deleted, or revoked the journey, while the session
+// was being created. Both end the user's sessions afterwards, so either they find this session or this
+// check finds them. A deletion in an LDAP directory is not detected.
 func (j *Journey) outlived(ctx context.Context) (bool, error) {
-	a, r := j.state.Account, j.plan.Realm
-	here, ok := j.all.config.Effects.Users.(interface{ Keeps(r realm.Name) bool })
-	if a == nil || !ok || !here.Keeps(r) {
+	met := j.state.Account
+	users, ok := j.all.config.Effects.Users.(revocations)
+	if met == nil || !ok {
 		return false, nil
 	}
-	who, err := j.all.config.Effects.Users.Lookup(ctx, r, a.Name)
+	id, marker, err := users.Revocation(ctx, j.plan.Realm, met.Name)
 	if errors.Is(err, identity.ErrNotFound) {
 		return true, nil
 	}
-	return err == nil && who.Account() != a.ID, err
+	return err == nil && (id != "" && id != met.ID || j.state.RevokedBy(j.id, met.Name, marker)), err
+}
+
+// revocations is implemented by userstore.ByRealm.
+type revocations interface {
+	Revocation(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error)
 }
 
 // endReplaced ends the session that an upgrade has left behind. The token store

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sojourn/actors/realm"
+	"sojourn/cluster/placement"
 	"sojourn/cts/internal/memory"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
@@ -135,11 +136,14 @@ func (s *Sessions) Create(ctx context.Context, c session.Creation) (_ session.Ma
 	if c.Replaces != nil && !c.Keeps {
 		o.Replaces = &c.Replaces.ID
 	}
+	if r := c.Release; r != nil && c.Quota.Limit == 0 && s.calls.AllSpeak(placement.AccountSecurity) {
+		o.Release = &record.UpdateIdentity{Realm: r.Realm, Name: r.User, Change: r.Settle}
+	}
 	result, err := s.actor.Write(ctx, o)
 	if err != nil {
 		return session.Made{}, err
 	}
-	made := session.Made{Index: result.Index, Existed: result.Existed, Ended: result.Ended}
+	made := session.Made{Index: result.Index, Existed: result.Existed, Ended: result.Ended, Released: o.Release != nil}
 	if result.Session == nil {
 		made.Existed = true
 		return made, session.ErrNotFound

@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 
+	"sojourn/actors/identity"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
 )
 
-func (s *Sessions) create(ctx context.Context, o record.Create) (record.Outcome, error) {
+func (s *Store) create(ctx context.Context, o record.Create) (record.Outcome, error) {
 	err := errors.Join(
 		record.CheckName("a user's name", o.Session.Principal.Username),
 		record.CheckName("a realm's name", string(o.Session.Principal.Realm)))
@@ -18,7 +19,7 @@ func (s *Sessions) create(ctx context.Context, o record.Create) (record.Outcome,
 	if o.Quota.Limit > 0 {
 		return s.createWithin(ctx, o)
 	}
-	put, err := s.actor.Do(ctx, decision{term: s.actor.Term(), grows: true}, record.PutSession{Session: o.Session, Replaces: o.Replaces})
+	put, err := s.putSession(ctx, o)
 	if err != nil {
 		return record.Outcome{}, err
 	}
@@ -29,6 +30,22 @@ func (s *Sessions) create(ctx context.Context, o record.Create) (record.Outcome,
 		}
 	}
 	return created(put), nil
+}
+
+// putSession writes a session, together with the release of its login's permit if there is one. That
+// saves a login one commit.
+func (s *Store) putSession(ctx context.Context, o record.Create) (record.Done, error) {
+	put := record.PutSession{Session: o.Session, Replaces: o.Replaces}
+	if o.Release == nil {
+		return s.actor.Do(ctx, decision{term: s.actor.Term(), grows: true}, put)
+	}
+	return s.actor.Change(ctx, grows, func(uint64) ([]record.Command, error) {
+		who, err := s.identity(o.Release.Realm, o.Release.Name)
+		if errors.Is(err, identity.ErrNotFound) {
+			return []record.Command{put}, nil
+		}
+		return []record.Command{put, record.PutIdentity{Identity: identity.Apply(who, o.Release.Change)}}, err
+	}, record.IdentityKey(o.Release.Realm, o.Release.Name))
 }
 
 // created is what a session's creation came to.

@@ -3,137 +3,114 @@ package effect
 import (
 	"context"
 	"errors"
+	"fmt"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
-	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/actors/realm"
 	"sojourn/cts/session"
 )
 
-// Change is of a user, by a journey. What a step that is run again finds as the first run has
-// left it is none.
-type Change struct {
-	Journey journey.ID
-	// Request is the one that the step was done for, By the journey's user: empty for a lockout,
-	// which is nobody's wish.
-	Request *node.Request
-	By      string
-	// Before has no name where the user is new. Password says that another one was set: stores
-	// need not show that.
-	Before, After identity.Identity
-	Password      bool
+// actor describes the journey to the account.Editor.
+func (e *Runner) actor(once Once, r realm.Name) account.Actor {
+	by := account.Actor{
+		Cause: session.Cause{Reason: session.Destroyed}, Login: once.Journey.Mark(), Tracking: once.Journey.Tracking(),
+		Session: once.Session, KeepSessions: once.Passwords.KeepsSessions, Lockout: once.Lockout, Authorize: once.Authorize,
+	}
+	if once.User != "" {
+		by.Cause.By = r.UniversalID(once.User, e.config.Suffix)
+	}
+	if once.Request != nil {
+		by.Transaction = once.Request.Transaction()
+	}
+	return by
 }
 
-// users are where an effect changes some.
-func (e *Runner) users(o Once) users { return users{e.config.Users, e, o} }
-
-// users is a repository as effects change it: new passwords meet the rules of the realm, what
-// a change ends is over when it returns, and who wants to know of changes is told.
-type users struct {
-	identity.Repository
-
-	runner *Runner
-	once   Once
-}
-
-func (u users) tell(c Change) {
-	if u.runner.config.Changed == nil {
-		return
-	}
-	c.Journey, c.Request = u.once.Journey, u.once.Request
-	u.runner.config.Changed(c)
-}
-
-func (u users) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	what := c
-	if once, ok := c.(identity.Once); ok {
-		what = once.Change
-	}
-	switch what.(type) {
-	case identity.CountLogin, identity.CountRetry, identity.SetRetries, identity.ClearFailures: // nobody asks for counters
-		return u.Repository.Update(ctx, r, name, c)
-	}
-	if u.runner.config.Changed == nil {
-		return u.Repository.Update(ctx, r, name, c)
-	}
-	by := u.once.User
-	if _, lockout := what.(identity.CountFailure); lockout {
-		by = ""
-	}
-	before, unknown := u.Lookup(ctx, r, name)
-	now, err := u.Repository.Update(ctx, r, name, c)
-	if err == nil && unknown == nil {
-		u.tell(Change{By: by, Before: before, After: now})
-	}
-	return now, err
-}
-
-func (u users) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	if err := identity.CheckNew(next, name, u.once.Passwords); err != nil {
-		return identity.Match, identity.Identity{}, err
-	}
-	verdict, now, err := u.Repository.ChangePassword(ctx, r, name, old, next, g)
-	if err == nil && verdict == identity.Match {
-		err = u.renewed(ctx, r, now)
-	}
-	return verdict, now, err
-}
-
-func (u users) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
-	if err := identity.CheckNew(next, name, u.once.Passwords); err != nil {
-		return identity.Identity{}, err
-	}
-	now, err := u.Repository.ResetPassword(ctx, r, name, next)
-	if err == nil {
-		err = u.renewed(ctx, r, now)
-	}
-	return now, err
-}
-
-// renewed is what follows a new password.
-func (u users) renewed(ctx context.Context, r realm.Name, who identity.Identity) error {
-	u.tell(Change{By: u.once.User, Before: who, After: who, Password: true})
-	if u.runner.config.Sessions == nil || u.once.Passwords.KeepsSessions {
-		return nil
-	}
-	return u.runner.config.Sessions.EndAllOf(u.acting(ctx), u.cause(r), r, who.Name, u.once.Session)
-}
-
-// closed is what follows when an account is closed by somebody's wish. One that failed
-// logins lock keeps its sessions: else whoever guesses could log others out.
-func (u users) closed(ctx context.Context, r realm.Name, who identity.Identity) error {
-	if u.runner.config.Sessions == nil || who.Status != identity.Inactive {
-		return nil
-	}
-	return u.runner.config.Sessions.Close(u.acting(ctx), u.cause(r), r, who.Name)
-}
-
-func (u users) acting(ctx context.Context) context.Context {
-	if u.once.Request == nil {
-		return ctx
-	}
-	return session.WithClient(ctx, u.once.Request.ClientIP, u.once.Request.Transaction())
-}
-
-func (u users) cause(r realm.Name) session.Cause {
-	why := session.Cause{Reason: session.Destroyed}
-	if u.once.User != "" {
-		why.By = r.UniversalID(u.once.User, u.runner.config.Suffix)
-	}
-	return why
-}
-
-func (u users) Create(ctx context.Context, who identity.Identity, password identity.Secret) (identity.Identity, error) {
-	if password != "" {
-		if err := identity.CheckNew(password, who.Name, u.once.Passwords); err != nil {
+// edit changes an account on behalf of a journey. A new password must meet the realm's policy.
+func (e *Runner) edit(ctx context.Context, once Once, r realm.Name, name string, edit account.Edit) (identity.Identity, error) {
+	if edit.Password != "" || edit.Current != nil {
+		if err := identity.CheckNew(edit.Password, name, once.Passwords); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	_, missing := u.Lookup(ctx, who.Realm, who.Name)
-	made, err := u.Repository.Create(ctx, who, password)
+	return e.config.Editor.Apply(withClient(ctx, once), r, name, edit, e.actor(once, r))
+}
+
+func withClient(ctx context.Context, once Once) context.Context {
+	if once.Request == nil {
+		return ctx
+	}
+	return session.WithClient(ctx, once.Request.ClientIP, once.Request.Transaction())
+}
+
+// update makes the change of a node.Update. Counters go straight to the store, once for each effect.
+func (e *Runner) update(ctx context.Context, once Once, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
+	switch change := c.(type) {
+	case identity.CountLogin, identity.CountRetry, identity.SetRetries, identity.ClearFailures:
+		return e.config.Users.Update(ctx, r, name, once.change(r, name, c))
+	case identity.CountFailure:
+		before, missing := e.config.Users.Lookup(ctx, r, name)
+		after, err := e.config.Users.Update(ctx, r, name, once.change(r, name, c))
+		if err == nil && missing == nil && !before.Locked(change.At) {
+			e.reportLock(ctx, once, r, after)
+		}
+		return after, err
+	case identity.SetStatus: // the Account Lockout node
+		return e.edit(ctx, once, r, name, account.Edit{Change: identity.Matched{Status: change.Status}, Lock: true})
+	case identity.SetAttributes:
+		return e.edit(ctx, once, r, name, account.Edit{Change: identity.Matched{Attributes: change.Attributes}})
+	case identity.Matched:
+		return e.edit(ctx, once, r, name, account.Edit{Change: change})
+	}
+	panic(fmt.Sprintf("a node asks for a change of type %T", c))
+}
+
+// report passes on an event that did not go through the Editor.
+func (e *Runner) report(ctx context.Context, event account.Event) {
+	if changed := e.config.Editor.Changed; changed != nil {
+		changed(ctx, event)
+	}
+}
+
+// reportLock reports the lock that a counted failure has caused, if any. No user has asked for it.
+func (e *Runner) reportLock(ctx context.Context, once Once, r realm.Name, after identity.Identity) {
+	if after.InDirectory || !after.Locked(e.config.Editor.Now()) {
+		return
+	}
+	before, by := after, e.actor(once, r)
+	before.Failures, before.Status, by.Cause.By = identity.Failures{}, identity.Active, ""
+	e.report(ctx, account.Event{Before: before, After: after, Actor: by})
+}
+
+func (e *Runner) changePassword(ctx context.Context, once Once, r realm.Name, p node.ChangePassword) (node.PasswordChanged, error) {
+	current := &account.CurrentPassword{Password: p.Old, Guess: once.guess(r, p.User, p.Lockout)}
+	who, err := e.edit(ctx, once, r, p.User, account.Edit{Password: p.New, Current: current})
+	if wrong, is := errors.AsType[*account.PasswordError](err); is {
+		return node.PasswordChanged{Verdict: wrong.Verdict}, nil
+	}
+	switch {
+	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrPassword):
+		return node.PasswordChanged{Verdict: identity.Expired, Refused: true}, nil
+	case errors.Is(err, identity.ErrNotFound), errors.Is(err, identity.ErrAmbiguous):
+		return node.PasswordChanged{Verdict: identity.Unknown}, nil
+	case err != nil:
+		return node.PasswordChanged{}, err
+	}
+	return node.PasswordChanged{Verdict: identity.Match, Identity: who, UniversalID: r.UniversalID(who.Name, e.config.Suffix)}, nil
+}
+
+// create stores a new account, whose password must meet the realm's policy.
+func (e *Runner) create(ctx context.Context, once Once, who identity.Identity, password identity.Secret) (identity.Identity, error) {
+	if password != "" {
+		if err := identity.CheckNew(password, who.Name, once.Passwords); err != nil {
+			return identity.Identity{}, err
+		}
+	}
+	_, missing := e.config.Users.Lookup(ctx, who.Realm, who.Name)
+	made, err := e.config.Users.Create(ctx, who, password)
 	if err == nil && errors.Is(missing, identity.ErrNotFound) {
-		u.tell(Change{By: u.once.User, After: made, Password: password != ""})
+		e.report(ctx, account.Event{After: made, Changes: account.Changes{Password: password != ""}, Actor: e.actor(once, who.Realm)})
 	}
 	return made, err
 }

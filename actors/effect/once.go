@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
@@ -27,14 +28,18 @@ type Once struct {
 	// run.
 	Until time.Time
 
-	// Request is the one that asks for the effect, Session what it carries, if any, User
-	// whom its journey speaks of by then, and Met the account that it has met: another one of
-	// its name is not changed. Passwords are the rules of its realm. They are no part of the name.
-	Request   *node.Request
-	Session   session.ID
-	User      string
-	Met       *journey.Account
+	// The other fields are no part of the name. Request is the one that asks for the effect, Session
+	// what it carries, if any, and User the journey's user so far.
+	Request *node.Request
+	Session session.ID
+	User    string
+	// Passwords and Lockout are the realm's policies.
 	Passwords realm.Passwords
+	Lockout   realm.Lockout
+	// Authorize decides each change of an account: see journey.State.AuthorizeChange.
+	Authorize func(identity.Identity, account.Changes) error
+	// DeferRelease is identity.Guess.Defer for the password check of a login.
+	DeferRelease func(identity.Release)
 }
 
 // rememberFor is added to Until, for a step that began just before it and for
@@ -49,7 +54,7 @@ func (o Once) change(r realm.Name, user string, c identity.Change) identity.Chan
 	case identity.CountLogin:
 		about = "login"
 	case identity.CountFailure:
-		about, change.Journey = "failure", o.journey()
+		about, change.Journey = "failure", o.Journey.Mark()
 		c = change
 	case identity.CountRetry:
 		about = "retry " + change.Node
@@ -64,12 +69,17 @@ func (o Once) guess(r realm.Name, user string, policy realm.Lockout) identity.Gu
 	if !policy.Enabled {
 		return identity.Guess{}
 	}
+	return o.codeGuess(r, user, identity.PasswordAuthenticator, policy)
+}
+
+// codeGuess is the check of an authenticator that o names.
+func (o Once) codeGuess(r realm.Name, user string, a identity.Authenticator, policy realm.Lockout) identity.Guess {
 	answers := o
 	answers.N = 0
 	return identity.Guess{
-		Journey: o.journey(), Attempt: identity.Attempt{Step: o.Step, Answers: answers.mark("answers")},
+		Journey: o.Journey.Mark(), Attempt: identity.Attempt{Step: o.Step, Answers: answers.mark("answers")},
 		Key:   o.mark("guess", string(r), identity.Key(user)),
-		Until: o.Until.Add(rememberFor), Policy: policy, Place: o.place(),
+		Until: o.Until.Add(rememberFor), Policy: policy, Place: o.place(), Authenticator: a,
 	}
 }
 
@@ -78,12 +88,6 @@ func (o Once) place() string {
 		return ""
 	}
 	return identity.PlaceOf(o.Request.ClientIP)
-}
-
-// journey names the journey where its id does not belong.
-func (o Once) journey() identity.Mark {
-	sum := sha256.Sum256(append([]byte("sojourn journey\x00"), o.Journey[:]...))
-	return identity.Mark(sum[:16])
 }
 
 // mark is the name of o's effect on something.

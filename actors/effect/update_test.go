@@ -26,8 +26,11 @@ func (c changed) Update(context.Context, realm.Name, string, identity.Change) (i
 
 // A change that came too late shows what is stored, and is no fault of the store.
 func TestUpdateTooLate(t *testing.T) {
-	e := &Runner{config: Config{Users: changed{who: identity.Identity{Name: "demo", LoginCount: 3}}, Logger: slog.New(slog.DiscardHandler)}}
-	result, err := e.Run(t.Context(), Once{}, realm.Root, node.Update{User: "demo", Change: identity.Matched{}})
+	e, err := New(Config{Users: changed{who: identity.Identity{Name: "demo", LoginCount: 3}}, Meter: &Meters{}, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := e.Run(t.Context(), Once{}, realm.Root, node.Update{User: "demo", Change: identity.Matched{Seen: identity.Mark{1}}})
 	if found, ok := result.(node.Found); err != nil || !ok || !found.OK || found.Identity.LoginCount != 3 {
 		t.Errorf("got %+v, %v", result, err)
 	}

@@ -12,7 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
+	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/actors/realm"
 	"sojourn/actors/script"
@@ -175,26 +177,22 @@ func (v *visit) Search(attribute, value string) (*script.Identity, error) {
 
 // Change replaces attributes of a user.
 func (v *visit) Change(name string, attributes map[string][]string) (*script.Identity, error) {
-	var change identity.Change = identity.SetAttributes{Attributes: attributes}
+	change := identity.Matched{Attributes: attributes}
 	if status, ok := attributes["inetUserStatus"]; ok {
 		if len(attributes) > 1 || len(status) != 1 || status[0] != string(identity.Active) && status[0] != string(identity.Inactive) {
 			return nil, refused("inetUserStatus is Active or Inactive, and is changed by itself")
 		}
-		change = identity.SetStatus{Status: identity.Status(status[0])}
+		change = identity.Matched{Status: identity.Status(status[0])}
 	}
 	for attribute := range attributes {
-		if identity.TellsAccounts(attribute) || slices.ContainsFunc(beside(), func(name string) bool { return strings.EqualFold(attribute, name) }) {
+		if identity.IsSystemAttribute(attribute) || slices.ContainsFunc(beside(), func(name string) bool { return strings.EqualFold(attribute, name) }) {
 			return nil, refused("the attribute " + attribute + " is not a script's to change")
 		}
 	}
 	return do(v, "change", []any{name, attributes}, true, func(bool) (*script.Identity, error) {
-		if who, err := v.runner.config.Users.Lookup(v.ctx, v.realm, name); err == nil && !v.once.Met.Is(who) {
-			return nil, refused("the account that the journey began with is gone")
-		}
-		users := v.runner.users(v.once)
-		who, err := users.Update(v.ctx, v.realm, name, change)
-		if _, status := change.(identity.SetStatus); status && err == nil {
-			err = users.closed(v.ctx, v.realm, who)
+		who, err := v.runner.edit(v.ctx, v.once, v.realm, name, account.Edit{Change: change})
+		if journey.IsRefusal(err) {
+			return nil, refused(err.Error())
 		}
 		now, err := v.found(who, err)
 		if err == nil && now == nil {

@@ -191,3 +191,24 @@ func NameOf(text string) string {
 	}
 	return text
 }
+
+// Credentials returns what identifies the given stored devices, and their unused recovery codes. A
+// device that cannot be read is identified by its whole text.
+func Credentials(stored []string) (devices, recoveryCodes map[string]bool) {
+	devices, recoveryCodes = map[string]bool{}, map[string]bool{}
+	for _, text := range stored {
+		d, ok := read(text)
+		if !ok {
+			devices[text] = true
+			continue
+		}
+		key, _ := json.Marshal(d.Key) // a struct of strings
+		devices[short(d.UUID, d.Credential, string(d.Secret), string(key))] = true
+		for _, code := range d.RecoveryCodes {
+			if !isReceipt(code) {
+				recoveryCodes[code] = true
+			}
+		}
+	}
+	return devices, recoveryCodes
+}

@@ -3,10 +3,13 @@ package factor
 import (
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+
+	"sojourn/actors/identity"
 )
 
 // A recovery code has 16 of 32 letters, 80 bits: what is stored of it needs no slow hash.
@@ -28,13 +31,68 @@ func (d *Device) NewRecoveryCodes(random io.Reader) ([]string, error) {
 	for i, b := range drawn {
 		drawn[i] = codeAlphabet[int(b)%len(codeAlphabet)]
 	}
-	d.RecoveryCodes = nil
 	var codes []string
 	for code := range slices.Chunk(drawn, codeLetters) {
 		codes = append(codes, string(code))
-		d.RecoveryCodes = append(d.RecoveryCodes, short(d.UUID, string(code)))
 	}
+	d.setRecoveryCodes(codes)
 	return codes, nil
+}
+
+func (d *Device) setRecoveryCodes(codes []string) {
+	d.RecoveryCodes = nil
+	for _, code := range codes {
+		d.RecoveryCodes = append(d.RecoveryCodes, short(d.UUID, code))
+	}
+}
+
+// isReceipt reports whether a stored entry is the receipt of a used code.
+func isReceipt(entry string) bool { return strings.Contains(entry, " ") }
+
+// An account has one list of recovery codes: those of all its devices. They are stored in the devices,
+// where AM and earlier releases look for them.
+
+// ReplaceRecoveryCodes draws a new list for the account. It returns the codes, and the attributes to
+// store. Every device gets the list, so that it outlasts the removal of any one of them.
+func ReplaceRecoveryCodes(who identity.Identity, random io.Reader) (codes []string, attributes map[string][]string, err error) {
+	if codes, err = new(Device).NewRecoveryCodes(random); err != nil {
+		return nil, nil, err
+	}
+	attributes, err = editRecoveryDevices(who, func(d *Device) bool {
+		d.setRecoveryCodes(codes)
+		return true
+	})
+	return codes, attributes, err
+}
+
+// UseAccountRecoveryCode uses up a code of any of the account's devices. It returns whether the code is
+// valid, and the attributes to store. A repeated attempt is valid again and has nothing to store.
+func UseAccountRecoveryCode(who identity.Identity, code, attempt string) (valid bool, attributes map[string][]string, err error) {
+	attributes, err = editRecoveryDevices(who, func(d *Device) bool {
+		used, changed := d.UseRecoveryCode(code, attempt)
+		valid = valid || used
+		return changed
+	})
+	return valid, attributes, err
+}
+
+// editRecoveryDevices calls edit for each readable device that can have recovery codes, and returns
+// the attributes in which edit changed a device.
+func editRecoveryDevices(who identity.Identity, edit func(*Device) (changed bool)) (map[string][]string, error) {
+	attributes := map[string][]string{}
+	for _, kind := range [...]Kind{OATH, WebAuthn, Push} {
+		stored := slices.Clone(who.Attributes[string(kind)])
+		for i, text := range stored {
+			if d, ok := read(text); ok && edit(&d) {
+				edited, err := json.Marshal(d)
+				if err != nil {
+					return nil, err
+				}
+				stored[i], attributes[string(kind)] = string(edited), stored
+			}
+		}
+	}
+	return attributes, nil
 }
 
 // UseRecoveryCode uses a code up, which leaves a receipt for an attempt. It is again true for

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -87,6 +88,9 @@ func (i Identity) LockedOut(p realm.Lockout) bool {
 	return i.Status == Inactive && i.Failures.Locks > 0 && p.Failures > 0 && i.Failures.Count >= p.Failures
 }
 
+// Disabled reports whether the account is inactive for another reason than wrong passwords.
+func (i Identity) Disabled(p realm.Lockout) bool { return i.Status == Inactive && !i.LockedOut(p) }
+
 // Administers reports whether i administers its realm and what is below it.
 func (i Identity) Administers() bool { return i.Admin || i.RealmAdmin }
 
@@ -103,6 +107,38 @@ const AttributeRole = "sojournRole"
 // AttributeAgent marks a user that is an application and no person, as AM's agents are. It has the
 // kind, such as WebAgent.
 const AttributeAgent = "agentType"
+
+// AttributeThing marks a user that is an IoT device, and holds its type.
+const AttributeThing = "thingType"
+
+// AttributeEmail holds the user's email addresses. Emails go to the first.
+const AttributeEmail = "mail"
+
+// IsMachine reports whether the account belongs to an agent or an IoT device.
+func (i Identity) IsMachine() bool {
+	return i.first(AttributeAgent) != "" || i.first(AttributeThing) != ""
+}
+
+// Values returns the values of an attribute, whose name is compared without case.
+func (i Identity) Values(attribute string) []string {
+	values := i.Attributes[attribute]
+	var others []string
+	for name, more := range i.Attributes {
+		if name != attribute && strings.EqualFold(name, attribute) {
+			others = append(others, more...)
+		}
+	}
+	if len(others) == 0 {
+		return values
+	}
+	slices.Sort(others)
+	return slices.Concat(values, others)
+}
+
+// Groups returns the groups of which the user is a member.
+func (i Identity) Groups() []string {
+	return slices.Concat(i.Values("isMemberOf"), i.Values("memberOf"))
+}
 
 // GivesRole reports whether an attribute may give its user a role: nobody chooses it in a form.
 func GivesRole(attribute string) bool {
@@ -178,18 +214,10 @@ type Repository interface {
 	// g's limit: it waits for its turn until ctx ends, and refuses a locked
 	// account as Locked, with work that has nothing to do with its password.
 	Authenticate(ctx context.Context, r realm.Name, name string, password Secret, g Guess) (Verdict, Identity, error)
-	// Prove is Authenticate for what else only its user can know, such as the code of an
-	// app: check judges it by the user as stored. It is nobody who is judged where the answer
-	// is no already.
+	// Prove is Authenticate for another secret, such as a one-time code, which check verifies. Failed
+	// attempts count against g.Authenticator. check is called with the zero Identity if the result is a
+	// refusal in any case.
 	Prove(ctx context.Context, r realm.Name, name string, g Guess, check Check) (Verdict, Identity, error)
-	// ChangePassword replaces a password for its owner: old is checked as by
-	// Authenticate, but may have expired; only with Match is next stored.
-	// ErrPassword says that next is not accepted, ErrReadOnly that the store
-	// takes no passwords.
-	ChangePassword(ctx context.Context, r realm.Name, name string, old, next Secret, g Guess) (Verdict, Identity, error)
-	// ResetPassword replaces a password without asking for the old one, and returns
-	// what is stored then. Its errors are those of ChangePassword.
-	ResetPassword(ctx context.Context, r realm.Name, name string, next Secret) (Identity, error)
 	// Update applies a change atomically and returns what is stored then.
 	Update(ctx context.Context, r realm.Name, name string, c Change) (Identity, error)
 	// Create stores a new account, which Made has marked, and returns what is stored
@@ -197,6 +225,26 @@ type Repository interface {
 	// changes nothing. ErrTaken says that another one has the name; ErrName,
 	// ErrPassword and ErrReadOnly that the store takes no such account.
 	Create(ctx context.Context, who Identity, password Secret) (Identity, error)
+}
+
+// DirectoryPasswords writes passwords that an LDAP directory stores. ErrPassword means that the
+// directory refuses the new password, and ErrReadOnly that it accepts no password changes.
+type DirectoryPasswords interface {
+	// ChangePassword verifies the old password, which may have expired, and stores next only if the
+	// verdict is Match.
+	ChangePassword(ctx context.Context, r realm.Name, name string, old, next Secret, g Guess) (Verdict, Identity, error)
+	// ResetPassword stores a password without verifying the old one.
+	ResetPassword(ctx context.Context, r realm.Name, name string, next Secret) (Identity, error)
+}
+
+// DirectoryRepository holds the users of an LDAP directory. Its methods are as in Repository.
+type DirectoryRepository interface {
+	Lookup(ctx context.Context, r realm.Name, name string) (Identity, error)
+	Search(ctx context.Context, r realm.Name, attribute, value string) (Identity, error)
+	Authenticate(ctx context.Context, r realm.Name, name string, password Secret, g Guess) (Verdict, Identity, error)
+	Update(ctx context.Context, r realm.Name, name string, c Change) (Identity, error)
+	Create(ctx context.Context, who Identity, password Secret) (Identity, error)
+	DirectoryPasswords
 }
 
 // A name is given anew when its account is gone. What refers to an account says
@@ -216,10 +264,10 @@ const AttributeReset = "pwdReset"
 // MustChange reports whether the user has to change the password before it lets in.
 func (i Identity) MustChange() bool { return strings.EqualFold(i.first(AttributeReset), "TRUE") }
 
-// TellsAccounts reports whether an attribute says which account of its name an identity
-// is: nobody changes it.
-func TellsAccounts(attribute string) bool {
-	return strings.EqualFold(attribute, attributeID) || strings.EqualFold(attribute, attributeCreated)
+// IsSystemAttribute reports whether only the server writes an attribute: the account's ID, its creation
+// time and its revocation marker.
+func IsSystemAttribute(attribute string) bool {
+	return strings.EqualFold(attribute, attributeID) || strings.EqualFold(attribute, attributeCreated) || strings.EqualFold(attribute, AttributeRevocation)
 }
 
 // Made gives a new account what tells it from every other of its name, unless it
@@ -286,14 +334,18 @@ func (i Identity) Over(was Identity) Identity {
 // name than was.
 func (i Identity) Succeeds(was Identity) bool { return i.Hash != was.Hash }
 
-// Profile is the attributes without those that tell accounts apart.
+// Profile returns the attributes without the system attributes.
 func (i Identity) Profile() map[string][]string {
-	if i.Account() == "" {
+	if i.Account() == "" && i.first(AttributeRevocation) == "" {
 		return i.Attributes
 	}
 	shown := i.with(nil, nil).Attributes
+	delete(shown, AttributeRevocation)
 	if len(shown) == 0 {
 		return nil
 	}
 	return shown
 }
+
+// WithoutID returns the identity without its stable ID.
+func (i Identity) WithoutID() Identity { return i.with(nil, nil) }

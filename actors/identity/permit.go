@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -8,13 +9,13 @@ import (
 	"sojourn/actors/realm"
 )
 
-// Under a realm's lockout a password is checked only with a permit, which is
-// taken in the store before the check. Counted failures and permits together
-// never exceed the limit, so that guesses at the same time, wherever, come to
-// no more checks than guesses one after the other. A journey has one permit
-// for all its guesses, since it is the journey that counts as a failure: a
-// right password gives the permit back, the Failure node turns it into the
-// failure, and what nobody settles expires.
+// Under a lockout policy, a password or one-time code is checked only with a permit, which is taken in
+// the store before the check. Counted failures and permits together never exceed the limit, so parallel
+// guesses get no more checks than sequential ones. A correct guess returns the permit, a wrong one turns
+// it into a failure, and a permit whose result is lost expires.
+//
+// Members of release 0.3.0 count logins, not checks: their Settle has no Count, the permit stays Failed
+// and covers the login's later guesses, and the Failure node turns it into one failure.
 
 // Strangers is the realm of what guesses at names leave behind that no user has: a store
 // makes an identity there when it is changed first. No realm has this name.
@@ -32,6 +33,59 @@ type Guess struct {
 	Policy realm.Lockout
 	// Place is where the guess comes from, as PlaceOf has it; empty: nobody knows.
 	Place string
+	// Authenticator is the counter that a wrong guess counts against.
+	Authenticator Authenticator
+	// Defer, if set, receives the release of a correct password's permit instead of the store, so that
+	// it can share a log entry with the new session.
+	Defer func(Release)
+}
+
+// Authenticator names a counter of failed attempts. Each account has its own of each.
+type Authenticator string
+
+// The counters.
+const (
+	PasswordAuthenticator Authenticator = ""
+	TOTPAuthenticator     Authenticator = "totp"
+	RecoveryAuthenticator Authenticator = "recoveryCode"
+	EmailAuthenticator    Authenticator = "emailCode"
+	SMSAuthenticator      Authenticator = "smsCode"
+	// OtherCodeAuthenticator counts one-time codes that were not sent to the account's own address or
+	// number. Entering one of those correctly must not clear the failures of the others.
+	OtherCodeAuthenticator Authenticator = "otherCode"
+	QuestionsAuthenticator Authenticator = "questions"
+)
+
+// CodeAuthenticators returns all counters but the password's.
+func CodeAuthenticators() []Authenticator {
+	return []Authenticator{TOTPAuthenticator, RecoveryAuthenticator, EmailAuthenticator, SMSAuthenticator, OtherCodeAuthenticator, QuestionsAuthenticator}
+}
+
+// Limits for one-time codes in realms whose lockout policy is off or more lenient.
+const (
+	maxCodeFailures = 10
+	codeLock        = 5 * time.Minute
+)
+
+// CodePolicy returns the lockout policy for one-time codes in a realm. It is always enabled, counts
+// consecutive failures without a time window, and at least doubles each lock: a code has too few digits
+// to allow a steady rate of guesses.
+func CodePolicy(p realm.Lockout) realm.Lockout {
+	codes := realm.Lockout{Enabled: true, Failures: maxCodeFailures, Duration: codeLock, Multiplier: 2}
+	if p.Enabled && p.Failures > 0 {
+		codes.Failures, codes.Duration, codes.Multiplier = min(p.Failures, maxCodeFailures), cmp.Or(p.Duration, time.Hour), max(p.Multiplier, 2)
+	}
+	return codes
+}
+
+// Release is the pending return of a permit after a correct password.
+type Release struct {
+	Realm  realm.Name
+	User   string
+	Settle Settle
+	// Done must be called exactly once. stored reports whether Settle was written. If it was not, Done
+	// writes it in the background.
+	Done func(stored bool)
 }
 
 // PlaceOf is the part of a client's address that stands for one connection: an IPv6
@@ -113,14 +167,22 @@ const (
 	Known                     // this guess was found wrong before
 )
 
-// Settle says what an attempt found. What Wrong found is remembered under the
-// guess's key, and its permit is kept until Until, the end of the journey.
+// Settle records the result of a check. A wrong guess is remembered under the guess's key.
 type Settle struct {
 	Journey Mark
 	Run     uint64
 	Verdict Settlement
-	Until   time.Time
-	Place   string `json:",omitempty"`
+	// Until is how long the permit of a wrong guess is kept if there is no Count.
+	Until time.Time
+	Place string `json:",omitempty"`
+	// Count counts a wrong guess as a failure at once. A leader of release 0.3.0 ignores it.
+	Count *CountFailure `json:",omitempty"`
+}
+
+// Counted reports whether the stored identity shows that c's wrong guess was counted.
+func (c Settle) Counted(stored Identity) bool {
+	n := permitOf(stored.Permits, c.Journey)
+	return n < 0 || !stored.Permits[n].Failed
 }
 
 // Settlement is how an attempt ended.
@@ -194,8 +256,16 @@ func (c Reserve) recall(now Identity, _ []byte) Identity {
 
 func (c Settle) apply(i Identity) Identity {
 	n := permitOf(i.Permits, c.Journey)
-	if n < 0 || i.Permits[n].Run != c.Run {
-		return i // expired, or another attempt has it
+	mine := n >= 0 && i.Permits[n].Run == c.Run // else it has expired, or another attempt has it
+	if c.Verdict == Wrong && c.Count != nil {
+		count := *c.Count
+		if mine {
+			count.Journey = c.Journey
+		}
+		return count.apply(i)
+	}
+	if !mine {
+		return i
 	}
 	permits := slices.Clone(i.Permits)
 	p := &permits[n]

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/node"
 	"sojourn/actors/realm"
 	"sojourn/actors/tree"
@@ -28,6 +29,13 @@ type Plan struct {
 	Transactional bool
 
 	maxDuration, maxSession, maxIdle time.Duration
+
+	// builtIn and managesAccount describe the main tree: see tree.Tree. unlocks is true if any node may
+	// activate an inactive account.
+	builtIn, managesAccount, unlocks bool
+	// stepUps are the server's step-up trees by name, and stepUpTrees names the one for each gap.
+	stepUps     map[string]*program
+	stepUpTrees map[account.Gap]string
 
 	main     *program
 	programs map[string]*program
@@ -119,12 +127,12 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 	case main.InnerOnly:
 		return nil, fmt.Errorf("%w: tree %q runs only inside others", ErrNoTree, name)
 	}
-	c := compiler{set: set, types: types, programs: map[string]*program{}}
+	c := compiler{set: set, types: types, programs: map[string]*program{}, configs: map[tree.NodeID]tree.Config{}}
 	if err := c.program(main); err != nil {
 		return nil, err
 	}
 	c.keepInputs()
-	return &Plan{
+	plan := &Plan{
 		Realm:     set.Realm,
 		Name:      name,
 		Version:   set.Version(name),
@@ -137,7 +145,30 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 		maxIdle:       main.MaxIdle,
 		main:          c.programs[name],
 		programs:      c.programs,
-	}, nil
+
+		builtIn: main.BuiltIn(), managesAccount: main.ManagesAccount(), unlocks: c.unlocks,
+	}
+	if trees, ok := types.StepUps(c.configs); ok {
+		plan.stepUps, plan.stepUpTrees = compileStepUps(trees), trees.Trees
+	}
+	return plan, nil
+}
+
+func compileStepUps(trees node.StepUps) map[string]*program {
+	c := compiler{set: trees.Set, types: trees.Types, programs: map[string]*program{}, configs: map[tree.NodeID]tree.Config{}}
+	for _, t := range trees.Set.Trees {
+		c.addProgram(t)
+	}
+	c.keepInputs()
+	return c.programs
+}
+
+// program returns one of the plan's trees, or a step-up tree.
+func (p *Plan) program(name string) *program {
+	if own := p.programs[name]; own != nil {
+		return own
+	}
+	return p.stepUps[name]
 }
 
 // compiler holds what one Compile gathers.
@@ -145,23 +176,33 @@ type compiler struct {
 	set      *tree.Set
 	types    *node.Registry
 	programs map[string]*program
+	configs  map[tree.NodeID]tree.Config // of the nodes that were compiled
+	unlocks  bool
 }
 
-func (c *compiler) program(t *tree.Tree) error {
+// addProgram compiles the nodes of one tree.
+func (c *compiler) addProgram(t *tree.Tree) *program {
 	p := &program{name: t.Name, tree: t, entry: t.Entry, vertices: make(map[tree.NodeID]*vertex, len(t.Nodes))}
 	c.programs[t.Name] = p
-	if _, ok := t.Nodes[t.Entry]; !ok && !ending(t.Entry) {
-		return fmt.Errorf("%w: entry node %s of tree %q does not exist", ErrNoTree, t.Entry, t.Name)
-	}
 	for id, v := range t.Nodes {
-		if !tree.IsUUID(id) {
-			return fmt.Errorf("%w: node id %q of tree %q is not a UUID", ErrNoTree, id, t.Name)
-		}
 		made := c.vertex(id, v.Type, v.Version, v.Connections)
 		made.name = v.DisplayName
 		p.vertices[id] = made
 	}
-	for _, v := range p.vertices {
+	return p
+}
+
+// program validates and compiles a realm's tree and the trees that it calls.
+func (c *compiler) program(t *tree.Tree) error {
+	if _, ok := t.Nodes[t.Entry]; !ok && !ending(t.Entry) {
+		return fmt.Errorf("%w: entry node %s of tree %q does not exist", ErrNoTree, t.Entry, t.Name)
+	}
+	for id := range t.Nodes {
+		if !tree.IsUUID(id) {
+			return fmt.Errorf("%w: node id %q of tree %q is not a UUID", ErrNoTree, id, t.Name)
+		}
+	}
+	for _, v := range c.addProgram(t).vertices {
 		if v.inner == nil || c.programs[v.inner.name] != nil {
 			continue
 		}
@@ -204,7 +245,10 @@ func (c *compiler) vertex(id tree.NodeID, typeName, version string, next map[tre
 	case node.InnerTree:
 		v.inner = &inner{name: n.Tree, errorOutcome: n.ErrorOutcome}
 	default:
-		v.node, v.pure = n, made.Pure
+		v.node, v.pure, c.configs[id] = n, made.Pure, raw
+		if unlocker, is := n.(node.Unlocker); is && unlocker.Unlocks() {
+			c.unlocks = true
+		}
 	}
 	return v
 }

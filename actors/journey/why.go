@@ -84,7 +84,10 @@ func shown(effect, result any) node.Refusal {
 		}
 		return judged(result.Verdict)
 	case node.Proven:
-		if result.Verdict == identity.Mismatch || result.Verdict == identity.Passwordless {
+		if _, answers := effect.(node.CheckAnswers); answers && result.Verdict == identity.Mismatch {
+			return node.Refusal{Reason: node.WrongAnswer, Text: "a security question was answered wrongly"}
+		}
+		if result.Verdict == identity.Unknown || result.Verdict == identity.Mismatch || result.Verdict == identity.Passwordless {
 			return node.Refusal{} // the node says what was wrong
 		}
 		return shown(effect, node.Authenticated(result))
@@ -120,10 +123,6 @@ func shown(effect, result any) node.Refusal {
 	case node.Scripted:
 		if result.Fault != nil {
 			return node.Refusal{Text: result.Fault.Error()}
-		}
-	case bool:
-		if _, checks := effect.(node.CheckAnswers); checks && !result {
-			return node.Refusal{Reason: node.WrongAnswer, Text: "a security question was answered wrongly"}
 		}
 	}
 	return node.Refusal{}
@@ -210,9 +209,9 @@ func (r *run) judge(effect, result any) {
 		}
 	case node.Found:
 		r.reason = ofFound(effect, result, r.reason)
-	case bool:
+	case node.Proven:
 		if _, checks := effect.(node.CheckAnswers); checks {
-			r.reason = unless(result, node.WrongAnswer)
+			r.reason = unless(result.Verdict != identity.Mismatch, node.WrongAnswer)
 		}
 	}
 }

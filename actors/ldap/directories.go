@@ -60,7 +60,7 @@ func NewDirectories(c DirectoriesConfig) *Directories {
 }
 
 // Ask calls f with a directory's users. A *identity.DirectoryError says why that is not asked.
-func (d *Directories) Ask(to identity.Directory, f func(identity.Repository) error) error {
+func (d *Directories) Ask(to identity.Directory, f func(identity.DirectoryRepository) error) error {
 	n, err := d.enter(to)
 	if err != nil {
 		return err

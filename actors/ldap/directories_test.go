@@ -42,7 +42,7 @@ func TestDirectories(t *testing.T) {
 	all := NewDirectories(DirectoriesConfig{Others: listed{s.plain, "~" + s.tls}, TLS: &tls.Config{RootCAs: s.roots, MinVersion: tls.VersionTLS12}})
 	t.Cleanup(all.Close)
 	login := func(to identity.Directory, name string) (verdict identity.Verdict, err error) {
-		err = all.Ask(to, func(users identity.Repository) error {
+		err = all.Ask(to, func(users identity.DirectoryRepository) error {
 			var err error
 			verdict, _, err = users.Authenticate(t.Context(), "/alpha", name, horse, identity.Guess{})
 			return err
@@ -91,7 +91,7 @@ func TestDirectoriesEnd(t *testing.T) {
 	s := startSlapd(t)
 	all := NewDirectories(DirectoriesConfig{Others: listed{s.plain}})
 	ask := func(to identity.Directory) error {
-		return all.Ask(to, func(users identity.Repository) error {
+		return all.Ask(to, func(users identity.DirectoryRepository) error {
 			_, err := users.Lookup(t.Context(), "/alpha", "demo")
 			return err
 		})
@@ -107,7 +107,7 @@ func TestDirectoriesEnd(t *testing.T) {
 	}
 
 	// One that is asked outlives the end that comes late, and others make room for each other.
-	err := all.Ask(to, func(users identity.Repository) error {
+	err := all.Ask(to, func(users identity.DirectoryRepository) error {
 		all.end(to, all.open[to])
 		other := to
 		for n := range 2 * maxDirectories {

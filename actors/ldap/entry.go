@@ -42,7 +42,7 @@ func (c Config) read(r realm.Name, e *ldap.Entry) (entry, error) {
 	who.Failures.Until = until
 	who.Attributes = map[string][]string{}
 	for _, attribute := range e.Attributes {
-		if name := canonicalName(attribute.Name); c.shown(name) && !identity.TellsAccounts(name) {
+		if name := canonicalName(attribute.Name); c.shown(name) && !identity.IsSystemAttribute(name) {
 			who.Attributes[name] = append(who.Attributes[name], attribute.Values...)
 		}
 	}

@@ -39,27 +39,6 @@ func (d *Repository) Authenticate(ctx context.Context, r realm.Name, name string
 	return d.login(ctx, r, name, password, nil)
 }
 
-// Prove judges by the entry as it is, and counts nothing: a directory counts failed binds alone.
-func (d *Repository) Prove(ctx context.Context, r realm.Name, name string, _ identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
-	who, err := d.Lookup(ctx, r, name)
-	if errors.Is(err, identity.ErrNotFound) || errors.Is(err, identity.ErrAmbiguous) {
-		return identity.Unknown, identity.Identity{}, nil
-	}
-	if err != nil {
-		return identity.Mismatch, identity.Identity{}, err
-	}
-	ok, err := check(ctx, who)
-	switch {
-	case err != nil:
-		return identity.Mismatch, identity.Identity{}, err
-	case !ok:
-		return identity.Mismatch, who, nil
-	case who.Locked(time.Now()):
-		return identity.Barred, who, nil
-	}
-	return identity.Match, who, nil
-}
-
 // ChangePassword has the directory change the password of a user who is bound
 // with the old one, by RFC 3062, so that the directory's rules for passwords
 // hold: a password that they refuse is identity.ErrPassword. It is

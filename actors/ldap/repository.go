@@ -36,7 +36,7 @@ type Metrics struct {
 	Ambiguous uint64 // logins refused since several entries matched the name
 }
 
-var _ identity.Repository = (*Repository)(nil)
+var _ identity.DirectoryRepository = (*Repository)(nil)
 
 // New checks the configuration and reports all its faults; it does not
 // connect. Close the Repository when done.

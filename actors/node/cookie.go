@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/realm"
 	"sojourn/internal/octets"
 )
@@ -154,6 +155,10 @@ type PersistentCookie struct {
 	User  string
 	// Account is the id of the user's account.
 	Account string
+	// Methods are those of the login that created the cookie, without their times.
+	Methods account.Methods
+	// Seen is the account's revocation marker when the cookie was created.
+	Seen time.Time
 	// Expires is when it stops being good unless it is used, Ends when it does
 	// so in any case.
 	Issued, Expires, Ends time.Time

@@ -26,6 +26,10 @@ const (
 	UnfitPassword   Reason = "unfit"    // a new one, by the rules for them
 	AccountLocked   Reason = "locked"   // after too many failures
 	AccountInactive Reason = "inactive" // until somebody changes that
+	TooManyAttempts Reason = "attempts" // Done alone: an authenticator is locked after wrong codes
+	Revoked         Reason = "revoked"  // Done alone: the account has revoked the login
+	LoginRequired   Reason = "login"    // Done alone: the user must sign in first
+	MFARequired     Reason = "mfa"      // Done alone: a second factor is required and cannot be asked for
 	Repeated        Reason = "again"    // the same is asked again, and nothing else is known
 	NoSuchUser      Reason = "user"     // Done alone: to most trees it is no failure
 	Denied          Reason = "denied"   // Done alone: nothing that was answered was wrong

@@ -11,7 +11,10 @@ import (
 )
 
 // Registry knows node types by name. It is immutable once made.
-type Registry struct{ types map[string]*Type }
+type Registry struct {
+	types   map[string]*Type
+	stepUps func(map[tree.NodeID]tree.Config) StepUps
+}
 
 // NewRegistry returns a registry of the given types. Two of one name, or one
 // without a way to make nodes, is a programming error and panics.

@@ -32,9 +32,6 @@ type Type struct {
 	// by one of these outcomes. CountsTries says that it only counts what came before it.
 	Refusals    Refusals
 	CountsTries bool
-	// Proves are the outcomes by which those leave the node who have shown who they are, as by a
-	// password, a passkey or a code: see session.Session.Proved.
-	Proves []tree.Outcome
 	// New reads a node's attributes, says which state the node reads and how it is left, and
 	// makes it. It does so before it judges anything, for it is also called with no
 	// attributes, to learn what the type has. An error names the attribute.

@@ -1,9 +1,9 @@
 package nodes
 
 import (
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/tree"
 	"sojourn/cts/session"
 )
 
@@ -15,9 +15,8 @@ type dataStoreDecision struct{ agents bool }
 
 func dataStoreDecisionType() node.Type {
 	return node.Type{
-		Name:   "DataStoreDecisionNode",
-		Title:  "Data Store Decision",
-		Proves: []tree.Outcome{node.True},
+		Name:  "DataStoreDecisionNode",
+		Title: "Data Store Decision",
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, node.KeyPassword)
 			c.Leaves(node.True, node.False)
@@ -65,5 +64,6 @@ func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 		c.Ending.SetProperty(session.PropertyAgent, kind)
 	}
 	identify(c, checked.Identity, checked.UniversalID)
+	c.Verified(checked.Identity.Name, account.Password)
 	return node.Goto(node.True), nil
 }

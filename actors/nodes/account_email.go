@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/mail"
 	"sojourn/actors/node"
@@ -12,6 +13,9 @@ import (
 
 // resumeURI is what templates call the link that resumes a journey.
 const resumeURI = "resumeURI"
+
+// keyLinkRecipient names the user to whose stored address the link was sent.
+const keyLinkRecipient = "emailLinkRecipient"
 
 // defaultSuspendMessage is what a client is shown when the node does not say.
 const defaultSuspendMessage = "An email has been sent to the address you entered. Click the link in that email to proceed."
@@ -39,6 +43,7 @@ func emailSuspendType() node.Type {
 				identityAttribute: identityAttribute(c, "userName"),
 				duration:          c.Minutes("suspendDuration", "Suspend Duration (minutes)"),
 			}
+			c.Reads(keyLinkRecipient)
 			if n.duration < 0 {
 				return nil, errors.New("suspendDuration: it cannot be negative")
 			}
@@ -48,7 +53,12 @@ func emailSuspendType() node.Type {
 }
 
 func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
+	recipient := c.State.Text(keyLinkRecipient)
+	c.State.Remove(keyLinkRecipient)
 	if c.Resumed {
+		if recipient != "" {
+			c.Verified(recipient, account.EmailLink)
+		}
 		return node.Goto(node.Next), nil
 	}
 	wait := node.Suspend{Message: c.Localise(n.message, defaultSuspendMessage), Duration: n.duration}
@@ -59,6 +69,7 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 			return wait, nil //nolint:nilerr // nobody is told that there is none
 		}
 		address, values = addressee(who, n.addressAttribute)
+		c.State.PutTransient(keyLinkRecipient, who.Name)
 	}
 	if address == "" {
 		return wait, nil

@@ -1,9 +1,11 @@
 package nodes
 
 import (
+	"cmp"
 	"strings"
 	"unicode/utf8"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
@@ -58,9 +60,8 @@ func (ofRealm) check(c *node.Context, user, password, next string) (checked, err
 
 func identityStoreDecisionType() node.Type {
 	return node.Type{
-		Name:   "IdentityStoreDecisionNode",
-		Title:  "Identity Store Decision",
-		Proves: []tree.Outcome{storeTrue},
+		Name:  "IdentityStoreDecisionNode",
+		Title: "Identity Store Decision",
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, node.KeyPassword)
 			c.Leaves(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
@@ -95,6 +96,9 @@ func (n identityStoreDecision) Process(c *node.Context) (node.Action, error) {
 	case identity.Locked, identity.Barred:
 		return node.Goto(storeLocked), nil
 	case identity.Expired:
+		name := cmp.Or(said.name, user)
+		c.Verified(name, account.Password)
+		node.Do(c, node.Lookup{User: name, BeforeChange: true})
 		return n.ask(callback.Information, "Password must be reset."), nil
 	case identity.Mismatch, identity.Passwordless, identity.Unknown:
 	}
@@ -103,6 +107,7 @@ func (n identityStoreDecision) Process(c *node.Context) (node.Action, error) {
 
 func (n identityStoreDecision) identified(c *node.Context, who checked) node.Action {
 	identify(c, identity.Identity{Name: who.name}, who.universalID)
+	c.Verified(who.name, account.Password)
 	if n.universalName {
 		c.State.PutShared(node.KeyUsername, who.universalID)
 	}

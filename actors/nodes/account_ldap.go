@@ -7,16 +7,14 @@ import (
 
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/tree"
 )
 
 // ldapDecisionType is Identity Store Decision for a directory that the tree names. The user is the
 // realm's of the name that the directory has.
 func ldapDecisionType() node.Type {
 	return node.Type{
-		Name:   "LdapDecisionNode",
-		Title:  "LDAP Decision",
-		Proves: []tree.Outcome{storeTrue},
+		Name:  "LdapDecisionNode",
+		Title: "LDAP Decision",
 		Refusals: node.Refusals{
 			storeFalse:   {Reason: node.WrongPassword, Text: "the directory refuses the name or the password"},
 			storeLocked:  {Reason: node.AccountLocked, Text: "the account is locked in the directory"},

@@ -52,6 +52,9 @@ func accountLockoutType() node.Type {
 	}
 }
 
+// Unlocks implements node.Unlocker.
+func (n accountLockout) Unlocks() bool { return n.status == identity.Active }
+
 func (n accountLockout) Process(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
 		return nil, errNobody

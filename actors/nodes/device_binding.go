@@ -107,7 +107,7 @@ func (n deviceBinding) Process(c *node.Context) (node.Action, error) {
 			return nil, err
 		}
 	}
-	found := node.Do(c, node.Lookup{User: c.User()})
+	found := node.Do(c, node.Lookup{User: c.User(), BeforeChange: len(c.Answers) == 0})
 	signed, name, id, fault := said[0], said[1], said[2], said[3]
 	switch {
 	case !found.OK:

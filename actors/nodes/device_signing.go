@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
@@ -37,7 +38,6 @@ func deviceSigningType() node.Type {
 	return node.Type{
 		Name:     "DeviceSigningVerifierNode",
 		Title:    "Device Signing Verifier",
-		Proves:   []tree.Outcome{passed},
 		Refusals: node.Refusals{failed: {Text: "the application's signature is not valid"}, noBound: {Text: "the user has no bound device"}, keyNotFound: {Text: "the user has not bound this device"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceSigning{}
@@ -136,6 +136,7 @@ func (n deviceSigning) verify(c *node.Context, signed string) (node.Action, erro
 		return nil, err
 	}
 	identify(c, found.Identity, found.UniversalID)
+	c.Verified(found.Identity.Name, account.DeviceKey)
 	c.State.PutShared(node.KeyUsername, found.Identity.Name)
 	c.State.PutTransient(keySigned, signed)
 	return node.Goto(passed), nil

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
 )
@@ -106,6 +107,7 @@ func (n persistentCookieDecision) Process(c *node.Context) (node.Action, error) 
 		opened := node.Do(c, node.OpenCookie{Text: node.SealedText(text)})
 		if opened.OK && n.good(opened.Cookie, c) {
 			c.State.PutShared(node.KeyUsername, opened.Cookie.User)
+			c.Verification = node.Verification{User: opened.Cookie.User, Methods: opened.Cookie.Methods.With(account.RememberMe, time.Time{})}
 			renewed := n.cookie
 			renewed.Ends = opened.Cookie.Ends
 			c.Ending.SetPersistent(renewed)

@@ -116,7 +116,7 @@ func status(text string) identity.Status {
 // collect adds an attribute, and those of an object under their paths. Which account it
 // is, that it is an agent, what role it has, and any other password, is not for a journey to store.
 func collect(into map[string][]string, name string, value any, ignored []string) {
-	if slices.Contains(ignored, name) || isName(name) || name == "_rev" || identity.TellsAccounts(name) ||
+	if slices.Contains(ignored, name) || isName(name) || name == "_rev" || identity.IsSystemAttribute(name) ||
 		isSecret(name) || strings.EqualFold(name, identity.AttributeAgent) || strings.EqualFold(name, identity.AttributeRole) {
 		return
 	}

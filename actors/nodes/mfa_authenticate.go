@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
@@ -25,9 +26,8 @@ type authentication struct {
 
 func authenticationType() node.Type {
 	return node.Type{
-		Name:   "WebAuthnAuthenticationNode",
-		Title:  "WebAuthn Authentication Node",
-		Proves: []tree.Outcome{passed, miscounted},
+		Name:  "WebAuthnAuthenticationNode",
+		Title: "WebAuthn Authentication Node",
 		Refusals: node.Refusals{
 			failed: {Reason: node.NoPasskey, Text: "the passkey was not accepted"},
 			faulty: {Reason: node.NoPasskey},
@@ -61,7 +61,10 @@ func (n authentication) Process(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
 		return nil, errNobody
 	}
-	devices := factor.Of(node.Do(c, node.Lookup{User: c.User()}).Identity, factor.WebAuthn)
+	devices, err := devicesOf(node.Do(c, node.Lookup{User: c.User()}).Identity, factor.WebAuthn)
+	if err != nil {
+		return nil, err
+	}
 	if len(devices) == 0 {
 		return node.Goto(noDevice), nil
 	}
@@ -125,6 +128,11 @@ func (n authentication) judge(c *node.Context) (node.Action, error) {
 	if err != nil {
 		explain(c, answer, party)
 		return leave(c, failed), nil
+	}
+	if answer.UserVerified() {
+		c.Verified(found.Identity.Name, account.Passkey)
+	} else {
+		c.Verified(found.Identity.Name, account.SecurityKey)
 	}
 	return n.accept(c, found, device, count)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
@@ -33,15 +34,14 @@ const (
 const mostSteps = 1000
 
 // tokenVerifier asks for a code of the user's authenticator app, which is good once. A user
-// without an app and an unknown one have the same outcome. As a lockout counts journeys, and a
-// code has few digits, one journey has no more tries than a lockout allows journeys.
+// without an app and an unknown one have the same outcome.
 type tokenVerifier struct {
 	rule     factor.Rule
 	recovers bool
+	// storedOnly ignores an app that the journey has not stored yet.
+	storedOnly bool
 }
 
-// tokenVerifierType has no outcome that Proves something: node.Prove does that, and the code of an
-// app that was set up in the same journey does not.
 func tokenVerifierType() node.Type {
 	return node.Type{
 		Name:     "OathTokenVerifierNode",
@@ -57,7 +57,7 @@ func tokenVerifierType() node.Type {
 				MaxDrift: int64(c.Whole("maximumAllowedClockDrift", "TOTP Maximum Allowed Clock Drift", node.Default(5), node.AtLeast(1))),
 			}}
 			n.recovers = c.Flag("isRecoveryCodeAllowed", "Allow recovery codes")
-			c.Reads(node.KeyUsername, keyApp, triesAt(c.ID))
+			c.Reads(node.KeyUsername, keyApp)
 			c.Leaves(succeeded, unsuccessful, unregistered)
 			if n.recovers {
 				c.Leaves(byRecovery)
@@ -79,7 +79,7 @@ func (n tokenVerifier) Process(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
 		return nil, errNobody
 	}
-	if _, unstored := appOf(c); unstored {
+	if _, unstored := appOf(c); unstored && !n.storedOnly {
 		return n.ask(), nil
 	}
 	switch apps, err := devicesOf(node.Do(c, node.Lookup{User: c.User()}).Identity, factor.OATH); {
@@ -116,27 +116,19 @@ func (n tokenVerifier) judge(c *node.Context) (node.Action, error) {
 	case code == "":
 		return n.ask(), nil
 	}
-	if app, unstored := appOf(c); unstored { // by whoever has just been shown its secret
+	if app, unstored := appOf(c); unstored && !n.storedOnly { // by whoever has just been shown its secret
 		right, _ := app.UseCode(code, "", n.rule, c.Now)
 		return n.leave(right), putApp(c, app)
 	}
-	tries := int(c.State.Number(triesAt(c.ID)))
-	if tries >= max(c.Settings.Lockout.Failures, 1) {
-		c.Reason = "too many wrong codes in one login"
-		return node.Goto(unsuccessful), nil
-	}
-	proven := node.Do(c, node.Prove{User: c.User(), Proof: appCode{identity.Secret(code), n.rule, c.Now}, Lockout: c.Settings.Lockout})
-	right := proven.Verdict == identity.Match || proven.Verdict == identity.Barred // whom the end of the tree refuses
+	proven := node.Do(c, node.Prove{
+		User: c.User(), Authenticator: identity.TOTPAuthenticator, Proof: appCode{identity.Secret(code), n.rule, c.Now}, Lockout: c.Settings.Lockout,
+	})
+	right, err := acceptProof(c, proven, account.TOTP)
 	if right {
 		identify(c, proven.Identity, proven.UniversalID)
-	} else {
-		c.State.PutShared(triesAt(c.ID), tries+1)
 	}
-	return n.leave(right), nil
+	return n.leave(right), err
 }
-
-// triesAt is the key of how many wrong codes a node was given.
-func triesAt(id tree.NodeID) string { return string(id) + ".tries" }
 
 func (tokenVerifier) leave(right bool) node.Goto {
 	if right {

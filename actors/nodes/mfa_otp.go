@@ -1,13 +1,17 @@
 package nodes
 
 import (
+	"crypto/sha256"
 	"crypto/subtle"
+	"encoding/hex"
 	"fmt"
 	"io"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/factor"
+	"sojourn/actors/identity"
 	"sojourn/actors/node"
 )
 
@@ -40,6 +44,8 @@ func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) 
 	if err != nil {
 		return nil, fmt.Errorf("draw a one-time password: %w", err)
 	}
+	c.State.Remove(keyOTPDelivery)
+	c.State.Remove(keyOTPFailures)
 	c.State.PutTransient(node.KeyOTP, code)
 	c.State.PutTransient(node.KeyOTPTime, float64(c.Now.Unix()))
 	return node.Goto(node.Next), nil
@@ -48,8 +54,8 @@ func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) 
 // oneTimePasswordCollector asks for the code that was generated and compares.
 // A code counts until its age reaches the limit; a right one is used up. An
 // attempt is an answer to a step, of which one is ever committed and answered;
-// a Retry Limit Decision after this node counts it once. It proves nothing of who is signed in
-// already: the code may have gone to an address that was typed in the same journey.
+// a Retry Limit Decision after this node counts it once. A code authenticates the user only if it was
+// sent to the account's stored address or number.
 type oneTimePasswordCollector struct{ lifetime time.Duration }
 
 func oneTimePasswordCollectorType() node.Type {
@@ -59,7 +65,7 @@ func oneTimePasswordCollectorType() node.Type {
 		Pure:     true,
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "wrong one-time password"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyOTP, node.KeyOTPTime)
+			c.Reads(node.KeyOTP, node.KeyOTPTime, node.KeyUsername, keyOTPDelivery, keyOTPFailures)
 			c.Leaves(node.True, node.False)
 			return oneTimePasswordCollector{c.Minutes("passwordExpiryTime", "One Time Password Validity Length", node.Default(5))}, nil
 		},
@@ -77,12 +83,69 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 	if code == "" {
 		return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("One Time Password")}}, nil
 	}
-	right := n.matches(c, code)
+	right, err := n.verify(c, code)
 	if right {
+		c.State.Remove(keyOTPDelivery)
+		c.State.Remove(keyOTPFailures)
 		c.State.Remove(node.KeyOTP)
 		c.State.Remove(node.KeyOTPTime)
 	}
-	return node.Truth(right), nil
+	return node.Truth(right), err
+}
+
+// Keys of the state for a one-time password. keyOTPDelivery holds deliveryOf the user and the method,
+// if it was sent to the user's stored address or number. keyOTPFailures counts wrong entries.
+const (
+	keyOTPDelivery = "oneTimePasswordDelivery"
+	keyOTPFailures = "oneTimePasswordFailures"
+)
+
+// deliveryOf has the same length for every user and method, so that the size of a client-side journey
+// reveals nothing about the account.
+func deliveryOf(user string, m account.Method) string {
+	sum := sha256.Sum256([]byte(m.String() + " " + identity.Key(user)))
+	return hex.EncodeToString(sum[:8])
+}
+
+// verify checks a code within two limits: that of the user's account, and the same number for this one
+// code, which also holds if there is no account yet.
+func (n oneTimePasswordCollector) verify(c *node.Context, code string) (right bool, err error) {
+	failures := int(c.State.Number(keyOTPFailures))
+	if failures >= identity.CodePolicy(c.Settings.Lockout).Failures {
+		return false, errTooManyAttempts
+	}
+	if right = n.matches(c, code); !right {
+		c.State.PutShared(keyOTPFailures, failures+1)
+	}
+	if c.User() == "" {
+		return right, nil
+	}
+	prove := node.Prove{User: c.User(), Authenticator: identity.OtherCodeAuthenticator, Proof: comparedCode{right}, Lockout: c.Settings.Lockout}
+	method := account.EmailCode
+	switch c.State.Text(keyOTPDelivery) {
+	case deliveryOf(c.User(), account.EmailCode):
+		prove.Authenticator = identity.EmailAuthenticator
+	case deliveryOf(c.User(), account.SMSCode):
+		prove.Authenticator, method = identity.SMSAuthenticator, account.SMSCode
+	}
+	proven := node.Do(c, prove)
+	switch {
+	case proven.Identity.Name == "" && right: // a registration
+		return true, nil
+	case proven.Verdict == identity.Locked:
+		return false, errTooManyAttempts
+	case prove.Authenticator == identity.OtherCodeAuthenticator:
+		return right, nil
+	}
+	return acceptProof(c, proven, method)
+}
+
+// comparedCode is a code that the node has compared already. The result is used only within the limit.
+type comparedCode struct{ Right bool }
+
+// Judge implements node.Proof.
+func (p comparedCode) Judge(identity.Identity, string) (bool, identity.Change, error) {
+	return p.Right, nil, nil
 }
 
 func (n oneTimePasswordCollector) matches(c *node.Context, code string) bool {

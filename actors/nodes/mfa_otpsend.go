@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"sojourn/actors/account"
+	"sojourn/actors/identity"
 	"sojourn/actors/mail"
 	"sojourn/actors/node"
 )
@@ -12,7 +14,9 @@ import (
 // otpSender sends the journey's one-time password to an address that is found in one way or
 // another. It goes on as if it had sent it, where there is none.
 type otpSender struct {
-	address       func(c *node.Context) string
+	// address returns where to send the code, and whether that is the stored address of the journey's user.
+	address       func(c *node.Context) (to string, stored bool)
+	method        account.Method
 	subject, text map[string]string
 	defaultText   func(locales []string) string
 	server        mail.Server
@@ -36,7 +40,7 @@ func oneTimePasswordMailType() node.Type {
 			attribute := cmp.Or(c.Text("emailAttribute", "Email Attribute Name", node.Default("mail")), "mail")
 			n.subject = c.Dict("emailSubject", "The subject of the email")
 			n.text = c.Dict("emailContent", "The content of the email")
-			n.address = func(c *node.Context) string { return mailAddress(c, attribute) }
+			n.method, n.address = account.EmailCode, func(c *node.Context) (string, bool) { return mailAddress(c, attribute) }
 			n.defaultText = func(locales []string) string {
 				return node.Localise(otpTexts(), locales, "") + "\n\n" + node.Localise(otpWarnings(), locales, "")
 			}
@@ -59,7 +63,7 @@ func oneTimePasswordTextType() node.Type {
 			n.subject = c.Dict("smsSubject", "The subject of the message")
 			n.text = c.Dict("smsContent", "The content of the message")
 			byMail := n.webhook == ""
-			n.address = func(c *node.Context) string { return phoneAddress(c, number, carrier, byMail) }
+			n.method, n.address = account.SMSCode, func(c *node.Context) (string, bool) { return phoneAddress(c, number, carrier, byMail) }
 			n.defaultText = func(locales []string) string { return node.Localise(otpTexts(), locales, "") }
 			return n, nil
 		},
@@ -98,8 +102,14 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 	if code == "" {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, node.KeyOTP)
 	}
+	to, stored := n.address(c)
+	recipient := ""
+	if stored {
+		recipient = c.User()
+	}
+	c.State.PutTransient(keyOTPDelivery, deliveryOf(recipient, n.method))
 	sent := node.Do(c, node.SendText{
-		To:      n.address(c),
+		To:      to,
 		Subject: c.Localise(n.subject, node.Localise(otpSubjects(), c.Request.Locales, "")),
 		Text:    withCode(c.Localise(n.text, n.defaultText(c.Request.Locales)), code),
 		Server:  n.server, PasswordLabel: n.password, Webhook: n.webhook,
@@ -108,24 +118,23 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 }
 
 // mailAddress is where to write to: what the journey knows, else what is stored of its user.
-func mailAddress(c *node.Context, attribute string) string {
-	collected, _ := c.State.Attribute(attribute).(string)
-	if known := cmp.Or(c.State.Text(node.KeyEmail), collected); known != "" {
-		return known
-	}
+func mailAddress(c *node.Context, attribute string) (to string, stored bool) {
 	who, _ := findIdentified(c, "userName") // nobody has no address
-	found := firstOf(who, attribute)
-	if found != "" {
+	own := firstOf(who, attribute)
+	collected, _ := c.State.Attribute(attribute).(string)
+	if to = cmp.Or(c.State.Text(node.KeyEmail), collected); to == "" && own != "" {
 		// Not shared, as with AM: the size of a state that clients keep would tell that there is one.
-		c.State.PutTransient(node.KeyEmail, found)
+		c.State.PutTransient(node.KeyEmail, own)
+		to = own
 	}
-	return found
+	return to, own != "" && strings.EqualFold(to, own) && identity.Same(who.Name, c.User())
 }
 
 // phoneAddress is the number of the journey's user, and for a mail the carrier behind it, which
 // the number may have itself. Without one there is nobody to write to.
-func phoneAddress(c *node.Context, attribute, carrierAttribute string, byMail bool) string {
+func phoneAddress(c *node.Context, attribute, carrierAttribute string, byMail bool) (to string, stored bool) {
 	who, _ := findIdentified(c, "userName")
+	stored = identity.Same(who.Name, c.User())
 	number, carrier, _ := strings.Cut(firstOf(who, attribute), "@")
 	number = strings.Map(func(r rune) rune {
 		if r >= '0' && r <= '9' || r == '+' {
@@ -134,15 +143,15 @@ func phoneAddress(c *node.Context, attribute, carrierAttribute string, byMail bo
 		return -1 // people write spaces, hyphens and brackets
 	}, number)
 	if !byMail || number == "" {
-		return number
+		return number, stored && number != ""
 	}
 	if carrierAttribute != "" {
 		carrier = cmp.Or(strings.TrimPrefix(firstOf(who, carrierAttribute), "@"), carrier)
 	}
 	if carrier == "" {
-		return ""
+		return "", false
 	}
-	return number + "@" + carrier
+	return number + "@" + carrier, stored
 }
 
 // withCode puts a code into a text where that says so, else behind it.

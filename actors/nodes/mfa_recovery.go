@@ -4,7 +4,9 @@ import (
 	"encoding/base64"
 	"html"
 	"strings"
+	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
@@ -78,21 +80,20 @@ func letters(code string) string {
 	}, code)
 }
 
-// recoveryCollector asks for a recovery code and uses it up. The state names the attempt, so
-// that a step that is run again finds its own receipt, and nobody else's.
-type recoveryCollector struct{ kind factor.Kind }
+// recoveryCollector asks for a recovery code and uses it up. It accepts any code of the account,
+// whichever type the node is configured with.
+type recoveryCollector struct{}
 
 func recoveryCollectorType() node.Type {
 	return node.Type{
 		Name:     "RecoveryCodeCollectorDecisionNode",
 		Title:    "Recovery Code Collector Decision",
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "wrong recovery code"}},
-		Proves:   []tree.Outcome{node.True},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, own(c.ID))
 			c.Leaves(node.True, node.False)
-			kind := c.Text("recoveryCodeType", "Recovery Code Type", node.Default("OATH"), node.OneOf("OATH", "PUSH", "WEB_AUTHN"))
-			return recoveryCollector{map[string]factor.Kind{"OATH": factor.OATH, "PUSH": factor.Push, "WEB_AUTHN": factor.WebAuthn}[kind]}, nil
+			c.Text("recoveryCodeType", "Recovery Code Type", node.Default("OATH"), node.OneOf("OATH", "PUSH", "WEB_AUTHN"))
+			return recoveryCollector{}, nil
 		},
 	}
 }
@@ -111,39 +112,34 @@ func (n recoveryCollector) Process(c *node.Context) (node.Action, error) {
 	case code == "":
 		return n.ask(c)
 	}
-	attempt := c.State.Text(own(c.ID))
 	c.State.Remove(own(c.ID))
-	found := node.Do(c, node.Lookup{User: c.User()})
-	for {
-		device, used, changed := n.use(found.Identity, code, attempt)
-		switch {
-		case changed: // and somebody may be faster: then the code is judged again
-			change, err := device.Put(found.Identity, n.kind, c.Now)
-			if err != nil {
-				return nil, err
-			}
-			found = node.Do(c, node.Update{User: found.Identity.Name, Change: change})
-		case used:
-			identify(c, found.Identity, found.UniversalID)
-			return node.Goto(node.True), nil
-		default:
-			return node.Goto(node.False), nil
-		}
+	proven := node.Do(c, node.Prove{
+		User: c.User(), Authenticator: identity.RecoveryAuthenticator, Proof: recoveryCode{identity.Secret(code), c.Now}, Lockout: c.Settings.Lockout,
+	})
+	right, err := acceptProof(c, proven, account.RecoveryCode)
+	if right {
+		identify(c, proven.Identity, proven.UniversalID)
 	}
+	return node.Truth(right), err
 }
 
-// use looks for the device that the code is for: used says that this attempt has used it up,
-// changed that the device has yet to be stored without it.
-func (n recoveryCollector) use(who identity.Identity, code, attempt string) (device factor.Device, used, changed bool) {
-	for _, device = range factor.Of(who, n.kind) {
-		if used, changed = device.UseRecoveryCode(code, attempt); used || changed {
-			return device, used, changed
-		}
-	}
-	return device, false, false
+// recoveryCode is a recovery code that a user has entered.
+type recoveryCode struct {
+	Code identity.Secret
+	At   time.Time
 }
 
-// own is the key under which the node remembers the attempt. All releases call it so.
+// Judge implements node.Proof.
+func (p recoveryCode) Judge(who identity.Identity, attempt string) (right bool, change identity.Change, err error) {
+	right, changed, err := factor.UseAccountRecoveryCode(who, string(p.Code), attempt)
+	if len(changed) > 0 {
+		change = identity.Matched{Seen: who.Shown(p.At), At: p.At, Attributes: changed}
+	}
+	return right, change, err
+}
+
+// own is the key of a random name for the attempt. A member of release 0.3.0 needs it if it receives
+// the answer.
 func own(id tree.NodeID) string { return string(id) + ".passkey" }
 
 func (recoveryCollector) ask(c *node.Context) (node.Action, error) {

@@ -82,7 +82,7 @@ func (n registration) Process(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
 		return nil, errNobody
 	}
-	found := node.Do(c, node.Lookup{User: c.User()})
+	found := node.Do(c, node.Lookup{User: c.User(), BeforeChange: true})
 	if !found.OK && !n.postponed {
 		return nil, errNobody
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"sojourn/actors/account"
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
@@ -116,8 +117,8 @@ func (deviceBindingStorage) Process(c *node.Context) (node.Action, error) {
 // another by a password alone.
 func devicesOf(who identity.Identity, kind factor.Kind) ([]factor.Device, error) {
 	all := factor.Of(who, kind)
-	if len(all) == 0 && len(who.Attributes[string(kind)]) > 0 {
-		return nil, fmt.Errorf("the user's %s cannot be read: bring them here unencrypted, or remove them", kind)
+	if len(all) == 0 && len(who.Values(string(kind))) > 0 {
+		return nil, fmt.Errorf("the user's %s cannot be read: check the LDAP directory's access rules, import them unencrypted, or remove them", kind)
 	}
 	return all, nil
 }
@@ -174,6 +175,7 @@ func storeDevice(c *node.Context, found node.Found, device factor.Device, kind f
 	for found.OK {
 		others := factor.Of(found.Identity, kind)
 		if slices.ContainsFunc(others, device.Same) {
+			c.Verified(found.Identity.Name, enrollmentMethod(kind))
 			return passed, nil
 		}
 		others = slices.DeleteFunc(others, device.Replaces)
@@ -195,4 +197,18 @@ func storeDevice(c *node.Context, found node.Found, device factor.Device, kind f
 		c.State.Remove(keyRecoveryFor)
 	}
 	return outcome, nil
+}
+
+// enrollmentMethod returns the method that a user has shown by enrolling a device of a kind.
+func enrollmentMethod(kind factor.Kind) account.Method {
+	switch kind {
+	case factor.OATH:
+		return account.TOTP
+	case factor.WebAuthn:
+		return account.SecurityKey
+	case factor.Push:
+		return account.Push
+	default:
+		return account.DeviceKey
+	}
 }

@@ -135,5 +135,5 @@ func Builtin() *node.Registry {
 		decisionType(),
 		designedType(),
 	)...)
-	return all
+	return all.WithStepUps(stepUpTrees(all))
 }

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"unicode"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/tree"
 )
 
 // defineQuestions has a user choose security questions and answer them. The answers are
@@ -158,9 +158,8 @@ type verifyQuestions struct{ answers, attribute string }
 
 func verifyQuestionsType() node.Type {
 	return node.Type{
-		Name:   "KbaVerifyNode",
-		Title:  "KBA Verification",
-		Proves: []tree.Outcome{node.True},
+		Name:  "KbaVerifyNode",
+		Title: "KBA Verification",
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return verifyQuestions{
@@ -194,7 +193,8 @@ func (n verifyQuestions) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(node.False), nil
 	}
 	if kept, questions = kept[:wanted], questions[:wanted]; slices.Equal(questions, asked) {
-		return node.Truth(node.Do(c, node.CheckAnswers{Kept: kept, Given: given})), nil
+		right, err := acceptProof(c, node.Do(c, node.CheckAnswers{User: who.Name, Kept: kept, Given: given, Lockout: c.Settings.Lockout}), account.SecurityQuestions)
+		return node.Truth(right), err
 	}
 	callbacks := make([]callback.Callback, wanted)
 	for i, question := range questions {

@@ -3,6 +3,7 @@ package nodes
 import (
 	"slices"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
@@ -82,7 +83,20 @@ func (createObject) Process(c *node.Context) (node.Action, error) {
 	if !isComplete(c.State.Attribute) || !withLink(c, &o, node.Lookup{}) {
 		return node.Goto(failure), nil
 	}
-	return outcome(node.Do(c, node.CreateObject{Object: o, At: c.Now}), created), nil
+	return outcome(createAccount(c, o), created), nil
+}
+
+// createAccount stores a new account. Its user has just chosen its password, or signed in at the
+// identity provider that it is linked to, which counts as authenticating with it.
+func createAccount(c *node.Context, o node.Object) node.Found {
+	made := node.Do(c, node.CreateObject{Object: o, At: c.Now})
+	switch {
+	case made.OK && o.Password != "":
+		c.Verified(made.Identity.Name, account.Password)
+	case made.OK && c.State.Text(keyLink) != "":
+		c.Verified(made.Identity.Name, account.IdentityProvider)
+	}
+	return made
 }
 
 func outcome(stored node.Found, done tree.Outcome) node.Goto {

@@ -81,7 +81,7 @@ func answerTo(c *node.Context, id string) (m factor.Message, waits bool) {
 }
 
 func (n pushRegistration) offer(c *node.Context) (node.Action, error) {
-	found := node.Do(c, node.Lookup{User: c.User()})
+	found := node.Do(c, node.Lookup{User: c.User(), BeforeChange: true})
 	phones, err := devicesOf(found.Identity, factor.Push)
 	switch {
 	case !found.OK:

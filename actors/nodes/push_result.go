@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
@@ -25,9 +26,8 @@ type pushResult struct{}
 
 func pushResultType() node.Type {
 	return node.Type{
-		Name:   "PushResultVerifierNode",
-		Title:  "Push Result Verifier Node",
-		Proves: []tree.Outcome{pushApproved},
+		Name:  "PushResultVerifierNode",
+		Title: "Push Result Verifier Node",
 		Refusals: node.Refusals{
 			pushDenied:  {Reason: node.NoApproval, Text: "the login was denied at the phone, or the wrong number chosen"},
 			pushExpired: {Reason: node.NoApproval, Text: "the phone has not answered in time"},
@@ -63,6 +63,7 @@ func (pushResult) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(pushDenied), nil
 	}
 	identify(c, found.Identity, found.UniversalID)
+	c.Verified(found.Identity.Name, account.Push)
 	c.State.PutShared(keyPushContent, m.Said)
 	c.Ending.AddNodeType("AuthenticatorPush")
 	return node.Goto(pushApproved), noteUse(c, found.Identity, factor.Push, m.Device)

@@ -34,7 +34,6 @@ func providerHandlerType(name, title string, newer bool) node.Type {
 	return node.Type{
 		Name:     name,
 		Title:    title,
-		Proves:   []tree.Outcome{accountExists},
 		Refusals: node.Refusals{interrupted: {Reason: node.NoProvider}, noAccount: {Reason: node.NotLinked, Text: "no account is linked to that at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
 			id := c.Text("script", "Transformation Script")

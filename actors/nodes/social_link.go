@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
@@ -39,6 +40,7 @@ func signedInElsewhere(c *node.Context, found node.Found) (node.Action, error) {
 		return nil, node.Refusal{Reason: node.LinkedElsewhere, Text: "the account at the identity provider is linked to another user"}
 	}
 	identify(c, found.Identity, found.UniversalID)
+	c.Verified(found.Identity.Name, account.IdentityProvider)
 	c.State.PutShared(node.KeyUsername, found.Identity.Name)
 	return node.Goto(accountExists), nil
 }

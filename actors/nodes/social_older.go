@@ -11,7 +11,6 @@ import (
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/realm"
-	"sojourn/actors/tree"
 	"sojourn/cts/session"
 )
 
@@ -43,7 +42,6 @@ func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 	return node.Type{
 		Name:     name,
 		Title:    title,
-		Proves:   []tree.Outcome{accountExists},
 		Refusals: node.Refusals{noAccount: {Reason: node.NotLinked, Text: "no account is linked to that at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
 			p := realm.ProviderTemplate(typ)
@@ -211,7 +209,7 @@ func (provision) Process(c *node.Context) (node.Action, error) {
 	o.Password = cmp.Or(o.Password, identity.Secret(c.State.Text(node.KeyPassword)))
 	var made node.Found
 	if withLink(c, &o, node.Lookup{}) {
-		made = node.Do(c, node.CreateObject{Object: o, At: c.Now})
+		made = createAccount(c, o)
 	}
 	switch {
 	case errors.Is(made.Refused, identity.ErrTaken):

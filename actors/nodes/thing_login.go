@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
@@ -16,7 +17,7 @@ import (
 
 // Attributes of users that are things and no people, as AM has them.
 const (
-	attributeThingType = "thingType"
+	attributeThingType = identity.AttributeThing
 	attributeThingKeys = "thingKeys" // a set of keys (RFC 7517)
 )
 
@@ -42,7 +43,6 @@ func thingLoginType() node.Type {
 	return node.Type{
 		Name:     "IotAuthenticationNode",
 		Title:    "Authenticate Thing",
-		Proves:   []tree.Outcome{passed},
 		Refusals: node.Refusals{failed: {Text: "the thing's token is not valid"}, register: {Text: "the thing is not known, or has another key"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(challengeKey(c.ID))
@@ -99,6 +99,7 @@ func challengeThing(c *node.Context, id string) (node.Action, error) {
 // welcomeThing goes on with a thing, and with what its token says.
 func welcomeThing(c *node.Context, who identity.Identity, universalID string, t signedToken) node.Action {
 	identify(c, who, universalID)
+	c.Verified(who.Name, account.DeviceKey)
 	c.State.PutShared(node.KeyUsername, who.Name)
 	c.State.PutTransient(keyThingClaims, t.all)
 	return node.Goto(passed)

@@ -9,7 +9,6 @@ import (
 
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/tree"
 )
 
 // Ways in which things register. AM's others need software statements.
@@ -30,7 +29,6 @@ func thingRegistrationType() node.Type {
 	return node.Type{
 		Name:     "IotRegistrationNode",
 		Title:    "Register Thing",
-		Proves:   []tree.Outcome{passed},
 		Refusals: node.Refusals{failed: {Text: "the thing cannot be registered: its token or certificate is not valid, or it may not have that name"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(challengeKey(c.ID))

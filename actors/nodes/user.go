@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
@@ -77,6 +78,26 @@ var errNobody = errors.New("no user in the journey's state, or none that exists"
 func identify(c *node.Context, who identity.Identity, universalID string) {
 	c.Ending.User, c.Ending.UniversalID = who.Name, universalID
 	c.State.PutShared(node.KeyUniversalID, universalID)
+}
+
+// errTooManyAttempts ends a journey whose authenticator is locked. No outcome of a node stands for
+// that, and asking again would only tell the user that a correct code is wrong.
+var errTooManyAttempts = node.Refusal{ //nolint:gochecknoglobals // an error value
+	Reason: node.TooManyAttempts, Text: "too many wrong codes: the authenticator is locked for a while",
+}
+
+// acceptProof reports whether a code or answer was correct, and then records the method. An account
+// that is locked or inactive passes: the end of the journey refuses it.
+func acceptProof(c *node.Context, proven node.Proven, m account.Method) (right bool, err error) {
+	switch proven.Verdict {
+	case identity.Locked:
+		return false, errTooManyAttempts
+	case identity.Match, identity.Barred:
+		c.Verified(proven.Identity.Name, m)
+		return true, nil
+	default:
+		return false, nil
+	}
 }
 
 // draw are random bytes. The error says what they were for.

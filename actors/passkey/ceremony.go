@@ -137,6 +137,14 @@ func (p Party) Authenticate(posted Posted, challenge string, d factor.Device) (c
 	return parsed.Response.AuthenticatorData.Counter, nil
 }
 
+// UserVerified reports whether an assertion says that the authenticator verified its user, for example
+// by a PIN or a fingerprint. The flag can be trusted once Authenticate has accepted the assertion.
+func (posted Posted) UserVerified() bool {
+	const flagsAt = 32 // after the hash of the relying party ID
+	data, err := numbers(posted.Parts[0])
+	return err == nil && len(data) > flagsAt && protocol.AuthenticatorFlags(data[flagsAt]).HasUserVerified()
+}
+
 func credential(name string, id []byte) protocol.PublicKeyCredential {
 	return protocol.PublicKeyCredential{
 		Credential: protocol.Credential{ID: name, Type: string(protocol.PublicKeyCredentialType)}, RawID: id,

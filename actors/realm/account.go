@@ -12,6 +12,9 @@ type Account struct {
 	// Fresh is how long after they have shown who they are people may do what matters: remove
 	// a device, get new recovery codes, delete the account. Zero: at any time.
 	Fresh time.Duration
+	// StrongestLogin requires the strongest login that the account can do for changes to its password,
+	// email address, authenticators, recovery codes and linked providers.
+	StrongestLogin bool
 	// Attributes are those of the own profile that they may change.
 	Attributes []string
 	// Deletable lets them delete the account.
@@ -21,8 +24,9 @@ type Account struct {
 // DefaultAccount is what holds in a realm that says nothing of it.
 func DefaultAccount() Account {
 	return Account{
-		Fresh:      15 * time.Minute,
-		Attributes: []string{"cn", "displayName", "givenName", "preferredLanguage", "sn", "telephoneNumber"},
+		Fresh:          15 * time.Minute,
+		StrongestLogin: true,
+		Attributes:     []string{"cn", "displayName", "givenName", "preferredLanguage", "sn", "telephoneNumber"},
 	}
 }
 

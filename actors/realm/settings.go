@@ -110,6 +110,10 @@ type Settings struct {
 	ZeroPage ZeroPage
 
 	Lockout Lockout
+	// MFA is the multi-factor authentication policy.
+	MFA MFA
+	// LoginJourneys lists the journeys that may create a session for a user who has none. Empty allows all.
+	LoginJourneys []string
 	// Administrators says how those who have a role have to log in, Roles which groups have one.
 	Administrators Administrators
 	Roles          RoleGroups

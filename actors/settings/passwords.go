@@ -24,11 +24,13 @@ func passwords(p *realm.Passwords) []attribute {
 }
 
 // account are the attributes of the group "account": what people may do with their own.
-func account(a *realm.Account) []attribute {
+func accountAttributes(a *realm.Account) []attribute {
 	const group = "account"
 	return []attribute{
 		count(group, "freshLogin", &a.Fresh, time.Minute, 0).
 			does("how long after a login people may remove a device, get new recovery codes, change where codes are sent, and delete the account; 0: in any session"),
+		flag(group, "strongestLogin", &a.StrongestLogin).
+			does("users who have a second factor must use it before they change their password, email address, authenticators, recovery codes or linked providers, in any journey and over REST"),
 		texts(group, "attributes", &a.Attributes, realm.CheckOwnAttribute).
 			does("what they may change of their own profile; not attributes by which people log in or are administered"),
 		flag(group, "deletion", &a.Deletable).

@@ -120,7 +120,9 @@ func own(d *draft) []attribute {
 			does("a suspended journey can be resumed in any browser and on any device; if not, the browser in which it was suspended must bring a cookie"),
 		replicas("journeys", "replicas", &d.JourneyReplicas).
 			does("how many members hold a journey in memory: 1 loses it with its member, as AM does, 3 outlive one, 5 two"),
+		texts("journeys", "allowedForLogin", &d.LoginJourneys, checkTitle).
+			does("the journeys that may sign a user in; others run, but create no session for a user who has none. Empty: all"),
 		headers("forwardAuth", "headers", &d.ForwardHeaders).
 			does("what proxies tell applications of a user beside Remote-User and Remote-Realm: attributes of the profile, as they were at the login, or properties of the session"),
-	}, administrators(&d.Administrators), roles(&d.Roles), passwords(&d.Passwords), account(&d.Account), terms(&d.Terms), questions(&d.Questions), consents(&d.Consents), pages(&d.Theme))
+	}, administrators(&d.Administrators), roles(&d.Roles), passwords(&d.Passwords), accountAttributes(&d.Account), mfaAttributes(&d.MFA), terms(&d.Terms), questions(&d.Questions), consents(&d.Consents), pages(&d.Theme))
 }

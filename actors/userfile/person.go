@@ -256,7 +256,7 @@ func (p *person) attribute(name, key string, value json.RawMessage) {
 		name = "telephoneNumber"
 	}
 	switch {
-	case identity.TellsAccounts(name):
+	case identity.IsSystemAttribute(name):
 		return
 	case strings.EqualFold(name, identity.AttributeRole): // which people may have given themselves there
 		p.miss(name)

@@ -5,22 +5,22 @@ import (
 	"errors"
 
 	"sojourn/actors/identity"
-	"sojourn/actors/realm"
+	"sojourn/actors/password"
 )
 
-// ResetPassword replaces a password whose old one nobody is asked for.
-func (e *Embedded) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
+// HashPassword returns the change that gives a user a new password.
+func (e *Embedded) HashPassword(ctx context.Context, who identity.Identity, next identity.Secret) (identity.SetPassword, error) {
 	hash, err := e.hashing.Make(ctx, next)
-	if err != nil {
-		return identity.Identity{}, err
+	change := identity.SetPassword{Hash: hash}
+	if e.mark != nil && who.Hash != "" && who.Imported == (identity.Mark{}) && password.Outdated(who.Hash, e.hashing.Params()) {
+		change.Imported = e.mark(who.Hash) // so that importing the same file again does not restore the old password
 	}
-	who, err := e.Update(ctx, r, name, identity.SetPassword{Hash: hash})
-	return e.settled(ctx, r, who, err)
+	return change, err
 }
 
 // Create stores a new account. Its name is without marks that nobody sees, as is that of
 // every new user.
-func (e *Embedded) Create(ctx context.Context, who identity.Identity, password identity.Secret) (identity.Identity, error) {
+func (e *Embedded) Create(ctx context.Context, who identity.Identity, secret identity.Secret) (identity.Identity, error) {
 	found, err := e.Lookup(ctx, who.Realm, who.Name)
 	if !errors.Is(err, identity.ErrNotFound) {
 		return same(who, found, err)
@@ -29,8 +29,8 @@ func (e *Embedded) Create(ctx context.Context, who identity.Identity, password i
 	if err := identity.CheckName(who.Name); err != nil {
 		return identity.Identity{}, err
 	}
-	if password != "" {
-		if who.Hash, err = e.hashing.Make(ctx, password); err != nil {
+	if secret != "" {
+		if who.Hash, err = e.hashing.Make(ctx, secret); err != nil {
 			return identity.Identity{}, err
 		}
 	}

@@ -13,7 +13,7 @@ type ByRealm struct {
 	// Default holds the users of every realm that Realms does not name.
 	Default *Embedded
 	// Realms are named by their keys.
-	Realms map[realm.Name]identity.Repository
+	Realms map[realm.Name]Directory
 }
 
 func (b ByRealm) of(r realm.Name) identity.Repository {
@@ -23,10 +23,15 @@ func (b ByRealm) of(r realm.Name) identity.Repository {
 	return b.Default
 }
 
-// Keeps reports whether a realm's users are kept here, and not in a directory.
-func (b ByRealm) Keeps(r realm.Name) bool {
-	_, elsewhere := b.Realms[r.Key()]
-	return !elsewhere
+// Revocation returns the ID and the revocation marker of an account without asking a directory. The ID
+// is empty for an LDAP user, whose absence is not detected either.
+func (b ByRealm) Revocation(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error) {
+	if directory, ok := b.Realms[r.Key()]; ok {
+		record, err := directory.markerRecord(ctx, r, name)
+		return "", record.Revocation(), err
+	}
+	who, err := b.Default.Lookup(ctx, r, name)
+	return who.Account(), who.Revocation(), err
 }
 
 // Lookup implements identity.Repository.
@@ -46,10 +51,7 @@ func (b ByRealm) Authenticate(ctx context.Context, r realm.Name, name string, pa
 
 // Prove implements identity.Repository.
 func (b ByRealm) Prove(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
-	if directory, ok := b.Realms[r.Key()]; ok {
-		return b.Default.proveElsewhere(ctx, directory, r, name, g, check)
-	}
-	return b.Default.Prove(ctx, r, name, g, check)
+	return b.of(r).Prove(ctx, r, name, g, check)
 }
 
 // Update implements identity.Repository.
@@ -57,14 +59,14 @@ func (b ByRealm) Update(ctx context.Context, r realm.Name, name string, c identi
 	return b.of(r).Update(ctx, r, name, c)
 }
 
-// ChangePassword implements identity.Repository.
+// ChangePassword implements identity.DirectoryPasswords, for a realm that has a directory.
 func (b ByRealm) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	return b.of(r).ChangePassword(ctx, r, name, old, next, g)
+	return b.Realms[r.Key()].ChangePassword(ctx, r, name, old, next, g)
 }
 
-// ResetPassword implements identity.Repository.
+// ResetPassword implements identity.DirectoryPasswords, for a realm that has a directory.
 func (b ByRealm) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
-	return b.of(r).ResetPassword(ctx, r, name, next)
+	return b.Realms[r.Key()].ResetPassword(ctx, r, name, next)
 }
 
 // Create implements identity.Repository.

@@ -45,7 +45,7 @@ func TestParallelGuessesAtACode(t *testing.T) {
 		all.Go(func() {
 			phone := phone
 			phone.typed = fmt.Sprint(n)
-			if verdict, _, err := g.loginBy(t.Context(), "demo", n, node.Prove{User: "demo", Proof: phone, Lockout: limited(limit)}, limited(limit)); err != nil || verdict == identity.Match {
+			if verdict, _, err := g.loginBy(t.Context(), n, node.Prove{User: "demo", Proof: phone, Lockout: limited(limit)}); err != nil || verdict == identity.Match {
 				t.Errorf("guess %d: %d, %v", n, verdict, err)
 			}
 		})
@@ -98,7 +98,7 @@ func TestACodeLetsOneIn(t *testing.T) {
 		for n := range 100 {
 			all.Go(func() {
 				for range 2 {
-					verdict, _, err := g.loginBy(t.Context(), "demo", n, node.Prove{User: "demo", Proof: phone, Lockout: lockout}, lockout)
+					verdict, _, err := g.loginBy(t.Context(), n, node.Prove{User: "demo", Proof: phone, Lockout: lockout})
 					if err != nil {
 						t.Error(err)
 					}

@@ -16,7 +16,10 @@ import (
 )
 
 // directory counts nothing, and has no lockout of ours.
-type directory struct{ identity.Repository }
+type directory struct {
+	identity.Repository
+	identity.DirectoryPasswords
+}
 
 func (d directory) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	if _, is := c.(identity.Matched); !is {
@@ -25,19 +28,15 @@ func (d directory) Update(ctx context.Context, r realm.Name, name string, c iden
 	return d.Repository.Update(ctx, r, name, c)
 }
 
-func (d directory) Prove(ctx context.Context, r realm.Name, name string, _ identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
-	return d.Repository.Prove(ctx, r, name, identity.Guess{}, check)
-}
-
 // Codes of people in a directory are guessed at no more often than others, and a right one makes
 // up for those that were wrong.
 func TestCodesOfADirectory(t *testing.T) {
 	const limit = 5
 	g := newGuessers(t, 2)
-	people := directory{newEmbedded(t, EmbeddedConfig{Users: newUsers(identity.Identity{Name: "demo"})})}
+	people := directory{Repository: newEmbedded(t, EmbeddedConfig{Users: newUsers(identity.Identity{Name: "demo"})})}
 	for i, member := range g.members {
 		var err error
-		users := ByRealm{Default: member, Realms: map[realm.Name]identity.Repository{realm.Root.Key(): people}}
+		users := ByRealm{Default: member, Realms: map[realm.Name]Directory{realm.Root.Key(): {LDAP: people, Local: member}}}
 		if g.effects[i], err = effect.New(effect.Config{Users: users, Meter: &effect.Meters{}, Logger: slog.New(slog.DiscardHandler)}); err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +45,7 @@ func TestCodesOfADirectory(t *testing.T) {
 	guess := func(n int, typed string) identity.Verdict {
 		phone := phone
 		phone.typed = typed
-		verdict, _, err := g.loginBy(t.Context(), "demo", n, node.Prove{User: "demo", Proof: phone, Lockout: limited(limit)}, limited(limit))
+		verdict, _, err := g.loginBy(t.Context(), n, node.Prove{User: "demo", Proof: phone, Lockout: limited(limit)})
 		if err != nil {
 			t.Errorf("guess %d: %v", n, err)
 		}

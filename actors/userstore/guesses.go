@@ -19,9 +19,8 @@ const (
 	// maxGuesses is how many checks of a member may wait for a permit: half of
 	// the requests that it works on at a time by default.
 	maxGuesses = 1024
-	// thinking is how long a guess waits while no permit is used for a check:
-	// all are held by journeys that erred and were asked again, and people are
-	// slow.
+	// thinking is how long a guess waits while no permit is in use for a check. Logins at members of
+	// release 0.3.0 hold theirs while the user types again.
 	thinking = time.Second
 	// firstLook and longestLook are how long a guess waits before it asks for a
 	// permit again; the time between doubles. One that is given back at this
@@ -62,6 +61,15 @@ type checking struct {
 }
 
 func (a checking) line() string { return string(a.realm) + "\x00" + identity.Key(a.user) }
+
+// settlement returns the change that records the result of the check.
+func (a checking) settlement(verdict identity.Settlement) identity.Settle {
+	settle := identity.Settle{Journey: a.guess.Journey, Run: a.run, Verdict: verdict, Until: a.guess.Until, Place: a.guess.Place}
+	if verdict == identity.Wrong {
+		settle.Count = &identity.CountFailure{At: time.Now(), Policy: a.guess.Policy}
+	}
+	return settle
+}
 
 // take asks for a permit until it gets one or is told that there will be none.
 // It returns the identity as the permit found it.
@@ -157,11 +165,15 @@ func (g *guesses) report(ctx context.Context, a checking, verdict identity.Settl
 	g.settling.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleTimeout)
 		defer cancel()
-		settle := identity.Settle{Journey: a.guess.Journey, Run: a.run, Verdict: verdict, Until: a.guess.Until, Place: a.guess.Place}
+		settle := a.settlement(verdict)
 		now, err := g.users.UpdateIdentity(ctx, a.realm, a.user, identity.Once{Key: a.guess.Key, Until: a.guess.Until, Change: settle})
-		if verdict != identity.Wrong {
-			g.freed(a.line())
+		if err == nil && verdict == identity.Wrong && !settle.Counted(now) { // the leader runs release 0.3.0
+			key := a.guess.Key
+			key[0]++ // the guess's own key is taken
+			count := identity.CountFailure{At: settle.Count.At, Policy: a.guess.Policy, Journey: a.guess.Journey}
+			now, err = g.users.UpdateIdentity(ctx, a.realm, a.user, identity.Once{Key: key, Until: a.guess.Until, Change: count})
 		}
+		g.freed(a.line())
 		done <- settled{now, err}
 	})
 	return done
@@ -244,6 +256,16 @@ func (e *Embedded) guarded(ctx context.Context, r realm.Name, who identity.Ident
 		return identity.Mismatch, identity.Identity{}, err
 	}
 	e.checked.Add(1)
+	if ok && guess.Defer != nil && now.Failures == (identity.Failures{}) { // so the release changes nothing that the login reads
+		guess.Defer(identity.Release{Realm: r, User: a.user, Settle: a.settlement(identity.Right), Done: func(stored bool) {
+			if stored {
+				e.guesses.freed(a.line())
+			} else {
+				e.guesses.report(ctx, a, identity.Right)
+			}
+		}})
+		return identity.Match, now, nil
+	}
 	verdict, settlement := mismatch(now), identity.Wrong
 	if ok {
 		verdict, settlement = identity.Match, identity.Right

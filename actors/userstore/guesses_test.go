@@ -35,7 +35,7 @@ func newGuessers(t *testing.T, members int) *guessers {
 	for range members {
 		e := newEmbedded(t, EmbeddedConfig{Users: g.store, Hashing: newHashing(t, HashingConfig{Workers: 1, Queue: 4096})})
 		g.members = append(g.members, e)
-		r, err := effect.New(effect.Config{Users: e, Meter: &effect.Meters{}, Logger: slog.New(slog.DiscardHandler)})
+		r, err := effect.New(effect.Config{Users: e, Editor: *editorOf(e), Meter: &effect.Meters{}, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,8 +44,7 @@ func newGuessers(t *testing.T, members int) *guessers {
 	return g
 }
 
-// login runs the effects of a login's only step, as the nth journey, at a member:
-// the check, and after a wrong password the count of the failure.
+// login checks a password as the nth journey, at a member.
 func (g *guessers) login(ctx context.Context, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, error) {
 	verdict, _, err := g.loginOf(ctx, "demo", n, password, lockout)
 	return verdict, err
@@ -53,11 +52,11 @@ func (g *guessers) login(ctx context.Context, n int, password identity.Secret, l
 
 // loginOf is login for anybody, with what is known of the user after a failure.
 func (g *guessers) loginOf(ctx context.Context, user string, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, identity.Identity, error) {
-	return g.loginBy(ctx, user, n, node.Authenticate{User: user, Password: password, Lockout: lockout}, lockout)
+	return g.loginBy(ctx, n, node.Authenticate{User: user, Password: password, Lockout: lockout})
 }
 
 // loginBy is loginOf by any check.
-func (g *guessers) loginBy(ctx context.Context, user string, n int, check any, lockout realm.Lockout) (identity.Verdict, identity.Identity, error) {
+func (g *guessers) loginBy(ctx context.Context, n int, check any) (identity.Verdict, identity.Identity, error) {
 	e := g.effects[n%len(g.effects)]
 	once := effect.Once{Journey: journey.ID{byte(n >> 8), byte(n)}, Step: 1, Until: time.Now().Add(5 * time.Minute)}
 	result, err := e.Run(ctx, once, "/", check)
@@ -67,14 +66,11 @@ func (g *guessers) loginBy(ctx context.Context, user string, n int, check any, l
 	if proven, is := result.(node.Proven); is {
 		result = node.Authenticated(proven)
 	}
-	verdict := result.(node.Authenticated).Verdict
-	if verdict == identity.Match || verdict == identity.Barred {
-		return verdict, identity.Identity{}, nil
+	checked := result.(node.Authenticated)
+	if checked.Verdict == identity.Match || checked.Verdict == identity.Barred {
+		return checked.Verdict, identity.Identity{}, nil
 	}
-	once.N++
-	result, err = e.Run(ctx, once, "/", node.Update{User: user, Change: identity.CountFailure{At: time.Now(), Policy: lockout}})
-	found, _ := result.(node.Found)
-	return verdict, found.Identity, err
+	return checked.Verdict, checked.Identity, nil
 }
 
 func (g *guessers) checked() (n uint64) {

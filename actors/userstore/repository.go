@@ -150,13 +150,13 @@ func (e *Embedded) authenticate(ctx context.Context, r realm.Name, name string, 
 	if identity.CheckPassword(password) != nil {
 		g = identity.Guess{} // no hash is computed
 	}
-	return e.Prove(ctx, r, name, g, func(ctx context.Context, who identity.Identity) (bool, error) {
+	return e.check(ctx, r, name, g, func(ctx context.Context, who identity.Identity) (bool, error) {
 		return e.verify(ctx, who.Hash, password)
 	})
 }
 
-// Prove has check judge a user as stored, once it has a permit where the realm has a limit.
-func (e *Embedded) Prove(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
+// check verifies a password, after taking a permit if the realm has a lockout policy.
+func (e *Embedded) check(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
 	who, err := e.Lookup(ctx, r, name)
 	unknown := errors.Is(err, identity.ErrNotFound)
 	if err != nil && !unknown {
@@ -258,7 +258,7 @@ func (e *Embedded) verify(ctx context.Context, hash identity.Hash, secret identi
 // strengthen replaces an outdated hash. That it could not is no reason to
 // refuse the login.
 func (e *Embedded) strengthen(ctx context.Context, r realm.Name, who identity.Identity, password identity.Secret) identity.Identity {
-	stored, replaced, err := e.replace(ctx, r, who, password, false)
+	stored, replaced, err := e.replace(ctx, r, who, password)
 	if err != nil {
 		e.notRehashed.Add(1)
 		return who
@@ -270,52 +270,18 @@ func (e *Embedded) strengthen(ctx context.Context, r realm.Name, who identity.Id
 }
 
 // replace hashes secret and stores that, unless who's hash is no longer the
-// stored one. It returns what is stored then and whether it is the new hash. chosen says that
-// secret is another password.
-func (e *Embedded) replace(ctx context.Context, r realm.Name, who identity.Identity, secret identity.Secret, chosen bool) (identity.Identity, bool, error) {
+// stored one. It returns what is stored then and whether it is the new hash.
+func (e *Embedded) replace(ctx context.Context, r realm.Name, who identity.Identity, secret identity.Secret) (identity.Identity, bool, error) {
 	hash, err := e.hashing.Make(ctx, secret)
 	if err != nil {
 		return identity.Identity{}, false, err
 	}
-	change := identity.ReplaceHash{From: who.Hash, To: hash, Chosen: chosen}
+	change := identity.ReplaceHash{From: who.Hash, To: hash}
 	if e.mark != nil && password.Outdated(who.Hash, e.hashing.Params()) {
 		change.Imported = e.mark(who.Hash)
 	}
 	stored, err := e.users.UpdateIdentity(ctx, r, who.Name, change)
 	return stored, stored.Hash == hash, err
-}
-
-// ChangePassword replaces a password whose owner knows the old one. When
-// another change came between, the old one is a Mismatch.
-func (e *Embedded) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	verdict, who, err := e.authenticate(ctx, r, name, old, g)
-	if err != nil || verdict != identity.Match {
-		return verdict, who, err
-	}
-	if err := identity.CheckPassword(next); err != nil {
-		return identity.Match, who, err
-	}
-	if next == old && who.MustChange() {
-		return identity.Match, who, fmt.Errorf("%w: it is the one that has to be changed", identity.ErrPassword)
-	}
-	stored, replaced, err := e.replace(ctx, r, who, next, true)
-	switch {
-	case err != nil:
-		return identity.Mismatch, identity.Identity{}, err
-	case !replaced:
-		return identity.Mismatch, stored, nil
-	}
-	stored, err = e.settled(ctx, r, stored, nil)
-	return identity.Match, stored, err
-}
-
-// settled is who with a password that need not be changed, once that one is stored: a leader of
-// an earlier release does not know that this ends with the old one.
-func (e *Embedded) settled(ctx context.Context, r realm.Name, who identity.Identity, err error) (identity.Identity, error) {
-	if err != nil || !who.MustChange() {
-		return who, err
-	}
-	return e.users.UpdateIdentity(ctx, r, who.Name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: nil}})
 }
 
 // Metrics tells what happened beside the verdicts.

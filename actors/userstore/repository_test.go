@@ -11,6 +11,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/password"
 	"sojourn/actors/realm"
@@ -289,6 +290,23 @@ func TestEmbeddedRehash(t *testing.T) {
 	})
 }
 
+func editorOf(e *Embedded) *account.Editor {
+	return &account.Editor{Users: e, Hash: e.HashPassword, Now: time.Now}
+}
+
+// changePassword replaces a password, and returns the verdict on the old one.
+func changePassword(t *testing.T, e *Embedded, user string, old, next identity.Secret) (identity.Verdict, error) {
+	edit := account.Edit{Password: next, Current: &account.CurrentPassword{Password: old}}
+	_, err := editorOf(e).Apply(t.Context(), realm.Root, user, edit, account.Actor{})
+	if wrong, is := errors.AsType[*account.PasswordError](err); is {
+		return wrong.Verdict, nil
+	}
+	if errors.Is(err, identity.ErrNotFound) {
+		return identity.Unknown, nil
+	}
+	return identity.Match, err
+}
+
 func TestEmbeddedChangePassword(t *testing.T) {
 	for name, tc := range map[string]struct {
 		user      string
@@ -297,15 +315,15 @@ func TestEmbeddedChangePassword(t *testing.T) {
 		err       error
 		opens     identity.Secret // what opens the account of demo then
 	}{
-		"right old password": {"demo", horse, "next", identity.Match, nil, "next"},
-		"wrong old password": {"demo", "wrong", "next", identity.Mismatch, nil, horse},
-		"unknown":            {"nobody", horse, "next", identity.Unknown, nil, horse},
-		"empty new password": {"demo", horse, "", identity.Match, identity.ErrPassword, horse},
+		"right old password":   {"demo", horse, "next", identity.Match, nil, "next"},
+		"wrong old password":   {"demo", "wrong", "next", identity.Mismatch, nil, horse},
+		"unknown":              {"nobody", horse, "next", identity.Unknown, nil, horse},
+		"invalid new password": {"demo", horse, "\x00", identity.Match, identity.ErrPassword, horse},
 	} {
 		t.Run(name, func(t *testing.T) {
 			users := newUsers(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
 			e := newEmbedded(t, EmbeddedConfig{Users: users})
-			verdict, _, err := e.ChangePassword(t.Context(), realm.Root, tc.user, tc.old, tc.next, identity.Guess{})
+			verdict, err := changePassword(t, e, tc.user, tc.old, tc.next)
 			if verdict != tc.want || !errors.Is(err, tc.err) {
 				t.Fatalf("verdict %d, %v; want %d, %v", verdict, err, tc.want, tc.err)
 			}
@@ -318,7 +336,7 @@ func TestEmbeddedChangePassword(t *testing.T) {
 		users, other := newUsers(identity.Identity{Name: "demo", Hash: hashOf(t, horse)}), hashOf(t, "other")
 		users.meanwhile = func() { users.set(identity.Identity{Name: "demo", Hash: other}) }
 		e := newEmbedded(t, EmbeddedConfig{Users: users})
-		verdict, _, err := e.ChangePassword(t.Context(), realm.Root, "demo", horse, "next", identity.Guess{})
+		verdict, err := changePassword(t, e, "demo", horse, "next")
 		if err != nil || verdict != identity.Mismatch || users.hash("demo") != other {
 			t.Fatalf("verdict %d, %v", verdict, err)
 		}
@@ -344,14 +362,14 @@ func TestEmbeddedMustChange(t *testing.T) {
 	marked := identity.Identity{Name: "demo", Hash: hashOf(t, horse), Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}, "sn": {"D"}}}
 	for name, change := range map[string]func(*Embedded) error{
 		"changed": func(e *Embedded) error {
-			if _, _, err := e.ChangePassword(t.Context(), realm.Root, "demo", horse, horse, identity.Guess{}); !errors.Is(err, identity.ErrPassword) {
+			if _, err := changePassword(t, e, "demo", horse, horse); !errors.Is(err, identity.ErrPassword) {
 				t.Errorf("the same one: %v", err)
 			}
-			_, _, err := e.ChangePassword(t.Context(), realm.Root, "demo", horse, "next", identity.Guess{})
+			_, err := changePassword(t, e, "demo", horse, "next")
 			return err
 		},
 		"reset": func(e *Embedded) error {
-			_, err := e.ResetPassword(t.Context(), realm.Root, "demo", "next")
+			_, err := editorOf(e).Apply(t.Context(), realm.Root, "demo", account.Edit{Password: "next"}, account.Actor{})
 			return err
 		},
 	} {

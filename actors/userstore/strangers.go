@@ -50,10 +50,13 @@ func (e *Embedded) guardStranger(ctx context.Context, r realm.Name, name string,
 	policy := guess.Policy
 	guess.Policy, guess.Place = strangersPolicy(policy), ""
 	verdict, now, err := e.guarded(ctx, identity.Strangers, identity.Identity{Name: e.stranger(r, name)}, check, guess)
-	if err != nil || verdict != identity.Locked {
+	switch {
+	case err != nil:
 		return identity.Unknown, identity.Identity{}, err
+	case verdict != identity.Locked:
+		verdict = identity.Unknown
 	}
-	return identity.Locked, asUser(now, policy), nil
+	return verdict, asUser(now, policy), nil
 }
 
 // countStranger counts a failure at a name that no user has; every other change finds nobody.

@@ -90,7 +90,7 @@ func (v View) Owner(key [16]byte) (Member, bool) {
 // Protocol is the version of what members say to each other that this release
 // speaks. It grows when the stores of members write to their log, or members tell
 // each other, what the release before does not know.
-const Protocol = SeventhRelease
+const Protocol = AccountSecurity
 
 // Oldest is the protocol of the oldest release whose members this one works with: 46cf014.
 const Oldest = 5
@@ -102,6 +102,10 @@ const FifthRelease = 7
 // SeventhRelease is that of the seventh, whose members end with a session what applications were
 // given in it.
 const SeventhRelease = 8
+
+// AccountSecurity is the protocol of release 0.4.0, whose members record authentication methods and
+// check revocation markers.
+const AccountSecurity = 9
 
 // AllSpeak reports whether every member speaks a protocol.
 func (v View) AllSpeak(protocol int) bool {

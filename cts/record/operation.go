@@ -36,13 +36,14 @@ const (
 	opDenyUser       = 15
 	opCreateWithin   = 16 // a Create with a quota
 	opWriteDocuments = 17
+	opCreateRelease  = 18 // a Create that releases a permit, since protocol 9
 )
 
 // blankOperation is the operation of a number without what belongs to it, nil for one that is
 // not known.
 func blankOperation(number byte) Operation {
 	all := [...]Operation{
-		opCreate: Create{}, opCreateWithin: Create{},
+		opCreate: Create{}, opCreateWithin: Create{}, opCreateRelease: Create{},
 		opDelete:         DeleteSessions{},
 		opSetProperties:  ChangeProperties{},
 		opTouch:          Touch{},
@@ -124,11 +125,16 @@ type Create struct {
 	Session  session.Session
 	Replaces *session.ID
 	Quota    realm.Quota
+	// Release is an identity.Settle to write in the same log entry. It is not possible with a quota.
+	Release *UpdateIdentity
 }
 
 func (o Create) operation() byte {
 	if o.Quota.Limit > 0 {
 		return opCreateWithin
+	}
+	if o.Release != nil {
+		return opCreateRelease
 	}
 	return opCreate
 }
@@ -142,9 +148,27 @@ func (o Create) order(f *form) Operation {
 		o.Quota.Limit = int(limit) //nolint:gosec // checked
 		f.Pass((*byte)(&o.Quota.Action))
 	}
+	if f.Version == opCreateRelease {
+		o.Release = passRelease(f, o.Release)
+	}
 	put := inside(f, PutSession{Session: o.Session, Replaces: o.Replaces})
 	o.Session, o.Replaces = put.Session, put.Replaces
 	return o
+}
+
+// passRelease passes the release of the permit for a correct password.
+func passRelease(f *form, given *UpdateIdentity) *UpdateIdentity {
+	var release UpdateIdentity
+	settle := identity.Settle{Verdict: identity.Right}
+	if given != nil {
+		release = *given
+		settle, _ = release.Change.(identity.Settle)
+	}
+	f.Pass((*string)(&release.Realm), &release.Name, &settle.Place)
+	f.PassBytes(settle.Journey[:])
+	f.PassUint64(&settle.Run)
+	release.Change = settle
+	return &release
 }
 
 // ChangeProperties changes properties of a session; an empty value removes one.

@@ -3,6 +3,7 @@ package session
 import (
 	"errors"
 
+	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 )
 
@@ -18,6 +19,9 @@ type Creation struct {
 	// token, and not by the token store.
 	ClientSide bool
 	Quota      realm.Quota
+	// Release, if set, may be written in the same log entry as the session. Created.Released reports
+	// whether it was. Its Done is for the caller to call.
+	Release *identity.Release
 }
 
 // Made is what the token store made of a Creation.
@@ -29,6 +33,8 @@ type Made struct {
 	Existed bool
 	// Ended are the sessions that the quota ended in the same instant.
 	Ended []Session
+	// Released is true if Creation.Release was written.
+	Released bool
 }
 
 // Created is a session with the token that opens it.
@@ -37,6 +43,8 @@ type Created struct {
 	Token   TokenID
 	// Existed says that the journey had created it before.
 	Existed bool
+	// Released is true if Creation.Release was written.
+	Released bool
 }
 
 // ErrQuota says that a user has as many sessions as the quota allows, and that

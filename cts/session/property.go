@@ -23,6 +23,8 @@ const (
 	// PropertyProved is when the user last showed who they are, in RFC 3339, in a session
 	// whose journey has not asked for that: see Proved.
 	PropertyProved = "am.protected.proved"
+	// PropertyMethods records how the user authenticated, and when: see account.Methods.
+	PropertyMethods = "am.protected.methods"
 	// PropertyRoot is there once applications were given tokens in a session, see Root.
 	PropertyRoot = "OidcSid"
 )
@@ -44,7 +46,7 @@ func derived() []string {
 // the server alone does (am-contract section 5.5).
 func Protected(name string) bool {
 	switch name {
-	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyProved, PropertyAgent, PropertyRoot, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
+	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyProved, PropertyMethods, PropertyAgent, PropertyRoot, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
 		"Locale", "loginURL", "successURL", PropertyReference:
 		return true
 	}

@@ -146,6 +146,11 @@ func (s *Service) EndAllOf(ctx context.Context, why session.Cause, r realm.Name,
 	return s.denyAllOf(ctx, why, r, skew, rememberedLife, username)
 }
 
+// EndStored ends a user's server-side sessions, except one.
+func (s *Service) EndStored(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error {
+	return s.deleteAllOf(ctx, why, r, except, username)
+}
+
 // Renew is another token for a session that its holder keeps, after EndAllOf has ended it
 // with the others of its user. It ends when the session would have, and its user has shown nothing by it.
 func (s *Service) Renew(ctx context.Context, x session.Session) (session.TokenID, error) {

@@ -187,9 +187,10 @@ func (s *Service) Create(ctx context.Context, c session.Creation) (session.Creat
 		}
 	}
 	return session.Created{
-		Session: made.Session,
-		Token:   s.config.Keys().Mint(made.Session.Journey, made.Index, s.config.ServerID),
-		Existed: made.Existed,
+		Session:  made.Session,
+		Token:    s.config.Keys().Mint(made.Session.Journey, made.Index, s.config.ServerID),
+		Existed:  made.Existed,
+		Released: made.Released,
 	}, nil
 }
 

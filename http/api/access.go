@@ -123,7 +123,7 @@ func (r *Request) demand(x session.Session, role realm.Role, in realm.Name) erro
 	case x.AuthLevel < wanted.Level:
 		return Error{Status: http.StatusForbidden, Message: fmt.Sprintf("This takes a login at authentication level %d", wanted.Level)}
 	}
-	return nil
+	return r.requirePolicyMFA(x, settings)
 }
 
 // As is the role by which the caller does something to a user that needs one:

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/internal/telemetry"
@@ -50,6 +51,8 @@ type Config struct {
 	// Role is what a user may do in the realm of the account; nil: only sessions of the top
 	// level's administrators give a role.
 	Role func(ctx context.Context, who session.Principal) (realm.Role, error)
+	// User finds an account, or returns identity.ErrNotFound; nil: there are none.
+	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 	// OperatorToken opens every operation when it is presented as a bearer
 	// token. Empty, no token does.
 	OperatorToken OperatorToken
@@ -138,6 +141,11 @@ func New(cfg Config, rooms ...Room) (*Handler, error) {
 	}
 	if cfg.Role == nil {
 		cfg.Role = func(context.Context, session.Principal) (realm.Role, error) { return realm.User, nil }
+	}
+	if cfg.User == nil {
+		cfg.User = func(context.Context, realm.Name, string) (identity.Identity, error) {
+			return identity.Identity{}, identity.ErrNotFound
+		}
 	}
 	if cfg.Alias == nil {
 		cfg.Alias = func(context.Context, string) (realm.Name, bool, error) { return "", false, nil }

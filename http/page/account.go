@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 
+	"sojourn/actors/journey"
 	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
@@ -68,6 +69,7 @@ func (v *view) signIn(realm string, again bool) string {
 	query = url.Values{"goto": {v.r.HTTP.URL.Path + question(query.Encode())}, "realm": {realm}}
 	if again {
 		query.Set("ForceAuth", "true")
+		query.Set(journey.ParameterRequireMFA, journey.RequireEnrolled)
 	}
 	return v.Base + "/XUI/?" + query.Encode()
 }

@@ -1,7 +1,9 @@
 package page
 
 import (
+	"cmp"
 	"net/http"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -57,7 +59,9 @@ func (p *Pages) refused(v *view, f *wire.Failure, out *api.Reply, given form.Ans
 		p.otherUser(v)
 	case f.Code != http.StatusUnauthorized:
 		v.noPage(f.Message, link(texts.PageLink, v.address("authIndexType", "authIndexValue", "service", "suspendedId", "authlevel", "module")))
-	case strings.Contains(f.Message, "SuspendedAuthSessionException"):
+	case v.why == node.LoginRequired && v.namesOtherJourney():
+		v.redirect(v.signInFirst())
+	case strings.Contains(f.Message, "SuspendedAuthSessionException"), v.why == node.Revoked && v.r.Query.Get("suspendedId") != "":
 		v.notice(http.StatusOK, bad(texts.LinkUsed), v.startAgain())
 	case f.Message == session.ErrQuota.Error(), code(f) == "115":
 		v.notice(http.StatusOK, bad(texts.TooManyDevices), again)
@@ -70,6 +74,21 @@ func (p *Pages) refused(v *view, f *wire.Failure, out *api.Reply, given form.Ans
 	default:
 		p.begin(v, a, given)
 	}
+}
+
+// namesOtherJourney reports whether the page runs another journey than the realm's default.
+func (v *view) namesOtherJourney() bool {
+	name := cmp.Or(v.r.Query.Get("service"), v.r.Query.Get("authIndexValue"))
+	return name != "" && name != v.r.Settings.DefaultTree
+}
+
+// signInFirst returns the URL of the realm's default login, which leads back to this page's journey.
+func (v *view) signInFirst() string {
+	query := url.Values{"realm": {string(v.r.Realm)}, "goto": {v.login()}}
+	if len(v.r.CookieTokens()) > 0 {
+		query.Set("ForceAuth", "true")
+	}
+	return v.Base + "/XUI/?" + query.Encode()
 }
 
 // failed is what to say of a failure with a message: AM's own in our words, others as they
@@ -117,7 +136,13 @@ func (v *view) because() language.Notice {
 		return v.locked()
 	case node.NoSuchUser, node.Repeated:
 		return v.Say.WrongEntry
-	case node.Denied:
+	case node.TooManyAttempts:
+		return v.Say.TooManyCodes
+	case node.Revoked:
+		return v.Say.Revoked
+	case node.MFARequired:
+		return v.Say.MFARequired
+	case node.Denied, node.LoginRequired:
 		return v.Say.NotSignedIn
 	case node.WrongPassword, node.Fault:
 	}

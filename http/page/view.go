@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/actors/realm"
 	"sojourn/http/api"
@@ -317,6 +318,9 @@ func (v *view) Footer() []step {
 			query := v.here()
 			if v.r.Query.Get("ForceAuth") == "true" { // who is asked again may answer in any way
 				query.Set("ForceAuth", "true")
+			}
+			if required := v.r.Query.Get(journey.ParameterRequireMFA); required != "" {
+				query.Set(journey.ParameterRequireMFA, required)
 			}
 			offered = append(offered, v.to(v.links.Login, query, v.r.Settings.IdentityProviders)...)
 		}

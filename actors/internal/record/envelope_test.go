@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/identity"
 	"sojourn/actors/internal/register"
@@ -119,16 +120,21 @@ func TestEveryFieldIsKept(t *testing.T) {
 	want, _ := filled[journey.State](t)
 	want.Values.Transient, want.Transaction.Data = nil, nil
 	want.Request = node.Request{Locales: want.Request.Locales, Parameters: want.Request.Parameters}
-	for _, asJSON := range []bool{true, false} {
-		raw, err := want.Encode(asJSON)
+	want.Login.Methods = account.Methods{}.With(account.Password, want.Started).With(account.TOTP, want.Started.Add(time.Minute))
+	for format, wantSum := range map[journey.Format]string{journey.FormatJSON: "", journey.FormatBinary: "19a6b55783185181", journey.FormatWithLogin: "a1d87786f6493a59"} {
+		raw, err := want.Encode(format)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := journey.Decode(raw); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("a state came back as\n%+v, %v\nwant\n%+v", got, err, want)
+		kept := want
+		if format == journey.FormatBinary {
+			kept.Login = journey.Login{}
 		}
-		if sum := fmt.Sprintf("%x", sha256.Sum256(raw))[:16]; !asJSON && sum != "19a6b55783185181" {
-			t.Errorf("a state is written otherwise: %s", sum)
+		if got, err := journey.Decode(raw); err != nil || !reflect.DeepEqual(got, kept) {
+			t.Errorf("a state of format %d came back as\n%+v, %v\nwant\n%+v", format, got, err, kept)
+		}
+		if sum := fmt.Sprintf("%x", sha256.Sum256(raw))[:16]; wantSum != "" && sum != wantSum {
+			t.Errorf("a state of format %d is written otherwise: %s", format, sum)
 		}
 	}
 }

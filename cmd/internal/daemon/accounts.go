@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/ldap"
 	"sojourn/actors/realm"
+	"sojourn/actors/userstore"
 	"sojourn/http/api"
 	"sojourn/internal/filter"
 )
@@ -30,11 +32,13 @@ type accounts struct {
 	audited
 
 	directories map[realm.Name]directory // by the realm's key
+	users       userstore.ByRealm
+	editor      *account.Editor
 }
 
 func (a accounts) Identity(ctx context.Context, in realm.Name, name string) (identity.Identity, error) {
 	if d, elsewhere := a.directories[in.Key()]; elsewhere {
-		who, err := d.Lookup(ctx, in, name)
+		who, err := a.users.Lookup(ctx, in, name)
 		if errors.Is(err, identity.ErrAmbiguous) {
 			err = &api.ConflictError{Reason: d.named() + " has more than one entry of that name: none of them can log in"}
 		}
@@ -71,40 +75,33 @@ func (a accounts) DeleteIdentity(ctx context.Context, in realm.Name, name string
 	if d, elsewhere := a.directories[in.Key()]; elsewhere {
 		return d.refusal("delete them there")
 	}
+	if err := a.users.Default.UnlockCodes(ctx, in, name); err != nil { // a later user of this name must not inherit a lock
+		return err
+	}
 	return a.audited.DeleteIdentity(ctx, in, name)
 }
 
-func (a accounts) UpdateIdentity(ctx context.Context, in realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	d, elsewhere := a.directories[in.Key()]
-	if !elsewhere {
-		return a.audited.UpdateIdentity(ctx, in, name, c)
+// Apply implements users.Editor. It adds to account.Editor what only administrators do: it strengthens
+// an imported hash, and the status Active also unlocks the user's one-time codes.
+func (a accounts) Apply(ctx context.Context, in realm.Name, name string, edit account.Edit, by account.Actor) (_ identity.Identity, err error) {
+	if edit.Change.Hash, edit.Change.Imported, err = a.imported(ctx, edit.Change.Hash); err != nil {
+		return identity.Identity{}, err
 	}
-	before, err := d.Lookup(ctx, in, name)
-	if err != nil {
-		return before, err
+	if edit.Change.Status == identity.Active {
+		if err := a.users.Default.UnlockCodes(ctx, in, name); err != nil {
+			return identity.Identity{}, err
+		}
 	}
-	now, err := d.Update(ctx, in, name, c)
-	if err != nil {
-		return now, d.explained(err, c)
+	after, err := a.editor.Apply(ctx, in, name, edit, by)
+	if d, elsewhere := a.directories[in.Key()]; elsewhere && edit.Current == nil {
+		return after, d.explained(err, edit)
 	}
-	a.tellUser(ctx, "MODIFY", before, now)
-	return now, nil
+	return after, explained(err)
 }
 
-// SetPassword implements users.Store.
-func (a accounts) SetPassword(ctx context.Context, in realm.Name, name string, password identity.Secret) (handled bool, err error) {
-	d, elsewhere := a.directories[in.Key()]
-	if !elsewhere {
-		return false, nil
-	}
-	now, err := d.ResetPassword(ctx, in, name, password)
-	if err != nil {
-		return true, d.explained(err, identity.SetPassword{})
-	}
-	before := now
-	before.Hash = "another" // which the directory does not show
-	a.tellUser(ctx, "MODIFY", before, now)
-	return true, nil
+// RevokeAll implements users.Editor.
+func (a accounts) RevokeAll(ctx context.Context, in realm.Name, name string, by account.Actor) error {
+	return a.editor.RevokeAll(ctx, in, name, by)
 }
 
 func (d directory) named() string {
@@ -116,14 +113,14 @@ func (d directory) refusal(remedy string) error {
 }
 
 // explained says what would help where the directory does not take a change.
-func (d directory) explained(err error, c identity.Change) error {
+func (d directory) explained(err error, edit account.Edit) error {
 	if !errors.Is(err, identity.ErrReadOnly) && !errors.Is(err, identity.ErrValue) {
 		return err
 	}
 	var wanted []string
-	parts := []identity.Change{c}
-	if m, ok := c.(identity.Matched); ok {
-		parts = m.Each()
+	parts := edit.Change.Each()
+	if edit.Password != "" {
+		parts = append(parts, identity.SetPassword{})
 	}
 	for _, part := range parts {
 		switch part := part.(type) {

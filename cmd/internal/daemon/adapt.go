@@ -85,23 +85,6 @@ func (r resources) PutIdentity(ctx context.Context, who identity.Identity, creat
 	return false, explained(r.people.PutIdentity(ctx, who, false))
 }
 
-func (r resources) UpdateIdentity(ctx context.Context, in realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	var err error
-	switch edit := c.(type) {
-	case identity.SetPassword:
-		edit.Hash, edit.Imported, err = r.imported(ctx, edit.Hash)
-		c = edit
-	case identity.Matched:
-		edit.Hash, edit.Imported, err = r.imported(ctx, edit.Hash)
-		c = edit
-	}
-	if err != nil {
-		return identity.Identity{}, err
-	}
-	now, err := r.people.UpdateIdentity(ctx, in, name, c)
-	return now, explained(err)
-}
-
 // imported is a hash as it is stored, with the mark of one that another system has made.
 func (r resources) imported(ctx context.Context, h identity.Hash) (identity.Hash, identity.Mark, error) {
 	if !password.Outdated(h, r.hashing.Params()) {

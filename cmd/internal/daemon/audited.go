@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"sojourn/actors/effect"
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/cmd/internal/daemon/audit"
@@ -98,31 +98,28 @@ func (a audited) tellUser(ctx context.Context, operation string, before, after i
 	})
 }
 
-// usersOfJourneys is who is told of users that journeys change, nil for nobody. suffix is that
-// of audited.
-func usersOfJourneys(trail *audit.Trail, suffix string) func(effect.Change) {
+// auditAccountChange writes the audit line for a change of an account, if anything has changed.
+func auditAccountChange(trail *audit.Trail, suffix string, e account.Event) {
 	if !trail.Wanted() {
-		return nil
+		return
 	}
-	return func(c effect.Change) {
-		who, told := c.After, audit.UserChange{
-			Transaction: c.Request.Transaction(), Tracking: []string{c.Journey.Tracking()}, Operation: "MODIFY", Fields: changedFields(c.Before, c.After),
-		}
-		if c.Password && !slices.Contains(told.Fields, fieldPassword) {
-			told.Fields = append(told.Fields, fieldPassword)
-		}
-		switch {
-		case c.Before.Name == "":
-			told.Operation = "CREATE"
-		case len(told.Fields) == 0:
-			return
-		}
-		if c.By != "" {
-			told.By = who.Realm.UniversalID(c.By, suffix)
-		}
-		told.User, told.Realm = who.Realm.UniversalID(who.Name, suffix), who.Realm
-		trail.ChangedUser(told)
+	line := audit.UserChange{
+		By: e.Actor.Cause.By, Transaction: e.Actor.Transaction, Operation: "MODIFY", Fields: changedFields(e.Before, e.After),
+		User: e.After.Realm.UniversalID(e.After.Name, suffix), Realm: e.After.Realm,
 	}
+	if e.Actor.Tracking != "" {
+		line.Tracking = []string{e.Actor.Tracking}
+	}
+	if e.Changes.Password && !slices.Contains(line.Fields, fieldPassword) { // an LDAP directory shows no hash
+		line.Fields = append(line.Fields, fieldPassword)
+	}
+	switch {
+	case e.Before.Name == "":
+		line.Operation = "CREATE"
+	case len(line.Fields) == 0:
+		return
+	}
+	trail.ChangedUser(line)
 }
 
 const fieldPassword = "userpassword"
@@ -170,15 +167,6 @@ func (a audited) PutIdentity(ctx context.Context, who identity.Identity, createO
 	return created, err
 }
 
-func (a audited) UpdateIdentity(ctx context.Context, in realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	before, _ := a.known(ctx, in, name)
-	now, err := a.resources.UpdateIdentity(ctx, in, name, c)
-	if err == nil {
-		a.tellUser(ctx, "MODIFY", before, now)
-	}
-	return now, err
-}
-
 func (a audited) DeleteIdentity(ctx context.Context, in realm.Name, name string) error {
 	before, there := a.known(ctx, in, name)
 	err := a.resources.DeleteIdentity(ctx, in, name)
@@ -186,21 +174,4 @@ func (a audited) DeleteIdentity(ctx context.Context, in realm.Name, name string)
 		a.tellUser(ctx, "DELETE", before, identity.Identity{})
 	}
 	return err
-}
-
-// auditedProfiles are the users of all realms, whose changes of their own passwords are told.
-type auditedProfiles struct {
-	identity.Repository
-
-	stores audited
-}
-
-func (a auditedProfiles) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	verdict, now, err := a.Repository.ChangePassword(ctx, r, name, old, next, g)
-	if err == nil && verdict == identity.Match {
-		was := now
-		was.Hash, now.Hash = "", "another" // a directory shows none
-		a.stores.tellUser(ctx, "MODIFY", was, now)
-	}
-	return verdict, now, err
 }

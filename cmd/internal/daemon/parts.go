@@ -19,7 +19,6 @@ import (
 	"sojourn/actors"
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/userstore"
 	"sojourn/cmd/internal/daemon/audit"
@@ -84,7 +83,7 @@ func (d *Daemon) hashingConfig() userstore.HashingConfig {
 }
 
 func (d *Daemon) journeysConfig(
-	catalog *catalog.Catalog, users identity.Repository, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.Providers, port net.Addr,
+	catalog *catalog.Catalog, users userstore.ByRealm, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.Providers, port net.Addr,
 ) actors.Config {
 	c := d.config
 	site := ownSite(c.HTTP, port, hostname())
@@ -94,6 +93,7 @@ func (d *Daemon) journeysConfig(
 		Peers:    d.links.Journeys(),
 		Quorum:   d.store.Current,
 		CutOff:   d.cutOff,
+		Mixed:    d.mixedCluster,
 		Reads:    d.store.Reads,
 		Late:     d.store.Late,
 		Replicas: c.Journeys.Replicas,
@@ -106,7 +106,7 @@ func (d *Daemon) journeysConfig(
 			Users: users, Sessions: d.sessions, Suffix: c.UserSuffix, Meter: &d.measured.meters, Cookies: d.keys.Codec(),
 			Host: site[strings.Index(site, "://")+3:],
 			Mail: mailer, Documents: d.store.Configuration, Value: catalog.Value, Transactions: transactions, Scripts: scripts, Answers: d.hashing,
-			Changed: usersOfJourneys(d.audit, c.UserSuffix), Directories: d.others, Providers: providers, Pushes: d.pushes, Program: catalog.Script,
+			Editor: *d.newEditor(users), Directories: d.others, Providers: providers, Pushes: d.pushes, Program: catalog.Script,
 			Logger: c.part("journeys"),
 		},
 		Sessions:   d.sessions,

@@ -14,11 +14,11 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/realm"
 	"sojourn/actors/script/judge"
+	"sojourn/actors/userstore"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/secret"
@@ -139,13 +139,13 @@ func trusts(catalog *catalog.Catalog) func(context.Context) bool {
 
 // makeAPI mounts the rooms of the API, each over what it needs of this member.
 func (d *Daemon) makeAPI(
-	catalog *catalog.Catalog, profiles identity.Repository, transactions *effect.Transactions, from func(*http.Request) string, port net.Addr,
+	catalog *catalog.Catalog, profiles userstore.ByRealm, transactions *effect.Transactions, from func(*http.Request) string, port net.Addr,
 ) (*api.Handler, error) {
 	c := d.config
 	stores, shared := audited{resources{
 		people{d.store}, d.hashing, d.marks(), c.Argon2.KeepImported, c.RealmsDir,
 	}, d.audit, c.UserSuffix}, deployment(c.Config)
-	everybody := accounts{stores, d.directories}
+	everybody := accounts{stores, d.directories, profiles, d.newEditor(profiles)}
 	var operators [2]api.OperatorToken // the second is empty but while the secret is changed
 	for i, s := range c.Secret.Accepted() {
 		operators[i] = api.OperatorToken(s.OperatorToken().Reveal())
@@ -157,6 +157,7 @@ func (d *Daemon) makeAPI(
 			Realms:             catalog,
 			Alias:              catalog.Alias,
 			Role:               rolesOf(profiles, catalog),
+			User:               profiles.Lookup,
 			OperatorToken:      operators[0],
 			OtherOperatorToken: operators[1],
 			Process:            shared,
@@ -179,15 +180,16 @@ func (d *Daemon) makeAPI(
 			Begins:       server.Begins,
 		},
 		session.Config{
-			Store:   d.sessions,
-			Users:   everybody,
-			Changes: d.changes,
-			Ready:   d.health().Answers,
-			Stream:  server.Stream,
+			Store:     d.sessions,
+			Users:     everybody,
+			RevokeAll: everybody.RevokeAll,
+			Changes:   d.changes,
+			Ready:     d.health().Answers,
+			Stream:    server.Stream,
 		},
 		users.Config{
 			Store:    everybody,
-			Profiles: auditedProfiles{profiles, stores},
+			Editor:   everybody,
 			Sessions: d.sessions,
 			Grants:   d.grants,
 			Client:   catalog.Client,

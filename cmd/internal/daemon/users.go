@@ -1,15 +1,18 @@
 package daemon
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
+	"time"
 
-	"sojourn/actors/identity"
+	"sojourn/actors/account"
 	"sojourn/actors/ldap"
 	"sojourn/actors/realm"
 	"sojourn/actors/userstore"
+	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cmd/internal/textfile"
@@ -17,31 +20,44 @@ import (
 
 // openUsers opens the repositories that hold the realms' users: the embedded
 // one, but for realms whose users stand in a directory.
-func (d *Daemon) openUsers() (identity.Repository, error) {
+func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 	embedded, err := userstore.NewEmbedded(userstore.EmbeddedConfig{
 		Users: people{d.store}, Hashing: d.hashing, Rand: rand.Reader,
 		Names: d.marks(), Rehash: !d.config.Argon2.KeepImported, Mark: d.marks().of,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("open the embedded identity store: %w", err)
+		return userstore.ByRealm{}, fmt.Errorf("open the embedded identity store: %w", err)
 	}
 	d.atEnd(surely(embedded.Close))
 	d.passwords = embedded
-	users := userstore.ByRealm{Default: embedded, Realms: map[realm.Name]identity.Repository{}}
+	users := userstore.ByRealm{Default: embedded, Realms: map[realm.Name]userstore.Directory{}}
 	for _, c := range d.config.LDAP {
 		name, err := realm.Parse(c.Realm)
 		if err != nil {
-			return nil, fmt.Errorf("ldap: %w", err)
+			return userstore.ByRealm{}, fmt.Errorf("ldap: %w", err)
 		}
 		opened, err := openDirectory(c, d.trust(), d.config.Log)
 		if err != nil {
-			return nil, fmt.Errorf("ldap for realm %s: %w", name, err)
+			return userstore.ByRealm{}, fmt.Errorf("ldap for realm %s: %w", name, err)
 		}
 		d.atEnd(surely(opened.Close))
-		users.Realms[name.Key()] = opened
+		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, Mixed: d.mixedCluster}
 		d.directories[name.Key()] = directory{opened, name, c.Servers}
 	}
 	return users, nil
+}
+
+// mixedCluster reports whether any member, running or not, is of release 0.3.0 or earlier.
+func (d *Daemon) mixedCluster() bool {
+	return !d.store.AllSpeak(placement.AccountSecurity) || !d.links.View().AllSpeak(placement.AccountSecurity)
+}
+
+// newEditor returns the editor through which journeys and the REST API change accounts.
+func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
+	return &account.Editor{
+		Users: users, Hash: users.Default.HashPassword, Directory: users, Sessions: d.sessions, Now: time.Now,
+		Changed: func(_ context.Context, e account.Event) { auditAccountChange(d.audit, d.config.UserSuffix, e) },
+	}
 }
 
 // openDirectory trusts those who are known, but where the directory has authorities of its own.

@@ -74,49 +74,43 @@ func (u users) Search(_ context.Context, _ realm.Name, attribute, value string) 
 	return identity.Identity{}, identity.ErrAmbiguous
 }
 
-func (u users) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	verdict, who, err := u.Prove(ctx, r, name, g, func(_ context.Context, who identity.Identity) (bool, error) {
+func (u users) Authenticate(ctx context.Context, _ realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
+	key := identity.Key(name)
+	if who := u.all[key]; who.Locked(u.now()) && g.Limited() {
+		return identity.Locked, who, nil
+	}
+	verdict, who, err := u.Prove(ctx, "", name, g, func(_ context.Context, who identity.Identity) (bool, error) {
 		return password != "" && who.Hash == identity.Hash(password), nil
 	})
-	if verdict == identity.Match && who.MustChange() {
+	switch {
+	case verdict == identity.Match && who.MustChange():
 		verdict = identity.Expired
+	case verdict == identity.Mismatch && g.Limited():
+		who = identity.Apply(who, identity.CountFailure{At: u.now(), Policy: g.Policy})
+		u.all[key] = who
 	}
 	return verdict, who, err
 }
 
-func (u users) Prove(ctx context.Context, _ realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
+// Prove does not limit wrong codes.
+func (u users) Prove(ctx context.Context, _ realm.Name, name string, _ identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
 	who, known := u.all[identity.Key(name)]
-	locked := who.Locked(u.now())
-	switch {
-	case !known:
+	if !known {
 		return identity.Unknown, who, nil
-	case locked && g.Limited():
-		return identity.Locked, who, nil
 	}
 	ok, err := check(ctx, who)
 	switch {
 	case err != nil || !ok:
 		return identity.Mismatch, who, err
-	case locked:
+	case who.Locked(u.now()):
 		return identity.Barred, who, nil
 	}
 	return identity.Match, who, nil
 }
 
-func (u users) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	verdict, who, err := u.Authenticate(ctx, r, name, old, g)
-	if err != nil || verdict != identity.Match && verdict != identity.Expired {
-		return verdict, who, err
-	}
-	who, err = u.ResetPassword(ctx, r, name, next)
-	return identity.Match, who, err
-}
-
-func (u users) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
-	if err := identity.CheckPassword(next); err != nil {
-		return identity.Identity{}, err
-	}
-	return u.Update(ctx, r, name, identity.SetPassword{Hash: identity.Hash(next)})
+// hashPassword keeps a password as it is, as a test case writes it.
+func hashPassword(_ context.Context, _ identity.Identity, password identity.Secret) (identity.SetPassword, error) {
+	return identity.SetPassword{Hash: identity.Hash(password)}, identity.CheckPassword(password)
 }
 
 func (u users) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {

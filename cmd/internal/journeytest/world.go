@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
 	"sojourn/actors/factor/phonetest"
@@ -80,7 +81,8 @@ func newWorld(f *File, c *Case, d documents, programs *catalog.Catalog) (*world,
 		return nil, err
 	}
 	w.runner, err = effect.New(effect.Config{
-		Users: w.users, Suffix: "ou=am-config", Host: host, Meter: &effect.Meters{}, Cookies: cookies{}, Mail: w, Documents: w, Value: given(f.variables), Scripts: scripts, Logger: logger,
+		Editor: account.Editor{Hash: hashPassword, Now: now},
+		Users:  w.users, Suffix: "ou=am-config", Host: host, Meter: &effect.Meters{}, Cookies: cookies{}, Mail: w, Documents: w, Value: given(f.variables), Scripts: scripts, Logger: logger,
 		Providers: providers{}, Pushes: w.pushes, Program: programs.Script,
 	})
 	return w, err

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/google/uuid"
 	"go.yaml.in/yaml/v3"
 
 	"sojourn/actors/node"
@@ -46,13 +45,7 @@ type place struct {
 }
 
 // id is made of names, so that it stays what it is.
-func (j *journey) id(names ...string) tree.NodeID {
-	text, err := json.Marshal(append([]string{j.name}, names...)) // no two lists are one text
-	if err != nil {
-		panic(err) // texts can be written
-	}
-	return tree.NodeID(uuid.NewSHA1(uuid.NameSpaceURL, append([]byte("sojourn:journey:"), text...)).String())
-}
+func (j *journey) id(names ...string) tree.NodeID { return tree.DerivedID(j.name, names...) }
 
 // configured is what a node says of itself.
 type configured struct {

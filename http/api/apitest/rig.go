@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
 	"sojourn/actors/journey"
@@ -94,12 +95,14 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		Realms:  Realms{"/": settingsOf("AMCtxId"), "/alpha": settingsOf("AMCtxId", "LoginLocation", "am.x")},
 		Now:     Noon,
 	}
+	editor := &account.Editor{Users: r.Users, Hash: r.Users.HashPassword, Sessions: r.Store, Now: func() time.Time { return r.Now }}
 	cfg := Config{
 		API: api.Config{
 			Path:          "/am",
 			Sessions:      r.Store,
 			Realms:        r.Realms,
 			OperatorToken: OperatorToken,
+			User:          r.Users.Identity,
 			Role: func(ctx context.Context, who cts.Principal) (realm.Role, error) {
 				found, err := r.Users.Lookup(ctx, who.Realm, who.Username)
 				if errors.Is(err, identity.ErrNotFound) {
@@ -120,8 +123,8 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 			Current:  func(context.Context) error { return nil },
 			Begins:   func(context.Context) bool { return true },
 		},
-		Session: session.Config{Store: r.Store, Users: r.Users, Changes: sessions.NewFeed(1), Ready: r.Ready, Stream: endedStream},
-		Users:   users.Config{Store: r.Users, Profiles: r.Users, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
+		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, Stream: endedStream},
+		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
 		Admin: admin.Config{
 			Documents: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{},
 			Process: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },

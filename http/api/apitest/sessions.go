@@ -159,6 +159,14 @@ func (m *Sessions) EndAllOf(ctx context.Context, why session.Cause, where realm.
 	return err
 }
 
+func (m *Sessions) EndStored(ctx context.Context, why session.Cause, where realm.Name, username string, but session.ID) error {
+	all, err := m.SessionsOf(ctx, where, username, session.ID{}, len(m.All))
+	if err == nil {
+		_, err = m.End(ctx, why, slices.DeleteFunc(all, func(x session.Session) bool { return x.ID == but || x.ClientSide })...)
+	}
+	return err
+}
+
 func (m *Sessions) Expel(ctx context.Context, why session.Cause, where realm.Name, usernames ...string) error {
 	for _, username := range usernames {
 		m.mu.Lock()

@@ -50,22 +50,24 @@ func (m *Users) Update(ctx context.Context, r realm.Name, name string, c identit
 	return m.UpdateIdentity(ctx, r, name, c)
 }
 
-func (m *Users) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
+// Authenticate compares hashes, and counts nothing.
+func (m *Users) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
 	i, err := m.Identity(ctx, r, name)
-	switch was, _ := m.Hash(ctx, old); {
+	switch given, _ := m.Hash(ctx, password); {
 	case err != nil:
 		return identity.Unknown, i, err
 	case i.Status == identity.Inactive:
 		return identity.Locked, i, nil
-	case i.Hash != was:
+	case i.Hash != given:
 		return identity.Mismatch, i, nil
 	}
-	hash, err := m.Hash(ctx, next)
-	if err != nil {
-		return identity.Match, i, err
-	}
-	i, err = m.UpdateIdentity(ctx, r, name, identity.SetPassword{Hash: hash})
-	return identity.Match, i, err
+	return identity.Match, i, nil
+}
+
+// HashPassword is Hash for an account.Editor.
+func (m *Users) HashPassword(ctx context.Context, _ identity.Identity, password identity.Secret) (identity.SetPassword, error) {
+	hash, err := m.Hash(ctx, password)
+	return identity.SetPassword{Hash: hash}, err
 }
 
 func (m *Users) Identities(_ context.Context, r realm.Name, after string, limit int) ([]identity.Identity, error) {
@@ -86,11 +88,6 @@ func (m *Users) Identities(_ context.Context, r realm.Name, after string, limit 
 // Candidates has no directory that a filter could be given to.
 func (m *Users) Candidates(ctx context.Context, r realm.Name, _ filter.Filter, after string, limit int) ([]identity.Identity, error) {
 	return m.Identities(ctx, r, after, limit)
-}
-
-// SetPassword has no directory to ask.
-func (m *Users) SetPassword(context.Context, realm.Name, string, identity.Secret) (bool, error) {
-	return false, nil
 }
 
 func (m *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly bool) (bool, error) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"sojourn/actors/account"
 	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
@@ -202,7 +203,8 @@ func (h *handler) logoutByUser(r *api.Request) error {
 		}
 		reason = session.Destroyed
 	}
-	if err := h.Store.EndAllOf(r.Acting(r.Context()), cause(r, reason), r.Realm, username, session.ID{}); err != nil {
+	by := account.Actor{Cause: cause(r, reason), Transaction: r.TransactionID()}
+	if err := h.RevokeAll(r.Acting(r.Context()), r.Realm, username, by); err != nil {
 		return err
 	}
 	return r.Answer(append(r.Buf[:0], `{"result":true}`...))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"sojourn/actors/account"
 	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
@@ -22,9 +23,6 @@ type Store interface {
 	// more; a text that is no handle names none. After an error some may have
 	// ended.
 	EndByHandle(ctx context.Context, why session.Cause, handles ...session.Handle) ([]bool, error)
-	// EndAllOf ends all that lets a user in without a password, but for one session:
-	// the others and persistent cookies. Names compare as identity.Key does.
-	EndAllOf(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error
 	// EndByToken ends the session of a token that is over as far as this member
 	// knows: another may know better.
 	EndByToken(ctx context.Context, why session.Cause, token session.TokenID) error
@@ -45,6 +43,8 @@ type Store interface {
 type Config struct {
 	Store Store
 	Users api.Users
+	// RevokeAll ends all sessions of a user, and revokes the rest: see account.Editor.
+	RevokeAll func(ctx context.Context, r realm.Name, name string, by account.Actor) error
 	// Changes tells of sessions that end or change.
 	Changes *sessions.Feed
 	// Ready is nil as long as this member may know of what happens.
@@ -67,7 +67,7 @@ const maxBody = 64 << 10
 // Mount serves sessions (am-contract section 4.1). The token that a call is about
 // may stand in the body, the tokenId parameter, the path, or be the caller's own.
 func (c Config) Mount() (api.Table, error) {
-	if c.Store == nil || c.Users == nil || c.Changes == nil || c.Ready == nil || c.Stream == nil {
+	if c.Store == nil || c.Users == nil || c.RevokeAll == nil || c.Changes == nil || c.Ready == nil || c.Stream == nil {
 		return api.Table{}, errors.New("session: every field is required")
 	}
 	h := &handler{Config: c}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/password"
 	"sojourn/actors/realm"
@@ -158,46 +159,43 @@ func (c Config) put(r *api.Request) error {
 // change makes of a user what u names, and returns what is stored then; exact says that this must
 // still be the one that was found when it is written.
 func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exact bool) (identity.Identity, error) {
-	handled, err := false, error(nil)
+	var edit account.Edit
 	if u.Password != "" {
 		if err := identity.CheckNew(identity.Secret(u.Password), found.Name, r.Settings.Passwords); err != nil {
 			return found, err
 		}
-		if handled, err = c.Store.SetPassword(r.Context(), r.Realm, found.Name, identity.Secret(u.Password)); err != nil {
-			return found, err
-		}
-		if handled {
-			u.Password = ""
-		}
+		edit.Password, u.Password = identity.Secret(u.Password), ""
 	}
-	edit, err := c.changesTo(r.Context(), r, found, u)
+	var err error
+	if edit.Change, err = c.changesTo(r.Context(), r, found, u); err != nil {
+		return found, err
+	}
+	if edit.Change.Admin != nil && found.InDirectory {
+		return found, api.InvalidAttribute("_admin", "users of a directory are administrators by a group: roles.administrators")
+	}
+	if edit.Change.Admin != nil || exact {
+		edit.Change.Seen, edit.Change.At = found.Shown(r.Now), r.Now
+	}
+	own, err := callerSession(r)
 	if err != nil {
 		return found, err
 	}
-	changes := edit.Each()
-	if edit.Admin != nil || len(changes) > 0 && exact && !handled { // which changes attributes in a directory
-		edit.Seen, edit.At = found.Shown(r.Now), r.Now
-		changes = []identity.Change{edit}
+	by, err := r.Actor(found.Name)
+	if err != nil {
+		return found, err
 	}
-	for _, change := range changes {
-		if found, err = c.Store.UpdateIdentity(r.Context(), r.Realm, found.Name, change); err != nil {
-			return found, err
-		}
+	demoted := u.Admin != nil && !*u.Admin // a session records whether its user is an administrator
+	if demoted {
+		edit.Revoke, by.Session = true, session.ID{}
 	}
-	if edit.Admin != nil && found.Administers() != *edit.Admin {
-		return found, api.InvalidAttribute("_admin", "users of a directory are administrators by a group: roles.administrators")
+	if edit.Password == "" && len(edit.Change.Each()) == 0 && edit.Change.Admin == nil && !demoted {
+		return found, nil
 	}
-	if identity.Status(u.Status) == identity.Inactive {
-		if found.LockedOut(r.Settings.Lockout) { // a leader of an earlier release leaves what says so
-			if found, err = c.Store.UpdateIdentity(r.Context(), r.Realm, found.Name, identity.ClearFailures{}); err != nil {
-				return found, err
-			}
-		}
-		err = c.Sessions.Close(r.Acting(r.Context()), cause(r), r.Realm, found.Name)
-	} else if u.Admin != nil && !*u.Admin { // a session says what its user may do
-		err = c.Sessions.EndAllOf(r.Acting(r.Context()), cause(r), r.Realm, found.Name, session.ID{})
-	} else if handled || edit.Hash != "" {
-		_, err = c.renewed(r, found.Name)
+	if found, err = c.Editor.Apply(r.Acting(r.Context()), r.Realm, found.Name, edit, by); err != nil {
+		return found, err
+	}
+	if (edit.Password != "" || edit.Change.Hash != "") && !by.KeepSessions && !demoted && found.Status != identity.Inactive {
+		_, err = c.renewSession(r, own, found.Name)
 	}
 	return found, err
 }
@@ -223,7 +221,7 @@ func (c Config) remove(r *api.Request) error {
 		if !r.Settings.Account.Deletable {
 			return api.Error{Status: http.StatusForbidden, Message: "Only an administrator can delete this account"}
 		}
-		if err := fresh(r, realm.Administrator); err != nil {
+		if err := c.requireStrongestLogin(r, realm.Administrator); err != nil {
 			return err
 		}
 	}
@@ -245,7 +243,8 @@ func (c Config) remove(r *api.Request) error {
 	}
 	if p.IfMatch != "" && p.IfMatch != "*" {
 		closed := identity.Matched{Seen: found.Shown(r.Now), At: r.Now, Status: identity.Inactive}
-		if _, err := c.Store.UpdateIdentity(r.Context(), r.Realm, found.Name, closed); err != nil {
+		by := account.Actor{Cause: cause(r), Transaction: r.TransactionID(), Bulk: true} // the sessions end below
+		if _, err := c.Editor.Apply(r.Context(), r.Realm, found.Name, account.Edit{Change: closed}, by); err != nil {
 			return err
 		}
 	}

@@ -157,34 +157,36 @@ func (c Config) owner(r *api.Request, needs realm.Role) (devices, identity.Ident
 	return d, who, err
 }
 
-// changeDevice changes a device, or removes it where change returns none, and answers with the
-// device, or with what change says instead.
-func (c Config) changeDevice(r *api.Request, needs realm.Role, change func(one device) (next device, answer json.RawMessage, err error)) error {
-	d, err := devicesAt(r.Path)
-	if err != nil {
-		return err
-	}
+// findRequested returns the device that a request names, its position, and its form in responses. It
+// checks the request's precondition.
+func (d devices) findRequested(r *api.Request, who identity.Identity) (at int, one device, body json.RawMessage, err error) {
 	wanted, err := api.Precondition(r)
+	if err != nil {
+		return 0, nil, nil, err
+	}
+	if at, one = d.find(who, api.ResourceName(r)); at < 0 {
+		return 0, nil, nil, identity.ErrNotFound
+	}
+	body, rev, err := d.show(one, api.ResourceName(r))
+	if err == nil && !api.Matches(wanted, rev) {
+		err = realm.ErrConflict
+	}
+	return at, one, body, err
+}
+
+// changeDevice changes a device, or removes it if change returns nil, and responds with the device.
+func (c Config) changeDevice(r *api.Request, needs realm.Role, change func(one device) device) error {
+	d, err := devicesAt(r.Path)
 	if err != nil {
 		return err
 	}
 	var answer json.RawMessage
 	err = c.edit(r, needs, func(who identity.Identity) (map[string][]string, error) {
-		at, one := d.find(who, api.ResourceName(r))
-		if at < 0 {
-			return nil, identity.ErrNotFound
-		}
-		body, rev, err := d.show(one, api.ResourceName(r))
+		at, one, body, err := d.findRequested(r, who)
 		if err != nil {
 			return nil, err
 		}
-		if !api.Matches(wanted, rev) {
-			return nil, realm.ErrConflict
-		}
-		next, said, err := change(maps.Clone(one))
-		if err != nil {
-			return nil, err
-		}
+		next := change(maps.Clone(one))
 		all := slices.Clone(d.of(who))
 		if next == nil {
 			answer = body
@@ -195,9 +197,7 @@ func (c Config) changeDevice(r *api.Request, needs realm.Role, change func(one d
 			return nil, err
 		}
 		all[at] = string(text)
-		if answer = said; said == nil {
-			answer, _, err = d.show(next, api.ResourceName(r))
-		}
+		answer, _, err = d.show(next, api.ResourceName(r))
 		return map[string][]string{string(d.kind): all}, err
 	})
 	if err != nil {
@@ -240,46 +240,41 @@ func (c Config) renameDevice(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return c.changeDevice(r, realm.Administrator, func(one device) (device, json.RawMessage, error) {
+	return c.changeDevice(r, realm.Administrator, func(one device) device {
 		one[d.name] = name
-		return one, nil, nil
+		return one
 	})
 }
 
 func (c Config) removeDevice(r *api.Request) error {
-	if err := fresh(r, realm.Support); err != nil {
+	if err := c.requireStrongestLogin(r, realm.Support); err != nil {
 		return err
 	}
-	return c.changeDevice(r, realm.Support, func(device) (device, json.RawMessage, error) { return nil, nil, nil })
+	return c.changeDevice(r, realm.Support, func(device) device { return nil })
 }
 
-// recoveryCodes gives a device new ones, which nobody is told again.
+// recoveryCodes replaces the account's recovery codes, whichever of its devices the request names. The
+// response is the only place where the new codes are shown.
 func (c Config) recoveryCodes(r *api.Request) error {
-	if err := fresh(r, realm.Administrator); err != nil {
+	if err := c.requireStrongestLogin(r, realm.Administrator); err != nil {
 		return err
 	}
-	if d, err := devicesAt(r.Path); err != nil || !d.kind.Recovers() {
+	d, err := devicesAt(r.Path)
+	if err != nil || !d.kind.Recovers() {
 		return cmp.Or(err, error(api.Error{Status: http.StatusNotImplemented, Message: "These devices have no recovery codes"}))
 	}
-	return c.changeDevice(r, realm.Administrator, func(one device) (device, json.RawMessage, error) {
-		text, err := amjson.Marshal(one)
-		if err != nil {
-			return nil, nil, err
+	var codes []string
+	err = c.edit(r, realm.Administrator, func(who identity.Identity) (changed map[string][]string, err error) {
+		if _, _, _, err := d.findRequested(r, who); err != nil {
+			return nil, err
 		}
-		var with factor.Device
-		if err := json.Unmarshal(text, &with); err != nil {
-			return nil, nil, err
-		}
-		codes, err := with.NewRecoveryCodes(c.Rand)
-		if err != nil {
-			return nil, nil, err
-		}
-		if one["recoveryCodes"], err = amjson.Marshal(with.RecoveryCodes); err != nil {
-			return nil, nil, err
-		}
-		answer, err := amjson.Marshal(wire.RecoveryCodes{Codes: codes})
-		return one, answer, err
+		codes, changed, err = factor.ReplaceRecoveryCodes(who, c.Rand)
+		return changed, err
 	})
+	if err != nil {
+		return err
+	}
+	return api.AnswerJSON(r, wire.RecoveryCodes{Codes: codes})
 }
 
 // checkOptOut tells whether the user does without such a device.
@@ -293,7 +288,7 @@ func (c Config) checkOptOut(r *api.Request) error {
 
 // optOut has a user do without such a device, or not.
 func (c Config) optOut(r *api.Request) error {
-	if err := fresh(r, realm.Administrator); err != nil {
+	if err := c.requireStrongestLogin(r, realm.Administrator); err != nil {
 		return err
 	}
 	d, err := devicesAt(r.Path)
@@ -326,7 +321,7 @@ func (c Config) optOut(r *api.Request) error {
 
 // resetDevices removes all devices of a kind.
 func (c Config) resetDevices(r *api.Request) error {
-	if err := fresh(r, realm.Administrator); err != nil {
+	if err := c.requireStrongestLogin(r, realm.Administrator); err != nil {
 		return err
 	}
 	d, err := devicesAt(r.Path)

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"maps"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/cts/session"
@@ -145,8 +145,7 @@ func (in *importer) store(ctx context.Context, line []byte) (created bool, err e
 const maxImportTries = 5
 
 // change gives a user what a line names. Lists of users are imported again and again: what
-// is as it was changes nothing, so that a running lock goes on. One who gets another
-// password is taken for somebody else of that name.
+// is as it was changes nothing, so that a running lock goes on. The account keeps its ID.
 func (in *importer) change(ctx context.Context, found identity.Identity, u wire.User) error {
 	edit, err := in.changesTo(ctx, in.r, found, u)
 	if err != nil {
@@ -160,20 +159,14 @@ func (in *importer) change(ctx context.Context, found identity.Identity, u wire.
 	}
 	edit.Attributes = maps.Clone(edit.Attributes)
 	maps.DeleteFunc(edit.Attributes, func(name string, values []string) bool {
-		return identity.TellsAccounts(name) || slices.Equal(values, found.Attributes[name])
+		return identity.IsSystemAttribute(name) || slices.Equal(values, found.Attributes[name])
 	})
-	if edit.Hash != "" {
-		somebody, err := identity.Identity{Attributes: edit.Attributes}.Made(rand.Reader, in.r.Now)
-		if err != nil {
-			return err
-		}
-		edit.Attributes = somebody.Attributes
-	}
 	if len(edit.Each()) == 0 && edit.Admin == nil {
 		return nil
 	}
 	edit.Seen, edit.At = found.Shown(in.r.Now), in.r.Now
-	if _, err := in.Store.UpdateIdentity(ctx, found.Realm, found.Name, edit); err != nil {
+	by := account.Actor{Cause: cause(in.r), Transaction: in.r.TransactionID(), Bulk: true}
+	if _, err := in.Editor.Apply(ctx, found.Realm, found.Name, account.Edit{Change: edit}, by); err != nil {
 		return err
 	}
 	switch {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/http/api"
@@ -39,7 +40,7 @@ func (c Config) edit(r *api.Request, needs realm.Role, change func(identity.Iden
 		if err != nil || len(attributes) == 0 {
 			return err
 		}
-		_, err = c.Store.UpdateIdentity(r.Context(), r.Realm, who.Name, identity.Matched{Seen: who.Shown(r.Now), At: r.Now, Attributes: attributes})
+		_, err = c.apply(r, who.Name, account.Edit{Change: identity.Matched{Seen: who.Shown(r.Now), At: r.Now, Attributes: attributes}})
 		if !errors.Is(err, realm.ErrConflict) {
 			return told(err, as)
 		}
@@ -60,7 +61,7 @@ func (c Config) read(r *api.Request) error {
 		}
 		return answerUser(r, seen(found, as), false, "")
 	}
-	found, err := c.Profiles.Lookup(r.Context(), r.Realm, name)
+	found, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}
@@ -131,7 +132,7 @@ func mayChange(r *api.Request, now identity.Identity, u wire.User, changed map[s
 			return api.InvalidAttribute(name, fmt.Sprintf("at most %d values of %d characters are possible", maxOwnValues, maxOwnValue))
 		}
 		if realm.Reaches(name) {
-			if err := fresh(r, realm.Administrator); err != nil {
+			if err := requireRecentLogin(r); err != nil {
 				return err
 			}
 		}

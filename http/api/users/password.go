@@ -1,11 +1,13 @@
 package users
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/realm"
@@ -48,10 +50,17 @@ func (c Config) changePassword(r *api.Request) error {
 	if err := identity.CheckNew(identity.Secret(next), name, r.Settings.Passwords); err != nil {
 		return err
 	}
+	own, err := callerSession(r)
+	if err != nil {
+		return err
+	}
 	if err := c.replace(r, name, identity.Secret(old), identity.Secret(next)); err != nil {
 		return err
 	}
-	token, err := c.renewed(r, name)
+	if r.KeepsSessions() {
+		return answerToken(r, "")
+	}
+	token, err := c.renewSession(r, own, name)
 	if err != nil {
 		return err
 	}
@@ -75,33 +84,18 @@ func (c Config) replace(r *api.Request, name string, old, next identity.Secret) 
 			return fmt.Errorf("number a guess: %w", err)
 		}
 	}
-	verdict, _, err := c.Profiles.ChangePassword(r.Context(), r.Realm, name, old, next, guess)
+	_, err := c.apply(r, name, account.Edit{Password: next, Current: &account.CurrentPassword{Password: old, Guess: guess}})
+	wrong, refused := errors.AsType[*account.PasswordError](err)
 	switch {
-	case err != nil:
+	case errors.Is(err, identity.ErrNotFound):
+		return errWrongPassword
+	case !refused:
 		return err
-	case verdict == identity.Match:
-		return nil
-	case verdict == identity.Locked, verdict == identity.Barred:
+	case wrong.Verdict == identity.Locked, wrong.Verdict == identity.Barred:
 		r.Writer.Header()[wire.ReasonHeader] = []string{string(node.AccountLocked)}
 		return errNoPassword
 	}
-	if guess.Policy.Enabled {
-		failed := identity.CountFailure{At: r.Now, Policy: guess.Policy, Journey: guess.Journey}
-		if _, err := c.Profiles.Update(r.Context(), r.Realm, name, failed); err != nil {
-			return err
-		}
-	}
 	return errWrongPassword
-}
-
-// renewed is what follows a new password: all that was begun with the old one ends, but
-// for the session in which it was changed. One that its holder keeps gets another token,
-// which replaces the cookie.
-func (c Config) renewed(r *api.Request, name string) (token session.TokenID, err error) {
-	if r.Settings.Passwords.KeepsSessions || r.Query.Get("keepSessions") == "true" {
-		return "", nil
-	}
-	return c.endOthers(r, name)
 }
 
 // logoutOthers ends all that lets a user in without a password, but for the session that asks.
@@ -113,23 +107,35 @@ func (c Config) logoutOthers(r *api.Request) error {
 	if name, err = api.UserCalled(r.Context(), c.Store, r.Realm, name); err != nil {
 		return err
 	}
-	token, err := c.endOthers(r, name)
+	own, err := callerSession(r)
+	if err != nil {
+		return err
+	}
+	by, err := r.Actor(name)
+	if err != nil {
+		return err
+	}
+	if err := c.Editor.RevokeAll(r.Acting(r.Context()), r.Realm, name, by); err != nil {
+		return err
+	}
+	token, err := c.renewSession(r, own, name)
 	if err != nil {
 		return err
 	}
 	return answerToken(r, token)
 }
 
-func (c Config) endOthers(r *api.Request, name string) (token session.TokenID, err error) {
-	var own session.Session
-	if r.By != api.ByOperator {
-		if own, err = r.Caller(); err != nil {
-			return "", err
-		}
+// callerSession returns the request's session, or the zero Session for the operator's token.
+func callerSession(r *api.Request) (session.Session, error) {
+	if r.By == api.ByOperator {
+		return session.Session{}, nil
 	}
-	if err := c.Sessions.EndAllOf(r.Acting(r.Context()), cause(r), r.Realm, name, own.ID); err != nil {
-		return "", err
-	}
+	return r.Caller()
+}
+
+// renewSession issues a new token for the caller's client-side session, if it has just ended with the
+// named user's others. It returns an empty token otherwise.
+func (c Config) renewSession(r *api.Request, own session.Session, name string) (token session.TokenID, err error) {
 	if !own.ClientSide || !api.IsOf(own, session.Principal{Realm: r.Realm, Username: name}) {
 		return "", nil
 	}

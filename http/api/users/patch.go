@@ -59,7 +59,7 @@ func (c Config) patch(r *api.Request) error {
 
 // patchedUser is what a patch changes of a user, as a client would send it.
 func patchedUser(patch []wire.PatchOperation, now identity.Identity) (u wire.User, err error) {
-	changed, err := patched(patch, func(attribute string) []string { return account(now).Values(attribute) })
+	changed, err := patched(patch, func(attribute string) []string { return filterable(now).Values(attribute) })
 	if err != nil {
 		return u, err
 	}

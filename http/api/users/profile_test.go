@@ -9,21 +9,17 @@ import (
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
+	"sojourn/http/api/users"
 )
 
 // directory is one that has the users of every realm.
-type directory map[string]identity.Identity
-
-func (directory) ChangePassword(context.Context, realm.Name, string, identity.Secret, identity.Secret, identity.Guess) (identity.Verdict, identity.Identity, error) {
-	return identity.Mismatch, identity.Identity{}, identity.ErrReadOnly
+type directory struct {
+	users.Store
+	entries map[string]identity.Identity
 }
 
-func (directory) Update(context.Context, realm.Name, string, identity.Change) (identity.Identity, error) {
-	return identity.Identity{}, identity.ErrReadOnly
-}
-
-func (d directory) Lookup(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
-	if found, ok := d[name]; ok {
+func (d directory) Identity(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
+	if found, ok := d.entries[name]; ok {
 		return found, nil
 	}
 	return identity.Identity{}, identity.ErrNotFound
@@ -55,10 +51,10 @@ func TestOwnProfile(t *testing.T) {
 		t.Errorf("by an administrator: %d", w.Code)
 	}
 	r = apitest.New(t, func(c *apitest.Config) {
-		c.Users.Profiles = directory{
+		c.Users.Store = directory{entries: map[string]identity.Identity{
 			"bjensen": {Name: "bjensen", InDirectory: true, Attributes: map[string][]string{"cn": {"B"}, "userPassword": {"secret"}}},
 			"dora":    {Name: "dora"},
-		}
+		}}
 	})
 	token, _ = r.Login("/alpha", "bjensen")
 	r.Want("in a directory", apitest.Asked{Method: "GET", Path: path + "bjensen", Cookie: token}, 200,

@@ -16,7 +16,7 @@ func (c Config) listProviders(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	who, err := c.Profiles.Lookup(r.Context(), r.Realm, name)
+	who, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func (c Config) listProviders(r *api.Request) error {
 
 // unlinkProvider has nobody at a provider be a user any more.
 func (c Config) unlinkProvider(r *api.Request) error {
-	if err := fresh(r, realm.Support); err != nil {
+	if err := c.requireStrongestLogin(r, realm.Support); err != nil {
 		return err
 	}
 	var gone *realm.IdentityProvider

@@ -63,7 +63,7 @@ func (c Config) query(r *api.Request) error {
 		for _, i := range some {
 			after = i.Name
 			i = seen(i, as) // nor does a filter tell what is hidden
-			if wanted.Fits(account(i)) {
+			if wanted.Fits(filterable(i)) {
 				found = append(found, i)
 			}
 			if len(found) == size {
@@ -82,11 +82,11 @@ func (c Config) query(r *api.Request) error {
 
 func isUserName(field string) bool { return field == "_id" || field == "username" || field == "uid" }
 
-// account is a user as filters see one.
-type account identity.Identity
+// filterable is a user as filters see one.
+type filterable identity.Identity
 
 // Values implements filter.Record.
-func (a account) Values(field string) []string {
+func (a filterable) Values(field string) []string {
 	switch {
 	case isUserName(field):
 		return []string{a.Name, identity.Key(a.Name), identity.Key(identity.Unmarked(a.Name))}
@@ -99,4 +99,4 @@ func (a account) Values(field string) []string {
 }
 
 // Has implements filter.Record.
-func (a account) Has(field string) bool { return len(a.Values(field))+len(a.Attributes[field]) > 0 }
+func (a filterable) Has(field string) bool { return len(a.Values(field))+len(a.Attributes[field]) > 0 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/actors/account"
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
@@ -74,7 +75,7 @@ func (c Config) help(r *api.Request, name string, u wire.User, p realm.Precondit
 		if u.Password != "" {
 			// A directory may take the password and not this, and then it would last.
 			reset := identity.Matched{Seen: found.Shown(r.Now), At: r.Now, Attributes: u.Attributes}
-			if found, err = c.Store.UpdateIdentity(r.Context(), r.Realm, found.Name, reset); errors.Is(err, realm.ErrConflict) {
+			if found, err = c.apply(r, found.Name, account.Edit{Change: reset}); errors.Is(err, realm.ErrConflict) {
 				continue
 			}
 			if err != nil {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/url"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/cts/session"
@@ -33,11 +34,7 @@ type Store interface {
 	// PutIdentity stores a user as a whole and tells whether it was new. With
 	// createOnly one that exists stays as it is.
 	PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) (bool, error)
-	UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error)
 	DeleteIdentity(ctx context.Context, r realm.Name, name string) error
-	// SetPassword gives a user of a directory another password. Where users are kept
-	// here it does nothing, and has not handled it: the hash is a change like others.
-	SetPassword(ctx context.Context, r realm.Name, name string, password identity.Secret) (handled bool, err error)
 	// Has reports whether a hash is the one of a user, or that by which the user was
 	// imported: lists are imported again and again, and passwords changed here stay.
 	Has(who identity.Identity, h identity.Hash) bool
@@ -46,18 +43,14 @@ type Store interface {
 	Hash(ctx context.Context, password identity.Secret) (identity.Hash, error)
 }
 
-// Profiles are the users of all realms, also of those whose users stand in a
-// directory: part of identity.Repository.
-type Profiles interface {
-	Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error)
-	Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error)
+// Editor changes existing users: see account.Editor.
+type Editor interface {
+	Apply(ctx context.Context, r realm.Name, name string, edit account.Edit, by account.Actor) (identity.Identity, error)
+	RevokeAll(ctx context.Context, r realm.Name, name string, by account.Actor) error
 }
 
 // Sessions ends what lets users in without a password: sessions, and persistent cookies.
 type Sessions interface {
-	// EndAllOf ends all of a user but one session. Who logs in afterwards stays.
-	EndAllOf(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error
 	// Close ends all of a user who may not log in any more, Expel those of users whose
 	// accounts are gone.
 	Close(ctx context.Context, why session.Cause, r realm.Name, username string) error
@@ -70,7 +63,7 @@ type Sessions interface {
 // Config is what the users need. Every field is required.
 type Config struct {
 	Store    Store
-	Profiles Profiles
+	Editor   Editor
 	Sessions Sessions
 	Grants   Grants
 	// Client finds an application; realm.ErrNoClient is certain absence.
@@ -86,7 +79,7 @@ type Config struct {
 
 // Mount serves users (am-contract section 4.2).
 func (c Config) Mount() (api.Table, error) {
-	if c.Store == nil || c.Profiles == nil || c.Sessions == nil || c.Grants == nil || c.Client == nil || c.Rand == nil || c.Stream == nil || c.Exported == nil {
+	if c.Store == nil || c.Editor == nil || c.Sessions == nil || c.Grants == nil || c.Client == nil || c.Rand == nil || c.Stream == nil || c.Exported == nil {
 		return api.Table{}, errors.New("users: every field is required")
 	}
 	return api.Table{

@@ -19,6 +19,9 @@ func (b *builder) name(f Field, c callback.Callback) {
 		b.show(f.oneTime(prompt))
 		return
 	}
+	if !b.given.named { // the previous page had a one-time code in this position
+		f.Value = preset(c)
+	}
 	f.Value = cmp.Or(f.Value, b.given.Name(), b.given.hint)
 	if b.Passkey != "" {
 		f.Complete += " webauthn"

@@ -121,6 +121,9 @@ type Texts struct {
 	LastTries       Notice `json:"lastTries"` // {n}
 	LockedFor       Notice `json:"lockedFor"` // {n}
 	Locked          Notice `json:"locked"`
+	TooManyCodes    Notice `json:"tooManyCodes"`
+	Revoked         Notice `json:"revoked"`
+	MFARequired     Notice `json:"mfaRequired"`
 	NoPasskey       Notice `json:"noPasskey"`
 	NoApproval      Notice `json:"noApproval"`
 	NoProvider      Notice `json:"noProvider"`

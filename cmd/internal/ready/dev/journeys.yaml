@@ -1,7 +1,7 @@
 # What "serve --dev" has beside the ready journeys.
 journeys:
   Login:
-    description: Name and password on one page, and a code of the authenticator app from who has one.
+    description: Asks for the name and password on one page, then for a second factor if the user has one.
     categories: [Demonstration]
     nodes:
       Sign in:
@@ -17,10 +17,15 @@ journeys:
       Code:
         type: OathTokenVerifierNode
         isRecoveryCodeAllowed: true
-        then: {recoveryCodeOutcome: Recovery code, failureOutcome: failure, else: success}
+        then: {recoveryCodeOutcome: Recovery code, failureOutcome: Try again, else: success}
       Recovery code:
         type: RecoveryCodeCollectorDecisionNode
-        then: {true: success, false: failure}
+        then: {true: success, false: Try again}
+      Try again:
+        type: RetryLimitDecisionNode
+        retryLimit: 4
+        incrementUserAttributeOnFailure: false
+        then: {Retry: Code, Reject: failure}
 
   Retry:
     description: As Login, but a wrong password may be corrected twice.

@@ -1,7 +1,7 @@
-# Sign in with name and password, and a code of an app from who has one: what a new server has
+# Sign in with a name and password, and a second factor if the user has one: the default journey
 journeys:
   Login:
-    description: Name and password on one page, and a code of the authenticator app from who has one.
+    description: Asks for the name and password on one page, then for a second factor if the user has one.
     nodes:
       Sign in:
         type: PageNode
@@ -17,10 +17,15 @@ journeys:
       Check:
         type: IdentityStoreDecisionNode
         then: {TRUE: Code, else: failure}
-      Code:
+      Code: # the server asks users without an authenticator app for their passkey or phone
         type: OathTokenVerifierNode
         isRecoveryCodeAllowed: true
-        then: {recoveryCodeOutcome: Recovery code, failureOutcome: failure, else: success}
+        then: {recoveryCodeOutcome: Recovery code, failureOutcome: Try again, else: success}
       Recovery code:
         type: RecoveryCodeCollectorDecisionNode
-        then: {true: success, false: failure}
+        then: {true: success, false: Try again}
+      Try again:
+        type: RetryLimitDecisionNode
+        retryLimit: 4
+        incrementUserAttributeOnFailure: false
+        then: {Retry: Code, Reject: failure}

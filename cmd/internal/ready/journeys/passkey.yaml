@@ -15,9 +15,32 @@ journeys:
         userVerificationRequirement: REQUIRED
         then: {success: success, else: Name and password}
       Name and password:
-        type: InnerTreeEvaluatorNode
-        tree: NameAndPassword
-        then: {true: App, false: failure}
+        type: PageNode
+        pageHeader:
+          en: Sign in
+          de: Anmelden
+          fr: Se connecter
+          es: Iniciar sesión
+          ar: تسجيل الدخول
+        pageDescription:
+          en: If you do not have your passkey, enter your password. You can then use a recovery code.
+          de: Wenn Sie Ihren Passkey nicht haben, geben Sie Ihr Passwort ein. Danach können Sie einen Wiederherstellungscode verwenden.
+          fr: Si vous n’avez pas votre clé d’accès, saisissez votre mot de passe. Vous pourrez ensuite utiliser un code de récupération.
+          es: Si no tiene su llave de acceso, escriba su contraseña. Después podrá usar un código de recuperación.
+          ar: إن لم يكن معك مفتاح المرور فأدخل كلمة المرور. يمكنك بعد ذلك استخدام رمز استرداد.
+        nodes: [UsernameCollectorNode, PasswordCollectorNode]
+        then: Find by address
+      Find by address:
+        type: IdentifyExistingUserNode
+        identityAttribute: mail
+        then: {else: Check}
+      Check:
+        type: IdentityStoreDecisionNode
+        then: {TRUE: App, else: Try again}
+      Try again:
+        type: RetryLimitDecisionNode
+        incrementUserAttributeOnFailure: false
+        then: {Retry: Name and password, Reject: failure}
       App:
         type: InnerTreeEvaluatorNode
         tree: AppCode

@@ -1,0 +1,13 @@
+// Package account is the security model of a user account. Journeys, the REST API and the OpenID
+// provider all use it, so that no login path is weaker than another.
+//
+//   - Methods records how a user authenticated, and when.
+//   - Check compares those methods with the account's authenticators and a Requirement.
+//   - Diff lists the security-relevant changes between two states of an account.
+//   - Editor is the only way to change an existing account. It authorizes the change, writes the
+//     revocation marker with it, ends sessions, and reports the change for the audit log and for
+//     security notifications.
+//
+// The package has no clock, goroutine or I/O of its own. docs/account-security.md describes the rules
+// for operators.
+package account

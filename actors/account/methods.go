@@ -1,0 +1,168 @@
+package account
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Method is a way in which a user can authenticate.
+type Method int
+
+// The authentication methods.
+const (
+	Password Method = iota
+	EmailLink
+	EmailCode
+	SMSCode
+	IdentityProvider
+	SecurityQuestions
+	// DeviceKey is the key of a bound mobile app or of an IoT device.
+	DeviceKey
+	RememberMe
+	// Unrecorded stands for the login behind a remember-me cookie of release 0.3.0 or earlier, which
+	// did not record its methods.
+	Unrecorded
+	TOTP
+	Push
+	// SecurityKey is WebAuthn without user verification. Passkey is WebAuthn with it, which makes two factors.
+	SecurityKey
+	Passkey
+	RecoveryCode
+
+	methodCount
+)
+
+// methodTable holds each method's stored name, and its value in the amr claim. The values are those of
+// RFC 8176, except for "email" and "fed", which other providers use and the RFC lacks.
+var methodTable = [methodCount]struct{ name, amr string }{ //nolint:gochecknoglobals // never changed
+	Password:          {"password", "pwd"},
+	EmailLink:         {"emailLink", "email"},
+	EmailCode:         {"emailCode", "email"},
+	SMSCode:           {"smsCode", "sms"},
+	IdentityProvider:  {"provider", "fed"},
+	SecurityQuestions: {"questions", "kba"},
+	DeviceKey:         {"deviceKey", "swk"},
+	RememberMe:        {"rememberMe", ""},
+	Unrecorded:        {"unrecorded", ""},
+	TOTP:              {"totp", "otp"},
+	Push:              {"push", "swk"},
+	SecurityKey:       {"securityKey", "hwk"},
+	Passkey:           {"passkey", "hwk"},
+	RecoveryCode:      {"recoveryCode", "otp"},
+}
+
+// String returns the method's stored name.
+func (m Method) String() string { return methodTable[m].name }
+
+// ParseMethod returns the method with a stored name.
+func ParseMethod(name string) (Method, bool) {
+	for m := range methodCount {
+		if methodTable[m].name == name {
+			return m, true
+		}
+	}
+	return 0, false
+}
+
+// Methods records which authentication methods were used, and when each was last used. It is a
+// comparable value. The zero value records none.
+type Methods struct {
+	at [methodCount]int64 // Unix seconds; zero if unused
+}
+
+// longAgo is the time of a method that must never count as recent.
+const longAgo = 1
+
+// With returns the methods plus one that was used at a time.
+func (ms Methods) With(m Method, at time.Time) Methods {
+	ms.at[m] = max(ms.at[m], at.Unix(), longAgo)
+	return ms
+}
+
+// Merge returns the methods of both, each with its later time.
+func (ms Methods) Merge(other Methods) Methods {
+	for m, at := range other.at {
+		ms.at[m] = max(ms.at[m], at)
+	}
+	return ms
+}
+
+// WithoutTimes returns the same methods, none of which counts as recent.
+func (ms Methods) WithoutTimes() Methods {
+	for m, at := range ms.at {
+		ms.at[m] = min(at, longAgo)
+	}
+	return ms
+}
+
+// IsZero reports whether no method was used.
+func (ms Methods) IsZero() bool { return ms == Methods{} }
+
+// Has reports whether any of the given methods was used.
+func (ms Methods) Has(wanted ...Method) bool { return ms.usedAfter(time.Time{}, wanted...) }
+
+func (ms Methods) usedAfter(t time.Time, wanted ...Method) bool {
+	return slices.ContainsFunc(wanted, func(m Method) bool { return ms.at[m] != 0 && time.Unix(ms.at[m], 0).After(t) })
+}
+
+// AMR returns the values of the amr claim (RFC 8176), sorted. It includes "mfa" only for methods that
+// satisfy an MFA policy.
+func (ms Methods) AMR() []string {
+	var values []string
+	for m, at := range ms.at {
+		if amr := methodTable[m].amr; at != 0 && amr != "" {
+			values = append(values, amr)
+		}
+	}
+	if ms.Has(Passkey) || ms.hasFirstFactor() && ms.Has(TOTP, Push, SecurityKey, RecoveryCode) {
+		values = append(values, "mfa")
+	}
+	slices.Sort(values)
+	return slices.Compact(values)
+}
+
+// hasFirstFactor reports whether the user proved something other than possession of a device.
+func (ms Methods) hasFirstFactor() bool {
+	return ms.Has(Password, EmailLink, EmailCode, SMSCode, IdentityProvider, SecurityQuestions, RememberMe, Passkey)
+}
+
+// String returns the form that sessions, cookies and waiting journeys store, such as
+// "password=1766722628 totp=1766722640".
+func (ms Methods) String() string {
+	b := make([]byte, 0, 64)
+	for m, at := range ms.at {
+		if at == 0 {
+			continue
+		}
+		if len(b) > 0 {
+			b = append(b, ' ')
+		}
+		b = strconv.AppendInt(append(append(b, methodTable[m].name...), '='), at, 10)
+	}
+	return string(b)
+}
+
+// ParseMethods reads what String returns. It skips entries that it does not know, which a later
+// release may have written: fewer methods never grant more access.
+func ParseMethods(text string) Methods {
+	var ms Methods
+	for entry := range strings.FieldsSeq(text) {
+		name, seconds, _ := strings.Cut(entry, "=")
+		m, known := ParseMethod(name)
+		if at, err := strconv.ParseInt(seconds, 10, 64); known && err == nil && at > 0 {
+			ms.at[m] = at
+		}
+	}
+	return ms
+}
+
+// MarshalText implements encoding.TextMarshaler.
+func (ms Methods) MarshalText() ([]byte, error) { return []byte(ms.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (ms *Methods) UnmarshalText(text []byte) error {
+	*ms = ParseMethods(string(text))
+	return nil
+}

@@ -1,0 +1,165 @@
+package journey
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+	"time"
+
+	"sojourn/actors/account"
+	"sojourn/actors/identity"
+	"sojourn/actors/node"
+	"sojourn/cts/session"
+	"sojourn/internal/octets"
+)
+
+// Login is what a journey has established about its user: how the user authenticated, and the state of
+// the account at that time. Nodes and scripts cannot change it.
+type Login struct {
+	// User is the identity.Key of the user whom the next four fields describe; empty for nobody.
+	User    string          `json:"user,omitempty"`
+	Methods account.Methods `json:"methods,omitzero"`
+	// Seen is the account's revocation marker when the journey began to rely on the account. If the
+	// account was not read then, it is that time or an earlier one.
+	Seen time.Time `json:"seen,omitzero"`
+	// ID and Email are the account's ID and a digest of its addresses, empty if not known. Email detects
+	// a change that moves no marker, because it was made directly in an LDAP directory.
+	ID    string `json:"id,omitempty"`
+	Email string `json:"email,omitempty"`
+	// Counted is true once a wrong guess was counted, so that the Failure node does not count it again.
+	Counted bool `json:"counted,omitempty"`
+	// StepUpOnly is true if the journey's own nodes are skipped: it only adds a factor to a session.
+	StepUpOnly bool `json:"stepUpOnly,omitempty"`
+}
+
+func (l *Login) pass(f *octets.Form) {
+	methods, seen := l.Methods.String(), !l.Seen.IsZero()
+	f.Pass(&l.User, &methods, &l.ID, &l.Email)
+	if f.PassFlags(&seen, &l.Counted, &l.StepUpOnly); seen {
+		f.Pass(&l.Seen)
+	}
+	l.Methods = account.ParseMethods(methods)
+}
+
+// Mark identifies the journey in stored records, which must not contain its ID.
+func (id ID) Mark() identity.Mark {
+	sum := sha256.Sum256(append([]byte("sojourn journey\x00"), id[:]...))
+	return identity.Mark(sum[:16])
+}
+
+// errRevoked ends a login that began before its account's latest revocation.
+var errRevoked = node.Refusal{ //nolint:gochecknoglobals // an error value
+	Reason: node.Revoked,
+	Text:   "the login was revoked: since it began, the password or email address changed, the account was disabled, or all sessions were ended",
+}
+
+// bind makes the login about an account in its present state, with no methods.
+func (l *Login) bind(who identity.Identity) {
+	l.User, l.Methods = identity.Key(who.Name), account.Methods{}
+	l.Seen, l.ID, l.Email = who.Revocation().Logins, who.Account(), emailDigest(who)
+}
+
+// bindByTime makes the login about an account whose state at a time is not known, with no methods.
+func (l *Login) bindByTime(name string, at time.Time) {
+	l.User, l.Methods = identity.Key(name), account.Methods{}
+	l.Seen, l.ID, l.Email = at, "", ""
+}
+
+func emailDigest(who identity.Identity) string {
+	addresses := who.Attributes[identity.AttributeEmail]
+	if len(addresses) == 0 {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(strings.Join(addresses, "\x00")))
+	return hex.EncodeToString(sum[:8])
+}
+
+// loginOf returns the login as far as it concerns an account. The journey has shown nothing about any
+// other account than its user's, and is as old as its start.
+func (s *State) loginOf(name string) Login {
+	l := s.Login
+	if identity.Key(name) != l.User {
+		l.bindByTime(name, s.Started)
+	}
+	return l
+}
+
+// RevokedBy reports whether a revocation marker of the named user revokes the journey.
+func (s *State) RevokedBy(id ID, name string, marker identity.Revocation) bool {
+	seen := s.loginOf(name).Seen
+	return marker.Logins.After(seen) && marker.RevokesLogin(id.Mark(), seen)
+}
+
+// revoked reports whether an account, as stored now, revokes the journey.
+func (s *State) revoked(id ID, who identity.Identity) bool {
+	l, marker := s.loginOf(who.Name), who.Revocation()
+	replaced := l.ID != "" && l.ID != who.Account()
+	emailChanged := l.Email != "" && l.Email != emailDigest(who) && marker.By != id.Mark()
+	return replaced || emailChanged || s.RevokedBy(id, who.Name, marker)
+}
+
+// observe is called for each account that an effect returns.
+func (r *run) observe(who identity.Identity) {
+	l := &r.s.Login
+	switch {
+	case identity.Key(who.Name) == l.User:
+		// A login that has shown nothing may continue: its user may yet enter the new password.
+		if !l.Methods.IsZero() && r.s.revoked(r.env.Journey, who) {
+			r.halt = errRevoked
+		}
+	case !l.Methods.IsZero():
+	case identity.Same(who.Name, r.earlierUser):
+		// An earlier step named this user without reading the account, or ran on release 0.3.0. It may
+		// have authenticated the user in a way that is not recorded.
+		l.bindByTime(who.Name, r.s.Started)
+	default:
+		l.bind(who)
+	}
+}
+
+// recordVerification takes what the running node has reported with node.Context.Verified.
+func (r *run) recordVerification() {
+	v := r.context.Verification
+	if v.User == "" {
+		return
+	}
+	r.context.Verification = node.Verification{}
+	l := &r.s.Login
+	other := identity.Key(v.User) != l.User
+	read := r.known != nil && identity.Same(r.known.Identity.Name, v.User)
+	switch {
+	case !other && (!l.Methods.IsZero() || !v.Methods.Has(account.Password)):
+	case read: // a first password is verified against the present account, whatever was revoked before
+		l.bind(r.known.Identity)
+	default:
+		l.bindByTime(v.User, r.env.Now)
+	}
+	l.Methods = l.Methods.Merge(v.Methods)
+	if read && r.s.revoked(r.env.Journey, r.known.Identity) {
+		r.halt = errRevoked
+	}
+	if !v.Methods.Has(account.RememberMe) {
+		r.proved()
+	}
+}
+
+// sessionMethods returns the methods of the request's session, if it belongs to the named user.
+func sessionMethods(request *node.Request, name string) account.Methods {
+	if !hasSession(request, name) {
+		return account.Methods{}
+	}
+	return account.ParseMethods(request.Session[session.PropertyMethods])
+}
+
+func hasSession(request *node.Request, name string) bool {
+	return request.Session != nil && identity.Same(request.Session[node.PropertyUser], name)
+}
+
+// proof returns what the journey and the request's session together have shown about a user.
+func (s *State) proof(env Env, name string) account.Proof {
+	p := account.Proof{Methods: s.loginOf(name).Methods.Merge(sessionMethods(env.Request, name)), At: env.Now}
+	if at := s.Ending.Properties[session.PropertyProved]; at != "" { // the journey relies on a session or cookie
+		p.At, _ = time.Parse(time.RFC3339, at)
+	}
+	return p
+}

@@ -1,0 +1,36 @@
+package tree
+
+import (
+	"encoding/json"
+
+	"github.com/google/uuid"
+)
+
+// DerivedID returns the ID of a node in a journey that is written in YAML. It depends only on the names
+// of the journey and the node, so it is the same in every installation.
+func DerivedID(journey string, names ...string) NodeID {
+	text, err := json.Marshal(append([]string{journey}, names...)) // no two lists give the same text
+	if err != nil {
+		panic(err) // strings always encode
+	}
+	return NodeID(uuid.NewSHA1(uuid.NameSpaceURL, append([]byte("sojourn:journey:"), text...)).String())
+}
+
+// BuiltIn reports whether the tree is one of Sojourn's built-in journeys, of any release and edited or
+// not: it has a built-in name and was written in YAML. Journeys that AM exports have random IDs.
+func (t *Tree) BuiltIn() bool {
+	switch t.Name {
+	case "AddAuthenticatorApp", "AddPasskey", "AddPhone", "AddProvider", "AuthenticatorApp", "ForgottenUsername", "Login", "MailCode",
+		"Passkey", "Provider", "ProviderRegistration", "Push", "Registration", "RememberMe", "ResetPassword", "StepUp", "UpdateMail", "UpdatePassword":
+		return t.Entry == DerivedID(t.Name, t.Nodes[t.Entry].DisplayName)
+	}
+	return false
+}
+
+// ManagesAccount reports whether the tree is for users who are signed in: the account page links to
+// it and the login page does not, or it is the built-in UpdatePassword, which has no link.
+func (t *Tree) ManagesAccount() bool {
+	var ui map[string]json.RawMessage
+	_ = json.Unmarshal(t.Extra[attrUI], &ui) // most trees have none
+	return ui["accountLink"] != nil && ui["loginLink"] == nil || t.Name == "UpdatePassword" && t.BuiltIn()
+}
