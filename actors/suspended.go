@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -84,9 +83,8 @@ func tokenOf(id journey.SuspendedID) token.ID {
 
 // proof is the cookie by which a browser shows that a journey was suspended in it.
 func (s suspending) proof(id journey.SuspendedID) node.Cookie {
-	at := tokenOf(id)
 	return node.Cookie{
-		Name: "sojourn-resume-" + hex.EncodeToString(at[:4]), Value: s.mark("cookie", []byte(id)),
+		Name: id.CookieName(), Value: s.mark("cookie", []byte(id)),
 		SameSite: "lax", HTTPOnly: true,
 	}
 }

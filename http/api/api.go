@@ -16,6 +16,7 @@ import (
 
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
+	"sojourn/cts/clientside"
 	"sojourn/cts/session"
 	"sojourn/internal/telemetry"
 )
@@ -58,6 +59,12 @@ type Config struct {
 	OperatorToken OperatorToken
 	// OtherOperatorToken opens as much, while the cluster secret is being changed.
 	OtherOperatorToken OperatorToken
+	// OpenToken decrypts remember-me cookies, to find their realm. If it is nil, journeys see
+	// none of them.
+	OpenToken func(p clientside.Purpose, text string) (clientside.Content, error)
+	// OAuthTokenRealm returns the realm of a valid access token or refresh token, and the empty
+	// name for any other text. It is nil if no such tokens are issued.
+	OAuthTokenRealm func(ctx context.Context, text string) (realm.Name, error)
 	// Process are the settings that all realms share, as the configuration of this
 	// process has them: those of a request outside all realms.
 	Process realm.Deployment

@@ -2,8 +2,6 @@ package api
 
 import (
 	"iter"
-	"maps"
-	"net/http"
 	"net/textproto"
 	"slices"
 	"strings"
@@ -141,19 +139,6 @@ func (r *Request) PersistentCookies() []string {
 
 // Remembered reports whether there are PersistentCookies.
 func (r *Request) Remembered() bool { return len(r.PersistentCookies()) > 0 }
-
-// Unremembered is the request's header without PersistentCookies.
-func (r *Request) Unremembered() http.Header {
-	var others []string
-	for pair := range r.pairs() {
-		if _, _, persists := persistent(pair); !persists {
-			others = append(others, pair)
-		}
-	}
-	header := maps.Clone(r.HTTP.Header)
-	header["Cookie"] = []string{strings.Join(others, "; ")}
-	return header
-}
 
 // persistent are the names of such cookies, each once, and their texts.
 func (r *Request) persistent() (names, texts []string) {

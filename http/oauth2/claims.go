@@ -72,9 +72,11 @@ func visible(r *api.Request) (headers http.Header, parameters map[string][]strin
 		headers.Del(name) // the third has a session's token
 	}
 	sent, err := sentWith(r)
-	return headers, sent.All(func(name string) bool {
+	parameters = sent.All(func(name string) bool {
 		return slices.Contains([]string{"access_token", "client_assertion", "client_secret", "code", "code_verifier", paramHint, "password", "refresh_token"}, name)
-	}), err
+	})
+	headers, parameters = r.FilterForRealm(headers, parameters, api.FilterOptions{})
+	return headers, parameters, err
 }
 
 // givenIn are the properties of the session in which a grant was given.

@@ -86,6 +86,9 @@ const answerPause = 30 * time.Second
 // Post has the browser post fields to an address of a client's: by itself where there is script.
 func (p *Pages) Post(r *api.Request, to string, fields url.Values) {
 	v := p.view(r)
+	if v.refusePostToSelf(to) {
+		return
+	}
 	v.Title, v.Sub = v.Say.SignedInAs, v.Say.OnYourWay
 	if fields.Has("error") {
 		v.Title, v.Sub = v.Say.Moment, ""

@@ -47,6 +47,8 @@ type gallery struct {
 	locales []string
 	// links are the journeys that pages link to.
 	links *realm.TreeLinks
+	// postTo, if set, makes every journey start with a POST redirect to this URL.
+	postTo string
 }
 
 func newGallery(t testing.TB, edit ...func(*apitest.Config)) *gallery {
@@ -104,6 +106,9 @@ func (g *gallery) Start(_ context.Context, r journey.StartRequest) (journey.Repl
 	s, ok := scenes()[tree]
 	if !ok {
 		return journey.Reply{}, journey.ErrNoTree
+	}
+	if g.postTo != "" {
+		s.callbacks = []callback.Callback{of(callback.Redirect, nil, out("redirectUrl", g.postTo), out("redirectMethod", "POST"))}
 	}
 	now := time.Now()
 	return journey.Reply{

@@ -51,7 +51,7 @@ func (p *Pages) login(v *view) {
 		return
 	}
 	switch {
-	case strings.Contains(v.r.HTTP.Header.Get("Cookie"), returnCookie) && p.comesBack(v, v.r.HTTP.URL.Query()):
+	case strings.Contains(v.r.HTTP.Header.Get("Cookie"), wire.ReturnCookiePrefix) && p.comesBack(v, v.r.HTTP.URL.Query()):
 		return
 	case v.r.Query.Get("arg") == "newsession" && p.foreignLink(v.r):
 		v.redirect(v.Base + "/XUI/logout?" + url.Values{"goto": {v.address("arg")}, paramAsk: {"1"}}.Encode())
@@ -182,6 +182,9 @@ func (p *Pages) question(v *view, s *wire.Step, a *alert, given form.Answers) {
 			return
 		}
 	}
+	if f.Redirect != nil && f.Redirect.Post && v.refusePostToSelf(f.Redirect.URL) {
+		return
+	}
 	v.Title = v.Say.SignIn
 	if v.r.Query.Get("ForceAuth") == "true" || v.r.Query.Get("authIndexType") == "composite_advice" {
 		v.Title = v.Say.Again
@@ -198,7 +201,10 @@ func (p *Pages) question(v *view, s *wire.Step, a *alert, given form.Answers) {
 	if !f.Names {
 		v.Named = given.Name()
 		if v.Who = v.Named; v.Who == "" && f.Password {
-			v.Who = p.who(v).Username
+			// A realm's custom CSS can read the field that holds this name.
+			if info := p.who(v); info.Realm == string(v.r.Realm) {
+				v.Who = info.Username
+			}
 		}
 	}
 	to := v.host()

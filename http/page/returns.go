@@ -17,9 +17,6 @@ import (
 // login page. The page has to know the authId then: a cookie keeps it, one for each
 // journey, so that two tabs do not meet.
 
-// returnCookie begins the names of these cookies.
-const returnCookie = "reentry-"
-
 // maxReturn bounds such a cookie, in bytes: browsers drop larger ones. Only journeys that
 // their clients carry come near.
 const maxReturn = 3800
@@ -31,7 +28,7 @@ const returnTime = 10 * 60
 func returnsTo(query url.Values) string {
 	state := query.Get("state") + query.Get("RelayState")
 	sum := sha256.Sum256([]byte(state))
-	return returnCookie + base64.RawURLEncoding.EncodeToString(sum[:9])
+	return wire.ReturnCookiePrefix + base64.RawURLEncoding.EncodeToString(sum[:9])
 }
 
 // remember keeps the authId of a journey whose visitor goes elsewhere, and its address.

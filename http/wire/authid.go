@@ -240,3 +240,7 @@ func foreign(text string) error {
 	}
 	return ErrSignature
 }
+
+// ReturnCookiePrefix starts the names of the cookies in which the login page stores an authId
+// while the user is at an identity provider.
+const ReturnCookiePrefix = "reentry-"

@@ -160,6 +160,8 @@ func (d *Daemon) makeAPI(
 			User:               profiles.Lookup,
 			OperatorToken:      operators[0],
 			OtherOperatorToken: operators[1],
+			OpenToken:          d.keys.Codec().Open,
+			OAuthTokenRealm:    d.findOAuthTokenRealm,
 			Process:            shared,
 			Origins:            c.HTTP.Origins,
 			MaxBody:            int(c.Limits.Body),

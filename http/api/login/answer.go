@@ -144,7 +144,8 @@ func setCookies(r *api.Request, wanted []node.Cookie) {
 	set := r.Writer.Header()["Set-Cookie"]
 	for _, w := range wanted {
 		err := w.Check()
-		if own := strings.EqualFold(w.Name, ours.Name) || strings.EqualFold(w.Name, ours.LBName); err != nil || own {
+		own := strings.EqualFold(w.Name, ours.Name) || strings.EqualFold(w.Name, ours.LBName) || strings.HasPrefix(w.Name, wire.ReturnCookiePrefix)
+		if err != nil || own {
 			r.Logger().Warn("a cookie of a tree is not set", "cookie", w.Name, "reserved", own, "err", err)
 			continue
 		}

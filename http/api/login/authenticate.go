@@ -87,7 +87,7 @@ func (h *handler) start(r *api.Request, answers []callback.Answer) error {
 		Transaction: authorises,
 		IndexType:   wanted.kind,
 		IndexValue:  wanted.value,
-		Request:     nodeRequest(r, current),
+		Request:     nodeRequest(r, current, api.FilterOptions{Session: token}),
 		Session:     current,
 		NoSession:   r.Query.Get("noSession") == "true",
 		ForceAuth:   wanted.force || r.Query.Get("ForceAuth") == "true",
@@ -109,7 +109,8 @@ func (h *handler) resumeSuspended(r *api.Request, id journey.SuspendedID) error 
 		return err
 	}
 	reply, err := h.Journeys.ResumeSuspended(r.Context(), journey.ResumeSuspendedRequest{
-		Realm: r.Realm, ID: id, Request: nodeRequest(r, current), Session: current,
+		Realm: r.Realm, ID: id, Session: current,
+		Request: nodeRequest(r, current, api.FilterOptions{Session: token, ResumeCookie: id.CookieName()}),
 	})
 	if err != nil {
 		return err
@@ -164,7 +165,7 @@ func (h *handler) resume(r *api.Request, in wire.Continuation) error {
 	reply, err := h.Journeys.Resume(r.Context(), journey.ResumeRequest{
 		Ref:     ref,
 		Answers: in.Answers,
-		Request: nodeRequest(r, current),
+		Request: nodeRequest(r, current, api.FilterOptions{Session: token}),
 		Session: current,
 	})
 	if err != nil {
@@ -200,24 +201,20 @@ func currentSession(r *api.Request) (*session.Session, session.TokenID, error) {
 	return &found, token, nil
 }
 
-// nodeRequest is what nodes may know of the request.
-func nodeRequest(r *api.Request, current *session.Session) node.Request {
+// nodeRequest returns what nodes may know of the request. It is their only source of headers,
+// cookies and parameters, and has no credentials of other realms.
+func nodeRequest(r *api.Request, current *session.Session, filter api.FilterOptions) node.Request {
 	r.HTTP.Header[node.TransactionHeader] = []string{r.TransactionID()}
-	told := node.Request{
-		Locales:    r.Locales(),
-		Parameters: parameters(r),
-		Headers:    r.HTTP.Header,
-		ClientIP:   r.ClientIP(),
-	}
+	// With ForceAuth a signed-in user must authenticate again, which a remember-me cookie does not do.
+	filter.HidePersistentCookies = current != nil && r.Query.Get("ForceAuth") == "true"
+	told := node.Request{Locales: r.Locales(), ClientIP: r.ClientIP()}
+	told.Headers, told.Parameters = r.FilterForRealm(r.HTTP.Header, parameters(r), filter)
 	// The realm's language comes last. AM's default is what every text falls back to anyway.
 	if own := r.Settings.Locale; own != "en_US" {
 		told.Locales = append(told.Locales, own)
 	}
 	if current != nil {
 		told.Session = current.AllProperties()
-		if r.Query.Get("ForceAuth") == "true" { // who is signed in wants to show who they are, which such a cookie does not
-			told.Headers = r.Unremembered()
-		}
 	}
 	return told
 }

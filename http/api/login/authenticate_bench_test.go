@@ -22,7 +22,7 @@ func (d *discard) Header() http.Header         { return d.header }
 func (d *discard) WriteHeader(status int)      { d.status = status }
 func (d *discard) Write(b []byte) (int, error) { d.bytes += len(b); return len(b), nil }
 
-func benchmark(b *testing.B, reply journey.Reply, body string, status int) {
+func benchmark(b *testing.B, reply journey.Reply, body string, status int, edits ...func(*http.Request)) {
 	b.Helper()
 	s := newStand(b)
 	s.room.Sealer = newSealer(b, 1)
@@ -32,7 +32,7 @@ func benchmark(b *testing.B, reply journey.Reply, body string, status int) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	r := s.request(start, body)
+	r := s.request(start, body, edits...)
 	reader := strings.NewReader(body)
 	if body != "" {
 		r.Body = io.NopCloser(reader)
@@ -78,4 +78,18 @@ func benchmarkStep(b *testing.B, r journey.Ref) {
 
 func BenchmarkFailure(b *testing.B) {
 	benchmark(b, done(journey.Done{}), "", http.StatusUnauthorized)
+}
+
+// BenchmarkBrowserStep is a step with the headers that a browser sends, all of which are
+// searched for credentials of other realms.
+func BenchmarkBrowserStep(b *testing.B) {
+	benchmark(b, step(), `{"authId":"`+string(signed(b, ref()))+`"}`, http.StatusOK,
+		header("User-Agent", "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36"),
+		header("Sec-Ch-Ua", `"Chromium";v="140", "Not=A?Brand";v="24", "Google Chrome";v="140"`),
+		header("Accept", "application/json"),
+		header("Accept-Encoding", "gzip, deflate, br, zstd"),
+		header("Origin", "https://login.example.com"),
+		header("Referer", "https://login.example.com/am/XUI/?realm=%2Falpha&goto=https%3A%2F%2Fapp.example.com%2Fhome"),
+		header("Cookie", "amlbcookie=01; _ga=GA1.2.1234567890.1772359200; _ga_ABCDEFGHIJ=GS2.1.s1772359200$o1$g0$t1772359200"),
+	)
 }

@@ -49,6 +49,7 @@ func TestCookiesOfTrees(t *testing.T) {
 		{"another attribute in the domain", plain, node.Cookie{Name: "a", Value: "b", Domain: "a.example; Path=/x"}, nil},
 		{"too long", plain, node.Cookie{Name: "a", Value: strings.Repeat("b", 5000)}, nil},
 		{"in place of the session's", plain, node.Cookie{Name: "iplanetdirectorypro", Value: "b"}, nil},
+		{"in place of the login page's", plain, node.Cookie{Name: "reentry-abc", Value: "b"}, nil},
 		{"in place of the load balancer's", plain, node.Cookie{Name: "amlbcookie", Value: "02"}, nil},
 	}
 	for _, tt := range tests {

@@ -1,0 +1,224 @@
+package api
+
+import (
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"sojourn/actors/journey"
+	"sojourn/cts/clientside"
+	"sojourn/cts/session"
+	"sojourn/http/wire"
+)
+
+// All realms share one origin, so a browser sends its credentials for every realm with each
+// request. A realm's administrator writes its journeys and scripts, and must not get hold of
+// the credentials of another realm. Whatever passes request data to them filters it here.
+
+// maxTokenChecks limits how many tokens of one request are decrypted or looked up. Further
+// ones are removed unchecked.
+const maxTokenChecks = 16
+
+// FilterOptions describe the login that FilterForRealm filters for.
+type FilterOptions struct {
+	// Session is the token of the request's valid session in this realm, or empty if it has
+	// none. The caller has looked it up already, so the filter does not.
+	Session session.TokenID
+	// ResumeCookie names the cookie of the suspended login that the request resumes, if any.
+	ResumeCookie string
+	// HidePersistentCookies removes the realm's own remember-me cookies too.
+	HidePersistentCookies bool
+}
+
+// FilterForRealm returns header and parameters without the credentials that the nodes and
+// scripts of the request's realm must not see: the operator token, and the session tokens,
+// remember-me cookies, access tokens and refresh tokens of other realms. It finds them by their
+// format, under any name and also inside URLs. A token whose realm cannot be determined is
+// removed too.
+//
+// It changes parameters in place. It never changes header, and copies it only if it removes
+// something.
+func (r *Request) FilterForRealm(header http.Header, parameters map[string][]string, o FilterOptions) (http.Header, map[string][]string) {
+	f := realmFilter{r: r, FilterOptions: o, sessionCookie: r.Settings.Deployment.Cookies.Name}
+	filtered, copied := header, false
+	replace := func(name string, values []string) {
+		if !copied {
+			filtered, copied = maps.Clone(header), true
+		}
+		if filtered[name] = values; len(values) == 0 {
+			delete(filtered, name)
+		}
+	}
+	// Cookies go first, so that other headers cannot use up maxTokenChecks before them.
+	if lines, changed := f.filterCookies(header["Cookie"]); changed {
+		replace("Cookie", lines)
+	}
+	for name, values := range header {
+		if name == "Cookie" {
+			continue
+		}
+		if kept, changed := f.filterHeader(name, values); changed {
+			replace(name, kept)
+		}
+	}
+	for name, values := range parameters {
+		kept := slices.DeleteFunc(values, f.containsForeignToken)
+		if len(kept) == 0 || f.containsForeignToken(name) {
+			delete(parameters, name)
+		} else if len(kept) < len(values) {
+			parameters[name] = kept
+		}
+	}
+	return filtered, parameters
+}
+
+// realmFilter is the state of one call of FilterForRealm.
+type realmFilter struct {
+	FilterOptions
+
+	r             *Request
+	sessionCookie string
+	checks        int
+}
+
+// filterHeader returns the values of a header that the realm may see.
+func (f *realmFilter) filterHeader(name string, values []string) (kept []string, changed bool) {
+	isSession := len(name) == len(f.sessionCookie) && strings.EqualFold(name, f.sessionCookie)
+	for i, value := range values {
+		var hide bool
+		switch {
+		case isSession:
+			hide = !f.isOwnSession(session.TokenID(value))
+		case name == "Referer" && strings.Contains(value, "suspendedId"): // an emailed link of any realm
+			hide = true
+		default:
+			hide = f.containsForeignToken(value)
+		}
+		if hide && !changed {
+			kept, changed = slices.Clone(values[:i]), true
+		}
+		switch {
+		case hide && name == "Referer": // nodes check which site it names
+			if page, _, _ := strings.Cut(value, "?"); !f.containsForeignToken(page) {
+				kept = append(kept, page)
+			}
+		case !hide && changed:
+			kept = append(kept, value)
+		}
+	}
+	return kept, changed
+}
+
+// filterCookies returns the Cookie header with only the cookies that the realm may see.
+func (f *realmFilter) filterCookies(lines []string) (filtered []string, changed bool) {
+	kept := make([]string, 0, 16)
+	for _, line := range lines {
+		for pair := range strings.SplitSeq(line, ";") {
+			if pair = strings.TrimSpace(pair); f.hidesCookie(pair) {
+				changed = true
+			} else if pair != "" {
+				kept = append(kept, pair)
+			}
+		}
+	}
+	if !changed || len(kept) == 0 {
+		return nil, changed
+	}
+	return []string{strings.Join(kept, "; ")}, true
+}
+
+// hidesCookie reports whether the realm must not see a cookie, given as "name=value".
+func (f *realmFilter) hidesCookie(pair string) bool {
+	name, value, _ := strings.Cut(pair, "=")
+	switch {
+	case strings.EqualFold(name, f.sessionCookie):
+		return !f.isOwnSession(session.TokenID(decodePercent(strings.Trim(value, `"`))))
+	case strings.HasPrefix(name, wire.ReturnCookiePrefix): // only the login page reads it
+		return true
+	case strings.HasPrefix(name, journey.ResumeCookiePrefix) && name != f.ResumeCookie:
+		return true
+	}
+	return f.containsForeignToken(pair)
+}
+
+// isOwnSession reports whether the value of a session cookie or session header is a valid
+// session of this realm. Anything else there is hidden, since it may be the session of a
+// PingAM that shares the cookie.
+func (f *realmFilter) isOwnSession(token session.TokenID) bool {
+	if token == f.Session {
+		return true
+	}
+	if presented, _ := f.r.Token(); token == presented || !f.spendCheck() {
+		return false
+	}
+	found, err := f.r.Session(token)
+	return err == nil && found.Principal.Realm == f.r.Realm
+}
+
+// containsForeignToken reports whether text contains a credential that the realm must not see.
+func (f *realmFilter) containsForeignToken(text string) bool {
+	if len(text) < minTokenLength {
+		return false
+	}
+	for kind, token := range findTokens(text) {
+		if f.isForeign(kind, token) {
+			return true
+		}
+	}
+	return false
+}
+
+// isForeign reports whether the realm must not see a token. Tokens of other servers can look
+// like ours, and scripts may need them: one that this cluster certainly does not accept stays.
+func (f *realmFilter) isForeign(kind tokenKind, token string) bool {
+	cfg, ctx := &f.r.h.cfg, f.r.Context()
+	switch kind {
+	case sessionToken:
+		if session.TokenID(token) == f.Session {
+			return false
+		}
+		if !f.spendCheck() {
+			return true
+		}
+		found, err := f.r.Session(session.TokenID(token))
+		if errors.Is(err, session.ErrNotFound) {
+			// The format does not mark the end of a client-side token, so it may be a
+			// valid one with something appended.
+			text, _ := session.TokenID(token).Carries()
+			return clientside.Session.Begins(text)
+		}
+		return err != nil || found.Principal.Realm != f.r.Realm
+	case persistentCookieToken:
+		if f.HidePersistentCookies || cfg.OpenToken == nil || !f.spendCheck() {
+			return true
+		}
+		content, err := cfg.OpenToken(clientside.PersistentCookie, token)
+		return err != nil || content.Realm != string(f.r.Realm)
+	case bareSessionToken:
+		return true
+	case opaqueToken:
+		if cfg.OperatorToken.matches(token) || cfg.OtherOperatorToken.matches(token) {
+			return true
+		}
+		if cfg.OAuthTokenRealm == nil || !looksLikeOAuthToken(token) {
+			return false
+		}
+		if !f.spendCheck() {
+			return true
+		}
+		owner, err := cfg.OAuthTokenRealm(ctx, token)
+		return err != nil || owner != "" && owner != f.r.Realm
+	}
+	return true
+}
+
+// spendCheck reports whether another token may be checked, and counts it.
+func (f *realmFilter) spendCheck() bool {
+	f.checks++
+	return f.checks <= maxTokenChecks
+}
+
+// matches is equal for texts that are rarely the token: it hashes only those of the right length.
+func (t OperatorToken) matches(text string) bool { return len(text) == len(t) && t.equal(text) }

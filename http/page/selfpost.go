@@ -1,0 +1,97 @@
+package page
+
+import (
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"path"
+	"regexp"
+	"strings"
+)
+
+// A realm's administrator can make a page submit a form automatically: with a RedirectCallback,
+// or with the redirect URI of an OAuth client that uses form_post. Sent to this server, the form
+// would be same-origin, pass the CSRF check, and act with the visitor's session of any realm.
+
+// refusePostToSelf responds with an error page and returns true if a form with the action target
+// might be posted to this server.
+func (v *view) refusePostToSelf(target string) bool {
+	if !postsToSelf(target, v.Base, v.r.HTTP.Host, v.r.HTTP.Header.Get("X-Forwarded-Host"), hostOf(v.p.Site)) {
+		return false
+	}
+	address, _, _ := strings.Cut(target, "?")
+	v.r.Logger().LogAttrs(v.r.Context(), v.r.WarnLevel(), "refused a POST redirect to this server, because it would act with the visitor's session: "+
+		"use GET, or the absolute URL of another application", slog.String("realm", string(v.r.Realm)), slog.String("url", address))
+	v.original = nil
+	v.notice(http.StatusBadRequest, bad(v.Say.NoPage), link(v.Say.PageLink, v.Base+"/XUI/"))
+	return true
+}
+
+func hostOf(origin string) string {
+	_, host, _ := strings.Cut(origin, "://")
+	return host
+}
+
+// postsToSelf reports whether a browser might resolve target to an endpoint of this server that
+// trusts same-origin requests. base is the context path. Browsers and net/url disagree about
+// unusual URLs, so it returns true for those.
+func postsToSelf(target, base string, ownHosts ...string) bool {
+	u, err := url.Parse(target)
+	if err != nil || strings.ContainsAny(target, "\\") || strings.TrimSpace(target) != target {
+		return true
+	}
+	if u.Host == "" && (u.Scheme != "" || !strings.HasPrefix(target, "/") || strings.HasPrefix(target, "//")) {
+		return true // relative to the page, or a form such as "https:host"
+	}
+	if u.Host != "" && isOtherHost(u, ownHosts) {
+		return false
+	}
+	// Browsers and proxies resolve dot segments differently, for example "%2F.." and "//..".
+	if strings.Contains(u.Path, "..") {
+		return true
+	}
+	if u.Path == base+ReturnPath { // accepts forms from any site
+		return false
+	}
+	rest, ok := strings.CutPrefix(path.Clean("/"+u.Path)+"/", base+"/")
+	first, _, _ := strings.Cut(rest, "/")
+	switch first {
+	case "XUI", "operate", "oauth2", "json":
+		return ok
+	}
+	return false
+}
+
+// plainHostname matches host names that browsers do not rewrite. They convert other characters
+// by IDNA, and read a name whose last label is a number as an IPv4 address.
+var plainHostname = regexp.MustCompile(`^([a-z0-9_-]+\.)*[a-z][a-z0-9_-]*$`) //nolint:gochecknoglobals // compiled once
+
+// isOtherHost reports whether u certainly names none of ownHosts. An own host without a port
+// matches every port, because proxies drop it.
+func isOtherHost(u *url.URL, ownHosts []string) bool {
+	name, ok := normalizeHostname(u.Hostname())
+	if !ok {
+		return false
+	}
+	for _, host := range ownHosts {
+		own := url.URL{Host: host}
+		if ownName, _ := normalizeHostname(own.Hostname()); ownName != name {
+			continue
+		}
+		if own.Port() == "" || u.Port() == "" || own.Port() == strings.TrimLeft(u.Port(), "0") {
+			return false
+		}
+	}
+	return true
+}
+
+// normalizeHostname returns the canonical form of a host name or IP address, and false if a
+// browser might read it as another one.
+func normalizeHostname(name string) (string, bool) {
+	if ip, err := netip.ParseAddr(name); err == nil {
+		return ip.String(), true
+	}
+	name = strings.ToLower(name)
+	return name, plainHostname.MatchString(name)
+}
