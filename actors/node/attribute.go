@@ -29,6 +29,9 @@ type Property struct {
 	Options []string
 	// Min is the smallest whole number allowed, when not zero.
 	Min int
+	// Secret and Destination are set by the rule Secret.
+	Secret      bool
+	Destination []string
 }
 
 var errRequired = errors.New("a value is required")

@@ -28,7 +28,7 @@ func ldapDecisionType() node.Type {
 			to := identity.Directory{
 				BaseDN:          strings.Join(c.List("accountSearchBaseDn", "DN to Start User Search", node.Required), ","),
 				BindDN:          c.Text("adminDn", "Bind User DN"),
-				BindPassword:    identity.Secret(c.Text("adminPassword", "Bind User Password")),
+				BindPassword:    identity.Secret(c.Text("adminPassword", "Bind User Password", node.Secret("primaryServers", "secondaryServers", "ldapConnectionMode"))),
 				NameAttribute:   c.Text("userProfileAttribute", "Attribute Used to Retrieve User Profile", node.Default("uid"), node.Required),
 				LoginAttributes: strings.Join(c.List("searchFilterAttributes", "Attributes Used to Search for a User to be Authenticated", node.Default([]string{"uid"}), node.Required), " "),
 				Filter:          filterOf(c.Text("userSearchFilter", "User Search Filter")),

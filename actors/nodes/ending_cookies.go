@@ -59,7 +59,7 @@ func idleTimeout(c *node.Config) time.Duration {
 func describeCookie(c *node.Config, p *node.Persist) error {
 	p.Secure = c.Flag("useSecureCookie", "Use Secure Cookie", node.Default(true))
 	p.HTTPOnly = c.Flag("useHttpOnlyCookie", "Use HTTP Only Cookie", node.Default(true))
-	p.Key = keyName(c.Text("hmacSigningKey", "HMAC Signing Key"), c.Text("signingKeyPurpose", "Signing Key Secret Label Identifier"))
+	p.Key = keyName(c.Text("hmacSigningKey", "HMAC Signing Key", node.Secret()), c.Text("signingKeyPurpose", "Signing Key Secret Label Identifier"))
 	p.Name = c.Text("persistentCookieName", "Persistent Cookie Name", node.Default(persistentCookieName), node.Required)
 	return node.Cookie{Name: p.Name}.Check()
 }

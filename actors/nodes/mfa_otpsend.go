@@ -77,7 +77,7 @@ func newOTPSender(c *node.Config, kind string) otpSender {
 		Host:     c.Text("hostName", "Mail Server Host Name"),
 		Port:     c.Whole("hostPort", "Mail Server Host Port"),
 		User:     c.Text("username", "Mail Server Authentication Username"),
-		Password: mail.Secret(c.Text("password", "Mail Server Authentication Password")),
+		Password: mail.Secret(c.Text("password", "Mail Server Authentication Password", node.Secret("hostName", "hostPort", "sslOption"))),
 		From:     c.Text("fromEmailAddress", "Email From Address"),
 		TLS: map[string]string{"SSL": "tls", "START_TLS": "starttls", "NON_SSL": "none"}[c.Text("sslOption", "Mail Server Secure Connection",
 			node.Default("SSL"), node.OneOf("SSL", "START_TLS", "NON_SSL"))],

@@ -84,7 +84,7 @@ func twilioSenderType() node.Type {
 		Name:  "VerifyAuthSenderNode",
 		Title: "Twilio Verify Sender",
 		New: func(c *node.Config) (node.Node, error) {
-			login := c.Text("accountSID", "Account SID", node.Required) + ":" + c.Text("authToken", "Authentication Token")
+			login := c.Text("accountSID", "Account SID", node.Required) + ":" + c.Text("authToken", "Authentication Token", node.Secret("url"))
 			n := twilioSender{
 				service: strings.TrimSuffix(c.Text("url", "Services", node.Default("https://verify.twilio.com/v2/Services")), "/") + "/" +
 					url.PathEscape(c.Text("serviceSID", "Service SID", node.Required)),

@@ -31,7 +31,7 @@ func pwnedPasswordType() node.Type {
 			n := pwnedPassword{
 				url:       c.Text("url", "Range API", node.Default("https://api.pwnedpasswords.com/range/"), node.Required),
 				agent:     c.Text("userAgent", "User Agent", node.Default("ForgeRock")),
-				apiKey:    c.Text("apiKey", "API Key", node.Default("apiKey")),
+				apiKey:    c.Text("apiKey", "API Key", node.Default("apiKey"), node.Secret("url")),
 				password:  c.Text("password", "Password", node.Default(node.KeyPassword), node.Required),
 				threshold: c.Whole("threshold", "Threshold"),
 				breaches:  c.Text("breaches", "Breaches", node.Default("breaches")),

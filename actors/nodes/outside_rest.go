@@ -53,8 +53,8 @@ func newREST(c *node.Config) (node.Node, error) {
 	n := rest{
 		url:       c.Text("restURL", "Rest URL", node.Required),
 		method:    c.Text("requestMode", "Request Method", node.Default("GET"), node.OneOf("GET", "POST", "PUT", "DELETE", "PATCH", "HEAD")),
-		query:     c.Dict("queryParamsMap", "Query Parameters"),
-		headers:   c.Dict("headersMap", "Headers"),
+		query:     c.Dict("queryParamsMap", "Query Parameters", node.Secret("restURL")),
+		headers:   c.Dict("headersMap", "Headers", node.Secret("restURL")),
 		login:     basicLogin(c),
 		body:      c.Text("payload", "Body Content"),
 		kind:      bodyKind(c.Text("bodyType", "Body Content Encoding", node.Default("JSON"), node.OneOf("XWWWFORMURLENCODED", "JSON", "XML", "PLAIN", "CUSTOM"))),
@@ -68,7 +68,7 @@ func newREST(c *node.Config) (node.Node, error) {
 	if sent := c.Flag("deleteRequestBody", "Send Body with DELETE") && n.method == "DELETE"; bodyless && !sent {
 		n.body = ""
 	}
-	certificate, key := c.Text("publicCert", "mTLS Public Certificate"), c.Text("privateKey", "mTLS Private Key")
+	certificate, key := c.Text("publicCert", "mTLS Public Certificate"), c.Text("privateKey", "mTLS Private Key", node.Secret("restURL"))
 	if c.Flag("usemTLS", "Use mTLS") { // exports have both also where they are not used
 		n.certificate = certificate + "\n" + key
 	}
@@ -103,7 +103,7 @@ func inLines(pem string) string {
 }
 
 func basicLogin(c *node.Config) string {
-	user, password := c.Text("basicAuthnUsername", `HTTP "Basic" Username`), c.Text("basicAuthnPassword", `HTTP "Basic" Password`)
+	user, password := c.Text("basicAuthnUsername", `HTTP "Basic" Username`), c.Text("basicAuthnPassword", `HTTP "Basic" Password`, node.Secret("restURL"))
 	if !c.Flag("basicAuthn", `Use HTTP "Basic" Authentication`) {
 		return ""
 	}

@@ -45,7 +45,7 @@ func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 		Refusals: node.Refusals{noAccount: {Reason: node.NotLinked, Text: "no account is linked to that at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
 			p := realm.ProviderTemplate(typ)
-			p.ClientID, p.Secret = c.Text("clientId", "Client ID", node.Required), realm.ProviderSecret(c.Text("clientSecret", "Client Secret"))
+			p.ClientID, p.Secret = c.Text("clientId", "Client ID", node.Required), realm.ProviderSecret(c.Text("clientSecret", "Client Secret", node.Secret("tokenEndpoint")))
 			p.Authorization = c.Text("authorizeEndpoint", "Authentication Endpoint URL", or(preset.Authorization))
 			p.Token = c.Text("tokenEndpoint", "Access Token Endpoint URL", or(preset.Token))
 			p.UserInfo = c.Text("userInfoEndpoint", "User Profile Service URL", or(preset.UserInfo))

@@ -319,7 +319,7 @@ func StoredProvider(name string, body, before json.RawMessage) (json.RawMessage,
 	}
 	members, _ := amjson.Object(body) // it was read
 	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool { return strings.HasPrefix(name, ProviderSecretAttribute+"-") })
-	if was, err := DecodeIdentityProvider(name, before); err == nil && now.Secret == "" && was.Secret != "" && was.tokenHost() == now.tokenHost() {
+	if was, err := DecodeIdentityProvider(name, before); err == nil && now.Secret == "" && was.Secret != "" && was.listSecretOrigins() == now.listSecretOrigins() {
 		if members[ProviderSecretAttribute], err = amjson.Marshal(string(was.Secret)); err != nil {
 			return nil, err
 		}
@@ -327,11 +327,17 @@ func StoredProvider(name string, body, before json.RawMessage) (json.RawMessage,
 	return amjson.Bare(members, true)
 }
 
-// tokenHost is whom the secret is sent to, or who says that.
-func (p *IdentityProvider) tokenHost() string {
-	u, err := url.Parse(cmp.Or(p.Token, p.Discovery))
-	if err != nil {
-		return cmp.Or(p.Token, p.Discovery)
+// listSecretOrigins returns the origins that get the secret: that of the token endpoint, or of
+// the discovery document that names it, and that of Facebook's introspection endpoint.
+func (p *IdentityProvider) listSecretOrigins() [2]string {
+	origins := [2]string{cmp.Or(p.Token, p.Discovery)}
+	if p.Type == TypeFacebook {
+		origins[1] = p.Introspection
 	}
-	return u.Scheme + "://" + u.Host
+	for i, address := range origins {
+		if u, err := url.Parse(address); err == nil && u.Host != "" {
+			origins[i] = u.Scheme + "://" + u.Host
+		}
+	}
+	return origins
 }

@@ -45,6 +45,13 @@ func TestProviderSecrets(t *testing.T) {
 			t.Errorf("%s: %s, %v", more, stored, err)
 		}
 	}
+	facebook := providerOf(TypeFacebook, `,"clientSecret":"s3cret"`)
+	for more, keeps := range map[string]bool{``: true, `,"introspectEndpoint":"https://b.example/debug"`: false} {
+		stored, err := StoredProvider("p", providerOf(TypeFacebook, more), facebook)
+		if err != nil || strings.Contains(string(stored), "s3cret") != keeps {
+			t.Errorf("Facebook%s: %s, %v", more, stored, err)
+		}
+	}
 	for secret, shows := range map[string]bool{"s3cret": false, "&{esv.s3cret}": true, "&{esv.a|s3cret}": false} {
 		shown, err := ShownProvider(providerOf(TypeGoogle, `,"clientSecret":"`+secret+`"`))
 		if err != nil || strings.Contains(string(shown), "s3cret") != shows {

@@ -74,16 +74,19 @@ func nodePath(realm, kind, id string) string {
 	return realmPath(realm) + treesPath + "nodes/" + url.PathEscape(kind) + "/" + url.PathEscape(id)
 }
 
-// Nodes lists the nodes of a realm, of every type.
+// Nodes lists the nodes of a realm, of every type, with their secrets.
 func (c *Client) Nodes(ctx context.Context, realm string) ([]json.RawMessage, error) {
 	return results[json.RawMessage](ctx, c, request{
-		method: http.MethodPost, path: realmPath(realm) + treesPath + "nodes", query: url.Values{"_action": {"nextdescendents"}}, body: []byte("{}"),
+		method: http.MethodPost, path: realmPath(realm) + treesPath + "nodes", body: []byte("{}"),
+		query: url.Values{"_action": {"nextdescendents"}, "includeSecrets": {"true"}},
 	})
 }
 
-// Node reads a node.
+// Node reads a node, with its secrets.
 func (c *Client) Node(ctx context.Context, realm, kind, id string) (json.RawMessage, error) {
-	return c.read(ctx, nodePath(realm, kind, id))
+	return call[json.RawMessage](ctx, c, request{
+		method: http.MethodGet, path: nodePath(realm, kind, id), query: url.Values{"includeSecrets": {"true"}}, admin: true,
+	})
 }
 
 // PutNode stores a node.

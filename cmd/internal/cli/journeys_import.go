@@ -14,6 +14,7 @@ import (
 	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
+	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
 )
 
@@ -28,6 +29,9 @@ one with errors keeps no other out, and makes the exit code 1. With --force it i
 stored in spite of them, but for one that cannot be read. Journeys that run go on with
 the version they began with. Of the identity providers that come with a journey, the
 realm gets those that it lacks.
+
+If FILE omits a secret of a node, the stored secret stays, unless the node now names
+another server.
 
 FILE may be a folder, as for "journeys check". Where it has journeys of several realms,
 those of --realm are taken.`,
@@ -101,6 +105,13 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, name 
 	}
 	if len(good) == 0 && total > 0 {
 		return fmt.Errorf("nothing was stored: %w; %s", errJudged, advice)
+	}
+	warnings, err := realmdir.KeepSecrets(ctx, c, name, good)
+	if err != nil {
+		return err
+	}
+	for _, warning := range warnings {
+		fmt.Fprintln(env.Stderr, "warning:", command.Printable(warning))
 	}
 	line := command.NewProgress(env)
 	defer line.Done()

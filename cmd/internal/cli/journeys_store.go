@@ -62,11 +62,15 @@ func journeysExport(env command.Env, member *command.Member) *cobra.Command {
 		Use: "export [NAME...]", Short: "Write journeys as a file of frodo, with the inner trees they call",
 		Long: `Write journeys as a file of frodo, with the inner trees they call. The same journeys are
 the same text, and with --indent one that git can compare. "sojourn realms export --to"
-writes a file for each.`,
+writes a file for each.
+
+Secrets of nodes, such as an LDAP bind password, are written as null unless you pass
+--include-secrets.`,
 		Args: command.Wants("NAME..."),
 	}
 	file := cmd.Flags().String("file", "-", "`file` to write; \"-\" is the standard output")
 	indent := cmd.Flags().Bool("indent", false, "give each value a line of its own")
+	includeSecrets := addIncludeSecretsFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
 			have, err := realmdir.Fetch(ctx, c, name)
@@ -76,6 +80,13 @@ writes a file for each.`,
 			journeys, err := reachedJourneys(have, names)
 			if err != nil {
 				return err
+			}
+			for i, j := range journeys {
+				if !*includeSecrets {
+					var omitted []string
+					journeys[i], omitted = realmdir.OmitSecrets(j)
+					reportOmittedSecrets(env, omitted)
+				}
 			}
 			text, err := tree.EncodeExport(journeys, tree.Meta{}, nodes.Builtin())
 			if err != nil {
@@ -92,7 +103,7 @@ writes a file for each.`,
 				_, err = env.Stdout.Write(text)
 			} else {
 				command.TellReplaced(env, *file)
-				err = os.WriteFile(*file, text, 0o600)
+				err = writeExport(*file, text, *includeSecrets)
 			}
 			if err != nil {
 				return fmt.Errorf("write journeys: %w", err)
@@ -101,6 +112,26 @@ writes a file for each.`,
 		})
 	}
 	return cmd
+}
+
+func addIncludeSecretsFlag(cmd *cobra.Command) *bool {
+	return cmd.Flags().Bool("include-secrets", false, "also export the secrets of nodes; files with secrets get mode 0600")
+}
+
+func reportOmittedSecrets(env command.Env, omitted []string) {
+	for _, secret := range omitted {
+		fmt.Fprintf(env.Stderr, "omitted a secret (--include-secrets exports it): %s\n", command.Printable(secret))
+	}
+}
+
+// writeExport writes an export. An existing file keeps its mode, unless the export has secrets.
+func writeExport(file string, text []byte, hasSecrets bool) error {
+	if info, err := os.Stat(file); err == nil && hasSecrets && info.Mode().IsRegular() {
+		if err := os.Chmod(file, 0o600); err != nil {
+			return err
+		}
+	}
+	return os.WriteFile(file, text, 0o600)
 }
 
 // reachedJourneys are the journeys of these names, all for none, with the inner trees that

@@ -24,10 +24,12 @@ With --to, write all realms into DIR as "serve --realms DIR" reads them: a folde
 each realm, "root" for the top level, with one file for each journey, script, email
 template and client, and one for the settings that the realm has set. Nothing in them
 changes when the realm does not, so that git can compare them. Files of earlier exports
-are removed with what they were of; users and secrets are not exported.`
+are removed with what they were of; users and secrets are not exported. --include-secrets
+adds the secrets of nodes, but never those of OAuth clients and identity providers.`
 
 func realmsExport(env Env, member *command.Member) *cobra.Command {
 	to := ""
+	var includeSecrets *bool
 	cmd := &cobra.Command{
 		Use: "export REALM | --to DIR", Short: "Print all settings of a realm, or write realms into a folder",
 		Long: "Print all settings documents of a realm as one, in the form of frodo's exports of\nservices and authentication settings." +
@@ -36,12 +38,18 @@ func realmsExport(env Env, member *command.Member) *cobra.Command {
 			if to != "" {
 				return command.Wants()(cmd, args)
 			}
+			if *includeSecrets {
+				return command.Misuse("--include-secrets needs --to: the settings of a realm contain no secrets")
+			}
 			return command.Wants("REALM")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if to != "" {
 				return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-					return realmdir.Export(ctx, c, to, func(realm string, files int) { fmt.Fprintf(env.Stderr, "wrote %d files of realm %s\n", files, realm) })
+					return realmdir.Export(ctx, c, to, realmdir.ExportOptions{IncludeSecrets: *includeSecrets, Report: func(realm string, files int, omitted []string) {
+						fmt.Fprintf(env.Stderr, "wrote %d files of realm %s\n", files, realm)
+						reportOmittedSecrets(env, omitted)
+					}})
 				})
 			}
 			name, documents, err := whose(args[0])
@@ -64,6 +72,7 @@ func realmsExport(env Env, member *command.Member) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "`folder` to write all realms into")
+	includeSecrets = addIncludeSecretsFlag(cmd)
 	return cmd
 }
 

@@ -37,6 +37,9 @@ func attributesOf(t *node.Type) string {
 		case p.Required:
 			text += " (required)"
 		}
+		if p.Secret {
+			text += " (secret)"
+		}
 		all = append(all, text)
 	}
 	return strings.Join(all, ", ")

@@ -37,9 +37,18 @@ const (
 	realmName    = "realm.json"
 )
 
-// Export writes all realms of a member into a folder, as Open reads it, and tells how
-// many files each has. Files of earlier exports are removed with what they were of.
-func Export(ctx context.Context, c *client.Client, dir string, tell func(realm string, files int)) error {
+// ExportOptions control Export.
+type ExportOptions struct {
+	// IncludeSecrets writes the secrets of nodes, into files that only their owner can read.
+	IncludeSecrets bool
+	// Report is called after each realm, with the number of its files and the secrets that
+	// they omit.
+	Report func(realm string, files int, omitted []string)
+}
+
+// Export writes all realms of a member into a directory, as Open reads it. It removes the files
+// of earlier exports whose journey, script or client no longer exists.
+func Export(ctx context.Context, c *client.Client, dir string, o ExportOptions) error {
 	realms, err := c.RealmDocuments(ctx)
 	if err != nil {
 		return fmt.Errorf("list realms: %w", err)
@@ -64,7 +73,7 @@ func Export(ctx context.Context, c *client.Client, dir string, tell func(realm s
 			name = path.Join(is.Parent, is.Name)
 			to = filepath.Join(dir, filepath.FromSlash(name))
 		}
-		files, err := realmFiles(ctx, c, name)
+		files, omitted, err := realmFiles(ctx, c, name, o.IncludeSecrets)
 		if err != nil {
 			return err
 		}
@@ -74,33 +83,42 @@ func Export(ctx context.Context, c *client.Client, dir string, tell func(realm s
 		if err := writeFolder(to, files); err != nil {
 			return err
 		}
-		tell(name, len(files))
+		o.Report(name, len(files), omitted)
 	}
 	return nil
 }
 
-func realmFiles(ctx context.Context, c *client.Client, name string) (map[string]any, error) {
+// realmFiles returns the contents of the files of a realm by name, and the secrets that they omit.
+func realmFiles(ctx context.Context, c *client.Client, name string, includeSecrets bool) (files map[string]any, omitted []string, err error) {
 	have, err := Fetch(ctx, c, name)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	files, err := settingsOf(ctx, c, name, name, settings.FromRealm, settings.Documents())
+	files, err = settingsOf(ctx, c, name, name, settings.FromRealm, settings.Documents())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(have.Set.Trees)) {
 		j, _ := have.Set.Journey(name) // scripts and templates have files of their own
+		public, secrets := OmitSecrets(j)
+		if !includeSecrets {
+			j, omitted = public, append(omitted, secrets...)
+		}
 		text, err := tree.EncodeExport([]tree.Journey{j}, tree.Meta{}, nodes.Builtin())
 		if err != nil {
-			return nil, fmt.Errorf("write journey %q: %w", name, err)
+			return nil, nil, fmt.Errorf("write journey %q: %w", name, err)
 		}
-		files[fileName(files, name, journeyFile)] = json.RawMessage(text)
+		var content any = json.RawMessage(text)
+		if includeSecrets && len(secrets) > 0 {
+			content = privateFile{text}
+		}
+		files[fileName(files, name, journeyFile)] = content
 	}
 	for _, id := range slices.Sorted(maps.Keys(have.Scripts)) {
 		s := have.Scripts[id]
 		raw, err := tree.ExportScript(s)
 		if err != nil {
-			return nil, fmt.Errorf("write script %s: %w", id, err)
+			return nil, nil, fmt.Errorf("write script %s: %w", id, err)
 		}
 		body := without(raw, "_rev", "createdBy", "creationDate", "lastModifiedBy", "lastModifiedDate")
 		files[fileName(files, s.Name, scriptFile)] = map[string]any{"script": map[string]any{id: body}}
@@ -113,7 +131,7 @@ func realmFiles(ctx context.Context, c *client.Client, name string) (map[string]
 		files[fileName(files, id, providerFile)] = map[string]any{"idp": map[string]any{id: without(have.Providers[id], "_rev")}}
 	}
 	clients, err := c.OAuthClients(ctx, name)
-	return files, each(clients, err, "clients", "a client", func(raw json.RawMessage) error {
+	return files, omitted, each(clients, err, "clients", "a client", func(raw json.RawMessage) error {
 		id, err := idOf(raw)
 		files[fileName(files, id, clientFile)] = map[string]any{"application": map[string]any{id: without(raw, "_rev")}}
 		return err
@@ -220,7 +238,7 @@ func writeFolder(dir string, files map[string]any) error {
 	if len(files) == 0 {
 		return nil
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // a folder for git, with nothing secret in it
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // files with secrets have a mode of their own
 		return fmt.Errorf("write the folder: %w", err)
 	}
 	for name, content := range files {
@@ -231,14 +249,27 @@ func writeFolder(dir string, files map[string]any) error {
 		if err := enc.Encode(content); err != nil {
 			return fmt.Errorf("write %s: %w", to, err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, ".new"), text.Bytes(), 0o644); err != nil { //nolint:gosec // as above
-			return fmt.Errorf("write %s: %w", to, err)
+		mode := os.FileMode(0o644)
+		if _, private := content.(privateFile); private {
+			mode = 0o600
 		}
-		if err := os.Rename(filepath.Join(dir, ".new"), to); err != nil {
+		if err := replaceFile(to, text.Bytes(), mode); err != nil {
 			return fmt.Errorf("write %s: %w", to, err)
 		}
 	}
 	return nil
+}
+
+// replaceFile writes a file atomically, with the given mode whatever mode it had.
+func replaceFile(name string, data []byte, mode os.FileMode) error {
+	temporary := filepath.Join(filepath.Dir(name), ".new")
+	if err := os.Remove(temporary); err != nil && !os.IsNotExist(err) { // WriteFile would keep its mode
+		return err
+	}
+	if err := os.WriteFile(temporary, data, mode); err != nil {
+		return err
+	}
+	return os.Rename(temporary, name)
 }
 
 // Content is what a realm of a running member has: journeys, and what they use.
@@ -263,19 +294,15 @@ func FetchTrees(ctx context.Context, c *client.Client, name string) (*tree.Set, 
 	})
 }
 
-// Fetch reads the trees, nodes, scripts, email templates and identity providers of a realm.
+// Fetch reads the trees, nodes, scripts, email templates and identity providers of a realm. The
+// nodes have their secrets: see OmitSecrets.
 func Fetch(ctx context.Context, c *client.Client, name string) (Content, error) {
 	set, err := FetchTrees(ctx, c, name)
 	if err != nil {
 		return Content{}, err
 	}
 	have := Content{set, map[string]tree.Script{}, map[string]json.RawMessage{}, map[string]json.RawMessage{}}
-	nodes, err := c.Nodes(ctx, name)
-	if err := each(nodes, err, "nodes", "a node", func(raw json.RawMessage) error {
-		n, err := tree.DecodeNode(raw)
-		set.Nodes[n.ID] = n
-		return err
-	}); err != nil {
+	if set.Nodes, err = fetchNodes(ctx, c, name); err != nil {
 		return Content{}, err
 	}
 	scripts, err := c.Scripts(ctx, name)
@@ -301,6 +328,16 @@ func Fetch(ctx context.Context, c *client.Client, name string) (Content, error) 
 	return have, each(templates, err, "email templates", "an email template", func(raw json.RawMessage) error {
 		id, err := idOf(raw)
 		have.Templates[id] = raw
+		return err
+	})
+}
+
+func fetchNodes(ctx context.Context, c *client.Client, name string) (map[tree.NodeID]tree.Config, error) {
+	all := map[tree.NodeID]tree.Config{}
+	listed, err := c.Nodes(ctx, name)
+	return all, each(listed, err, "nodes", "a node", func(raw json.RawMessage) error {
+		n, err := tree.DecodeNode(raw)
+		all[n.ID] = n
 		return err
 	})
 }

@@ -147,7 +147,12 @@ func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 		var writes []realm.Write
 		for _, d := range group {
 			was, there := stored[keyOf(d)]
-			if d.Body, err = withSecret(d, was.Body); err != nil {
+			if d.Kind == realm.KindNode {
+				d.Body, err = f.types.KeepDocumentSecrets(d, was.Body, func(warning string) { f.log.Warn(warning, "folder", f.dir, "realm", d.Realm, "node", d.ID) })
+			} else {
+				d.Body, err = withSecret(d, was.Body)
+			}
+			if err != nil {
 				return err
 			}
 			if !there || string(was.Body) != string(d.Body) {

@@ -93,7 +93,7 @@ func (c Config) Mount() (api.Table, error) {
 	for _, path := range []string{trees + "nodes/{type}/{id}", trees + "nodes/{type}/{version}/{id}"} {
 		own = append(own,
 			api.Operation{Method: "GET", Path: path, Run: c.readNode},
-			api.Operation{Method: "PUT", Path: path, Run: nodes.put},
+			api.Operation{Method: "PUT", Path: path, Run: c.putNode},
 			api.Operation{Method: "DELETE", Path: path, Run: c.deleteNode})
 	}
 	for action, run := range map[string]func(*api.Request) error{

@@ -50,6 +50,9 @@ func (c Config) showNode(r *api.Request, d realm.Document) (json.RawMessage, err
 	if err != nil {
 		return nil, err
 	}
+	if !includesSecrets(r) {
+		n, _ = c.NodeTypes.OmitSecrets(n)
+	}
 	raw, err := tree.ShowNode(n, description)
 	if err != nil {
 		return nil, err

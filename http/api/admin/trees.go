@@ -88,6 +88,9 @@ func (c Config) putJourney(r *api.Request) error {
 	if err != nil {
 		return api.BadRequest(api.ShortenTo(err.Error(), api.MaxDetail))
 	}
+	if err := c.keepJourneySecrets(r, documents); err != nil {
+		return err
+	}
 	providers, err := c.newProviders(r, export.Journeys[0])
 	if err != nil {
 		return err

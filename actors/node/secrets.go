@@ -1,0 +1,237 @@
+package node
+
+import (
+	"encoding/json"
+	"maps"
+	"net/url"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"sojourn/actors/realm"
+	"sojourn/actors/tree"
+	"sojourn/internal/amjson"
+)
+
+// Secret marks an attribute that exports omit and imports keep. In a Dict, such as the headers
+// of a request, only the entries whose names suggest a secret are secret. destination names
+// the attributes that decide which server gets the secret, and over which kind of connection.
+func Secret(destination ...string) Rule {
+	return func(p *Property) { p.Secret, p.Destination = true, destination }
+}
+
+var (
+	// secretEntryName matches the names of headers and query parameters that carry secrets.
+	secretEntryName = regexp.MustCompile(`(?i)auth|cookie|credential|key|passw|secret|signature|token|^(code|sig)$`)
+	// secretAttributeName matches attributes that no type declares and that hold secrets: those
+	// of Node Designer types and unknown types, and the encrypted copies in AM's exports.
+	secretAttributeName = regexp.MustCompile(`(?i)(password|secret|token|(api|secret|private|signing)[_-]?key|-encrypted)$`)
+	// secretReference matches a value that only refers to a secret: a placeholder without a
+	// default, or a variable of the login's state.
+	secretReference = regexp.MustCompile(`(?i)^((basic|bearer|token) )?(&\{[^{}|]+\}|\$\{[^{}]+\}|\{\{[^{}]+\}\})$`)
+)
+
+// OmitSecrets returns c with null instead of each secret, as AM shows passwords, and the names
+// of these secrets.
+func (r *Registry) OmitSecrets(c tree.Config) (_ tree.Config, omitted []string) {
+	for _, s := range findSecrets(c, r.listProperties(c.Type)) {
+		c = s.set(c, json.RawMessage("null"))
+		omitted = append(omitted, s.String())
+	}
+	return c, omitted
+}
+
+// KeepSecrets returns c with the secrets that it omits taken from stored, the node that it
+// replaces. An empty string is not omitted, and removes a secret. A secret is not kept if c would
+// send it to another destination: dropped names those.
+func (r *Registry) KeepSecrets(c, stored tree.Config) (_ tree.Config, dropped []string) {
+	if tree.Base(c.Type) != tree.Base(stored.Type) {
+		return c, nil
+	}
+	properties := r.listProperties(c.Type)
+	secrets, merged := findSecrets(stored, properties), c
+	for _, s := range secrets {
+		// An entry or an undeclared attribute that is missing altogether was deleted.
+		value, present := s.get(c)
+		if !amjson.Absent(value) || !present && (s.inDict || !s.declared) {
+			continue
+		}
+		same := s.declared && hasSameDestination(c, stored, properties[s.attribute].Destination, properties) ||
+			!s.declared && differsOnlyInSecrets(c, stored, secrets)
+		if same {
+			merged = s.set(merged, s.value)
+		} else {
+			dropped = append(dropped, s.String())
+		}
+	}
+	return merged, dropped
+}
+
+// KeepDocumentSecrets is KeepSecrets for nodes in their stored form. It returns the body to
+// store for d. stored is nil for a new node. warn gets a message for each secret that is dropped.
+func (r *Registry) KeepDocumentSecrets(d realm.Document, stored json.RawMessage, warn func(message string)) (json.RawMessage, error) {
+	before, err := tree.DecodeNode(stored)
+	if err != nil {
+		return d.Body, nil //nolint:nilerr // there are no secrets to keep
+	}
+	c, err := tree.DecodeNode(d.Body)
+	if err != nil {
+		return nil, err
+	}
+	c, dropped := r.KeepSecrets(c, before)
+	for _, name := range dropped {
+		warn(DescribeDroppedSecret(name))
+	}
+	members, _ := amjson.Object(d.Body) // DecodeNode has read it
+	maps.Copy(members, c.Attributes)
+	return amjson.Bare(members, true)
+}
+
+// DescribeDroppedSecret returns the warning for a secret that KeepSecrets has dropped.
+func DescribeDroppedSecret(name string) string {
+	return "the stored secret " + name + " is removed, because the node may now send it to another server: set it again"
+}
+
+// listProperties returns the attributes that a type declares, and none for an unknown type.
+func (r *Registry) listProperties(typeName string) map[string]Property {
+	properties := map[string]Property{}
+	if t, ok := r.Type(typeName); ok {
+		for _, p := range t.Properties() {
+			properties[p.Name] = p
+		}
+	}
+	return properties
+}
+
+// secret is one secret value in a node's configuration.
+type secret struct {
+	attribute string
+	entry     string // if inDict
+	inDict    bool
+	declared  bool
+	value     json.RawMessage
+}
+
+// String returns where the secret is, never its value.
+func (s secret) String() string {
+	if s.inDict {
+		return s.attribute + "." + s.entry
+	}
+	return s.attribute
+}
+
+// get returns what c has in the place of the secret.
+func (s secret) get(c tree.Config) (value json.RawMessage, present bool) {
+	if value, present = c.Attributes[s.attribute]; s.inDict {
+		entries, _ := amjson.Object(value) // anything else has no entries
+		value, present = entries[s.entry]
+	}
+	return value, present
+}
+
+// set returns a copy of c with value in the place of the secret. An entry must exist already.
+func (s secret) set(c tree.Config, value json.RawMessage) tree.Config {
+	if s.inDict {
+		entries, _ := amjson.Object(c.Attributes[s.attribute])
+		entries[s.entry] = value
+		value, _ = amjson.Marshal(entries) // all of it was decoded from JSON
+	}
+	attributes := map[string]json.RawMessage{}
+	maps.Copy(attributes, c.Attributes)
+	attributes[s.attribute] = value
+	c.Attributes = attributes
+	return c
+}
+
+// findSecrets returns the secrets that c contains, sorted by name.
+func findSecrets(c tree.Config, properties map[string]Property) (found []secret) {
+	for _, name := range slices.Sorted(maps.Keys(c.Attributes)) {
+		value := c.Attributes[name]
+		switch p, declared := properties[name]; {
+		case !declared:
+			if secretAttributeName.MatchString(name) && strings.HasPrefix(string(value), `"`) && isLiteralSecret(value, nil) {
+				found = append(found, secret{attribute: name, value: value})
+			}
+		case !p.Secret:
+		case p.Type == "object":
+			entries, _ := amjson.Object(value) // anything else has no entries
+			for _, entry := range slices.Sorted(maps.Keys(entries)) {
+				if secretEntryName.MatchString(entry) && isLiteralSecret(entries[entry], nil) {
+					found = append(found, secret{attribute: name, entry: entry, inDict: true, declared: true, value: entries[entry]})
+				}
+			}
+		case isLiteralSecret(value, p.Default):
+			found = append(found, secret{attribute: name, declared: true, value: value})
+		}
+	}
+	return found
+}
+
+// isLiteralSecret reports whether the value of a secret attribute reveals anything: it is not
+// empty, not the default, and not a reference.
+func isLiteralSecret(value json.RawMessage, defaultValue any) bool {
+	text, err := single(value)
+	if err != nil {
+		var typed map[string]string // AM's {"$string": "&{name}"}
+		if json.Unmarshal(value, &typed) != nil || len(typed) != 1 || typed["$string"] == "" {
+			return true
+		}
+		text = typed["$string"]
+	}
+	return text != "" && text != defaultValue && !secretReference.MatchString(text)
+}
+
+// hasSameDestination reports whether c names only servers that stored names too, in each of
+// the given attributes.
+func hasSameDestination(c, stored tree.Config, attributes []string, properties map[string]Property) bool {
+	for _, name := range attributes {
+		before := listDestinations(stored, properties[name])
+		for _, destination := range listDestinations(c, properties[name]) {
+			if !slices.Contains(before, destination) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// listDestinations returns the values of an attribute, or its default. URLs are cut to scheme,
+// host and port. A URL with a placeholder or a variable in these parts does not parse, and so
+// stays whole.
+func listDestinations(c tree.Config, p Property) []string {
+	raw := c.Attributes[p.Name]
+	if amjson.Absent(raw) {
+		if p.Type == "array" {
+			return nil
+		}
+		raw, _ = json.Marshal(p.Default) // a string, a number or nil
+	}
+	values, err := list(raw)
+	if err != nil {
+		return []string{strings.Join(strings.Fields(string(raw)), "")} // a typed placeholder, however indented
+	}
+	for i, value := range values {
+		if u, err := url.Parse(value); err == nil && u.Host != "" {
+			values[i] = u.Scheme + "://" + strings.ToLower(u.Host)
+		}
+	}
+	return values
+}
+
+// differsOnlyInSecrets reports whether c has the attributes of stored, apart from its secrets.
+// For an undeclared secret, any attribute may decide where it is sent.
+func differsOnlyInSecrets(c, stored tree.Config, secrets []secret) bool {
+	decode := func(c tree.Config) map[string]any {
+		values := map[string]any{}
+		for name, raw := range c.Attributes {
+			var value any
+			isSecret := slices.ContainsFunc(secrets, func(s secret) bool { return s.attribute == name })
+			if !isSecret && json.Unmarshal(raw, &value) == nil && value != nil {
+				values[name] = value
+			}
+		}
+		return values
+	}
+	return reflect.DeepEqual(decode(c), decode(stored))
+}

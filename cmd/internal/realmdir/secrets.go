@@ -1,0 +1,56 @@
+package realmdir
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"sojourn/actors/node"
+	"sojourn/actors/nodes"
+	"sojourn/actors/tree"
+	"sojourn/http/client"
+)
+
+// privateFile is the content of an exported file that contains secrets.
+type privateFile struct{ json.RawMessage }
+
+// OmitSecrets returns j without the secrets of its nodes, and a description of each.
+func OmitSecrets(j tree.Journey) (_ tree.Journey, omitted []string) {
+	j.Nodes = maps.Clone(j.Nodes)
+	types := nodes.Builtin()
+	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
+		var names []string
+		j.Nodes[id], names = types.OmitSecrets(j.Nodes[id])
+		for _, name := range names {
+			omitted = append(omitted, describeNode(j, id)+": "+name)
+		}
+	}
+	return j, omitted
+}
+
+// KeepSecrets gives the nodes of journeys the secrets that they omit and that the realm has
+// stored, and returns a warning for each that it cannot keep. Members do this too, but those of
+// release 0.3.0 do not, and the request may reach one during an upgrade.
+func KeepSecrets(ctx context.Context, c *client.Client, realm string, journeys []tree.Journey) (warnings []string, err error) {
+	stored, err := fetchNodes(ctx, c, realm)
+	if err != nil {
+		return nil, err
+	}
+	types := nodes.Builtin()
+	for _, j := range journeys {
+		for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
+			var dropped []string
+			j.Nodes[id], dropped = types.KeepSecrets(j.Nodes[id], stored[id])
+			for _, name := range dropped {
+				warnings = append(warnings, describeNode(j, id)+": "+node.DescribeDroppedSecret(name))
+			}
+		}
+	}
+	return warnings, nil
+}
+
+func describeNode(j tree.Journey, id tree.NodeID) string {
+	return fmt.Sprintf("journey %q, node %s (%s)", j.Tree.Name, id, j.Nodes[id].Type)
+}

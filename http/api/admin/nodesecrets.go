@@ -1,0 +1,50 @@
+package admin
+
+import (
+	"encoding/json"
+	"errors"
+
+	"sojourn/actors/realm"
+	"sojourn/http/api"
+)
+
+// includesSecrets reports whether a request asks for the secrets of nodes. Without that,
+// responses have null for them, as in AM, so that frodo's exports contain none.
+func includesSecrets(r *api.Request) bool { return r.Query.Get("includeSecrets") == "true" }
+
+// putNode stores a node, and keeps the stored secrets that the request omits.
+func (c Config) putNode(r *api.Request) error {
+	sent, err := c.newNode(r, api.ResourceName(r))
+	if err != nil {
+		return err
+	}
+	d, created, err := c.amend(r, sent, func(stored json.RawMessage) (json.RawMessage, error) { return c.keepNodeSecrets(r, sent, stored) })
+	if err != nil {
+		return err
+	}
+	return c.nodes().written(r, d, created, "")
+}
+
+// keepJourneySecrets gives the nodes among documents the stored secrets that they omit.
+func (c Config) keepJourneySecrets(r *api.Request, documents []realm.Document) error {
+	for i, d := range documents {
+		if d.Kind != realm.KindNode {
+			continue
+		}
+		stored, err := c.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
+		if errors.Is(err, realm.ErrNoDocument) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if documents[i].Body, err = c.keepNodeSecrets(r, d, stored.Body); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c Config) keepNodeSecrets(r *api.Request, d realm.Document, stored json.RawMessage) (json.RawMessage, error) {
+	return c.NodeTypes.KeepDocumentSecrets(d, stored, func(warning string) { r.Logger().Warn(warning, "realm", d.Realm, "node", d.ID) })
+}
