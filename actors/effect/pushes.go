@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -35,6 +36,10 @@ const (
 	unapprovedFor = 5 * time.Minute
 	// maxSending bounds the steps of a member that wait for gateways.
 	maxSending = 128
+	// maxRetiredAddresses limits how many former device tokens of a phone are remembered.
+	maxRetiredAddresses = 100
+	// retiredAddressLifetime is how long they are remembered after the phone's last change.
+	retiredAddressLifetime = 5 * 365 * 24 * time.Hour
 )
 
 // PushesConfig is what Pushes work with.
@@ -254,8 +259,11 @@ func (p *Pushes) Move(ctx context.Context, r realm.Name, user, mechanism, signed
 		if err != nil && !errors.Is(err, identity.ErrNotFound) && !errors.Is(err, identity.ErrAmbiguous) {
 			return err
 		}
-		phone, err := factor.Moved(factor.Of(who, factor.Push), mechanism, signed)
-		if err != nil {
+		before, phone, err := factor.Moved(factor.Of(who, factor.Push), mechanism, signed)
+		if err != nil || phone.HashPushAddress() == before.HashPushAddress() {
+			return err
+		}
+		if err := p.retireAddress(ctx, r, before, phone); err != nil {
 			return err
 		}
 		change, err := phone.Put(who, factor.Push, p.config.Now())
@@ -267,4 +275,33 @@ func (p *Pushes) Move(ctx context.Context, r realm.Name, user, mechanism, signed
 		}
 	}
 	return contended("a user")
+}
+
+// retireAddress records the device token that a phone leaves, and returns factor.ErrNotAsked if
+// it has left its new one before. A refresh message has no nonce and no timestamp, so this is
+// how a replay shows. The list is not stored with the device, because an AM that shares the
+// LDAP directory rejects devices with unknown fields.
+func (p *Pushes) retireAddress(ctx context.Context, r realm.Name, before, after factor.Device) error {
+	id := pushKey(r, "retired addresses "+before.UUID+" "+before.Member(factor.MechanismID))
+	for range changeTries {
+		stored, err := p.config.Tokens.LatestToken(ctx, token.Push, id)
+		if err != nil && !errors.Is(err, token.ErrNotFound) {
+			return err
+		}
+		retired := strings.Fields(string(stored.Body))
+		if slices.Contains(retired, after.HashPushAddress()) {
+			return factor.ErrNotAsked
+		}
+		if slices.Contains(retired, before.HashPushAddress()) { // an earlier attempt failed to update the user
+			return nil
+		}
+		retired = append(retired[max(0, len(retired)+1-maxRetiredAddresses):], before.HashPushAddress())
+		_, won, err := p.config.Tokens.PutToken(ctx, token.Put{
+			Kind: token.Push, ID: id, Seq: stored.Seq, Expires: p.config.Now().Add(retiredAddressLifetime), Body: []byte(strings.Join(retired, " ")),
+		})
+		if won || err != nil && !errors.Is(err, token.ErrNotFound) {
+			return err
+		}
+	}
+	return contended("the former device tokens of a phone")
 }

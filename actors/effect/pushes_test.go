@@ -12,6 +12,7 @@ import (
 
 	"sojourn/actors/factor"
 	"sojourn/actors/factor/phonetest"
+	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/actors/realm"
@@ -109,5 +110,50 @@ func TestNobodyIsAskedWithoutEnd(t *testing.T) {
 	}
 	if err := p.says(realm.Root, p.sent[0], nil); err != nil || p.ask(100, "c").Fault != "" {
 		t.Errorf("after an approval: %v, %d sent", err, len(p.sent))
+	}
+}
+
+// phoneOwner is a user store with one user.
+type phoneOwner struct {
+	identity.Repository
+
+	who identity.Identity
+}
+
+func (o *phoneOwner) Lookup(context.Context, realm.Name, string) (identity.Identity, error) {
+	return o.who, nil
+}
+
+func (o *phoneOwner) Update(_ context.Context, _ realm.Name, _ string, change identity.Change) (identity.Identity, error) {
+	o.who.Attributes = change.(identity.Matched).Attributes
+	return o.who, nil
+}
+
+// A recorded refresh message cannot move a phone back to a device token that it has left.
+func TestRefreshCannotBeReplayed(t *testing.T) {
+	p := newPushing(t)
+	device := factor.Device{UUID: "1"}.With(factor.MechanismID, "m").With(factor.Address, "first")
+	device.Secret = factor.Secret(base64.StdEncoding.EncodeToString(p.phone.Secret))
+	registered, err := device.Put(identity.Identity{}, factor.Push, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	owner := &phoneOwner{who: identity.Identity{Name: "ann", Attributes: registered.Attributes}}
+	p.config.Users = owner
+	for i, step := range []struct {
+		sent, stored string
+		want         error
+	}{
+		{"second", "second", nil},
+		{"second", "second", nil}, // the phone has lost the response
+		{"third", "third", nil},
+		{"second", "third", factor.ErrNotAsked},
+		{"first", "third", factor.ErrNotAsked}, // as in its registration message
+		{"fourth", "fourth", nil},
+	} {
+		err := p.Move(t.Context(), realm.Root, "ann", "m", p.phone.Sign(map[string]any{factor.Address: step.sent}))
+		if stored := factor.Of(owner.who, factor.Push)[0].Member(factor.Address); !errors.Is(err, step.want) || stored != step.stored {
+			t.Errorf("step %d: the device token is %q, the error %v", i, stored, err)
+		}
 	}
 }

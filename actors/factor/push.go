@@ -177,15 +177,21 @@ func textOf(value any) string {
 	return text
 }
 
-// Moved is the phone among some that has signed a token, with the new address which that tells.
-func Moved(phones []Device, mechanism, token string) (Device, error) {
+// Moved finds the phone that has signed a refresh message. It returns the phone as it is stored,
+// and with the device token that the message reports.
+func Moved(phones []Device, mechanism, token string) (before, after Device, err error) {
 	at := slices.IndexFunc(phones, func(d Device) bool { return mechanism != "" && d.Member(MechanismID) == mechanism })
 	if at < 0 {
-		return Device{}, ErrNotAsked
+		return Device{}, Device{}, ErrNotAsked
 	}
 	said, err := phones[at].said(token)
 	if err != nil || textOf(said[Address]) == "" {
-		return Device{}, ErrNotAsked
+		return Device{}, Device{}, ErrNotAsked
 	}
-	return phones[at].reachedAs(said), nil
+	return phones[at], phones[at].reachedAs(said), nil
+}
+
+// HashPushAddress returns a hash of everything that decides where the phone's messages are sent.
+func (d Device) HashPushAddress() string {
+	return short(d.Member(Address), d.Member(Service), d.Member(Platform))
 }

@@ -68,11 +68,11 @@ func TestPushAnswers(t *testing.T) {
 func TestMoved(t *testing.T) {
 	m, phone := asked(t, "one")
 	says := map[string]any{"deviceId": "new"}
-	if moved, err := factor.Moved([]factor.Device{m.Device}, "m", phone.Sign(says)); err != nil || moved.Member(factor.Address) != "new" {
+	if _, moved, err := factor.Moved([]factor.Device{m.Device}, "m", phone.Sign(says)); err != nil || moved.Member(factor.Address) != "new" {
 		t.Errorf("%+v, %v", moved, err)
 	}
 	phone.Secret = []byte(strings.Repeat("q", 32))
-	if _, err := factor.Moved([]factor.Device{m.Device}, "m", phone.Sign(says)); !errors.Is(err, factor.ErrNotAsked) {
+	if _, _, err := factor.Moved([]factor.Device{m.Device}, "m", phone.Sign(says)); !errors.Is(err, factor.ErrNotAsked) {
 		t.Errorf("by another phone: %v", err)
 	}
 }
