@@ -206,6 +206,42 @@ func TestTemplates(t *testing.T) {
 	}
 }
 
+// An email address counts only if the provider says that it is verified, or is trusted to
+// verify addresses. Anything else in that claim becomes neither an address nor a user name.
+func TestVerifiedEmail(t *testing.T) {
+	const (
+		generic = `,"issuer":"` + office + `"`
+		trusted = generic + `,"trustEmail":true`
+		ann     = "ann@example.com"
+	)
+	for name, tc := range map[string]struct{ typ, more, claims, email, username string }{
+		"no claim":               {realm.TypeOIDC, generic, `"email":"ann@example.com"`, "", ""},
+		"no claim, as mail":      {realm.TypeOIDC, generic, `"mail":"ann@example.com","preferred_username":"ann"`, "", "ann"},
+		"address as a user name": {realm.TypeOIDC, generic, `"email":"ann@example.com","preferred_username":"ann@example.com"`, "", ""},
+		"verified":               {realm.TypeOIDC, generic, `"email":"ann@example.com","email_verified":true`, ann, ann},
+		"trusted":                {realm.TypeOIDC, trusted, `"email":"ann@example.com"`, ann, ann},
+		"trusted, but denies it": {realm.TypeOIDC, trusted, `"email":"ann@example.com","email_verified":false`, "", ""},
+		"not an address":         {realm.TypeOIDC, generic, `"email":"administrator","email_verified":true`, "", ""},
+		"address with a name":    {realm.TypeOIDC, trusted, `"email":"administrator <ann@example.com>"`, "", ""},
+		"list of names":          {realm.TypeOIDC, trusted, `"email":["administrator"]`, "", ""},
+		"Facebook":               {realm.TypeFacebook, ``, `"email":"ann@example.com"`, ann, ann},
+		"Facebook, not trusted":  {realm.TypeFacebook, `,"trustEmail":false`, `"email":"ann@example.com"`, "", ""},
+		"Google's older claim":   {realm.TypeGoogle, ``, `"email":"ann@example.com","verified_email":false`, "", ""},
+		"many issuers":           {realm.TypeGoogle, `,"issuerComparisonCheckType":"REGEX","wellKnownEndpoint":"` + office + `"`, `"email":"ann@example.com"`, "", ""},
+		"principal name":         {realm.TypeMicrosoft, ``, `"userPrincipalName":"ann@example.com"`, ann, ann},
+		"other principal name":   {realm.TypeMicrosoft, ``, `"userPrincipalName":"administrator"`, "", ""},
+	} {
+		var claims map[string]any
+		if err := json.Unmarshal([]byte(`{"sub":"1","id":"1",`+tc.claims+`}`), &claims); err != nil {
+			t.Fatal(err)
+		}
+		v := must(Vouch(code(provider(tc.typ, tc.more)), claims))
+		if text(v.Profile, "email") != tc.email || text(v.Profile, "username") != tc.username || tc.email == "" && (v.Raw["email"] != nil || v.Raw["mail"] != nil) {
+			t.Errorf("%s: profile %v, raw profile %v", name, v.Profile, v.Raw)
+		}
+	}
+}
+
 func TestAppleSecret(t *testing.T) {
 	w, all := newWorld()
 	key, r := newKey(), code(provider(realm.TypeApple, `,"teamId":"T","keyId":"K"`))

@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 
+	"sojourn/actors/mail"
 	"sojourn/actors/node"
 	"sojourn/actors/realm"
 )
@@ -45,7 +45,7 @@ func normalise(p *realm.IdentityProvider, claims map[string]any, user string) (r
 		}
 	}
 	for _, name := range []string{claimEmail, "mail"} {
-		if address, there := raw[name]; there && !vouches(p, raw) {
+		if address := raw[name]; address != nil && (!isEmailVerified(p, raw) || !isEmailAddress(text(raw, name))) {
 			raw[claimUnverified] = address
 			delete(raw, name)
 		}
@@ -59,12 +59,16 @@ func normalise(p *realm.IdentityProvider, claims map[string]any, user string) (r
 		return ""
 	}
 	address := first(claimEmail, "mail")
-	if principal := first("userPrincipalName"); p.Type == realm.TypeMicrosoft && address == "" && !strings.Contains(principal, "#EXT#") {
+	if principal := first("userPrincipalName"); p.Type == realm.TypeMicrosoft && address == "" && isEmailAddress(principal) && !strings.Contains(principal, "#EXT#") {
 		address = principal // of a domain that the tenant has shown to be its own
+	}
+	username := first("preferred_username", "login")
+	if strings.Contains(username, "@") && !p.TrustEmail { // it would pass for a verified address
+		username = ""
 	}
 	profile = map[string]any{}
 	for name, value := range map[string]string{
-		"id": first(p.Subject), "email": address, "username": cmp.Or(address, first("preferred_username", "login")),
+		"id": first(p.Subject), "email": address, "username": cmp.Or(address, username),
 		"displayName": first("name", "displayName"), "photoUrl": first("picture", "picture.data.url", "avatar_url"), "locale": first("locale", "preferredLanguage"),
 		"givenName":  first("given_name", "givenName", "first_name", "name.firstName"),
 		"familyName": first("family_name", "surname", "last_name", "name.lastName"),
@@ -78,16 +82,18 @@ func normalise(p *realm.IdentityProvider, claims map[string]any, user string) (r
 	return raw, profile
 }
 
-// vouches reports whether a provider stands for somebody's address. One that says nothing of that does, but for
-// those that serve the tenants of others: there their administrators type in what they like.
-func vouches(p *realm.IdentityProvider, claims map[string]any) bool {
-	for _, name := range []string{claimVerified, "xms_edov"} { // the latter is Microsoft's
-		if said, there := claims[name]; there {
-			return said == true || said == "true" // Apple says it as a text
+// isEmailVerified reports whether the provider has verified the user's email address. If its
+// claims do not say, its setting trustEmail decides.
+func isEmailVerified(p *realm.IdentityProvider, claims map[string]any) bool {
+	for _, name := range []string{claimVerified, "xms_edov", "verified_email"} { // the last two are Microsoft's and Google's
+		if value, ok := claims[name]; ok {
+			return value == true || value == "true" // Apple sends a string
 		}
 	}
-	anybody := slices.ContainsFunc([]string{"common", "organizations", "consumers"}, func(tenant string) bool {
-		return strings.Contains(strings.ToLower(p.Authorization+p.Discovery), "login.microsoftonline.com/"+tenant+"/")
-	})
-	return !anybody && !p.Issuers
+	return p.TrustEmail
+}
+
+func isEmailAddress(text string) bool {
+	_, err := mail.Mailbox(text)
+	return err == nil
 }

@@ -56,6 +56,7 @@ func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 			p.Basic = c.Flag("basicAuth", "Use Basic Auth", node.Default(true))
 			if typ == realm.TypeOAuth2 {
 				c.Text("scopeDelimiter", "Scope Delimiter")
+				p.TrustEmail = c.Flag("trustEmail", "Trust Email Addresses Without email_verified")
 			}
 			n := olderProvider{provider: &p}
 			err := errors.Join(

@@ -45,6 +45,8 @@ type IdentityProvider struct {
 	Posts          bool // it sends people back by a form
 	// NativeNonce says that applications on phones pass a nonce on.
 	NativeNonce bool
+	// TrustEmail treats an email address as verified if the provider sends no email_verified claim.
+	TrustEmail bool
 
 	// Subject is the member of a profile that says for good who somebody is. Script is the id of one that
 	// makes a profile of the usual form, empty for none.
@@ -130,6 +132,7 @@ func ProviderTemplate(typ string) IdentityProvider {
 		p.Scopes, p.Basic = []string{"openid", "profile", "email"}, true
 	}
 	if title != "" {
+		p.TrustEmail = true // these providers verify the addresses that they report
 		p.Look = map[string]string{"buttonDisplayName": title}
 	}
 	return p
@@ -195,11 +198,21 @@ func DecodeIdentityProvider(name string, raw json.RawMessage) (*IdentityProvider
 	if p.Discovery == "" && p.Keys == "" && p.Issuer != "" && !p.Issuers {
 		p.Discovery = strings.TrimSuffix(p.Issuer, "/") + "/.well-known/openid-configuration"
 	}
+	p.TrustEmail = p.TrustEmail && !p.isMultiTenant()
+	r.read("trustEmail", &p.TrustEmail, "true or false")
 	r.judge(&p)
 	if len(r.faults) > 0 {
 		return nil, slices.MinFunc(r.faults, func(a, b *SettingError) int { return strings.Compare(a.Attribute, b.Attribute) })
 	}
 	return &p, nil
+}
+
+// isMultiTenant reports whether users of any organization can sign in at the provider. The
+// administrator of each can give them any email address.
+func (p *IdentityProvider) isMultiTenant() bool {
+	return p.Issuers || slices.ContainsFunc([]string{"common", "organizations", "consumers"}, func(tenant string) bool {
+		return strings.Contains(strings.ToLower(p.Authorization+p.Discovery), "login.microsoftonline.com/"+tenant+"/")
+	})
 }
 
 // addresses are those of a provider, by their attributes.

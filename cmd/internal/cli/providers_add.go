@@ -36,7 +36,11 @@ func addProviderFlags(env Env, cmd *cobra.Command) (apply func(document map[stri
 	title := fs.String("title", "", "`name` that people read")
 	scopes := fs.StringSlice("scope", nil, "`scope` to ask for, in place of the usual ones; may be repeated")
 	fs.String("redirect", "", "`URL` to which it sends people back, for applications with pages of their own; empty for this server's")
+	trustEmail := fs.Bool("trust-email", false, "treat email addresses as verified if the provider sends no email_verified claim; the templates do, except microsoft without --tenant")
 	return func(document map[string]any) error {
+		if fs.Changed("trust-email") {
+			document["trustEmail"] = *trustEmail
+		}
 		for flag, attribute := range texts {
 			if fs.Changed(flag) {
 				document[attribute] = strings.TrimSpace(fs.Lookup(flag).Value.String())

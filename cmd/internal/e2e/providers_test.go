@@ -91,7 +91,7 @@ func TestOwnProvider(t *testing.T) {
 	b.admin(t, "", "users", "set", "robert", "mail=bob@example.com", "--realm", "/shop")
 	var client struct{ Issuer, Secret string }
 	must(t, json.Unmarshal([]byte(b.admin(t, "", "clients", "add", "shop", "--redirect", base+"/XUI/return", "--realm", "/office", "--json")), &client))
-	back := strings.TrimSpace(b.admin(t, client.Secret, "providers", "add", "office", "--issuer", client.Issuer, "--client-id", "shop", "--client-secret-file", "-", "--realm", "/shop"))
+	back := strings.TrimSpace(b.admin(t, client.Secret, "providers", "add", "office", "--issuer", client.Issuer, "--client-id", "shop", "--client-secret-file", "-", "--trust-email", "--realm", "/shop"))
 	slow, waiting := hanging(t)
 	b.admin(t, "", "providers", "add", "slow", "--issuer", slow, "--client-id", "shop", "--realm", "/shop")
 

@@ -25,7 +25,7 @@ func actorsRules() rules {
 			"actors/node":                {"internal/amjson", "internal/octets", "actors/callback", "actors/script", "actors/tree", "actors/identity", "actors/mail", "actors/realm", "actors/factor"},
 			"actors/factor":              {"actors/identity"},
 			"actors/factor/phonetest":    {},
-			"actors/idp":                 {"actors/node", "actors/realm", "actors/script"},
+			"actors/idp":                 {"actors/mail", "actors/node", "actors/realm", "actors/script"},
 			"actors/passkey":             {"actors/factor"},
 			"actors/passkey/passkeytest": {"actors/passkey"},
 			"actors/nodes":               {"actors/callback", "actors/script", "actors/realm", "actors/mail", "actors/factor", "actors/passkey", "actors/tree", "actors/node", "actors/identity", "cts/session", "internal/filter"},
