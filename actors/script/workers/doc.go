@@ -4,4 +4,6 @@
 // A worker is this program again, started with Argument. It has one script at a time and tells
 // what that asks; a script whose question takes long is ended, and begins again once its answer
 // is there (effect.Scripts). So a few workers serve any number of logins.
+//
+// On Linux a worker confines itself with a seccomp filter before it reads its first script.
 package workers

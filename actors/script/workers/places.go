@@ -16,6 +16,7 @@ import (
 // slow may have half of the places, however many logins have it: so others go on.
 type places struct {
 	command     func() (*exec.Cmd, error)
+	unconfined  func(reason string)
 	most, queue int
 
 	mu       sync.Mutex
@@ -166,7 +167,7 @@ func (s *places) start() {
 	}
 	s.starting = true
 	go func() {
-		w, err := startWorker(s.command)
+		w, err := startWorker(s.command, s.unconfined)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.starting = false

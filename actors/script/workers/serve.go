@@ -18,12 +18,12 @@ import (
 const Argument = "run-scripts"
 
 // Main is the whole of a worker. It returns the process's exit code.
-func Main() int { return work(machine.DefaultLimits()) }
+func Main() int { return work(machine.DefaultLimits(), confine) }
 
-func work(l machine.Limits) int {
+func work(l machine.Limits, confine func() error) int {
 	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // the member ends it: logins go on while that is asked to end
 	volunteer()
-	if err := serve(newLine(os.Stdin, os.Stdout), l); err != nil {
+	if err := serve(newLine(os.Stdin, os.Stdout), l, confine); err != nil {
 		_, _ = io.WriteString(os.Stderr, err.Error())
 		return 1
 	}
@@ -33,13 +33,17 @@ func work(l machine.Limits) int {
 // errDropped ends a script whose member has turned to others.
 var errDropped = errors.New("dropped")
 
-func serve(member *line, l machine.Limits) error {
+func serve(member *line, l machine.Limits, confine func() error) error {
 	m, err := machine.New()
 	if err != nil {
 		return err
 	}
 	defer m.Close()
-	if err := member.say(ready); err != nil {
+	var warnings []string
+	if err := confine(); err != nil {
+		warnings = append(warnings, err.Error())
+	}
+	if err := member.say(ready, warnings...); err != nil {
 		return err
 	}
 	for {

@@ -23,8 +23,8 @@ type worker struct {
 	ended bool
 }
 
-// startWorker waits until the worker is ready.
-func startWorker(command func() (*exec.Cmd, error)) (*worker, error) {
+// startWorker waits until the worker is ready. It calls unconfined if the worker has no sandbox.
+func startWorker(command func() (*exec.Cmd, error), unconfined func(reason string)) (*worker, error) {
 	c, err := command()
 	if err != nil {
 		return nil, notStarted(err)
@@ -41,8 +41,12 @@ func startWorker(command func() (*exec.Cmd, error)) (*worker, error) {
 		return nil, notStarted(err)
 	}
 	w.line = newLine(out, in)
-	if m, err := w.hear(); err != nil || m.kind != ready {
+	m, err := w.hear()
+	if err != nil || m.kind != ready {
 		return nil, w.lost(err)
+	}
+	if len(m.texts) > 0 {
+		unconfined(m.texts[0])
 	}
 	return w, nil
 }

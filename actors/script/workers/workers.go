@@ -3,6 +3,7 @@ package workers
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os/exec"
 	"sync"
 	"time"
@@ -20,6 +21,8 @@ type Config struct {
 	Time time.Duration
 	// Most bounds the processes, Queue the scripts that wait for one.
 	Most, Queue int
+	// Log gets one warning if workers run without a sandbox. It may be nil.
+	Log *slog.Logger
 }
 
 // Workers are the processes of a member that run its scripts.
@@ -30,7 +33,17 @@ type Workers struct {
 
 // New makes Workers, of which none runs yet.
 func New(c Config) *Workers {
-	return &Workers{config: c, places: places{command: c.Command, most: c.Most, queue: c.Queue, all: map[*worker]struct{}{}, slow: map[uint64]struct{}{}}}
+	var once sync.Once
+	warn := func(reason string) {
+		if c.Log != nil {
+			once.Do(func() {
+				c.Log.Warn("scripts run without a sandbox, so a bug in the JavaScript engine could expose this user's files: run the member on Linux and allow the seccomp system call", "err", reason)
+			})
+		}
+	}
+	return &Workers{config: c, places: places{
+		command: c.Command, unconfined: warn, most: c.Most, queue: c.Queue, all: map[*worker]struct{}{}, slow: map[uint64]struct{}{},
+	}}
 }
 
 // Close ends all processes, with what they do.

@@ -3,6 +3,7 @@ package workers
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"os/exec"
 	"strings"
@@ -16,11 +17,17 @@ import (
 
 const limit = 300 * time.Millisecond
 
+// noSandboxVariable makes a worker fail to confine itself, as on a kernel without seccomp.
+const noSandboxVariable = "SOJOURN_TEST_NO_SANDBOX"
+
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == Argument {
 		l := machine.DefaultLimits()
 		l.Time = limit
-		os.Exit(work(l))
+		if reason := os.Getenv(noSandboxVariable); reason != "" {
+			os.Exit(work(l, func() error { return errors.New(reason) }))
+		}
+		os.Exit(work(l, confine))
 	}
 	os.Exit(m.Run())
 }
@@ -63,6 +70,22 @@ func (h *host) Log(_, text string) {
 func runs(ctx context.Context, s *Workers, text string, h script.Host) (string, error) {
 	r, err := s.Run(ctx, &script.Program{Name: "S", Text: text}, &script.World{Realm: "/", Now: time.Unix(1, 0)}, h)
 	return r.Outcome, err
+}
+
+// Without a sandbox scripts still run, and the log says why there is none.
+func TestWorkerWithoutSandbox(t *testing.T) {
+	var log strings.Builder
+	s := New(Config{Time: limit, Most: 1, Queue: 1, Log: slog.New(slog.NewTextHandler(&log, nil)), Command: func() (*exec.Cmd, error) {
+		c, err := Command()
+		if err == nil {
+			c.Env = append(c.Env, noSandboxVariable+"=no seccomp here")
+		}
+		return c, err
+	}})
+	t.Cleanup(s.Close)
+	if got, err := runs(t.Context(), s, `outcome = "ran"`, &host{}); err != nil || got != "ran" || !strings.Contains(log.String(), "no seccomp here") {
+		t.Errorf("%q, %v; the log has %q", got, err, log.String())
+	}
 }
 
 func TestRun(t *testing.T) {

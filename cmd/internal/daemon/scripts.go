@@ -21,6 +21,7 @@ func (d *Daemon) openScripts(client *outbound.Client, values operatorValues) (*e
 	c := d.config
 	d.scripts = workers.New(workers.Config{
 		Command: workers.Command, Time: machine.DefaultLimits().Time, Most: max(8, 2*runtime.GOMAXPROCS(0)), Queue: waitingScripts,
+		Log: c.part("scripts"),
 	})
 	d.atEnd(surely(d.scripts.Close))
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{
