@@ -94,6 +94,9 @@ func (m *Machine) prepare() error {
 	if m.last, err = m.engine.compile(bindingsFile, readLast); err != nil {
 		return err
 	}
+	if err := m.loadLocalZone(); err != nil {
+		return err
+	}
 	m.engine.keep()
 	return nil
 }

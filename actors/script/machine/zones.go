@@ -18,3 +18,11 @@ func zone(name string, at float64) any {
 	}
 	return []any{offset, short, place.String()}
 }
+
+// loadLocalZone makes Go and the engine read the local time zone now, because a worker cannot
+// open files once it runs scripts. Other zones are embedded.
+func (m *Machine) loadLocalZone() error {
+	_, _ = time.Now().Zone()
+	_, err := m.engine.eval(bindingsFile, "new Date(0).getTimezoneOffset()")
+	return err
+}

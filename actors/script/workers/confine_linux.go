@@ -5,7 +5,6 @@ package workers
 import (
 	"fmt"
 	"runtime"
-	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -35,8 +34,6 @@ func listAllowedSyscalls() []uint32 {
 // the member's user, so without it a script that breaks out of the engine could read the cluster
 // secret. If it returns an error, the process runs without a filter.
 func confine() error {
-	_, _ = time.Now().Zone() // loads /etc/localtime; other zones are embedded
-
 	runtime.LockOSThread() // no_new_privs must be set on the thread that installs the filter
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {

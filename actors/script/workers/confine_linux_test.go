@@ -87,3 +87,19 @@ func TestWorkersAreConfined(t *testing.T) {
 		t.Error("no thread of a worker was found")
 	}
 }
+
+// A worker reads the machine's time zone before it can no longer open files.
+func TestConfinedWorkerKnowsLocalTimeZone(t *testing.T) {
+	// A TZif file (RFC 8536) with one transition, in 1901, to UTC+9.
+	zone := "TZif" + strings.Repeat("\x00", 28) + "\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x04" + "\x80\x00\x00\x00\x00" + "\x00\x00\x7e\x90\x00\x00" + "JST\x00"
+	file := filepath.Join(t.TempDir(), "zone")
+	if err := os.WriteFile(file, []byte(zone), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := New(Config{Time: limit, Most: 1, Queue: 1, Command: commandWith("TZ=" + file)})
+	t.Cleanup(s.Close)
+	const source = `outcome = new Date(0).getHours() + " " + java.time.Instant.ofEpochMilli(0).atZone(java.time.ZoneId.systemDefault()).getHour()`
+	if got, err := runs(t.Context(), s, source, &host{}); err != nil || got != "9 9" {
+		t.Errorf("%q, %v", got, err)
+	}
+}

@@ -72,16 +72,21 @@ func runs(ctx context.Context, s *Workers, text string, h script.Host) (string, 
 	return r.Outcome, err
 }
 
+// commandWith returns Command with a further environment variable.
+func commandWith(variable string) func() (*exec.Cmd, error) {
+	return func() (*exec.Cmd, error) {
+		c, err := Command()
+		if err == nil {
+			c.Env = append(c.Env, variable)
+		}
+		return c, err
+	}
+}
+
 // Without a sandbox scripts still run, and the log says why there is none.
 func TestWorkerWithoutSandbox(t *testing.T) {
 	var log strings.Builder
-	s := New(Config{Time: limit, Most: 1, Queue: 1, Log: slog.New(slog.NewTextHandler(&log, nil)), Command: func() (*exec.Cmd, error) {
-		c, err := Command()
-		if err == nil {
-			c.Env = append(c.Env, noSandboxVariable+"=no seccomp here")
-		}
-		return c, err
-	}})
+	s := New(Config{Time: limit, Most: 1, Queue: 1, Log: slog.New(slog.NewTextHandler(&log, nil)), Command: commandWith(noSandboxVariable + "=no seccomp here")})
 	t.Cleanup(s.Close)
 	if got, err := runs(t.Context(), s, `outcome = "ran"`, &host{}); err != nil || got != "ran" || !strings.Contains(log.String(), "no seccomp here") {
 		t.Errorf("%q, %v; the log has %q", got, err, log.String())
