@@ -30,7 +30,7 @@ func listAllowedSyscalls() []uint32 {
 	}
 }
 
-// confine installs a seccomp filter on all threads of this process, for good. A worker runs as
+// confine installs a permanent seccomp filter on all threads of this process. A worker runs as
 // the member's user, so without it a script that breaks out of the engine could read the cluster
 // secret. If it returns an error, the process runs without a filter.
 func confine() error {

@@ -90,8 +90,9 @@ func TestWorkersAreConfined(t *testing.T) {
 
 // A worker reads the machine's time zone before it can no longer open files.
 func TestConfinedWorkerKnowsLocalTimeZone(t *testing.T) {
-	// A TZif file (RFC 8536) with one transition, in 1901, to UTC+9.
-	zone := "TZif" + strings.Repeat("\x00", 28) + "\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x04" + "\x80\x00\x00\x00\x00" + "\x00\x00\x7e\x90\x00\x00" + "JST\x00"
+	// A TZif version 2 file (RFC 8536) for UTC+9: a header and one time type, twice, then the rule.
+	block := "TZif2" + strings.Repeat("\x00", 31) + "\x00\x00\x00\x01\x00\x00\x00\x04" + "\x00\x00\x7e\x90\x00\x00JST\x00"
+	zone := block + block + "\nJST-9\n"
 	file := filepath.Join(t.TempDir(), "zone")
 	if err := os.WriteFile(file, []byte(zone), 0o600); err != nil {
 		t.Fatal(err)
