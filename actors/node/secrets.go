@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/internal/amjson"
 )
@@ -68,29 +67,24 @@ func (r *Registry) KeepSecrets(c, stored tree.Config) (_ tree.Config, dropped []
 	return merged, dropped
 }
 
-// KeepDocumentSecrets is KeepSecrets for nodes in their stored form. It returns the body to
-// store for d. stored is nil for a new node. warn gets a message for each secret that is dropped.
-func (r *Registry) KeepDocumentSecrets(d realm.Document, stored json.RawMessage, warn func(message string)) (json.RawMessage, error) {
+// DroppedSecretReason explains why KeepSecrets has dropped a secret, and what to do.
+const DroppedSecretReason = "the node may now send it to another server: set it again"
+
+// KeepDocumentSecrets is KeepSecrets for nodes in their stored form. stored is nil for a new node.
+func (r *Registry) KeepDocumentSecrets(body, stored json.RawMessage) (_ json.RawMessage, dropped []string, err error) {
 	before, err := tree.DecodeNode(stored)
 	if err != nil {
-		return d.Body, nil //nolint:nilerr // there are no secrets to keep
+		return body, nil, nil //nolint:nilerr // there are no secrets to keep
 	}
-	c, err := tree.DecodeNode(d.Body)
+	c, err := tree.DecodeNode(body)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	c, dropped := r.KeepSecrets(c, before)
-	for _, name := range dropped {
-		warn(DescribeDroppedSecret(name))
-	}
-	members, _ := amjson.Object(d.Body) // DecodeNode has read it
+	c, dropped = r.KeepSecrets(c, before)
+	members, _ := amjson.Object(body) // DecodeNode has read it
 	maps.Copy(members, c.Attributes)
-	return amjson.Bare(members, true)
-}
-
-// DescribeDroppedSecret returns the warning for a secret that KeepSecrets has dropped.
-func DescribeDroppedSecret(name string) string {
-	return "the stored secret " + name + " is removed, because the node may now send it to another server: set it again"
+	body, err = amjson.Bare(members, true)
+	return body, dropped, err
 }
 
 // listProperties returns the attributes that a type declares, and none for an unknown type.
@@ -121,7 +115,7 @@ func (s secret) String() string {
 	return s.attribute
 }
 
-// get returns what c has in the place of the secret.
+// get returns c's value for the secret's attribute or entry.
 func (s secret) get(c tree.Config) (value json.RawMessage, present bool) {
 	if value, present = c.Attributes[s.attribute]; s.inDict {
 		entries, _ := amjson.Object(value) // anything else has no entries
@@ -130,7 +124,8 @@ func (s secret) get(c tree.Config) (value json.RawMessage, present bool) {
 	return value, present
 }
 
-// set returns a copy of c with value in the place of the secret. An entry must exist already.
+// set returns a copy of c with value for the secret's attribute or entry.
+// An entry must exist already.
 func (s secret) set(c tree.Config, value json.RawMessage) tree.Config {
 	if s.inDict {
 		entries, _ := amjson.Object(c.Attributes[s.attribute])

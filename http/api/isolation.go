@@ -220,5 +220,5 @@ func (f *realmFilter) spendCheck() bool {
 	return f.checks <= maxTokenChecks
 }
 
-// matches is equal for texts that are rarely the token: it hashes only those of the right length.
+// matches reports whether text is the token. It is faster than equal for other lengths.
 func (t OperatorToken) matches(text string) bool { return len(text) == len(t) && t.equal(text) }

@@ -238,7 +238,7 @@ func writeFolder(dir string, files map[string]any) error {
 	if len(files) == 0 {
 		return nil
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // files with secrets have a mode of their own
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // files with secrets get mode 0600
 		return fmt.Errorf("write the folder: %w", err)
 	}
 	for name, content := range files {

@@ -147,12 +147,7 @@ func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 		var writes []realm.Write
 		for _, d := range group {
 			was, there := stored[keyOf(d)]
-			if d.Kind == realm.KindNode {
-				d.Body, err = f.types.KeepDocumentSecrets(d, was.Body, func(warning string) { f.log.Warn(warning, "folder", f.dir, "realm", d.Realm, "node", d.ID) })
-			} else {
-				d.Body, err = withSecret(d, was.Body)
-			}
-			if err != nil {
+			if d.Body, err = f.keepSecrets(d, was.Body); err != nil {
 				return err
 			}
 			if !there || string(was.Body) != string(d.Body) {
@@ -184,6 +179,18 @@ func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 		f.log.Info("the folder of realms is in force", "folder", f.dir, "changed", changed, "removed", removed, "faults", len(wanted.faults))
 	}
 	return nil
+}
+
+// keepSecrets returns the body to store for d, with the stored secrets that it omits.
+func (f *Folder) keepSecrets(d realm.Document, stored json.RawMessage) (json.RawMessage, error) {
+	if d.Kind != realm.KindNode {
+		return withSecret(d, stored)
+	}
+	body, dropped, err := f.types.KeepDocumentSecrets(d.Body, stored)
+	if len(dropped) > 0 {
+		f.log.Warn("a stored secret is removed", "reason", node.DroppedSecretReason, "folder", f.dir, "realm", d.Realm, "node", d.ID, "attributes", dropped)
+	}
+	return body, err
 }
 
 // withSecret is a document as it is to be stored: a client or an identity provider with the secret that it has, unless

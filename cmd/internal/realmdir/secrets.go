@@ -44,7 +44,7 @@ func KeepSecrets(ctx context.Context, c *client.Client, realm string, journeys [
 			var dropped []string
 			j.Nodes[id], dropped = types.KeepSecrets(j.Nodes[id], stored[id])
 			for _, name := range dropped {
-				warnings = append(warnings, describeNode(j, id)+": "+node.DescribeDroppedSecret(name))
+				warnings = append(warnings, describeNode(j, id)+", "+name+": a stored secret is removed, because "+node.DroppedSecretReason)
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 
+	"sojourn/actors/node"
 	"sojourn/actors/realm"
 	"sojourn/http/api"
 )
@@ -46,5 +47,9 @@ func (c Config) keepJourneySecrets(r *api.Request, documents []realm.Document) e
 }
 
 func (c Config) keepNodeSecrets(r *api.Request, d realm.Document, stored json.RawMessage) (json.RawMessage, error) {
-	return c.NodeTypes.KeepDocumentSecrets(d, stored, func(warning string) { r.Logger().Warn(warning, "realm", d.Realm, "node", d.ID) })
+	body, dropped, err := c.NodeTypes.KeepDocumentSecrets(d.Body, stored)
+	if len(dropped) > 0 {
+		r.Logger().Warn("a stored secret is removed", "reason", node.DroppedSecretReason, "node", d.ID, "attributes", dropped)
+	}
+	return body, err
 }
