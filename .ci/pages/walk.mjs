@@ -9,9 +9,12 @@ import { live, must } from './people.mjs';
 
 const [base, app, only] = process.argv.slice(2);
 
-// Mails come in any order, and are waited for by address.
+// Emails arrive in any order. They are queued by address, and security notifications separately.
 const mails = {};
-createInterface({ input: process.stdin }).on('line', (line) => { const mail = JSON.parse(line); (mails[mail.to] ||= []).push(mail); });
+createInterface({ input: process.stdin }).on('line', (line) => {
+  const mail = JSON.parse(line);
+  (mails[mail.text.includes('Subject: Security notice') ? `notice:${mail.to}` : mail.to] ||= []).push(mail);
+});
 const mailTo = async (to) => {
   for (let i = 0; i < 300 && !mails[to]?.length; i += 1) await new Promise((go) => { setTimeout(go, 100); });
   must(mails[to]?.length, `no mail has come to ${to}`);
@@ -85,7 +88,8 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await page.goto((await mailTo(`new-${name}`)).link);
   await sees('Your account');
   await says(`new-${name}`);
-  must((await mailTo(name)).text.includes('other'), 'the old address is not told');
+  // The notification of the password change may come first. mailTo fails if no other one follows.
+  while (!(await mailTo(`notice:${name}`)).text.includes('Your email address was changed'));
 
   // An authenticator app, with a code that was mistyped at first.
   await press('Add an authenticator app');

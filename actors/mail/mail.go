@@ -36,6 +36,9 @@ type Message struct {
 	// Webhook is one of Realm that passes the message on, to a telephone's number for
 	// instance; empty for a mail.
 	Realm, Webhook string
+	// Account, if set, identifies the user account whose hourly limit the message counts against,
+	// instead of the recipient's. Other accounts with the same address then cannot use up that limit.
+	Account string
 }
 
 // Server is a mail server of a journey's own.

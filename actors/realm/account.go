@@ -15,6 +15,8 @@ type Account struct {
 	// StrongestLogin requires the strongest login that the account can do for changes to its password,
 	// email address, authenticators, recovery codes and linked providers.
 	StrongestLogin bool
+	// Notifications emails users when one of those settings changes.
+	Notifications bool
 	// Attributes are those of the own profile that they may change.
 	Attributes []string
 	// Deletable lets them delete the account.
@@ -26,6 +28,7 @@ func DefaultAccount() Account {
 	return Account{
 		Fresh:          15 * time.Minute,
 		StrongestLogin: true,
+		Notifications:  true,
 		Attributes:     []string{"cn", "displayName", "givenName", "preferredLanguage", "sn", "telephoneNumber"},
 	}
 }

@@ -74,6 +74,7 @@ var samples = map[string][]string{
 	"sojourn mfa.mode":                                                       {`"always"`, `"journey"`, `"enrolled"`, `"builtIn"`},
 	"sojourn mfa.groups":                                                     {`["admins"]`, `[]`},
 	"sojourn mfa.role":                                                       {`"support"`, `"none"`},
+	"sojourn account.notifications":                                          {"false", "true"},
 	"sojourn account.deletion":                                               {"true", "false"},
 	"sojourn forwardAuth.headers":                                            {`["mail|Remote-Email"]`, `[]`},
 	"sojourn roles.administrators":                                           {`["chiefs"]`, `[]`},

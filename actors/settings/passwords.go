@@ -35,6 +35,8 @@ func accountAttributes(a *realm.Account) []attribute {
 			does("what they may change of their own profile; not attributes by which people log in or are administered"),
 		flag(group, "deletion", &a.Deletable).
 			does("they may delete the account"),
+		flag(group, "notifications", &a.Notifications).
+			does("users get an email when their password, email address, authenticators, recovery codes or linked providers change; requires `mail.host`"),
 	}
 }
 

@@ -3,6 +3,7 @@
 package smtp
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -183,7 +184,7 @@ func (s *Sender) Send(m mail.Message) error {
 	if m.To == "" {
 		return nil
 	}
-	now, to := time.Now(), person(m.To)
+	now, to := time.Now(), cmp.Or(m.Account, person(m.To))
 	s.forget(now)
 	if _, again := s.ids[m.ID]; again || s.people[to] >= s.share() {
 		return nil

@@ -45,6 +45,8 @@ func accountEffects() map[string]func(*testing.T, *site) {
 		}
 	}
 	return map[string]func(*testing.T, *site){
+		"sojourn account.notifications": showNotificationsSetting,
+
 		"sojourn account.attributes": takes(http.MethodPut, `{"mail":"o@example.com"}`, `{"account":{"attributes":["mail"]}}`),
 		"sojourn account.deletion":   takes(http.MethodDelete, "", `{"account":{"deletion":true}}`),
 		"sojourn account.freshLogin": func(t *testing.T, s *site) {

@@ -20,6 +20,7 @@ import (
 	"sojourn/actors/ldap"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
+	"sojourn/actors/notify"
 	"sojourn/actors/password"
 	"sojourn/actors/realm"
 	"sojourn/actors/script/workers"
@@ -84,6 +85,7 @@ type Daemon struct {
 	traces    *traces.Tracer // nil when nobody collects them
 	scripts   *workers.Workers
 	pushes    *effect.Pushes
+	notifier  *notify.Notifier // nil if this member cannot send email
 	journeys  *actors.Journeys
 	server    *server.Server // nil once it has served
 
@@ -226,6 +228,9 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	}
 	d.atEnd(port.Close)
 	if err := d.openPushes(users, port.Addr()); err != nil {
+		return nil, err
+	}
+	if err := d.openNotifier(catalog, port.Addr()); err != nil {
 		return nil, err
 	}
 	providers := d.openProviders(dial, port.Addr())

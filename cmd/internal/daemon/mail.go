@@ -32,11 +32,16 @@ func (d *Daemon) openMailer(others smtp.Others) (effect.Mailer, error) {
 		return nil, fmt.Errorf("start sending mails: %w", err)
 	}
 	d.atEnd(surely(sender.Close))
-	d.measured.mail = sender
-	if d.config.Mails != nil {
-		return writtenMails{sender, d.config.Mails}, nil
+	d.measured.senders = append(d.measured.senders, sender)
+	return d.config.printUnsent(sender), nil
+}
+
+// printUnsent returns a mailer that, in development mode, prints the emails that have no mail server.
+func (c Config) printUnsent(sender *smtp.Sender) effect.Mailer {
+	if c.Mails == nil {
+		return sender
 	}
-	return sender, nil
+	return writtenMails{sender, c.Mails}
 }
 
 // sendsMails reports whether journeys can send some.

@@ -18,12 +18,23 @@ import (
 
 // measured is what metrics are made of that no other part keeps.
 type measured struct {
-	logins metrics.LoginCounter
-	meters effect.Meters
-	mail   *smtp.Sender
-	pace   metrics.Pace
-	server *server.Server // also when it serves no more
-	port   net.Addr       // of metrics alone, nil for none
+	logins  metrics.LoginCounter
+	meters  effect.Meters
+	senders []*smtp.Sender
+	pace    metrics.Pace
+	server  *server.Server // also when it serves no more
+	port    net.Addr       // of metrics alone, nil for none
+}
+
+// countEmails adds up the counters of all SMTP senders.
+func (m *measured) countEmails() (total smtp.Metrics) {
+	for _, sender := range m.senders {
+		one := sender.Metrics()
+		total.Waiting += one.Waiting
+		total.Sent += one.Sent
+		total.Failed += one.Failed
+	}
+	return total
 }
 
 // sample asks all parts what they have counted.
@@ -33,7 +44,7 @@ func (d *Daemon) sample() metrics.Sample {
 		Store: d.store.Metrics(), Work: d.store.Work(), Sessions: d.sessions.Metrics(), Grants: d.grants.Metrics(),
 		Journeys: d.journeys.Metrics(), Logins: d.measured.logins.Counts(), ByJourney: d.logins.Book.Journeys(),
 		Hashing: d.hashing.Metrics(), Checks: d.passwords.Metrics(),
-		Server: d.measured.server.Metrics(), Requests: d.measured.server.Requests(), Webhooks: d.webhooks.Metrics(), Mail: d.measured.mail.Metrics(),
+		Server: d.measured.server.Metrics(), Requests: d.measured.server.Requests(), Webhooks: d.webhooks.Metrics(), Mail: d.measured.countEmails(),
 		Directories: map[string]ldap.Metrics{}, Certificates: certificateEnds(d.config.Config),
 	}
 	s.Median, _ = d.measured.pace.Medians()

@@ -21,7 +21,9 @@ import (
 type postbox struct {
 	listener net.Listener
 	mails    chan string
-	open     sync.WaitGroup
+	// notifications receives security notifications, and mails all other email.
+	notifications chan string
+	open          sync.WaitGroup
 }
 
 func newPostbox(t *testing.T) *postbox {
@@ -30,7 +32,7 @@ func newPostbox(t *testing.T) *postbox {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &postbox{listener: listener, mails: make(chan string, 100)}
+	p := &postbox{listener: listener, mails: make(chan string, 100), notifications: make(chan string, 1000)}
 	p.open.Go(func() {
 		for {
 			conn, err := listener.Accept()
@@ -65,7 +67,11 @@ func (p *postbox) take(conn net.Conn) {
 			for in.Scan() && in.Text() != "." {
 				data.WriteString(in.Text() + "\r\n")
 			}
-			p.mails <- data.String()
+			if strings.Contains(data.String(), "Subject: "+notificationSubject) {
+				p.notifications <- data.String()
+			} else {
+				p.mails <- data.String()
+			}
 			say("250 taken")
 		case "QUIT":
 			say("221 bye")

@@ -56,7 +56,12 @@ func (d *Daemon) mixedCluster() bool {
 func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 	return &account.Editor{
 		Users: users, Hash: users.Default.HashPassword, Directory: users, Sessions: d.sessions, Now: time.Now,
-		Changed: func(_ context.Context, e account.Event) { auditAccountChange(d.audit, d.config.UserSuffix, e) },
+		Changed: func(_ context.Context, e account.Event) {
+			auditAccountChange(d.audit, d.config.UserSuffix, e)
+			if d.notifier != nil {
+				d.notifier.Notify(e)
+			}
+		},
 	}
 }
 

@@ -315,6 +315,9 @@ func (x *matrix) suspended(c *client.Client, post *postbox) string {
 	x.t.Helper()
 	_, err := c.UpdateUser(x.t.Context(), "/", wire.User{Name: "user0", Attributes: map[string][]string{"mail": {"user0@example.com"}}})
 	must(x.t, err)
+	if notification := post.mail(x.t); !strings.Contains(notification, "Your email address was changed.") {
+		x.t.Fatalf("want the security notification, got %s", notification)
+	}
 	status, body := x.ask("PUT", "realms/root/realm-config/emailTemplates/link", with("Authorization", "Bearer "+x.tokens["operator token"]),
 		json.RawMessage(`{"enabled":true,"subject":{"en":"Go on"},"message":{"en":"Go on at {{object.resumeURI}} please"},"defaultLocale":"en"}`))
 	if status != 201 {

@@ -18,6 +18,7 @@ func actorsRules() rules {
 			"actors/mail":                {},
 			"actors/transaction":         {"actors/realm", "cts/session"},
 			"actors/smtp":                {"actors/mail", "cts/session"},
+			"actors/notify":              {"actors/account", "actors/factor", "actors/identity", "actors/mail", "actors/node", "actors/realm", "cts/session"},
 			"actors/script":              {"actors/callback"},
 			"actors/script/machine":      {"actors/callback", "actors/script"},
 			"actors/script/judge":        {"actors/catalog", "actors/script", "actors/script/machine", "actors/tree"},

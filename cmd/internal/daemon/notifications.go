@@ -1,0 +1,44 @@
+package daemon
+
+import (
+	"fmt"
+	"net"
+	"strings"
+
+	"sojourn/actors/catalog"
+	"sojourn/actors/notify"
+	"sojourn/actors/smtp"
+)
+
+// openNotifier starts security notifications, unless this member cannot send email.
+//
+// They have an SMTP sender of their own, with a separate queue and hourly limit. Anyone can request login
+// codes and links, and must not be able to crowd out a notification that way. The hourly limit is not
+// divided among the members, because only someone who can change an account can use it up.
+func (d *Daemon) openNotifier(catalog *catalog.Catalog, port net.Addr) error {
+	c := d.config
+	if !c.sendsMails() {
+		return nil
+	}
+	settings, err := mailServer(c.Config)
+	if err != nil {
+		return err
+	}
+	settings.Log = notify.ThrottleLog(c.part("notifications"))
+	sender, err := smtp.New(settings)
+	if err != nil {
+		return fmt.Errorf("start security notifications: %w", err)
+	}
+	d.atEnd(surely(sender.Close))
+	d.measured.senders = append(d.measured.senders, sender)
+	_, site, _ := strings.Cut(ownSite(c.HTTP, port, hostname()), "://")
+	d.notifier, err = notify.New(notify.Config{
+		Send: c.printUnsent(sender).Send, Settings: catalog.Realm, Document: d.store.Configuration.Document, Value: catalog.Value,
+		Site: site, UserSuffix: c.UserSuffix, Log: settings.Log,
+	})
+	if err != nil {
+		return fmt.Errorf("start security notifications: %w", err)
+	}
+	d.atEnd(surely(d.notifier.Close))
+	return nil
+}
