@@ -40,15 +40,11 @@ journeys:
           var user = typeof existingSession === "undefined" ? null : existingSession.get("UserToken");
           action.goTo(user === nodeState.get("username") ? "true" : "false");
         outcomes: ["true", "false"]
-        then: {true: Tell the old address, false: Still you}
+        then: {true: Store it, false: Still you}
       Still you:
         type: InnerTreeEvaluatorNode
         tree: ConfirmIdentity
-        then: {true: Tell the old address, false: failure}
-      Tell the old address:
-        type: EmailTemplateNode
-        emailTemplateName: addressChanged
-        then: {else: Store it}
+        then: {true: Store it, false: failure}
       Store it:
         type: PatchObjectNode
         then: {PATCHED: success, FAILURE: Not stored}
@@ -106,32 +102,3 @@ emailTemplates:
         {{object.resumeURI}}
 
         وإلا فلا تفعل شيئًا. لن يُستخدم العنوان.
-  addressChanged:
-    mimeType: text/plain
-    subject:
-      en: Your email address was changed
-      de: Ihre E-Mail-Adresse wurde geändert
-      fr: Votre adresse e-mail a été modifiée
-      es: Su correo electrónico ha cambiado
-      ar: تغيَّر بريدك الإلكتروني
-    message:
-      en: |
-        The account {{object.userName}} at {{object.site}} has another email address now. This one gets no more mails.
-
-        If that was not you, change your password at once, and tell your administrator.
-      de: |
-        Das Konto {{object.userName}} bei {{object.site}} hat jetzt eine andere E-Mail-Adresse. Diese hier bekommt keine Nachrichten mehr.
-
-        Waren Sie das nicht, dann ändern Sie sofort Ihr Passwort, und sagen Sie es Ihrem Administrator.
-      fr: |
-        Le compte {{object.userName}} sur {{object.site}} a désormais une autre adresse e-mail. Celle-ci ne recevra plus de messages.
-
-        Si ce n’était pas vous, changez tout de suite votre mot de passe et prévenez votre administrateur.
-      es: |
-        La cuenta {{object.userName}} en {{object.site}} tiene ahora otro correo electrónico. Este ya no recibirá mensajes.
-
-        Si no fue usted, cambie enseguida su contraseña y avise a su administrador.
-      ar: |
-        أصبح للحساب {{object.userName}} في {{object.site}} بريد إلكتروني آخر. لن تصل رسائل إلى هذا العنوان بعد الآن.
-
-        إن لم تكن أنت من غيّره فغيِّر كلمة المرور فورًا وأخبر المسؤول.
