@@ -37,6 +37,9 @@ type User struct {
 	Role string
 	// LockedUntil (_lockedUntil, our own) ends a running lock; outwards only.
 	LockedUntil string
+	// CodeLocks (_codeLocks, our own) maps each authenticator that is locked after wrong codes, such as
+	// "totp", to the end of its lock. Only responses to reading a single user contain it.
+	CodeLocks map[string]string
 	// NoPassword (_noPassword, our own) tells people that they have none to change; outwards only.
 	NoPassword bool
 	// Left (_left, our own) names attributes that an export leaves out, since their names mean
@@ -57,6 +60,7 @@ const (
 	userRole        = "_role"
 	userHash        = "_hash"
 	userLockedUntil = "_lockedUntil"
+	userCodeLocks   = "_codeLocks"
 	userLeft        = "_left"
 )
 
@@ -77,6 +81,10 @@ func AppendUser(b []byte, u User) []byte {
 	}
 	if u.LockedUntil != "" {
 		b = AppendString(append(b, `,"_lockedUntil":`...), u.LockedUntil)
+	}
+	if len(u.CodeLocks) > 0 {
+		locks, _ := json.Marshal(u.CodeLocks) // a map of strings
+		b = append(append(b, `,"_codeLocks":`...), locks...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.Attributes)) {
 		if passwordName(name) { // of a user from a release that kept it as an attribute
@@ -191,6 +199,11 @@ func (u *User) set(name string, value []byte, id *string) error {
 		return one(&u.Role)
 	case name == userLockedUntil:
 		return one(&u.LockedUntil)
+	case name == userCodeLocks:
+		if json.Unmarshal(value, &u.CodeLocks) != nil {
+			return &SyntaxError{Problem: "expected an object of strings"}
+		}
+		return nil
 	case name == userAdmin:
 		var admin bool
 		if err := json.Unmarshal(value, &admin); err != nil {

@@ -23,7 +23,7 @@ func FuzzUser(f *testing.F) {
 		if u.UnmarshalJSON(text) != nil {
 			return
 		}
-		u.Rev, u.Realm, u.LockedUntil, u.Left = "", "", "", nil // the server's to say
+		u.Rev, u.Realm, u.LockedUntil, u.CodeLocks, u.Left = "", "", "", nil, nil // the server's to say
 		raw, err := json.Marshal(u)
 		if err != nil {
 			t.Fatal(err)

@@ -159,7 +159,7 @@ func usersList(env Env, member *command.Member) *cobra.Command {
 }
 
 func usersStatus(env Env, member *command.Member, verb, status string) *cobra.Command {
-	short := "Let a user log in again, and end a running lock"
+	short := "Enable a user, and unlock the password and one-time codes"
 	if status == inactive {
 		short = "Keep a user from logging in"
 	}
@@ -205,7 +205,7 @@ refuse the user.`,
 // changeUser changes a user, and then says what became of who.
 func changeUser(ctx context.Context, env Env, member *command.Member, verb string, who wire.User, became string) error {
 	return member.In(ctx, func(ctx context.Context, c *client.Client, realm string) error {
-		if was, err := c.User(ctx, realm, who.Name); err == nil && was.Status == who.Status && was.LockedUntil == "" {
+		if was, err := c.User(ctx, realm, who.Name); err == nil && was.Status == who.Status && was.LockedUntil == "" && len(was.CodeLocks) == 0 {
 			became += ", as before"
 		}
 		_, err := c.UpdateUser(ctx, realm, who)

@@ -25,6 +25,8 @@ type userDetails struct {
 
 	Sessions int          `json:"sessions"`
 	Devices  []userDevice `json:"devices"`
+	// CodeLocks maps each locked authenticator to the end of its lock.
+	CodeLocks map[string]string `json:"codeLocks,omitempty"`
 }
 
 type userDevice struct {
@@ -39,7 +41,10 @@ func usersShow(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show NAME", Short: "Show a user's profile, status, devices and number of sessions", Args: command.Wants("NAME"),
 		Long: `Show a user: the profile, whether the account can log in, the devices, and how many
-sessions there are. Sessions that are kept by their holders are not counted.`,
+sessions there are. Sessions that are kept by their holders are not counted.
+
+A line such as "totp locked until" means that this authenticator is locked after too many
+wrong codes. "sojourn users enable" unlocks it.`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -66,7 +71,7 @@ func detailsOf(ctx context.Context, c *client.Client, in, name string) (userDeta
 		return userDetails{}, err
 	}
 	maps.DeleteFunc(who.Attributes, func(name string, _ []string) bool { return realm.Credential(name) || name == "deviceProfiles" })
-	d := userDetails{user: shownUser(who), Devices: []userDevice{}}
+	d := userDetails{user: shownUser(who), Devices: []userDevice{}, CodeLocks: who.CodeLocks}
 	sessions, err := c.SessionsOf(ctx, in, who.Name)
 	if err != nil {
 		return d, err
@@ -102,6 +107,9 @@ func describe(env Env, d userDetails) error {
 	line("status", d.Status)
 	if d.LockedUntil != "" {
 		line("locked until", d.LockedUntil)
+	}
+	for _, authenticator := range slices.Sorted(maps.Keys(d.CodeLocks)) {
+		line(authenticator+" locked until", d.CodeLocks[authenticator])
 	}
 	if d.Admin {
 		line("administrator", "yes")

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"sojourn/actors/account"
 	"sojourn/actors/identity"
@@ -45,6 +46,11 @@ func (a accounts) Identity(ctx context.Context, in realm.Name, name string) (ide
 		return who, err
 	}
 	return a.audited.Identity(ctx, in, name)
+}
+
+// CodeLocks implements users.Store. The embedded store also holds the locks of LDAP users.
+func (a accounts) CodeLocks(ctx context.Context, in realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error) {
+	return a.users.Default.CodeLocks(ctx, in, name, now)
 }
 
 // Candidates implements users.Store.

@@ -40,6 +40,11 @@ func (m *Users) Identity(_ context.Context, r realm.Name, name string) (identity
 	return i, nil
 }
 
+// CodeLocks implements users.Store. This store checks no one-time codes, so none are locked.
+func (*Users) CodeLocks(context.Context, realm.Name, string, time.Time) (map[identity.Authenticator]time.Time, error) {
+	return map[identity.Authenticator]time.Time{}, nil
+}
+
 // Lookup has the same users as the repository.
 func (m *Users) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
 	return m.Identity(ctx, r, name)

@@ -59,7 +59,7 @@ func (c Config) read(r *api.Request) error {
 		if err != nil {
 			return err
 		}
-		return answerUser(r, seen(found, as), false, "")
+		return c.answerUserWithLocks(r, seen(found, as))
 	}
 	found, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil {

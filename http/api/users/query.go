@@ -3,6 +3,7 @@ package users
 import (
 	"cmp"
 	"maps"
+	"time"
 
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
@@ -32,6 +33,21 @@ func showUser(r *api.Request, i identity.Identity) wire.User {
 func answerUser(r *api.Request, i identity.Identity, made bool, id string) error {
 	u := showUser(r, i)
 	return api.Written(r, api.AppendSelected(r, nil, wire.AppendUser(nil, u)), u.Rev, made, id)
+}
+
+// answerUserWithLocks responds with a user and the locks of the user's one-time codes. The locks are
+// stored apart from the user, and are not part of the revision.
+func (c Config) answerUserWithLocks(r *api.Request, who identity.Identity) error {
+	locks, err := c.Store.CodeLocks(r.Context(), r.Realm, who.Name, r.Now)
+	if err != nil {
+		return err
+	}
+	u := showUser(r, who)
+	u.CodeLocks = make(map[string]string, len(locks))
+	for authenticator, until := range locks {
+		u.CodeLocks[string(authenticator)] = until.UTC().Format(time.RFC3339)
+	}
+	return api.Show(r, api.AppendSelected(r, nil, wire.AppendUser(nil, u)), u.Rev)
 }
 
 // query lists users in order of their names, a page at a time.

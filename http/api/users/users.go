@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"time"
 
 	"sojourn/actors/account"
 	"sojourn/actors/identity"
@@ -35,6 +36,8 @@ type Store interface {
 	// createOnly one that exists stays as it is.
 	PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) (bool, error)
 	DeleteIdentity(ctx context.Context, r realm.Name, name string) error
+	// CodeLocks returns the authenticators of a user that are locked at now, each with the end of its lock.
+	CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error)
 	// Has reports whether a hash is the one of a user, or that by which the user was
 	// imported: lists are imported again and again, and passwords changed here stay.
 	Has(who identity.Identity, h identity.Hash) bool

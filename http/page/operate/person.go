@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
@@ -25,6 +26,8 @@ type person struct {
 	Reset    []string  `json:"pwdReset"`
 	FullName []string  `json:"cn"`
 	Mail     []string  `json:"mail"`
+	// CodeLocks maps each authenticator that is locked after wrong codes to the end of its lock.
+	CodeLocks map[identity.Authenticator]time.Time `json:"_codeLocks"`
 
 	Logins   []logbook.Login    `json:"-"`
 	Sessions []wire.SessionInfo `json:"-"`
@@ -61,10 +64,23 @@ func (p person) May() string {
 		return "cannot log in: the account is inactive"
 	case !p.Locked.IsZero():
 		return "cannot log in: the account is locked after wrong passwords"
+	case len(p.CodeLocks) > 0:
+		return "may be unable to log in: an authenticator is locked"
 	case p.mustChange():
 		return "can log in, and has to choose a new password then"
 	}
 	return "can log in"
+}
+
+// DescribeAttempts names the failed attempts that lock an authenticator.
+func (person) DescribeAttempts(a identity.Authenticator) string {
+	return cmp.Or(map[identity.Authenticator]string{
+		identity.TOTPAuthenticator:      "authenticator app codes",
+		identity.RecoveryAuthenticator:  "recovery codes",
+		identity.EmailAuthenticator:     "email codes",
+		identity.SMSAuthenticator:       "SMS codes",
+		identity.QuestionsAuthenticator: "answers to security questions",
+	}[a], "one-time codes")
 }
 
 // Failed is the latest login, if it came to nothing: its reason may lie elsewhere than in the account.

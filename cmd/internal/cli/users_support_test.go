@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"sojourn/http/client"
+	"sojourn/http/wire"
+)
+
+// openHelpDesk starts a member with the user anna, and the support user desk, who is logged in.
+func openHelpDesk(t *testing.T) (*office, *client.Client) {
+	t.Helper()
+	o := openOffice(t)
+	o.must("", "a-password", "users", "add", "anna", "--password-stdin")
+	o.must("", "a-password", "users", "add", "desk", "--password-stdin", "--role", "support")
+	o.must("desk", "a-password", "login", "--user", "desk", "--journey=Login", "--password-stdin")
+	c, err := client.New(client.Config{Base: o.server})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return o, c
+}
+
+func TestSupportSeesAndEndsCodeLock(t *testing.T) {
+	o, c := openHelpDesk(t)
+	o.must("", "", "users", "set", "anna", `oathDeviceProfiles={"uuid":"o1","sharedSecret":"3132333435363738393031323334353637383930"}`)
+	enterPassword := func() wire.Step {
+		t.Helper()
+		reply, err := c.Start(t.Context(), client.Journey{Tree: "Login"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		reply.Step.Callbacks[0].Input[0].Value, reply.Step.Callbacks[1].Input[0].Value = "anna", "a-password"
+		if reply, err = c.Next(t.Context(), "/", *reply.Step); err != nil || reply.Step == nil {
+			t.Fatalf("no prompt for a code: %+v, %v", reply, err)
+		}
+		return *reply.Step
+	}
+	for range 10 {
+		step := enterPassword()
+		step.Callbacks[0].Input[0].Value = "wrong"
+		if _, err := c.Next(t.Context(), "/", step); !client.IsStatus(err, http.StatusUnauthorized) {
+			t.Fatalf("a wrong code: %v", err)
+		}
+	}
+	if shown := o.must("desk", "", "users", "show", "anna"); !regexp.MustCompile(`(?m)^totp locked until +\d{4}-\S+Z$`).MatchString(shown) {
+		t.Errorf("the lock is not shown:\n%s", shown)
+	}
+	if shown := o.must("desk", "", "users", "show", "anna", "--json"); !regexp.MustCompile(`"codeLocks": \{\s+"totp": "`).MatchString(shown) {
+		t.Errorf("the lock is not shown:\n%s", shown)
+	}
+	if code, _, said := o.as("desk", "", "users", "enable", "anna"); code != 0 || strings.Contains(said, "as before") {
+		t.Errorf("users enable: %d %s", code, said)
+	}
+	if shown := o.must("desk", "", "users", "show", "anna"); strings.Contains(shown, "locked") {
+		t.Errorf("the lock remains:\n%s", shown)
+	}
+}
