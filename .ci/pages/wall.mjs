@@ -150,7 +150,7 @@ for (const javaScriptEnabled of [true, false]) {
   await page.waitForSelector('[role=status]:has-text("The lock has ended.")');
   await press('Take away');
   await press('Take it away');
-  await page.waitForSelector('[role=status]:has-text("The device is taken away.")');
+  await page.waitForSelector('[role=status]:has-text("The device was removed, and all sessions have ended.")');
   await press('New password');
   await press('Make a new password');
   await page.waitForSelector('output');

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -127,36 +126,4 @@ func describe(env Env, d userDetails) error {
 	return command.List(env, false, d.Devices, []string{"DEVICE", "KIND", "NAME", "LAST USED", "RECOVERY CODES"}, func(one userDevice) []string {
 		return []string{one.ID, string(one.Kind), one.Name, one.LastUsed, strconv.Itoa(one.RecoveryCodes)}
 	})
-}
-
-func usersRemoveDevice(env Env, member *command.Member) *cobra.Command {
-	return &cobra.Command{
-		Use: "remove-device NAME DEVICE|KIND", Short: "Take a device from a user who has lost it", Args: command.Wants("NAME", "DEVICE"),
-		Long: `Take a device from a user who has lost it, with its recovery codes. DEVICE is as "sojourn
-users show" lists it, or the beginning of it. KIND takes all of one kind: webauthn
-(passkeys), oath (authenticator apps), push, binding or profile (remembered devices).`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-				found, err := detailsOf(ctx, c, in, args[0])
-				if err != nil {
-					return changed(env, in, "change", args[0], "", err)
-				}
-				kind := wire.DeviceKind(args[1]) // or the beginning of an id
-				wanted := slices.DeleteFunc(found.Devices, func(d userDevice) bool { return d.Kind != kind && !strings.HasPrefix(d.ID, args[1]) })
-				switch {
-				case len(wanted) == 0:
-					return fmt.Errorf("%s has no device %q; \"sojourn users show\" lists them", args[0], args[1])
-				case len(wanted) > 1 && !slices.Contains(wire.DeviceKinds(), kind):
-					return fmt.Errorf("%d devices of %s begin with %q: give more of it", len(wanted), args[0], args[1])
-				}
-				for _, d := range wanted {
-					err := c.RemoveDevice(ctx, in, args[0], d.Kind, d.ID)
-					if err := changed(env, in, "change", args[0], "has the device "+command.Printable(cmp.Or(d.Name, d.ID))+" no more", err); err != nil {
-						return err
-					}
-				}
-				return nil
-			})
-		},
-	}
 }

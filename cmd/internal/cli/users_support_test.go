@@ -59,3 +59,26 @@ func TestSupportSeesAndEndsCodeLock(t *testing.T) {
 		t.Errorf("the lock remains:\n%s", shown)
 	}
 }
+
+func TestRemoveDeviceEndsSessions(t *testing.T) {
+	o, _ := openHelpDesk(t)
+	o.must("anna", "a-password", "login", "--user", "anna", "--journey=Login", "--password-stdin")
+	o.must("", "", "users", "set", "anna", `oathDeviceProfiles={"uuid":"o1"}`, `pushDeviceProfiles={"uuid":"p1"}`)
+	for _, step := range []struct {
+		args           []string
+		code           int
+		says, sessions string
+	}{
+		{[]string{"webauthn"}, 1, "has no device", `"sessions": 1`},
+		{[]string{"push", "--keep-sessions"}, 0, "kept the sessions and remembered logins of anna", `"sessions": 1`},
+		{[]string{"oath"}, 0, "ended all sessions and remembered logins of anna", `"sessions": 0`},
+	} {
+		code, _, said := o.as("desk", "", append([]string{"users", "remove-device", "anna"}, step.args...)...)
+		if code != step.code || !strings.Contains(said, step.says) {
+			t.Errorf("%v: %d %s", step.args, code, said)
+		}
+		if shown := o.must("", "", "users", "show", "anna", "--json"); !strings.Contains(shown, step.sessions) {
+			t.Errorf("%v: want %s in %s", step.args, step.sessions, shown)
+		}
+	}
+}

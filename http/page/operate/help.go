@@ -12,9 +12,10 @@ import (
 
 // done is what the page of a person says after a button was pressed.
 var done = map[string]string{ //nolint:gochecknoglobals // a table
-	"unlock":   "The lock has ended.",
-	"sessions": "All sessions have ended.",
-	"device":   "The device is taken away.",
+	"unlock":     "The lock has ended.",
+	"sessions":   "All sessions have ended.",
+	"device":     "The device was removed, and all sessions have ended.",
+	"deviceOnly": "The device was removed. The user is still signed in.",
 }
 
 const maxForm = 16 << 10
@@ -49,6 +50,14 @@ func (v *view) help(in realm.Name, one person) int {
 			return 0
 		}
 		out = v.ask(http.MethodDelete, user+"/"+kind.Path()+"/"+url.PathEscape(fields.Get("id")), nil, nil)
+		if fields.Get("keepSessions") == "true" {
+			do = "deviceOnly"
+		} else if out.Status == http.StatusOK { // a lost device may still be signed in
+			if out = v.endSessions(in, one); out.Status != http.StatusOK {
+				v.Alert = "The device was removed, but the sessions could not be ended. " + why(out)
+				return 0
+			}
+		}
 	case "password":
 		var text string
 		if text, out = v.newPassword(in, one); out.Status == http.StatusOK {
