@@ -107,6 +107,8 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await press('Continue');
   await sees('Your account');
   await says('Recovery codes left: 10');
+  await press('Sign out everywhere else');
+  await page.waitForSelector('text=Saved.');
 
   // A login by it. Then the phone is lost.
   await signOut();
@@ -128,6 +130,10 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await page.waitForSelector('text=Saved.');
   must(!(await page.innerText('main')).includes('Recovery codes left'), 'the app is still there');
 
+  // Another session, created while the password is still enough to log in.
+  const other = await (await fetch(`${base}/json/authenticate`, { method: 'POST', headers: { 'X-OpenAM-Username': name, 'X-OpenAM-Password': second } })).json();
+  must(other.tokenId, 'a program is not let in');
+
   // A passkey, by which somebody signs in without a name.
   if (way !== 'plain') {
     const devtools = await context.newCDPSession(page);
@@ -148,8 +154,6 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   }
 
   // Signed in elsewhere, and out again from here.
-  const other = await (await fetch(`${base}/json/authenticate`, { method: 'POST', headers: { 'X-OpenAM-Username': name, 'X-OpenAM-Password': second } })).json();
-  must(other.tokenId, 'a program is not let in');
   const places = () => page.locator('main li').count();
   for (let i = 0; i < 50 && !(i && await places() > 1); i += 1) await opens('/XUI/sessions'); // members hear of it in turn
   await sees('Where you are signed in');

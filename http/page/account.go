@@ -17,8 +17,11 @@ import (
 // same API that applications use.
 const accountPath = "/XUI/account"
 
-// paramSaved marks the address after a change.
-const paramSaved = "saved"
+// paramSaved marks the address after a change. Its value is savedRemoval if an authenticator was removed.
+const (
+	paramSaved   = "saved"
+	savedRemoval = "removed"
+)
 
 // signedIn is who is signed in, and has the page be one of that user's realm. Whoever is not
 // signed in is sent to do that, and comes back.
@@ -114,14 +117,18 @@ func (p *Pages) known(v *view, who wire.SessionInfo, path string, query url.Valu
 }
 
 // account shows what is known of who is signed in, and leads to where it is changed. Its own form
-// takes back what an application or an identity provider has.
+// revokes an application's access, unlinks an identity provider, or ends the user's other sessions.
 func (p *Pages) account(v *view) {
 	who, fields, ok := p.visit(v)
 	if !ok {
 		return
 	}
 	if fields != nil {
-		p.takeBack(v, who, fields)
+		if !fields.Has(fieldOthers) {
+			p.takeBack(v, who, fields)
+		} else if p.endOtherSessions(v, who) {
+			v.changed()
+		}
 		return
 	}
 	about, ok := p.about(v, who)
@@ -140,6 +147,7 @@ func (p *Pages) account(v *view) {
 	if !about.noPassword {
 		v.Sections[1].Rows = []row{{What: v.Say.Prompt("Password"), Do: link(v.Say.Change, at+"/password")}}
 	}
+	saved, justAdded := v.r.Query.Get(paramSaved), false
 	for _, kind := range wire.DeviceKinds() {
 		devices, ok := p.devices(v, who, kind)
 		if !ok {
@@ -150,6 +158,7 @@ func (p *Pages) account(v *view) {
 			in = &v.Sections[2]
 		}
 		for _, d := range devices {
+			justAdded = justAdded || isNewAuthenticator(kind, d, v.r.Now)
 			manage := link(v.Say.Change, at+"/device?"+url.Values{paramKind: {string(kind)}, paramID: {d.ID}}.Encode())
 			in.Rows = append(in.Rows, row{What: v.called(kind, d), Facts: v.facts(kind, d), Do: manage})
 		}
@@ -166,7 +175,10 @@ func (p *Pages) account(v *view) {
 	v.Sections = append(v.Sections, section{Title: v.Say.Applications, Rows: applications})
 	v.Sections[1].Rows = append(v.Sections[1].Rows, row{What: v.Say.Sessions, Do: link(v.Say.Show, v.Base+"/XUI/sessions")})
 	v.Sections = slices.DeleteFunc(v.Sections, func(s section) bool { return len(s.Rows) == 0 })
-	if v.r.Query.Get(paramSaved) != "" {
+	if saved == savedRemoval || saved == "" && justAdded {
+		v.Sections = slices.Insert(v.Sections, 0, section{Text: v.Say.EndOthersAbout, Do: v.endOthersButton()})
+	}
+	if saved != "" {
 		v.Alert, v.Address = good(v.Say.Saved), at // once
 	}
 	if links := p.TreeLinks(v.r.Context(), v.r.Realm); links != nil {

@@ -1,6 +1,7 @@
 package page_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -33,7 +34,9 @@ func owner(t *testing.T, edit ...func(*apitest.Config)) (*gallery, session.Token
 	}, false); err != nil {
 		t.Fatal(err)
 	}
-	token, _ := g.rig.Login("/alpha", "bjensen")
+	token, _ := g.rig.Login("/alpha", "bjensen", func(s *session.Session) {
+		s.Properties[session.PropertyMethods] = fmt.Sprintf("passkey=%d", g.rig.Now.Unix())
+	})
 	return g, token
 }
 
@@ -138,7 +141,11 @@ func TestAccountForms(t *testing.T) {
 				}
 			}
 			answer := g.do(http.MethodPost, account+tc.path, page.submit(t, at, tc.button, tc.fill).Encode(), as(token))
-			if to := answer.Header().Get("Location"); tc.alert == "" && to != account+"?saved=1" || tc.alert != "" && parse(t, answer.Body.String()).alert() != tc.alert {
+			saved := account + "?saved=1"
+			if name == "no device" {
+				saved = account + "?saved=removed"
+			}
+			if to := answer.Header().Get("Location"); tc.alert == "" && to != saved || tc.alert != "" && parse(t, answer.Body.String()).alert() != tc.alert {
 				t.Errorf("%d %s\n%s", answer.Code, to, words(parse(t, answer.Body.String()).all("main")[0]))
 			}
 			if !tc.want(stored(g)) {

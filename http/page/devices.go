@@ -31,6 +31,14 @@ func (p *Pages) devices(v *view, who wire.SessionInfo, kind wire.DeviceKind) ([]
 	return page.Result, ok
 }
 
+// newAuthenticatorAge is how long an authenticator counts as just added. Any journey can add one, so the
+// account page goes by its date. The user may need some minutes to save the recovery codes.
+const newAuthenticatorAge = 10 * time.Minute
+
+func isNewAuthenticator(kind wire.DeviceKind, d wire.Device, now time.Time) bool {
+	return kind != wire.RememberedDevice && now.Sub(time.UnixMilli(d.Created)) < newAuthenticatorAge
+}
+
 // called is the name of a device, or that of its kind.
 func (v *view) called(kind wire.DeviceKind, d wire.Device) string {
 	return cmp.Or(d.Called(), v.kindOf(kind))
@@ -105,6 +113,8 @@ func (p *Pages) device(v *view) {
 	}
 	switch {
 	case out == nil:
+	case out.Status == http.StatusOK && fields.Has("remove") && kind != wire.RememberedDevice:
+		v.redirect(v.Base + accountPath + "?" + paramSaved + "=" + savedRemoval)
 	case out.Status == http.StatusOK, out.Status == http.StatusNotFound:
 		v.changed()
 	default:

@@ -44,7 +44,7 @@ func (p *Pages) sessions(v *view) {
 		v.Sections[0].About = v.Say.NotAllOfThem
 	}
 	v.Next = append(v.Next,
-		step{Text: v.Say.EndOthers, Post: true, Fields: map[string]string{"others": "1"}},
+		v.endOthersButton(),
 		link(v.Say.Account, v.Base+accountPath),
 	)
 	v.write(http.StatusOK, "sections")
@@ -66,6 +66,26 @@ func (v *view) sessionRow(one wire.SessionInfo, here bool) row {
 	return shown
 }
 
+// fieldOthers marks the form that signs the user out everywhere else.
+const fieldOthers = "others"
+
+func (v *view) endOthersButton() step {
+	return step{Text: v.Say.EndOthers, Post: true, Fields: map[string]string{fieldOthers: "1"}}
+}
+
+// endOtherSessions ends the user's other sessions, and the remembered logins that could create new ones.
+// If it fails, it writes the response and returns false.
+func (p *Pages) endOtherSessions(v *view, who wire.SessionInfo) bool {
+	out := p.own(v, who, http.MethodPost, "", url.Values{"_action": {"logoutOthers"}}, struct{}{})
+	if out == nil {
+		return false
+	}
+	if out.Status != http.StatusOK {
+		p.busy(v, "")
+	}
+	return out.Status == http.StatusOK
+}
+
 // endSome ends the sessions that a form names, or all others.
 func (p *Pages) endSome(v *view, in string, info wire.SessionInfo) {
 	fields, err := p.fields(v)
@@ -73,15 +93,8 @@ func (p *Pages) endSome(v *view, in string, info wire.SessionInfo) {
 		v.notice(http.StatusBadRequest, bad(v.Say.NoPage), link(v.Say.Sessions, v.Base+"/XUI/sessions"))
 		return
 	}
-	if fields.Get("others") != "" { // also those that are not listed: browsers that remember a login may begin others
-		out := p.own(v, info, http.MethodPost, "", url.Values{"_action": {"logoutOthers"}}, struct{}{})
-		if out == nil {
-			return
-		}
-		if out.Status != http.StatusOK {
-			p.busy(v, "")
-			return
-		}
+	if fields.Get(fieldOthers) != "" && !p.endOtherSessions(v, info) {
+		return
 	}
 	if handles := fields["handle"]; len(handles) > 0 {
 		body, err := json.Marshal(map[string]any{"sessionHandles": handles})

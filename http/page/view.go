@@ -88,6 +88,9 @@ func link(text, to string) step { return step{Text: text, URL: to} }
 // section is a part of a page that lists things.
 type section struct {
 	Title string
+	// Text and Do make a section without rows: an explanation and the button that it explains.
+	Text  string
+	Do    step
 	Rows  []row
 	About string // under them
 }

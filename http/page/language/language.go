@@ -86,6 +86,7 @@ type Texts struct {
 	UnknownPlace    string `json:"unknownPlace"`
 	End             string `json:"end"`
 	EndOthers       string `json:"endOthers"`
+	EndOthersAbout  string `json:"endOthersAbout"`
 	NotAllOfThem    string `json:"notAllOfThem"`
 	Account         string `json:"account"`
 	HowYouSignIn    string `json:"howYouSignIn"`
