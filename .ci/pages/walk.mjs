@@ -11,8 +11,13 @@ const [base, app, only] = process.argv.slice(2);
 
 // Emails arrive in any order. They are queued by address, and security notifications separately.
 const mails = {};
+const received = new Set();
 createInterface({ input: process.stdin }).on('line', (line) => {
   const mail = JSON.parse(line);
+  // A step that is repeated after a member was killed sends its email again, with the same ID.
+  const [, id] = mail.text.match(/^Message-ID: (.*)$/im);
+  if (received.has(id)) return;
+  received.add(id);
   (mails[mail.text.includes('Subject: Security notice') ? `notice:${mail.to}` : mail.to] ||= []).push(mail);
 });
 const mailTo = async (to) => {
