@@ -108,7 +108,7 @@ func (n *Notifier) Notify(e account.Event) {
 	}
 	next := notification{
 		realm: e.After.Realm, user: e.After.Name, givenName: firstValue(e.Before, "givenName"), recipients: recipientsOf(e),
-		// Whoever takes over an account must not pick a language that its owner cannot read.
+		// The edit itself must not switch the email to a language that the owner cannot read.
 		languages: preferredLanguages(e.Before),
 		changes:   e.Changes, origin: n.originOf(e), at: time.Now(),
 	}

@@ -12,7 +12,7 @@ import (
 
 // openNotifier starts security notifications, unless this member cannot send email.
 //
-// They have an SMTP sender of their own, with a separate queue and hourly limit. Anyone can request login
+// Notifications use a separate SMTP sender, and so a separate queue and hourly limit. Anyone can request login
 // codes and links, and must not be able to crowd out a notification that way. The hourly limit is not
 // divided among the members, because only someone who can change an account can use it up.
 func (d *Daemon) openNotifier(catalog *catalog.Catalog, port net.Addr) error {
@@ -33,7 +33,7 @@ func (d *Daemon) openNotifier(catalog *catalog.Catalog, port net.Addr) error {
 	d.measured.senders = append(d.measured.senders, sender)
 	_, site, _ := strings.Cut(ownSite(c.HTTP, port, hostname()), "://")
 	d.notifier, err = notify.New(notify.Config{
-		Send: c.printUnsent(sender).Send, Settings: catalog.Realm, Document: d.store.Configuration.Document, Value: catalog.Value,
+		Send: c.printUnsent(sender).Send, Settings: catalog.Realm, Document: d.store.Document, Value: catalog.Value,
 		Site: site, UserSuffix: c.UserSuffix, Log: settings.Log,
 	})
 	if err != nil {

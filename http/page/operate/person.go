@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
@@ -27,7 +26,7 @@ type person struct {
 	FullName []string  `json:"cn"`
 	Mail     []string  `json:"mail"`
 	// CodeLocks maps each authenticator that is locked after wrong codes to the end of its lock.
-	CodeLocks map[identity.Authenticator]time.Time `json:"_codeLocks"`
+	CodeLocks map[string]time.Time `json:"_codeLocks"`
 
 	Logins   []logbook.Login    `json:"-"`
 	Sessions []wire.SessionInfo `json:"-"`
@@ -73,14 +72,14 @@ func (p person) May() string {
 }
 
 // DescribeAttempts names the failed attempts that lock an authenticator.
-func (person) DescribeAttempts(a identity.Authenticator) string {
-	return cmp.Or(map[identity.Authenticator]string{
-		identity.TOTPAuthenticator:      "authenticator app codes",
-		identity.RecoveryAuthenticator:  "recovery codes",
-		identity.EmailAuthenticator:     "email codes",
-		identity.SMSAuthenticator:       "SMS codes",
-		identity.QuestionsAuthenticator: "answers to security questions",
-	}[a], "one-time codes")
+func (person) DescribeAttempts(authenticator string) string {
+	return cmp.Or(map[string]string{
+		"totp":         "authenticator app codes",
+		"recoveryCode": "recovery codes",
+		"emailCode":    "email codes",
+		"smsCode":      "SMS codes",
+		"questions":    "answers to security questions",
+	}[authenticator], "one-time codes")
 }
 
 // Failed is the latest login, if it came to nothing: its reason may lie elsewhere than in the account.
