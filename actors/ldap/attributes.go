@@ -14,7 +14,7 @@ import (
 
 // profileAttributes returns the profile and group attributes that are read by default.
 func profileAttributes() []string {
-	return []string{"cn", "sn", "givenName", "mail", "telephoneNumber", "isMemberOf", "memberOf"}
+	return []string{"cn", "sn", "givenName", "mail", "telephoneNumber", "preferredLanguage", "isMemberOf", "memberOf"}
 }
 
 // authenticatorAttributes returns the attributes that hold a user's authenticators. A login gets

@@ -55,7 +55,7 @@ type Config struct {
 	// NameAttribute. A name that two entries have opens neither. Default none.
 	LoginAttributes []string
 	// Attributes are read into identities in addition to the defaults: cn, sn, givenName, mail,
-	// telephoneNumber, groups, authenticators, identity provider links and what is Writable.
+	// telephoneNumber, preferredLanguage, groups, authenticators, identity provider links and what is Writable.
 	// "*" means all user attributes. userPassword is never read.
 	Attributes []string
 	// IgnoredAttributes are never read, so they count as absent even if the ACL hides them.
