@@ -64,7 +64,7 @@ func (j *Journey) world(ctx context.Context) journey.World {
 		if _, reads := wanted.(node.Lookup); !reads { // which may take long
 			j.returnPermit(false)
 		}
-		once.Request, once.User = j.env.Request, now.User()
+		once.Request, once.User, once.VerifiedEmail = j.env.Request, now.User(), now.Login.VerifiedEmail
 		once.Authorize = func(who identity.Identity, changes account.Changes) error {
 			return now.AuthorizeChange(j.plan.Of(*now), j.env, who, changes)
 		}

@@ -81,6 +81,10 @@ type Actor struct {
 	KeepSessions bool
 	// Bulk marks an import or restore. It ends sessions itself, and users get no notifications.
 	Bulk bool
+	// SelfService marks an edit by the user or by a journey. The email addresses that it adds are
+	// unverified, except for VerifiedEmail.
+	SelfService   bool
+	VerifiedEmail string
 	// Lockout is the realm's policy, which tells a locked account from a disabled one.
 	Lockout realm.Lockout
 	// Authorize may refuse the edit. In the embedded store, the edit is written only if the account is
@@ -110,12 +114,11 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	if _, given := edit.Change.Attributes[identity.AttributeRevocation]; given { // a 0.3.0 member shows it in profiles
-		edit.Change.Attributes = maps.Clone(edit.Change.Attributes)
-		delete(edit.Change.Attributes, identity.AttributeRevocation)
-	}
+	edit.Change.Attributes = maps.Clone(edit.Change.Attributes)
+	maps.DeleteFunc(edit.Change.Attributes, func(name string, _ []string) bool { return identity.IsSystemAttribute(name) })
 	op := operation{Editor: e, realm: r, edit: edit, by: by}
 	for range maxAttempts {
+		op.edit.Change.Attributes = by.TrackUnverifiedEmail(before, edit.Change.Attributes)
 		after, err := op.attempt(ctx, before)
 		if !errors.Is(err, realm.ErrConflict) || edit.Change.Seen != (identity.Mark{}) {
 			return after, err

@@ -17,6 +17,7 @@ func (e *Runner) actor(once Once, r realm.Name) account.Actor {
 	by := account.Actor{
 		Cause: session.Cause{Reason: session.Destroyed}, Login: once.Journey.Mark(), Tracking: once.Journey.Tracking(),
 		Session: once.Session, KeepSessions: once.Passwords.KeepsSessions, Lockout: once.Lockout, Authorize: once.Authorize,
+		SelfService: true, VerifiedEmail: once.VerifiedEmail,
 	}
 	if once.User != "" {
 		by.Cause.By = r.UniversalID(once.User, e.config.Suffix)
@@ -107,6 +108,7 @@ func (e *Runner) create(ctx context.Context, once Once, who identity.Identity, p
 			return identity.Identity{}, err
 		}
 	}
+	who.Attributes = e.actor(once, who.Realm).TrackUnverifiedEmail(identity.Identity{}, who.Attributes)
 	_, missing := e.config.Users.Lookup(ctx, who.Realm, who.Name)
 	made, err := e.config.Users.Create(ctx, who, password)
 	if err == nil && errors.Is(missing, identity.ErrNotFound) {

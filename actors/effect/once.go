@@ -33,6 +33,8 @@ type Once struct {
 	Request *node.Request
 	Session session.ID
 	User    string
+	// VerifiedEmail is the email address that the journey has verified, if any.
+	VerifiedEmail string
 	// Passwords and Lockout are the realm's policies.
 	Passwords realm.Passwords
 	Lockout   realm.Lockout

@@ -30,13 +30,18 @@ type Login struct {
 	Counted bool `json:"counted,omitempty"`
 	// StepUpOnly is true if the journey's own nodes are skipped: it only adds a factor to a session.
 	StepUpOnly bool `json:"stepUpOnly,omitempty"`
+	// VerifiedEmail is the last address that a node has reported in node.Context.VerifiedEmail.
+	VerifiedEmail string `json:"verifiedEmail,omitempty"`
 }
 
 func (l *Login) pass(f *octets.Form) {
-	methods, seen := l.Methods.String(), !l.Seen.IsZero()
+	methods, seen, verified := l.Methods.String(), !l.Seen.IsZero(), l.VerifiedEmail != ""
 	f.Pass(&l.User, &methods, &l.ID, &l.Email)
-	if f.PassFlags(&seen, &l.Counted, &l.StepUpOnly); seen {
+	if f.PassFlags(&seen, &l.Counted, &l.StepUpOnly, &verified); seen {
 		f.Pass(&l.Seen)
+	}
+	if verified {
+		f.Pass(&l.VerifiedEmail)
 	}
 	l.Methods = account.ParseMethods(methods)
 }
@@ -119,6 +124,9 @@ func (r *run) observe(who identity.Identity) {
 
 // recordVerification takes what the running node has reported with node.Context.Verified.
 func (r *run) recordVerification() {
+	if r.context.VerifiedEmail != "" {
+		r.s.Login.VerifiedEmail, r.context.VerifiedEmail = r.context.VerifiedEmail, ""
+	}
 	v := r.context.Verification
 	if v.User == "" {
 		return

@@ -59,6 +59,9 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 		if recipient != "" {
 			c.Verified(recipient, account.EmailLink)
 		}
+		if !n.fromStore {
+			c.VerifiedEmail, _ = n.collected(c)
+		}
 		return node.Goto(node.Next), nil
 	}
 	wait := node.Suspend{Message: c.Localise(n.message, defaultSuspendMessage), Duration: n.duration}

@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
@@ -85,6 +86,10 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 	}
 	right, err := n.verify(c, code)
 	if right {
+		collected, _ := c.State.Attribute(identity.AttributeEmail).(string)
+		if to := cmp.Or(c.State.Text(node.KeyEmail), collected); c.State.Text(keyOTPDelivery) == deliveryOf(addressRecipient(to), account.EmailCode) {
+			c.VerifiedEmail = to
+		}
 		c.State.Remove(keyOTPDelivery)
 		c.State.Remove(keyOTPFailures)
 		c.State.Remove(node.KeyOTP)
@@ -106,6 +111,10 @@ func deliveryOf(user string, m account.Method) string {
 	sum := sha256.Sum256([]byte(m.String() + " " + identity.Key(user)))
 	return hex.EncodeToString(sum[:8])
 }
+
+// addressRecipient stands for the user in deliveryOf, if a code was sent to an address that is not stored.
+// No user has such a name.
+func addressRecipient(address string) string { return "\x00" + hex.EncodeToString([]byte(address)) }
 
 // verify checks a code within two limits: that of the user's account, and the same number for this one
 // code, which also holds if there is no account yet.

@@ -103,7 +103,7 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, node.KeyOTP)
 	}
 	to, stored := n.address(c)
-	recipient := ""
+	recipient := addressRecipient(to)
 	if stored {
 		recipient = c.User()
 	}

@@ -31,6 +31,7 @@ func visit(c *node.Context, p *realm.IdentityProvider, native bool) (node.Action
 		case vouched.Subject == "":
 			return nil, vouched, notVouched(p, vouched.Fault)
 		default:
+			c.VerifiedEmail, _ = vouched.Profile["email"].(string) // present only if the identity provider has verified it
 			return nil, vouched, nil
 		}
 	}

@@ -44,6 +44,7 @@ func (d Directory) complete(ctx context.Context, r realm.Name, who identity.Iden
 	if d.Mixed != nil && d.Mixed() {
 		who = who.WithoutID()
 	}
+	who = identity.Apply(who, setUnverifiedEmail(record.Attributes[identity.AttributeUnverifiedEmail]))
 	return withMarker(who, record.Attributes[identity.AttributeRevocation]), nil
 }
 
@@ -92,6 +93,11 @@ func (d Directory) Update(ctx context.Context, r realm.Name, name string, c iden
 			}
 			return d.Lookup(ctx, r, name)
 		}
+		others, err := d.storeUnverifiedEmail(ctx, r, name, change.Attributes)
+		if err != nil {
+			return identity.Identity{}, err
+		}
+		c = identity.SetAttributes{Attributes: others}
 	case identity.Matched:
 		entry, err := d.LDAP.Lookup(ctx, r, name)
 		who, err := d.complete(ctx, r, entry, err)
@@ -100,6 +106,9 @@ func (d Directory) Update(ctx context.Context, r realm.Name, name string, c iden
 		}
 		if !change.Holds(who) {
 			return identity.Identity{}, realm.ErrConflict
+		}
+		if change.Attributes, err = d.storeUnverifiedEmail(ctx, r, name, change.Attributes); err != nil {
+			return identity.Identity{}, err
 		}
 		change.Seen = entry.Shown(change.At)
 		c = change

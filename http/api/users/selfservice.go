@@ -14,6 +14,7 @@ func (c Config) apply(r *api.Request, name string, edit account.Edit) (identity.
 	if err != nil {
 		return identity.Identity{}, err
 	}
+	by.SelfService = by.Authorize != nil
 	if edit.Current != nil && by.Authorize != nil { // the current password is as good as a recent login
 		by.Authorize = func(who identity.Identity, _ account.Changes) error {
 			return r.RequireLogin(who, account.Requirement{Enrolled: r.Settings.Account.StrongestLogin})

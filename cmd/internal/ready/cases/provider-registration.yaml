@@ -14,7 +14,7 @@ cases:
   - name: a new account
     steps: [provider: {sub: 1, email: ann@example.com, given_name: Ann, family_name: Lee}]
     session: {UserId: ann@example.com}
-    stored: {ann@example.com: {aliasList: google-1, mail: ann@example.com, sn: Lee, password: ''}}
+    stored: {ann@example.com: {aliasList: google-1, mail: ann@example.com, sn: Lee, password: '', sojournUnverifiedMail: []}}
 
   - name: the provider tells no name
     steps: [provider: {sub: 1, email: ann@example.com}, [Ann, Lee]]

@@ -1,0 +1,15 @@
+package identity
+
+import (
+	"slices"
+	"strings"
+)
+
+// AttributeUnverifiedEmail lists the email addresses that their user has entered without proving them.
+// All other addresses came from an administrator, an import or an LDAP directory, or were proved.
+const AttributeUnverifiedEmail = "sojournUnverifiedMail"
+
+// EmailVerified reports whether an email address of the user counts as verified.
+func (i Identity) EmailVerified(address string) bool {
+	return !slices.ContainsFunc(i.Attributes[AttributeUnverifiedEmail], func(other string) bool { return strings.EqualFold(other, address) })
+}
