@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"sojourn/actors/identity"
 )
 
 // isLDIF looks at the first line that is no comment.
@@ -102,7 +104,12 @@ func (f *file) directoryEntry(lines []string) (User, error) {
 	if !t.isPerson() {
 		return User{}, ErrNobody
 	}
-	return t.user(f)
+	u, err := t.user(f)
+	if ids := u.Attributes[identity.AttributeID]; len(ids) > 0 {
+		u.DirectoryID = strings.ToLower(ids[0]) // as for a user of an LDAP directory
+		delete(u.Attributes, identity.AttributeID)
+	}
+	return u, err
 }
 
 // tuple is a user as names and texts, of which a name may have several.

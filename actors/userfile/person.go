@@ -63,6 +63,8 @@ type person struct {
 
 	word    identity.Status // what a status said in words
 	on, off bool            // what members said that have yes or no
+
+	emailUnverified bool
 }
 
 func decodeForeign(members []member, now time.Time) (User, error) {
@@ -80,6 +82,9 @@ func decodeForeign(members []member, now time.Time) (User, error) {
 		p.Status = p.word
 	case p.on:
 		p.Status = identity.Active
+	}
+	if addresses := p.Attributes[identity.AttributeEmail]; p.emailUnverified && len(addresses) > 0 {
+		p.Attributes[identity.AttributeUnverifiedEmail] = addresses
 	}
 	if len(p.Attributes) == 0 {
 		p.Attributes = nil
@@ -254,8 +259,14 @@ func (p *person) attribute(name, key string, value json.RawMessage) {
 		name = "cn"
 	case "phonenumber", "phonenumbers":
 		name = "telephoneNumber"
+	case "emailverified":
+		text, _ := single(value)
+		verified, known := truth(text)
+		p.emailUnverified = known && !verified
 	}
 	switch {
+	case strings.EqualFold(name, identity.AttributeID):
+		name = identity.AttributeID
 	case identity.IsSystemAttribute(name):
 		return
 	case strings.EqualFold(name, identity.AttributeRole): // which people may have given themselves there

@@ -24,6 +24,9 @@ type User struct {
 	// Missed is what the file says of the user, and nobody here will know: a second
 	// factor, an action that is asked for at the next login, an object.
 	Missed []string
+	// DirectoryID is the entryUUID of an LDIF entry. It is only for a user who is new: release 0.3.0
+	// ignored it, so a user who was imported from the same entry may have another ID.
+	DirectoryID string
 }
 
 // Error says which entry of an import file is wrong, and how. Both

@@ -32,6 +32,14 @@ func (c *Client) User(ctx context.Context, realm, name string) (wire.User, error
 	return call[wire.User](ctx, c, request{method: http.MethodGet, path: userPath(realm, name), version: usersVersion, admin: true})
 }
 
+// UserID returns a user's stable ID. It is empty if the member or the LDAP directory provides none.
+func (c *Client) UserID(ctx context.Context, realm, name string) (string, error) {
+	u, err := call[wire.User](ctx, c, request{
+		method: http.MethodGet, path: userPath(realm, name), query: url.Values{"_fields": {wire.FieldStableID}}, version: usersVersion, admin: true,
+	})
+	return u.StableID, err
+}
+
 // CreateUser stores a new user; one that exists is an *Error of status 409.
 func (c *Client) CreateUser(ctx context.Context, realm string, u wire.User) error {
 	body, err := u.MarshalJSON()

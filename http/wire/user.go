@@ -27,7 +27,10 @@ type User struct {
 	// Name is username, or _id where that is missing. Rev and Realm come from
 	// the server and are passed over by it.
 	Name, Rev, Realm string
-	Attributes       map[string][]string
+	// StableID (_stableId, our own) is the account's ID, which is never reused. A response has it only if
+	// _fields names it. An import gives it to a user who is new, and other requests ignore it.
+	StableID   string
+	Attributes map[string][]string
 	// Status is inetUserStatus, "Active" or "Inactive"; empty leaves it.
 	Status string
 	// Admin (_admin, our own) may administer every realm; nil leaves it.
@@ -64,12 +67,18 @@ const (
 	userLeft        = "_left"
 )
 
+// FieldStableID is the name of User.StableID.
+const FieldStableID = "_stableId"
+
 // AppendUser appends u as a server shows it, without password and hash.
 func AppendUser(b []byte, u User) []byte {
 	b = AppendString(append(b, `{"_id":`...), u.Name)
 	b = AppendString(append(b, `,"_rev":`...), u.Rev)
 	b = AppendString(append(b, `,"realm":`...), u.Realm)
 	b = AppendString(append(b, `,"username":`...), u.Name)
+	if u.StableID != "" {
+		b = AppendString(append(b, `,"_stableId":`...), u.StableID)
+	}
 	if u.Admin != nil && *u.Admin {
 		b = append(b, `,"_admin":true`...)
 	}
@@ -109,7 +118,7 @@ func (u User) MarshalJSON() ([]byte, error) {
 		out[name] = values
 	}
 	out[userName] = u.Name
-	for name, text := range map[string]string{userStatus: u.Status, userPassword: string(u.Password), userHash: string(u.Hash)} {
+	for name, text := range map[string]string{userStatus: u.Status, userPassword: string(u.Password), userHash: string(u.Hash), FieldStableID: u.StableID} {
 		if text != "" {
 			out[name] = text
 		}
@@ -195,6 +204,8 @@ func (u *User) set(name string, value []byte, id *string) error {
 		return one((*string)(&u.Password))
 	case name == userHash:
 		return one((*string)(&u.Hash))
+	case name == FieldStableID:
+		return one(&u.StableID)
 	case name == userRole:
 		return one(&u.Role)
 	case name == userLockedUntil:

@@ -22,14 +22,14 @@ func usersExport(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export [FILE]", Short: "Write users into a file that import takes, with their password hashes",
 		Long: `Write the users of a realm into FILE, or to the standard output: one JSON object a line,
-in order of names, with all that "users import" takes. That is attributes, password hashes,
+in order of names, with all that "users import" takes. That is IDs, attributes, password hashes,
 statuses, roles, and devices with their secrets. So keep FILE as you keep a backup; only its owner
 may read it. It can be imported into a cluster with another secret, where the same passwords
 match. Running locks and counters are left out.
 
 --without-secrets leaves out hashes, devices and answers to questions. --csv writes a table for a
-spreadsheet, with these attributes and no secrets, several values with ";" between them. userName and
-inetUserStatus may be among them.
+spreadsheet, with these attributes and no secrets, several values with ";" between them. userName,
+inetUserStatus and entryUUID (the user's ID) may be among them.
 
 Of a realm whose users stand in a directory it writes what that shows: no hashes.`,
 		Args: command.Wants("[FILE]..."),

@@ -64,8 +64,12 @@ encrypted are refused ("sojourn users passwd" sets one).
 
 With --overwrite users that exist get what FILE names, and keep the rest: who has no hash
 in it keeps the password. An empty value names nothing, nor does a hash that was imported before: a password that was
-changed here stays. One who gets another hash is taken for somebody else of that name:
-sessions and persistent cookies end.
+changed here stays. A new hash ends the user's sessions, remember-me cookies and tokens.
+
+The attribute entryUUID is the user's ID, which applications may know as "sub". Without it,
+a new user gets a random ID. An entry with the ID of another user fails. With --overwrite,
+an entry whose ID differs from that of the existing user is another account: the existing
+one is deleted with its password and devices. LDIF sets the ID of new users only.
 
 An entry that cannot be taken is named, and does not keep the others out; the exit
 code is then 1. Of entries with the same name the first is taken.`,
@@ -210,7 +214,7 @@ func (l *importLines) put(who userfile.User) error {
 	if first, ok := l.seen[key]; ok {
 		return fmt.Errorf("entry %d: user %s stands in entry %d already", l.entry, who.Name, first)
 	}
-	user := wire.User{Name: who.Name, Attributes: who.Attributes, Hash: wire.Password(who.Hash), Status: string(who.Status)}
+	user := wire.User{Name: who.Name, StableID: who.DirectoryID, Attributes: who.Attributes, Hash: wire.Password(who.Hash), Status: string(who.Status)}
 	if who.Administers() {
 		user.Admin = &who.Admin
 		l.admins = append(l.admins, who.Name)

@@ -22,6 +22,7 @@ import (
 type userDetails struct {
 	user
 
+	ID       string       `json:"id,omitempty"`
 	Sessions int          `json:"sessions"`
 	Devices  []userDevice `json:"devices"`
 	// CodeLocks maps each locked authenticator to the end of its lock.
@@ -38,8 +39,8 @@ type userDevice struct {
 
 func usersShow(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "show NAME", Short: "Show a user's profile, status, devices and number of sessions", Args: command.Wants("NAME"),
-		Long: `Show a user: the profile, whether the account can log in, the devices, and how many
+		Use: "show NAME", Short: "Show a user's ID, profile, status, devices and number of sessions", Args: command.Wants("NAME"),
+		Long: `Show a user: the ID, the profile, whether the account can log in, the devices, and how many
 sessions there are. Sessions that are kept by their holders are not counted.
 
 A line such as "totp locked until" means that this authenticator is locked after too many
@@ -71,6 +72,9 @@ func detailsOf(ctx context.Context, c *client.Client, in, name string) (userDeta
 	}
 	maps.DeleteFunc(who.Attributes, func(name string, _ []string) bool { return realm.Credential(name) || name == "deviceProfiles" })
 	d := userDetails{user: shownUser(who), Devices: []userDevice{}, CodeLocks: who.CodeLocks}
+	if d.ID, err = c.UserID(ctx, in, who.Name); err != nil {
+		return d, err
+	}
 	sessions, err := c.SessionsOf(ctx, in, who.Name)
 	if err != nil {
 		return d, err
@@ -102,6 +106,9 @@ func describe(env Env, d userDetails) error {
 		fmt.Fprintf(t, "%s\t%s\n", command.Printable(name), command.Printable(value))
 	}
 	line("name", d.Name)
+	if d.ID != "" {
+		line("ID", d.ID)
+	}
 	line("realm", d.Realm)
 	line("status", d.Status)
 	if d.LockedUntil != "" {

@@ -70,6 +70,11 @@ func (a accounts) Candidates(ctx context.Context, in realm.Name, f filter.Filter
 	return found, err
 }
 
+// Search implements users.Store.
+func (a accounts) Search(ctx context.Context, in realm.Name, attribute, value string) (identity.Identity, error) {
+	return a.users.Search(ctx, in, attribute, value)
+}
+
 func (a accounts) PutIdentity(ctx context.Context, who identity.Identity, createOnly bool) (bool, error) {
 	if d, elsewhere := a.directories[who.Realm.Key()]; elsewhere {
 		return false, d.refusal("add and replace them there")

@@ -1,12 +1,14 @@
 package apitest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -48,6 +50,22 @@ func (*Users) CodeLocks(context.Context, realm.Name, string, time.Time) (map[ide
 // Lookup has the same users as the repository.
 func (m *Users) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
 	return m.Identity(ctx, r, name)
+}
+
+// Search implements users.Store.
+func (m *Users) Search(_ context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	found, err := identity.Identity{}, identity.ErrNotFound
+	for _, i := range m.All[r] {
+		if slices.ContainsFunc(i.Attributes[attribute], func(v string) bool { return strings.EqualFold(v, value) }) {
+			if err == nil {
+				return identity.Identity{}, identity.ErrAmbiguous
+			}
+			found, err = i, nil
+		}
+	}
+	return found, cmp.Or(m.Fail, err)
 }
 
 // Update is UpdateIdentity.

@@ -87,9 +87,19 @@ func (c Config) newIdentity(ctx context.Context, r *api.Request, u wire.User) (i
 	if err != nil {
 		return identity.Identity{}, err
 	}
+	id, err := takeID(&u)
+	if err != nil {
+		return identity.Identity{}, err
+	}
 	maps.DeleteFunc(u.Attributes, func(_ string, values []string) bool { return len(values) == 0 }) // as for one that is there
 	i := identity.Identity{Realm: r.Realm, Name: name, Attributes: u.Attributes, Hash: hash, Status: identity.Status(u.Status)}
 	i.Status = cmp.Or(i.Status, identity.Active)
+	if id != "" {
+		if err := identity.CheckID(id); err != nil {
+			return identity.Identity{}, api.InvalidAttribute(identity.AttributeID, err.Error())
+		}
+		i = i.WithID(id, r.Now)
+	}
 	return i.Administering(u.Admin != nil && *u.Admin), nil
 }
 
@@ -102,14 +112,23 @@ func (c Config) create(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	created, err := c.Store.PutIdentity(r.Context(), i, true)
+	created, err := c.newUniqueness(r).create(r.Context(), i)
 	switch {
 	case err != nil:
 		return err
 	case !created:
 		return api.Error{Status: http.StatusConflict, Message: "Identity " + u.Name + " already exists"}
 	}
-	return answerUser(r, i, true, u.Name)
+	return c.answerCreated(r, i.Name, u.Name)
+}
+
+// answerCreated responds with a new user as stored, which includes its generated ID.
+func (c Config) answerCreated(r *api.Request, name, location string) error {
+	stored, err := c.Store.Identity(r.Context(), r.Realm, name)
+	if err != nil {
+		return err
+	}
+	return answerUser(r, stored, true, location)
 }
 
 // put creates a user that is not there, but for a request with If-Match; of
@@ -137,14 +156,14 @@ func (c Config) put(r *api.Request) error {
 		if err != nil {
 			return err
 		}
-		created, err := c.Store.PutIdentity(r.Context(), i, true)
+		created, err := c.newUniqueness(r).create(r.Context(), i)
 		if err != nil {
 			return err
 		}
 		if !created {
 			return realm.ErrConflict
 		}
-		return answerUser(r, i, true, "")
+		return c.answerCreated(r, i.Name, "")
 	case err != nil:
 		return err
 	case !api.Matches(p, showUser(r, found).Rev):
@@ -167,7 +186,7 @@ func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exa
 		edit.Password, u.Password = identity.Secret(u.Password), ""
 	}
 	var err error
-	if edit.Change, err = c.changesTo(r.Context(), r, found, u); err != nil {
+	if edit.Change, err = c.changesTo(r.Context(), r, c.newUniqueness(r), found, u); err != nil {
 		return found, err
 	}
 	if edit.Change.Admin != nil && found.InDirectory {
@@ -201,7 +220,17 @@ func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exa
 }
 
 // changesTo is the edit that u asks for.
-func (c Config) changesTo(ctx context.Context, r *api.Request, found identity.Identity, u wire.User) (edit identity.Matched, err error) {
+func (c Config) changesTo(ctx context.Context, r *api.Request, unique *uniqueness, found identity.Identity, u wire.User) (edit identity.Matched, err error) {
+	id, err := takeID(&u)
+	if err != nil {
+		return edit, err
+	}
+	if id != "" && !strings.EqualFold(id, found.StableID()) {
+		return edit, errIDChange
+	}
+	if err := unique.checkLinks(ctx, found, u.Attributes); err != nil {
+		return edit, err
+	}
 	hash, err := c.hashOf(ctx, r, found.Name, u)
 	edit = identity.Matched{Hash: hash, Attributes: u.Attributes, Status: identity.Status(u.Status)}
 	if u.Admin != nil && *u.Admin != found.Administers() {

@@ -90,5 +90,11 @@ func exported(i identity.Identity, secrets bool) wire.User {
 		return !wire.IsAttribute(name)
 	})
 	slices.Sort(u.Left)
+	if id := i.StableID(); id != "" {
+		if u.Attributes == nil {
+			u.Attributes = map[string][]string{}
+		}
+		u.Attributes[identity.AttributeID] = []string{id}
+	}
 	return u
 }

@@ -27,6 +27,9 @@ func TestExportIsImported(t *testing.T) {
 		case 2:
 			i.Hash, i.Status = "", identity.Inactive
 		}
+		if n%2 == 1 { // the others are accounts of release 0.1.0, whose IDs are derived
+			i = i.WithID(fmt.Sprint("id-", n), r.Now)
+		}
 		was[identity.Key(i.Name)] = i
 	}
 	r.Users.All[realm.Root] = was
@@ -42,6 +45,7 @@ func TestExportIsImported(t *testing.T) {
 		if want.Admin {
 			want.Admin, want.RealmAdmin = false, true
 		}
+		want = want.WithID(want.StableID(), r.Now)
 		want.Realm = "/alpha"
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s is %+v, was %+v", key, got, want)
@@ -74,7 +78,7 @@ func TestExportRefusesAndNames(t *testing.T) {
 		}
 	}
 	who["bjensen"] = identity.Identity{Realm: "/alpha", Name: "bjensen", RealmAdmin: true, Attributes: map[string][]string{"objectClass": {"x"}, "_x": {"y"}}}
-	r.Want("an administrator", apitest.Asked{Path: path, Cookie: token}, 200, `{"_admin":true,"_left":["_x","objectClass"],"inetUserStatus":"Active","username":"bjensen"}`+"\n")
+	r.Want("an administrator", apitest.Asked{Path: path, Cookie: token}, 200, `{"_admin":true,"_left":["_x","objectClass"],"entryUUID":["d5c7d9be-9ce8-5a03-a8f0-ba0a2c9761e6"],"inetUserStatus":"Active","username":"bjensen"}`+"\n")
 	if w := r.Ask(apitest.Asked{Path: "/users?_action=export", Cookie: token}); w.Code != 403 {
 		t.Errorf("the realm above: %d", w.Code)
 	}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -30,9 +31,9 @@ const (
 // be taken is counted and does not keep the others from coming in; a store that
 // is not available ends the import, which may then simply be repeated. Users
 // that exist stay as they are; with overwrite=true they get what their line names, and
-// keep the rest.
+// keep the rest, unless their line has another ID: then the account is replaced.
 func (c Config) importAll(r *api.Request) error {
-	in := &importer{Config: c, r: r, overwrite: r.Query.Get("overwrite") == "true"}
+	in := &importer{Config: c, r: r, unique: c.newUniqueness(r), overwrite: r.Query.Get("overwrite") == "true"}
 	in.report.Errors = []wire.ImportError{}
 	group, ctx := errgroup.WithContext(r.Context())
 	group.SetLimit(importers)
@@ -67,6 +68,7 @@ type importer struct {
 	Config
 
 	r         *api.Request
+	unique    *uniqueness
 	overwrite bool
 
 	mu     sync.Mutex
@@ -119,26 +121,76 @@ func (in *importer) store(ctx context.Context, line []byte) (created bool, err e
 	if err := identity.CheckName(identity.Unmarked(u.Name)); err != nil {
 		return false, err
 	}
+	id, err := takeID(&u)
+	if err != nil {
+		return false, err
+	}
 	for range maxImportTries {
 		found, err := in.Store.Identity(ctx, in.r.Realm, u.Name)
 		switch {
 		case errors.Is(err, identity.ErrNotFound):
-			i, err := in.newIdentity(ctx, in.r, u)
+			i, err := in.newIdentity(ctx, in.r, withID(u, cmp.Or(id, u.StableID)))
 			if err != nil {
 				return false, err
 			}
-			if created, err := in.Store.PutIdentity(ctx, i, true); created || err != nil {
+			if created, err := in.unique.create(ctx, i); created || err != nil {
 				return created, err
 			}
 		case err != nil || !in.overwrite:
 			return false, err
 		default:
-			if err = in.change(ctx, found, u); !errors.Is(err, realm.ErrConflict) {
+			if id == "" || found.InDirectory || strings.EqualFold(id, found.StableID()) {
+				err = in.change(ctx, found, u)
+			} else {
+				err = in.replace(ctx, found, withID(u, id))
+			}
+			if !errors.Is(err, realm.ErrConflict) {
 				return false, err
 			}
 		}
 	}
 	return false, realm.ErrConflict
+}
+
+// withID returns a user with the attribute for an ID, unless that is empty.
+func withID(u wire.User, id string) wire.User {
+	if id != "" {
+		attributes := map[string][]string{identity.AttributeID: {id}}
+		maps.Copy(attributes, u.Attributes)
+		u.Attributes = attributes
+	}
+	return u
+}
+
+// replace deletes an account and creates another with its name, which inherits nothing. The old account
+// is disabled first and deleted last, so that an interrupted import leaves it no sessions.
+func (in *importer) replace(ctx context.Context, old identity.Identity, u wire.User) error {
+	next, err := in.newIdentity(ctx, in.r, u)
+	if err != nil {
+		return err
+	}
+	if err := in.unique.checkNew(ctx, next); err != nil {
+		return err
+	}
+	disable := identity.Matched{Seen: old.Shown(in.r.Now), At: in.r.Now, Status: identity.Inactive}
+	if _, err := in.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, in.actor()); err != nil {
+		return err
+	}
+	if err := in.expel(ctx, in.r, old.Name); err != nil {
+		return err
+	}
+	if err := in.Store.DeleteIdentity(ctx, old.Realm, old.Name); err != nil {
+		return err
+	}
+	created, err := in.unique.create(ctx, next)
+	if err == nil && !created {
+		err = realm.ErrConflict
+	}
+	return err
+}
+
+func (in *importer) actor() account.Actor {
+	return account.Actor{Cause: cause(in.r), Transaction: in.r.TransactionID(), Bulk: true}
 }
 
 // maxImportTries is how often a line is tried whose user others change meanwhile.
@@ -147,7 +199,7 @@ const maxImportTries = 5
 // change gives a user what a line names. Lists of users are imported again and again: what
 // is as it was changes nothing, so that a running lock goes on. The account keeps its ID.
 func (in *importer) change(ctx context.Context, found identity.Identity, u wire.User) error {
-	edit, err := in.changesTo(ctx, in.r, found, u)
+	edit, err := in.changesTo(ctx, in.r, in.unique, found, u)
 	if err != nil {
 		return err
 	}
@@ -157,16 +209,12 @@ func (in *importer) change(ctx context.Context, found identity.Identity, u wire.
 	if edit.Status == cmp.Or(found.Status, identity.Active) && !found.LockedOut(in.r.Settings.Lockout) {
 		edit.Status = ""
 	}
-	edit.Attributes = maps.Clone(edit.Attributes)
-	maps.DeleteFunc(edit.Attributes, func(name string, values []string) bool {
-		return identity.IsSystemAttribute(name) || slices.Equal(values, found.Attributes[name])
-	})
+	maps.DeleteFunc(edit.Attributes, func(name string, values []string) bool { return slices.Equal(values, found.Attributes[name]) })
 	if len(edit.Each()) == 0 && edit.Admin == nil {
 		return nil
 	}
 	edit.Seen, edit.At = found.Shown(in.r.Now), in.r.Now
-	by := account.Actor{Cause: cause(in.r), Transaction: in.r.TransactionID(), Bulk: true}
-	if _, err := in.Editor.Apply(ctx, found.Realm, found.Name, account.Edit{Change: edit}, by); err != nil {
+	if _, err := in.Editor.Apply(ctx, found.Realm, found.Name, account.Edit{Change: edit}, in.actor()); err != nil {
 		return err
 	}
 	switch {

@@ -3,6 +3,7 @@ package users
 import (
 	"cmp"
 	"maps"
+	"strings"
 	"time"
 
 	"sojourn/actors/factor"
@@ -27,6 +28,9 @@ func showUser(r *api.Request, i identity.Identity) wire.User {
 		u.LockedUntil = i.Failures.Until.UTC().Format("2006-01-02T15:04:05Z")
 	}
 	u.Rev = wire.Rev(wire.AppendUser(nil, u))
+	if strings.Contains(r.Query.Get("_fields"), wire.FieldStableID) { // the revision does not depend on _fields
+		u.StableID = i.StableID()
+	}
 	return u
 }
 
@@ -106,6 +110,8 @@ func (a filterable) Values(field string) []string {
 	switch {
 	case isUserName(field):
 		return []string{a.Name, identity.Key(a.Name), identity.Key(identity.Unmarked(a.Name))}
+	case field == identity.AttributeID && !a.InDirectory:
+		return []string{identity.Identity(a).StableID()}
 	case factor.Shares(field):
 		return nil
 	case field != "inetUserStatus":

@@ -32,6 +32,8 @@ type Store interface {
 	// first after the user named after; empty starts at the beginning. All whom f
 	// fits are among them, and perhaps others.
 	Candidates(ctx context.Context, r realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error)
+	// Search finds the one user whose attribute has a value, as identity.Repository does.
+	Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error)
 	// PutIdentity stores a user as a whole and tells whether it was new. With
 	// createOnly one that exists stays as it is.
 	PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) (bool, error)
