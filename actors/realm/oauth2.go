@@ -29,6 +29,8 @@ type Provider struct {
 	DefaultScopes []string
 	// Claims are told by discovery.
 	Claims []string
+	// StableSubject makes the user's stable ID the subject (sub), instead of the user's name.
+	StableSubject bool
 	// Subname puts the user's name into tokens, beside the subject.
 	Subname bool
 	// ClaimsInIDToken puts the claims of the scopes into ID tokens too, not into userinfo alone.
@@ -70,8 +72,12 @@ const (
 
 // Client is an application that a realm gives tokens (AM's agent of type OAuth2Client).
 type Client struct {
-	ID   string
-	Name map[string]string // by locale; "" is any
+	ID string
+	// StableID and Created distinguish the client from earlier ones with the same ID. Created is zero
+	// for a client that release 0.3.0 stored.
+	StableID string
+	Created  time.Time
+	Name     map[string]string // by locale; "" is any
 	// About is what people read of it, by locale.
 	About map[string]string
 	// Disabled clients are none.
@@ -97,6 +103,8 @@ type Client struct {
 	ImpliedConsent bool
 	// Journey is the one that its users log in by, empty for the realm's.
 	Journey string
+	// RequireMFA requires a login with two factors of all its users.
+	RequireMFA bool
 	// DefaultACR and MaxAge are asked for by a request that names none; no MaxAge is zero.
 	DefaultACR []string
 	MaxAge     time.Duration

@@ -47,8 +47,10 @@ const (
 
 func newClientDraft(id string) *clientDraft {
 	p := realm.DefaultProvider()
+	c := realm.DefaultClient(id)
+	c.StableID = derivedClientID(id)
 	return &clientDraft{
-		Client: realm.DefaultClient(id), maxAge: 10 * time.Minute,
+		Client: c, maxAge: 10 * time.Minute,
 		overrides: realm.Overrides{GivesRefresh: p.GivesRefresh, RenewsRefresh: p.RenewsRefresh},
 	}
 }
@@ -79,7 +81,7 @@ func clientAttributes(d *clientDraft) []attribute {
 		lasting(coreClient, "refreshTokenLifetime", &d.RefreshLife, 0).does("0: the provider's"),
 		none(coreClient, "agentgroup", nil, "there are no groups of clients"),
 		none(coreClient, "secretLabelIdentifier", nil, "secrets are kept with their clients"),
-	}, advancedOfClient(d), openIDOfClient(d), keysOfClient(d), overridesOfClient(d))
+	}, advancedOfClient(d), openIDOfClient(d), keysOfClient(d), overridesOfClient(d), ownClientAttributes(d))
 }
 
 func advancedOfClient(d *clientDraft) []attribute {
@@ -96,7 +98,7 @@ func advancedOfClient(d *clientDraft) []attribute {
 			does("what scripts of claims find in clientProperties: `name=value`, `list[0]=value`, `map[key]=value`"),
 		count(advancedClient, "refreshTokenGracePeriod", &d.RefreshGrace, time.Second, 0).does("0: the provider's"),
 		orEmpty(advancedClient, "treeName", "the name of a journey; `"+realm.Unset+"`: the realm's", &d.Journey).
-			does("the journey that its users log in by"),
+			does("the journey that its users must complete, in addition to one that `acr_values` asks for"),
 		none(advancedClient, "tokenEndpointAuthMethod", "client_secret_basic", "a client may prove itself in each way that it can"),
 		none(advancedClient, "responseTypes", strings.Split("code,token,id_token,code token,token id_token,code id_token,code token id_token,device_code,device_code id_token", ","), "code is the one that is served"),
 		none(advancedClient, "subjectType", "public", "a user is the same to all clients"),

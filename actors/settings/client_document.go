@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
+
 	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
 )
@@ -65,7 +67,7 @@ func secretsIn(text string) (now, old realm.SecretHash, until time.Time) {
 	return now, old, until
 }
 
-// ClientWrite is how a client's secret is taken over into what is stored.
+// ClientWrite holds what StoredClient needs in addition to the request's body.
 type ClientWrite struct {
 	// Before is the client as it is stored, if it is.
 	Before json.RawMessage
@@ -73,6 +75,9 @@ type ClientWrite struct {
 	Salt [16]byte
 	// OldUntil is until when the secret of before is taken beside a new one; zero: no longer.
 	OldUntil time.Time
+	// NewID is a random UUID and Now is the time, for a client that is new.
+	NewID uuid.UUID
+	Now   time.Time
 }
 
 // StoredClient is a client as it is to be stored: its values plain, whichever of AM's shapes they
@@ -91,6 +96,14 @@ func StoredClient(id string, body json.RawMessage, w ClientWrite) (json.RawMessa
 		return nil, err
 	}
 	delete(core, secretOfClient)
+	identity, err := w.identity(groups[ownConfig][attributeStableID])
+	if err != nil {
+		return nil, err
+	}
+	if w.Before != nil {
+		delete(groups[ownConfig], attributeStableID)
+	}
+	delete(groups[ownConfig], attributeCreated)
 	plain, err := amjson.Marshal(groups)
 	if err != nil {
 		return nil, err
@@ -104,10 +117,17 @@ func StoredClient(id string, body json.RawMessage, w ClientWrite) (json.RawMessa
 		return nil, err
 	}
 	stored, err := asShown(plain, shown)
+	if err == nil {
+		stored, err = withAttributes(stored, ownConfig, identity)
+	}
 	if err != nil || secrets == "" {
 		return stored, err
 	}
-	return withSecrets(stored, secrets)
+	hashes, err := amjson.Marshal(secrets)
+	if err != nil {
+		return nil, err
+	}
+	return withAttributes(stored, coreClient, map[string]json.RawMessage{secretOfClient: hashes})
 }
 
 // clientGroups takes a client apart, and the values out of what AM wraps them in.
@@ -186,22 +206,28 @@ func (w ClientWrite) secrets(given json.RawMessage) (string, error) {
 	return fmt.Sprintf("%s %s %d", string(hash), string(old), w.OldUntil.Unix()), err
 }
 
-func withSecrets(stored json.RawMessage, secrets string) (json.RawMessage, error) {
+// withAttributes returns a document with more attributes in a group. It skips absent values.
+func withAttributes(stored json.RawMessage, group string, attributes map[string]json.RawMessage) (json.RawMessage, error) {
+	maps.DeleteFunc(attributes, func(_ string, value json.RawMessage) bool { return amjson.Absent(value) })
+	if len(attributes) == 0 {
+		return stored, nil
+	}
 	top, err := amjson.Object(stored)
 	if err != nil {
 		return nil, err
 	}
-	core, err := amjson.Object(top[coreClient])
+	if top == nil {
+		top = map[string]json.RawMessage{}
+	}
+	all, err := amjson.Object(top[group])
 	if err != nil {
 		return nil, err
 	}
-	if core == nil {
-		core = map[string]json.RawMessage{}
+	if all == nil {
+		all = map[string]json.RawMessage{}
 	}
-	if core[secretOfClient], err = amjson.Marshal(secrets); err != nil {
-		return nil, err
-	}
-	if top[coreClient], err = amjson.Marshal(core); err != nil {
+	maps.Copy(all, attributes)
+	if top[group], err = amjson.Marshal(all); err != nil {
 		return nil, err
 	}
 	return amjson.Marshal(top)
@@ -209,8 +235,8 @@ func withSecrets(stored json.RawMessage, secrets string) (json.RawMessage, error
 
 // SameButSecret reports whether two stored clients differ in nothing but their secrets.
 func SameButSecret(a, b json.RawMessage) bool {
-	one, err := ShowClient(a, false)
-	other, otherErr := ShowClient(b, false)
+	one, err := ShowClient("", a, false)
+	other, otherErr := ShowClient("", b, false)
 	return errors.Join(err, otherErr) == nil && bytes.Equal(one, other)
 }
 
@@ -229,8 +255,8 @@ func ReadClient(id string, shown json.RawMessage) (*realm.Client, error) {
 
 // ShowClient is what the configuration API shows of a stored client: every attribute, and no
 // secret. AM wraps the values of a single one, and has those of a list plain.
-func ShowClient(stored json.RawMessage, wrapped bool) (json.RawMessage, error) {
-	shown, err := newClientDraft("").document(stored).show(true, clientAttributes(newClientDraft("")))
+func ShowClient(id string, stored json.RawMessage, wrapped bool) (json.RawMessage, error) {
+	shown, err := newClientDraft(id).document(stored).show(true, clientAttributes(newClientDraft("")))
 	if err != nil || !wrapped {
 		return shown, err
 	}

@@ -39,12 +39,13 @@ func TestClientValues(t *testing.T) {
 			"javascriptOrigins":["https://A.example/"],"refreshTokenGracePeriod":5,"treeName":"Strong","customProperties":["tier=gold"]},
 		"coreOpenIDClientConfig":{"jwtTokenLifetime":90,"postLogoutRedirectUri":["","https://a.example/#/bye"],"defaultAcrValues":["mfa"],"defaultMaxAge":20,"defaultMaxAgeEnabled":true},
 		"signEncOAuth2ClientConfig":{"idTokenSignedResponseAlg":"ES256","jwksUri":"https://a.example/keys","jwkSet":"{\"keys\":[{\"kty\":\"EC\"}]}"},
+		"sojournConfig":{"requireMfa":"true","stableId":"6f9619ff-8b86-4011-b42d-00c04fc964ff"},
 		"overrideOAuth2ClientConfig":{"providerOverridesEnabled":true,"issueRefreshToken":false,"clientsCanSkipConsent":true,"oidcClaimsScript":"[Empty]"}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := &realm.Client{
-		ID: "app", Public: true, Disabled: true, Redirects: []string{"https://a.example/cb"}, AnyLoopbackPort: true,
+		ID: "app", StableID: "6f9619ff-8b86-4011-b42d-00c04fc964ff", RequireMFA: true, Public: true, Disabled: true, Redirects: []string{"https://a.example/cb"}, AnyLoopbackPort: true,
 		Name: map[string]string{"": "App", "de": "Anwendung"}, About: map[string]string{"en": "For work"},
 		Scopes: []string{"openid", "email"}, DefaultScopes: []string{"openid"}, Grants: []string{"authorization_code", "refresh_token"},
 		CodeLife: 30 * time.Second, AccessLife: time.Minute, RefreshLife: realm.Forever, IDTokenLife: 90 * time.Second, RefreshGrace: 5 * time.Second,
@@ -83,6 +84,7 @@ func TestClientFaults(t *testing.T) {
 		`{"coreOAuth2ClientConfig":{"userpassword":["a","b"]}}`:                "coreOAuth2ClientConfig.userpassword",
 		`{"coreOAuth2ClientConfig":{"userpassword":"a\u0000b"}}`:               "no request can bring",
 		`{"coreOAuth2ClientConfig":{"accessTokenLifetime":-2}}`:                "a whole number",
+		`{"sojournConfig":{"stableId":"app"}}`:                                 "sojournConfig.stableId",
 		`{"signEncOAuth2ClientConfig":{"jwkSet":"{}"}}`:                        "it is no JWK set",
 		`{"signEncOAuth2ClientConfig":{"clientJwtPublicKey":"MIIB"}}`:          "it is no PEM",
 		`{"coreOpenIDClientConfig":{"postLogoutRedirectUri":["javascript:"]}}`: "no address of an application",
@@ -108,7 +110,7 @@ func FuzzClient(f *testing.F) {
 			t.Fatalf("what was taken is at fault: %v", err)
 		}
 		for _, wrapped := range []bool{true, false} {
-			shown, err := settings.ShowClient(stored, wrapped)
+			shown, err := settings.ShowClient("app", stored, wrapped)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -111,6 +111,7 @@ var samples = map[string][]string{
 	"oauth-oidc advancedOIDCConfig.defaultACR":                               {`["mfa"]`, `[]`},
 	"oauth-oidc advancedOIDCConfig.alwaysAddClaimsToToken":                   {"true", "false"},
 	"oauth-oidc consent.clientsCanSkipConsent":                               {"true", "false"},
+	"oauth-oidc sojournConfig.subject":                                       {`"id"`, `"username"`},
 	"oauth-oidc pluginsConfig.oidcClaimsScript":                              {`"1f0c6a52-7c1b-4a58-9d0e-2b6f4a1c9e77"`, `"[Empty]"`},
 	"oauth-oidc pluginsConfig.oidcClaimsPluginType":                          {`"SCRIPTED"`, `"JAVA"`},
 	"platform cookieDomains":                                                 {`["a.example"]`, `[]`},

@@ -1,12 +1,14 @@
 package settings
 
 import (
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"sojourn/actors/realm"
+	"sojourn/internal/amjson"
 )
 
 // provider are the attributes of the document "oauth-oidc", AM's OAuth2 Provider service.
@@ -17,6 +19,9 @@ func provider(d *draft) []attribute {
 		[]attribute{
 			flag("consent", "clientsCanSkipConsent", &p.SkipsConsent).
 				does("users are not asked about clients with isConsentImplied"),
+			choices(ownConfig, attributeSubject, &p.StableSubject, choice[bool]{"username", false}, choice[bool]{"id", true}).
+				does("what the claim `sub` holds. `id`: the user's ID, which is never reused; ID tokens then always have `subname`. " +
+					"`sojourn clients add` sets `id` for a new provider. After a change, applications see every user as a new one"),
 		},
 		unused("consent", "there is no remote consent service", map[string]any{
 			"enableRemoteConsent": false, "remoteConsentServiceId": nil,
@@ -37,6 +42,22 @@ func provider(d *draft) []attribute {
 			"requiredSoftwareStatementAttestedAttributes": []string{"redirect_uris"},
 		}),
 	)
+}
+
+const attributeSubject = "subject"
+
+// KeepSubject returns the new body of a provider, with the subject setting of the stored one unless it
+// has its own. AM's exports lack that setting, and importing one must not change every user's subject.
+func KeepSubject(body, stored json.RawMessage) (json.RawMessage, error) {
+	subjectOf := func(raw json.RawMessage) json.RawMessage {
+		top, _ := amjson.Object(raw) // an invalid document has no subject
+		own, _ := amjson.Object(top[ownConfig])
+		return own[attributeSubject]
+	}
+	if !amjson.Absent(subjectOf(body)) {
+		return body, nil
+	}
+	return withAttributes(body, ownConfig, map[string]json.RawMessage{attributeSubject: subjectOf(stored)})
 }
 
 func tokens(p *realm.Provider) []attribute {
@@ -106,7 +127,7 @@ func openID(p *realm.Provider) []attribute {
 		count(core, "jwtTokenLifetime", &p.IDTokenLife, time.Second, 1).
 			does("how long an ID token is good"),
 		firstParts(core, "supportedClaims", &p.Claims).
-			does("the claims that discovery tells of"),
+			does("the claims that discovery lists, in addition to `amr`"),
 		none(core, "supportedIDTokenSigningAlgorithms", signings(), "RS256, PS256 and ES256 are there, and a client has one of them"),
 		none(core, "supportedIDTokenEncryptionAlgorithms", keyWraps(), "ID tokens are not encrypted"),
 		none(core, "supportedIDTokenEncryptionMethods", ciphers(), "ID tokens are not encrypted"),
@@ -119,7 +140,7 @@ func openID(p *realm.Provider) []attribute {
 			does("the acr_values of a request that has none, if its client has none either"),
 		flag(advanced, "alwaysAddClaimsToToken", &p.ClaimsInIDToken).
 			does("ID tokens have the claims of the scopes as well; else userinfo alone"),
-		none(advanced, "amrMappings", map[string]any{}, "tokens have no amr"),
+		none(advanced, "amrMappings", map[string]any{}, "`amr` lists the authentication methods that the session has recorded"),
 		none(advanced, "claimsParameterSupported", false, "the parameter claims is passed over"),
 		none(advanced, "useForceAuthnForPromptLogin", false, "always so: prompt=login is a new login"),
 		none(advanced, "useForceAuthnForMaxAge", false, "always so: a session that is too old is a new login"),

@@ -113,6 +113,14 @@ func TestClientsOfAFolder(t *testing.T) {
 	if status := change(`{"coreOAuth2ClientConfig":{"scopes":["email"]}}`); status != http.StatusConflict {
 		t.Errorf("other scopes over the API: %d", status)
 	}
+	stored, err := m.store.Document(t.Context(), realm.KindClient, realm.Root, "grafana")
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, err := settings.Client(stored.ID, stored.Body)
+	if err != nil || first.Created.IsZero() {
+		t.Fatalf("a new client has no creation time: %+v, %v", first, err)
+	}
 	const secret = "yOsZ4mDtkPbiCTsFV3tDrgWJ"
 	if status := change(`{"coreOAuth2ClientConfig":{"userpassword":"` + secret + `"}}`); status != http.StatusOK {
 		t.Errorf("a secret over the API: %d", status)
@@ -128,6 +136,9 @@ func TestClientsOfAFolder(t *testing.T) {
 		c, err := settings.Client(d.ID, d.Body)
 		if err != nil || !c.Proves(secret, time.Now()) {
 			t.Fatalf("the secret is gone, %v", err)
+		}
+		if c.StableID != first.StableID || !c.Created.Equal(first.Created) {
+			t.Fatalf("the client is now %s of %s, and was %s of %s", c.StableID, c.Created, first.StableID, first.Created)
 		}
 		if slices.Equal(c.Scopes, []string{"profile"}) {
 			break

@@ -210,6 +210,7 @@ func (d *Daemon) makeAPI(
 			CheckWebhook: d.webhooks.Check,
 			JudgeScript:  judge.Judge{Machines: d.scripts}.Script,
 			JudgeDraft:   judge.Judge{Machines: d.scripts}.Draft,
+			Mixed:        d.mixedCluster,
 		},
 		admin.Cluster{
 			Health:  d.health(),

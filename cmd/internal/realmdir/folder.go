@@ -14,6 +14,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
+
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/realm"
@@ -202,7 +204,7 @@ func withSecret(d realm.Document, before json.RawMessage) (json.RawMessage, erro
 	if d.Kind != realm.KindClient {
 		return d.Body, nil
 	}
-	w := settings.ClientWrite{Before: before}
+	w := settings.ClientWrite{Before: before, NewID: uuid.New(), Now: time.Now()}
 	_, _ = rand.Read(w.Salt[:]) // it never fails
 	return settings.StoredClient(d.ID, d.Body, w)
 }

@@ -50,7 +50,7 @@ type Sessions interface {
 	EndAllOf(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error
 }
 
-// Config is what the configuration's own API needs. Every field is required.
+// Config is what the configuration's own API needs. Every field but Mixed is required.
 type Config struct {
 	Documents Documents
 	Users     Users
@@ -68,6 +68,8 @@ type Config struct {
 	// JudgeScript says what keeps a script from running, JudgeDraft the same of one that is not stored and may
 	// not say of which generation it is.
 	JudgeScript, JudgeDraft ScriptJudge
+	// Mixed reports whether the cluster has members of release 0.3.0. Nil means never.
+	Mixed func() bool
 }
 
 // ScriptJudge says what is wrong with a script, which may load those beside it.

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/google/uuid"
+
 	"sojourn/actors/realm"
 	"sojourn/actors/settings"
 	"sojourn/http/api"
@@ -29,7 +31,7 @@ func (c Config) clients() []api.Operation {
 
 func showClient(wrapped bool) func(*api.Request, realm.Document) (json.RawMessage, error) {
 	return func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
-		shown, err := settings.ShowClient(d.Body, wrapped)
+		shown, err := settings.ShowClient(d.ID, d.Body, wrapped)
 		if err != nil {
 			return nil, err
 		}
@@ -44,7 +46,7 @@ func (k documents) putClient(r *api.Request) error {
 	}
 	d := clientOf(r, api.ResourceName(r))
 	d, made, err := k.amend(r, d, func(now json.RawMessage) (json.RawMessage, error) {
-		return settings.StoredClient(d.ID, body, settings.ClientWrite{Before: now, Salt: salt()})
+		return k.storedClient(r, d.ID, body, settings.ClientWrite{Before: now})
 	})
 	if err != nil {
 		return err
@@ -59,7 +61,7 @@ func (k documents) changeClient(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	w := settings.ClientWrite{Salt: salt()}
+	var w settings.ClientWrite
 	if text, given := r.Query.Find("oldSecretFor"); given {
 		seconds, err := strconv.ParseUint(text, 10, 31)
 		if err != nil {
@@ -73,7 +75,7 @@ func (k documents) changeClient(r *api.Request) error {
 			return nil, realm.ErrNoDocument
 		}
 		w.Before = now
-		return settings.StoredClient(d.ID, merged(now, patch), w)
+		return k.storedClient(r, d.ID, merged(now, patch), w)
 	})
 	return k.shown(r, d, err)
 }
@@ -88,7 +90,7 @@ func (k documents) createClient(r *api.Request) error {
 		return err
 	}
 	d := clientOf(r, id)
-	if d.Body, err = settings.StoredClient(id, body, settings.ClientWrite{Salt: salt()}); err != nil {
+	if d.Body, err = k.storedClient(r, id, body, settings.ClientWrite{}); err != nil {
 		return err
 	}
 	if d, err = k.made(r, d); err != nil {
@@ -101,7 +103,18 @@ func clientOf(r *api.Request, id string) realm.Document {
 	return realm.Document{Kind: realm.KindClient, Realm: r.Realm, ID: id}
 }
 
-func salt() (random [16]byte) {
-	_, _ = rand.Read(random[:]) // it never fails
-	return random
+// storedClient returns the document to store for a request's body.
+func (c Config) storedClient(r *api.Request, id string, body json.RawMessage, w settings.ClientWrite) (json.RawMessage, error) {
+	_, _ = rand.Read(w.Salt[:]) // it never fails
+	w.NewID, w.Now = uuid.New(), r.Now
+	stored, err := settings.StoredClient(id, body, w)
+	if err == nil && requiresMFA(stored) && !requiresMFA(w.Before) {
+		err = c.requireUpgrade("MFA for a client")
+	}
+	return stored, err
+}
+
+func requiresMFA(stored json.RawMessage) bool {
+	c, _ := settings.Client("", stored) // invalid attributes count as absent
+	return c.RequireMFA
 }

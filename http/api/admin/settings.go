@@ -183,6 +183,15 @@ func (at settingsAt) store(r *api.Request, p realm.Precondition) (made bool, err
 	if d.Body, err = at.stored(r, body); err != nil {
 		return false, err
 	}
+	if at.id == realm.DocumentProvider {
+		was, err := at.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
+		if err != nil && !errors.Is(err, realm.ErrNoDocument) {
+			return false, err
+		}
+		if d.Body, err = settings.KeepSubject(d.Body, was.Body); err != nil {
+			return false, err
+		}
+	}
 	_, made, err = at.Config.store(r, d, p)
 	return made, err
 }
@@ -297,18 +306,21 @@ func (at settingsAt) judge(r *api.Request, body json.RawMessage) error {
 		if err != nil {
 			return err
 		}
-		_, before := now.Settings()
+		was, before := now.Settings()
 		in := now.Own
 		if at.global {
 			in = now.Global
 		}
 		in[at.id] = body
-		_, after := now.Settings()
+		is, after := now.Settings()
 		if fault := added(settingFaults(before), settingFaults(after)); fault != nil {
 			if name != r.Realm {
 				fault.Detail += fmt.Sprintf(" (settings of realm %s)", name)
 			}
 			return fault
+		}
+		if err := at.checkNewFeatures(&was, &is); err != nil {
+			return err
 		}
 	}
 	return nil
