@@ -28,12 +28,13 @@ type Grant struct {
 	// and not when that has timed out.
 	Session session.ID
 	// Given is when the user let the application have it, SignedIn when they last showed who
-	// they are, and Level and Journey say how.
+	// they are, and Level says how.
 	Given, SignedIn time.Time
 	Level           int
-	Journey         string
 	// ACR and Nonce are told in ID tokens, as the application has asked.
 	ACR, Nonce string
+
+	Binding
 }
 
 // Kind is what a token is good for.
@@ -52,7 +53,8 @@ type Token struct {
 	Grant
 	Kind            Kind
 	Issued, Expires time.Time
-	// Turn is how often the grant had been continued when a refresh token was made.
+	// Turn is how often the grant had been continued when a refresh token was made. In a token of kind
+	// Asked, it holds the progress of the authorization request.
 	Turn uint64
 	// Redirect and Challenge are those of the request that a code answers.
 	Redirect, Challenge string

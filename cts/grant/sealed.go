@@ -62,7 +62,9 @@ func (g *Grant) pass(f *octets.Form) {
 	f.PassBytes(g.ID[:])
 	f.Pass((*string)(&g.Realm), &g.Client, &g.Username, &g.Scopes)
 	f.PassBytes(g.Session[:])
-	f.Pass(&g.Given, &g.SignedIn, &g.Level, &g.Journey, &g.ACR, &g.Nonce)
+	f.Pass(&g.Given, &g.SignedIn, &g.Level)
+	g.Binding.pass(f)
+	f.Pass(&g.ACR, &g.Nonce)
 }
 
 func (t *Token) pass(f *octets.Form) {

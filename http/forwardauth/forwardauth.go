@@ -1,9 +1,11 @@
 package forwardauth
 
 import (
+	"context"
 	"encoding/xml"
 	"errors"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -12,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
@@ -25,8 +28,13 @@ var (
 	cookie  = []string{`Cookie realm="sojourn"`}
 )
 
-// Guard answers proxies. The zero value is ready.
+// Guard answers proxies. Its exported fields are required.
 type Guard struct {
+	// User finds a user by name, and returns identity.ErrNotFound if there is none.
+	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
+	// Mixed reports whether the cluster has members of release 0.3.0.
+	Mixed func() bool
+
 	realm atomic.Pointer[realm.Name] // of the first user whom a proxy of no realm let in
 }
 
@@ -45,21 +53,52 @@ func (g *Guard) Serve(r *api.Request, fault error) {
 		return
 	}
 	x, err := r.Caller()
-	if err == nil && v.satisfied(x) {
-		if err = identify(r, x); err == nil {
-			if v.realm == "" && g.mixes(x.Principal.Realm) {
-				r.WarnOnce("forward auth of all realms", "forward auth lets in users of several realms, and applications may take those of one name for one: name the realm in the proxy's configuration, ?realm=/")
-			}
-			r.Touch(x)
-			r.Writer.WriteHeader(http.StatusOK)
-			return
+	switch {
+	case errors.Is(err, session.ErrNotFound), err == nil && !v.satisfied(x):
+		turnAway(r, v, v.loginParameters())
+	case err != nil:
+		r.Refuse(err)
+	default:
+		if err := g.admit(r, v, x); err != nil {
+			r.Refuse(err)
 		}
 	}
-	if err != nil && !errors.Is(err, session.ErrNotFound) {
-		r.Refuse(err)
-		return
+}
+
+// admit accepts a session that the proxy wants, unless the session is below its realm's MFA policy.
+func (g *Guard) admit(r *api.Request, v visit, x session.Session) error {
+	settings, err := r.SettingsOf(x.Principal.Realm)
+	if err != nil {
+		return err
 	}
-	turnAway(r, v)
+	stepUp, err := g.stepUpParameters(r, x, settings)
+	if err != nil {
+		return err
+	}
+	if stepUp != nil {
+		turnAway(r, v, stepUp)
+		return nil
+	}
+	identify(r, x, settings)
+	if v.realm == "" && g.mixes(x.Principal.Realm) {
+		r.WarnOnce("forward auth of all realms", "forward auth lets in users of several realms, and applications may take those of one name for one: name the realm in the proxy's configuration, ?realm=/")
+	}
+	r.Touch(x)
+	r.Writer.WriteHeader(http.StatusOK)
+	return nil
+}
+
+// loginParameters returns the parameters of a login that satisfies the proxy.
+func (v visit) loginParameters() url.Values {
+	parameters := url.Values{}
+	if v.realm != "" {
+		parameters.Set("realm", v.realm)
+	}
+	if v.acr != "" {
+		parameters.Set("authIndexType", "composite_advice")
+		parameters.Set("authIndexValue", advice(v.acr))
+	}
+	return parameters
 }
 
 // mixes reports whether users of different realms have been let in.
@@ -84,11 +123,7 @@ func (v visit) satisfied(x session.Session) bool {
 // identify names the user, and what else the user's realm tells applications, and has the
 // visitor's cookies as applications may see them. A header without a value is sent all the
 // same: some proxies would else pass on the visitor's own.
-func identify(r *api.Request, x session.Session) error {
-	settings, err := r.SettingsOf(x.Principal.Realm)
-	if err != nil {
-		return err
-	}
+func identify(r *api.Request, x session.Session, settings *realm.Settings) {
 	h := r.Writer.Header()
 	h["Remote-User"] = []string{plain(x.Principal.Username)}
 	h["Remote-Realm"] = []string{plain(string(x.Principal.Realm))}
@@ -100,7 +135,6 @@ func identify(r *api.Request, x session.Session) error {
 		}
 		h[http.CanonicalHeaderKey(m.Property)] = []string{plain(value)}
 	}
-	return nil
 }
 
 // plain is a text as a header takes it everywhere: what is not printable ASCII is
@@ -124,7 +158,7 @@ func plain(text string) string {
 }
 
 // turnAway sends people to the login page, and tells programs where it is.
-func turnAway(r *api.Request, v visit) {
+func turnAway(r *api.Request, v visit, parameters url.Values) {
 	settings, err := r.SettingsOf(realm.Root)
 	if err != nil {
 		r.Refuse(err)
@@ -149,13 +183,7 @@ func turnAway(r *api.Request, v visit) {
 			r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "a login does not lead back to this application: validGotoDestinations does not list it", slog.String("application", v.host()))
 		}
 	}
-	if v.realm != "" {
-		query.Set("realm", v.realm)
-	}
-	if v.acr != "" {
-		query.Set("authIndexType", "composite_advice")
-		query.Set("authIndexValue", advice(v.acr))
-	}
+	maps.Copy(query, parameters)
 	where.RawQuery = query.Encode()
 	h := r.Writer.Header()
 	h["Location"] = []string{where.String()}

@@ -26,12 +26,16 @@ type stand struct {
 func newStand(t *testing.T) stand {
 	t.Helper()
 	s := stand{Rig: apitest.New(t)}
-	s.http = s.Beside(api.AllRealms, new(forwardauth.Guard).Serve)
+	s.http = s.Beside(api.AllRealms, s.guard(false).Serve)
 	root := s.Realms["/"]
 	root.Deployment.Cookies.Domains, root.Deployment.Site = []string{"example.test"}, "http://login.example.test"
 	root.GotoPatterns = []string{"http://app.example.test:*/*?*"}
 	s.Realms["/alpha"].ForwardHeaders = []realm.Mapping{{Attribute: "mail", Property: "remote-email"}, {Attribute: "AuthLevel", Property: "Remote-Level"}}
 	return s
+}
+
+func (s stand) guard(mixed bool) *forwardauth.Guard {
+	return &forwardauth.Guard{User: s.Users.Lookup, Mixed: func() bool { return mixed }}
 }
 
 func (s stand) ask(path string, headers ...string) *httptest.ResponseRecorder {
@@ -122,7 +126,7 @@ func TestVerdicts(t *testing.T) {
 func TestToldOnce(t *testing.T) {
 	var log bytes.Buffer
 	s := stand{Rig: apitest.New(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })}
-	s.http = s.Beside(api.AllRealms, new(forwardauth.Guard).Serve)
+	s.http = s.Beside(api.AllRealms, s.guard(false).Serve)
 	said := func(want string) {
 		t.Helper()
 		if got := log.String(); (want == "") != (got == "") || !strings.Contains(got, want) || strings.Count(got, "\n") > 1 {

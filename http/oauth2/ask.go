@@ -104,6 +104,8 @@ type wish struct {
 	// journey is the one that the user must have come by, empty for any. suggested is the one
 	// that a login is by otherwise.
 	journey, suggested string
+	// clientJourney is the client's own journey, if acr stands for another one. Both are required then.
+	clientJourney string
 }
 
 // unmapped is the acr of a login that answers to none of the values asked for.
@@ -162,6 +164,9 @@ func judge(a ask, c *realm.Client, p *realm.Provider) (w wish, err error) {
 			break
 		}
 	}
+	if c.Journey != w.journey {
+		w.clientJourney = c.Journey
+	}
 	return w, nil
 }
 
@@ -207,9 +212,22 @@ func (w *wish) read(prompt string) error {
 
 // mark is what somebody brings back from the login page: which session did not do, and when.
 type mark struct {
-	session session.ID
-	at      time.Time
+	session  session.ID
+	at       time.Time
+	progress progress
 }
+
+// progress records the steps of a request that needs several logins.
+type progress uint64
+
+const (
+	// passedClientJourney means that the user has repeated the client's journey for prompt=login.
+	passedClientJourney progress = 1 << iota
+	// askedForMFA means that the login was only to add the missing factor.
+	askedForMFA
+)
+
+func (m *mark) has(p progress) bool { return m != nil && m.progress&p != 0 }
 
 // slack is how far the clocks of members may be from each other.
 const slack = time.Minute
@@ -241,4 +259,24 @@ func (w wish) lacks(x session.Session, m *mark, now time.Time) lack {
 		return freshLogin // the application is told acr and auth_time, which would be of two logins
 	}
 	return nothing
+}
+
+// nextJourney returns what a session lacks, the journey that supplies it, and the progress so far. The
+// client's journey comes first, so that acr and auth_time describe the same, last login.
+func (w wish) nextJourney(x session.Session, m *mark, now time.Time) (lack, string, progress) {
+	if w.clientJourney == "" {
+		return w.lacks(x, m, now), w.journey, 0
+	}
+	if m.has(passedClientJourney) && slices.Contains(x.Trees, w.clientJourney) {
+		return w.lacks(x, m, now), w.journey, passedClientJourney
+	}
+	first := w
+	first.journey, first.acr = w.clientJourney, ""
+	switch missing := first.lacks(x, m, now); {
+	case missing != nothing:
+		return missing, w.clientJourney, 0
+	case w.login:
+		return freshLogin, w.journey, passedClientJourney
+	}
+	return w.lacks(x, m, now), w.journey, 0
 }

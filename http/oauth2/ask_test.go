@@ -88,7 +88,7 @@ func TestLoginLeadsOn(t *testing.T) {
 		}
 		old := session.Session{ID: session.ID{1}, Created: asked.Add(-within("before", 0, 24*time.Hour)), Trees: []string{"Login"}}
 		lack := w.lacks(old, nil, asked)
-		m := &mark{old.ID, asked}
+		m := &mark{session: old.ID, at: asked}
 		if again := w.lacks(old, m, asked); again != lack {
 			t.Fatalf("the old session lacks %d, and %d with its mark", lack, again)
 		}

@@ -1,7 +1,6 @@
 package oauth2
 
 import (
-	"cmp"
 	"crypto/subtle"
 	"errors"
 	"fmt"
@@ -10,8 +9,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
@@ -25,6 +24,8 @@ var (
 	errDeclined    = refused("access_denied", "Resource Owner did not authorize the request")
 	errLogin       = refused("login_required", "The user could not be asked who they are")
 	errOther       = refused("login_required", "Another user is logged in")
+	errMFA         = refused("access_denied", "The login did not use the required second factor")
+	errAccount     = refused("access_denied", "The user's account is inactive or was deleted")
 )
 
 // visit is one request to authorize.
@@ -37,6 +38,10 @@ type visit struct {
 	to     string // the client's address that gets the answer
 	wish   wish
 	p      realm.Provider
+	// mark is nil unless the user returns from the login page with one.
+	mark *mark
+	// expectedName and expectedID identify the user of id_token_hint. Each is empty if not known.
+	expectedName, expectedID string
 }
 
 func (s *Server) authorize(r *api.Request) error {
@@ -111,87 +116,46 @@ func (v *visit) answer() (code string, err error) {
 	if v.r.HTTP.Method == http.MethodGet && v.ask.decision != "" && v.ask.decision != allowed { // the login page's "Cancel": who refuses proves nothing
 		return "", errDeclined
 	}
-	m, username, err := v.remembered()
-	if err != nil {
+	if err := v.readMark(); err != nil {
 		return "", err
 	}
 	x, err := v.r.Caller()
 	switch {
 	case errors.Is(err, session.ErrNotFound), err == nil && x.Principal.Realm != v.r.Realm:
-		return "", v.login(session.ID{}, username, false)
+		return "", v.redirectToLogin(v.firstLogin())
 	case err != nil:
 		return "", err
-	case username != "" && !strings.EqualFold(username, x.Principal.Username):
-		return "", errOther
 	}
-	switch v.wish.lacks(x, m, v.r.Now) {
-	case freshLogin:
-		return "", v.login(x.ID, username, true)
-	case anotherLogin:
-		return "", v.login(x.ID, username, false)
-	case hopeless:
-		return "", errLogin
-	case nothing:
-	}
-	if ask, err := v.consent(x); err != nil || ask {
+	u, err := v.sessionUser(x)
+	if err != nil {
 		return "", err
 	}
-	return v.give(x)
+	next, err := v.missingLogin(x, u)
+	if err != nil {
+		return "", err
+	}
+	if next != nil {
+		return "", v.redirectToLogin(*next)
+	}
+	if ask, err := v.consent(x, u); err != nil || ask {
+		return "", err
+	}
+	return v.give(x, u)
 }
 
-// markLife is how long somebody may take to log in.
-const markLife = time.Hour
-
-// remembered is what the request says of a login before it, and whose it has to be.
-func (v *visit) remembered() (m *mark, username string, err error) {
-	if v.ask.mark != "" {
-		t, err := v.config.Grants.Open(v.r.Context(), grant.Asked, v.ask.mark)
-		switch {
-		case err == nil && t.Realm == v.r.Realm && t.Client == v.client.ID && t.Nonce == v.ask.own():
-			return &mark{t.Session, t.Issued}, t.Username, nil
-		case err != nil && !errors.Is(err, grant.ErrToken):
-			return nil, "", err
-		}
+// sessionUser returns the account of a session, which must be the one that the application expects.
+func (v *visit) sessionUser(x session.Session) (user, error) {
+	if v.expectedName != "" && !strings.EqualFold(v.expectedName, x.Principal.Username) {
+		return user{}, errOther
 	}
-	if v.ask.hint == "" {
-		return nil, "", nil
+	u, err := v.findUser(v.r, x.Principal.Username)
+	switch {
+	case errors.Is(err, grant.ErrToken):
+		return u, errAccount
+	case err == nil && v.expectedID != "" && u.id != "" && v.expectedID != u.id:
+		return u, errOther
 	}
-	h, err := v.hinted(v.r, v.ask.hint)
-	return nil, h.Subject, err
-}
-
-// login sends the user to the login page, which leads back here. Nothing of it is stored.
-func (v *visit) login(not session.ID, username string, fresh bool) error {
-	if v.wish.silent {
-		return errInteraction
-	}
-	back := v.fields()
-	back.Del("realm") // the path says it
-	back.Del(paramMark)
-	if v.wish.login || fresh || username != "" {
-		back.Del(paramHint) // the mark says whose it is
-		back.Set(paramMark, v.config.Grants.Seal(grant.Token{Kind: grant.Asked, Grant: grant.Grant{
-			Realm: v.r.Realm, Client: v.client.ID, Nonce: v.ask.own(), Session: not, Username: username,
-		}}, markLife))
-	}
-	address := v.r.Base + strings.TrimSuffix(Path, "/") + v.r.Place() + "/" + atAuthorize + "?" + strings.ReplaceAll(back.Encode(), "%2F", "/") // it is encoded once more
-	if !realm.Authorizes(address) {
-		return invalid("The request is too long for its user to come back to it after a login")
-	}
-	to := url.Values{"realm": {string(v.r.Realm)}, "goto": {address}}
-	if fresh {
-		to.Set("ForceAuth", "true") // or the live session would do
-	}
-	locale, _, _ := strings.Cut(strings.TrimSpace(v.ask.locales), " ")
-	for name, value := range map[string]string{
-		"service": cmp.Or(v.wish.journey, v.wish.suggested), "locale": cmp.Or(locale, v.ask.oldLocale), "login_hint": cmp.Or(v.ask.login, username),
-	} {
-		if value != "" {
-			to.Set(name, value)
-		}
-	}
-	redirect(v.r, v.r.Base+"/XUI/?"+to.Encode())
-	return nil
+	return u, err
 }
 
 // redirect sends a browser on. After a form 303 says that the form stays here.
@@ -206,7 +170,7 @@ func redirect(r *api.Request, to string) {
 
 // consent finds out whether the user lets the client have what it wants. It is true when a page
 // asks them.
-func (v *visit) consent(x session.Session) (asks bool, err error) {
+func (v *visit) consent(x session.Session, u user) (asks bool, err error) {
 	decided := v.r.HTTP.Method == http.MethodPost && (v.ask.decision != "" || v.ask.csrf != "")
 	if decided {
 		if genuine, err := v.genuine(x); err != nil || !genuine {
@@ -225,7 +189,7 @@ func (v *visit) consent(x session.Session) (asks bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		if covered(given, v.client.ID, v.wish.scopes) {
+		if covered(given, v.client, u, v.wish.scopes) {
 			return false, nil
 		}
 	}
@@ -247,9 +211,9 @@ func (v *visit) anyProgram() bool {
 }
 
 // covered reports whether a user has let a client have all scopes in one of its grants.
-func covered(given []grant.Grant, client string, scopes []string) bool {
+func covered(given []grant.Grant, c *realm.Client, u user, scopes []string) bool {
 	return slices.ContainsFunc(given, func(g grant.Grant) bool {
-		return g.Client == client && !slices.ContainsFunc(scopes, func(scope string) bool { return !slices.Contains(g.Scopes, scope) })
+		return g.IssuedTo(c) && !u.revokes(g) && !slices.ContainsFunc(scopes, func(scope string) bool { return !slices.Contains(g.Scopes, scope) })
 	})
 }
 
@@ -272,15 +236,17 @@ func (v *visit) genuine(x session.Session) (bool, error) {
 }
 
 // give makes a code. It is not stored: its use will be.
-func (v *visit) give(x session.Session) (string, error) {
+func (v *visit) give(x session.Session, u user) (string, error) {
 	root, gives := x.Root()
-	g, err := v.grant(x, root, gives)
+	g, err := v.grant(x, u, root, gives)
 	if errors.Is(err, grant.ErrToken) && root != x.ID && !x.ClientSide { // another session with this root has been logged out
-		g, err = v.grant(x, x.ID, false)
+		g, err = v.grant(x, u, x.ID, false)
 	}
 	switch {
 	case errors.Is(err, session.ErrNotFound), errors.Is(err, grant.ErrToken): // the session ends at this moment, or lives on without a root
-		return "", v.login(x.ID, "", true)
+		next := v.firstLogin()
+		next.after, next.fresh = x.ID, true
+		return "", v.redirectToLogin(next)
 	case err != nil:
 		return "", err
 	}
@@ -291,7 +257,7 @@ func (v *visit) give(x session.Session) (string, error) {
 
 // grant begins what the client is given in a session with a root. Unless the session has that, it
 // gets it first: its logout has to take back what is given from now on.
-func (v *visit) grant(x session.Session, root session.ID, has bool) (grant.Grant, error) {
+func (v *visit) grant(x session.Session, u user, root session.ID, has bool) (grant.Grant, error) {
 	if !has {
 		if _, err := v.config.Sessions.SetProperties(v.r.Context(), x, map[string]string{session.PropertyRoot: root.String()}, x.Principal.UniversalID); err != nil {
 			return grant.Grant{}, err
@@ -299,16 +265,9 @@ func (v *visit) grant(x session.Session, root session.ID, has bool) (grant.Grant
 	}
 	return v.config.Grants.Begin(v.r.Context(), grant.Grant{
 		Realm: v.r.Realm, Client: v.client.ID, Username: x.Principal.Username, Scopes: v.wish.scopes,
-		Session: root, SignedIn: x.Proved(), Level: x.AuthLevel, Journey: cameBy(x, v.wish.journey), ACR: v.wish.acr, Nonce: v.ask.nonce,
+		Session: root, SignedIn: x.Proved(), Level: x.AuthLevel, ACR: v.wish.acr, Nonce: v.ask.nonce,
+		Binding: bind(v.client, u, account.SessionProof(x).Methods),
 	})
-}
-
-// cameBy is the journey that answers for a login: the one that was asked for, or the latest.
-func cameBy(x session.Session, journey string) string {
-	if journey == "" && len(x.Trees) > 0 {
-		return x.Trees[len(x.Trees)-1]
-	}
-	return journey
 }
 
 // sendBack answers the client by its user's browser.

@@ -19,7 +19,7 @@ import (
 const seesAll = "am-introspect-all-tokens"
 
 // living opens an access token that is good in the realm of a request, and finds its client: what
-// that was given ends with it. It reads no store.
+// that was given ends with it. It sends no request to another member or to an LDAP directory.
 func (s *Server) living(r *api.Request, text string) (t grant.Token, c *realm.Client, err error) {
 	t, err = s.config.Grants.Open(r.Context(), grant.Access, text)
 	if err == nil && t.Realm != r.Realm {
@@ -29,8 +29,11 @@ func (s *Server) living(r *api.Request, text string) (t grant.Token, c *realm.Cl
 		return t, nil, err
 	}
 	c, err = s.config.Clients.Client(r.Context(), r.Realm, t.Client)
-	if errors.Is(err, realm.ErrNoClient) {
+	if errors.Is(err, realm.ErrNoClient) || err == nil && !t.IssuedTo(c) {
 		err = grant.ErrToken
+	}
+	if err == nil {
+		err = s.checkRevocation(r, t.Grant)
 	}
 	return t, c, err
 }
@@ -47,11 +50,11 @@ func (s *Server) userinfo(r *api.Request) error {
 	if err != nil {
 		return ofBearer(err)
 	}
-	user, err := s.userOf(r, t.Grant)
+	u, err := s.userOf(r, t.Grant)
 	if err != nil {
 		return ofBearer(err)
 	}
-	claims, err := s.told(r, c, t.Grant, user)
+	claims, err := s.told(r, c, t.Grant, u)
 	if err != nil {
 		return err
 	}
@@ -76,12 +79,20 @@ func (s *Server) introspect(r *api.Request) error {
 		return errClient
 	}
 	t, _, err := s.living(r, f.get("token", maxToken))
+	if err == nil && t.Client != c.ID && !slices.Contains(c.Scopes, seesAll) {
+		err = grant.ErrToken
+	}
+	if err == nil && t.Username != "" && t.UserID == "" && r.Settings.Provider.StableSubject { // a token of release 0.3.0
+		var u user
+		u, err = s.userOf(r, t.Grant)
+		t.UserID = u.id
+	}
 	switch {
 	case f.fault != nil:
 		return f.fault
-	case err == nil && (t.Client == c.ID || slices.Contains(c.Scopes, seesAll)):
+	case err == nil:
 		return r.Answer(s.appendToken(r.Buf[:0], r, t))
-	case err != nil && !errors.Is(err, grant.ErrToken):
+	case !errors.Is(err, grant.ErrToken):
 		return err
 	}
 	return r.Answer(append(r.Buf[:0], `{"active":false}`...))
@@ -105,7 +116,7 @@ func (s *Server) appendToken(b []byte, r *api.Request, t grant.Token) []byte {
 	}
 	text("token_type", "Bearer")
 	number("exp", t.Expires.Unix())
-	text("sub", cmp.Or(subject(t.Grant), t.Client))
+	text("sub", cmp.Or(subject(r.Settings.Provider, t.Username, t.UserID), t.Client))
 	if r.Settings.Provider.Subname {
 		text("subname", cmp.Or(t.Username, t.Client))
 	}

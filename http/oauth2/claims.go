@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"sojourn/actors/identity"
@@ -20,9 +21,9 @@ import (
 
 // told is all that a client is told of a user: what userinfo answers, and what an ID token may
 // have.
-func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, user identity.Identity) (map[string]json.RawMessage, error) {
+func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, u user) (map[string]json.RawMessage, error) {
 	p := r.Settings.Provider.For(c)
-	own := map[string]any{"sub": subject(g)}
+	own := map[string]any{"sub": subject(&p, g.Username, u.id)}
 	if p.Subname {
 		own["subname"] = g.Username
 	}
@@ -34,7 +35,7 @@ func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, user ident
 			return nil, err
 		}
 		made, known, err = s.config.Claims(r.Context(), r.Realm, p.ClaimsScript, script.Claims{
-			User: user.Name, Told: own, Scopes: g.Scopes, Address: r.HTTP.URL.Path, Headers: headers, Parameters: parameters,
+			User: u.Name, Told: own, Scopes: g.Scopes, Address: r.HTTP.URL.Path, Headers: headers, Parameters: parameters,
 			Client: script.Application{ID: c.ID, Grants: c.Grants, Scopes: c.Scopes, Redirects: c.Redirects, Properties: c.Properties},
 		}, func(ctx context.Context) (map[string]string, error) { return s.givenIn(ctx, g) })
 		if err != nil { // as in AM: nobody knows what the application would make of other claims
@@ -42,7 +43,7 @@ func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, user ident
 		}
 	}
 	if !known {
-		maps.Copy(own, aboutUser(g, user))
+		maps.Copy(own, aboutUser(g, u.Identity))
 	}
 	all := map[string]json.RawMessage{}
 	for name, value := range own {
@@ -57,11 +58,25 @@ func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, user ident
 			all[name] = value
 		}
 	}
+	if _, decided := made[claimEmailVerified]; !decided {
+		addEmailVerified(all, u.Identity)
+	}
 	var who string
 	if json.Unmarshal(all["sub"], &who) != nil || who == "" {
 		return nil, fmt.Errorf("make claims: a script has sub be %s, and it has to be a text", all["sub"])
 	}
 	return all, nil
+}
+
+const claimEmailVerified = "email_verified"
+
+// addEmailVerified adds the claim email_verified if the claim email is one of the user's addresses. The
+// server knows nothing about another address that a script has chosen.
+func addEmailVerified(claims map[string]json.RawMessage, who identity.Identity) {
+	var address string
+	if json.Unmarshal(claims["email"], &address) == nil && slices.ContainsFunc(who.Values(identity.AttributeEmail), func(own string) bool { return strings.EqualFold(own, address) }) {
+		claims[claimEmailVerified] = strconv.AppendBool(nil, who.EmailVerified(address))
+	}
 }
 
 // visible are the headers and parameters of a request that a script may know: applications log what

@@ -37,7 +37,7 @@ func tell(t *testing.T, c Config, who identity.Identity, p realm.Provider, scope
 	}
 	c.Sessions = annsSessions{}
 	s := &Server{config: c}
-	all, err := s.told(r, &realm.Client{ID: "app"}, grant.Grant{Username: who.Name, Scopes: scopes, Session: session.ID{1, page + 5}}, who)
+	all, err := s.told(r, &realm.Client{ID: "app"}, grant.Grant{Username: who.Name, Scopes: scopes, Session: session.ID{1, page + 5}}, user{Identity: who})
 	if err != nil {
 		return "", err
 	}
@@ -53,7 +53,7 @@ func TestClaims(t *testing.T) {
 	}{
 		"who alone":    {ann(), []string{"openid", "other"}, `{"sub":"ann"}`},
 		"profile":      {ann(), []string{"profile"}, `{"family_name":"Lee","given_name":"Ann","locale":"de","name":"Ann Lee","preferred_username":"ann","sub":"ann"}`},
-		"email":        {ann(), []string{"email"}, `{"email":"ann@example.com","sub":"ann"}`},
+		"email":        {ann(), []string{"email"}, `{"email":"ann@example.com","email_verified":true,"sub":"ann"}`},
 		"an empty one": {ann(), []string{"phone"}, `{"sub":"ann"}`},
 		"address":      {ann(), []string{"address"}, `{"address":{"formatted":"1 High Street","locality":"Bath"},"sub":"ann"}`},
 		"groups":       {ann(), []string{"groups"}, `{"groups":["admins","staff"],"sub":"ann"}`},
@@ -135,8 +135,8 @@ func TestScriptedClaims(t *testing.T) {
 	s := scripted{claims: map[string]json.RawMessage{"sub": []byte(`"7"`), "role": []byte(`["a"]`), "none": []byte("null")}}
 	for id, want := range map[string]string{
 		"there": `{"level":105,"role":["a"],"sub":"7","subname":"ann"}`,
-		"gone":  `{"email":"ann@example.com","sub":"ann","subname":"ann"}`,
-		"":      `{"email":"ann@example.com","sub":"ann","subname":"ann"}`,
+		"gone":  `{"email":"ann@example.com","email_verified":true,"sub":"ann","subname":"ann"}`,
+		"":      `{"email":"ann@example.com","email_verified":true,"sub":"ann","subname":"ann"}`,
 	} {
 		if got, err := tell(t, Config{Claims: s.Claims}, ann(), realm.Provider{ClaimsScript: id, Subname: true}, "email"); err != nil || got != want {
 			t.Errorf("script %q: %s, %v, want %s", id, got, err, want)
@@ -151,5 +151,24 @@ func TestScriptedClaims(t *testing.T) {
 	s.err = &script.Error{Text: "it threw"}
 	if got, err := tell(t, Config{Claims: s.Claims}, ann(), realm.Provider{ClaimsScript: "there"}); err == nil {
 		t.Errorf("a script that fails: %s", got)
+	}
+}
+
+func TestEmailVerified(t *testing.T) {
+	who := ann()
+	who.Attributes[identity.AttributeUnverifiedEmail] = []string{"ANN@example.com"}
+	for result, want := range map[string]string{
+		`{"email":"ann@example.com"}`:                       `{"email":"ann@example.com","email_verified":false,"sub":"ann"}`,
+		`{"email":"other@example.com"}`:                     `{"email":"other@example.com","sub":"ann"}`,
+		`{"email":"ann@example.com","email_verified":true}`: `{"email":"ann@example.com","email_verified":true,"sub":"ann"}`,
+		`{"email":"ann@example.com","email_verified":null}`: `{"email":"ann@example.com","sub":"ann"}`,
+	} {
+		run := func(context.Context, realm.Name, string, script.Claims, func(context.Context) (map[string]string, error)) (made map[string]json.RawMessage, known bool, err error) {
+			err = json.Unmarshal([]byte(result), &made)
+			return made, true, err
+		}
+		if got, err := tell(t, Config{Claims: run}, who, realm.Provider{ClaimsScript: "any"}, "email"); err != nil || got != want {
+			t.Errorf("a script that returns %s: %s, %v", result, got, err)
+		}
 	}
 }

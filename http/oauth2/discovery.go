@@ -50,6 +50,10 @@ func describe(issuer string, p *realm.Provider) metadata {
 	if !slices.Contains(scopes, openID) {
 		scopes = append([]string{openID}, scopes...)
 	}
+	claims := slices.Clone(p.Claims)
+	if !slices.Contains(claims, "amr") {
+		claims = append(claims, "amr")
+	}
 	signing := make([]string, 0, len(algorithms()))
 	for _, a := range algorithms() {
 		signing = append(signing, string(a))
@@ -66,7 +70,7 @@ func describe(issuer string, p *realm.Provider) metadata {
 		EndSession:    issuer + "/" + atEndSession,
 		Keys:          issuer + "/" + atKeys,
 
-		Scopes: scopes, Claims: append([]string{}, p.Claims...), ACR: slices.Sorted(maps.Keys(p.Journeys)),
+		Scopes: scopes, Claims: claims, ACR: slices.Sorted(maps.Keys(p.Journeys)),
 		ResponseTypes: []string{responseCode}, ResponseModes: []string{modeQuery, modeForm},
 		GrantTypes:   []string{grantCode, grantRefresh, grantClient},
 		SubjectTypes: []string{"public"}, Challenges: []string{methodS256}, Signing: signing,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"sojourn/actors/account"
 	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
@@ -35,20 +36,29 @@ const theKind = "id_token"
 // has no name for one, it is AM's.
 func (t idToken) claims(p realm.Provider) ([]byte, error) {
 	g := t.Grant
-	subname := ""
-	if p.Subname {
+	// When the token returns as id_token_hint, subname finds the account and subid confirms it. A claims
+	// script may have replaced sub.
+	subname, subid := "", ""
+	if p.Subname || p.StableSubject {
 		subname = g.Username
 	}
-	all := map[string]any{"sub": subject(g)}
+	if p.StableSubject {
+		subid = g.UserID
+	}
+	var amr any = ""
+	if values := account.ParseMethods(g.Methods).AMR(); len(values) > 0 {
+		amr = values
+	}
+	all := map[string]any{"sub": subject(&p, g.Username, g.UserID)}
 	for name, value := range t.User {
 		if p.ClaimsInIDToken || name == "sub" { // which is the same in userinfo
 			all[name] = value
 		}
 	}
 	for name, value := range map[string]any{
-		"iss": t.Issuer, "subname": subname, "aud": g.Client, "azp": g.Client,
+		"iss": t.Issuer, "subname": subname, "subid": subid, "aud": g.Client, "azp": g.Client,
 		"iat": t.Now.Unix(), "exp": t.Now.Add(p.IDTokenLife).Unix(), "auth_time": g.SignedIn.Unix(),
-		"nonce": g.Nonce, "acr": g.ACR, "sid": sessionOf(g.Session, g.Client),
+		"nonce": g.Nonce, "acr": g.ACR, "amr": amr, "sid": sessionOf(g.Session, g.Client),
 		"at_hash": halfHash(t.Access), "c_hash": halfHash(t.Code),
 		"realm": g.Realm, "tokenName": theKind, "tokenType": "JWTToken",
 	} {
@@ -62,9 +72,6 @@ func (t idToken) claims(p realm.Provider) ([]byte, error) {
 	}
 	return raw, nil
 }
-
-// subject is the name of a grant's user, the same wherever an application is told it.
-func subject(g grant.Grant) string { return g.Username }
 
 // sessionOf is what a client knows a session by, from the session's root: two clients cannot tell
 // that they have the same.
@@ -96,7 +103,9 @@ type hint struct {
 	// provider puts it in beside that.
 	Subject string `json:"sub"`
 	Subname string `json:"subname"`
-	Client  string `json:"aud"`
+	// UserID is the user's stable ID, if the provider used it as the subject.
+	UserID string `json:"subid"`
+	Client string `json:"aud"`
 	// Session is what sessionOf returns of the session in which it was given.
 	Session string `json:"sid"`
 

@@ -6,7 +6,7 @@
 //	  authorize     a browser brings what its application asks for
 //	    readAsk     what was asked; a fault here is told to the user, who is sent nowhere
 //	    judge       may this client ask so? From here on the application is told
-//	    lacks       does the session do? Else the login page, which leads back here
+//	    missingLogin  is the session sufficient? If not, the login page leads back here
 //	    give        a code
 //	  token         a code, or a refresh token, becomes tokens
 //	  userinfo, introspect, revoke, endSession
@@ -23,6 +23,9 @@
 // does, if its user has shown who they are since then; so neither a loop nor a link that is used
 // again asks twice. The old session lives on until the new one takes its place: a foreign page
 // that names this address logs nobody out.
+//
+// A request can add to what a client and its realm require, and can never remove anything. Every grant
+// is bound to the stable IDs of its client and its user, and to the user's revocation marker.
 //
 // A client shows who it is before its code is looked at, and a code is used up after everything
 // else was judged and made: who cannot be answered keeps it.
@@ -108,6 +111,11 @@ type Config struct {
 	Pages    Pages
 	// User finds a user by name, identity.ErrNotFound when there is none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
+	// Revocation returns a user's stored ID and revocation marker without a request to an LDAP directory:
+	// see userstore.ByRealm.
+	Revocation func(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error)
+	// Mixed reports whether the cluster has members of release 0.3.0.
+	Mixed func() bool
 	// Claims runs a realm's own script that says what applications are told of a user; nil: there
 	// are none. There may be none of that id, and known is false then. session finds the properties
 	// of the user's session, nil when that is over.
@@ -128,8 +136,8 @@ type Server struct {
 
 // New returns a Server.
 func New(c Config) (*Server, error) {
-	if c.Clients == nil || c.Grants == nil || c.Signer == nil || c.User == nil || c.Sessions == nil || c.Pages == nil {
-		return nil, errors.New("oauth2: Clients, Grants, Signer, Sessions, Pages and User are required")
+	if c.Clients == nil || c.Grants == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Mixed == nil || c.Sessions == nil || c.Pages == nil {
+		return nil, errors.New("oauth2: Clients, Grants, Signer, Sessions, Pages, User, Revocation and Mixed are required")
 	}
 	c.Site = strings.TrimSuffix(c.Site, "/")
 	return &Server{c, newPublished(c.Call), newGuesses(), endpoints()}, nil

@@ -41,6 +41,7 @@ type stand struct {
 	http     http.Handler
 	outage   error // of those who may have newer keys
 	away     error // what is said of every session
+	mixed    bool  // the cluster has members of release 0.3.0
 }
 
 const (
@@ -85,10 +86,10 @@ func newStand(t testing.TB) *stand {
 		t.Fatal(err)
 	}
 	s.clients = clients{"app": {
-		ID: "app", Secret: hash, Redirects: []string{home}, LogoutRedirects: []string{"https://app.example.com/bye"}, Origins: []string{"https://app.example.com"},
+		ID: "app", StableID: "app-1", Secret: hash, Redirects: []string{home}, LogoutRedirects: []string{"https://app.example.com/bye"}, Origins: []string{"https://app.example.com"},
 		Scopes: []string{"openid", "profile", "email"}, Grants: []string{"authorization_code", "refresh_token", "client_credentials"}, ImpliedConsent: true,
 	}, "spa": {
-		ID: "spa", Public: true, Redirects: []string{home}, Scopes: []string{"openid", "profile"}, Grants: []string{"authorization_code", "refresh_token"}, ImpliedConsent: true,
+		ID: "spa", StableID: "spa-1", Public: true, Redirects: []string{home}, Scopes: []string{"openid", "profile"}, Grants: []string{"authorization_code", "refresh_token"}, ImpliedConsent: true,
 	}}
 	s.Realms["/alpha"].Provider = &realm.Provider{
 		CodeLife: 2 * time.Minute, AccessLife: time.Hour, RefreshLife: 7 * 24 * time.Hour, IDTokenLife: time.Hour,
@@ -98,12 +99,22 @@ func newStand(t testing.TB) *stand {
 	s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann"}, "bob": {Realm: "/alpha", Name: "bob"}}
 	served, err := oauth2.New(oauth2.Config{
 		Site: site, Clients: s.clients, Grants: s.grants, Signer: signer{}, Sessions: s.sessions, Pages: pages{}, User: s.Users.Lookup,
+		Revocation: s.revocation, Mixed: func() bool { return s.mixed },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.http = served.Handler(s.Handler)
 	return s
+}
+
+// revocation behaves as userstore.ByRealm does: it returns no ID for an LDAP user.
+func (s *stand) revocation(ctx context.Context, r realm.Name, name string) (string, identity.Revocation, error) {
+	who, err := s.Users.Lookup(ctx, r, name)
+	if who.InDirectory {
+		who = who.WithoutID()
+	}
+	return who.Account(), who.Revocation(), err
 }
 
 // Session and Touch are those of api.Sessions.

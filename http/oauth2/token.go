@@ -2,12 +2,11 @@ package oauth2
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 	"time"
 
-	"sojourn/actors/identity"
+	"sojourn/actors/account"
 	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/http/api"
@@ -77,7 +76,11 @@ func (e exchange) code(f *fields) (given, error) {
 	if code.Redirect != redirect && (code.Redirect != "" || !e.client.Redirected(redirect)) || !verifies(verifier, code.Challenge) {
 		return given{}, errGrant
 	}
-	made, err := e.make(code.Grant, code.Grant, text, e.refreshes(), 1)
+	u, err := e.authorizeUser(&code.Grant)
+	if err != nil {
+		return given{}, err
+	}
+	made, err := e.make(code.Grant, code.Grant, u, text, e.refreshes(), 1)
 	if err != nil {
 		return given{}, err
 	}
@@ -100,6 +103,10 @@ func (e exchange) refresh(f *fields) (given, error) {
 	if !e.refreshes() {
 		return given{}, errGrant
 	}
+	u, err := e.authorizeUser(&t.Grant)
+	if err != nil {
+		return given{}, err
+	}
 	fewer := t.Grant
 	if asked := strings.Fields(scope); len(asked) > 0 {
 		fewer.Scopes = slices.Compact(slices.Sorted(slices.Values(asked)))
@@ -108,7 +115,7 @@ func (e exchange) refresh(f *fields) (given, error) {
 		}
 	}
 	renews := e.p.RenewsRefresh || e.client.Public // of whom a stolen token would be good for ever
-	made, err := e.make(t.Grant, fewer, "", renews, t.Turn+1)
+	made, err := e.make(t.Grant, fewer, u, "", renews, t.Turn+1)
 	if err != nil || !renews {
 		return made, err
 	}
@@ -127,11 +134,14 @@ func (e exchange) credentials(f *fields) (given, error) {
 	if err != nil {
 		return given{}, err
 	}
-	g, err := e.config.Grants.Begin(e.r.Context(), grant.Grant{Realm: e.r.Realm, Client: e.client.ID, Scopes: slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == openID })})
+	g, err := e.config.Grants.Begin(e.r.Context(), grant.Grant{
+		Realm: e.r.Realm, Client: e.client.ID, Scopes: slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == openID }),
+		Binding: bind(e.client, user{}, account.Methods{}),
+	})
 	if err != nil {
 		return given{}, err
 	}
-	return e.make(g, g, "", false, 0)
+	return e.make(g, g, user{}, "", false, 0)
 }
 
 // open reads a code or refresh token of this client, without the scopes that it may not have any
@@ -141,7 +151,7 @@ func (e exchange) open(k grant.Kind, text string) (grant.Token, error) {
 	if err != nil {
 		return t, err
 	}
-	if t.Realm != e.r.Realm || t.Client != e.client.ID {
+	if t.Realm != e.r.Realm || !t.IssuedTo(e.client) {
 		return t, errGrant
 	}
 	left := slices.DeleteFunc(slices.Clone(t.Scopes), func(scope string) bool { return !slices.Contains(e.client.Scopes, scope) })
@@ -166,7 +176,7 @@ func (e exchange) longest() time.Duration {
 }
 
 // make makes tokens of a grant, with an access token that may have fewer scopes. It writes nothing.
-func (e exchange) make(whole, g grant.Grant, code string, refreshes bool, turn uint64) (given, error) {
+func (e exchange) make(whole, g grant.Grant, u user, code string, refreshes bool, turn uint64) (given, error) {
 	made := given{
 		Access: e.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Access}, e.p.AccessLife),
 		Scope:  strings.Join(g.Scopes, " "), Type: "Bearer", Expires: int64(e.p.AccessLife/time.Second) - 1, // as AM says it
@@ -174,15 +184,12 @@ func (e exchange) make(whole, g grant.Grant, code string, refreshes bool, turn u
 	if refreshes {
 		made.Refresh = e.config.Grants.Seal(grant.Token{Grant: whole, Kind: grant.Refresh, Turn: turn}, e.p.RefreshLife)
 	}
-	if g.Username == "" {
+	if !slices.Contains(g.Scopes, openID) {
 		return made, nil
 	}
-	user, err := e.userOf(e.r, g)
-	if err != nil || !slices.Contains(g.Scopes, openID) {
-		return made, err
-	}
+	var err error
 	token := idToken{Grant: g, Issuer: e.issuer(e.r), Now: e.r.Now, Access: made.Access, Code: code}
-	if token.User, err = e.told(e.r, e.client, g, user); err != nil {
+	if token.User, err = e.told(e.r, e.client, g, u); err != nil {
 		return made, err
 	}
 	claims, err := token.claims(e.p)
@@ -193,14 +200,21 @@ func (e exchange) make(whole, g grant.Grant, code string, refreshes bool, turn u
 	return made, err
 }
 
-// userOf is whose grant it is. Who is gone, or may not log in, has given nothing.
-func (s *Server) userOf(r *api.Request, g grant.Grant) (identity.Identity, error) {
-	user, err := s.config.User(r.Context(), r.Realm, g.Username)
-	if errors.Is(err, identity.ErrNotFound) && !r.Settings.ProfileRequired { // nor had they one when they logged in
-		return identity.Identity{Realm: r.Realm, Name: g.Username}, nil
+// authorizeUser returns the user of a grant that may still get tokens. It completes the grant's binding,
+// which a grant of release 0.3.0 lacks.
+func (e exchange) authorizeUser(g *grant.Grant) (user, error) {
+	u, err := e.userOf(e.r, *g)
+	if err != nil {
+		return u, err
 	}
-	if errors.Is(err, identity.ErrNotFound) || err == nil && user.Status == identity.Inactive {
-		return user, grant.ErrToken
+	methods := account.ParseMethods(g.Methods)
+	need := account.Requirement{MFA: e.client.RequireMFA || account.PolicyRequiresMFA(e.r.Settings, u.Identity)}
+	if account.Check(u.Identity, account.Proof{Methods: methods}, need) != account.Satisfied {
+		warn(e.r, errWeakGrant, e.client.ID)
+		return u, errWeakGrant
 	}
-	return user, err
+	g.Binding = bind(e.client, u, methods)
+	return u, nil
 }
+
+var errWeakGrant = refused(errGrant.code, "The grant is from a login without the required second factor: the user must log in again")

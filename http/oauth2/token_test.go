@@ -397,9 +397,14 @@ func TestUserWithoutProfile(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("guest")
 	for _, needed := range []bool{true, false} {
+		s.Realms["/alpha"].ProfileRequired = false
+		code := s.code(token)
 		s.Realms["/alpha"].ProfileRequired = needed
-		if got, _ := s.redeem(s.code(token)); (got.Access == "") != needed {
+		if got, _ := s.redeem(code); (got.Access == "") != needed {
 			t.Errorf("a profile is needed: %t; %+v", needed, got)
+		}
+		if _, told := s.authorize(token); (told.Get("error") == "access_denied") != needed {
+			t.Errorf("a profile is needed: %t; authorize returns %v", needed, told)
 		}
 	}
 }

@@ -261,7 +261,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	served, err := d.serverConfig(port, api, pages, applications, catalog)
+	served, err := d.serverConfig(port, api, pages, applications, catalog, users)
 	if err != nil {
 		return nil, err
 	}

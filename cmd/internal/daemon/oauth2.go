@@ -6,7 +6,7 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
-	"sojourn/actors/identity"
+	"sojourn/actors/userstore"
 	"sojourn/cmd/internal/config"
 	"sojourn/http/api"
 	"sojourn/http/oauth2"
@@ -16,10 +16,11 @@ import (
 
 // applications serves them by OpenID Connect.
 func (d *Daemon) applications(
-	handler *api.Handler, catalog *catalog.Catalog, pages *page.Pages, users identity.Repository, scripts *effect.Scripts, client *outbound.Client, port net.Addr,
+	handler *api.Handler, catalog *catalog.Catalog, pages *page.Pages, users userstore.ByRealm, scripts *effect.Scripts, client *outbound.Client, port net.Addr,
 ) (http.Handler, error) {
 	served, err := oauth2.New(oauth2.Config{
-		Site: issuingSite(d.config.Config, port), Clients: catalog, Grants: d.grants, Signer: d.keys, Sessions: d.sessions, Pages: pages, User: users.Lookup, Call: client.Call,
+		Site: issuingSite(d.config.Config, port), Clients: catalog, Grants: d.grants, Signer: d.keys, Sessions: d.sessions, Pages: pages, Call: client.Call,
+		User: users.Lookup, Revocation: users.Revocation, Mixed: d.mixedCluster,
 		Claims: effect.Claimants{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.Script}.Claims,
 	})
 	if err != nil {

@@ -36,7 +36,9 @@ import (
 	"sojourn/http/wire"
 )
 
-func (d *Daemon) serverConfig(listener net.Listener, handler *api.Handler, pages *page.Pages, applications http.Handler, catalog *catalog.Catalog) (server.Config, error) {
+func (d *Daemon) serverConfig(
+	listener net.Listener, handler *api.Handler, pages *page.Pages, applications http.Handler, catalog *catalog.Catalog, profiles userstore.ByRealm,
+) (server.Config, error) {
 	c := d.config
 	limits := server.Limits{
 		Header:      int(c.Limits.Header),
@@ -56,7 +58,7 @@ func (d *Daemon) serverConfig(listener net.Listener, handler *api.Handler, pages
 	if err != nil {
 		return server.Config{}, err
 	}
-	forward := handler.Beside(api.AllRealms, new(forwardauth.Guard).Serve)
+	forward := handler.Beside(api.AllRealms, (&forwardauth.Guard{User: profiles.Lookup, Mixed: d.mixedCluster}).Serve)
 	var hsts time.Duration
 	if c.HTTP.Encrypted() {
 		hsts = c.HTTP.HSTS

@@ -187,7 +187,7 @@ func providerEffects() map[string]func(*testing.T, *site) {
 			}
 		},
 		"oauth-oidc advancedOAuth2Config.supportedScopes": discovery(`{"advancedOAuth2Config":{"supportedScopes":["openid|","own|What is yours"]}}`, `"scopes_supported":["openid","own"]`),
-		"oauth-oidc coreOIDCConfig.supportedClaims":       discovery(`{"coreOIDCConfig":{"supportedClaims":["email"]}}`, `"claims_supported":["email"]`),
+		"oauth-oidc coreOIDCConfig.supportedClaims":       discovery(`{"coreOIDCConfig":{"supportedClaims":["email"]}}`, `"claims_supported":["email","amr"]`),
 		"oauth-oidc advancedOAuth2Config.defaultScopes": func(t *testing.T, s *site) {
 			s.provider(`{` + skipping + `,"advancedOAuth2Config":{"defaultScopes":["profile","other"]}}`)
 			if a := s.tokens("scope", ""); a.member(t, "scope") != "profile" {
@@ -231,6 +231,15 @@ func providerEffects() map[string]func(*testing.T, *site) {
 				s.provider(`{` + skipping + `,"advancedOIDCConfig":{"alwaysAddClaimsToToken":` + on + `}}`)
 				if _, there := s.tokens().idToken(t)["preferred_username"]; there != (on == "true") {
 					t.Errorf("%s: %t", on, there)
+				}
+			}
+		},
+		"oauth-oidc sojournConfig.subject": func(t *testing.T, s *site) {
+			for _, tt := range [][2]string{{"id", s.user(nil).Account()}, {"username", s.demo.User}} {
+				s.provider(`{` + skipping + `,"sojournConfig":{"subject":"` + tt[0] + `"}}`)
+				s.provider(`{` + skipping + `}`) // as an import from AM does, which must not change the subject
+				if got := s.tokens().idToken(t)["sub"]; got != tt[1] {
+					t.Errorf("%s: sub is %v, want %s", tt[0], got, tt[1])
 				}
 			}
 		},

@@ -41,15 +41,28 @@ func (c Config) applications(r *api.Request) ([]*application, error) {
 	if err != nil {
 		return nil, err
 	}
+	who, err := c.Store.Identity(r.Context(), r.Realm, name)
+	if err != nil && !errors.Is(err, identity.ErrNotFound) {
+		return nil, err
+	}
+	if err == nil {
+		given = slices.DeleteFunc(given, func(g grant.Grant) bool { return g.RevokedBy(who.StableID(), who.Revocation()) })
+	}
 	var all []*application
 	for _, g := range given {
+		title := g.Client // also of a client that is inactive or gone
+		switch client, err := c.Client(r.Context(), r.Realm, g.Client); {
+		case errors.Is(err, realm.ErrNoClient):
+		case err != nil:
+			return nil, err
+		case !g.IssuedTo(client):
+			continue
+		default:
+			title = cmp.Or(node.Localise(client.Name, r.Locales(), ""), title)
+		}
 		at := slices.IndexFunc(all, func(a *application) bool { return a.ID == g.Client })
 		if at < 0 {
-			called, err := c.called(r, g.Client)
-			if err != nil {
-				return nil, err
-			}
-			at, all = len(all), append(all, &application{Application: wire.Application{ID: g.Client, Name: called, Scopes: map[string]string{}}})
+			at, all = len(all), append(all, &application{Application: wire.Application{ID: g.Client, Name: title, Scopes: map[string]string{}}})
 		}
 		a := all[at]
 		a.grants, a.Given = append(a.grants, g), g.Given.Truncate(time.Second)
@@ -58,18 +71,6 @@ func (c Config) applications(r *api.Request) ([]*application, error) {
 		}
 	}
 	return all, nil
-}
-
-// called is the name of a client in the caller's language. One that is gone has its id.
-func (c Config) called(r *api.Request, id string) (string, error) {
-	found, err := c.Client(r.Context(), r.Realm, id)
-	if errors.Is(err, realm.ErrNoClient) {
-		return id, nil
-	}
-	if err != nil {
-		return "", err
-	}
-	return cmp.Or(node.Localise(found.Name, r.Locales(), ""), id), nil
 }
 
 // described is what a scope means by the realm's provider, or its name.

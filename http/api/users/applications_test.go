@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/identity"
 	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
@@ -22,7 +23,14 @@ func TestApplications(t *testing.T) {
 	r.Grants.All = []grant.Grant{
 		given(1, "plans", "bjensen", time.Hour, "openid", "email"), given(2, "gone", "bjensen", time.Minute), given(3, "plans", "bjensen", 0, "profile"), given(4, "plans", "scarter", 0),
 	}
-	r.Grants.Known = map[string]*realm.Client{"plans": {ID: "plans", Name: map[string]string{"en": "Plans", "de": "Pläne"}}}
+	// Not listed: grants of an earlier client and of an earlier account with the same names.
+	r.Users.All["/alpha"] = map[string]identity.Identity{"bjensen": {Realm: "/alpha", Name: "bjensen"}}
+	for _, b := range []grant.Binding{{ClientID: "earlier"}, {ClientID: "plans-1", UserID: "earlier"}} {
+		stale := given(5, "plans", "bjensen", 0, "stale")
+		stale.Binding = b
+		r.Grants.All = append(r.Grants.All, stale)
+	}
+	r.Grants.Known = map[string]*realm.Client{"plans": {ID: "plans", StableID: "plans-1", Name: map[string]string{"en": "Plans", "de": "Pläne"}}}
 	const (
 		path  = "/realms/root/realms/alpha/users/bjensen/oauth2/applications"
 		plans = `{"_id":"plans","_rev":"#","expiryDateTime":null,"givenDateTime":"2026-03-01T12:00:00Z","name":"Pläne","scopes":{"email":"email","openid":"openid","profile":"Ihr Name"}}`
@@ -45,7 +53,7 @@ func TestApplications(t *testing.T) {
 	} {
 		r.Want(s.name, apitest.Asked{Method: s.method, Path: path + s.path, Cookie: s.as, Header: map[string]string{"Accept-Language": "de"}}, s.status, s.want)
 	}
-	if len(r.Grants.All) != 2 {
+	if len(r.Grants.All) != 4 {
 		t.Errorf("left are %v", r.Grants.All)
 	}
 }

@@ -1,0 +1,76 @@
+package grant
+
+import (
+	"strings"
+	"time"
+
+	"sojourn/actors/identity"
+	"sojourn/actors/realm"
+	"sojourn/internal/octets"
+)
+
+// Binding ties a grant to one client and one account, whose names others may get later. It is zero in a
+// grant of release 0.3.0, which is checked by the time in Grant.Given instead.
+type Binding struct {
+	// ClientID and ClientCreated are the client's StableID and Created.
+	ClientID      string
+	ClientCreated time.Time
+	// UserID is the account's stable ID. It is empty for an LDAP user whose ID was not visible.
+	UserID string
+	// Seen is the account's revocation marker when the grant was issued.
+	Seen time.Time
+	// Methods lists how the user authenticated, as account.Methods writes it.
+	Methods string
+}
+
+// IssuedTo reports whether the grant belongs to this client, and not to an earlier one with its name.
+func (g Grant) IssuedTo(c *realm.Client) bool {
+	if g.ClientID == "" {
+		return g.Client == c.ID && !g.Given.Before(c.Created)
+	}
+	return g.Client == c.ID && g.ClientID == c.StableID && g.ClientCreated.Equal(c.Created)
+}
+
+// RevokedBy reports whether the account that has the user's name now revokes the grant: it is another
+// account, or its marker has moved. An empty userID is not compared.
+func (g Grant) RevokedBy(userID string, marker identity.Revocation) bool {
+	seen := g.Seen
+	if g.ClientID == "" {
+		seen = g.Given
+	}
+	return g.UserID != "" && userID != "" && g.UserID != userID || marker.RevokesToken(seen)
+}
+
+// bindingPrefix starts an encoded Binding. Its second byte is the version.
+const bindingPrefix = "\x00\x01"
+
+// pass encodes the binding as one string. Release 0.3.0 has the name of a journey in that place, which it
+// copies from token to token and never reads. So both releases accept each other's tokens, and a refresh
+// at a 0.3.0 member keeps the binding.
+func (b *Binding) pass(f *octets.Form) {
+	var text string
+	if f.Writes() {
+		inner := octets.Blank([]byte(bindingPrefix), errForm)
+		b.passFields(&inner)
+		text = string(inner.Bytes())
+		f.Pass(&text)
+		return
+	}
+	f.Pass(&text)
+	fields, bound := strings.CutPrefix(text, bindingPrefix)
+	if !bound {
+		if strings.HasPrefix(text, bindingPrefix[:1]) {
+			f.Fail("its binding has a later version than this release reads")
+		}
+		return
+	}
+	inner := octets.Filled([]byte(fields), errForm)
+	inner.Share()
+	if b.passFields(&inner); inner.Done() != nil {
+		f.Abort(inner.Err())
+	}
+}
+
+func (b *Binding) passFields(f *octets.Form) {
+	f.Pass(&b.ClientID, &b.ClientCreated, &b.UserID, &b.Seen, &b.Methods)
+}

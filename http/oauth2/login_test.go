@@ -1,0 +1,164 @@
+package oauth2_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"sojourn/actors/account"
+	"sojourn/actors/factor"
+	"sojourn/actors/realm"
+	"sojourn/cts/session"
+)
+
+// browser holds ann's session, which each login upgrades.
+type browser struct {
+	*stand
+	cookie  session.TokenID
+	session session.Session
+}
+
+func (b *browser) logIn(journey string, methods ...account.Method) {
+	b.cookie, b.session = b.login("ann", func(c *session.Creation) {
+		used := account.SessionProof(b.session).Methods
+		for _, m := range methods {
+			used = used.With(m, b.clock.Now())
+		}
+		c.Session.Trees = []string{journey}
+		c.Session = c.Session.WithProperties(map[string]string{session.PropertyMethods: used.String()})
+		if old := b.session; b.cookie != "" {
+			c.Session, c.Replaces = c.Session.Upgrading(old), &old
+		}
+	})
+}
+
+// completeLogins follows an authorization request through every login that it asks for. It returns those
+// journeys and the claim acr.
+func (b *browser) completeLogins(changes ...string) (journeys []string, acr any) {
+	b.T.Helper()
+	to, told := b.authorize(b.cookie, changes...)
+	for to != home {
+		if journeys = append(journeys, told.Get("service")); len(journeys) > 3 {
+			b.T.Fatalf("a loop: %q", journeys)
+		}
+		b.clock.Advance(10 * time.Second)
+		b.logIn(told.Get("service"))
+		to, told = b.follow(b.back(to, told), b.cookie)
+	}
+	got, _ := b.redeem(told.Get("code"))
+	return journeys, said(b.T.(*testing.T), got.IDToken)["acr"]
+}
+
+func TestRequestCannotReplaceTheClientsJourney(t *testing.T) {
+	for name, tt := range map[string]struct {
+		before, request, defaults, want []string
+		acr                             any
+	}{
+		"a weaker acr":           {before: []string{"Login"}, request: []string{"acr_values", "pwd"}, want: []string{"Own"}, acr: "pwd"},
+		"a weaker default":       {before: []string{"Login"}, defaults: []string{"pwd"}, want: []string{"Own"}, acr: "pwd"},
+		"an unknown acr":         {before: []string{"Login"}, request: []string{"acr_values", "x"}, want: []string{"Own"}, acr: "0"},
+		"a service":              {request: []string{"service", "Login"}, want: []string{"Own"}},
+		"a stronger acr":         {before: []string{"Own"}, request: []string{"acr_values", "mfa"}, want: []string{"Second"}, acr: "mfa"},
+		"no session":             {request: []string{"acr_values", "mfa"}, want: []string{"Own", "Second"}, acr: "mfa"},
+		"the acr of its journey": {request: []string{"acr_values", "own"}, want: []string{"Own"}, acr: "own"},
+		"both were completed":    {before: []string{"Own", "Login"}, request: []string{"acr_values", "pwd"}, acr: "pwd"},
+		"prompt=login":           {before: []string{"Login", "Own"}, request: []string{"acr_values", "pwd", "prompt", "login"}, want: []string{"Own", "Login"}, acr: "pwd"},
+		"max_age":                {before: []string{"Own", "Login"}, request: []string{"acr_values", "pwd", "max_age", "1"}, want: []string{"Own", "Login"}, acr: "pwd"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := &browser{stand: newStand(t)}
+			b.clients["app"].Journey, b.clients["app"].DefaultACR = "Own", tt.defaults
+			b.Realms["/alpha"].Provider.Journeys = map[string]string{"pwd": "Login", "mfa": "Second", "own": "Own"}
+			for _, journey := range tt.before {
+				b.logIn(journey)
+			}
+			b.clock.Advance(10 * time.Minute)
+			if got, acr := b.completeLogins(tt.request...); !slices.Equal(got, tt.want) || acr != tt.acr {
+				t.Errorf("logins %q with acr %v, want %q with %v", got, acr, tt.want, tt.acr)
+			}
+		})
+	}
+}
+
+// The mark that records the client's journey is in the URL, and must not replace that journey.
+func TestMarkDoesNotReplaceTheClientsJourney(t *testing.T) {
+	b := &browser{stand: newStand(t)}
+	b.clients["app"].Journey = "Own"
+	path := b.back(b.authorize("", "acr_values", "mfa", "prompt", "login"))
+	b.logIn("Own")
+	path = b.back(b.follow(path, b.cookie))
+	other := &browser{stand: b.stand}
+	other.logIn("Second")
+	if to, told := b.follow(path, other.cookie); to == home || told.Get("service") != "Own" {
+		t.Errorf("a session without the client's journey gets %s %v", to, told)
+	}
+}
+
+func TestMFARequirement(t *testing.T) {
+	for name, require := range map[string]func(*stand){
+		"client": func(s *stand) { s.clients["app"].RequireMFA = true },
+		"realm":  func(s *stand) { s.Realms["/alpha"].MFA.Mode = realm.MFAAlways },
+		"group":  func(s *stand) { s.Realms["/alpha"].MFA.Groups = []string{"staff"} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := &browser{stand: newStand(t)}
+			b.setAnns("isMemberOf", "staff")
+			b.logIn("Login", account.Password)
+			weak := b.issue(b.cookie)
+			require(b.stand)
+			if got := b.accepted(weak); got != "userinfo tokeninfo introspect" {
+				t.Errorf("tokens of a password login are accepted at %q", got)
+			}
+			if to, told := b.authorize(b.cookie, "prompt", "none"); to != home || told.Get("error") != "interaction_required" {
+				t.Errorf("prompt=none: %s %v", to, told)
+			}
+			to, told := b.authorize(b.cookie, "service", "Other", "requireMfa", "false")
+			path := b.back(to, told)
+			if told.Get("requireMfa") != "true" || told.Has("ForceAuth") || told.Has("service") {
+				t.Errorf("the login page gets %v, and should ask only for the missing factor", told)
+			}
+			if to, told := b.follow(path, b.cookie); to != home || told.Get("error") != "access_denied" {
+				t.Errorf("after a login page that ignores requireMfa: %s %v", to, told)
+			}
+
+			b.setAnns(string(factor.OATH), "{}")
+			b.logIn("Login", account.TOTP)
+			_, told = b.follow(path, b.cookie)
+			first, _ := b.redeem(told.Get("code"))
+			next, _ := b.refresh(first.Refresh)
+			if got := fmt.Sprint(said(t, first.IDToken)["amr"], said(t, next.IDToken)["amr"]); got != "[mfa otp pwd] [mfa otp pwd]" {
+				t.Errorf("amr before and after a refresh: %s", got)
+			}
+			b.setAnns(string(factor.OATH))
+			if got, status := b.refresh(next.Refresh); status != http.StatusBadRequest || got.Error != "invalid_grant" {
+				t.Errorf("a refresh after the authenticator was removed: %d %+v", status, got)
+			}
+		})
+	}
+}
+
+func TestFirstLoginIncludesTheClientsMFA(t *testing.T) {
+	s := newStand(t)
+	s.clients["app"].RequireMFA = true
+	if _, told := s.authorize(""); told.Get("requireMfa") != "true" {
+		t.Errorf("the login page gets %v", told)
+	}
+	if got, _ := s.exchange("grant_type", "client_credentials"); got.Access == "" {
+		t.Errorf("the client gets no token for itself: %+v", got)
+	}
+}
+
+func TestEnrolledMode(t *testing.T) {
+	b := &browser{stand: newStand(t)}
+	b.Realms["/alpha"].MFA.Mode = realm.MFAEnrolled
+	b.logIn("Login", account.Password)
+	b.code(b.cookie)
+	b.setAnns(string(factor.OATH), "{}")
+	if _, told := b.authorize(b.cookie); told.Get("requireMfa") != "enrolled" {
+		t.Errorf("a user with an authenticator app gets %v", told)
+	}
+	b.mixed = true // a login cannot add the factor then
+	b.code(b.cookie)
+}
