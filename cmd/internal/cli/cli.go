@@ -50,7 +50,7 @@ func rootCommand(env Env) *cobra.Command {
 		Use:   "sojourn",
 		Short: "Login journeys and sessions for clients of PingAM, in one binary",
 	},
-		initCommand(env), serveCommand(env), doctorCommand(env), loginCommand(env), logoutCommand(env), usersCommand(env), clientsCommand(env), providersCommand(env), journeysCommand(env), scriptsCommand(env), sessionsCommand(env), realmsCommand(env), membersCommand(env), loginsCommand(env),
+		initCommand(env), serveCommand(env), doctorCommand(env), loginCommand(env), logoutCommand(env), usersCommand(env), clientsCommand(env), mfaCommand(env), providersCommand(env), journeysCommand(env), scriptsCommand(env), sessionsCommand(env), realmsCommand(env), membersCommand(env), loginsCommand(env),
 		backupCommand(env), restoreCommand(env), keysCommand(env), configCommand(env, referenceCommand(env, rootCommand)), bench.Command(env), chaos.Command(env), completionCommand(env), versionCommand(env),
 	)
 	root.SetIn(env.Stdin)

@@ -41,6 +41,8 @@ type oauthClient struct {
 	Origins         []string `json:"origins"`
 	Scopes          []string `json:"scopes"`
 	Journey         string   `json:"journey,omitempty"`
+	RequireMFA      bool     `json:"requireMfa"`
+	StableID        string   `json:"stableId"`
 	Issuer          string   `json:"issuer,omitempty"`
 	AuthorizeURL    string   `json:"authorizeURL,omitempty"`
 	TokenURL        string   `json:"tokenURL,omitempty"`
@@ -63,6 +65,7 @@ func shownClient(in string, raw json.RawMessage) (oauthClient, error) {
 	shown := oauthClient{
 		ID: c.ID, Realm: in, Public: c.Public, Status: active,
 		Redirects: list(c.Redirects), LogoutRedirects: list(c.LogoutRedirects), Origins: list(c.Origins), Scopes: list(c.Scopes), Journey: c.Journey,
+		RequireMFA: c.RequireMFA, StableID: c.StableID,
 	}
 	if c.Disabled {
 		shown.Status = inactive
@@ -75,15 +78,9 @@ func clientsList(env Env, member *command.Member) *cobra.Command {
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			bodies, err := c.OAuthClients(ctx, in)
-			all := make([]oauthClient, len(bodies))
-			for i, raw := range bodies {
-				if err == nil {
-					all[i], err = shownClient(in, raw)
-				}
-			}
+			all, err := listClients(ctx, c, in)
 			if err != nil {
-				return fmt.Errorf("list the clients of realm %s: %w", in, err)
+				return err
 			}
 			return command.List(env, *asJSON, all, []string{"CLIENT", "TYPE", "STATUS", "REDIRECTS TO"}, func(one oauthClient) []string {
 				kind := "confidential"
@@ -95,6 +92,20 @@ func clientsList(env Env, member *command.Member) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+func listClients(ctx context.Context, c *client.Client, in string) ([]oauthClient, error) {
+	bodies, err := c.OAuthClients(ctx, in)
+	all := make([]oauthClient, len(bodies))
+	for i, raw := range bodies {
+		if err == nil {
+			all[i], err = shownClient(in, raw)
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the clients of realm %s: %w", in, err)
+	}
+	return all, nil
 }
 
 func clientsShow(env Env, member *command.Member) *cobra.Command {
@@ -146,6 +157,10 @@ func describeClient(ctx context.Context, env Env, c *client.Client, one oauthCli
 	if asJSON {
 		return command.WriteJSON(env.Stdout, one)
 	}
+	mfa := ""
+	if one.RequireMFA {
+		mfa = "required"
+	}
 	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
 	for _, line := range [][2]string{
 		{"issuer", one.Issuer},
@@ -160,6 +175,7 @@ func describeClient(ctx context.Context, env Env, c *client.Client, one oauthCli
 		{"pages at", strings.Join(one.Origins, " ")},
 		{"scopes", strings.Join(one.Scopes, " ")},
 		{"journey", one.Journey},
+		{"MFA", mfa},
 	} {
 		if line[1] != "" {
 			fmt.Fprintf(t, "%s\t%s\n", line[0], command.Printable(line[1]))
@@ -172,11 +188,15 @@ func describeClient(ctx context.Context, env Env, c *client.Client, one oauthCli
 type wishes struct {
 	redirects, logout, scopes *[]string
 	journey                   *string
+	// mfa returns the value of --require-mfa, and whether that flag was given.
+	mfa func() (required, given bool)
 }
 
 func addWishes(cmd *cobra.Command) wishes {
 	fs := cmd.Flags()
+	required := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
 	return wishes{
+		mfa:       func() (bool, bool) { return *required, fs.Changed("require-mfa") },
 		redirects: fs.StringArray("redirect", nil, "`URL` to which the application has its users sent back (its redirect or callback URL); may be repeated. Of http://127.0.0.1 without a port any is taken"),
 		logout:    fs.StringArray("logout-redirect", nil, "`URL` to which it has them sent after a logout; may be repeated"),
 		scopes:    fs.StringSlice("scope", nil, "`scope` that it may ask for; may be repeated"),
@@ -218,7 +238,18 @@ func (w wishes) patch() (clientBody, error) {
 	if *w.journey != "" {
 		body[advancedClient]["treeName"] = *w.journey
 	}
+	if required, given := w.mfa(); given {
+		body[ownClient] = map[string]any{requireMFA: required}
+	}
 	return body, nil
+}
+
+// checkMember returns an error if the member would ignore --require-mfa.
+func (w wishes) checkMember(ctx context.Context, c *client.Client, in string) (err error) {
+	if required, _ := w.mfa(); required {
+		_, err = readMFAPolicy(ctx, c, in)
+	}
+	return err
 }
 
 // choosesPort reports whether an address is one of a program on the user's machine, which listens
@@ -239,17 +270,20 @@ const (
 	coreClient     = "coreOAuth2ClientConfig"
 	advancedClient = "advancedOAuth2ClientConfig"
 	openIDClient   = "coreOpenIDClientConfig"
+	// ownClient is the group of Sojourn's own attributes, such as requireMFA.
+	ownClient  = "sojournConfig"
+	requireMFA = "requireMfa"
 )
 
 func clientsSet(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set ID", Short: "Change the addresses, scopes or journey of an application", Args: command.Wants("ID"),
-		Long: "Change the addresses, scopes or journey of an application. What is given takes the place of\nall that was there of its kind.",
+		Use: "set ID", Short: "Change the redirect URIs, scopes, journey or MFA requirement of an application", Args: command.Wants("ID"),
+		Long: "Change the redirect URIs, scopes, journey or MFA requirement of an application. Each flag\nreplaces all earlier values of its kind.",
 	}
 	w := addWishes(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(*w.redirects)+len(*w.logout)+len(*w.scopes)+len(*w.journey) == 0 {
-			return command.Misuse("--redirect, --logout-redirect, --scope or --journey says what is to be changed")
+		if _, mfa := w.mfa(); len(*w.redirects)+len(*w.logout)+len(*w.scopes)+len(*w.journey) == 0 && !mfa {
+			return command.Misuse("--redirect, --logout-redirect, --scope, --journey or --require-mfa says what is to be changed")
 		}
 		patch, err := w.patch()
 		if err != nil {
@@ -258,6 +292,9 @@ func clientsSet(env Env, member *command.Member) *cobra.Command {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
 			found, err := readClient(ctx, c, in, args[0])
 			if err != nil {
+				return err
+			}
+			if err := w.checkMember(ctx, c, in); err != nil {
 				return err
 			}
 			if found.Public && len(*w.redirects) > 0 {

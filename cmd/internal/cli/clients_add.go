@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -23,7 +24,7 @@ func clientsAdd(env Env, member *command.Member) *cobra.Command {
 		Long: `Let an application log users in by OpenID Connect, and print what it wants to know: the
 issuer, by which most find all else, its client ID, its secret, which is shown this once,
 and addresses for those that want each by itself. A realm that gives no tokens yet does so
-from then on.
+from then on, with user IDs as the claim "sub".
 
 The application may ask for the scopes openid, profile, email, groups and offline_access,
 or for those of --scope. Its users are not asked whether it may know who they are, unless
@@ -36,12 +37,13 @@ or for those of --scope. Its users are not asked whether it may know who they ar
 	consent := fs.Bool("consent", false, "its users are asked first")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		mfa, _ := w.mfa()
 		switch err := realm.CheckClientID(args[0]); {
 		case err != nil:
 			return command.Misuse("%w", err)
 		case *service == (len(*w.redirects) > 0):
 			return command.Misuse("one of --redirect and --service is needed: the application's documentation names its redirect or callback URL")
-		case *service && (*public || *consent):
+		case *service && (*public || *consent || mfa):
 			return command.Misuse("a service has a secret, and no users")
 		}
 		grants := []string{"authorization_code", "refresh_token"}
@@ -64,6 +66,9 @@ or for those of --scope. Its users are not asked whether it may know who they ar
 		}
 		body[advancedClient]["grantTypes"], body[advancedClient]["isConsentImplied"] = grants, !*consent
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
+			if err := w.checkMember(ctx, c, in); err != nil {
+				return err
+			}
 			if err := provide(ctx, env, c, in, *consent || *service); err != nil {
 				return err
 			}
@@ -121,14 +126,7 @@ func createClient(ctx context.Context, c *client.Client, in, id string, body cli
 // provide sees to it that a realm gives tokens. Where it does, and asks all users first, that is
 // said, unless they are to be asked.
 func provide(ctx context.Context, env Env, c *client.Client, in string, asks bool) error {
-	body, err := json.Marshal(map[string]map[string]any{
-		"consent": {"clientsCanSkipConsent": true}, "advancedOAuth2Config": {"supportedScopes": usualScopes()},
-		"advancedOIDCConfig": {"alwaysAddClaimsToToken": true}, // many programs never ask userinfo
-	})
-	if err != nil {
-		return err
-	}
-	err = c.CreateSettings(ctx, in, realm.DocumentProvider, body)
+	err := createProvider(ctx, env, c, in)
 	if err == nil {
 		fmt.Fprintf(env.Stderr, "realm %s gives tokens from now on, as its settings %s say\n", in, realm.DocumentProvider)
 		return nil
@@ -149,4 +147,32 @@ func provide(ctx context.Context, env Env, c *client.Client, in string, asks boo
 			in, in, realm.DocumentProvider)
 	}
 	return nil
+}
+
+// createProvider creates a realm's OpenID provider, and returns status 409 if it has one. The subject is
+// the user's ID, unless the cluster has a member of release 0.3.0, which would issue names all the same.
+func createProvider(ctx context.Context, env Env, c *client.Client, in string) error {
+	create := func(subject string) error {
+		body, err := json.Marshal(map[string]map[string]any{
+			"consent": {"clientsCanSkipConsent": true}, "advancedOAuth2Config": {"supportedScopes": usualScopes()},
+			"advancedOIDCConfig": {"alwaysAddClaimsToToken": true}, // many programs never ask userinfo
+			"sojournConfig":      {"subject": subject},
+		})
+		if err != nil {
+			return err
+		}
+		return c.CreateSettings(ctx, in, realm.DocumentProvider, body)
+	}
+	_, err := readMFAPolicy(ctx, c, in) // a member that knows the policy knows the subject setting too
+	if err == nil {
+		err = create("id")
+	}
+	if !errors.Is(err, errOldMember) && !client.IsStatus(err, http.StatusConflict) {
+		return err
+	}
+	if err = create("username"); err == nil {
+		fmt.Fprintf(env.Stderr, "warning: the claim sub will be the user's name, because not all members run release 0.4.0. To use IDs, finish the upgrade and run this before anybody logs in:\n"+
+			"  echo '{\"sojournConfig.subject\":\"id\"}' | sojourn realms set %s %s -\n", in, realm.DocumentProvider)
+	}
+	return err
 }

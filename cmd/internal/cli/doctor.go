@@ -17,6 +17,7 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 
+	"sojourn/actors/realm"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon"
@@ -100,10 +101,11 @@ func examine(ctx context.Context, env command.Env, flags *configFlags, member co
 	member.SecretFile, member.SecretShared, member.CAFile = c.SecretFile, c.SecretShared, c.CA
 	checks := slices.Concat(ofMachine(c, member.Server != ""), ofNeighbours(c))
 	if member.Server != "" {
-		own := member // the checks run concurrently
+		forJourneys, forSubjects := member, member // the checks run concurrently
 		checks = append(checks,
 			func(ctx context.Context) []doctor.Finding { return ofCluster(ctx, &member) },
-			func(ctx context.Context) []doctor.Finding { return checkBuiltInJourneys(ctx, own, c.RealmsDir) })
+			func(ctx context.Context) []doctor.Finding { return checkBuiltInJourneys(ctx, forJourneys, c.RealmsDir) },
+			func(ctx context.Context) []doctor.Finding { return checkSubjects(ctx, forSubjects) })
 	} else {
 		fmt.Fprintln(env.Stderr, "no running member was asked: --server names one")
 	}
@@ -264,7 +266,32 @@ func ofCluster(ctx context.Context, member *command.Member) []doctor.Finding {
 		}
 		clocks[m.Name] = other.URL() + "/json/health/live"
 	}
-	return append(found, doctor.Clocks(ctx, time.Now, transport.RoundTrip, clocks), doctor.Versions(all))
+	return append(found, doctor.Clocks(ctx, time.Now, transport.RoundTrip, clocks), doctor.Versions(all), doctor.AccountSecurity(all))
+}
+
+// checkSubjects checks the subject of each realm's OpenID provider. If it cannot list the realms, it
+// reports nothing: ofCluster explains why.
+func checkSubjects(ctx context.Context, member command.Member) (found []doctor.Finding) {
+	var realms []string
+	err := member.With(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		if realms, err = c.Realms(ctx); err != nil {
+			return err
+		}
+		for _, in := range realms {
+			provider, err := c.Settings(ctx, in, realm.DocumentProvider)
+			switch {
+			case err == nil:
+				found = append(found, doctor.Subject(in, provider))
+			case !client.IsStatus(err, http.StatusNotFound):
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil && len(realms) > 0 {
+		found = append(found, doctor.SubjectsUnknown(err))
+	}
+	return found
 }
 
 // clientsSide is where others reach the clients' side of another member, if it is alive;

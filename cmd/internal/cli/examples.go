@@ -56,6 +56,13 @@ sojourn clients add reports --service --scope read`,
 		"clients rotate-secret": `sojourn clients rotate-secret grafana --keep-old 1h`,
 		"clients remove":        `sojourn clients remove grafana`,
 
+		"mfa": `sojourn mfa require --role administrator`,
+		"mfa require": `sojourn mfa require --realm /alpha
+sojourn mfa require --group staff
+sojourn mfa require --client grafana`,
+		"mfa remove": `sojourn mfa remove --group staff`,
+		"mfa show":   `sojourn mfa show --realm /alpha --json`,
+
 		"config":           `sojourn config check sojourn.yaml`,
 		"config check":     `sojourn config check sojourn.yaml --http 0.0.0.0:8080`,
 		"config show":      `sojourn config show sojourn.yaml | grep -v default`,

@@ -31,7 +31,7 @@ func cmdRules() rules {
 				"cts/clientside", "cts/session", "http/client", "http/logbook", "http/page/form", "http/page/language", "http/wire", "actors/identity", "actors/node", "actors/nodes", "actors/realm", "actors/script", "actors/script/judge", "actors/settings", "actors/tree", "actors/userfile",
 			},
 			"cmd/internal/cli/command":     {"cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "http/client", "http/wire", "actors/realm"},
-			"cmd/internal/doctor":          {"actors/ldap", "cmd/internal/config", "cmd/internal/textfile", "http/client", "http/wire"},
+			"cmd/internal/doctor":          {"actors/ldap", "cluster/placement", "cmd/internal/config", "cmd/internal/textfile", "http/client", "http/wire"},
 			"cmd/internal/shortform":       {"internal/amjson", "cmd/internal/textfile", "actors/node", "actors/nodes", "actors/realm", "actors/script", "actors/tree"},
 			"cmd/internal/ready":           {"cmd/internal/shortform", "cmd/internal/textfile", "actors/tree"},
 			"cmd/internal/ready/readytest": {"cmd/internal/ready", "actors/tree"},

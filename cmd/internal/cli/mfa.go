@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"sojourn/actors/realm"
+	"sojourn/cmd/internal/cli/command"
+	"sojourn/http/client"
+)
+
+func mfaCommand(env Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "mfa", Short: "Require multi-factor authentication (MFA) for a realm, group, role or client"}
+	member := command.AddRealm(env, cmd)
+	return command.Group(cmd, mfaRequire(env, member), mfaRemove(env, member), mfaShow(env, member))
+}
+
+// Values of the settings mfa.mode and mfa.role.
+const (
+	modeAlways = "always"
+	noRole     = "none"
+)
+
+// mfaPolicy is a realm's MFA policy, with the values of its settings.
+type mfaPolicy struct {
+	Realm   string   `json:"realm"`
+	Mode    string   `json:"mode"`
+	Groups  []string `json:"groups"`
+	Role    string   `json:"role"`
+	Clients []string `json:"clients"`
+}
+
+// errOldMember means that the member would store a setting of release 0.4.0 and ignore it.
+var errOldMember = errors.New("the member runs release 0.3.0 or earlier, which cannot enforce an MFA policy: upgrade all members first")
+
+// readMFAPolicy returns the policy without its clients, or errOldMember.
+func readMFAPolicy(ctx context.Context, c *client.Client, in string) (mfaPolicy, error) {
+	all, err := c.SettingsInForce(ctx, in)
+	if err != nil {
+		return mfaPolicy{}, fmt.Errorf("read the settings of realm %s: %w", in, err)
+	}
+	p := mfaPolicy{Realm: in, Groups: []string{}, Clients: []string{}}
+	fields := map[string]any{"mfa.mode": &p.Mode, "mfa.groups": &p.Groups, "mfa.role": &p.Role}
+	for _, s := range all {
+		if field := fields[s.Setting]; field != nil && s.Document == realm.DocumentSojourn {
+			if err := json.Unmarshal(s.Value, field); err != nil {
+				return p, fmt.Errorf("read %s of realm %s: %w", s.Setting, in, err)
+			}
+		}
+	}
+	if p.Mode == "" {
+		return p, errOldMember
+	}
+	return p, nil
+}
+
+func mfaShow(env Env, member *command.Member) *cobra.Command {
+	cmd := &cobra.Command{Use: "show", Short: "Show which users of a realm need MFA", Args: command.Wants()}
+	asJSON := command.JSONFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
+			p, err := readMFAPolicy(ctx, c, in)
+			if err != nil {
+				return err
+			}
+			clients, err := listClients(ctx, c, in)
+			if err != nil {
+				return err
+			}
+			for _, one := range clients {
+				if one.RequireMFA {
+					p.Clients = append(p.Clients, one.ID)
+				}
+			}
+			if *asJSON {
+				return command.WriteJSON(env.Stdout, p)
+			}
+			return describeMFAPolicy(env, p)
+		})
+	}
+	return cmd
+}
+
+func describeMFAPolicy(env Env, p mfaPolicy) error {
+	meaning := map[string]string{
+		"journey":  "each journey decides whether to ask for a second factor",
+		"builtIn":  "users who have a second factor must use it in the built-in journeys",
+		"enrolled": "users who have a second factor must use it in every journey",
+		modeAlways: "all users need MFA",
+	}
+	list := func(names []string) string {
+		if len(names) == 0 {
+			return "none"
+		}
+		return command.Printable(strings.Join(names, "; ")) // the name of an LDAP group contains commas
+	}
+	role := p.Role
+	if role != noRole {
+		role += " or higher"
+	}
+	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "realm\t%s\nmode\t%s: %s\ngroups\t%s\nrole\t%s\nclients\t%s\n", p.Realm, p.Mode, meaning[p.Mode], list(p.Groups), role, list(p.Clients))
+	return t.Flush()
+}

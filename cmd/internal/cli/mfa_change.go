@@ -1,0 +1,197 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"sojourn/actors/realm"
+	"sojourn/cmd/internal/cli/command"
+	"sojourn/http/client"
+)
+
+// mfaTarget specifies whom a requirement applies to. With no field set, that is the whole realm.
+type mfaTarget struct{ group, role, client string }
+
+// mfaTargetCommand returns a command that parses a target from its flags, and runs change with the
+// realm's present policy.
+func mfaTargetCommand(member *command.Member, cmd *cobra.Command, change func(context.Context, *client.Client, mfaPolicy, mfaTarget) error) *cobra.Command {
+	var t mfaTarget
+	fs := cmd.Flags()
+	fs.StringVar(&t.group, "group", "", "only the members of the group with this `name`")
+	fs.StringVar(&t.role, "role", "", "only users with this `role` or a higher one: reader, support or administrator")
+	fs.StringVar(&t.client, "client", "", "only logins to the OAuth client with this `ID`")
+	cmd.Args = command.Wants()
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		given := 0
+		for name, value := range map[string]string{"group": t.group, "role": t.role, "client": t.client} {
+			if !fs.Changed(name) {
+				continue
+			}
+			if given++; strings.TrimSpace(value) == "" { // an unset shell variable must not select the whole realm
+				return command.Misuse("--%s is empty", name)
+			}
+		}
+		if given > 1 {
+			return command.Misuse("use only one of --group, --role and --client in each command")
+		}
+		if t.role = strings.ToLower(t.role); t.role != "" && roleRank(t.role) == realm.User {
+			return command.Misuse("--role: %q is not reader, support or administrator", t.role)
+		}
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
+			p, err := readMFAPolicy(ctx, c, in)
+			if err != nil {
+				return err
+			}
+			return change(ctx, c, p, t)
+		})
+	}
+	return cmd
+}
+
+// roleRank returns realm.User for anything that is not the name of a role.
+func roleRank(name string) realm.Role {
+	role, _ := realm.ParseRole(name)
+	return role
+}
+
+// describe names the target's users.
+func (t mfaTarget) describe(in string) string {
+	switch {
+	case t.group != "":
+		return fmt.Sprintf("members of group %s in realm %s", command.Printable(t.group), in)
+	case t.role != "":
+		return fmt.Sprintf("users with the role %s or higher in realm %s", t.role, in)
+	case t.client != "":
+		return fmt.Sprintf("users of client %s in realm %s", command.Printable(t.client), in)
+	}
+	return "all users of realm " + in
+}
+
+func (t mfaTarget) isGroup(name string) bool { return strings.EqualFold(name, t.group) }
+
+// requiredBy reports whether a policy has the requirement for the realm, a group or a role.
+func (t mfaTarget) requiredBy(p mfaPolicy) bool {
+	switch {
+	case t.group != "":
+		return slices.ContainsFunc(p.Groups, t.isGroup)
+	case t.role != "":
+		return p.Role != noRole && roleRank(p.Role) <= roleRank(t.role)
+	}
+	return p.Mode == modeAlways
+}
+
+// setMFA changes one setting of the group "mfa". A nil value resets it.
+func setMFA(ctx context.Context, c *client.Client, in, setting string, value any) error {
+	patch, err := json.Marshal(map[string]map[string]any{"mfa": {setting: value}})
+	if err == nil {
+		err = c.ChangeSettings(ctx, in, realm.DocumentSojourn, patch)
+	}
+	if err != nil {
+		return fmt.Errorf("change the MFA policy of realm %s: %w", in, err)
+	}
+	return nil
+}
+
+func setClientMFA(ctx context.Context, c *client.Client, in, id string, required bool) error {
+	patch, err := json.Marshal(clientBody{ownClient: {requireMFA: required}})
+	if err != nil {
+		return err
+	}
+	return clientFault("change", in, id, c.ChangeOAuthClient(ctx, in, id, patch, 0))
+}
+
+func mfaRequire(env Env, member *command.Member) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "require [--group NAME | --role ROLE | --client ID]", Short: "Require MFA for a realm, a group, a role or an OAuth client",
+		Long: `Require a login with two factors. Without a flag, the requirement applies to all users
+of the realm, but not to its sub-realms. The server enforces it in every journey, and leads
+users without a second factor to enroll one.
+
+Existing sessions stay valid. If one lacks the second factor, its user is asked for it at the
+next OpenID Connect login. Refresh tokens from logins without it stop working.
+
+All members must run release 0.4.0 or later.`,
+	}
+	return mfaTargetCommand(member, cmd, func(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) (err error) {
+		switch {
+		case t.client != "":
+			err = setClientMFA(ctx, c, p.Realm, t.client, true)
+		case t.requiredBy(p):
+			fmt.Fprintf(env.Stderr, "MFA is already required for %s\n", t.describe(p.Realm))
+			return nil
+		case t.group != "":
+			err = setMFA(ctx, c, p.Realm, "groups", append(p.Groups, t.group))
+		case t.role != "":
+			err = setMFA(ctx, c, p.Realm, "role", t.role)
+		default:
+			err = setMFA(ctx, c, p.Realm, "mode", modeAlways)
+		}
+		if err != nil {
+			return err
+		}
+		when := "before their next OpenID Connect login or forward auth request, and cannot use a role without it"
+		if t.client != "" {
+			when = "at their next login to this client"
+		}
+		fmt.Fprintf(env.Stderr, "MFA is now required for %s\n"+
+			"Users without a second factor must enroll one at their next login.\n"+
+			"Existing sessions stay valid. Users who logged in without a second factor are asked for it %s.\n"+
+			"Refresh tokens from such logins stop working.\n", t.describe(p.Realm), when)
+		return nil
+	})
+}
+
+func mfaRemove(env Env, member *command.Member) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "remove [--group NAME | --role ROLE | --client ID]", Short: "Remove an MFA requirement",
+		Long: `Remove a requirement that "sojourn mfa require" has set with the same flags. Other
+requirements stay. Users keep their second factors and their sessions.`,
+	}
+	return mfaTargetCommand(member, cmd, func(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) (err error) {
+		switch {
+		case t.client != "":
+			err = setClientMFA(ctx, c, p.Realm, t.client, false)
+		case t.role != "" && p.Role != noRole && p.Role != t.role:
+			return fmt.Errorf("realm %s requires MFA for the role %s or higher: remove that with --role %[2]s", p.Realm, p.Role)
+		case !t.requiredBy(p):
+			fmt.Fprintf(env.Stderr, "there is no MFA requirement for %s: nothing was changed\n", t.describe(p.Realm))
+			return nil
+		default:
+			err = removeRealmRequirement(ctx, c, p, t)
+		}
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(env.Stderr, "removed the MFA requirement for %s\n"+
+			"Users keep their second factors, and existing sessions stay valid. \"sojourn mfa show\" lists the remaining requirements.\n", t.describe(p.Realm))
+		return nil
+	})
+}
+
+// removeRealmRequirement resets the realm's own setting. The default for all realms applies then, and may
+// have the same requirement.
+func removeRealmRequirement(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) error {
+	setting, value := "mode", any(nil)
+	switch {
+	case t.group != "":
+		setting = "groups"
+		if others := slices.DeleteFunc(p.Groups, t.isGroup); len(others) > 0 {
+			value = others
+		}
+	case t.role != "":
+		setting = "role"
+	}
+	if err := setMFA(ctx, c, p.Realm, setting, value); err != nil {
+		return err
+	}
+	now, err := readMFAPolicy(ctx, c, p.Realm)
+	if err == nil && t.requiredBy(now) {
+		err = fmt.Errorf("MFA is still required for %s, because the default for all realms requires it: change mfa.%s with \"sojourn realms set\"", t.describe(p.Realm), setting)
+	}
+	return err
+}
