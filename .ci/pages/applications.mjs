@@ -79,7 +79,7 @@ await scene('the SDK with a journey of its own', async (page) => {
   must(await page.evaluate(([name, secret]) => window.logIn(name, secret), [user, password]) === 'LoginSuccess', 'the journey fails');
   const tokens = await page.evaluate(() => window.getTokens());
   must(tokens.accessToken && tokens.idToken && tokens.refreshToken, `no tokens: ${JSON.stringify(tokens)}`);
-  must((await page.evaluate(() => window.getUser())).sub === user, 'the user is another');
+  must((await page.evaluate(() => window.getUser())).subname === user, 'the user is another');
   await page.evaluate(() => window.logOut());
   const after = await used(tokens);
   must(after.every((one) => one === '401 400'), `after a logout members answer ${after}`);

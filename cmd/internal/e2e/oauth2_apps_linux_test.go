@@ -207,11 +207,13 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 	must(t, os.WriteFile(config, []byte(kind.above+here.Replace(string(text))), 0o600))
 	runProxy(t, dir, address, kind.command...)
 
+	id, err := m.client(t).UserID(t.Context(), "/", "user0")
+	must(t, err)
 	user := newBrowser(t, "user0", cheapPassword)
 	opens := func(logins int) {
 		t.Helper()
 		where, page, err := user.visit(site+"/x?a=1", nil, "")
-		if err != nil || where != site+"/x?a=1" || !strings.Contains(page.body, `"user0"`) {
+		if err != nil || where != site+"/x?a=1" || !strings.Contains(page.body, `"`+id+`"`) || !strings.Contains(page.body, `"user0"`) {
 			t.Errorf("the page is %s: %d %s, %v", where, page.status, page.body, err)
 		}
 		if user.logins != logins {
@@ -231,12 +233,12 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 	var seen http.Header
 	must(t, errors.Join(json.NewDecoder(out.Body).Decode(&seen), out.Body.Close()))
 	for header, values := range seen {
-		if variable(header) == variable(kind.names) && !slices.Equal(values, []string{"user0"}) {
+		if variable(header) == variable(kind.names) && !slices.Equal(values, []string{id}) {
 			t.Errorf("the application reads %s: %q", header, values)
 		}
 	}
 	if name == "oauth2-proxy" {
-		if answer, err := user.open(site+"/oauth2/auth", nil); err != nil || answer.status != http.StatusAccepted || answer.header.Get("X-Auth-Request-User") != "user0" {
+		if answer, err := user.open(site+"/oauth2/auth", nil); err != nil || answer.status != http.StatusAccepted || answer.header.Get("X-Auth-Request-User") != id {
 			t.Errorf("asked by another proxy it says %d %v, %v", answer.status, answer.header, err)
 		}
 	}
@@ -270,8 +272,10 @@ func testZitadel(t *testing.T, m *member, login, programs string) {
 		answer, err := user.open("http://"+address+"/", nil)
 		return err == nil && answer.status == http.StatusNotFound
 	})
+	id, err := m.client(t).UserID(t.Context(), "/", "user0")
+	must(t, err)
 	// It compares the subject of userinfo with the one of the ID token.
-	if where, page, err := user.visit("http://"+address+"/login", nil, ""); err != nil || !strings.Contains(page.body, `"sub":"user0"`) {
+	if where, page, err := user.visit("http://"+address+"/login", nil, ""); err != nil || !strings.Contains(page.body, `"sub":"`+id+`"`) {
 		t.Errorf("the application says at %s: %d %s, %v", where, page.status, page.body, err)
 	}
 }
