@@ -15,7 +15,7 @@ import (
 )
 
 // TestImportedOver: a user who is imported again with the same password is the same
-// account, and keeps its sessions. With another one it is somebody else.
+// account, and keeps its sessions. Another password ends them, and another ID makes it another account.
 func TestImportedOver(t *testing.T) {
 	s := newSite(t)
 	account := func() string {
@@ -43,7 +43,13 @@ func TestImportedOver(t *testing.T) {
 		t.Errorf("the same user imported again: account %s, before %s; the session is valid: %t", account(), first, s.valid(token))
 	}
 	imported(`"userpassword":"Another-Person-2"`)
-	if account() == first || s.valid(token) {
+	if account() != first || s.valid(token) {
+		t.Errorf("another password imported: account %s, before %s; the session is valid: %t", account(), first, s.valid(token))
+	}
+	imported(fmt.Sprintf(`"_hash":%q`, string(who.Hash)))
+	token = s.token()
+	imported(fmt.Sprintf(`"entryUUID":"another","_hash":%q`, string(who.Hash)))
+	if account() != "another" || s.valid(token) {
 		t.Errorf("another user imported: account %s, before %s; the session is valid: %t", account(), first, s.valid(token))
 	}
 }
