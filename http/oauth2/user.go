@@ -3,6 +3,7 @@ package oauth2
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/google/uuid"
 
@@ -20,9 +21,14 @@ type user struct {
 	id string
 }
 
-// errNoUserID is returned instead of a subject that could differ from the user's usual one.
-var errNoUserID = fmt.Errorf("%w: the user's ID is needed, and is not known: "+
-	"let the LDAP service account read entryUUID or objectGUID, and upgrade all members to release 0.4.0", identity.ErrUnavailable)
+// missingID logs that a user's ID is not visible, and returns an error for status 503. Any other subject
+// could differ from the user's usual one.
+func missingID(r *api.Request, name string) error {
+	r.Logger().LogAttrs(r.Context(), r.WarnLevel(),
+		"cannot issue tokens without the user's ID: let the LDAP service account read entryUUID or objectGUID, and upgrade all members to release 0.4.0",
+		slog.String("user", name))
+	return fmt.Errorf("%w: the user's ID is not visible", identity.ErrUnavailable)
+}
 
 // findUser returns the account with a name, or grant.ErrToken if it is missing or inactive.
 func (s *Server) findUser(r *api.Request, name string) (user, error) {
@@ -37,7 +43,7 @@ func (s *Server) findUser(r *api.Request, name string) (user, error) {
 	case err != nil:
 		return user{}, err
 	case who.StableID() == "" && r.Settings.Provider.StableSubject:
-		return user{}, errNoUserID
+		return user{}, missingID(r, name)
 	}
 	return user{who, who.StableID()}, nil
 }
@@ -52,7 +58,7 @@ func (s *Server) userOf(r *api.Request, g grant.Grant) (user, error) {
 	case u.revokes(g):
 		return u, grant.ErrToken
 	case g.UserID != "" && u.id == "":
-		return u, errNoUserID
+		return u, missingID(r, g.Username)
 	}
 	return u, nil
 }

@@ -171,7 +171,7 @@ func createProvider(ctx context.Context, env Env, c *client.Client, in string) e
 		return err
 	}
 	if err = create("username"); err == nil {
-		fmt.Fprintf(env.Stderr, "warning: the claim sub will be the user's name, because not all members run release 0.4.0. To use IDs, finish the upgrade and run this before anybody logs in:\n"+
+		fmt.Fprintf(env.Stderr, "warning: the claim sub will be the user's name, because not all members run release 0.4.0. To use IDs, finish the upgrade and run this before the first login:\n"+
 			"  echo '{\"sojournConfig.subject\":\"id\"}' | sojourn realms set %s %s -\n", in, realm.DocumentProvider)
 	}
 	return err

@@ -34,6 +34,7 @@ const (
 // keep the rest, unless their line has another ID: then the account is replaced.
 func (c Config) importAll(r *api.Request) error {
 	in := &importer{Config: c, r: r, unique: c.newUniqueness(r), overwrite: r.Query.Get("overwrite") == "true"}
+	in.actor = account.Actor{Cause: cause(r), Transaction: r.TransactionID(), Bulk: true}
 	in.report.Errors = []wire.ImportError{}
 	group, ctx := errgroup.WithContext(r.Context())
 	group.SetLimit(importers)
@@ -68,6 +69,7 @@ type importer struct {
 	Config
 
 	r         *api.Request
+	actor     account.Actor
 	unique    *uniqueness
 	overwrite bool
 
@@ -173,7 +175,7 @@ func (in *importer) replace(ctx context.Context, old identity.Identity, u wire.U
 		return err
 	}
 	disable := identity.Matched{Seen: old.Shown(in.r.Now), At: in.r.Now, Status: identity.Inactive}
-	if _, err := in.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, in.actor()); err != nil {
+	if _, err := in.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, in.actor); err != nil {
 		return err
 	}
 	if err := in.expel(ctx, in.r, old.Name); err != nil {
@@ -187,10 +189,6 @@ func (in *importer) replace(ctx context.Context, old identity.Identity, u wire.U
 		err = realm.ErrConflict
 	}
 	return err
-}
-
-func (in *importer) actor() account.Actor {
-	return account.Actor{Cause: cause(in.r), Transaction: in.r.TransactionID(), Bulk: true}
 }
 
 // maxImportTries is how often a line is tried whose user others change meanwhile.
@@ -214,7 +212,7 @@ func (in *importer) change(ctx context.Context, found identity.Identity, u wire.
 		return nil
 	}
 	edit.Seen, edit.At = found.Shown(in.r.Now), in.r.Now
-	if _, err := in.Editor.Apply(ctx, found.Realm, found.Name, account.Edit{Change: edit}, in.actor()); err != nil {
+	if _, err := in.Editor.Apply(ctx, found.Realm, found.Name, account.Edit{Change: edit}, in.actor); err != nil {
 		return err
 	}
 	switch {
