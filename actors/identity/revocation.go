@@ -2,6 +2,8 @@ package identity
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -31,10 +33,12 @@ func (i Identity) Revocation() Revocation {
 	if text == "" {
 		return Revocation{}
 	}
-	var logins, tokens int64
-	var by string
+	first, rest, _ := strings.Cut(text, " ") // parsed by hand: each token introspection reads the marker
+	second, by, _ := strings.Cut(rest, " ")
+	logins, loginsErr := strconv.ParseInt(first, 10, 64)
+	tokens, tokensErr := strconv.ParseInt(second, 10, 64)
 	var r Revocation
-	if _, err := fmt.Sscanf(text, "%d %d %s", &logins, &tokens, &by); err != nil || r.By.UnmarshalText([]byte(by)) != nil {
+	if loginsErr != nil || tokensErr != nil || r.By.UnmarshalText([]byte(by)) != nil {
 		return Revocation{} // an attribute of the same name that an earlier release accepted from a user file
 	}
 	r.Logins, r.Tokens = fromMicroseconds(logins), fromMicroseconds(tokens)

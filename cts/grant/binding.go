@@ -1,7 +1,7 @@
 package grant
 
 import (
-	"strings"
+	"bytes"
 	"time"
 
 	"sojourn/actors/identity"
@@ -48,23 +48,23 @@ const bindingPrefix = "\x00\x01"
 // copies from token to token and never reads. So both releases accept each other's tokens, and a refresh
 // at a 0.3.0 member keeps the binding.
 func (b *Binding) pass(f *octets.Form) {
-	var text string
+	var part []byte
 	if f.Writes() {
 		inner := octets.Blank([]byte(bindingPrefix), errForm)
 		b.passFields(&inner)
-		text = string(inner.Bytes())
-		f.Pass(&text)
+		part = inner.Bytes()
+		f.PassPart(&part)
 		return
 	}
-	f.Pass(&text)
-	fields, bound := strings.CutPrefix(text, bindingPrefix)
+	f.PassPart(&part)
+	fields, bound := bytes.CutPrefix(part, []byte(bindingPrefix))
 	if !bound {
-		if strings.HasPrefix(text, bindingPrefix[:1]) {
+		if len(part) > 0 && part[0] == bindingPrefix[0] {
 			f.Fail("its binding has a later version than this release reads")
 		}
 		return
 	}
-	inner := octets.Filled([]byte(fields), errForm)
+	inner := octets.Filled(fields, errForm)
 	inner.Share()
 	if b.passFields(&inner); inner.Done() != nil {
 		f.Abort(inner.Err())

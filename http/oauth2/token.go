@@ -177,8 +177,10 @@ func (e exchange) longest() time.Duration {
 
 // make makes tokens of a grant, with an access token that may have fewer scopes. It writes nothing.
 func (e exchange) make(whole, g grant.Grant, u user, code string, refreshes bool, turn uint64) (given, error) {
+	access := grant.Token{Grant: g, Kind: grant.Access}
+	access.Nonce, access.Methods = "", "" // only ID tokens need them, and this token is sent with every API request
 	made := given{
-		Access: e.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Access}, e.p.AccessLife),
+		Access: e.config.Grants.Seal(access, e.p.AccessLife),
 		Scope:  strings.Join(g.Scopes, " "), Type: "Bearer", Expires: int64(e.p.AccessLife/time.Second) - 1, // as AM says it
 	}
 	if refreshes {
