@@ -32,7 +32,18 @@ func (a *accounts) anew(t *testing.T, at time.Time) {
 	a.now.Store(&made)
 }
 
-func (a *accounts) Keeps(realm.Name) bool { return true }
+// Revocation implements revocations.
+func (a *accounts) Revocation(ctx context.Context, r realm.Name, name string) (string, identity.Revocation, error) {
+	who, err := a.Lookup(ctx, r, name)
+	return who.Account(), who.Revocation(), err
+}
+
+// revoke moves the revocation marker, as a password change does.
+func (a *accounts) revoke() {
+	marker := a.now.Load().Revocation().Next(time.Now(), identity.Mark{}, false)
+	revoked := identity.Apply(*a.now.Load(), identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker.Values()}})
+	a.now.Store(&revoked)
+}
 
 func (a *accounts) of(who identity.Identity, err error) (identity.Identity, error) {
 	now := a.now.Load()
@@ -122,6 +133,11 @@ func TestNamesGivenAnew(t *testing.T) {
 				t.Fatalf("of the same account: %+v, %v", reply, err)
 			}
 			goOn = begin(t)
+			users.revoke()
+			if reply, err := goOn(); err == nil && reply.Done != nil && reply.Done.Success {
+				t.Error("it succeeds after a revocation")
+			}
+			goOn = begin(t)
 			users.anew(t, time.Now())
 			if reply, err := goOn(); err == nil && reply.Done != nil && reply.Done.Success {
 				t.Error("of another account it lets in")
@@ -160,6 +176,7 @@ func TestAccountGoesWhileItLogsIn(t *testing.T) {
 	for name, leave := range map[string]func(){
 		"deleted":        func() { users.now.Store(nil) },
 		"and made again": func() { users.anew(t, time.Now()) },
+		"revoked":        users.revoke,
 	} {
 		users.anew(t, time.Now())
 		depart.Store(&leave)

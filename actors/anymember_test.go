@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -127,8 +128,16 @@ func write(out *strings.Builder, reply journey.Reply, err error) {
 			done.Success, done.URL, done.Message, done.Because, done.Lockout, done.Session.Principal, done.Session.AuthLevel, done.Session.Trees,
 			reply.Token != "", reply.Existing, done.Err, done.Details)
 		for _, name := range slices.Sorted(maps.Keys(done.Session.Properties)) {
-			if name != session.PropertyContextID {
-				fmt.Fprintf(out, "  %s=%s\n", name, done.Session.Properties[name])
+			switch value := done.Session.Properties[name]; name {
+			case session.PropertyContextID:
+			case session.PropertyMethods: // each run has its own times, so compare the methods' ages
+				for entry := range strings.FieldsSeq(value) {
+					method, at, _ := strings.Cut(entry, "=")
+					seconds, err := strconv.ParseInt(at, 10, 64)
+					fmt.Fprintf(out, "  %s %s age=%ds %v\n", name, method, done.Session.Created.Unix()-seconds, err)
+				}
+			default:
+				fmt.Fprintf(out, "  %s=%s\n", name, value)
 			}
 		}
 		return

@@ -86,7 +86,7 @@ func TestOneNameForOne(t *testing.T) {
 func TestRegistrationAndProfile(t *testing.T) {
 	users, _ := newUserstore(t)
 	m := newMember(t, time.Now)
-	m.open(t, time.Now, func(c *Config) { c.Effects.Users = users })
+	m.open(t, time.Now, func(c *Config) { c.Effects.Users, c.Effects.Editor.Hash = users, users.HashPassword })
 	m.publishTree(registering())
 	m.publishTree(testTree{"Profile", []testNode{
 		{"prA", "UsernameCollectorNode", "", "outcome>prB"},

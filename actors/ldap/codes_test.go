@@ -1,7 +1,6 @@
 package ldap
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -220,30 +219,6 @@ func TestAddress(t *testing.T) {
 		hostPort, host, encrypted := address(server)
 		if got := fmt.Sprint(hostPort, " ", host, " ", encrypted); got != want {
 			t.Errorf("address(%s) = %s, want %s", server, got, want)
-		}
-	}
-}
-
-// What else than a password proves a user is judged by the entry as it is.
-func TestProve(t *testing.T) {
-	d := open(t, startSlapd(t).config())
-	knows := func(surname string) identity.Check {
-		return func(_ context.Context, who identity.Identity) (bool, error) {
-			return slices.Contains(who.Attributes["sn"], surname), nil
-		}
-	}
-	for _, c := range []struct {
-		user, surname string
-		want          identity.Verdict
-	}{
-		{"demo", "User", identity.Match},
-		{"demo", "Other", identity.Mismatch},
-		{"inactive", "User", identity.Barred},
-		{"nobody", "User", identity.Unknown},
-	} {
-		verdict, who, err := d.Prove(t.Context(), "/alpha", c.user, identity.Guess{}, knows(c.surname))
-		if err != nil || verdict != c.want || (who.Name == "") != (c.want == identity.Unknown) {
-			t.Errorf("%s by %s: %d of %q, %v", c.user, c.surname, verdict, who.Name, err)
 		}
 	}
 }

@@ -322,7 +322,7 @@ func plain(s realm.Settings) realm.Settings {
 	}
 	for _, list := range []*[]string{
 		&p.DefaultScopes, &p.Claims, &p.DefaultACR, &s.SessionProperties, &s.GotoPatterns, &s.NotifiedProperties, &s.ZeroPage.Referrers, &s.Deployment.Cookies.Domains, &s.Account.Attributes,
-		&s.Roles.Administrators, &s.Roles.Support, &s.Roles.Readers,
+		&s.Roles.Administrators, &s.Roles.Support, &s.Roles.Readers, &s.MFA.Groups, &s.LoginJourneys,
 	} {
 		if len(*list) == 0 {
 			*list = nil

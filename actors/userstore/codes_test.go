@@ -35,25 +35,45 @@ func (a app) Judge(who identity.Identity, attempt string) (bool, identity.Change
 	return true, identity.Matched{Seen: who.Shown(time.Now()), At: time.Now(), Attributes: map[string][]string{"used": {attempt}}}, nil
 }
 
-// A code of an app is guessed no more often than a password.
+func totpProof(phone app, lockout realm.Lockout) node.Prove {
+	return node.Prove{User: "demo", Authenticator: identity.TOTPAuthenticator, Proof: phone, Lockout: lockout}
+}
+
+// Parallel guesses at a TOTP code get only as many checks as the limit allows, also while lockout is
+// off. They lock that authenticator, and neither the account nor another authenticator.
 func TestParallelGuessesAtACode(t *testing.T) {
-	const limit = 5
-	g := newGuessers(t, 3)
-	phone := app{code: "123456", compared: new(atomic.Int64)}
-	var all sync.WaitGroup
-	for n := range 1000 {
-		all.Go(func() {
-			phone := phone
-			phone.typed = fmt.Sprint(n)
-			if verdict, _, err := g.loginBy(t.Context(), n, node.Prove{User: "demo", Proof: phone, Lockout: limited(limit)}); err != nil || verdict == identity.Match {
-				t.Errorf("guess %d: %d, %v", n, verdict, err)
-			}
-		})
-	}
-	all.Wait()
-	who, err := g.store.Identity(t.Context(), "/", "demo")
-	if n := phone.compared.Load(); err != nil || n != limit || who.Status != identity.Inactive || who.Permits != nil {
-		t.Errorf("%d codes were compared; stored %+v, %v", n, who, err)
+	for limit, lockout := range map[int64]realm.Lockout{5: limited(5), 10: {}} {
+		g := newGuessers(t, 3)
+		phone := app{code: "123456", compared: new(atomic.Int64)}
+		var all sync.WaitGroup
+		for n := range 1000 {
+			all.Go(func() {
+				phone := phone
+				phone.typed = fmt.Sprint(n)
+				if verdict, _, err := g.loginBy(t.Context(), n, totpProof(phone, lockout)); err != nil || verdict == identity.Match {
+					t.Errorf("guess %d: %d, %v", n, verdict, err)
+				}
+			})
+		}
+		all.Wait()
+		who, err := g.store.Identity(t.Context(), "/", "demo")
+		if n := phone.compared.Load(); err != nil || n != limit || who.Locked(time.Now()) || who.Failures.Count != 0 || who.Permits != nil {
+			t.Errorf("%d codes were compared, want %d; stored %+v, %v", n, limit, who, err)
+		}
+		locks, err := g.members[0].CodeLocks(t.Context(), "/", "demo", time.Now())
+		if err != nil || len(locks) != 1 || locks[identity.TOTPAuthenticator].IsZero() {
+			t.Errorf("locks %v, %v; want only TOTP", locks, err)
+		}
+		phone.typed = phone.code
+		if verdict, _, err := g.loginBy(t.Context(), 1000, totpProof(phone, lockout)); err != nil || verdict != identity.Locked {
+			t.Errorf("the correct code while locked: %d, %v", verdict, err)
+		}
+		if err := g.members[1].UnlockCodes(t.Context(), "/", "demo"); err != nil {
+			t.Fatal(err)
+		}
+		if verdict, _, err := g.loginBy(t.Context(), 1001, totpProof(phone, lockout)); err != nil || verdict != identity.Match {
+			t.Errorf("the correct code after unlocking: %d, %v", verdict, err)
+		}
 	}
 }
 
@@ -67,7 +87,7 @@ func TestAPasswordGivesNoMoreGuessesAtACode(t *testing.T) {
 	policy.Duration = time.Hour
 	for n := range 60 {
 		once := effect.Once{Journey: journey.ID{byte(n)}, Step: 1, Until: time.Now().Add(5 * time.Minute), Request: &node.Request{ClientIP: "192.0.2.1"}}
-		checks := []any{node.Authenticate{User: "demo", Password: horse, Lockout: policy}, node.Prove{User: "demo", Proof: phone, Lockout: policy}}
+		checks := []any{node.Authenticate{User: "demo", Password: horse, Lockout: policy}, totpProof(phone, policy)}
 		if n%limit == limit-1 {
 			once.Request.ClientIP = "192.0.2.2"
 			checks = []any{node.Authenticate{User: "demo", Password: "wrong", Lockout: policy}}
@@ -98,7 +118,7 @@ func TestACodeLetsOneIn(t *testing.T) {
 		for n := range 100 {
 			all.Go(func() {
 				for range 2 {
-					verdict, _, err := g.loginBy(t.Context(), n, node.Prove{User: "demo", Proof: phone, Lockout: lockout})
+					verdict, _, err := g.loginBy(t.Context(), n, totpProof(phone, lockout))
 					if err != nil {
 						t.Error(err)
 					}

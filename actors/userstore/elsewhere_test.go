@@ -3,6 +3,7 @@ package userstore
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -45,7 +46,7 @@ func TestCodesOfADirectory(t *testing.T) {
 	guess := func(n int, typed string) identity.Verdict {
 		phone := phone
 		phone.typed = typed
-		verdict, _, err := g.loginBy(t.Context(), n, node.Prove{User: "demo", Proof: phone, Lockout: limited(limit)})
+		verdict, _, err := g.loginBy(t.Context(), n, totpProof(phone, limited(limit)))
 		if err != nil {
 			t.Errorf("guess %d: %v", n, err)
 		}
@@ -75,5 +76,30 @@ func TestCodesOfADirectory(t *testing.T) {
 	once := effect.Once{Journey: journey.ID{9}, Until: time.Now().Add(time.Minute)}
 	if result, err := g.effects[0].Run(t.Context(), once, "/", node.Prove{User: "nobody", Proof: phone, Lockout: limited(limit)}); err != nil || result.(node.Proven).Verdict != identity.Unknown {
 		t.Errorf("nobody's code: %+v, %v", result, err)
+	}
+}
+
+// The code of an LDAP user is verified against the entry as the directory has it.
+func TestDirectoryProve(t *testing.T) {
+	surname := map[string][]string{"sn": {"User"}}
+	entries := newUsers(identity.Identity{Name: "demo", Attributes: surname}, identity.Identity{Name: "inactive", Attributes: surname, Status: identity.Inactive})
+	d := Directory{LDAP: directory{Repository: newEmbedded(t, EmbeddedConfig{Users: entries})}, Local: newEmbedded(t, EmbeddedConfig{Users: newUsers()})}
+	for n, c := range []struct {
+		user, surname string
+		want          identity.Verdict
+	}{
+		{"demo", "User", identity.Match},
+		{"demo", "Other", identity.Mismatch},
+		{"inactive", "User", identity.Barred},
+		{"nobody", "User", identity.Unknown},
+	} {
+		mark := identity.Mark{byte(n + 1)}
+		guess := identity.Guess{Journey: mark, Key: mark, Until: time.Now().Add(time.Minute), Authenticator: identity.TOTPAuthenticator}
+		verdict, who, err := d.Prove(t.Context(), "/alpha", c.user, guess, func(_ context.Context, who identity.Identity) (bool, error) {
+			return slices.Contains(who.Attributes["sn"], c.surname), nil
+		})
+		if err != nil || verdict != c.want || (who.Name == "") != (c.want == identity.Unknown) {
+			t.Errorf("%s by %s: %d of %q, %v", c.user, c.surname, verdict, who.Name, err)
+		}
 	}
 }

@@ -37,14 +37,22 @@ func newUsers(all ...identity.Identity) *memoryUsers {
 	return u
 }
 
-func (u *memoryUsers) Identity(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
+// storeKey keeps the records of identity.Strangers apart from users.
+func storeKey(r realm.Name, name string) string {
+	if r == identity.Strangers {
+		return identity.Key(name) + " " // which no user's has
+	}
+	return identity.Key(name)
+}
+
+func (u *memoryUsers) Identity(_ context.Context, r realm.Name, name string) (identity.Identity, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.lookups++
 	if u.err != nil {
 		return identity.Identity{}, u.err
 	}
-	i, ok := u.byKey[identity.Key(name)]
+	i, ok := u.byKey[storeKey(r, name)]
 	if !ok {
 		return identity.Identity{}, identity.ErrNotFound
 	}
@@ -71,10 +79,7 @@ func (u *memoryUsers) UpdateIdentity(_ context.Context, r realm.Name, name strin
 	if u.err != nil {
 		return identity.Identity{}, u.err
 	}
-	key := identity.Key(name)
-	if r == identity.Strangers {
-		key += " " // which no user's has
-	}
+	key := storeKey(r, name)
 	i, ok := u.byKey[key]
 	if !ok && r != identity.Strangers {
 		return identity.Identity{}, identity.ErrNotFound
