@@ -92,12 +92,24 @@ func (p *player) result(name, rest string) any {
 	case "value":
 		return strings.Replace(rest, "authorities", authorities(p.t), 1)
 	case "right", "wrong":
-		return name == "right"
+		return p.proven(map[string]string{"right": "match", "wrong": "mismatch"}[name])
+	case "proven":
+		return p.proven(rest)
 	case "measured":
 		return struct{}{}
 	}
 	p.t.Fatalf("no command %q", name)
 	return nil
+}
+
+// proven returns the result of a check of demo's code or answers, whatever they are.
+func (p *player) proven(verdict string) node.Proven {
+	result := node.Proven{Verdict: p.verdict(verdict)}
+	if result.Verdict != identity.Unknown {
+		result.Identity = identity.Identity{Realm: "/alpha", Name: "demo"}
+		result.UniversalID = p.universal(result.Identity)
+	}
+	return result
 }
 
 func (p *player) judged(rest string) node.Proven {
@@ -110,6 +122,7 @@ func (p *player) judged(rest string) node.Proven {
 		p.t.Fatal(err)
 	}
 	if change != nil {
+		p.said = fmt.Sprintf("stores %v\n", change.(identity.Matched).Attributes)
 		p.who = identity.Apply(p.who, change)
 	}
 	verdict := identity.Mismatch
