@@ -50,6 +50,13 @@ func requests() []struct {
 			"010110" + "ac02" + "03" + "0301" + "00" + strings.Repeat("00", 32) + "80000000000000008000000000000000" + "00000000" + "00" + "000000" + "00" + "00",
 		},
 		{
+			"create and release a permit", write(record.Create{Release: &record.UpdateIdentity{
+				Realm: "/", Name: "u", Change: identity.Settle{Journey: identity.Mark{9}, Run: 258, Verdict: identity.Right, Place: "p"},
+			}}),
+			"010112" + "012f" + "0175" + "0170" + "09000000000000000000000000000000" + "0000000000000102" +
+				"0301" + "00" + strings.Repeat("00", 32) + "80000000000000008000000000000000" + "00000000" + "00" + "000000" + "00" + "00",
+		},
+		{
 			"delete", write(record.DeleteSessions{Reason: session.Logout, IDs: []session.ID{id}}),
 			"010102040180000000000000000109000000000000000000000000000000",
 		},
