@@ -90,7 +90,7 @@ func allowed(t *testing.T, r *apitest.Rig, caller identity.Identity, what string
 			}
 		}
 		clear(r.Store.All)
-		token, _ := r.Login(caller.Realm, caller.Name)
+		token, _ := r.Login(caller.Realm, caller.Name, apitest.WithSecondFactor)
 		_, theirs := r.Login(all[letter].Realm, all[letter].Name)
 		method, path, _ := strings.Cut(what, " ")
 		path, body, _ := strings.Cut(path, " ")

@@ -1,7 +1,6 @@
 package page_test
 
 import (
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -34,9 +33,7 @@ func owner(t *testing.T, edit ...func(*apitest.Config)) (*gallery, session.Token
 	}, false); err != nil {
 		t.Fatal(err)
 	}
-	token, _ := g.rig.Login("/alpha", "bjensen", func(s *session.Session) {
-		s.Properties[session.PropertyMethods] = fmt.Sprintf("passkey=%d", g.rig.Now.Unix())
-	})
+	token, _ := g.rig.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	return g, token
 }
 
@@ -158,10 +155,10 @@ func TestAccountForms(t *testing.T) {
 // Whoever has a session that is long open signs in again before what matters, and comes back.
 func TestAccountAsksAgain(t *testing.T) {
 	g, _ := owner(t)
-	token, _ := g.rig.Login("/alpha", "bjensen", func(s *session.Session) { s.Created = s.Created.Add(-time.Hour) })
+	token, _ := g.rig.Login("/alpha", "bjensen", func(s *session.Session) { s.Created = s.Created.Add(-time.Hour) }, apitest.WithSecondFactor)
 	const path = account + "/device?id=w1&kind=webauthn"
 	for _, answer := range []*httptest.ResponseRecorder{g.get(path, as(token)), g.do(http.MethodPost, path, "remove=1", as(token))} {
-		if at := answer.Header().Get("Location"); at != "/am/XUI/?ForceAuth=true&goto="+url.QueryEscape(path)+"&realm=%2Falpha" {
+		if at := answer.Header().Get("Location"); at != "/am/XUI/?ForceAuth=true&goto="+url.QueryEscape(path)+"&realm=%2Falpha&requireMfa=enrolled" {
 			t.Errorf("%d %q", answer.Code, at)
 		}
 	}

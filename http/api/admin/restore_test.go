@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
@@ -168,8 +169,16 @@ const restoredCounts = `"realms":{"back":1,"changed":1,"gone":1},"users":{"back"
 func (s *scene) back(t *testing.T, beta map[string]identity.Identity) {
 	t.Helper()
 	for _, was := range s.backup.Users {
-		if is := s.Users.All["/alpha"][identity.Key(was.Name)]; was.Realm == "/alpha" && (is.Hash != was.Hash || !reflect.DeepEqual(is.Attributes, was.Attributes) || is.Status != was.Status) {
+		if was.Realm != "/alpha" {
+			continue
+		}
+		is := s.Users.All["/alpha"][identity.Key(was.Name)]
+		if is.Hash != was.Hash || !reflect.DeepEqual(is.Profile(), was.Attributes) || is.Status != was.Status {
 			t.Fatalf("%s is %+v", was.Name, is)
+		}
+		changed := strings.HasSuffix(was.Name, "08") || strings.HasSuffix(was.Name, "09") // the password, the email address
+		if revoked := is.Revocation().RevokesToken(time.Time{}); revoked != changed {
+			t.Fatalf("%s has the revocation marker %+v", was.Name, is.Revocation())
 		}
 	}
 	if len(s.Users.All["/alpha"]) != 1100 || len(s.Users.All["/alpha/new"]) > 0 || !reflect.DeepEqual(s.Users.All["/beta"], beta) {

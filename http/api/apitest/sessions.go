@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/realm"
@@ -253,4 +254,14 @@ func (m *Sessions) ByHandle(_ context.Context, handle session.Handle) (session.S
 		return s, session.ErrNotFound
 	}
 	return s, nil
+}
+
+// WithSecondFactor makes a session that of a login with a password and a security key.
+func WithSecondFactor(s *session.Session) {
+	s.Properties[session.PropertyMethods] = account.Methods{}.With(account.Password, s.Created).With(account.SecurityKey, s.Created).String()
+}
+
+// WithPassword makes a session that of a login with only a password.
+func WithPassword(s *session.Session) {
+	s.Properties[session.PropertyMethods] = account.Methods{}.With(account.Password, s.Created).String()
 }

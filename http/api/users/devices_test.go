@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/factor"
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
@@ -53,7 +55,7 @@ func TestDevices(t *testing.T) {
 		laptop = `{"_id":"p1","_rev":"#","alias":"Laptop","identifier":"p1","lastSelectedDate":3000,"metadata":{"platform":"Linux"}}`
 	)
 	r := withDevices(t)
-	token, _ := r.Login("/alpha", "bjensen")
+	token, _ := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	for _, s := range []struct {
 		name, method, path, body string
 		status                   int
@@ -100,16 +102,22 @@ func TestDevices(t *testing.T) {
 	}
 }
 
-// New recovery codes are told once, and good afterwards; the old ones are not.
+// New recovery codes are shown once. They replace those of all devices.
 func TestRecoveryCodes(t *testing.T) {
 	r := withDevices(t)
-	token, _ := r.Login("/alpha", "bjensen")
+	token, _ := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	w := r.Ask(apitest.Asked{Path: devicesPath + "2fa/webauthn/w1?_action=recoveryCodes", Cookie: token})
 	var answer wire.RecoveryCodes
 	if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil || w.Code != 200 || len(answer.Codes) != 10 {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
-	device := factor.Of(r.Users.All["/alpha"]["bjensen"], factor.WebAuthn)[0]
+	stored := r.Users.All["/alpha"]["bjensen"]
+	for _, other := range slices.Concat(factor.Of(stored, factor.WebAuthn), factor.Of(stored, factor.OATH)) {
+		if used, _ := other.UseRecoveryCode(answer.Codes[0], "a"); !used || len(other.RecoveryCodes) != 10 {
+			t.Errorf("device %s does not have exactly the new codes: %q", other.UUID, other.RecoveryCodes)
+		}
+	}
+	device := factor.Of(stored, factor.WebAuthn)[0]
 	if used, _ := device.UseRecoveryCode(answer.Codes[3], "a"); !used || device.Key == nil || device.SignCount != 3 {
 		t.Errorf("%+v does not take a code", device)
 	}
@@ -133,7 +141,7 @@ type beaten struct {
 	first []identity.Change
 }
 
-func (b *beaten) UpdateIdentity(ctx context.Context, in realm.Name, name string, c identity.Change) (identity.Identity, error) {
+func (b *beaten) Update(ctx context.Context, in realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	if len(b.first) > 0 {
 		faster := b.first[0]
 		b.first = b.first[1:]
@@ -149,14 +157,14 @@ func TestDevicesAtOnce(t *testing.T) {
 	var store beaten
 	r := withDevices(t, func(c *apitest.Config) {
 		store.Users, _ = c.Users.Store.(*apitest.Users)
-		c.Users.Store = &store
+		c.Users.Editor.(*account.Editor).Users = &store
 	})
 	added, err := factor.Device{UUID: "w3"}.Put(r.Users.All["/alpha"]["bjensen"], factor.WebAuthn, r.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
 	store.first = []identity.Change{added, identity.SetAttributes{Attributes: map[string][]string{"sn": {"J"}}}}
-	token, _ := r.Login("/alpha", "bjensen")
+	token, _ := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	if w := r.Ask(apitest.Asked{Method: "DELETE", Path: devicesPath + "2fa/webauthn/w1", Cookie: token}); w.Code != 200 {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
@@ -169,13 +177,20 @@ func TestDevicesAtOnce(t *testing.T) {
 const staleLogin = `{"code":403,"reason":"Forbidden","message":"This needs a login of the last 15 minutes: log in again, with ForceAuth=true",` +
 	`"detail":{"freshLogin":true}}`
 
-// What matters needs a login of the last minutes, of the user alone.
+const weakLogin = `{"code":403,"reason":"Forbidden","message":"This needs a login of the last 15 minutes with a second factor: ` +
+	`log in again, with ForceAuth=true&requireMfa=enrolled","detail":{"freshLogin":true,"secondFactor":true}}`
+
+// Users need a recent login with their second factor to change their own authenticators.
 func TestFreshLogin(t *testing.T) {
 	r := withDevices(t)
-	token, own := r.Login("/alpha", "bjensen")
-	remembered, _ := r.Login("/alpha", "bjensen", func(s *session.Session) {
+	token, own := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
+	byCookie := func(s *session.Session) {
 		s.Properties[session.PropertyProved] = r.Now.Add(-time.Hour).Format(time.RFC3339)
-	})
+		s.Properties[session.PropertyMethods] = "password=1 rememberMe=1 securityKey=1"
+	}
+	remembered, _ := r.Login("/alpha", "bjensen", byCookie)
+	byPassword, _ := r.Login("/alpha", "bjensen", apitest.WithPassword)
+	unrecorded, _ := r.Login("/alpha", "bjensen")
 	matters := []apitest.Asked{
 		{Path: devicesPath + "2fa/webauthn/w1?_action=recoveryCodes"},
 		{Path: devicesPath + "2fa/oath?_action=skip", Body: `{"value":true}`},
@@ -191,9 +206,11 @@ func TestFreshLogin(t *testing.T) {
 			}
 		}
 	}
-	ask("remembered", remembered, http.StatusForbidden, staleLogin)
+	ask("remembered", remembered, http.StatusForbidden, weakLogin)
+	ask("with only the password", byPassword, http.StatusForbidden, weakLogin)
+	ask("in a session of release 0.3.0", unrecorded, http.StatusForbidden, weakLogin)
 	r.Now = own.Created.Add(15 * time.Minute)
-	ask("a quarter of an hour later", token, http.StatusForbidden, staleLogin)
+	ask("a quarter of an hour later", token, http.StatusForbidden, weakLogin)
 	r.Want("a new name", apitest.Asked{Method: "PUT", Path: devicesPath + "2fa/webauthn/w1", Body: `{"deviceName":"Phone"}`, Cookie: token}, 200,
 		`{"_id":"w1","_rev":"#","createdDate":1000,"credentialId":"AQ","deviceName":"Phone","lastAccessDate":0,"recoveryCodesLeft":1,"uuid":"w1"}`)
 	r.Now = own.Created.Add(15*time.Minute - time.Second)
@@ -203,9 +220,18 @@ func TestFreshLogin(t *testing.T) {
 		settings.Account.Fresh = 0
 		c.API.Realms = apitest.Realms{"/": &settings, "/alpha": &settings}
 	})
-	token, own = r.Login("/alpha", "bjensen")
+	token, own = r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	r.Now = own.Created.Add(20 * time.Minute)
 	ask("where no fresh login is asked for", token, http.StatusOK, "")
+	r = withDevices(t)
+	r.Realms["/alpha"].Account.StrongestLogin = false
+	remembered, _ = r.Login("/alpha", "bjensen", byCookie)
+	ask("remembered, where any login is strong enough", remembered, http.StatusForbidden, staleLogin)
+	token, own = r.Login("/alpha", "bjensen", apitest.WithPassword)
+	r.Now = own.Created.Add(15 * time.Minute)
+	ask("too late, where any login is strong enough", token, http.StatusForbidden, staleLogin)
+	r.Now = own.Created
+	ask("where any login is strong enough", token, http.StatusOK, "")
 	r = withDevices(t)
 	admin, own := r.Login("/", "amadmin", apitest.AsAdmin)
 	r.Now = own.Created.Add(20 * time.Minute)
