@@ -1,0 +1,181 @@
+package account_test
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"sojourn/actors/account"
+	"sojourn/actors/identity"
+	"sojourn/actors/realm"
+	"sojourn/cts/session"
+)
+
+var errInjected = errors.New("injected failure")
+
+// world holds one account, and records the editor's calls in their order.
+type world struct {
+	who    identity.Identity
+	calls  []string
+	events []account.Event
+	// before runs ahead of each call. Its error is the call's.
+	before func(call string) error
+	// directoryPassword is the password of an LDAP user.
+	directoryPassword identity.Secret
+}
+
+func embeddedWorld() *world {
+	return &world{who: identity.Identity{Name: "demo", Hash: "hash of old", Attributes: attributes("mail", "old@example.com")}}
+}
+
+func directoryWorld() *world {
+	return &world{who: identity.Identity{Name: "demo", InDirectory: true, Attributes: attributes("mail", "old@example.com")}, directoryPassword: "old"}
+}
+
+func (w *world) editor() *account.Editor {
+	return &account.Editor{
+		Users: w, Directory: w, Sessions: w, Now: noon,
+		Hash: func(_ context.Context, _ identity.Identity, password identity.Secret) (identity.SetPassword, error) {
+			return identity.SetPassword{Hash: "hash of " + identity.Hash(password)}, w.call("hash")
+		},
+		Changed: func(_ context.Context, e account.Event) { w.events = append(w.events, e) },
+	}
+}
+
+func (w *world) apply(t *testing.T, edit account.Edit, by account.Actor) error {
+	t.Helper()
+	_, err := w.editor().Apply(t.Context(), realm.Root, "demo", edit, by)
+	return err
+}
+
+func (w *world) wantCalls(t *testing.T, want string) {
+	t.Helper()
+	if got := strings.Join(w.calls, ", "); got != want {
+		t.Errorf("calls are %q, want %q", got, want)
+	}
+}
+
+// once runs f ahead of the first call that begins with prefix.
+func (w *world) once(prefix string, f func() error) {
+	w.before = func(call string) error {
+		if !strings.HasPrefix(call, prefix) {
+			return nil
+		}
+		w.before = nil
+		return f()
+	}
+}
+
+func (w *world) call(name string) error {
+	w.calls = append(w.calls, name)
+	if w.before != nil {
+		return w.before(name)
+	}
+	return nil
+}
+
+func (w *world) Lookup(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
+	if name != w.who.Name {
+		return identity.Identity{}, identity.ErrNotFound
+	}
+	if w.before != nil {
+		if err := w.before("lookup"); err != nil {
+			return identity.Identity{}, err
+		}
+	}
+	return w.who, nil
+}
+
+func (w *world) Authenticate(_ context.Context, _ realm.Name, _ string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
+	err := w.call("verify")
+	if w.who.Hash != "hash of "+identity.Hash(password) {
+		return identity.Mismatch, w.who, err
+	}
+	return identity.Match, w.who, err
+}
+
+func (w *world) Update(_ context.Context, _ realm.Name, _ string, c identity.Change) (identity.Identity, error) {
+	matched, conditional := c.(identity.Matched)
+	parts := []identity.Change{c}
+	if conditional {
+		parts = matched.Each()
+	}
+	if err := w.call("write " + describeChanges(parts)); err != nil {
+		return identity.Identity{}, err
+	}
+	if conditional && !matched.Holds(w.who) {
+		return identity.Identity{}, realm.ErrConflict
+	}
+	w.who = identity.Apply(w.who, c)
+	return w.who, nil
+}
+
+// describeChanges names what one write changes, such as "hash+marker+status".
+func describeChanges(parts []identity.Change) string {
+	var names []string
+	for _, part := range parts {
+		switch part := part.(type) {
+		case identity.SetPassword:
+			names = append(names, "hash")
+		case identity.SetStatus:
+			names = append(names, "status")
+		case identity.SetAttributes:
+			names = append(names, slices.Sorted(maps.Keys(part.Attributes))...)
+		}
+	}
+	return strings.ReplaceAll(strings.Join(names, "+"), identity.AttributeRevocation, "marker")
+}
+
+func (w *world) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
+	if old != w.directoryPassword {
+		return identity.Mismatch, identity.Identity{}, w.call("failed bind")
+	}
+	who, err := w.ResetPassword(ctx, r, name, next)
+	return identity.Match, who, err
+}
+
+func (w *world) ResetPassword(_ context.Context, _ realm.Name, _ string, next identity.Secret) (identity.Identity, error) {
+	if err := w.call("write password"); err != nil {
+		return identity.Identity{}, err
+	}
+	w.directoryPassword = next
+	return w.who, nil
+}
+
+func (w *world) EndStored(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
+	return w.call("end stored" + exception(except))
+}
+
+func (w *world) EndAllOf(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
+	return w.call("end all" + exception(except))
+}
+
+func (w *world) Close(context.Context, session.Cause, realm.Name, string) error {
+	return w.call("close")
+}
+
+func exception(except session.ID) string {
+	if except == (session.ID{}) {
+		return ""
+	}
+	return " but one"
+}
+
+func noon() time.Time { return time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC) }
+
+// attributes takes names and values in pairs. A name may be repeated.
+func attributes(pairs ...string) map[string][]string {
+	all := map[string][]string{}
+	for pair := range slices.Chunk(pairs, 2) {
+		all[pair[0]] = append(all[pair[0]], pair[1])
+	}
+	return all
+}
+
+func setAttributes(pairs ...string) identity.Matched {
+	return identity.Matched{Attributes: attributes(pairs...)}
+}

@@ -1,0 +1,228 @@
+package account_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"sojourn/actors/account"
+	"sojourn/actors/identity"
+	"sojourn/actors/realm"
+	"sojourn/cts/session"
+)
+
+func changePassword(old identity.Secret) account.Edit {
+	return account.Edit{Password: "new", Current: &account.CurrentPassword{Password: old}}
+}
+
+// revokedBy returns what an account's marker revokes.
+func revokedBy(who identity.Identity) string {
+	switch marker := who.Revocation(); {
+	case marker.RevokesToken(time.Time{}):
+		return "tokens"
+	case marker.RevokesLogin(identity.Mark{}, time.Time{}):
+		return "logins"
+	}
+	return "nothing"
+}
+
+// In the embedded store, an edit and its revocation marker are one write.
+func TestEditorRevokes(t *testing.T) {
+	own, inactive := account.Actor{Session: session.ID{1}}, identity.Matched{Status: identity.Inactive}
+	for name, tc := range map[string]struct {
+		edit           account.Edit
+		by             account.Actor
+		calls, revokes string
+	}{
+		"a profile attribute": {account.Edit{Change: setAttributes("sn", "D")}, own, "write sn", "nothing"},
+		"an authenticator":    {account.Edit{Change: setAttributes("oathDeviceProfiles", app)}, own, "write oathDeviceProfiles", "nothing"},
+		"the email address":   {account.Edit{Change: setAttributes("mail", "new@example.com")}, own, "write mail+marker", "tokens"},
+		"the same address":    {account.Edit{Change: setAttributes("mail", "old@example.com")}, own, "write mail", "nothing"},
+		"a password reset":    {account.Edit{Password: "new"}, account.Actor{}, "hash, end stored, write hash+marker+status, end all", "tokens"},
+		"a password change":   {changePassword("old"), own, "verify, hash, end stored but one, write hash+marker+status, end all but one", "tokens"},
+		"keeping sessions":    {account.Edit{Password: "new"}, account.Actor{KeepSessions: true}, "hash, write hash+marker+status", "logins"},
+		"an imported hash":    {account.Edit{Change: identity.Matched{Hash: "other"}}, account.Actor{Bulk: true}, "write hash+marker", "tokens"},
+		"disabling":           {account.Edit{Change: inactive}, own, "write marker+status, close", "tokens"},
+		"a lockout":           {account.Edit{Change: inactive, Lock: true}, own, "write status", "nothing"},
+		"ending all sessions": {account.Edit{Revoke: true}, own, "write marker, end all but one", "tokens"},
+		"a forged marker":     {account.Edit{Change: setAttributes("sn", "D", identity.AttributeRevocation, "1 1 "+identity.Mark{}.String())}, own, "write sn", "nothing"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := embeddedWorld()
+			if err := w.apply(t, tc.edit, tc.by); err != nil {
+				t.Fatal(err)
+			}
+			w.wantCalls(t, tc.calls)
+			if got := revokedBy(w.who); got != tc.revokes || len(w.events) != 1 {
+				t.Errorf("revokes %s with %d events, want %s with one", got, len(w.events), tc.revokes)
+			}
+		})
+	}
+}
+
+func TestEditorSparesTheLoginThatEdits(t *testing.T) {
+	w, login := embeddedWorld(), identity.Mark{1}
+	if err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Login: login}); err != nil {
+		t.Fatal(err)
+	}
+	if marker := w.who.Revocation(); marker.RevokesLogin(login, time.Time{}) || !marker.RevokesLogin(identity.Mark{2}, time.Time{}) {
+		t.Errorf("marker %+v", marker)
+	}
+	if e := w.events[0]; e.Before.Hash != "hash of old" || e.After.Hash != "hash of new" || !e.Changes.Password || e.Actor.Login != login {
+		t.Errorf("event %+v", e)
+	}
+}
+
+func TestPasswordResetClearsOnlyALockout(t *testing.T) {
+	for name, tc := range map[string]struct {
+		duration time.Duration
+		disabled bool
+	}{"temporary lock": {duration: time.Hour}, "permanent lock": {}, "disabled": {disabled: true}} {
+		w, policy := embeddedWorld(), realm.Lockout{Enabled: true, Failures: 1, Duration: tc.duration}
+		if w.who = identity.Apply(w.who, identity.CountFailure{At: noon(), Policy: policy}); !w.who.Locked(noon()) {
+			t.Fatalf("%s: not locked", name)
+		}
+		if tc.disabled {
+			w.who = identity.Apply(w.who, identity.SetStatus{Status: identity.Inactive})
+		}
+		if err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Lockout: policy}); err != nil || w.who.Locked(noon()) != tc.disabled {
+			t.Errorf("%s: %+v, %v", name, w.who, err)
+		}
+	}
+}
+
+func TestRefusedEditChangesNothing(t *testing.T) {
+	for _, newWorld := range []func() *world{embeddedWorld, directoryWorld} {
+		w := newWorld()
+		refuse := account.Actor{Authorize: func(_ identity.Identity, c account.Changes) error {
+			if !c.Password || !c.Email {
+				t.Errorf("Authorize saw %+v", c)
+			}
+			return errInjected
+		}}
+		if err := w.apply(t, account.Edit{Password: "new", Change: setAttributes("mail", "new@example.com")}, refuse); !errors.Is(err, errInjected) {
+			t.Errorf("refused by Authorize: %v", err)
+		}
+		w.wantCalls(t, "")
+		if _, wrong := errors.AsType[*account.PasswordError](w.apply(t, changePassword("wrong"), account.Actor{})); !wrong {
+			t.Error("a wrong current password is accepted")
+		}
+		if len(w.calls) != 1 || len(w.events) != 0 || revokedBy(w.who) != "nothing" {
+			t.Errorf("after a wrong password: calls %q, %d events, revokes %s", w.calls, len(w.events), revokedBy(w.who))
+		}
+	}
+}
+
+func TestEditorConflicts(t *testing.T) {
+	concurrently := func(w *world, c identity.Change) {
+		w.once("write", func() error { w.who = identity.Apply(w.who, c); return nil })
+	}
+	keep := account.Actor{KeepSessions: true}
+	t.Run("both edits are stored, and the password is hashed once", func(t *testing.T) {
+		w := embeddedWorld()
+		concurrently(w, setAttributes("sn", "D"))
+		if err := w.apply(t, changePassword("old"), keep); err != nil || w.who.Hash != "hash of new" || len(w.who.Attributes["sn"]) != 1 || len(w.events) != 1 {
+			t.Errorf("%+v, %d events, %v", w.who, len(w.events), err)
+		}
+		w.wantCalls(t, "verify, hash, write hash+marker+status, write hash+marker+status")
+	})
+	t.Run("another password change wins", func(t *testing.T) {
+		w := embeddedWorld()
+		concurrently(w, identity.SetPassword{Hash: "other"})
+		if _, wrong := errors.AsType[*account.PasswordError](w.apply(t, changePassword("old"), keep)); !wrong || w.who.Hash != "other" {
+			t.Errorf("stored is %+v", w.who)
+		}
+	})
+	t.Run("the new state is authorized again", func(t *testing.T) {
+		w := embeddedWorld()
+		concurrently(w, setAttributes("oathDeviceProfiles", app))
+		err := w.apply(t, account.Edit{Change: setAttributes("webauthnDeviceProfiles", passkey)}, account.Actor{Authorize: func(before identity.Identity, _ account.Changes) error {
+			if account.HasSecondFactor(before) {
+				return errInjected
+			}
+			return nil
+		}})
+		if !errors.Is(err, errInjected) || len(w.who.Attributes["webauthnDeviceProfiles"]) != 0 {
+			t.Errorf("%+v, %v", w.who, err)
+		}
+	})
+	t.Run("a conditional edit is not retried", func(t *testing.T) {
+		w, change := embeddedWorld(), setAttributes("sn", "E")
+		change.Seen, change.At = w.who.Shown(noon()), noon()
+		concurrently(w, setAttributes("sn", "D"))
+		for range 2 { // the second finds the conflict before it writes
+			if err := w.apply(t, account.Edit{Change: change}, keep); !errors.Is(err, realm.ErrConflict) {
+				t.Error(err)
+			}
+		}
+		w.wantCalls(t, "write sn")
+	})
+	t.Run("retries end", func(t *testing.T) {
+		w := embeddedWorld()
+		w.before = func(call string) error {
+			if strings.HasPrefix(call, "write") {
+				return realm.ErrConflict
+			}
+			return nil
+		}
+		if err := w.apply(t, account.Edit{Revoke: true}, keep); !errors.Is(err, realm.ErrConflict) || len(w.calls) < 2 {
+			t.Errorf("%v after %d writes", err, len(w.calls))
+		}
+	})
+}
+
+// The marker of an LDAP user moves before the directory is written, and again afterwards.
+func TestEditorOrdersDirectoryWrites(t *testing.T) {
+	email := setAttributes("mail", "new@example.com")
+	for name, tc := range map[string]struct {
+		edit           account.Edit
+		calls, revokes string
+	}{
+		"a profile attribute": {account.Edit{Change: setAttributes("sn", "D")}, "write sn", "nothing"},
+		"the email address":   {account.Edit{Change: email}, "write marker, write mail, write marker", "tokens"},
+		"a password reset":    {account.Edit{Password: "new", Change: email}, "write marker, write password, write mail, write marker, end all", "tokens"},
+		"a password change":   {changePassword("old"), "write password, write marker, end all", "tokens"},
+		"ending all sessions": {account.Edit{Revoke: true}, "write marker, end all", "tokens"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := directoryWorld()
+			if err := w.apply(t, tc.edit, account.Actor{}); err != nil {
+				t.Fatal(err)
+			}
+			w.wantCalls(t, tc.calls)
+			if got := revokedBy(w.who); got != tc.revokes || len(w.events) != 1 || w.events[0].Changes.Password != (tc.edit.Password != "") {
+				t.Errorf("revokes %s, want %s; events %+v", got, tc.revokes, w.events)
+			}
+		})
+	}
+}
+
+func TestDirectoryFailsBeforeThePasswordIsStored(t *testing.T) {
+	for failing, want := range map[string]struct{ calls, revokes string }{
+		"write marker":   {"write marker", "nothing"},
+		"write password": {"write marker, write password", "logins"},
+	} {
+		w := directoryWorld()
+		w.once(failing, func() error { return errInjected })
+		err := w.apply(t, account.Edit{Password: "new"}, account.Actor{})
+		if !errors.Is(err, errInjected) || w.directoryPassword != "old" || revokedBy(w.who) != want.revokes || len(w.events) != 0 {
+			t.Errorf("%s: %v; revokes %s with %d events", failing, err, revokedBy(w.who), len(w.events))
+		}
+		w.wantCalls(t, want.calls)
+	}
+}
+
+func TestRevokeAllEndsSessionsInAnyCase(t *testing.T) {
+	w := embeddedWorld()
+	if err := w.editor().RevokeAll(t.Context(), realm.Root, "no profile", account.Actor{}); err != nil {
+		t.Error(err)
+	}
+	w.wantCalls(t, "end all")
+	w = embeddedWorld()
+	w.once("write", func() error { return errInjected })
+	if err := w.editor().RevokeAll(t.Context(), realm.Root, "demo", account.Actor{}); !errors.Is(err, errInjected) {
+		t.Errorf("a marker that was not stored: %v", err)
+	}
+	w.wantCalls(t, "write marker, end all")
+}
