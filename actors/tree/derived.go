@@ -16,9 +16,15 @@ func DerivedID(journey string, names ...string) NodeID {
 	return NodeID(uuid.NewSHA1(uuid.NameSpaceURL, append([]byte("sojourn:journey:"), text...)).String())
 }
 
+// earlyLoginEntry is the entry node of the built-in Login of release 0.2.0, which was written in JSON.
+const earlyLoginEntry NodeID = "5050501e-0000-4000-8000-000000000003"
+
 // BuiltIn reports whether the tree is one of Sojourn's built-in journeys, of any release and edited or
 // not: it has a built-in name and was written in YAML. Journeys that AM exports have random IDs.
 func (t *Tree) BuiltIn() bool {
+	if t.Name == "Login" && t.Entry == earlyLoginEntry {
+		return true
+	}
 	switch t.Name {
 	case "AddAuthenticatorApp", "AddPasskey", "AddPhone", "AddProvider", "AuthenticatorApp", "ForgottenUsername", "Login", "MailCode",
 		"Passkey", "Provider", "ProviderRegistration", "Push", "Registration", "RememberMe", "ResetPassword", "StepUp", "UpdateMail", "UpdatePassword":

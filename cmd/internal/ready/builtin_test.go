@@ -17,7 +17,7 @@ func TestServerRecognizesBuiltInJourneys(t *testing.T) {
 	}
 	accountJourneys := []string{"AddAuthenticatorApp", "AddPasskey", "AddPhone", "AddProvider", "UpdateMail", "UpdatePassword"}
 	for release, export := range map[string]tree.Export{
-		"this release": current, "0.3.0": readytest.LoadJourneys(t, "0.3.0"),
+		"this release": current, "0.3.0": readytest.LoadJourneys(t, "0.3.0"), "0.2.0": readytest.LoadJourneys(t, "0.2.0"),
 	} {
 		if len(export.Journeys) == 0 {
 			t.Errorf("%s has no journeys", release)
