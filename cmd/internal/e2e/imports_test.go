@@ -41,7 +41,7 @@ func layers() rules {
 
 // pureCore is what a journey is computed with.
 func pureCore() []string {
-	return []string{"actors/callback", "actors/mail", "actors/transaction", "actors/tree", "actors/node", "actors/identity", "actors/password", "actors/journey", "actors/realm", "actors/settings"}
+	return []string{"actors/account", "actors/callback", "actors/mail", "actors/transaction", "actors/tree", "actors/node", "actors/identity", "actors/password", "actors/journey", "actors/realm", "actors/settings"}
 }
 
 // impure are the standard library's doors to the outside. log/slog is not among

@@ -3,7 +3,7 @@ package e2e
 func ctsRules() rules {
 	return rules{
 		imports: map[string][]string{
-			"cts/session":    {"actors/realm"},
+			"cts/session":    {"actors/identity", "actors/realm"},
 			"cts/token":      {},
 			"cts/clientside": {"cts/session", "actors/realm"},
 			"cts/sessions":   {"cts/session", "cts/token", "cts/clientside", "actors/realm"},

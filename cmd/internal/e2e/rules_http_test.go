@@ -4,7 +4,7 @@ func httpRules() rules {
 	return rules{
 		imports: map[string][]string{
 			"http/wire":          {"internal/amjson", "actors/callback", "actors/realm"},
-			"http/api":           {"internal/amjson", "internal/filter", "internal/telemetry", "actors/mail", "actors/password", "http/wire", "cts/session", "cts/clientside", "actors/callback", "actors/identity", "actors/journey", "actors/realm"},
+			"http/api":           {"internal/amjson", "internal/filter", "internal/telemetry", "actors/mail", "actors/password", "http/wire", "cts/session", "cts/clientside", "actors/account", "actors/callback", "actors/identity", "actors/journey", "actors/realm"},
 			"http/api/*":         append(pureCore(), "internal/amjson", "internal/filter", "actors/factor", "actors/script", "http/api", "http/wire", "http/logbook", "cts/grant", "cts/session", "cts/clientside", "cts/sessions"),
 			"http/api/apitest":   append(pureCore(), "internal/amjson", "internal/filter", "actors/factor", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/server", "http/wire", "http/logbook", "cts/grant", "cts/session", "cts/sessions"),
 			"http/client":        {"internal/amjson", "http/wire", "http/logbook"},
