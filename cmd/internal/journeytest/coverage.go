@@ -103,6 +103,10 @@ func short(o tree.Outcome) string {
 
 // title is what people call a node.
 func title(set *tree.Set, name string, id tree.NodeID) string {
-	v := set.Trees[name].Nodes[id]
+	t := set.Trees[name]
+	if t == nil { // one of the server's step-up trees, whose node IDs are their names
+		return string(id)
+	}
+	v := t.Nodes[id]
 	return cmp.Or(strings.TrimSpace(v.DisplayName), v.Type, string(id))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -84,4 +85,22 @@ func BenchmarkCases(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "cases/s")
+}
+
+// A case continues through a step-up of the server, whose nodes are in no journey file.
+func TestStepUp(t *testing.T) {
+	s, f := suiteOf(t, `journeys: login.json
+journey: Login
+users: {bjensen: {password: Secret1!, devices: [app]}}
+variables: {esv.api: https://a}
+cases:
+- name: n
+  parameters: {requireMfa: enrolled}
+  steps: [[bjensen, Secret1!], [{use: app}]]
+  calls: [POST https://a/check: {body: {risk: low}}]
+`)
+	r, err := s.Run(t.Context(), &f.Cases[0])
+	if err != nil || len(r.Faults) > 0 || !slices.Contains(r.Way, "TOTP code: successOutcome") {
+		t.Errorf("%q by %q, %v", r.Faults, r.Way, err)
+	}
 }
