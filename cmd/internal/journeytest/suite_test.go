@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"sojourn/actors/tree"
+	"sojourn/cmd/internal/ready"
 )
 
 // suite reads a file of cases of testdata with its journeys.
@@ -102,5 +103,38 @@ cases:
 	r, err := s.Run(t.Context(), &f.Cases[0])
 	if err != nil || len(r.Faults) > 0 || !slices.Contains(r.Way, "TOTP code: successOutcome") {
 		t.Errorf("%q by %q, %v", r.Faults, r.Way, err)
+	}
+}
+
+// A user who is signed in can change the password without entering the old one, as after a recent
+// login. A user who has a second factor is asked for it.
+func TestSignedInIsARecentLogin(t *testing.T) {
+	export, err := ready.Decode([]byte(`journeys:
+  Change:
+    nodes:
+      New: {type: ValidatedPasswordNode, then: Store}
+      Store: {type: PatchObjectNode, then: {PATCHED: success, FAILURE: failure}}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := Read([]byte(`journeys: change.yaml
+journey: Change
+users: {bjensen: Secret1!, carol: {password: Secret1!, devices: [app]}}
+cases:
+- {name: password, signedIn: bjensen, steps: [[a new and long one]], stored: {bjensen: {password: a new and long one}}}
+- {name: app, signedIn: carol, steps: [[a new and long one], [{use: app}]], stored: {carol: {password: a new and long one}}}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := New(f, export)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range f.Cases {
+		if r, err := s.Run(t.Context(), &f.Cases[i]); err != nil || len(r.Faults) > 0 {
+			t.Errorf("%s: %q by %q, %v", r.Name, r.Faults, r.Way, err)
+		}
 	}
 }
