@@ -39,7 +39,7 @@ cases:
 
   - name: wrong passwords as well
     steps: [[unsupported], [a, a], [a, a], [a, a], [a, a]]
-    end: failure
+    end: {failure: That did not match too many times. Please start again.}
 
   - name: a new passkey
     journey: AddPasskey

@@ -40,7 +40,16 @@ journeys:
       Try again:
         type: RetryLimitDecisionNode
         incrementUserAttributeOnFailure: false
-        then: {Retry: Name and password, Reject: failure}
+        then: {Retry: Name and password, Reject: Too often}
+      Too often:
+        type: SetFailureDetailsNode
+        failureMessage:
+          en: That did not match too many times. Please start again.
+          de: Das stimmte zu oft nicht überein. Bitte beginnen Sie neu.
+          fr: Cela n’a pas correspondu trop de fois. Veuillez recommencer.
+          es: No ha coincidido demasiadas veces. Empiece de nuevo.
+          ar: لم تتطابق البيانات مرات كثيرة. ابدأ من جديد من فضلك.
+        then: failure
       App:
         type: InnerTreeEvaluatorNode
         tree: AppCode
