@@ -120,6 +120,7 @@ func untried() map[string][]string {
 		"RememberMe, Is it remembered": {"true"},
 		"Passkey, Use a passkey":       {"noDevice"},
 		"NewApp, Scan":                 {"failureOutcome"},
+		"Passkey, Check":               {"EXPIRED"},
 		"Login, Check":                 {"EXPIRED"},
 		"NameAndPassword, Check":       {"LOCKED", "CANCELLED", "EXPIRED"},
 		"ConfirmIdentity, Check":       {"LOCKED", "CANCELLED", "EXPIRED"},

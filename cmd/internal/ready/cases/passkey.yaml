@@ -7,7 +7,9 @@ journeys:
 journey: Passkey
 users:
   bjensen: {password: Secret1!, devices: [passkey]}
-  demo: Secret1!
+  demo: {password: Secret1!, mail: demo@example.com}
+  gone: {password: Secret1!, status: inactive}
+  newhere: {password: Given1!, pwdReset: "TRUE"}
   carol: {password: Secret1!, devices: [app]}
 
 cases:
@@ -18,7 +20,16 @@ cases:
     steps: [[unsupported], [demo, Secret1!]]
 
   - name: nor does a passkey count that is none
-    steps: [['{}::1::2::AAAA'], [demo, Secret1!]]
+    steps: [['{}::1::2::AAAA'], [demo@example.com, Secret1!]]
+
+  - name: the password does not replace a passkey
+    steps: [[unsupported], [bjensen, Secret1!], ['', Use Recovery Code], [recovery-code]]
+
+  - name: a disabled account
+    steps: [[unsupported], [gone, Secret1!], ask: [NameCallback, PasswordCallback]]
+
+  - name: a password that must be changed, and is not
+    steps: [[unsupported], [newhere, Given1!], ["", "", "", CANCEL], ask: [NameCallback, PasswordCallback]]
 
   - name: with the code of the app, where there is one
     steps: [['ERROR::NotAllowedError:cancelled'], [carol, Secret1!], [{use: app}]]
@@ -76,25 +87,42 @@ cases:
     signedIn: bjensen
     steps: [['', Use Recovery Code], [recovery-code], [{use: passkey}], []]
 
-  - name: a wrong one leads to the password
+  - name: a wrong one leads to the password, which is not enough
     journey: AddPasskey
     signedIn: bjensen
-    steps: [['', Use Recovery Code], [wrong], [Secret1!], [{use: passkey}], []]
+    steps: [['', Use Recovery Code], [wrong], [Secret1!], ['', Use Recovery Code], [recovery-code], [{use: passkey}], []]
 
   - name: a passkey that is none
     journey: AddPasskey
     signedIn: bjensen
-    steps: [['{}::1::2::AAAA'], [Secret1!], ['{}::1::AAAA']]
+    steps: [['{}::1::2::AAAA'], [Secret1!], [{use: passkey}], ['{}::1::AAAA']]
     end: {failure: 'No passkey was added. You can try again, or use another device.'}
 
   - name: the dialog is closed
     journey: AddPasskey
     signedIn: bjensen
-    steps: [['ERROR::NotAllowedError:cancelled'], [Secret1!], ['ERROR::NotAllowedError:cancelled']]
+    steps: [['ERROR::NotAllowedError:cancelled'], [Secret1!], [{use: passkey}], ['ERROR::NotAllowedError:cancelled']]
     end: failure
 
   - name: a browser that has none
     journey: AddPasskey
     signedIn: bjensen
-    steps: [[unsupported], [Secret1!], [unsupported]]
+    steps: [[unsupported], [Secret1!], [unsupported], [Use a recovery code], [recovery-code], [unsupported]]
     end: {failure: 'No passkey was added. You can try again, or use another device.'}
+
+  - name: no new passkey without the one that is there
+    journey: AddPasskey
+    signedIn: bjensen
+    steps:
+      - [unsupported]
+      - [Secret1!]
+      - [unsupported]
+      - [Use a recovery code]
+      - [a]
+      - [Use a recovery code]
+      - [a]
+      - [Use a recovery code]
+      - [a]
+      - [Use a recovery code]
+      - [a]
+    end: {failure: Login failure}

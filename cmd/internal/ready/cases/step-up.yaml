@@ -44,12 +44,14 @@ cases:
     signedIn: bjensen
     steps: [[unsupported], [a], [a], [a], [a]]
     end: failure
-  - name: other ways to be without a passkey
+  - name: a code by mail does not replace a passkey that was refused
     signedIn: bjensen
-    steps: [['{}::1::2::AAAA'], [{state: oneTimePassword}]]
+    steps: [['{}::1::2::AAAA'], [{state: oneTimePassword}], [{use: passkey}]]
+    session: {AuthLevel: "10"}
   - name: the dialog is closed
     signedIn: bjensen
-    steps: [['ERROR::NotAllowedError:cancelled'], [{state: oneTimePassword}]]
+    steps: [['ERROR::NotAllowedError:cancelled'], [{state: oneTimePassword}], ['', Use Recovery Code], [recovery-code]]
+    session: {AuthLevel: "10"}
   - name: wrong codes of the app
     signedIn: carol
     steps: [[a], [a], [a], [a]]

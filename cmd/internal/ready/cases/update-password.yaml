@@ -1,5 +1,6 @@
 journeys:
   - ../journeys/update-password.yaml
+  - custom/confirm.yaml
   - ../journeys/inner/confirm-identity.yaml
   - ../journeys/inner/name-and-password.yaml
   - ../journeys/inner/app-code.yaml
@@ -25,15 +26,19 @@ cases:
     end: {failure: That did not match too many times. Please start again.}
     stored: {bjensen: {password: Secret1!}}
 
-  - name: who is not signed in gives the name as well, or the email address
+  - name: the journey needs a session
+    end: {error: the request has no session}
+
+  - name: in another journey, ConfirmIdentity asks a user without a session for the name or the email address
+    journey: Confirm
     steps:
       - ask: {NameCallback: User Name, PasswordCallback: Password}
         answer: [bjensen, wrong]
       - [barbara@example.com, Secret1!]
-      - [a new and long one]
-    stored: {bjensen: {password: a new and long one}}
+    session: {UserToken: bjensen}
 
   - name: a stranger stays outside
+    journey: Confirm
     steps: [[bjensen, a], [bjensen, b], [bjensen, c], [nobody, d]]
     end: {failure: That did not match too many times. Please start again.}
 
