@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"sojourn/actors/identity"
 	"sojourn/actors/password"
@@ -43,7 +44,7 @@ func TestImportedOver(t *testing.T) {
 		t.Errorf("the same user imported again: account %s, before %s; the session is valid: %t", account(), first, s.valid(token))
 	}
 	imported(`"userpassword":"Another-Person-2"`)
-	if account() != first || s.valid(token) {
+	if account() != first || s.valid(token) || !s.user(nil).Revocation().RevokesToken(time.Time{}) {
 		t.Errorf("another password imported: account %s, before %s; the session is valid: %t", account(), first, s.valid(token))
 	}
 	imported(fmt.Sprintf(`"_hash":%q`, string(who.Hash)))

@@ -19,8 +19,8 @@ func TestAuditOfRoles(t *testing.T) {
 		s.add(name, firstPassword)
 	}
 	s.put("sam", `{"sojournRole":"support"}`)
+	s.enter("", "ann", firstPassword) // while the password is enough
 	s.put("ann", `{"webauthnDeviceProfiles":["{\"uuid\":\"w1\"}"]}`)
-	s.enter("", "ann", firstPassword)
 	sam := s.enter("", "sam", firstPassword).member(t, "tokenId")
 	const ann = below + "/users/ann"
 	for _, deed := range []struct {

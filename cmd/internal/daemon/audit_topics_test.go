@@ -99,7 +99,7 @@ func TestAuditTopics(t *testing.T) {
 			t.Errorf("a user's change: %+v", e)
 		}
 	}
-	if operations != "CREATE inetuserstatus,userpassword; MODIFY mail; MODIFY inetuserstatus; DELETE ; " {
+	if operations != "CREATE inetuserstatus,userpassword; MODIFY inetuserstatus,mail; DELETE ; " {
 		t.Errorf("changes of a user: %s", operations)
 	}
 	sessions := slices.DeleteFunc(all, func(e audit.Event) bool { return !strings.HasPrefix(e.Name, "AM-SESSION") })
