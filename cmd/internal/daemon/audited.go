@@ -98,7 +98,8 @@ func (a audited) tellUser(ctx context.Context, operation string, before, after i
 	})
 }
 
-// auditAccountChange writes the audit line for a change of an account, if anything has changed.
+// auditAccountChange writes the audit line for a change of an account. A REST request gets one even if no
+// field differs, because unlocking clears counters that are not fields.
 func auditAccountChange(trail *audit.Trail, suffix string, e account.Event) {
 	if !trail.Wanted() {
 		return
@@ -116,8 +117,8 @@ func auditAccountChange(trail *audit.Trail, suffix string, e account.Event) {
 	switch {
 	case e.Before.Name == "":
 		line.Operation = "CREATE"
-	case len(line.Fields) == 0:
-		return
+	case len(line.Fields) == 0 && (e.Actor.Tracking != "" || e.Before.Revocation() != e.After.Revocation()):
+		return // a journey has changed nothing, or only sessions were ended, which have their own lines
 	}
 	trail.ChangedUser(line)
 }
