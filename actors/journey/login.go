@@ -26,6 +26,8 @@ type Login struct {
 	// a change that moves no marker, because it was made directly in an LDAP directory.
 	ID    string `json:"id,omitempty"`
 	Email string `json:"email,omitempty"`
+	// FirstAnswer is when the client first answered, if the journey had read and kept nothing until then.
+	FirstAnswer time.Time `json:"firstAnswer,omitzero"`
 	// Counted is true once a wrong guess was counted, so that the Failure node does not count it again.
 	Counted bool `json:"counted,omitempty"`
 	// StepUpOnly is true if the journey's own nodes are skipped: it only adds a factor to a session.
@@ -35,10 +37,13 @@ type Login struct {
 }
 
 func (l *Login) pass(f *octets.Form) {
-	methods, seen, verified := l.Methods.String(), !l.Seen.IsZero(), l.VerifiedEmail != ""
+	methods, seen, answered, verified := l.Methods.String(), !l.Seen.IsZero(), !l.FirstAnswer.IsZero(), l.VerifiedEmail != ""
 	f.Pass(&l.User, &methods, &l.ID, &l.Email)
-	if f.PassFlags(&seen, &l.Counted, &l.StepUpOnly, &verified); seen {
+	if f.PassFlags(&seen, &l.Counted, &l.StepUpOnly, &answered, &verified); seen {
 		f.Pass(&l.Seen)
+	}
+	if answered {
+		f.Pass(&l.FirstAnswer)
 	}
 	if verified {
 		f.Pass(&l.VerifiedEmail)
@@ -79,12 +84,21 @@ func emailDigest(who identity.Identity) string {
 	return hex.EncodeToString(sum[:8])
 }
 
+// began returns the time from which on the journey may have learned anything about an account. The
+// Started of a replayed journey is too early for that, because an authId rounds it down to a second.
+func (s *State) began() time.Time {
+	if s.Login.FirstAnswer.IsZero() {
+		return s.Started
+	}
+	return s.Login.FirstAnswer
+}
+
 // loginOf returns the login as far as it concerns an account. The journey has shown nothing about any
 // other account than its user's, and is as old as its start.
 func (s *State) loginOf(name string) Login {
 	l := s.Login
 	if identity.Key(name) != l.User {
-		l.bindByTime(name, s.Started)
+		l.bindByTime(name, s.began())
 	}
 	return l
 }
@@ -116,7 +130,7 @@ func (r *run) observe(who identity.Identity) {
 	case identity.Same(who.Name, r.earlierUser):
 		// An earlier step named this user without reading the account, or ran on release 0.3.0. It may
 		// have authenticated the user in a way that is not recorded.
-		l.bindByTime(who.Name, r.s.Started)
+		l.bindByTime(who.Name, r.s.began())
 	default:
 		l.bind(who)
 	}
