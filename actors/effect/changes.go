@@ -80,7 +80,10 @@ func (e *Runner) reportLock(ctx context.Context, once Once, r realm.Name, after 
 		return
 	}
 	before, by := after, e.actor(once, r)
-	before.Failures, before.Status, by.Cause.By = identity.Failures{}, identity.Active, ""
+	before.Failures, by.Cause.By = identity.Failures{}, ""
+	if after.Status == identity.Inactive {
+		before.Status = identity.Active
+	}
 	e.report(ctx, account.Event{Before: before, After: after, Actor: by})
 }
 
