@@ -164,10 +164,15 @@ func (op *operation) attempt(ctx context.Context, before identity.Identity) (ide
 	if err != nil {
 		return identity.Identity{}, err
 	}
+	return after, op.finish(ctx, before, after, changes, revoked)
+}
+
+// finish reports a stored edit, and ends the sessions that it revokes.
+func (op *operation) finish(ctx context.Context, before, after identity.Identity, changes Changes, revoked revocation) error {
 	if op.Changed != nil {
 		op.Changed(ctx, Event{Before: before, After: after, Changes: changes, Actor: op.by})
 	}
-	return after, op.endSessions(ctx, after.Name, revoked)
+	return op.endSessions(ctx, after.Name, revoked)
 }
 
 // revocation specifies what an edit revokes. Each value includes the ones before it.
@@ -294,16 +299,30 @@ func (op *operation) writeDirectory(ctx context.Context, before identity.Identit
 		}
 		change.Seen = identity.Mark{} // the directory changes attributes with the password
 	}
+	var after identity.Identity
 	if change.Seen != (identity.Mark{}) {
 		change.Seen = who.Shown(change.At)
-		who, err = op.Users.Update(ctx, op.realm, who.Name, change)
+		after, err = op.Users.Update(ctx, op.realm, who.Name, change)
 	} else {
-		who, err = op.writeUnconditionally(ctx, who, change)
+		after, err = op.writeUnconditionally(ctx, who, change)
 	}
-	if err != nil || revoked == revokeNothing {
-		return who, err
+	if err == nil && revoked != revokeNothing {
+		who = after
+		after, err = op.moveMarker(ctx, who, revoked)
 	}
-	return op.moveMarker(ctx, who, revoked)
+	if err != nil && op.edit.Password != "" {
+		err = errors.Join(err, op.finishPartialEdit(ctx, before, who, min(revoked, revokeSessions)))
+	}
+	return after, err
+}
+
+// finishPartialEdit revokes what the old password has opened, if a step failed after the directory had
+// stored the new one.
+func (op *operation) finishPartialEdit(ctx context.Context, before, stored identity.Identity, revoked revocation) error {
+	changes := Diff(before, stored)
+	changes.Password = true
+	_, err := op.moveMarker(ctx, stored, revoked)
+	return errors.Join(err, op.finish(ctx, before, stored, changes, revoked))
 }
 
 // moveMarker moves the revocation marker of an LDAP user.

@@ -226,3 +226,24 @@ func TestRevokeAllEndsSessionsInAnyCase(t *testing.T) {
 	}
 	w.wantCalls(t, "write marker, end all")
 }
+
+// Once the directory has the new password, what the old one has opened must end, whatever fails next.
+func TestDirectoryFailsAfterThePasswordIsStored(t *testing.T) {
+	for name, edit := range map[string]account.Edit{"reset": {Password: "new"}, "change": changePassword("old")} {
+		for _, failing := range []string{"write mail", "write marker"} {
+			w := directoryWorld()
+			w.once("write password", func() error {
+				w.once(failing, func() error { return errInjected })
+				return nil
+			})
+			edit.Change = setAttributes("mail", "new@example.com")
+			err := w.apply(t, edit, account.Actor{})
+			if !errors.Is(err, errInjected) || w.directoryPassword != "new" || revokedBy(w.who) != "tokens" || w.calls[len(w.calls)-1] != "end all" {
+				t.Errorf("%s, %s fails: %v; revokes %s after %q", name, failing, err, revokedBy(w.who), w.calls)
+			}
+			if len(w.events) != 1 || !w.events[0].Changes.Password || w.events[0].Changes.Email != (failing == "write marker") {
+				t.Errorf("%s, %s fails: events %+v", name, failing, w.events)
+			}
+		}
+	}
+}
