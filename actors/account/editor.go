@@ -37,6 +37,9 @@ type Editor struct {
 	Hash func(ctx context.Context, who identity.Identity, password identity.Secret) (identity.SetPassword, error)
 	// Directory writes the passwords of LDAP users. It may be nil if there are none.
 	Directory identity.DirectoryPasswords
+	// MoveDirectoryMarker stores the revocation marker of an LDAP user without asking the directory. It
+	// may be nil if there are no LDAP users.
+	MoveDirectoryMarker func(ctx context.Context, r realm.Name, name string, to identity.Revocation) error
 	// Sessions may be nil if there are none to end.
 	Sessions Sessions
 	// Changed is called once for each edit that was stored. It may be nil, and must not block.
@@ -356,7 +359,13 @@ func (op *operation) endSessions(ctx context.Context, name string, revoked revoc
 // a realm can allow logins without a profile. Sessions end even if the account cannot be read.
 func (e *Editor) RevokeAll(ctx context.Context, r realm.Name, name string, by Actor) error {
 	_, err := e.Apply(ctx, r, name, Edit{Revoke: true}, by)
-	if err == nil || e.Sessions == nil {
+	if err == nil {
+		return nil
+	}
+	if errors.Is(err, identity.ErrUnavailable) && e.MoveDirectoryMarker != nil {
+		err = e.MoveDirectoryMarker(ctx, r, name, identity.Revocation{}.Next(e.Now(), by.Login, false))
+	}
+	if e.Sessions == nil {
 		return withoutMissingAccount(err)
 	}
 	return errors.Join(withoutMissingAccount(err), e.Sessions.EndAllOf(ctx, by.Cause, r, name, by.Session))

@@ -1,6 +1,7 @@
 package account_test
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -246,4 +247,20 @@ func TestDirectoryFailsAfterThePasswordIsStored(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The marker of an LDAP user is not in the directory, so sessions can be revoked while that is down.
+func TestRevokeAllWhileTheDirectoryIsDown(t *testing.T) {
+	w := directoryWorld()
+	w.once("lookup", func() error { return identity.ErrUnavailable })
+	editor := w.editor()
+	var moved identity.Revocation
+	editor.MoveDirectoryMarker = func(_ context.Context, _ realm.Name, _ string, to identity.Revocation) error {
+		moved = to
+		return nil
+	}
+	if err := editor.RevokeAll(t.Context(), realm.Root, "demo", account.Actor{}); err != nil || !moved.RevokesToken(noon().Add(-time.Microsecond)) {
+		t.Errorf("marker %+v, %v", moved, err)
+	}
+	w.wantCalls(t, "end all")
 }

@@ -73,3 +73,13 @@ func (b ByRealm) ResetPassword(ctx context.Context, r realm.Name, name string, n
 func (b ByRealm) Create(ctx context.Context, who identity.Identity, password identity.Secret) (identity.Identity, error) {
 	return b.of(who.Realm).Create(ctx, who, password)
 }
+
+// MoveDirectoryMarker implements the field of that name in account.Editor. It returns
+// identity.ErrUnavailable for a realm without a directory, whose markers are in the accounts.
+func (b ByRealm) MoveDirectoryMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
+	directory, ok := b.Realms[r.Key()]
+	if !ok {
+		return identity.ErrUnavailable
+	}
+	return directory.moveMarker(ctx, r, name, to)
+}

@@ -2,6 +2,7 @@ package userstore
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/effect"
 	"sojourn/actors/identity"
 	"sojourn/actors/journey"
@@ -101,5 +103,23 @@ func TestDirectoryProve(t *testing.T) {
 		if err != nil || verdict != c.want || (who.Name == "") != (c.want == identity.Unknown) {
 			t.Errorf("%s by %s: %d of %q, %v", c.user, c.surname, verdict, who.Name, err)
 		}
+	}
+}
+
+func TestDirectoryMarkerMovesWhileTheDirectoryIsDown(t *testing.T) {
+	entries, local := newUsers(identity.Identity{Name: "demo", InDirectory: true}), newEmbedded(t, EmbeddedConfig{Users: newUsers()})
+	d := Directory{LDAP: directory{Repository: newEmbedded(t, EmbeddedConfig{Users: entries})}, Local: local}
+	users := ByRealm{Default: local, Realms: map[realm.Name]Directory{realm.Root.Key(): d}}
+	editor := account.Editor{Users: users, MoveDirectoryMarker: users.MoveDirectoryMarker, Now: time.Now}
+	entries.err = identity.ErrUnavailable
+	if err := editor.RevokeAll(t.Context(), realm.Root, "Demo", account.Actor{}); err != nil {
+		t.Fatal(err)
+	}
+	entries.err = nil
+	if who, err := users.Lookup(t.Context(), realm.Root, "demo"); err != nil || !who.Revocation().RevokesToken(time.Time{}) {
+		t.Errorf("%+v, %v", who, err)
+	}
+	if err := users.MoveDirectoryMarker(t.Context(), "/other", "demo", identity.Revocation{}); !errors.Is(err, identity.ErrUnavailable) {
+		t.Errorf("in a realm without a directory: %v", err)
 	}
 }

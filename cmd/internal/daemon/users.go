@@ -55,7 +55,7 @@ func (d *Daemon) mixedCluster() bool {
 // newEditor returns the editor through which journeys and the REST API change accounts.
 func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 	return &account.Editor{
-		Users: users, Hash: users.Default.HashPassword, Directory: users, Sessions: d.sessions, Now: time.Now,
+		Users: users, Hash: users.Default.HashPassword, Directory: users, MoveDirectoryMarker: users.MoveDirectoryMarker, Sessions: d.sessions, Now: time.Now,
 		Changed: func(_ context.Context, e account.Event) {
 			auditAccountChange(d.audit, d.config.UserSuffix, e)
 			if d.notifier != nil {

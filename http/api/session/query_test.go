@@ -1,10 +1,12 @@
 package session_test
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -12,7 +14,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"sojourn/actors/account"
 	"sojourn/actors/identity"
+	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
 )
@@ -141,7 +145,13 @@ func TestQueryOfSessionsUnavailable(t *testing.T) {
 // Who one is the session says: people look after their own while the directory is away that knows of
 // roles, and others hear that nobody can tell.
 func TestOwnSessionsWithoutTheDirectory(t *testing.T) {
-	r := apitest.New(t)
+	var revoked []string
+	r := apitest.New(t, func(c *apitest.Config) {
+		c.Users.Editor.(*account.Editor).MoveDirectoryMarker = func(_ context.Context, _ realm.Name, name string, _ identity.Revocation) error {
+			revoked = append(revoked, name)
+			return nil
+		}
+	})
 	token, _ := r.Login("/", "demo")
 	handles := map[string]session.Handle{}
 	for _, name := range []string{"demo", "somebody"} {
@@ -163,6 +173,9 @@ func TestOwnSessionsWithoutTheDirectory(t *testing.T) {
 				t.Errorf("%s of %s: %d %s", a.Path, of.name, w.Code, w.Body)
 			}
 		}
+	}
+	if !slices.Equal(revoked, []string{"demo"}) {
+		t.Errorf("the markers of %q have moved", revoked)
 	}
 }
 
