@@ -16,19 +16,15 @@ import (
 // its own in the realm identity.Strangers. That works the same for LDAP users, whose directory counts
 // only passwords.
 
-// recordName returns the name of one of an account's records in identity.Strangers.
-func (e *Embedded) recordName(purpose string, r realm.Name, name string) string {
+// counterName returns the name of the record that counts the failures of an authenticator.
+func (e *Embedded) counterName(r realm.Name, name string, a identity.Authenticator) string {
+	purpose := string(a)
+	if a == identity.TOTPAuthenticator {
+		purpose = "elsewhere" // where release 0.3.0 counts the codes of LDAP users
+	}
 	sum := hmac.New(sha256.New, e.names)
 	sum.Write([]byte(purpose + "\x00" + string(r.Key()) + "\x00" + identity.Key(name)))
 	return hex.EncodeToString(sum.Sum(nil)[:16])
-}
-
-// counterName returns the name of the record that counts the failures of an authenticator.
-func (e *Embedded) counterName(r realm.Name, name string, a identity.Authenticator) string {
-	if a == identity.TOTPAuthenticator {
-		return e.recordName("elsewhere", r, name) // where release 0.3.0 counts the codes of LDAP users
-	}
-	return e.recordName(string(a), r, name)
 }
 
 // Prove implements identity.Repository.

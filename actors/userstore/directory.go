@@ -2,6 +2,8 @@ package userstore
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"time"
 
@@ -24,7 +26,9 @@ var _ identity.Repository = Directory{}
 
 // markerRecord returns the record that holds a user's revocation marker, which may not be stored yet.
 func (d Directory) markerRecord(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	key := d.Local.recordName("revocation", r, name)
+	// The name does not depend on the cluster secret: rotating that must not revive what was revoked.
+	sum := sha256.Sum256([]byte("revocation\x00" + string(r.Key()) + "\x00" + identity.Key(name)))
+	key := hex.EncodeToString(sum[:16])
 	record, err := d.Local.users.Identity(ctx, identity.Strangers, key)
 	if errors.Is(err, identity.ErrNotFound) {
 		return identity.Identity{Realm: identity.Strangers, Name: key}, nil

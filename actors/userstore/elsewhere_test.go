@@ -123,3 +123,19 @@ func TestDirectoryMarkerMovesWhileTheDirectoryIsDown(t *testing.T) {
 		t.Errorf("in a realm without a directory: %v", err)
 	}
 }
+
+// Members derive the key for record names from the cluster secret, which operators can rotate.
+func TestDirectoryMarkerOutlastsTheClusterSecret(t *testing.T) {
+	store, entries := newUsers(), directory{Repository: newEmbedded(t, EmbeddedConfig{Users: newUsers(identity.Identity{Name: "demo"})})}
+	withKey := func(key string) Directory {
+		return Directory{LDAP: entries, Local: newEmbedded(t, EmbeddedConfig{Users: store, Names: []byte(key)})}
+	}
+	if err := withKey("old").moveMarker(t.Context(), realm.Root, "demo", identity.Revocation{}.Next(time.Now(), identity.Mark{}, false)); err != nil {
+		t.Fatal(err)
+	}
+	for in, want := range map[realm.Name]bool{realm.Root: true, "/other": false} {
+		if who, err := withKey("new").Lookup(t.Context(), in, "demo"); err != nil || who.Revocation().RevokesToken(time.Time{}) != want {
+			t.Errorf("in %s: %+v, %v", in, who, err)
+		}
+	}
+}
