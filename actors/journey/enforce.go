@@ -2,6 +2,7 @@ package journey
 
 import (
 	"errors"
+	"maps"
 	"slices"
 
 	"sojourn/actors/account"
@@ -25,9 +26,23 @@ const (
 	RequireEnrolled = "enrolled" // a second factor, if the user has one
 )
 
-// ParameterStepUp makes a request with a session skip the journey's nodes, and ask only for what the
+// parameterStepUp makes a request with a session skip the journey's nodes, and ask only for what the
 // session lacks.
-const ParameterStepUp = "sojournStepUp"
+const parameterStepUp = "sojournStepUp"
+
+// WithStepUp returns the parameters of a first request, marked as a step-up or not. Only the server
+// decides that, so a client's own mark is removed.
+func WithStepUp(parameters map[string][]string, stepUp bool) map[string][]string {
+	if !stepUp && parameters[parameterStepUp] == nil {
+		return parameters
+	}
+	marked := map[string][]string{}
+	maps.Copy(marked, parameters)
+	if delete(marked, parameterStepUp); stepUp {
+		marked[parameterStepUp] = []string{"true"}
+	}
+	return marked
+}
 
 // WeakLoginError reports that a login must close a gap before it changes an account.
 type WeakLoginError struct {
@@ -123,17 +138,24 @@ func (r *run) leaveStepUp(success bool) {
 	}
 }
 
-// checkSession refuses a step of an account journey whose request has no session. The exception is a
-// journey that continues from an emailed link, which may be opened in another browser.
+// checkSession refuses a step of an account journey or a step-up whose request has no session. The
+// exception is a journey that continues from an emailed link, which may be opened in another browser.
 func (r *run) checkSession() error {
-	if r.plan.managesAccount && r.request.Session == nil && !r.s.Resumed {
+	switch {
+	case r.request.Session != nil || r.s.Resumed:
+	case r.plan.managesAccount:
 		return node.Refusal{Reason: node.LoginRequired, Text: "the journey manages an account, and the request has no session"}
+	case r.s.Login.StepUpOnly:
+		return node.Refusal{Reason: node.LoginRequired, Text: "the login adds a factor to a session, and the request has no session"}
 	}
 	return nil
 }
 
 // mayCreateSession reports whether the journey's success may sign the user in.
 func (r *run) mayCreateSession(user string) bool {
+	if r.s.Login.StepUpOnly && r.s.Login.Methods.IsZero() { // a new session would only extend the old one's life
+		return false
+	}
 	allowed := r.env.Settings.LoginJourneys
 	isLogin := !r.plan.managesAccount && (len(allowed) == 0 || slices.Contains(allowed, r.plan.Name))
 	return !r.s.NoSession && !r.plan.NoSession && (isLogin || hasSession(&r.request, user))
