@@ -18,6 +18,16 @@ func (r *Request) KeepsSessions() bool {
 	return r.Settings.Passwords.KeepsSessions || r.Query.Get("keepSessions") == "true"
 }
 
+// ChangeRequirement returns what callers must show to change the security settings of their own account.
+// While the cluster has members of release 0.3.0, whose logins record no methods, any recent login is enough.
+func (r *Request) ChangeRequirement() account.Requirement {
+	need := account.ChangeRequirement(r.Settings, r.Now)
+	if mixed := r.h.cfg.MixedCluster; mixed != nil && mixed() {
+		need.Strongest = false
+	}
+	return need
+}
+
 // Actor describes the caller to an account.Editor that changes the named user of the request's realm.
 // If that is the caller's own account, security changes require its strongest login, also of an
 // administrator: otherwise a stolen password would replace the administrator's second factor.
@@ -38,7 +48,7 @@ func (r *Request) Actor(name string) (account.Actor, error) {
 		if !changes.NeedStrongestLogin() {
 			return nil
 		}
-		need := account.ChangeRequirement(r.Settings, r.Now)
+		need := r.ChangeRequirement()
 		if administers, err := r.Holds(caller, realm.Administrator, r.Realm); err != nil {
 			return err
 		} else if administers && (!need.Strongest || !account.HasSecondFactor(who)) {

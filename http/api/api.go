@@ -54,6 +54,8 @@ type Config struct {
 	Role func(ctx context.Context, who session.Principal) (realm.Role, error)
 	// User finds an account, or returns identity.ErrNotFound; nil: there are none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
+	// MixedCluster reports whether the cluster has members of release 0.3.0; nil: never.
+	MixedCluster func() bool
 	// OperatorToken opens every operation when it is presented as a bearer
 	// token. Empty, no token does.
 	OperatorToken OperatorToken

@@ -160,6 +160,7 @@ func (d *Daemon) makeAPI(
 			Alias:              catalog.Alias,
 			Role:               rolesOf(profiles, catalog),
 			User:               profiles.Lookup,
+			MixedCluster:       d.mixedCluster,
 			OperatorToken:      operators[0],
 			OtherOperatorToken: operators[1],
 			OpenToken:          d.keys.Codec().Open,

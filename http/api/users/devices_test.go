@@ -264,3 +264,21 @@ func TestSecretsOfAppsAreKept(t *testing.T) {
 		}
 	}
 }
+
+// Members of release 0.3.0 record no methods, so no session could prove a second factor. The rules of
+// that release apply until the last member is upgraded.
+func TestChangesInAMixedCluster(t *testing.T) {
+	mixed := true
+	r := withDevices(t, func(c *apitest.Config) { c.API.MixedCluster = func() bool { return mixed } })
+	token, own := r.Login("/alpha", "bjensen")
+	remove := func(id string) apitest.Asked {
+		return apitest.Asked{Method: "DELETE", Path: devicesPath + "2fa/webauthn/" + id, Cookie: token}
+	}
+	if w := r.Ask(remove("w2")); w.Code != http.StatusOK {
+		t.Errorf("during the upgrade: %d %s", w.Code, w.Body)
+	}
+	mixed = false
+	r.Want("after the upgrade", remove("w1"), http.StatusForbidden, weakLogin)
+	mixed, r.Now = true, own.Created.Add(15*time.Minute)
+	r.Want("with an old login", remove("w1"), http.StatusForbidden, staleLogin)
+}

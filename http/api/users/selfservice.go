@@ -17,7 +17,7 @@ func (c Config) apply(r *api.Request, name string, edit account.Edit) (identity.
 	by.SelfService = by.Authorize != nil
 	if edit.Current != nil && by.Authorize != nil { // the current password is as good as a recent login
 		by.Authorize = func(who identity.Identity, _ account.Changes) error {
-			return r.RequireLogin(who, account.Requirement{Enrolled: r.Settings.Account.StrongestLogin})
+			return r.RequireLogin(who, account.Requirement{Enrolled: r.ChangeRequirement().Strongest})
 		}
 	}
 	return c.Editor.Apply(r.Acting(r.Context()), r.Realm, name, edit, by)
@@ -35,10 +35,10 @@ func (c Config) requireStrongestLogin(r *api.Request, needs realm.Role) error {
 	if err != nil {
 		return err
 	}
-	return r.RequireLogin(who, account.ChangeRequirement(r.Settings, r.Now))
+	return r.RequireLogin(who, r.ChangeRequirement())
 }
 
 // requireRecentLogin refuses a caller who has not logged in recently, with any authenticator.
 func requireRecentLogin(r *api.Request) error {
-	return r.RequireLogin(identity.Identity{}, account.Requirement{Since: account.ChangeRequirement(r.Settings, r.Now).Since})
+	return r.RequireLogin(identity.Identity{}, account.Requirement{Since: r.ChangeRequirement().Since})
 }
