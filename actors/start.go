@@ -111,7 +111,7 @@ func satisfied(r journey.StartRequest, plan *journey.Plan) bool {
 
 // leveled reports whether that session has the level that alone is wanted.
 func leveled(r journey.StartRequest) bool {
-	return r.Session != nil && !r.ForceAuth && r.Session.Principal.Realm == r.Realm &&
+	return r.Session != nil && !r.ForceAuth && r.Session.Principal.Realm == r.Realm && len(r.Request.Parameters[journey.ParameterRequireMFA]) == 0 &&
 		r.Wanted != nil && r.Wanted.ByLevel && len(r.Wanted.Trees) == 0 && r.Session.AuthLevel >= r.Wanted.Level
 }
 

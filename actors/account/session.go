@@ -3,6 +3,7 @@ package account
 import (
 	"sojourn/actors/identity"
 	"sojourn/actors/realm"
+	"sojourn/cts/session"
 )
 
 // SessionRequirement returns what the realm's policy requires of a session before an application may
@@ -12,4 +13,11 @@ import (
 // cluster. Journeys do not require it there either.
 func SessionRequirement(s *realm.Settings, who identity.Identity, mixedCluster bool) Requirement {
 	return Requirement{MFA: PolicyRequiresMFA(s, who), Enrolled: s.MFA.Mode == realm.MFAEnrolled && !mixedCluster}
+}
+
+// ReplacedSince reports whether the account is a later one of the same name than that of the session.
+// Only an LDAP entry can be: its directory does not end sessions when it is deleted.
+func ReplacedSince(who identity.Identity, x session.Session) bool {
+	id := x.Properties[session.PropertyAccount]
+	return id != "" && who.Account() != "" && id != who.Account()
 }

@@ -154,7 +154,9 @@ func locked() node.Refusal {
 // Why says why a journey has failed that came to its end over these nodes, in plain words and,
 // for what has one, as a value. Other than Because it keeps nothing from the operator.
 func (d *Done) Why(visits []Visit) node.Refusal {
-	switch {
+	switch refusal, refused := errors.AsType[node.Refusal](d.Err); {
+	case refused && refusal.Reason == node.TooManyAttempts: // no error of the node, so the text does not name it
+		return refusal
 	case d.Err != nil:
 		return node.Refusal{Reason: reasonOf(d.Err), Text: d.Err.Error()}
 	case d.Message == textLockedOut: // AM's words for an inactive account as well

@@ -123,7 +123,7 @@ func (d Directory) Update(ctx context.Context, r realm.Name, name string, c iden
 
 // moveMarker stores a marker, or a later one if another revocation came first.
 func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
-	for {
+	for range maxMarkerAttempts {
 		record, err := d.markerRecord(ctx, r, name)
 		if err != nil {
 			return err
@@ -135,7 +135,11 @@ func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to
 			return err
 		}
 	}
+	return identity.ErrOverloaded
 }
+
+// maxMarkerAttempts limits how often moveMarker retries while other revocations of the user win.
+const maxMarkerAttempts = 50
 
 // ChangePassword implements identity.DirectoryPasswords.
 func (d Directory) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {

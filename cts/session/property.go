@@ -25,6 +25,8 @@ const (
 	PropertyProved = "am.protected.proved"
 	// PropertyMethods records how the user authenticated, and when: see account.Methods.
 	PropertyMethods = "am.protected.methods"
+	// PropertyAccount is the stable ID of an LDAP user's entry at the time of the login.
+	PropertyAccount = "am.protected.account"
 	// PropertyRoot is there once applications were given tokens in a session, see Root.
 	PropertyRoot = "OidcSid"
 )
@@ -46,7 +48,7 @@ func derived() []string {
 // the server alone does (am-contract section 5.5).
 func Protected(name string) bool {
 	switch name {
-	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyProved, PropertyMethods, PropertyAgent, PropertyRoot, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
+	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyProved, PropertyMethods, PropertyAccount, PropertyAgent, PropertyRoot, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
 		"Locale", "loginURL", "successURL", PropertyReference:
 		return true
 	}

@@ -66,6 +66,9 @@ func (r *Request) RequireLogin(who identity.Identity, need account.Requirement) 
 	if err != nil {
 		return err
 	}
+	if account.ReplacedSince(who, caller) {
+		return ErrUnauthorised
+	}
 	gap := account.Check(who, account.SessionProof(caller), need)
 	if gap == account.Satisfied {
 		return nil

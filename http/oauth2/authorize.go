@@ -152,7 +152,7 @@ func (v *visit) sessionUser(x session.Session) (user, error) {
 	switch {
 	case errors.Is(err, grant.ErrToken):
 		return u, errAccount
-	case err == nil && v.expectedID != "" && u.id != "" && v.expectedID != u.id:
+	case err == nil && v.expectedID != "" && u.id != "" && v.expectedID != u.id, err == nil && account.ReplacedSince(u.Identity, x):
 		return u, errOther
 	}
 	return u, err

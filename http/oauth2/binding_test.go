@@ -232,3 +232,18 @@ func TestUnavailableUserStoreIsNotARevocation(t *testing.T) {
 		t.Errorf("authorize: %v", told)
 	}
 }
+
+// A directory ends no session when it deletes an entry. Such a session must not get the subject of a
+// later entry with the same name.
+func TestSessionOfAReplacedLDAPEntry(t *testing.T) {
+	s := newStand(t)
+	s.setAnnsID("ann-1")
+	cookie, _ := s.login("ann", func(c *session.Creation) {
+		c.Session = c.Session.WithProperties(map[string]string{session.PropertyAccount: "ann-1"})
+	})
+	s.issue(cookie)
+	s.setAnnsID("ann-2")
+	if _, response := s.authorize(cookie); response.Get("error") != "login_required" {
+		t.Errorf("the session of an earlier entry gets %v", response)
+	}
+}
