@@ -1,0 +1,61 @@
+package e2e
+
+import (
+	"crypto/rand"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"sojourn/internal/testenv"
+)
+
+// TestRepeatedPasswordStep kills the leader while it runs steps that have already stored a new password,
+// one in each realm. Each step is repeated at another member. Its first attempt must have revoked the
+// user's other logins, but not its own.
+func TestRepeatedPasswordStep(t *testing.T) {
+	testenv.OnlyLong(t, "waits until the calls of a killed member time out")
+	const journey = "UpdatePasswordAndCall"
+	c, realms := startTestCluster(t, "", 3), listAllRealms()
+	for _, r := range realms {
+		c.createRealm(t, r, 0)
+	}
+	victim := c.findLeader(t)
+	survivors := c.listOthers(victim)
+	var calls atomic.Int32
+	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, call *http.Request) {
+		if int(calls.Add(1)) == len(realms) {
+			if err := c.members[victim].cmd.Process.Kill(); err != nil {
+				t.Error(err)
+			}
+		}
+		<-call.Context().Done()
+	}))
+	t.Cleanup(hook.Close)
+
+	older, changing := map[testRealm]*loginRun{}, map[testRealm]*loginRun{}
+	for _, r := range realms {
+		u := c.createUser(t, r.path, "user", 0)
+		older[r] = c.newAgent(u).startJourney(t, journey).advanceTo(t, promptNewPassword)
+		changing[r] = c.newAgent(u, victim).startWithQuery(t, journey, url.Values{"hook": {hook.URL}}).advanceTo(t, promptNewPassword)
+	}
+	c.awaitReplicas(t)
+	runConcurrently(t, "change", realms, func(t *testing.T, r testRealm) {
+		agent := changing[r].agent
+		changing[r].moveTo(slices.Concat([]int{victim}, survivors)...).requireSuccess(t, promptNewPassword)
+		if !agent.repeated {
+			t.Fatal("the step was not interrupted")
+		}
+		u := agent.user
+		u.password, u.newPassword = u.newPassword, rand.Text()
+		older[r].moveTo(survivors...).requireRevoked(t)
+		for _, at := range survivors {
+			if !agent.hasValidSession(t, at) {
+				t.Errorf("member %d refuses the session of the repeated step", at)
+			}
+			c.newAgent(u, at).logIn(t, "Login", promptCredentials)
+		}
+	})
+}
