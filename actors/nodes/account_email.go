@@ -56,6 +56,9 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 	recipient := c.State.Text(keyLinkRecipient)
 	c.State.Remove(keyLinkRecipient)
 	if c.Resumed {
+		if recipient == "" && n.fromStore {
+			recipient = n.findUnrecordedRecipient(c)
+		}
 		if recipient != "" {
 			c.Verified(recipient, account.EmailLink)
 		}
@@ -84,6 +87,16 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 	values[resumeURI] = mail.Secret(link)
 	sent := node.Do(c, node.SendMail{To: address, Template: n.template, Locales: c.Request.Locales, Values: values})
 	return wait, fault(sent)
+}
+
+// findUnrecordedRecipient returns the recipient of a link that release 0.3.0 sent, which did not record
+// one. It returns no name if the search now finds another user than the journey's.
+func (n emailSuspend) findUnrecordedRecipient(c *node.Context) string {
+	who, err := findUser(c, n.identityAttribute)
+	if err != nil || !identity.Same(who.Name, c.User()) {
+		return ""
+	}
+	return who.Name
 }
 
 // collected is what the journey knows of somebody who may not have an account
