@@ -88,9 +88,19 @@ func emailDigest(who identity.Identity) string {
 // Started of a replayed journey is too early for that, because an authId rounds it down to a second.
 func (s *State) began() time.Time {
 	if s.Login.FirstAnswer.IsZero() {
-		return s.Started
+		return s.Started.Add(s.startTolerance)
 	}
 	return s.Login.FirstAnswer
+}
+
+// tolerateRoundedStart keeps a mixed cluster from revoking a login that began right after a revocation.
+// Such a cluster stores no Login, so the marker is compared with the start, which an authId rounds down
+// to a second. The tolerance costs little: the cluster's older members check no marker at all.
+func (s *State) tolerateRoundedStart(env Env) {
+	s.startTolerance = 0
+	if env.MixedCluster && s.Started.Nanosecond() == 0 {
+		s.startTolerance = time.Second
+	}
 }
 
 // loginOf returns the login as far as it concerns an account. The journey has shown nothing about any
