@@ -21,8 +21,8 @@ const (
 	// DeviceKey is the key of a bound mobile app or of an IoT device.
 	DeviceKey
 	RememberMe
-	// Unrecorded stands for the login behind a remember-me cookie of release 0.3.0 or earlier, which
-	// did not record its methods.
+	// Unrecorded stands for the login behind a remember-me cookie that was issued while any member ran
+	// release 0.3.0 or earlier, so that its methods were not recorded.
 	Unrecorded
 	TOTP
 	Push
