@@ -41,6 +41,9 @@ type Folder struct {
 	// Current uses the folder since Since; empty when nobody does.
 	Current placement.MemberID `json:"current"`
 	Since   time.Time          `json:"since,omitzero"`
+	// Protocol is that of the latest run, and stays when the run ends. It is zero for release 0.3.0 and
+	// earlier, which also drop it when a member is rolled back.
+	Protocol int `json:"protocol,omitempty"`
 	// Retired runs are over, the latest last.
 	Retired []Retired `json:"retired,omitempty"`
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"sojourn/actors/account"
@@ -49,7 +50,14 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 
 // mixedCluster reports whether any member, running or not, is of release 0.3.0 or earlier.
 func (d *Daemon) mixedCluster() bool {
-	return !d.store.AllSpeak(placement.AccountSecurity) || !d.links.View().AllSpeak(placement.AccountSecurity)
+	if !d.store.AllSpeak(placement.AccountSecurity) {
+		return true
+	}
+	// The store notices an older member with a delay. The view lists a killed process for some seconds.
+	view := d.links.View()
+	return !view.AllSpeak(placement.AccountSecurity) && slices.ContainsFunc(view.Members(), func(m placement.Member) bool {
+		return m.Protocol < placement.AccountSecurity && !d.registry.Dead(m.ID)
+	})
 }
 
 // newEditor returns the editor through which journeys and the REST API change accounts.

@@ -10,7 +10,7 @@ func ctsRules() rules {
 			"cts/grant":      {"cts/session", "cts/token", "cts/clientside", "internal/octets", "actors/identity", "actors/realm"},
 			"cts/record":     {"cts/session", "cts/token", "internal/octets", "actors/identity", "actors/realm"},
 			"cts":            {"cluster/placement", "cts/session", "cts/token", "cts/record", "cts/internal/*", "actors/identity", "actors/password", "actors/realm", "internal/actorsystem", "internal/telemetry"},
-			"cts/internal/*": {"cluster/placement", "internal/octets", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "actors/identity", "actors/realm"},
+			"cts/internal/*": {"cluster/placement", "cluster/runs", "internal/octets", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "actors/identity", "actors/realm"},
 			"cts/ctstest":    {"cts"},
 		},
 		pure: []string{

@@ -225,6 +225,7 @@ func (c *Cluster) Resume() error {
 	if c.o.Raft.InCluster() && c.vote.promise.To == c.o.Calls.Self {
 		c.forms()
 	}
+	c.refreshProtocols()
 	return c.checkRestore()
 }
 

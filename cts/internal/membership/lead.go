@@ -68,8 +68,7 @@ func (c *Cluster) becomeLeader(term uint64) error {
 	if err := c.checkRestore(); err != nil {
 		return err
 	}
-	applied, _ := c.o.Raft.Configuration()
-	c.o.Calls.Look(applied)
+	c.refreshProtocols()
 	c.o.Leases.Elected(term)
 	c.o.Writes.Lead(term)
 	c.open()

@@ -26,7 +26,7 @@ func (c *Cluster) reconcile() {
 		}
 		applied, _ := c.o.Raft.Configuration()
 		c.formed(applied)
-		c.o.Calls.Look(applied)
+		c.o.Calls.Look(applied, c.readRuns)
 		if c.o.Writes.Term() == 0 {
 			clear(seen)
 			continue

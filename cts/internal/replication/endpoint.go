@@ -35,7 +35,7 @@ type Endpoint struct {
 func NewEndpoint(life context.Context, n Network, self string, slow int, clock func() time.Duration) *Endpoint {
 	e := &Endpoint{
 		Network: n, Self: self, Life: life, slow: time.Duration(slow), clock: clock,
-		known: acquaintances{older: map[string]int{}, seen: map[string]time.Duration{}, began: clock()},
+		known: acquaintances{protocols: map[string]int{}, seen: map[string]time.Duration{}, began: clock()},
 	}
 	e.known.oldest.Store(placement.Protocol)
 	return e

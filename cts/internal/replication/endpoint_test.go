@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"sojourn/cluster/placement"
+	"sojourn/cluster/runs"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/record"
 )
@@ -74,12 +75,50 @@ func TestAllSpeak(t *testing.T) {
 	const before = placement.Protocol - 1
 	n := &network{peers: []placement.Member{{Store: "B", Protocol: before}, {Store: "C", Protocol: placement.Protocol}, {Store: "D", Protocol: placement.Protocol + 1}}}
 	e := replication.NewEndpoint(t.Context(), n, "A", 1, clock)
-	if e.Look(members("A", "C", "D", "E")); !e.AllSpeak(placement.Protocol) {
+	if e.Look(members("A", "C", "D", "E"), registry{}.find); !e.AllSpeak(placement.Protocol) {
 		t.Error("who does not apply the log counts")
 	}
-	e.Look(members("A", "B"))
+	e.Look(members("A", "B"), registry{}.find)
 	n.peers = nil
-	if e.Look(members("A", "B")); e.AllSpeak(placement.Protocol) || !e.AllSpeak(before) {
+	if e.Look(members("A", "B"), registry{}.find); e.AllSpeak(placement.Protocol) || !e.AllSpeak(before) {
 		t.Error("a member of the release before, which is away, does not count")
+	}
+}
+
+type registry map[string]runs.Folder
+
+func (r registry) find(store string) (runs.Folder, bool) {
+	entry, ok := r[store]
+	return entry, ok
+}
+
+// The registry of runs has the protocol of a store that this process has never seen, and shows which of
+// the processes that gossip lists are dead.
+func TestAllSpeakUsesRegistry(t *testing.T) {
+	oldProcess := placement.Member{ID: "old", Store: "B", Protocol: placement.SeventhRelease}
+	newProcess := placement.Member{ID: "new", Store: "B", Protocol: placement.Protocol}
+	notUpgraded := runs.Folder{Current: "old"}
+	upgraded := runs.Folder{Current: "new", Protocol: placement.Protocol, Retired: []runs.Retired{{ID: "old"}}}
+	for _, c := range []struct {
+		name           string
+		earlier, alive []placement.Member
+		entry          runs.Folder
+		want           bool
+	}{
+		{name: "never seen, not upgraded", entry: notUpgraded},
+		{name: "never seen, upgraded", entry: upgraded, want: true},
+		{name: "upgraded, and only its killed process is listed", alive: []placement.Member{oldProcess}, entry: upgraded, want: true},
+		{name: "upgraded, and both processes are listed", alive: []placement.Member{newProcess, oldProcess}, entry: upgraded, want: true},
+		{name: "rolled back, not yet registered", alive: []placement.Member{{ID: "older", Store: "B", Protocol: placement.SeventhRelease}}, entry: upgraded},
+		{name: "upgraded and down, after the restore of an old backup", earlier: []placement.Member{newProcess}, entry: notUpgraded, want: true},
+	} {
+		n, entries := &network{peers: c.earlier}, registry{"B": c.entry}
+		e := replication.NewEndpoint(t.Context(), n, "A", 1, clock)
+		e.Look(members("A", "B"), entries.find)
+		n.peers = c.alive
+		e.Look(members("A", "B"), entries.find)
+		if got := e.AllSpeak(placement.Protocol); got != c.want || !e.AllSpeak(placement.SeventhRelease) {
+			t.Errorf("%s: all members speak the current protocol: %t, want %t", c.name, got, c.want)
+		}
 	}
 }
