@@ -24,8 +24,9 @@ import (
 
 // Releases, by their commits. Members run together with those of the previous one.
 const (
-	first    = "ad181d6"
-	previous = "46cf014"
+	first      = "ad181d6"
+	previous   = "46cf014"
+	release030 = "afa48a9e"
 )
 
 // previousBinary spares the tests to build it.
@@ -41,6 +42,9 @@ var (
 		return buildRelease(previous)
 	})
 )
+
+// buildRelease030 builds release 0.3.0, once.
+var buildRelease030 = sync.OnceValues(func() (string, error) { return buildRelease(release030) })
 
 // buildRelease makes the binary of a commit out of the repository's own history.
 func buildRelease(commit string) (string, error) {
@@ -79,14 +83,23 @@ var errNoHistory = errors.New("the repository's history is not here")
 // member goes back.
 func TestMixedVersions(t *testing.T) {
 	testenv.OnlyLong(t, "builds another version and starts three members of it")
-	old, err := buildPrevious()
-	if errors.Is(err, errNoHistory) {
-		t.Skip(err)
-	}
-	must(t, err)
-	_, err = build() // before anybody waits for it
-	must(t, err)
 	hold := time.Duration(pick(20, 1, 0)) * time.Second
+	for commit, build := range map[string]func() (string, error){previous: buildPrevious, release030: buildRelease030} {
+		t.Run(commit, func(t *testing.T) {
+			old, err := build()
+			if errors.Is(err, errNoHistory) {
+				t.Skip(err)
+			}
+			must(t, err)
+			upgradeUnderLoad(t, old, hold)
+		})
+	}
+}
+
+// upgradeUnderLoad is TestMixedVersions for one earlier binary. Each phase lasts for hold.
+func upgradeUnderLoad(t *testing.T, old string, hold time.Duration) {
+	_, err := build() // before anybody waits for it
+	must(t, err)
 	const workers = 6
 	members := votersOf(t, old, 3)
 	importUsers(t, members[0].client(t), "user", workers)

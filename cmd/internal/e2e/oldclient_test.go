@@ -14,7 +14,7 @@ import (
 // member of today.
 func TestReleasesAdminister(t *testing.T) {
 	testenv.OnlyLong(t, "builds other versions")
-	for commit, build := range map[string]func() (string, error){first: buildFirst, previous: buildPrevious} {
+	for commit, build := range map[string]func() (string, error){first: buildFirst, previous: buildPrevious, release030: buildRelease030} {
 		t.Run(commit, func(t *testing.T) {
 			old, err := build()
 			if errors.Is(err, errNoHistory) {

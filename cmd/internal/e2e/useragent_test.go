@@ -187,8 +187,12 @@ func (r *loginRun) answerUntil(t *testing.T, stop prompt) {
 			t.Fatalf("%v does not end", r)
 		}
 		r.agent.fillStep(t, asked, r.step)
-		reply, err := r.agent.newClient(t).Next(t.Context(), r.agent.user.realm, *r.step)
-		r.storeReply(t, reply, err)
+		eventually(t, readyLimit, "the server has the phone's response", func() bool {
+			reply, err := r.agent.newClient(t).Next(t.Context(), r.agent.user.realm, *r.step)
+			r.storeReply(t, reply, err)
+			polls := asked == promptPush || asked == promptAddPhone
+			return !polls || r.step == nil || classifyStep(t, r.step) != asked
+		})
 	}
 }
 
