@@ -20,6 +20,7 @@ import (
 const (
 	publicHost = "localhost"
 	publicURL  = "http://" + publicHost
+	publicBase = publicURL + "/am"
 )
 
 // testCluster is a cluster of real processes with an SMTP server and a push gateway. Its members keep
@@ -87,7 +88,7 @@ func (c *testCluster) listOthers(except int) (others []int) {
 // newOperatorClient returns a client with the operator token. See routeTo for members.
 func (c *testCluster) newOperatorClient(t *testing.T, members ...int) *client.Client {
 	t.Helper()
-	operator, err := client.New(client.Config{Base: publicURL + "/am", Operator: c.home.operator, Transport: c.routeTo(members...)})
+	operator, err := client.New(client.Config{Base: publicBase, Operator: c.home.operator, Transport: c.routeTo(members...)})
 	must(t, err)
 	return operator
 }

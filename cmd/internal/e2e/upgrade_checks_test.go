@@ -45,6 +45,7 @@ func checkLockoutLimit(t *testing.T, c *testCluster, realm string) {
 func checkPasswordChange(t *testing.T, c *testCluster, realm string, at int) {
 	u := c.createUser(t, realm, "user", 0)
 	remembered := c.newAgent(u).logIn(t, "RememberMe", promptCredentials, promptRememberMe)
+	olderTokens := remembered.redeemCode(t, remembered.requestCode(t))
 	if status := c.newAgent(u, at).logIn(t, "Login", promptCredentials).postPasswordChange(t); status != http.StatusOK {
 		t.Fatalf("changePassword: status %d", status)
 	}
@@ -54,8 +55,14 @@ func checkPasswordChange(t *testing.T, c *testCluster, realm string, at int) {
 	for i := range c.addresses {
 		immediate = append(immediate, c.newAgent(u, i).startJourney(t, "RememberMe"))
 	}
-	for i, run := range immediate {
+	for _, run := range immediate {
 		run.requireSuccess(t, promptCredentials, promptRememberMe)
+		run.agent.requireActive(t, "a new access token", run.agent.redeemCode(t, run.agent.requestCode(t)))
+	}
+	for i := range c.addresses {
+		if active, err := c.newOAuthClient(realm, i).Active(t.Context(), publicBase, olderTokens.Access); err != nil || active {
+			t.Errorf("member %d, an older access token: active is %t, error %v", i, active, err)
+		}
 		if remembered.hasValidSession(t, i) {
 			t.Errorf("member %d accepts an older session", i)
 		}

@@ -4,9 +4,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"testing"
-
-	"sojourn/cmd/internal/chaos/load"
-	"sojourn/http/wire"
 )
 
 // upgradeProbe creates something before an upgrade, and returns the function that uses it afterwards.
@@ -140,53 +137,13 @@ func createAddressLinkProbe(t *testing.T, c *testCluster, realm string) func(*te
 	}
 }
 
-// registerOAuthClient adds the client of newOAuthClient to a realm. Its codes outlast the test.
-func (c *testCluster) registerOAuthClient(t *testing.T, realm string) {
-	t.Helper()
-	operator := c.newOperatorClient(t)
-	must(t, c.newOAuthClient(realm).Register(t.Context(), operator))
-	must(t, operator.ChangeSettings(t.Context(), realm, "oauth-oidc", []byte(`{"coreOAuth2Config": {"codeLifetime": 3600}}`)))
-}
-
-func (c *testCluster) newOAuthClient(realm string, members ...int) *load.App {
-	return load.NewApp(realm, c.routeTo(members...), readyLimit)
-}
-
-func createOAuthProbe(t *testing.T, c *testCluster, realm string) func(*testing.T, int) {
-	const base = publicURL + "/am"
-	app, session := c.newOAuthClient(realm), wire.TokenID(c.enrollNothing(t, realm).cookies[sessionCookie])
-	redeemed, err := app.Code(t.Context(), base, session)
-	must(t, err)
-	issued, err := app.Redeem(t.Context(), base, redeemed)
-	must(t, err)
-	code, err := app.Code(t.Context(), base, session)
-	must(t, err)
-	return func(t *testing.T, at int) {
-		requireActive := func(what string, tokens load.Tokens) {
-			for i := range c.addresses {
-				if active, err := c.newOAuthClient(realm, i).Active(t.Context(), base, tokens.Access); err != nil || !active {
-					t.Errorf("member %d, %s: active is %t, error %v", i, what, active, err)
-				}
-			}
-		}
-		requireActive("the earlier access token", issued)
-		pinned := c.newOAuthClient(realm, at)
-		fromCode, err := pinned.Redeem(t.Context(), base, code)
-		must(t, err)
-		requireActive("the access token for the earlier code", fromCode)
-		refreshed, err := pinned.Continue(t.Context(), base, issued.Refresh)
-		must(t, err)
-		requireActive("the refreshed access token", refreshed)
-		_, err = app.Continue(t.Context(), base, refreshed.Refresh)
-		must(t, err)
-	}
-}
-
 // createLDAPProbe is a probe for a user in an LDAP directory.
 func createLDAPProbe(t *testing.T, c *testCluster, u *testUser) func(*testing.T, int) {
 	remembered := c.newAgent(u).logIn(t, "RememberMe", promptCredentials, promptRememberMe)
 	waiting := c.newAgent(u).startJourney(t, "RememberMe").advanceTo(t, promptRememberMe)
+	useTokens := remembered.createTokens(t)
 	return func(t *testing.T, at int) {
+		useTokens(t, at)
 		if !remembered.hasValidSession(t, at) {
 			t.Error("the session is not valid")
 		}

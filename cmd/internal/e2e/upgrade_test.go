@@ -37,6 +37,7 @@ func startOldCluster(t *testing.T, size int) *upgradeTest {
 	u := &upgradeTest{oldBinary: oldBinary, ldapUser: newTestUser(ldapRealm.path, "ldap")}
 	u.testCluster = startTestCluster(t, oldBinary, size, startLDAPServer(t, []*testUser{u.ldapUser})...)
 	u.createRealm(t, ldapRealm, 0)
+	u.registerOAuthClient(t, ldapRealm.path)
 	for _, r := range upgradeRealms {
 		u.createRealm(t, r, upgradeLockoutLimit)
 		u.registerOAuthClient(t, r.path)

@@ -75,7 +75,7 @@ func (a *userAgent) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func (a *userAgent) newClient(t *testing.T) *client.Client {
 	t.Helper()
-	c, err := client.New(client.Config{Base: publicURL + "/am", Transport: a})
+	c, err := client.New(client.Config{Base: publicBase, Transport: a})
 	must(t, err)
 	return c
 }
