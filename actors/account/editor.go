@@ -26,6 +26,8 @@ type Sessions interface {
 	EndStored(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error
 	// EndAllOf ends everything, except one server-side session. Later logins are not affected.
 	EndAllOf(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error
+	// EndedSince reports whether a call of EndAllOf or Close for the user has completed since a time.
+	EndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error)
 	// Close ends everything of a user whose account was disabled.
 	Close(ctx context.Context, why session.Cause, r realm.Name, username string) error
 }
@@ -76,6 +78,8 @@ type Actor struct {
 	// Login identifies the login in progress that makes the edit, if one does. Tracking is its audit ID.
 	Login    identity.Mark
 	Tracking string
+	// Step identifies the edit within that login. It is the same when the login repeats its step.
+	Step identity.Mark
 	// Transaction is the request's transaction ID.
 	Transaction string
 	// Session is the actor's own session, which the edit does not end.
@@ -158,6 +162,9 @@ func (op *operation) attempt(ctx context.Context, before identity.Identity) (ide
 			return identity.Identity{}, err
 		}
 	}
+	if done, err := op.completedEarlier(ctx, before); done || err != nil {
+		return before, err
+	}
 	write := op.writeEmbedded
 	if before.InDirectory {
 		write = op.writeDirectory
@@ -168,6 +175,16 @@ func (op *operation) attempt(ctx context.Context, before identity.Identity) (ide
 		return identity.Identity{}, err
 	}
 	return after, op.finish(ctx, before, after, changes, revoked)
+}
+
+// completedEarlier reports whether an earlier run of the login's step has stored this edit and ended the
+// user's sessions. That run may have created the login's session since, which must not be ended.
+func (op *operation) completedEarlier(ctx context.Context, who identity.Identity) (bool, error) {
+	marker := who.Revocation()
+	if op.Sessions == nil || op.by.Step == (identity.Mark{}) || marker.Step != op.by.Step {
+		return false, nil
+	}
+	return op.Sessions.EndedSince(ctx, op.realm, who.Name, marker.Logins)
 }
 
 // finish reports a stored edit, and ends the sessions that it revokes.
@@ -206,6 +223,9 @@ func (op *operation) revocationOf(before identity.Identity, changes Changes) rev
 // withMarker returns attributes plus the account's next revocation marker.
 func (op *operation) withMarker(attributes map[string][]string, who identity.Identity, revoked revocation) map[string][]string {
 	next := who.Revocation().Next(op.Now(), op.by.Login, revoked < revokeTokens)
+	if !who.InDirectory { // there, the marker does not show that the edit was stored
+		next.Step = op.by.Step
+	}
 	all := map[string][]string{}
 	maps.Copy(all, attributes)
 	all[identity.AttributeRevocation] = next.Values()

@@ -26,6 +26,8 @@ type world struct {
 	before func(call string) error
 	// directoryPassword is the password of an LDAP user.
 	directoryPassword identity.Secret
+	// ended is when EndAllOf last succeeded.
+	ended time.Time
 }
 
 func embeddedWorld() *world {
@@ -151,7 +153,15 @@ func (w *world) EndStored(_ context.Context, _ session.Cause, _ realm.Name, _ st
 }
 
 func (w *world) EndAllOf(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
-	return w.call("end all" + exception(except))
+	err := w.call("end all" + exception(except))
+	if err == nil {
+		w.ended = noon()
+	}
+	return err
+}
+
+func (w *world) EndedSince(_ context.Context, _ realm.Name, _ string, since time.Time) (bool, error) {
+	return !w.ended.Before(since), nil
 }
 
 func (w *world) Close(context.Context, session.Cause, realm.Name, string) error {

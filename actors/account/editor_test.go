@@ -75,6 +75,35 @@ func TestEditorSparesTheLoginThatEdits(t *testing.T) {
 	}
 }
 
+// The first run of a step may have created the login's session, so a repeated step ends sessions only
+// if that run did not get so far.
+func TestRepeatedStepEndsSessionsOnce(t *testing.T) {
+	const whole = "hash, end stored, write hash+marker+status, end all"
+	edit, by := account.Edit{Password: "new"}, account.Actor{Login: identity.Mark{1}, Step: identity.Mark{2}}
+	for name, tc := range map[string]struct {
+		firstFailure error
+		secondStep   identity.Mark
+		calls        string
+	}{
+		"completed":    {nil, by.Step, ""},
+		"interrupted":  {errInjected, by.Step, whole},
+		"a later step": {nil, identity.Mark{3}, whole},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := embeddedWorld()
+			w.once("end all", func() error { return tc.firstFailure })
+			if err := w.apply(t, edit, by); !errors.Is(err, tc.firstFailure) {
+				t.Fatal(err)
+			}
+			w.calls = nil
+			if err := w.apply(t, edit, account.Actor{Login: by.Login, Step: tc.secondStep}); err != nil {
+				t.Fatal(err)
+			}
+			w.wantCalls(t, tc.calls)
+		})
+	}
+}
+
 func TestPasswordResetClearsOnlyALockout(t *testing.T) {
 	for name, tc := range map[string]struct {
 		duration time.Duration

@@ -15,7 +15,7 @@ import (
 // actor describes the journey to the account.Editor.
 func (e *Runner) actor(once Once, r realm.Name) account.Actor {
 	by := account.Actor{
-		Cause: session.Cause{Reason: session.Destroyed}, Login: once.Journey.Mark(), Tracking: once.Journey.Tracking(),
+		Cause: session.Cause{Reason: session.Destroyed}, Login: once.Journey.Mark(), Step: once.mark("edit"), Tracking: once.Journey.Tracking(),
 		Session: once.Session, KeepSessions: once.Passwords.KeepsSessions, Lockout: once.Lockout, Authorize: once.Authorize,
 		SelfService: true, VerifiedEmail: once.VerifiedEmail,
 	}

@@ -25,6 +25,8 @@ type Revocation struct {
 	// By identifies the login that caused the latest revocation, and is zero if no login did. That
 	// login may continue, and may repeat its step after a member failure.
 	By Mark
+	// Step identifies the edit of that login, so that a repeated step recognizes it. It may be zero.
+	Step Mark
 }
 
 // Revocation returns the account's revocation marker.
@@ -34,12 +36,16 @@ func (i Identity) Revocation() Revocation {
 		return Revocation{}
 	}
 	first, rest, _ := strings.Cut(text, " ") // parsed by hand: each token introspection reads the marker
-	second, by, _ := strings.Cut(rest, " ")
+	second, rest, _ := strings.Cut(rest, " ")
+	by, step, hasStep := strings.Cut(rest, " ")
 	logins, loginsErr := strconv.ParseInt(first, 10, 64)
 	tokens, tokensErr := strconv.ParseInt(second, 10, 64)
 	var r Revocation
 	if loginsErr != nil || tokensErr != nil || r.By.UnmarshalText([]byte(by)) != nil {
 		return Revocation{} // an attribute of the same name that an earlier release accepted from a user file
+	}
+	if hasStep {
+		_ = r.Step.UnmarshalText([]byte(step)) // without it, a repeated step makes its edit again
 	}
 	r.Logins, r.Tokens = fromMicroseconds(logins), fromMicroseconds(tokens)
 	return r
@@ -48,6 +54,7 @@ func (i Identity) Revocation() Revocation {
 // Next returns the marker after one more revocation at now.
 func (r Revocation) Next(now time.Time, by Mark, keepTokens bool) Revocation {
 	r.Logins, r.By = later(now.Truncate(time.Microsecond), r.Logins.Add(time.Microsecond)).UTC(), by
+	r.Step = Mark{}
 	if !keepTokens {
 		r.Tokens = r.Logins
 	}
@@ -56,7 +63,11 @@ func (r Revocation) Next(now time.Time, by Mark, keepTokens bool) Revocation {
 
 // Values returns the marker as the values of AttributeRevocation.
 func (r Revocation) Values() []string {
-	return []string{fmt.Sprintf("%d %d %s", toMicroseconds(r.Logins), toMicroseconds(r.Tokens), r.By)}
+	text := fmt.Sprintf("%d %d %s", toMicroseconds(r.Logins), toMicroseconds(r.Tokens), r.By)
+	if r.Step != (Mark{}) {
+		text += " " + r.Step.String()
+	}
+	return []string{text}
 }
 
 // RevokesLogin reports whether a login in progress that saw the marker at seen is revoked.

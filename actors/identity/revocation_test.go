@@ -16,6 +16,11 @@ func TestRevocationFormat(t *testing.T) {
 	if got := marker.Values(); len(got) != 1 || got[0] != stored || withMarker(stored).Revocation() != marker {
 		t.Errorf("%+v is written as %q, and read as %+v", marker, got, withMarker(stored).Revocation())
 	}
+	marker.Step = Mark{0xcd}
+	const withStep = stored + " cd000000000000000000000000000000"
+	if got := marker.Values(); got[0] != withStep || withMarker(withStep).Revocation() != marker {
+		t.Errorf("%+v is written as %q, and read as %+v", marker, got, withMarker(withStep).Revocation())
+	}
 	for _, text := range []string{"", "yes", "1 2", "1 2 zz", "1 x " + Mark{}.String()} {
 		if got := withMarker(text).Revocation(); got != (Revocation{}) {
 			t.Errorf("%q is read as %+v", text, got)

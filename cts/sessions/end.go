@@ -146,6 +146,13 @@ func (s *Service) EndAllOf(ctx context.Context, why session.Cause, r realm.Name,
 	return s.denyAllOf(ctx, why, r, skew, rememberedLife, username)
 }
 
+// EndedSince reports whether a call of EndAllOf or Close for the user has completed since a time. It
+// goes by the denial, which is their last write.
+func (s *Service) EndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error) {
+	before, err := s.config.Store.DeniedBefore(ctx, r, username)
+	return err == nil && !before.Add(-skew).Before(since), err
+}
+
 // EndStored ends a user's server-side sessions, except one.
 func (s *Service) EndStored(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error {
 	return s.deleteAllOf(ctx, why, r, except, username)

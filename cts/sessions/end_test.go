@@ -97,6 +97,27 @@ func TestEndAllOfAUser(t *testing.T) {
 	}
 }
 
+func TestEndedSince(t *testing.T) {
+	r := newRig(t)
+	endedSince := func(since time.Time) bool {
+		t.Helper()
+		ended, err := r.s.EndedSince(t.Context(), "/alpha", "demo", since)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return ended
+	}
+	if endedSince(noon) {
+		t.Error("true before any call of EndAllOf")
+	}
+	if err := r.s.EndAllOf(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil {
+		t.Fatal(err)
+	}
+	if !endedSince(noon) || endedSince(noon.Add(time.Millisecond)) {
+		t.Error("want true only for times up to the call")
+	}
+}
+
 // One session may go on when all others of its user end, whoever keeps it.
 func TestOneSessionGoesOn(t *testing.T) {
 	r := newRig(t)

@@ -168,6 +168,11 @@ func (m *Sessions) EndStored(ctx context.Context, why session.Cause, where realm
 	return err
 }
 
+// EndedSince returns false: only journeys repeat an edit.
+func (m *Sessions) EndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
+	return false, m.Fail
+}
+
 func (m *Sessions) Expel(ctx context.Context, why session.Cause, where realm.Name, usernames ...string) error {
 	for _, username := range usernames {
 		m.mu.Lock()
