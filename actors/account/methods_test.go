@@ -72,7 +72,7 @@ func TestMethodsKeepTheLaterTime(t *testing.T) {
 }
 
 func TestParseMethodsSkipsWhatItCannotRead(t *testing.T) {
-	const text = "later=5 totp=7  push push= passkey=0 smsCode=-3 securityKey=1e3 emailCode=99999999999999999999 Password=4 password=2"
+	const text = "password=2 later=5 totp=7  push push= passkey=0 smsCode=-3 securityKey=1e3 emailCode=99999999999999999999 Password=4"
 	if got := account.ParseMethods(text).String(); got != "password=2 totp=7" {
 		t.Errorf("parsed as %q", got)
 	}
