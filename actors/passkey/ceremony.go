@@ -139,9 +139,9 @@ func (p Party) Authenticate(posted Posted, challenge string, d factor.Device) (c
 
 // UserVerified reports whether an assertion says that the authenticator verified its user, for example
 // by a PIN or a fingerprint. The flag can be trusted once Authenticate has accepted the assertion.
-func (posted Posted) UserVerified() bool {
+func (o Posted) UserVerified() bool {
 	const flagsAt = 32 // after the hash of the relying party ID
-	data, err := numbers(posted.Parts[0])
+	data, err := numbers(o.Parts[0])
 	return err == nil && len(data) > flagsAt && protocol.AuthenticatorFlags(data[flagsAt]).HasUserVerified()
 }
 

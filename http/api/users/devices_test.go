@@ -145,11 +145,11 @@ func (b *beaten) Update(ctx context.Context, in realm.Name, name string, c ident
 	if len(b.first) > 0 {
 		faster := b.first[0]
 		b.first = b.first[1:]
-		if _, err := b.Users.UpdateIdentity(ctx, in, name, faster); err != nil {
+		if _, err := b.UpdateIdentity(ctx, in, name, faster); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	return b.Users.UpdateIdentity(ctx, in, name, c)
+	return b.UpdateIdentity(ctx, in, name, c)
 }
 
 // Of two changes at once both are kept.
