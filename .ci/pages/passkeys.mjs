@@ -27,13 +27,22 @@ const arrived = async (what) => {
   console.log(what);
 };
 
+let codes = [];
 for (const tree of ['Register', 'RegisterByScript']) {
   await open(tree);
   await page.fill('#IDToken1', user);
   await page.fill('#IDToken2', password);
   await page.keyboard.press('Enter');
+  if (codes.length > 0) { // The first passkey is lost, and the password alone does not add another.
+    await page.waitForSelector('text=Choose how to confirm your identity');
+    await page.click('text=Use a recovery code');
+    await page.click('button.first');
+    await page.waitForSelector('[type=radio]', { state: 'detached' });
+    await page.fill('#IDToken1', codes[1]);
+    await page.keyboard.press('Enter');
+  }
   await page.waitForSelector('text=they are not shown again');
-  const codes = (await page.innerText('.codes')).trim().split('\n');
+  codes = (await page.innerText('.codes')).trim().split('\n');
   if (codes.length !== 10) throw new Error(`${codes.length} recovery codes`);
   await page.click('button.first');
   await arrived(tree);

@@ -135,11 +135,8 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await page.waitForSelector('text=Saved.');
   must(!(await page.innerText('main')).includes('Recovery codes left'), 'the app is still there');
 
-  // Another session, created while the password is still enough to log in.
-  const other = await (await fetch(`${base}/json/authenticate`, { method: 'POST', headers: { 'X-OpenAM-Username': name, 'X-OpenAM-Password': second } })).json();
-  must(other.tokenId, 'a program is not let in');
-
   // A passkey, by which somebody signs in without a name.
+  let passkeyCodes = [];
   if (way !== 'plain') {
     const devtools = await context.newCDPSession(page);
     await devtools.send('WebAuthn.enable');
@@ -150,6 +147,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
     await sees('Is it you');
     await types(second);
     await page.waitForSelector('.codes');
+    passkeyCodes = (await page.innerText('.codes')).trim().split(/\s+/);
     await press('Continue');
     await sees('Your account');
     await signOut();
@@ -159,6 +157,17 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   }
 
   // Signed in elsewhere, and out again from here.
+  const authenticate = async (request) => (await fetch(`${base}/json/authenticate`, { method: 'POST', ...request })).json();
+  const answer = (step, type, value) => {
+    step.callbacks.find((c) => c.type === type).input[0].value = value;
+    return authenticate({ headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(step) });
+  };
+  let other = await authenticate({ headers: { 'X-OpenAM-Username': name, 'X-OpenAM-Password': second } });
+  if (passkeyCodes.length > 0) {
+    must(!other.tokenId, 'the password alone signs in a user who has a passkey');
+    other = await answer(await answer(other, 'ConfirmationCallback', 0), 'NameCallback', passkeyCodes[0]);
+  }
+  must(other.tokenId, 'a program is not let in');
   const places = () => page.locator('main li').count();
   for (let i = 0; i < 50 && !(i && await places() > 1); i += 1) await opens('/XUI/sessions'); // members hear of it in turn
   await sees('Where you are signed in');
@@ -168,7 +177,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   const { valid } = await (await fetch(`${base}/json/sessions?_action=validate&tokenId=${encodeURIComponent(other.tokenId)}`, { method: 'POST' })).json();
   must(!valid, 'the other session lives on');
 
-  // A forgotten password, on the way to the application.
+  // A forgotten password, on the way to the application. The server also asks for the passkey, which the browser presents.
   await signOut();
   await opens(asks);
   await press('Forgot your password?');
