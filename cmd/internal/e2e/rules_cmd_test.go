@@ -15,7 +15,7 @@ func cmdRules() rules {
 			"cmd/internal/chaos/fleet":   {},
 			"cmd/internal/chaos/load":    {"http/client", "http/wire", "cmd/internal/chaos/history"},
 			"cmd/internal/textfile":      {},
-			"cmd/internal/journeytest":   append(pureCore(), "actors/catalog", "actors/effect", "actors/factor", "actors/factor/phonetest", "actors/idp", "actors/passkey", "actors/passkey/passkeytest", "actors/nodes", "actors/script", "actors/script/machine", "cts/clientside", "cts/token", "http/client", "http/wire", "cmd/internal/textfile"),
+			"cmd/internal/journeytest":   append(pureCore(), "actors/catalog", "actors/effect", "actors/factor", "actors/factor/phonetest", "actors/idp", "actors/passkey", "actors/passkey/passkeytest", "actors/nodes", "actors/script", "actors/script/machine", "cts/clientside", "cts/session", "cts/token", "http/client", "http/wire", "cmd/internal/textfile"),
 			"cmd/internal/config":        {"actors/realm", "cmd/internal/secret", "cmd/internal/textfile", "http/wire", "internal/argon2"},
 			"cmd/internal/daemon":        meets,
 			"cmd/internal/daemon/audit":  {"actors/realm", "actors", "http/api", "http/server", "actors/journey", "internal/telemetry"},
