@@ -127,8 +127,8 @@ func TestPhones(t *testing.T) {
 		must(t, b.members[0].client(t).PutSettings(t.Context(), "/", "authentication", fmt.Appendf(nil, `{"trees":{"authenticationSessionsStateManagement":%q}}`, store)))
 		b.admin(t, phonePassword, "users", "add", store, "--password-stdin")
 		t.Log(store)
-		holder{t, c}.pushes(b, store, last)
-		holder{t, c}.binds(b, store)
+		approve := holder{t, c}.pushes(b, store, last)
+		holder{t, c}.binds(b, store, approve)
 	}
 }
 
@@ -160,7 +160,8 @@ func (h holder) race(all ...phonetest.Post) (winner int) {
 	return winner
 }
 
-func (h holder) pushes(b *behind, user string, last func() pushed) {
+// pushes registers a phone and signs in with it. It returns a function that approves a step on that phone.
+func (h holder) pushes(b *behind, user string, last func() pushed) (approve func(*wire.Step)) {
 	t := h.t
 	step := h.begin("Push", user, phonePassword)
 	phones, all := make([]phonetest.Phone, 6), make([]phonetest.Post, 6)
@@ -213,10 +214,15 @@ func (h holder) pushes(b *behind, user string, last func() pushed) {
 			t.Errorf("the login ends in %+v, and again in %+v", end, again)
 		}
 	})
+	return func(step *wire.Step) {
+		if h.race(says(map[string]any{"challengeResponse": number(step)})) != 0 {
+			t.Fatal("the approval is not accepted")
+		}
+	}
 }
 
 // binds signs as the SDK for Android does.
-func (h holder) binds(b *behind, user string) {
+func (h holder) binds(b *behind, user string, approve func(*wire.Step)) {
 	t := h.t
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	must(t, err)
@@ -234,7 +240,10 @@ func (h holder) binds(b *behind, user string) {
 		must(t, err)
 		return token
 	}
+	// The journey asks only for a name. Before a key is added, the server asks for the phone and the password.
 	step := h.begin("Bind", user)
+	approve(step)
+	step = h.next(h.next(step).Step, phonePassword).Step
 	b.without(t, func() {
 		if end := h.next(step, sign(step, callback.DeviceBinding), "Pixel", "device-1"); end.Success == nil {
 			t.Fatalf("no key is bound: %+v", end)
