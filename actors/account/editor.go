@@ -123,6 +123,9 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	}
 	edit.Change.Attributes = maps.Clone(edit.Change.Attributes)
 	maps.DeleteFunc(edit.Change.Attributes, func(name string, _ []string) bool { return identity.IsSystemAttribute(name) })
+	if edit.Current != nil && edit.Password == "" {
+		return identity.Identity{}, fmt.Errorf("%w: it is empty", identity.ErrPassword)
+	}
 	op := operation{Editor: e, realm: r, edit: edit, by: by}
 	for range maxAttempts {
 		op.edit.Change.Attributes = by.TrackUnverifiedEmail(before, edit.Change.Attributes)

@@ -37,7 +37,7 @@ func (r *run) Do(effect any) any {
 	r.note(result)
 	if lookup, is := effect.(node.Lookup); is && lookup.BeforeChange && r.halt == nil {
 		if found, _ := result.(node.Found); found.OK {
-			r.halt = r.s.AuthorizeChange(r.plan, r.env, found.Identity, account.Changes{Password: true})
+			r.halt = r.s.AuthorizeChange(r.plan, r.env, found.Identity, account.Changes{RecoveryCodes: true}) // as any new authenticator
 		}
 	}
 	if r.halt != nil {

@@ -70,10 +70,13 @@ func (s *State) AuthorizeChange(p *Plan, env Env, who identity.Identity, changes
 	if env.MixedCluster || !env.Settings.Account.StrongestLogin {
 		return nil
 	}
-	if gap := account.Check(who, s.proof(env, who.Name), account.ChangeRequirement(env.Settings, env.Now)); gap != account.Satisfied {
-		return &WeakLoginError{Account: who, Gap: gap}
+	gap := account.Check(who, s.proof(env, who.Name), account.ChangeRequirement(env.Settings, env.Now))
+	// After the second factor, a reset does not ask for the forgotten password. The journey's own check,
+	// such as a script's, is its first factor.
+	if gap == account.Satisfied || gap == account.NeedsPassword && changes.Password && account.HasSecondFactor(who) {
+		return nil
 	}
-	return nil
+	return &WeakLoginError{Account: who, Gap: gap}
 }
 
 // IsRefusal reports whether an error is one of AuthorizeChange.

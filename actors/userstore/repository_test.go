@@ -323,6 +323,7 @@ func TestEmbeddedChangePassword(t *testing.T) {
 		"right old password":   {"demo", horse, "next", identity.Match, nil, "next"},
 		"wrong old password":   {"demo", "wrong", "next", identity.Mismatch, nil, horse},
 		"unknown":              {"nobody", horse, "next", identity.Unknown, nil, horse},
+		"empty new password":   {"demo", horse, "", identity.Match, identity.ErrPassword, horse},
 		"invalid new password": {"demo", horse, "\x00", identity.Match, identity.ErrPassword, horse},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/actors/realm"
+	"sojourn/actors/tree"
 	"sojourn/cts/session"
 )
 
@@ -42,5 +44,47 @@ func TestStepUpNeedsItsSession(t *testing.T) {
 	upgraded := s.do(http.MethodPost, below+"/authenticate", answer, "iPlanetDirectoryPro", token).member(t, "tokenId")
 	if methods := s.stored(upgraded).Properties[session.PropertyMethods]; !strings.Contains(methods, "password=") || !strings.Contains(methods, "totp=") {
 		t.Errorf("the upgraded session has the methods %q", methods)
+	}
+}
+
+// A reset journey may verify its user in a way that the server does not record. The server then asks for
+// the second factor, and not for the password that the user has forgotten.
+func TestResetDoesNotAskForTheOldPassword(t *testing.T) {
+	s := newSite(t)
+	s.remembering()
+	s.addPasswordJourney("PasswordOnly")
+	s.addUserWithApp("enrolled")
+	stepUp := s.reply(s.reply(s.begin("Renew"), "enrolled"), secondPassword)
+	if a := s.reply(stepUp, currentCode(), "0"); a.member(t, "tokenId") == "" {
+		t.Fatalf("after the second factor: %d %s", a.status, a.text)
+	}
+	if a := s.enter("PasswordOnly", "enrolled", secondPassword); a.status != http.StatusOK {
+		t.Errorf("the new password: %d %s", a.status, a.text)
+	}
+}
+
+// A wrong password for one user must not keep the Failure node from counting another.
+func TestFailureCountsTheNextUser(t *testing.T) {
+	s := newSite(t)
+	s.addTemporaryUser("first", "{}")
+	s.addTemporaryUser("second", "{}")
+	s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true}}`)
+	id := func(node string) string { return string(tree.DerivedID("TwoUsers", node)) }
+	var vertices []string
+	for _, n := range [][3]string{
+		{"Name", "UsernameCollectorNode", `"outcome":"` + id("Password") + `"`},
+		{"Password", "PasswordCollectorNode", `"outcome":"` + id("Check") + `"`},
+		{"Check", "DataStoreDecisionNode", `"true":"` + success + `","false":"` + id("Other name") + `"`},
+		{"Other name", "UsernameCollectorNode", `"outcome":"` + failure + `"`},
+	} {
+		s.node(id(n[0]), n[1], "{}")
+		vertices = append(vertices, `"`+id(n[0])+`":{"nodeType":"`+n[1]+`","displayName":"`+n[0]+`","connections":{`+n[2]+`}}`)
+	}
+	s.tree("TwoUsers", `{"entryNodeId":"`+id("Name")+`","nodes":{`+strings.Join(vertices, ",")+`}}`)
+	s.reply(s.reply(s.reply(s.begin("TwoUsers"), "first"), "wrong"), "second")
+	for _, name := range []string{"first", "second"} {
+		if who, err := s.store.Identity(s.context(), where, name); err != nil || who.Failures.Count != 1 {
+			t.Errorf("%s has %d failures, want 1: %v", name, who.Failures.Count, err)
+		}
 	}
 }
