@@ -103,6 +103,7 @@ func (n identifyExistingUser) Process(c *node.Context) (node.Action, error) {
 	}
 	if aliases := found.Identity.Attributes[identity.AttributeLinks]; len(aliases) > 0 {
 		c.State.PutTransientAttribute(identity.AttributeLinks, listOf(aliases))
+		c.State.PutTransient(keyCopiedLinks, listOf(aliases))
 	}
 	return node.Goto(node.True), nil
 }

@@ -35,7 +35,7 @@ func patchObjectType() node.Type {
 		Name:  "PatchObjectNode",
 		Title: "Patch Object",
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(objectInputs()...)
+			c.Reads(append(objectInputs(), keyCopiedLinks)...)
 			c.Leaves(patched, failure)
 			c.Flag("patchAsObject", "Patch as Object")
 			n := patchObject{ignored: c.List("ignoredFields", "Ignored Fields")}
@@ -54,6 +54,10 @@ func (n patchObject) Process(c *node.Context) (node.Action, error) {
 	o := collectedObject(c.State, n.ignored)
 	if o.Name == user.User || o.Name == c.State.Text(node.KeyUsername) {
 		o.Name = "" // by which the user was found, and maybe one of several
+	}
+	// Writing an unchanged copy back would restore links that were removed while the login waited.
+	if copied := texts(c.State.Get(keyCopiedLinks)); len(copied) > 0 && slices.Equal(o.Attributes[identity.AttributeLinks], copied) {
+		delete(o.Attributes, identity.AttributeLinks)
 	}
 	if !slices.Contains(n.ignored, identity.AttributeLinks) && !withLink(c, &o, user) {
 		return node.Goto(failure), nil

@@ -20,6 +20,9 @@ const (
 // keyLink has the link of somebody whom a provider has vouched for and no account knows, until one is given it.
 const keyLink = "socialLink"
 
+// keyCopiedLinks holds the links that Identify Existing User has copied from the account into the state.
+const keyCopiedLinks = "copiedLinks"
+
 // linkedTo finds the account that has a link. Other than most values, that is compared to the letter.
 func linkedTo(c *node.Context, link string) (node.Found, error) {
 	for _, attribute := range identity.LinkAttributes() {
