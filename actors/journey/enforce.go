@@ -10,6 +10,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/realm"
 	"sojourn/actors/tree"
+	"sojourn/cts/session"
 )
 
 // This file enforces the account security model, whatever the journey's nodes do. There are two
@@ -174,6 +175,16 @@ func (r *run) checkResumed() {
 		r.halt = errRevoked
 	}
 	r.reason, r.found = reason, node.Refusal{}
+}
+
+// forgetProofOfOtherSession drops what an account journey has verified, if its emailed link is opened
+// outside the session that began it. Whoever has the link must not inherit the user's second factor.
+func (r *run) forgetProofOfOtherSession() {
+	if began := r.s.Login.Session; began == "" || began == r.request.Session[session.PropertyContextID] {
+		return
+	}
+	r.s.Login.Methods = account.Methods{}
+	r.s.Ending.SetProperty(session.PropertyProved, sessionProvedAt(r.request.Session))
 }
 
 // lockedOut reports whether a lock refuses this login. A temporary lock stops password guessing, so it

@@ -34,12 +34,15 @@ type Login struct {
 	StepUpOnly bool `json:"stepUpOnly,omitempty"`
 	// VerifiedEmail is the last address that a node has reported in node.Context.VerifiedEmail.
 	VerifiedEmail string `json:"verifiedEmail,omitempty"`
+	// Session is the audit ID of the session in which an account journey began, and otherwise empty.
+	Session string `json:"session,omitempty"`
 }
 
 func (l *Login) pass(f *octets.Form) {
-	methods, seen, answered, verified := l.Methods.String(), !l.Seen.IsZero(), !l.FirstAnswer.IsZero(), l.VerifiedEmail != ""
+	methods, seen, answered := l.Methods.String(), !l.Seen.IsZero(), !l.FirstAnswer.IsZero()
+	verified, signedIn := l.VerifiedEmail != "", l.Session != ""
 	f.Pass(&l.User, &methods, &l.ID, &l.Email)
-	if f.PassFlags(&seen, &l.Counted, &l.StepUpOnly, &answered, &verified); seen {
+	if f.PassFlags(&seen, &l.Counted, &l.StepUpOnly, &answered, &verified, &signedIn); seen {
 		f.Pass(&l.Seen)
 	}
 	if answered {
@@ -47,6 +50,9 @@ func (l *Login) pass(f *octets.Form) {
 	}
 	if verified {
 		f.Pass(&l.VerifiedEmail)
+	}
+	if signedIn {
+		f.Pass(&l.Session)
 	}
 	l.Methods = account.ParseMethods(methods)
 }

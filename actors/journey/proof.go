@@ -30,8 +30,13 @@ func (r *run) lent(at string) {
 // lentBySession is lent for who is signed in.
 func (r *run) lentBySession() {
 	if own := r.request.Session; own != nil {
-		r.lent(cmp.Or(own[session.PropertyProved], own["authInstant"], never()))
+		r.lent(sessionProvedAt(own))
 	}
+}
+
+// sessionProvedAt returns when the user of a session last authenticated. properties may be nil.
+func sessionProvedAt(properties map[string]string) string {
+	return cmp.Or(properties[session.PropertyProved], properties["authInstant"], never())
 }
 
 // never is the time at which somebody has shown who they are whom a persistent cookie let in.
