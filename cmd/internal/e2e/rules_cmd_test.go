@@ -36,6 +36,7 @@ func cmdRules() rules {
 			"cmd/internal/ready":           {"cmd/internal/shortform", "cmd/internal/textfile", "actors/tree"},
 			"cmd/internal/ready/readytest": {"cmd/internal/ready", "actors/tree"},
 			"cmd/internal/realmdir":        {"cmd/internal/shortform", "cmd/internal/textfile", "http/client", "actors/node", "actors/nodes", "actors/tree", "actors/realm", "actors/settings"},
+			"cmd/internal/e2e/attacker":    {},
 			"cmd/internal/e2e/sim":         {},
 			"cmd/internal/e2e": {
 				"cluster/simnet", "cmd/internal/chaos", "cmd/internal/config", "cmd/internal/daemon", "cmd/internal/secret",

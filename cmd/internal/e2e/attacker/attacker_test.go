@@ -1,0 +1,150 @@
+package attacker
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"sojourn/internal/testenv"
+)
+
+var (
+	onlySeed  = flag.Int("seed", -1, "run only the sequence of this seed, and print its requests")
+	sequences = flag.Int("sequences", 0, "run this many sequences instead of the default")
+)
+
+// TestAttacker runs the sequences. Realms run in parallel. The sequences of a realm run one after the
+// other, because they change its MFA policy.
+func TestAttacker(t *testing.T) {
+	testenv.Unraced(t, "its requests to a realm are sequential")
+	first, end := 0, cmp.Or(*sequences, testenv.Size(30, 3)*len(realms)*deviceMixes)
+	if *onlySeed >= 0 {
+		first, end = *onlySeed, *onlySeed+1
+	}
+	s, covered := startServer(t), &coverage{counts: map[string]int{}}
+	created := make([]*realm, len(realms))
+	for i, c := range realms {
+		if c.users == embedded || s.directory != nil {
+			created[i] = s.createRealm(t, c)
+		}
+	}
+	var running sync.WaitGroup
+	for i, r := range created {
+		running.Go(func() {
+			anyFailed := t.Failed
+			t.Run(fmt.Sprint("realm", i), func(t *testing.T) {
+				if r == nil {
+					t.Skip("LDAP users need " + slapdPath + ": install Debian's package slapd")
+				}
+				for seed := first; seed < end && !anyFailed(); seed++ {
+					if seed%len(realms) == i {
+						runSequence(t, s, r, seed, covered)
+					}
+				}
+			})
+		})
+	}
+	running.Wait()
+	if t.Failed() || *onlySeed >= 0 {
+		return
+	}
+	t.Logf("what happened, and how often:\n%s", covered)
+	for _, event := range listExpectedEvents(created) {
+		if covered.counts[event] == 0 {
+			t.Errorf("this never happened: %s", event)
+		}
+	}
+	for _, message := range listExpectedLogs(s) {
+		if !strings.Contains(s.log.String(), message) {
+			t.Errorf("violation of %q: the log never said %q", unreadableRule, message)
+		}
+	}
+}
+
+// coverage counts events, so that a test that has stopped reaching a behavior fails.
+type coverage struct {
+	mu     sync.Mutex
+	counts map[string]int
+}
+
+func (c *coverage) count(event string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counts[event]++
+}
+
+func (c *coverage) String() string {
+	var text strings.Builder
+	for _, event := range slices.Sorted(maps.Keys(c.counts)) {
+		fmt.Fprintf(&text, "%7d %s\n", c.counts[event], event)
+	}
+	return text.String()
+}
+
+func describeJourney(what, release, journey string) string {
+	return fmt.Sprintf("%s %s (%s)", what, journey, release)
+}
+
+func describeMix(r realmConfig, devices methods) string {
+	return fmt.Sprintf("account in %s (%s) with %v", r.users, r.release, devices)
+}
+
+// listExpectedEvents returns the events that must happen at least once. Skipped realms are nil.
+func listExpectedEvents(created []*realm) (events []string) {
+	hasLDAP := !slices.Contains(created, nil)
+	for _, a := range slices.Concat(attackerActions, defenderActions) {
+		if hasLDAP || !strings.Contains(a.name, "LDAP") {
+			events = append(events, a.name)
+		}
+	}
+	for _, r := range slices.DeleteFunc(slices.Clone(created), func(r *realm) bool { return r == nil }) {
+		for _, journey := range r.journeys {
+			events = append(events, describeJourney("attacker started", r.release, journey), describeJourney("owner completed", r.release, journey))
+		}
+		for mix := range methods(deviceMixes) {
+			if devices := mix * app; r.users != readOnlyLDAP || devices&^app == 0 {
+				events = append(events, describeMix(r.realmConfig, devices))
+			}
+		}
+	}
+	for _, call := range restCalls {
+		events = append(events, "attacker tried to "+call.name)
+	}
+	changes := []string{changedPassword, changedEmail, removedDevice, replacedCodes, linkedProvider, removedProvider}
+	for _, kind := range deviceKinds {
+		changes = append(changes, addedDevice(kind))
+	}
+	for _, party := range []string{"owner", "attacker"} {
+		for _, change := range changes {
+			events = append(events, party+" "+change)
+		}
+		for _, client := range oauthClients {
+			events = append(events, party+" got tokens of the client "+client)
+		}
+		events = append(events, party+" got tokens for a grant of type authorization_code", party+" got tokens for a grant of type refresh_token")
+		for _, method := range (^methods(0)).list() {
+			events = append(events, party+" logged in with "+method)
+		}
+	}
+	for _, source := range []string{holdsLogin, holdsLink, "cookie", "one request"} {
+		events = append(events, "attacker logged in with "+source)
+	}
+	for m := range guessPrompts {
+		events = append(events, "attacker guessed correctly too late: "+m.list()[0], "owner logged in between guesses: "+m.list()[0])
+	}
+	return events
+}
+
+// listExpectedLogs returns the messages with which the server must explain unreadable authenticators.
+func listExpectedLogs(s *server) []string {
+	messages := []string{"cannot be read: check the LDAP directory's access rules, import them unencrypted, or remove them"}
+	if s.directory != nil {
+		messages = append(messages, "cannot read a user's authenticators from the LDAP directory")
+	}
+	return messages
+}

@@ -1,0 +1,25 @@
+// Package attacker is a seeded, model-based test of account security, against a real server.
+//
+// Each sequence creates one account, in the embedded store or in OpenLDAP, with a mix of
+// authenticators. An attacker holds a random subset of its password, its mailbox, an old session, a
+// waiting login and an old link. The attacker runs built-in journeys, header logins, REST calls and
+// OAuth requests, and uses whatever they yield. The owner and an operator act in between.
+//
+// The model (model_test.go) records which valid credentials each login has presented. After every
+// request it checks the response and the stored account against the rules of docs/account-security.md:
+//
+//   - Revocation: nothing counts that predates a password change, an email change, "users disable" or
+//     "sessions end --user".
+//   - Strongest login: a session needs a first factor, and a second factor if the account has one. So
+//     does a change of the account, for which a remember-me cookie is not recent enough.
+//   - MFA policy: no session or token is below the policy, and account journeys never act as a login.
+//   - Guess limit: each authenticator gets a limited number of wrong guesses in a row.
+//   - Unreadable authenticator: it still counts as enrolled.
+//   - Liveness: the owner can log in and manage the account.
+//
+// The model shares no code with the server. A failure prints its seed and its requests:
+//
+//	go test ./cmd/internal/e2e/attacker -run TestAttacker -seed 123 -v  # repeat one sequence
+//	go test ./cmd/internal/e2e/attacker -run TestAttacker -sequences 5000
+//	go test ./cmd/internal/e2e/attacker -run TestMutants -mutants -timeout 2h
+package attacker
