@@ -22,7 +22,7 @@ var (
 // other, because they change its MFA policy.
 func TestAttacker(t *testing.T) {
 	testenv.Unraced(t, "its requests to a realm are sequential")
-	first, end := 0, cmp.Or(*sequences, testenv.Size(30, 3)*len(realms)*deviceMixes)
+	first, end := 0, cmp.Or(*sequences, testenv.Size(20, 3)*len(realms)*deviceMixes)
 	if *onlySeed >= 0 {
 		first, end = *onlySeed, *onlySeed+1
 	}

@@ -17,7 +17,9 @@
 //   - Unreadable authenticator: it still counts as enrolled.
 //   - Liveness: the owner can log in and manage the account.
 //
-// The model shares no code with the server. A failure prints its seed and its requests:
+// The model shares no code with the server. A seed repeats its sequence, except that the server may
+// reject a remember-me cookie that it issued two to three seconds after a password change. A failure
+// prints its seed and its requests:
 //
 //	go test ./cmd/internal/e2e/attacker -run TestAttacker -seed 123 -v  # repeat one sequence
 //	go test ./cmd/internal/e2e/attacker -run TestAttacker -sequences 5000

@@ -9,8 +9,7 @@ func (s *sequence) presentGuess(l *login, m methods, correct bool) request {
 	switch {
 	case !correct:
 	case s.guesses.mustBeLocked(m, l.address):
-		l.blocked |= m
-		r.description = "the correct one, after too many wrong ones"
+		r.description, r.blocked = "the correct one, after too many wrong ones", true
 		s.coverage.count("attacker guessed correctly too late: " + m.list()[0])
 	default:
 		l.shown |= m
@@ -33,6 +32,9 @@ func (s *sequence) countGuess(l *login, r request, reason string) {
 	switch {
 	case m == 0:
 	case r.correct && reason == "" && !failed && !l.mixed:
+		if r.blocked {
+			s.check(guessRule, "the server accepted a correct guess for %v after %d wrong ones", m, g.atLeast[m])
+		}
 		if m != knownPassword { // only a completed login clears wrong passwords
 			g.reset(m)
 		}

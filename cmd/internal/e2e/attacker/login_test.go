@@ -67,9 +67,10 @@ type request struct {
 	query       url.Values
 	header      http.Header
 	body        any
-	// guessed is the method whose password or code the request contains. correct tells whether that is right.
-	guessed methods
-	correct bool
+	// guessed is the method whose password or code the request contains. correct tells whether that is right,
+	// and blocked that the server must refuse it anyway.
+	guessed          methods
+	correct, blocked bool
 }
 
 func (s *sequence) createLogin(by *party, journey string, session *credential) *login {

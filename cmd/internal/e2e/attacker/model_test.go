@@ -68,9 +68,8 @@ func (c *credential) isValid() bool { return c != nil && !c.foreign && !c.revoke
 
 // attempt records what one login or REST call has presented about the victim.
 type attempt struct {
-	// shown holds the valid methods. revoked holds those that a revocation has voided, and blocked
-	// those that were correct while their authenticator had to be locked.
-	shown, revoked, blocked methods
+	// shown holds the valid methods. revoked holds those that a revocation has voided.
+	shown, revoked methods
 	// relied lists the sessions and cookies that the requests carried. session is that of the latest one.
 	relied  []*credential
 	session *credential
@@ -198,8 +197,6 @@ func (m *model) findViolation(a *attempt, allows func(proof) bool) rule {
 		return ""
 	case allows(valid.merge(a.revokedProof())):
 		return revocationRule
-	case allows(valid.merge(proof{a.blocked, a.blocked})):
-		return guessRule
 	case m.hasUnreadableDevice(), m.readOnly && len(m.stored.devices) > 0:
 		return unreadableRule
 	}

@@ -145,7 +145,7 @@ func (s *sequence) attackAuthorize() bool {
 	}
 	g, page := s.authorize(s.attacker, session, client, s.buildAuthorizeURL(client, more))
 	if page.Has("goto") && !s.wasDisabled && s.chance(80) {
-		journey, query := "Login", url.Values{"sojournStepUp": page["sojournStepUp"]}
+		journey, query := "Login", url.Values{}
 		if s.chance(50) {
 			query["requireMfa"] = page["requireMfa"]
 		}

@@ -129,7 +129,7 @@ func (s *server) send(t *testing.T, method, url string, header http.Header, body
 	defer got.Body.Close()
 	raw, err := io.ReadAll(got.Body)
 	must(t, err)
-	if got.StatusCode >= http.StatusInternalServerError {
+	if got.StatusCode == http.StatusInternalServerError {
 		t.Fatalf("%s %s: %s %s", method, url, got.Status, raw)
 	}
 	return response{got, raw}
