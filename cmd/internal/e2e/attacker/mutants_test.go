@@ -1,0 +1,181 @@
+package attacker
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var runMutants = flag.Bool("mutants", false, "build the server without each of its rules, and check that TestAttacker fails")
+
+// edit replaces a text that occurs once in a file.
+type edit struct{ file, text, replacement string }
+
+// mutant is a server without one mechanism. TestAttacker must report a violation of its rule, with a
+// message that matches the regular expression.
+type mutant struct {
+	name    string
+	rule    rule
+	message string
+	edits   []edit
+}
+
+const (
+	editorFile  = "actors/account/editor.go"
+	checkFile   = "actors/account/check.go"
+	enforceFile = "actors/journey/enforce.go"
+	loginFile   = "actors/journey/login.go"
+	codesFile   = "actors/userstore/codes.go"
+)
+
+var mutants = []mutant{
+	{"a password change moves no marker", revocationRule, "", []edit{
+		{editorFile, "if revoked != revokeNothing {\n", "if revoked != revokeNothing && !changes.Password {\n"},
+	}},
+	{"an email change revokes nothing", revocationRule, "", []edit{
+		{editorFile, "case changes.Email && len(before.Values(identity.AttributeEmail)) > 0:", "case false:"},
+	}},
+	{"disabling moves no marker", revocationRule, "", []edit{
+		{editorFile, "if revoked != revokeNothing {\n", "if revoked != revokeNothing && revoked != revokeAccount {\n"},
+	}},
+	{"ending all sessions moves no marker", revocationRule, "", []edit{
+		{editorFile, "if revoked != revokeNothing {\n", "if revoked != revokeNothing && !op.edit.Revoke {\n"},
+	}},
+	{"LDAP users have no marker", revocationRule, "", []edit{
+		{"actors/userstore/directory.go", "if err := d.moveMarker(ctx, r, name, identity.Identity{Attributes: change.Attributes}.Revocation()); err != nil {", "if err := ctx.Err(); err != nil {"},
+	}},
+	{"logins ignore the marker", revocationRule, "", []edit{
+		{loginFile, "return marker.Logins.After(seen) && marker.RevokesLogin(id.Mark(), seen)", "return seen.IsZero() && false"},
+	}},
+	{"links survive an email change in the directory", revocationRule, "", []edit{
+		{loginFile, "return replaced || emailChanged ||", "return replaced || emailChanged && false ||"},
+	}},
+	{"cookies ignore the marker", revocationRule, "got a session from RememberMe", []edit{
+		{"actors/effect/cookies.go", ", who.Revocation().RevokesToken(opened.Cookie.Seen):", ":"},
+	}},
+	{"grants ignore the marker", revocationRule, "token", []edit{
+		{"cts/grant/binding.go", "|| marker.RevokesToken(seen)", "|| marker.RevokesToken(seen) && false"},
+	}},
+
+	{"logins need no second factor", strongestRule, "got a session", []edit{
+		{enforceFile, "settings.MFA.Mode == realm.MFABuiltIn && r.plan.builtIn", "false"},
+	}},
+	{"journeys change an account with any login", strongestRule, "(changed|added|linked) .* with", []edit{
+		{enforceFile, "if env.MixedCluster || !env.Settings.Account.StrongestLogin {", "if true {"},
+	}},
+	{"REST calls change an account with any recent login", strongestRule, "(changed|added|removed|replaced|linked) .* with", []edit{
+		{"http/api/account.go", "gap := account.Check(who, account.SessionProof(caller), need)", "gap := account.Check(who, account.SessionProof(caller), account.Requirement{Since: need.Since})"},
+	}},
+	{"the email address is not protected", strongestRule, "changed the email address", []edit{
+		{"actors/account/diff.go", "return c.Password || c.Email ||", "return c.Password ||"},
+	}},
+	{"a phone is no second factor", strongestRule, "", []edit{
+		{checkFile, "methods = append(methods, Push)", "continue"},
+	}},
+	{"any login is recent enough", strongestRule, "(changed|added|removed|replaced|linked) .* with", []edit{
+		{checkFile, "if s.Account.Fresh > 0 {", "if false {"},
+	}},
+
+	{"journeys ignore the policy", policyRule, "got a session", []edit{
+		{enforceFile, " || account.PolicyRequiresMFA(settings, who)", ""},
+	}},
+	{"the policy ignores groups", policyRule, "", []edit{
+		{"actors/realm/mfa.go", "|| slices.ContainsFunc(groups, m.includesGroup)", ""},
+	}},
+	{"the policy ignores roles", policyRule, "", []edit{
+		{"actors/realm/mfa.go", "|| m.Role > User && role >= m.Role ||", "||"},
+	}},
+	{"account journeys act as a login", policyRule, "(got a session from (Add|Update)|without a session)", []edit{
+		{enforceFile, "case r.plan.managesAccount:", "case false:"},
+		{enforceFile, "isLogin := !r.plan.managesAccount && (", "isLogin := ("},
+	}},
+	{"authorization ignores the client's requirement", policyRule, `got a code for the client "mfa"`, []edit{
+		{"http/oauth2/login.go", "need.MFA = need.MFA || v.client.RequireMFA", ""},
+	}},
+	{"the token endpoint ignores the policy", policyRule, "got tokens", []edit{
+		{"http/oauth2/token.go", " || account.PolicyRequiresMFA(e.r.Settings, u.Identity)", ""},
+	}},
+	{"acr_values replaces the client's journey", policyRule, "without the client's journey", []edit{
+		{"http/oauth2/ask.go", "w.clientJourney = c.Journey", `w.clientJourney = ""`},
+	}},
+
+	{"codes are limited only by account lockout", guessRule, "wrong guesses in a row", []edit{
+		{"actors/identity/permit.go", "Enabled: true, Failures: maxCodeFailures,", "Enabled: true, Failures: 100 * maxCodeFailures,"},
+	}},
+	{"a correct code clears the failures of all codes", guessRule, "", []edit{
+		{codesFile, "\tif who.Locked(time.Now()) {", "\tif e.UnlockCodes(ctx, r, who.Name) == nil && who.Locked(time.Now()) {"},
+	}},
+	{"any login clears wrong passwords", guessRule, "correct guess for {password}", []edit{
+		{"actors/journey/close.go", "(used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck)", "(ownCheck || true)"},
+	}},
+	{"a wrong password counts only when its login ends", livenessRule, "could not complete", []edit{
+		{"actors/userstore/guesses.go", "if verdict == identity.Wrong {\n", "if verdict == identity.Wrong && a.realm == identity.Strangers {\n"},
+		{"actors/userstore/guesses.go", "if err == nil && verdict == identity.Wrong && !settle.Counted(now) {", "if false {"},
+	}},
+	{"a password reset leaves the lockout", livenessRule, "could not complete (ResetPassword|Login)", []edit{
+		{editorFile, "change.Status = identity.Active", "change.Status = \"\""},
+	}},
+
+	{"an encrypted device counts as absent", unreadableRule, "", []edit{
+		{checkFile, "case len(values) == 0:", "case len(values) == 0, len(factor.Of(who, factor.Kind(name))) == 0:"},
+		{"actors/nodes/mfa_storage.go", "if len(all) == 0 && len(who.Values(string(kind))) > 0 {", "if false {"},
+	}},
+	{"a device that an ACL hides counts as absent", unreadableRule, "", []edit{
+		{"actors/ldap/unreadable.go", "e.who.Attributes[attribute] = []string{unreadableValue}", "delete(e.who.Attributes, attribute)"},
+	}},
+	{"only writable LDAP attributes are read", unreadableRule, "", []edit{
+		{"actors/ldap/attributes.go", "slices.Concat(profileAttributes(), securityAttributes(), c.Attributes, writable)", "slices.Concat(profileAttributes(), c.Attributes, writable)"},
+		{"actors/ldap/unreadable.go", "return len(e.who.Attributes[name]) > 0 })", "return len(e.who.Attributes[name]) > 0 || !contains(d.config.Attributes, name) })"},
+	}},
+}
+
+// TestMutants builds the server without one mechanism at a time, and expects the default run of
+// TestAttacker to fail for that reason. Without -mutants it only checks that each edit still applies.
+func TestMutants(t *testing.T) {
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			overlay := writeOverlay(t, m.edits)
+			if !*runMutants {
+				t.Skip("builds and runs a server of its own: use -mutants")
+			}
+			cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-count", "1", "-timeout", "15m", "-run", "^TestAttacker$", ".")
+			cmd.Env = append(os.Environ(), "LONG=")
+			output, err := cmd.CombinedOutput()
+			if err == nil {
+				t.Fatal("TestAttacker passed")
+			}
+			want := regexp.MustCompile(fmt.Sprintf(`violation of %q: .*%s.*\n.*-seed \d+`, m.rule, m.message))
+			found := want.Find(output)
+			if found == nil {
+				t.Fatalf("TestAttacker failed, but its output does not match %s:\n%s", want, output[:min(len(output), 4000)])
+			}
+			t.Logf("%s", found)
+		})
+	}
+}
+
+// writeOverlay writes the edited files, and returns the overlay file that makes the go command use them.
+func writeOverlay(t *testing.T, edits []edit) (overlay string) {
+	t.Helper()
+	replacements := map[string]string{}
+	for _, e := range edits {
+		path, err := filepath.Abs(filepath.Join("../../../..", e.file))
+		must(t, err)
+		current, edited := replacements[path]
+		if !edited {
+			current = path
+		}
+		source, err := os.ReadFile(current)
+		must(t, err)
+		if n := strings.Count(string(source), e.text); n != 1 {
+			t.Fatalf("%s contains this text %d times, want once: %s", e.file, n, e.text)
+		}
+		replacements[path] = writeFile(t, "mutant.go", strings.Replace(string(source), e.text, e.replacement, 1))
+	}
+	return writeFile(t, "overlay.json", string(encodeJSON(object{"Replace": replacements})))
+}
