@@ -36,12 +36,11 @@ func TestAttacker(t *testing.T) {
 	var running sync.WaitGroup
 	for i, r := range created {
 		running.Go(func() {
-			anyFailed := t.Failed
 			t.Run(fmt.Sprint("realm", i), func(t *testing.T) {
 				if r == nil {
 					t.Skip("LDAP users need " + slapdPath + ": install Debian's package slapd")
 				}
-				for seed := first; seed < end && !anyFailed(); seed++ {
+				for seed := first; seed < end; seed++ {
 					if seed%len(realms) == i {
 						runSequence(t, s, r, seed, covered)
 					}
