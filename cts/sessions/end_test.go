@@ -176,6 +176,9 @@ func TestRemembered(t *testing.T) {
 	if good(old) || !good(other) || !good(next) {
 		t.Errorf("good are the old one: %t, another's: %t, one that was given afterwards: %t", good(old), good(other), good(next))
 	}
+	if !good(given(4, r.now.Add(2100*time.Millisecond))) {
+		t.Error("a cookie is denied whose time, rounded down to a second, is just before the denial's")
+	}
 	codec := clientside.New(func() *clientside.Keys { return r.holders }, rand.Reader)
 	text, err := codec.Seal(clientside.PersistentCookie, realm.ClientSide{Signing: realm.HS256, Encryption: realm.Direct}, next)
 	if err != nil {

@@ -25,6 +25,10 @@ func remembered(c clientside.Content) session.Session {
 // of its user's have ended, in whole seconds.
 func (s *Service) Remember(ctx context.Context, c clientside.Content) (time.Time, error) {
 	issued, err := s.afterAll(ctx, remembered(c))
+	if err == nil && issued.Equal(c.Issued) { // the cookie rounds the time down, perhaps to before a denial
+		c.Issued = c.Issued.Truncate(time.Second)
+		issued, err = s.afterAll(ctx, remembered(c))
+	}
 	if !issued.Equal(c.Issued) {
 		issued = issued.Add(time.Second - 1).Truncate(time.Second)
 	}
