@@ -72,6 +72,10 @@ func (s *State) AuthorizeChange(p *Plan, env Env, who identity.Identity, changes
 		return nil
 	}
 	gap := account.Check(who, s.proof(env, who.Name), account.ChangeRequirement(env.Settings, env.Now))
+	if gap == account.Satisfied && changes.Password && p.managesAccount {
+		// The policy is met first. A new password ends a client-side session, so no step can follow it.
+		gap = account.Check(who, s.proof(env, who.Name), account.Requirement{MFA: account.PolicyRequiresMFA(env.Settings, who)})
+	}
 	// After the second factor, a reset does not ask for the forgotten password. The journey's own check,
 	// such as a script's, is its first factor.
 	if gap == account.Satisfied || gap == account.NeedsPassword && changes.Password && account.HasSecondFactor(who) {

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -86,5 +87,23 @@ func TestFailureCountsTheNextUser(t *testing.T) {
 		if who, err := s.store.Identity(s.context(), where, name); err != nil || who.Failures.Count != 1 {
 			t.Errorf("%s has %d failures, want 1: %v", name, who.Failures.Count, err)
 		}
+	}
+}
+
+// A new password ends a client-side session, and an account journey cannot continue without one. So a
+// user whose session is older than the MFA policy enrolls before the password is stored.
+func TestEnrollmentComesBeforeANewPassword(t *testing.T) {
+	s, _ := newPrintingSite(t, nil)
+	s.set(realm.DocumentAuthentication, `{"general":{"statelessSessionsEnabled":true}}`)
+	s.addWithEmail("ann", "ann@example.com")
+	cookie := "iPlanetDirectoryPro=" + s.enter("", "ann", firstPassword).member(t, "tokenId")
+	s.set(realm.DocumentSojourn, `{"mfa":{"mode":"always"}}`)
+	step, firstInput := s.begin("UpdatePassword", "Cookie", cookie), regexp.MustCompile(`"IDToken1","value":"[^"]*"`)
+	for _, password := range []string{firstPassword, secondPassword} {
+		body := firstInput.ReplaceAllLiteralString(step.text, `"IDToken1","value":"`+password+`"`)
+		step = s.requireOK(s.do(http.MethodPost, below+"/authenticate", body, "Cookie", cookie))
+	}
+	if valid := s.valid(strings.TrimPrefix(cookie, "iPlanetDirectoryPro=")); !valid || !strings.Contains(step.text, "otpauth://") {
+		t.Errorf("the session is valid: %t; the journey asks %s", valid, step.text)
 	}
 }

@@ -48,9 +48,7 @@ func (s *sequence) startOwnerLogin(journey string) *login {
 	var session *credential
 	if slices.Contains(accountJourneys, journey) {
 		// A session from before the account had a second factor leads the owner through a step-up.
-		// A new password ends a client-side session at once, so no enrollment can follow it.
-		mustEnroll := s.mfaPolicy && s.secondFactors() == 0 && s.realm.clientSideSessions && journey == "UpdatePassword"
-		if session = pick(s, s.owner.sessions); session == nil || mustEnroll || s.identifySession(session.token) == "" {
+		if session = pick(s, s.owner.sessions); session == nil || s.identifySession(session.token) == "" {
 			session = s.signIn()
 		}
 	}
