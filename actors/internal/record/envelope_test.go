@@ -121,7 +121,7 @@ func TestEveryFieldIsKept(t *testing.T) {
 	want.Values.Transient, want.Transaction.Data = nil, nil
 	want.Request = node.Request{Locales: want.Request.Locales, Parameters: want.Request.Parameters}
 	want.Login.Methods = account.Methods{}.With(account.Password, want.Started).With(account.TOTP, want.Started.Add(time.Minute))
-	for format, wantSum := range map[journey.Format]string{journey.FormatJSON: "", journey.FormatBinary: "19a6b55783185181", journey.FormatWithLogin: "ecfd183c7c9c5736"} {
+	for format, wantSum := range map[journey.Format]string{journey.FormatJSON: "", journey.FormatBinary: "19a6b55783185181", journey.FormatWithLogin: "fcfe910ab43494e9"} {
 		raw, err := want.Encode(format)
 		if err != nil {
 			t.Fatal(err)

@@ -42,8 +42,8 @@ func TestSupportSeesAndEndsCodeLock(t *testing.T) {
 	for range 10 {
 		step := enterPassword()
 		step.Callbacks[0].Input[0].Value = "wrong"
-		if _, err := c.Next(t.Context(), "/", step); !client.IsStatus(err, http.StatusUnauthorized) {
-			t.Fatalf("a wrong code: %v", err)
+		if reply, err := c.Next(t.Context(), "/", step); reply.Step == nil && !client.IsStatus(err, http.StatusUnauthorized) { // asked again, or locked
+			t.Fatalf("a wrong code: %+v, %v", reply, err)
 		}
 	}
 	if shown := o.must("desk", "", "users", "show", "anna"); !regexp.MustCompile(`(?m)^totp locked until +\d{4}-\S+Z$`).MatchString(shown) {

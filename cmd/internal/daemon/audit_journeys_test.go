@@ -117,7 +117,7 @@ func TestAuditOfChangedUsers(t *testing.T) {
 			t.Errorf("no login has done it: %+v", e)
 		}
 	}
-	if want := "CREATE id=sam givenName,inetuserstatus,mail,sn,userpassword by id=sam\nMODIFY id=sam mail by id=demo\n" +
+	if want := "CREATE id=sam givenName,inetuserstatus,mail,sn,sojournUnverifiedMail,userpassword by id=sam\nMODIFY id=sam mail,sojournUnverifiedMail by id=demo\n" +
 		"MODIFY id=demo inetuserstatus by \nMODIFY id=demo sunAMAuthInvalidAttemptsData by \n"; said != want {
 		t.Errorf("changes:\n%s", said)
 	}

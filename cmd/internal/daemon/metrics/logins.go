@@ -74,11 +74,12 @@ func reasonOf(cause node.Reason) Reason {
 	switch cause {
 	case node.WrongPassword, node.NoSuchUser, node.WrongCode, node.WrongAnswer, node.NoPasskey, node.NoApproval:
 		return Credentials
-	case node.AccountLocked, node.AccountInactive:
+	case node.AccountLocked, node.AccountInactive, node.TooManyAttempts:
 		return Locked
 	case node.Fault:
 		return Fault
-	case node.PasswordExpired, node.NameTaken, node.UnfitPassword, node.Repeated, node.Denied, node.NoProvider, node.NotLinked, node.LinkedElsewhere:
+	case node.PasswordExpired, node.NameTaken, node.UnfitPassword, node.Repeated, node.Denied, node.NoProvider, node.NotLinked, node.LinkedElsewhere,
+		node.Revoked, node.LoginRequired, node.MFARequired:
 	}
 	return Other
 }

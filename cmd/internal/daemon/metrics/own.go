@@ -47,7 +47,7 @@ func ofClients() []family {
 			},
 		},
 		{
-			"sojourn_login_failures_total", "Journeys that failed: a wrong password, code or name, or no approval by a phone; an account that is locked or inactive; no answer in time; a fault of a node; anything else.",
+			"sojourn_login_failures_total", "Journeys that failed: a wrong password, code or name, or no approval by a phone; an account or authenticator that is locked, or an inactive account; no answer in time; a fault of a node; anything else.",
 			counter,
 			[]string{"reason"},
 			func(r *rows, now, _ *Sample) {
