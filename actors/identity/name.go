@@ -77,7 +77,7 @@ func CheckForeign(name string) error {
 func Unmarked(name string) string { return stringprep.Unmarked(name) }
 
 // Same reports whether two texts name one user, however they were typed.
-func Same(a, b string) bool { return Key(Unmarked(a)) == Key(Unmarked(b)) }
+func Same(a, b string) bool { return a == b || Key(Unmarked(a)) == Key(Unmarked(b)) }
 
 // Key is the form under which names are stored and compared: two names with one key
 // are one user. It is part of the store's keys, which every member makes by itself:

@@ -97,7 +97,7 @@ func (r *run) loginGap(who identity.Identity) account.Gap {
 	mfa := slices.Contains(asked, RequireMFA) || account.PolicyRequiresMFA(settings, who)
 	enrolled := mfa || slices.Contains(asked, RequireEnrolled) || settings.MFA.Mode == realm.MFAEnrolled ||
 		settings.MFA.Mode == realm.MFABuiltIn && r.plan.builtIn
-	if !enrolled || r.env.MixedCluster && !mfa {
+	if !enrolled || !mfa && (r.env.MixedCluster || !account.HasSecondFactor(who)) {
 		return account.Satisfied
 	}
 	proof := r.s.proof(r.env, who.Name)

@@ -111,13 +111,17 @@ func (s *State) tolerateRoundedStart(env Env) {
 
 // loginOf returns the login as far as it concerns an account. The journey has shown nothing about any
 // other account than its user's, and is as old as its start.
-func (s *State) loginOf(name string) Login {
-	l := s.Login
-	if identity.Key(name) != l.User {
-		l.bindByTime(name, s.began())
+func (s *State) loginOf(name string) *Login {
+	if s.Login.isOf(name) {
+		return &s.Login
 	}
-	return l
+	other := new(Login)
+	other.bindByTime(name, s.began())
+	return other
 }
+
+// isOf reports whether the login is about the named user.
+func (l *Login) isOf(name string) bool { return name == l.User || identity.Key(name) == l.User }
 
 // RevokedBy reports whether a revocation marker of the named user revokes the journey.
 func (s *State) RevokedBy(id ID, name string, marker identity.Revocation) bool {
@@ -137,13 +141,13 @@ func (s *State) revoked(id ID, who identity.Identity) bool {
 func (r *run) observe(who identity.Identity) {
 	l := &r.s.Login
 	switch {
-	case identity.Key(who.Name) == l.User:
+	case l.isOf(who.Name):
 		// A login that has shown nothing may continue: its user may yet enter the new password.
 		if !l.Methods.IsZero() && r.s.revoked(r.env.Journey, who) {
 			r.halt = errRevoked
 		}
 	case !l.Methods.IsZero():
-	case identity.Same(who.Name, r.earlierUser):
+	case r.earlierUser != "" && identity.Same(who.Name, r.earlierUser):
 		// An earlier step named this user without reading the account, or ran on release 0.3.0. It may
 		// have authenticated the user in a way that is not recorded.
 		l.bindByTime(who.Name, r.s.began())
@@ -163,12 +167,13 @@ func (r *run) recordVerification() {
 	}
 	r.context.Verification = node.Verification{}
 	l := &r.s.Login
-	other := identity.Key(v.User) != l.User
+	other := !l.isOf(v.User)
 	read := r.known != nil && identity.Same(r.known.Identity.Name, v.User)
 	switch {
 	case !other && (!l.Methods.IsZero() || !v.Methods.Has(account.Password)):
 	case read: // a first password is verified against the present account, whatever was revoked before
 		l.bind(r.known.Identity)
+		read = false // so there is nothing to compare
 	default:
 		l.bindByTime(v.User, r.env.Now)
 	}
@@ -181,21 +186,16 @@ func (r *run) recordVerification() {
 	}
 }
 
-// sessionMethods returns the methods of the request's session, if it belongs to the named user.
-func sessionMethods(request *node.Request, name string) account.Methods {
-	if !hasSession(request, name) {
-		return account.Methods{}
-	}
-	return account.ParseMethods(request.Session[session.PropertyMethods])
-}
-
 func hasSession(request *node.Request, name string) bool {
 	return request.Session != nil && identity.Same(request.Session[node.PropertyUser], name)
 }
 
 // proof returns what the journey and the request's session together have shown about a user.
 func (s *State) proof(env Env, name string) account.Proof {
-	p := account.Proof{Methods: s.loginOf(name).Methods.Merge(sessionMethods(env.Request, name)), At: env.Now}
+	p := account.Proof{Methods: s.loginOf(name).Methods, At: env.Now}
+	if hasSession(env.Request, name) {
+		p.Methods = p.Methods.Merge(account.ParseMethods(env.Request.Session[session.PropertyMethods]))
+	}
 	if at := s.Ending.Properties[session.PropertyProved]; at != "" { // the journey relies on a session or cookie
 		p.At, _ = time.Parse(time.RFC3339, at)
 	}

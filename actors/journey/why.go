@@ -41,7 +41,7 @@ const maxVisits = 100
 func (s State) Visits() []Visit { return s.visits }
 
 // User is whom the journey speaks of: the identified user, else the name that was collected.
-func (s State) User() string { return cmp.Or(s.Ending.User, s.Values.Text(node.KeyUsername)) }
+func (s *State) User() string { return cmp.Or(s.Ending.User, s.Values.Text(node.KeyUsername)) }
 
 // Named is the user as records have him. Of a name that nobody has they have the first letters
 // alone, before a "…": it may be a password that went into the wrong field.

@@ -58,10 +58,12 @@ type Embedded struct {
 	rehash  bool
 	mark    func(identity.Hash) identity.Mark
 	decoy   identity.Hash
-	names   []byte
-	guesses guesses
-	places  places
-	slowest atomic.Int64 // nanoseconds that each refusal takes at least
+	// decoyNoted is true once slowest includes the cost of the decoy.
+	decoyNoted atomic.Bool
+	names      []byte
+	guesses    guesses
+	places     places
+	slowest    atomic.Int64 // nanoseconds that each refusal takes at least
 
 	rehashed, notRehashed, unusable, checked atomic.Uint64
 }
@@ -219,7 +221,12 @@ func (e *Embedded) noteCost(hash identity.Hash, secret identity.Secret) {
 	if !password.Outdated(hash, e.hashing.Params()) {
 		return
 	}
-	for _, h := range []identity.Hash{hash, e.decoy} {
+	hashes := []identity.Hash{hash, e.decoy}
+	if e.decoyNoted.Load() {
+		hashes = hashes[:1]
+	}
+	defer e.decoyNoted.Store(true)
+	for _, h := range hashes {
 		if v, err := password.Prepare(h, secret); err == nil {
 			cost := int64(v.Cost().Time * 3 / 2)
 			for was := e.slowest.Load(); cost > was && !e.slowest.CompareAndSwap(was, cost); was = e.slowest.Load() {
