@@ -92,7 +92,7 @@ type Actor struct {
 	// unverified, except for VerifiedEmail.
 	SelfService   bool
 	VerifiedEmail string
-	// Lockout is the realm's policy, which tells a locked account from a disabled one.
+	// Lockout is the realm's policy, which distinguishes a locked account from a disabled one.
 	Lockout realm.Lockout
 	// Authorize may refuse the edit. In the embedded store, the edit is written only if the account is
 	// still in the state that Authorize saw. Nil allows everything.

@@ -102,7 +102,7 @@ func (r *run) loginGap(who identity.Identity) account.Gap {
 	}
 	proof := r.s.proof(r.env, who.Name)
 	if !r.plan.managesAccount {
-		// A journey that authenticates the user anew may not borrow the second factor of a session.
+		// A journey that authenticates the user again may not borrow the second factor of a session.
 		own := proof
 		if methods := r.s.loginOf(who.Name).Methods; !methods.IsZero() {
 			own.Methods = methods
