@@ -108,29 +108,29 @@ func TestAPasswordGivesNoMoreGuessesAtACode(t *testing.T) {
 	}
 }
 
-// Of all who give the same right code at once one is let in, however often its step is run.
-func TestACodeLetsOneIn(t *testing.T) {
-	for _, lockout := range []realm.Lockout{{}, limited(1000)} {
+// When several logins submit the same correct code at once, exactly one succeeds, and it succeeds again
+// when its step is repeated. Every other login counts as a failed attempt, so with more logins than the
+// limit of 10 the repeated step may find the authenticator locked.
+func TestCodeIsAcceptedForOneLogin(t *testing.T) {
+	for logins, allowed := range map[int][]identity.Verdict{10: {identity.Match}, 100: {identity.Match, identity.Locked}} {
 		g := newGuessers(t, 3)
-		phone := app{code: "123456", compared: new(atomic.Int64), typed: "123456"}
-		var in atomic.Int64
+		proof := totpProof(app{code: "123456", compared: new(atomic.Int64), typed: "123456"}, realm.Lockout{})
+		verdicts := make([][2]identity.Verdict, logins)
 		var all sync.WaitGroup
-		for n := range 100 {
+		for n := range logins {
 			all.Go(func() {
-				for range 2 {
-					verdict, _, err := g.loginBy(t.Context(), n, totpProof(phone, lockout))
-					if err != nil {
+				for run := range 2 {
+					var err error
+					if verdicts[n][run], _, err = g.loginBy(t.Context(), n, proof); err != nil {
 						t.Error(err)
-					}
-					if verdict == identity.Match {
-						in.Add(1)
 					}
 				}
 			})
 		}
 		all.Wait()
-		if in.Load() != 2 {
-			t.Errorf("with %+v %d steps were let in, want one step, twice", lockout, in.Load())
+		winners := slices.DeleteFunc(verdicts, func(v [2]identity.Verdict) bool { return !slices.Contains(v[:], identity.Match) })
+		if len(winners) != 1 || winners[0][0] != identity.Match || !slices.Contains(allowed, winners[0][1]) {
+			t.Errorf("of %d logins, the successful ones got %v; want one with a match and then one of %v", logins, winners, allowed)
 		}
 	}
 }
