@@ -1,5 +1,5 @@
 // Has people sign in for applications of others, at a cluster (cmd/internal/e2e,
-// TestApplicationsInABrowser): the React page of docs/apps.md, and Ping's SDK with its successor.
+// TestApplicationsInABrowser): the React page of docs/guides/app-development.md, and Ping's SDK with its successor.
 //
 //   node applications.mjs BASE REACT PING USER PASSWORD MEMBER...
 //

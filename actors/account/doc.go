@@ -8,6 +8,6 @@
 //     revocation marker with it, ends sessions, and reports the change for the audit log and for
 //     security notifications.
 //
-// The package has no clock, goroutine or I/O of its own. docs/account-security.md describes the rules
+// The package has no clock, goroutine or I/O of its own. docs/concepts/account-security.md describes the rules
 // for operators.
 package account

@@ -1,7 +1,7 @@
 // Package notify emails users when the security settings of their account change.
 //
 // notifier.go queues the changes that account.Editor reports and decides who is notified, message.go
-// composes the email, and log.go limits how much is logged about failures. docs/notifications.md
+// composes the email, and log.go limits how much is logged about failures. docs/guides/notifications.md
 // describes the feature for operators.
 package notify
 

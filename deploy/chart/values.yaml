@@ -1,4 +1,4 @@
-# Members of the cluster: 3 go on without one, 5 without two. See docs/cluster.md.
+# Members of the cluster: 3 go on without one, 5 without two. See docs/guides/cluster.md.
 replicas: 3
 
 image:

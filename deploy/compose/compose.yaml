@@ -1,4 +1,4 @@
-# A cluster of three members on one machine: docs/packages.md says how to start it. On
+# A cluster of three members on one machine: docs/guides/containers.md says how to start it. On
 # machines of their own, each has one of these services, and "ports" opens 7946 as well.
 
 x-member: &member

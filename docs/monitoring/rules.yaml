@@ -1,4 +1,4 @@
-# Alerts for the job "sojourn", as docs/metrics.md has Prometheus ask for it.
+# Alerts for the job "sojourn", as docs/guides/monitoring.md has Prometheus ask for it.
 # Tested by: promtool test rules rules.test.yaml
 groups:
   - name: sojourn

@@ -27,7 +27,7 @@ func journeysTest(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "test FILE...", Short: "Run the cases that files have for journeys, without a server",
 		Long: `Run the cases that each FILE has for journeys: what a client answers, what it should
-be asked, and how it should end. docs/testing-journeys.md says how to write them.
+be asked, and how it should end. docs/guides/testing-journeys.md says how to write them.
 
 They run in this process, scripts included, with users, calls and mails that are not
 real. With --server they run at any server that speaks AM's REST API, and what it does

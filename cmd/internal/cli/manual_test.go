@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"flag"
 	"os"
-	"strings"
 	"testing"
 
 	"sojourn/cmd/internal/cli/command"
@@ -14,7 +13,13 @@ var rewrite = flag.Bool("rewrite", false, "write what is generated in docs anew"
 
 // What docs say of settings, commands and nodes is what the program says.
 func TestReferencesAreUpToDate(t *testing.T) {
-	for page, of := range map[string]string{"settings.md": "settings", "cli.md": "commands", "journeys.md": "nodes"} {
+	for page, of := range map[string]string{
+		"reference/realm-settings.md": "settings",
+
+		"reference/commands.md": "commands",
+
+		"reference/nodes.md": "nodes",
+	} {
 		var out bytes.Buffer
 		if code := Main(t.Context(), Env{Stdout: &out, Stderr: t.Output()}, []string{"config", "reference", of}); code != command.ExitDone {
 			t.Fatalf("reference of %s: exit code %d", of, code)
@@ -24,15 +29,6 @@ func TestReferencesAreUpToDate(t *testing.T) {
 		raw, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
-		}
-		if page == "journeys.md" { // the table is a part of it
-			const begin, end = "<!-- sojourn config reference nodes -->\n", "<!-- end -->\n"
-			before, rest, begun := strings.Cut(string(raw), begin)
-			_, after, ended := strings.Cut(rest, end)
-			if !begun || !ended {
-				t.Fatalf("%s has no place for the table of nodes", page)
-			}
-			text = before + begin + text + end + after
 		}
 		if string(raw) == text {
 			continue

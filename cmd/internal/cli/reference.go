@@ -62,7 +62,7 @@ const aboutSettings = `# Settings
 Made by ` + "`sojourn config reference`" + `; a test holds it to the program.
 
 These are the settings that are kept in the cluster and changed over the API, at AM's places and by AM's names. What a process
-needs before it can answer (addresses, files, limits) is [its configuration](install.md#configuration).
+needs before it can answer (addresses, files, limits) is [its configuration](../guides/install.md#configuration).
 
 <!-- with a member -->
 
@@ -89,7 +89,7 @@ The first lists what differs from the defaults and where it was set, the third h
 * "AM: for all realms" marks what AM has for the whole deployment alone. A realm can have its own here; its document shows such a value once it is set.
 `
 
-// settingsReference is the whole of docs/settings.md.
+// settingsReference is the whole of docs/reference/realm-settings.md.
 func settingsReference() string {
 	var b strings.Builder
 	b.WriteString(aboutSettings)
@@ -108,7 +108,7 @@ func settingsReference() string {
 		}
 		writeSettings(&b, slices.DeleteFunc(slices.Clone(all), func(s settings.Setting) bool { return s.Document != id }))
 	}
-	b.WriteString("\n## agents/OAuth2Client\n\nOf each [application](clients.md): `realm-config/agents/OAuth2Client/ID`.\n")
+	b.WriteString("\n## agents/OAuth2Client\n\nOf each [application](../guides/oauth-clients.md): `realm-config/agents/OAuth2Client/ID`.\n")
 	writeSettings(&b, settings.ClientReference())
 	return b.String()
 }

@@ -33,7 +33,7 @@ type sharedFlags struct {
 	home  string // the command that describes them
 }
 
-// commandsReference is the whole of docs/cli.md: all commands below root.
+// commandsReference is the whole of docs/reference/commands.md: all commands below root.
 func commandsReference(env command.Env, root *cobra.Command) string {
 	member, serving := &cobra.Command{}, serveCommand(env)
 	command.AddMember(env, member)

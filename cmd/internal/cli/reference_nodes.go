@@ -12,7 +12,7 @@ import (
 )
 
 // nodesReference is a table of the node types that journeys can have, for
-// docs/journeys.md.
+// docs/reference/nodes.md.
 func nodesReference() string {
 	var b strings.Builder
 	b.WriteString("| node | type | attributes, with their defaults | outcomes |\n| --- | --- | --- | --- |\n")

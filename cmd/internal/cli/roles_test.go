@@ -173,17 +173,17 @@ var untried = map[string]string{
 	"members promote": "a member alone has its vote",
 }
 
-// rights are the commands by who may use them, as docs/operating.md has them for people. What
+// rights are the commands by who may use them, as docs/guides/administration.md has them for people. What
 // needs no role is under the empty one.
 func rights(t *testing.T) map[string]string {
 	t.Helper()
-	raw, err := os.ReadFile("../../../docs/operating.md")
+	raw, err := os.ReadFile("../../../docs/guides/administration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, table, found := strings.Cut(string(raw), "| role | may | commands |\n| --- | --- | --- |\n")
 	if !found {
-		t.Fatal("docs/operating.md has no table of commands")
+		t.Fatal("docs/guides/administration.md has no table of commands")
 	}
 	all := map[string]string{}
 	for line := range strings.Lines(table) {
@@ -233,7 +233,7 @@ func TestCommandsByRole(t *testing.T) {
 	all, documented := commands(rootCommand(Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard})), rights(t)
 	for name := range documented {
 		if name, _, _ := strings.Cut(name, " --"); all[name] == nil {
-			t.Errorf("docs/operating.md gives a role the command %q, which is not there", name)
+			t.Errorf("docs/guides/administration.md gives a role the command %q, which is not there", name)
 		}
 	}
 	for _, args := range tried(o) {
@@ -241,7 +241,7 @@ func TestCommandsByRole(t *testing.T) {
 		delete(all, name)
 		takes := documented[name]
 		if takes == "" {
-			t.Errorf("docs/operating.md does not say who may use %q", name)
+			t.Errorf("docs/guides/administration.md does not say who may use %q", name)
 			continue
 		}
 		for _, who := range people {
@@ -263,7 +263,7 @@ func TestCommandsByRole(t *testing.T) {
 	}
 	for name := range all {
 		if _, known := untried[name]; !known && documented[name] != none {
-			t.Errorf("the command %q is tried with no role, and docs/operating.md does not say that it needs none", name)
+			t.Errorf("the command %q is tried with no role, and docs/guides/administration.md does not say that it needs none", name)
 		}
 	}
 }

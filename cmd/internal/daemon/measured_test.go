@@ -85,11 +85,11 @@ func TestMetricsOfLogins(t *testing.T) {
 	documented(t, page)
 }
 
-// documented says what of a page docs/metrics.md does not have: names, and values of labels
+// documented says what of a page docs/reference/metrics.md does not have: names, and values of labels
 // that this program has chosen.
 func documented(t *testing.T, page scraped) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/metrics.md")
+	text, err := os.ReadFile("../../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,14 +102,14 @@ func documented(t *testing.T, page scraped) {
 			name = strings.TrimSuffix(name, end)
 		}
 		if !bytes.Contains(text, []byte("`"+name)) {
-			t.Errorf("docs/metrics.md does not tell of %s", name)
+			t.Errorf("docs/reference/metrics.md does not tell of %s", name)
 		}
 		for label := range strings.SplitSeq(labels, ",") {
 			switch kind, value, _ := strings.Cut(label, "="); kind {
 			case "", "le", "quantile", "version", "level", "metric", "realm", "tree":
 			default:
 				if !bytes.Contains(text, []byte("`"+strings.Trim(value, `"`)+"`")) {
-					t.Errorf("docs/metrics.md does not tell of %s in %s", label, name)
+					t.Errorf("docs/reference/metrics.md does not tell of %s in %s", label, name)
 				}
 			}
 		}

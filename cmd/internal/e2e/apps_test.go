@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// TestAppInABrowser has somebody open the web page of docs/apps.md, which leads to the login and
+// TestAppInABrowser has somebody open the web page of docs/guides/app-development.md, which leads to the login and
 // back. BROWSER names a folder with the packages of .ci/pages.
 func TestAppInABrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")
@@ -38,16 +38,16 @@ func TestAppInABrowser(t *testing.T) {
 	must(t, visit.Run())
 }
 
-// fileOfManual is a file that docs/apps.md shows.
+// fileOfManual is a file that docs/guides/app-development.md shows.
 func fileOfManual(t *testing.T, name string) string {
 	t.Helper()
-	manual, err := os.ReadFile("../../../docs/apps.md")
+	manual, err := os.ReadFile("../../../docs/guides/app-development.md")
 	must(t, err)
 	_, block, _ := strings.Cut(string(manual), "<!-- file "+name+" -->\n```")
 	_, text, _ := strings.Cut(block, "\n")
 	text, _, found := strings.Cut(text, "```\n")
 	if !found {
-		t.Fatalf("docs/apps.md has no %s", name)
+		t.Fatalf("docs/guides/app-development.md has no %s", name)
 	}
 	return text
 }

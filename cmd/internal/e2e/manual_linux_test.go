@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -79,13 +80,15 @@ func manualPages(t *testing.T) []string {
 	t.Helper()
 	pages, err := filepath.Glob("../../../docs/*.md")
 	must(t, err)
-	return append(pages, "../../../README.md")
+	sections, err := filepath.Glob("../../../docs/*/*.md")
+	must(t, err)
+	return slices.Concat(pages, sections, []string{"../../../README.md"})
 }
 
 // runAMember are the blocks of that section of install.md.
 func runAMember(t *testing.T) []block {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/install.md")
+	text, err := os.ReadFile("../../../docs/guides/install.md")
 	must(t, err)
 	_, section, found := strings.Cut(string(text), "\n## Run a member\n")
 	if !found {

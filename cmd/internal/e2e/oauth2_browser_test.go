@@ -13,7 +13,7 @@ import (
 )
 
 // TestApplicationsInABrowser has somebody sign in for applications in a browser, unchanged: the
-// React page of docs/apps.md, and Ping's SDK with its successor. Each request goes to another of three members.
+// React page of docs/guides/app-development.md, and Ping's SDK with its successor. Each request goes to another of three members.
 // BROWSER names a folder with the packages of .ci/pages.
 func TestApplicationsInABrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")

@@ -54,11 +54,11 @@ func TestScriptedClaims(t *testing.T) {
 	}
 
 	// The one that the manual shows.
-	page, err := os.ReadFile("../../../docs/scripts.md")
+	page, err := os.ReadFile("../../../docs/guides/scripts.md")
 	must(t, err)
 	shown := regexp.MustCompile("(?s)```js\n(claims\\..*?)```").FindSubmatch(page)
 	if len(shown) != 2 {
-		t.Fatal("docs/scripts.md shows no script of claims")
+		t.Fatal("docs/guides/scripts.md shows no script of claims")
 	}
 	write(string(shown[1]))
 	v.subject = p.seed.User

@@ -6,5 +6,5 @@
 // come from the file, mails are kept, clock and chance are always the same. [At] runs
 // the same cases at a server, which tells less.
 //
-// What the files look like is said in docs/testing-journeys.md.
+// What the files look like is said in docs/guides/testing-journeys.md.
 package journeytest

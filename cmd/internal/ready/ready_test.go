@@ -201,7 +201,7 @@ func TestCases(t *testing.T) {
 
 // The manual shows how to write a journey by one of them.
 func TestManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/journeys.md")
+	page, err := os.ReadFile("../../../docs/guides/journeys.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -137,7 +137,7 @@ func TestRPM(t *testing.T) {
 }
 
 // TestUpgradeUnderLoad: the packages of three members are replaced one after the other
-// while people log in, by the rule of docs/cluster.md. No login is lost.
+// while people log in, by the rule of docs/guides/cluster.md. No login is lost.
 func TestUpgradeUnderLoad(t *testing.T) {
 	var members []*system
 	var servers []string

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the table of docs/metrics.md anew")
+var rewrite = flag.Bool("rewrite", false, "write the table of docs/reference/metrics.md anew")
 
 // routesOf are those of a member, which the daemon's tests compare with the page.
 func routesOf() []string {
@@ -18,9 +18,9 @@ func routesOf() []string {
 	}
 }
 
-// The table in docs/metrics.md is that of the families.
+// The table in docs/reference/metrics.md is that of the families.
 func TestReferenceIsUpToDate(t *testing.T) {
-	const path, begin, end = "../../../../docs/metrics.md", "<!-- made by go test ./cmd/internal/daemon/metrics -run Reference -rewrite -->\n", "<!-- end -->\n"
+	const path, begin, end = "../../../../docs/reference/metrics.md", "<!-- made by go test ./cmd/internal/daemon/metrics -run Reference -rewrite -->\n", "<!-- end -->\n"
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -28,13 +28,13 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	before, rest, begun := strings.Cut(string(raw), begin)
 	_, after, ended := strings.Cut(rest, end)
 	if !begun || !ended {
-		t.Fatal("docs/metrics.md has no place for the table")
+		t.Fatal("docs/reference/metrics.md has no place for the table")
 	}
 	text := before + begin + reference() + end + after
 	switch {
 	case text == string(raw):
 	case !*rewrite:
-		t.Error("docs/metrics.md is out of date: go test ./cmd/internal/daemon/metrics -run Reference -rewrite")
+		t.Error("docs/reference/metrics.md is out of date: go test ./cmd/internal/daemon/metrics -run Reference -rewrite")
 	default:
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -6,7 +6,7 @@
 // OAuth requests, and uses whatever they yield. The owner and an operator act in between.
 //
 // The model (model_test.go) records which valid credentials each login has presented. After every
-// request it checks the response and the stored account against the rules of docs/account-security.md:
+// request it checks the response and the stored account against the rules of docs/concepts/account-security.md:
 //
 //   - Revocation: nothing counts that predates a password change, an email change, "users disable" or
 //     "sessions end --user".
