@@ -52,7 +52,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
     await sees('Sign out');
   };
   const isIn = () => sees('You are signed in');
-  const says = async (text) => must((await page.innerText('main')).includes(text), `the page does not say ${text}`);
+  const says = (text) => page.waitForSelector(`main:has-text("${text}")`);
 
   const arrives = () => page.waitForURL((to) => to.href.startsWith(app) && to.searchParams.has('code'));
 

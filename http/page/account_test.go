@@ -175,3 +175,14 @@ func TestLockedOutOfAccount(t *testing.T) {
 		t.Errorf("%d %q", answer.Code, said)
 	}
 }
+
+// A browser or proxy may send the form that removes a device twice. Both responses confirm the removal.
+func TestRepeatedDeviceRemoval(t *testing.T) {
+	g, token := owner(t)
+	for attempt := range 2 {
+		response := g.do(http.MethodPost, account+"/device?kind=webauthn&id=w1", "remove=1", as(token))
+		if to := response.Header().Get("Location"); to != account+"?saved=removed" {
+			t.Errorf("attempt %d: status %d, redirect to %q", attempt, response.Code, to)
+		}
+	}
+}

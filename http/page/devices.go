@@ -89,7 +89,11 @@ func (p *Pages) device(v *view) {
 		return
 	}
 	at := slices.IndexFunc(all, func(d wire.Device) bool { return d.ID == id })
-	if at < 0 {
+	switch {
+	case at < 0 && fields.Has("remove"): // the form was sent twice
+		v.confirmRemoval(kind)
+		return
+	case at < 0:
 		v.gone()
 		return
 	}
@@ -113,13 +117,23 @@ func (p *Pages) device(v *view) {
 	}
 	switch {
 	case out == nil:
-	case out.Status == http.StatusOK && fields.Has("remove") && kind != wire.RememberedDevice:
-		v.redirect(v.Base + accountPath + "?" + paramSaved + "=" + savedRemoval)
+	case out.Status == http.StatusOK && fields.Has("remove"):
+		v.confirmRemoval(kind)
 	case out.Status == http.StatusOK, out.Status == http.StatusNotFound:
 		v.changed()
 	default:
 		p.showDevice(v, who, kind, all[at], bad(v.Say.NotSaved))
 	}
+}
+
+// confirmRemoval redirects to the account page, which offers to end the other sessions if the removed
+// device was an authenticator.
+func (v *view) confirmRemoval(kind wire.DeviceKind) {
+	if kind == wire.RememberedDevice {
+		v.changed()
+		return
+	}
+	v.redirect(v.Base + accountPath + "?" + paramSaved + "=" + savedRemoval)
 }
 
 func (p *Pages) showDevice(v *view, who wire.SessionInfo, kind wire.DeviceKind, d wire.Device, a *alert) {

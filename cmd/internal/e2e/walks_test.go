@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -62,12 +63,14 @@ func TestWalks(t *testing.T) {
 			_, err := mails.Write(read(t, mail, front.site))
 			must(t, err)
 		case <-next:
-			m := members[0]
-			m.signal(t, syscall.SIGKILL)
-			m.wait(t, readyLimit)
-			m = m.place.start(t, append([]string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", members[1].Cluster + "," + members[2].Cluster}, flags...)...)
-			m.whole(t, len(members))
-			members = append(members[1:], m)
+			front.betweenPasswordChanges(func() {
+				m := members[0]
+				m.signal(t, syscall.SIGKILL)
+				m.wait(t, readyLimit)
+				m = m.place.start(t, append([]string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", members[1].Cluster + "," + members[2].Cluster}, flags...)...)
+				m.whole(t, len(members))
+				members = append(members[1:], m)
+			})
 			next = time.After(3 * time.Second)
 		}
 	}
@@ -88,6 +91,16 @@ type front struct {
 	site  string
 	hosts []string
 	turn  atomic.Uint32
+
+	passwordChange sync.RWMutex
+}
+
+// betweenPasswordChanges runs fault while no password form of the account page is in flight. That form
+// cannot be retried: once the change is stored, the old password in the request is wrong.
+func (f *front) betweenPasswordChanges(fault func()) {
+	f.passwordChange.Lock()
+	defer f.passwordChange.Unlock()
+	fault()
 }
 
 func newFront(t *testing.T) *front {
@@ -108,6 +121,10 @@ func newFront(t *testing.T) *front {
 // RoundTrip implements http.RoundTripper. The same answers again get the same reply, so a request
 // may be sent again whatever it is.
 func (f *front) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/XUI/account/password") {
+		f.passwordChange.RLock()
+		defer f.passwordChange.RUnlock()
+	}
 	var body []byte
 	if r.Body != nil {
 		var err error
