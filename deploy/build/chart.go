@@ -16,13 +16,18 @@ func (r *release) writeChart(name, program string) error {
 	if err != nil {
 		return err
 	}
-	const unset = "\nversion: 0.0.0\nappVersion: 0.0.0\n"
-	if !strings.Contains(string(about), unset) {
-		return fmt.Errorf("no place for the version in Chart.yaml, which is %q", unset)
+	sourceVersion, err := r.readSourceVersion()
+	if err != nil {
+		return err
 	}
-	set := fmt.Sprintf("\nversion: %s\nappVersion: %q\n", strings.Replace(r.version, "~", "-", 1), r.tag())
+	const versionLines = "\nversion: %s\nappVersion: %q\n"
+	declared := fmt.Sprintf(versionLines, sourceVersion, sourceVersion)
+	if !strings.Contains(string(about), declared) {
+		return fmt.Errorf("the version and appVersion in Chart.yaml must be %s, as in %s", sourceVersion, versionFile)
+	}
+	set := fmt.Sprintf(versionLines, strings.Replace(r.version, "~", "-", 1), r.tag())
 	named := filepath.Join(filepath.Dir(program), "Chart.yaml")
-	if err := os.WriteFile(named, []byte(strings.Replace(string(about), unset, set, 1)), 0o600); err != nil { //nolint:gosec // beside the program, in the workshop
+	if err := os.WriteFile(named, []byte(strings.Replace(string(about), declared, set, 1)), 0o600); err != nil { //nolint:gosec // beside the program, in the workshop
 		return err
 	}
 	var all []file

@@ -23,7 +23,7 @@ func main() {
 	defer stop()
 	var r release
 	out := flag.String("out", "../dist", "`folder` for what is built")
-	flag.StringVar(&r.version, "version", "", "`version` in place of the one that the last tag gives")
+	flag.StringVar(&r.version, "version", "", "`version` to build, such as 0.4.0+7 (default: the version in the source)")
 	flag.StringVar(&r.arch, "arch", runtime.GOARCH, "`architecture` as Go calls it")
 	flag.StringVar(&r.clone, "clone", "../..", "`folder` with the source")
 	flag.Parse()
@@ -36,7 +36,7 @@ func main() {
 // release is what is built.
 type release struct {
 	clone   string // its folder
-	version string // such as 1.2.0, or 1.2.0+7.gabc1234 for the seventh commit after it
+	version string // such as 1.2.0, 1.2.0~rc1 or 1.2.0+7
 	arch    string // GOARCH
 	at      time.Time
 

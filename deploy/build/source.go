@@ -6,14 +6,20 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// identify fills in what the repository's history knows: the version, unless one was
-// given, and the time of the last commit, which all files get.
+// The source declares its version in one variable.
+const (
+	versionFile     = "cmd/internal/cli/version.go"
+	versionVariable = "sojourn/cmd/internal/cli.releaseVersion"
+)
+
+// identify sets the version, unless one was given, and the time of the last commit, which all files get.
 func (r *release) identify(ctx context.Context) error {
 	seconds, err := r.git(ctx, "log", "-1", "--format=%ct")
 	if err != nil {
@@ -25,7 +31,7 @@ func (r *release) identify(ctx context.Context) error {
 	}
 	r.at = time.Unix(unix, 0).UTC()
 	if r.version == "" {
-		if r.version, err = r.describe(ctx); err != nil {
+		if r.version, err = r.readSourceVersion(); err != nil {
 			return err
 		}
 	}
@@ -35,25 +41,17 @@ func (r *release) identify(ctx context.Context) error {
 	return nil
 }
 
-// describe is the last tag and the number of commits since, so that of two commits the
-// later one has the higher version. Before the first tag, it counts from 0.0.0.
-func (r *release) describe(ctx context.Context) (string, error) {
-	if described, err := r.git(ctx, "describe", "--tags", "--match=v[0-9]*"); err == nil {
-		tag, since, later := strings.Cut(strings.TrimPrefix(described, "v"), "-")
-		if !later {
-			return tag, nil
-		}
-		return tag + "+" + strings.ReplaceAll(since, "-", "."), nil
-	}
-	count, err := r.git(ctx, "rev-list", "--count", "HEAD")
+// readSourceVersion returns the version that the source declares.
+func (r *release) readSourceVersion() (string, error) {
+	source, err := os.ReadFile(filepath.Join(r.clone, versionFile))
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("read the version: %w", err)
 	}
-	commit, err := r.git(ctx, "rev-parse", "--short=7", "HEAD")
-	if err != nil {
-		return "", err
+	found := regexp.MustCompile(`(?m)^var releaseVersion = "([^"]+)"`).FindSubmatch(source)
+	if found == nil {
+		return "", fmt.Errorf("%s does not declare releaseVersion", versionFile)
 	}
-	return fmt.Sprintf("0.0.0+%s.g%s", count, commit), nil
+	return string(found[1]), nil
 }
 
 func (r *release) git(ctx context.Context, args ...string) (string, error) {
@@ -64,7 +62,7 @@ func (r *release) git(ctx context.Context, args ...string) (string, error) {
 // compile builds the program, static and without what only a debugger needs.
 func (r *release) compile(ctx context.Context, program, system, arch string) error {
 	target := []string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + arch}
-	_, err := r.output(ctx, target, "go", "build", "-trimpath", "-buildvcs=true", "-ldflags=-s -w", "-o", program, "./cmd/sojourn")
+	_, err := r.output(ctx, target, "go", "build", "-trimpath", "-buildvcs=true", "-ldflags=-s -w -X "+versionVariable+"="+r.version, "-o", program, "./cmd/sojourn")
 	return err
 }
 

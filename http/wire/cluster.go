@@ -58,7 +58,8 @@ type ClusterMember struct {
 	Mail *bool `json:"mail,omitempty"`
 }
 
-// Release is Version as people say it: the commit alone where Go has made a version of one.
+// Release returns Version for display. Releases before 0.4.0 report a Go pseudo-version, of which
+// Release returns only the commit.
 func (m *ClusterMember) Release() string {
 	if made, ok := strings.CutPrefix(m.Version, "v0.0.0-"); ok {
 		if _, commit, ok := strings.Cut(made, "-"); ok {

@@ -10,6 +10,10 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
+// releaseVersion is the semantic version of this source. The package build in deploy/build reads it from
+// this line, and sets it with the linker when it is given another version.
+var releaseVersion = "0.4.0" //nolint:gochecknoglobals // the linker cannot set a constant
+
 // versionCommand is the command "version".
 func versionCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "version", Short: "Print the version", Args: command.Wants()}
@@ -39,13 +43,10 @@ type version struct {
 }
 
 func readVersion() version {
-	v := version{Version: "(devel)", Revision: "unknown", Go: runtime.Version()}
+	v := version{Version: releaseVersion, Revision: "unknown", Go: runtime.Version()}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return v
-	}
-	if info.Main.Version != "" {
-		v.Version = info.Main.Version
 	}
 	for _, s := range info.Settings {
 		switch s.Key {
