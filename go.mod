@@ -18,6 +18,9 @@ require (
 	github.com/go-webauthn/webauthn v0.18.2
 	github.com/google/uuid v1.6.0
 	github.com/hashicorp/go-hclog v1.6.2
+	// raft-wal 0.4.2 imports go-metrics/compat, which go-metrics 0.7.0 removed. raft 1.8 and memberlist 0.7
+	// require that version, so upgrade all three together once raft-wal has a newer release. Then check
+	// cts/internal/disk/tail.go, which reads raft-wal's segment files.
 	github.com/hashicorp/memberlist v0.6.0
 	github.com/hashicorp/raft v1.7.3
 	github.com/hashicorp/raft-wal v0.4.2
