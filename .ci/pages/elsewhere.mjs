@@ -47,10 +47,10 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await press('Sign in with Head office');
   await there();
   await press('No');
-  await says('did not work');
+  await says('other service failed');
   await press('Try again');
   await as(`new-${way}`);
-  await says('No account here is linked');
+  await says('That account is not linked');
   must(way === 'plain' || !page.url().includes('code='), 'the address has the code');
   await press('Sign in another way');
 
@@ -75,7 +75,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await press('Mit Head office anmelden');
   await as(way);
   await press('Verknüpfen');
-  await sees('Sind Sie es?');
+  await sees('Bestätigen Sie, dass Sie es sind');
   await types(password);
   await says('Verknüpfte Konten');
 
@@ -90,7 +90,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await afresh('?service=Beside');
   await press('Sign in with Head office');
   await as(way);
-  await says('No account here is linked');
+  await says('That account is not linked');
   await afresh('?service=Beside');
   await types(way, password);
   await sees('You are signed in');
@@ -118,7 +118,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
 
   // Other journeys ask the phone as well. When the gateway fails she is told so, and a recovery code serves.
   await opens('/XUI/?service=AddProvider');
-  await sees('Is it you?');
+  await sees('Confirm your identity');
   await types(password);
   await says('Choose this number');
   await does('choose', await page.innerText('.big'));

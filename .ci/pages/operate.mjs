@@ -28,7 +28,7 @@ const chief = await signIn('chief');
 await heads(chief, 'Logins work.');
 await chief.waitForSelector('.members td:text-is("leads")');
 await chief.click('.who a:has-text("no…")');
-await heads(chief, 'Nobody is called “no…”');
+await heads(chief, 'No user named “no…”');
 await chief.click('.came a');
 await heads(chief, 'failed, no such user');
 
@@ -47,13 +47,13 @@ await find(desk, 'chief');
 await heads(desk, 'chief can log in');
 check('support may help an administrator', await desk.locator('main button').count() === 0);
 await find(desk, 'anna');
-await desk.click('button:has-text("Let anna log in again")');
-await desk.waitForSelector('[role=status]:has-text("The lock has ended.")');
-await desk.click('summary:has-text("New password")');
-await desk.click('button:has-text("Make a new password")');
+await desk.click('button:has-text("Unlock anna")');
+await desk.waitForSelector('[role=status]:has-text("The account was unlocked.")');
+await desk.click('summary:has-text("Reset password")');
+await desk.click('button:has-text("Create a temporary password")');
 const made = await desk.innerText('output');
 await desk.click('a:has-text("Back")');
-await heads(desk, 'anna can log in, and has to choose a new password then');
+await heads(desk, 'anna can log in, but must then choose a new password');
 
 const again = await signIn('anna', made);
 const chosen = 'Another-Horse-8';
@@ -62,12 +62,12 @@ for (const field of await again.locator('input[type=password]').all()) {
   await field.fill(await field.getAttribute('autocomplete') === 'new-password' ? chosen : made);
 }
 await again.click('button:has-text("Submit")');
-await heads(again, 'This page is for those who run this server');
+await heads(again, 'This page is for operators and support staff');
 await desk.waitForFunction(() => document.querySelector('h1').innerText === 'anna can log in'); // by itself
 await desk.waitForSelector('.wide td:has-text("succeeded")');
-await desk.click('summary:has-text("End all sessions")');
-await desk.click('button:has-text("End them now")');
-await desk.waitForSelector('[role=status]:has-text("All sessions have ended.")');
+await desk.click('summary:has-text("Revoke all sessions")');
+await desk.click('button:has-text("Revoke now")');
+await desk.waitForSelector('[role=status]:has-text("All sessions were revoked.")');
 await again.reload();
 await again.waitForSelector('#IDToken1');
 

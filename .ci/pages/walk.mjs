@@ -85,7 +85,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
 
   // Another mail address, which a link proves.
   await press('Change your email address');
-  await sees('Is it you');
+  await sees('Confirm your identity');
   await types(second);
   await sees('Your new email address');
   await types(`new-${name}`);
@@ -98,7 +98,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
 
   // An authenticator app, with a code that was mistyped at first.
   await press('Add an authenticator app');
-  await sees('Is it you');
+  await sees('Confirm your identity');
   await types(second);
   await page.waitForSelector('svg.qr');
   const secret = new URL(await page.getAttribute('main a[href^="otpauth:"]', 'href')).searchParams.get('secret');
@@ -144,7 +144,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
       options: { protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true, automaticPresenceSimulation: true },
     });
     await press('Add a passkey');
-    await sees('Is it you');
+    await sees('Confirm your identity');
     await types(second);
     await page.waitForSelector('.codes');
     passkeyCodes = (await page.innerText('.codes')).trim().split(/\s+/);

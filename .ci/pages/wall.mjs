@@ -146,13 +146,13 @@ for (const javaScriptEnabled of [true, false]) {
     }
     faults.push(`no key leads to ${name}`);
   };
-  await press('Let anna log in again');
-  await page.waitForSelector('[role=status]:has-text("The lock has ended.")');
-  await press('Take away');
-  await press('Take it away');
-  await page.waitForSelector('[role=status]:has-text("The device was removed, and all sessions have ended.")');
-  await press('New password');
-  await press('Make a new password');
+  await press('Unlock anna');
+  await page.waitForSelector('[role=status]:has-text("The account was unlocked.")');
+  await press('Remove');
+  await press('Remove device');
+  await page.waitForSelector('[role=status]:has-text("The device was removed, and all sessions were revoked.")');
+  await press('Reset password');
+  await press('Create a temporary password');
   await page.waitForSelector('output');
   check('the new password is not to be read out', /^[A-Z][a-z]+-[A-Z][a-z]+-\d\d$/.test(await page.innerText('output')));
   if (javaScriptEnabled) await judge(page, 'desk, password');

@@ -180,7 +180,7 @@ func otpTexts() map[string]string {
 
 func otpWarnings() map[string]string {
 	return map[string]string{
-		"en": "If you are not signing in, ignore this message and give the code to nobody.",
+		"en": "If you are not signing in, ignore this message. Do not share this code with anyone.",
 		"de": "Wenn Sie sich nicht gerade anmelden, beachten Sie diese Nachricht nicht, und geben Sie den Code niemandem.",
 		"fr": "Si vous n’êtes pas en train de vous connecter, ignorez ce message et ne donnez ce code à personne.",
 		"es": "Si no está iniciando sesión, ignore este mensaje y no dé el código a nadie.",

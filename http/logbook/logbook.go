@@ -93,7 +93,7 @@ func (l *Login) Settle(s Step) {
 func (l Login) At(now time.Time) Login {
 	if !l.Outcome.Ended() && !l.Expires.IsZero() && now.After(l.Expires) {
 		if l.Reason == "" {
-			l.Reason = "nobody went on with it in time"
+			l.Reason = "the user did not continue in time"
 		}
 		l.Outcome, l.Latest = TimedOut, l.Expires
 	}

@@ -87,12 +87,12 @@ func TestAllowed(t *testing.T) {
 		})
 	}
 	page := parse(t, g.get(account, as(token)).Body.String())
-	for _, want := range []string{"Applications with access", "Plans &lt;1&gt;", "Your email address", `datetime="1970-01-01T00:16:40Z"`, `aria-label="Take back: mail"`} {
+	for _, want := range []string{"Applications with access", "Plans &lt;1&gt;", "Your email address", `datetime="1970-01-01T00:16:40Z"`, `aria-label="Revoke access: mail"`} {
 		if !strings.Contains(page.text, want) {
 			t.Errorf("the page has no %s:\n%s", want, words(page.all("main")[0]))
 		}
 	}
-	answer := g.do(http.MethodPost, account, page.submit(t, 0, "Take back", nil).Encode(), as(token))
+	answer := g.do(http.MethodPost, account, page.submit(t, 0, "Revoke access", nil).Encode(), as(token))
 	if to := answer.Header().Get("Location"); to != account+"?saved=1" || len(g.rig.Grants.All) != 1 || g.rig.Grants.All[0].Client != "mail" {
 		t.Errorf("%d %s, left is %v", answer.Code, to, g.rig.Grants.All)
 	}
@@ -120,10 +120,10 @@ func TestAccountForms(t *testing.T) {
 		}},
 		"no device":            {"/device?kind=webauthn&id=w1", "Remove", nil, "", func(i identity.Identity) bool { return len(i.Attributes["webauthnDeviceProfiles"]) == 0 }},
 		"no remembered device": {"/device?kind=profile&id=d%2F1+%25", "Remove", nil, "", func(i identity.Identity) bool { return len(i.Attributes["deviceProfiles"]) == 0 }},
-		"not me":               {"/delete", "", url.Values{"name": {"b"}}, "That did not match.Check what you have entered and try again.", func(i identity.Identity) bool { return i.Name != "" }},
-		"me":                   {"/delete", "", url.Values{"name": {"bjensen"}}, "Your account is deleted.You can close this page.", func(i identity.Identity) bool { return i.Name == "" }},
-		"differ":               {"/password", "", url.Values{"old": {"Old-Horse-9"}, "new": {"New-Horse-9"}, "repeat": {"x"}}, "That was not saved.Check what you have entered and try again.", func(i identity.Identity) bool { return i.Hash == "hash of Old-Horse-9" }},
-		"too simple":           {"/password", "", url.Values{"old": {"Old-Horse-9"}, "new": {"password"}, "repeat": {"password"}}, "This password cannot be used.Choose a longer one that is not easily guessed.", func(i identity.Identity) bool { return i.Hash == "hash of Old-Horse-9" }},
+		"not me":               {"/delete", "", url.Values{"name": {"b"}}, "That is not correct.Check what you entered and try again.", func(i identity.Identity) bool { return i.Name != "" }},
+		"me":                   {"/delete", "", url.Values{"name": {"bjensen"}}, "Your account has been deleted.You can close this page.", func(i identity.Identity) bool { return i.Name == "" }},
+		"differ":               {"/password", "", url.Values{"old": {"Old-Horse-9"}, "new": {"New-Horse-9"}, "repeat": {"x"}}, "Your changes were not saved.Check what you entered and try again.", func(i identity.Identity) bool { return i.Hash == "hash of Old-Horse-9" }},
+		"too simple":           {"/password", "", url.Values{"old": {"Old-Horse-9"}, "new": {"password"}, "repeat": {"password"}}, "This password cannot be used.Choose a longer password that is hard to guess.", func(i identity.Identity) bool { return i.Hash == "hash of Old-Horse-9" }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g, token := owner(t)

@@ -76,7 +76,7 @@ func TestConsent(t *testing.T) {
 	asked := parse(t, shown.Body.String())
 	main := unmarked(words(asked.all("main")[0]))
 	for _, part := range []string{
-		"Plans & <i>more</i> asks for access", "bjensen", "Who works when.", "Your name and profile", "Your phone number", "Your <b>rota</b>", "x:y", "Either way you go on to elsewhere.test.",
+		"Plans & <i>more</i> requests access", "bjensen", "Who works when.", "Your name and profile", "Your phone number", "Your <b>rota</b>", "x:y", "Whichever you choose, you will be redirected to elsewhere.test.",
 	} {
 		if !strings.Contains(main, part) {
 			t.Errorf("nobody reads %q:\n%s", part, main)
@@ -109,7 +109,7 @@ func TestFault(t *testing.T) {
 	g := newGallery(t)
 	answer := g.get(asks("wrong"))
 	page := parse(t, answer.Body.String())
-	if said := page.alert(); answer.Code != http.StatusBadRequest || !strings.HasSuffix(said, `tell its developers: redirect_uri "<x>" is not registered 4f2a-17`) || strings.Contains(page.text, "elsewhere.test") {
+	if said := page.alert(); answer.Code != http.StatusBadRequest || !strings.HasSuffix(said, `send this message to its developers: redirect_uri "<x>" is not registered 4f2a-17`) || strings.Contains(page.text, "elsewhere.test") {
 		t.Errorf("%d %q", answer.Code, said)
 	}
 }

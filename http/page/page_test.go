@@ -128,7 +128,7 @@ func TestNothingToAnswer(t *testing.T) {
 		text   string
 	}{
 		"Impossible": {400, "This sign-in page is not available."},
-		"Suspended":  {200, "<h1 dir=\"auto\">Look into your mail</h1>"},
+		"Suspended":  {200, "<h1 dir=\"auto\">Check your email</h1>"},
 		"Away":       {200, `href="https://idp.example.com/authorize?a=1&amp;state=xyz"`},
 	} {
 		shown := g.get(login + "?service=" + tree)
@@ -141,22 +141,22 @@ func TestNothingToAnswer(t *testing.T) {
 // Each failure is told in words that help, and offers a way on.
 func TestFailures(t *testing.T) {
 	for who, want := range map[string]struct{ text, kept string }{
-		"wrong":   {"That did not match.Check your user name and password, and try again.", "wrong"},
-		"old":     {"That did not match.Check your user name and password, and try again.", "old"},
-		"code":    {"That code did not work.It may be mistyped, too old or used already. Try again.", "code"},
-		"answer":  {"That answer did not match.Try again.", "answer"},
-		"passkey": {"That did not work with the passkey.", "passkey"},
-		"expired": {"Your password has expired.Choose a new one, or ask your administrator.", "expired"},
+		"wrong":   {"Incorrect user name or password.Check both and try again.", "wrong"},
+		"old":     {"Incorrect user name or password.Check both and try again.", "old"},
+		"code":    {"That code did not work.It may be mistyped, expired or already used. Try again.", "code"},
+		"answer":  {"That answer is not correct.Try again.", "answer"},
+		"passkey": {"Your passkey could not be verified.", "passkey"},
+		"expired": {"Your password has expired.Choose a new password, or contact your administrator.", "expired"},
 		"cancel":  {"You were not signed in.You can try again.", "cancel"},
-		"fault":   {"Something went wrong on our side.Tell your administrator the number below. 4f2a-17", "fault"},
-		"nobody":  {"You were not signed in.Ask your administrator for an account here.", "nobody"},
+		"fault":   {"Something went wrong on our side.Contact your administrator and include this request ID. 4f2a-17", "fault"},
+		"nobody":  {"You were not signed in.Ask your administrator to create an account for you.", "nobody"},
 		"barred":  {"This account is locked.Ask your administrator to unlock it.", ""},
-		"last":    {"That did not match.Tries left before your account is locked: 2.", "last"},
+		"last":    {"Sign-in failed.Attempts left before your account is locked: 2.", "last"},
 		"locked":  {"This account is locked.Try again in 10 min.", ""},
 		"devices": {"You are signed in on too many devices.Sign out on one of them first.", ""},
 		"tree":    {"Your <b>contract</b> has ended.", "tree"},
-		"java":    {"That did not match.Check your user name and password, and try again.", "java"},
-		"other":   {"You are signed in as bjensen.Go on with this account, or sign out first.", ""},
+		"java":    {"Incorrect user name or password.Check both and try again.", "java"},
+		"other":   {"You are signed in as bjensen.Continue with this account, or sign out first.", ""},
 	} {
 		g := newGallery(t)
 		token, _ := g.rig.Login("/", "bjensen")
@@ -192,12 +192,12 @@ func TestNextPage(t *testing.T) {
 		named bool
 	}{
 		"known":   {"", true},
-		"secret":  {"That did not match.Check your password and try again.", true},
-		"retry":   {"That did not match.Check your user name and password, and try again.", false},
-		"digits":  {"That code did not work.It may be mistyped, too old or used already. Try again.", false},
-		"same":    {"That did not match.Check what you have entered and try again.", false},
-		"taken":   {"Somebody has that name already.Choose another one.", false},
-		"unfit":   {"This password cannot be used.Choose a longer one that is not easily guessed.", true},
+		"secret":  {"Incorrect password.Check your password and try again.", true},
+		"retry":   {"Incorrect user name or password.Check both and try again.", false},
+		"digits":  {"That code did not work.It may be mistyped, expired or already used. Try again.", false},
+		"same":    {"That is not correct.Check what you entered and try again.", false},
+		"taken":   {"That user name is already taken.Choose another one.", false},
+		"unfit":   {"This password cannot be used.Choose a longer password that is hard to guess.", true},
 		"told":    {"", false},
 		"unasked": {"", false},
 		"renew":   {"", false},
@@ -227,7 +227,7 @@ func TestOutages(t *testing.T) {
 		"?service=None":          {400, "This sign-in page is not available."},
 		"?realm=/none":           {400, "This sign-in page is not available."},
 		"?authIndexType=x":       {400, "This sign-in page is not available."},
-		"?service=Busy":          {503, "We cannot sign you in at this moment."},
+		"?service=Busy":          {503, "We cannot sign you in right now."},
 		"?service=Broken":        {500, "Something went wrong on our side."},
 		"?suspendedId=old":       {200, "This link has been used or has expired."},
 		"nothing/here?realm=/":   {404, "This sign-in page is not available."},
@@ -301,7 +301,7 @@ func TestBack(t *testing.T) {
 	}
 	other := parse(t, g.get(login+"?service=Name").Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"bj"}})
 	g.do(http.MethodPost, login+"?service=Name", other.Encode())
-	if answer := parse(t, g.do(http.MethodPost, login, other.Encode()).Body.String()); answer.alert() != "That took too long.For your safety, please start again." || !strings.Contains(answer.text, `value="bj"`) {
+	if answer := parse(t, g.do(http.MethodPost, login, other.Encode()).Body.String()); answer.alert() != "Your sign-in timed out.For your security, please start again." || !strings.Contains(answer.text, `value="bj"`) {
 		t.Errorf("another question: %q\n%s", answer.alert(), answer.text)
 	}
 }
@@ -313,7 +313,7 @@ func TestRepeated(t *testing.T) {
 	page := parse(t, g.get(login+"?service=Repeat").Body.String())
 	answer := g.do(http.MethodPost, login+"?service=Repeat", page.submit(t, 0, "", url.Values{"IDToken1": {"a"}, "IDToken1again": {"b"}}).Encode())
 	again := parse(t, answer.Body.String())
-	if !strings.Contains(again.text, "The two passwords differ.") || g.given != nil {
+	if !strings.Contains(again.text, "The passwords do not match.") || g.given != nil {
 		t.Fatalf("%d %s", answer.Code, again.text)
 	}
 	if answer := g.do(http.MethodPost, login+"?service=Repeat", again.submit(t, 0, "", url.Values{"IDToken1": {"a"}, "IDToken1again": {"a"}}).Encode()); answer.Code != http.StatusSeeOther {
@@ -359,7 +359,7 @@ func TestForeignPosts(t *testing.T) {
 	g := newGallery(t)
 	sent := parse(t, g.get(login).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"eve"}, "IDToken2": {"x"}})
 	answer := g.do(http.MethodPost, login, sent.Encode(), with("Sec-Fetch-Site", "cross-site"), with("Origin", "https://evil.test"))
-	if answer.Code != http.StatusForbidden || g.given != nil || !strings.Contains(answer.Body.String(), "opened from somewhere else") {
+	if answer.Code != http.StatusForbidden || g.given != nil || !strings.Contains(answer.Body.String(), "came from another site") {
 		t.Errorf("from another site: %d %s", answer.Code, answer.Body)
 	}
 	for _, body := range []string{
@@ -379,7 +379,7 @@ func TestMailedLink(t *testing.T) {
 	const link = login + "?suspendedId=mailed&realm=%2F"
 	looked := g.get(link, with("Sec-Fetch-Dest", ""))
 	page := parse(t, looked.Body.String())
-	if !strings.Contains(page.text, "Go on with your sign-in?") || len(g.gone) != 0 {
+	if !strings.Contains(page.text, "Continue signing in?") || len(g.gone) != 0 {
 		t.Fatalf("the link was used by a program: %s", page.text)
 	}
 	answer := g.get(link)

@@ -111,12 +111,12 @@ func TestOwnProvider(t *testing.T) {
 		}
 		return page
 	}
-	const signedIn, refused = "You are signed in", "did not work"
+	const signedIn, refused = "You are signed in", "other service failed"
 	ann := func() *browser { return newBrowser(t, "ann", password) }
 
 	t.Log("who has no account is refused, and then makes one")
 	who := ann()
-	sees(who, leave(who, "Provider", "office"), nil, "No account here is linked")
+	sees(who, leave(who, "Provider", "office"), nil, "That account is not linked")
 	where := leave(who, "ProviderRegistration", "office")
 	b.without(t, func() { sees(who, where, nil, "ann@example.com") })
 
@@ -125,7 +125,7 @@ func TestOwnProvider(t *testing.T) {
 	answers := func(asks visited, field, value, want string) visited {
 		return sees(who, base+"/XUI/?realm=/shop", url.Values{field: {value}, "authId": {hidden(asks.body, "authId")}, "t": {hidden(asks.body, "t")}}, want)
 	}
-	asks := answers(sees(who, leave(who, "Provider", "office"), nil, "Link them"), "IDToken2", "0", "Is it you?")
+	asks := answers(sees(who, leave(who, "Provider", "office"), nil, "Link them"), "IDToken2", "0", "Confirm your identity")
 	b.without(t, func() { answers(asks, "IDToken1", password, "robert") })
 	who = newBrowser(t, "bob", password)
 	b.without(t, func() { sees(who, leave(who, "Provider", "office"), nil, "robert") })
@@ -133,9 +133,9 @@ func TestOwnProvider(t *testing.T) {
 	t.Log("a state is one browser's, and a code one login's")
 	who, other := ann(), ann()
 	mine, theirs := leave(who, "Provider", "office"), leave(other, "Provider", "office")
-	sees(other, mine, nil, "opened from somewhere else")
+	sees(other, mine, nil, "came from another site")
 	sees(who, mine, nil, signedIn)
-	sees(who, mine, nil, "opened from somewhere else")
+	sees(who, mine, nil, "came from another site")
 	code := func(address string) string {
 		u, err := url.Parse(address)
 		must(t, err)

@@ -94,7 +94,7 @@ func With(names ...string) ([]File, error) {
 	for wanted := slices.Clone(names); len(wanted) > 0; wanted = wanted[1:] {
 		f, ok := known[wanted[0]]
 		if !ok {
-			return nil, fmt.Errorf("there is no ready journey %q%s", wanted[0], textfile.Nearest(wanted[0], known))
+			return nil, fmt.Errorf("there is no built-in journey %q%s", wanted[0], textfile.Nearest(wanted[0], known))
 		}
 		if slices.ContainsFunc(found, func(other File) bool { return other.Name == f.Name }) {
 			continue

@@ -12,9 +12,9 @@ import (
 
 // done is what the page of a person says after a button was pressed.
 var done = map[string]string{ //nolint:gochecknoglobals // a table
-	"unlock":     "The lock has ended.",
-	"sessions":   "All sessions have ended.",
-	"device":     "The device was removed, and all sessions have ended.",
+	"unlock":     "The account was unlocked.",
+	"sessions":   "All sessions were revoked.",
+	"device":     "The device was removed, and all sessions were revoked.",
 	"deviceOnly": "The device was removed. The user is still signed in.",
 }
 
@@ -31,7 +31,7 @@ type password struct {
 func (v *view) help(in realm.Name, one person) int {
 	v.r.HTTP.Body = http.MaxBytesReader(v.r.Writer, v.r.HTTP.Body, maxForm)
 	if err := v.r.HTTP.ParseForm(); err != nil {
-		v.Alert = "The form cannot be read."
+		v.Alert = "The form data is invalid. Reload the page and try again."
 		return 0
 	}
 	fields := v.r.HTTP.PostForm
@@ -46,7 +46,7 @@ func (v *view) help(in realm.Name, one person) int {
 	case "device":
 		kind := wire.DeviceKind(fields.Get("kind"))
 		if !slices.Contains(wire.DeviceKinds(), kind) {
-			v.Alert = "There is no such device."
+			v.Alert = "The device was not found. Reload the page."
 			return 0
 		}
 		out = v.ask(http.MethodDelete, user+"/"+kind.Path()+"/"+url.PathEscape(fields.Get("id")), nil, nil)
@@ -54,18 +54,18 @@ func (v *view) help(in realm.Name, one person) int {
 			do = "deviceOnly"
 		} else if out.Status == http.StatusOK { // a lost device may still be signed in
 			if out = v.endSessions(in, one); out.Status != http.StatusOK {
-				v.Alert = "The device was removed, but the sessions could not be ended. " + why(out)
+				v.Alert = "The device was removed, but the sessions could not be revoked. " + why(out)
 				return 0
 			}
 		}
 	case "password":
 		var text string
 		if text, out = v.newPassword(in, one); out.Status == http.StatusOK {
-			v.Main, v.Title, v.Password = "password", "The new password of "+one.Name, &password{text, one.URL()}
+			v.Main, v.Title, v.Password = "password", "Temporary password for "+one.Name, &password{text, one.URL()}
 			return http.StatusOK
 		}
 	default:
-		v.Alert = "There is no such button."
+		v.Alert = "Unknown action. Reload the page and try again."
 		return 0
 	}
 	if out.Status != http.StatusOK {

@@ -12,7 +12,7 @@ func TestRemoveDeviceEndsSessions(t *testing.T) {
 		device, keep, says string
 		signedIn           bool
 	}{
-		"by default":     {"key-1", "", "The device was removed, and all sessions have ended.", false},
+		"by default":     {"key-1", "", "The device was removed, and all sessions were revoked.", false},
 		"keep sessions":  {"key-1", "true", "The device was removed. The user is still signed in.", true},
 		"unknown device": {"key-9", "", `role="alert"`, true},
 	} {

@@ -71,7 +71,7 @@ func (v *view) ready() string {
 	case out.Status == http.StatusOK:
 		return ""
 	case out.Body.Len() == 0:
-		return "its log says why"
+		return "see its log for the cause"
 	}
 	return strings.TrimSuffix(why(out), ".")
 }
@@ -85,7 +85,7 @@ func (o *overview) count(members []wire.ClusterMember) {
 		}
 	}
 	if voters > 1 {
-		o.Enough = fmt.Sprintf("%d of %d are enough", voters/2+1, voters)
+		o.Enough = fmt.Sprintf("Quorum: %d of %d voters", voters/2+1, voters)
 	}
 	all := o.Figures.Total()
 	o.Share = "None in the last hour"
@@ -147,7 +147,7 @@ type member struct {
 }
 
 func shown(m wire.ClusterMember) member {
-	out := member{Name: named(m), Version: cmp.Or(m.Release(), "–"), State: "follows", Answers: "–", Journeys: "–"}
+	out := member{Name: named(m), Version: cmp.Or(m.Release(), "–"), State: "non-voter", Answers: "–", Journeys: "–"}
 	if m.Median != nil {
 		out.Answers = milliseconds(*m.Median)
 	}
@@ -156,15 +156,15 @@ func shown(m wire.ClusterMember) member {
 	}
 	switch {
 	case m.State == wire.MemberLeft:
-		out.State = "has left"
+		out.State = "left"
 	case away(m):
-		out.State, out.Worry, out.Since = "", "away", m.LastSeen
+		out.State, out.Worry, out.Since = "", "unreachable", m.LastSeen
 	case m.Leader:
-		out.State = "leads"
+		out.State = "leader"
 	case m.Voter:
-		out.State = "votes"
+		out.State = "voter"
 	case m.Lag != nil && *m.Lag > joining:
-		out.State = "joins, " + number(int(*m.Lag)) + " entries behind" //nolint:gosec // of a log
+		out.State = "joining, " + number(int(*m.Lag)) + " entries behind" //nolint:gosec // of a log
 	}
 	if m.Outstanding != nil && *m.Outstanding > 0 {
 		out.State += ", copies " + number(int(*m.Outstanding))

@@ -120,7 +120,7 @@ func (p *Page) Serve(r *api.Request, fault error) {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodPost:
 		if post = true; p.foreign.Check(r.HTTP) != nil {
-			v.Title, v.Sub = "This form was sent by another site.", "Nothing was changed. Open the page again, and try once more."
+			v.Title, v.Sub = "This form was sent by another site.", "Nothing was changed. Reload the page and try again."
 			p.write(v, http.StatusForbidden)
 			return
 		}
@@ -147,10 +147,10 @@ func (p *Page) Serve(r *api.Request, fault error) {
 		r.Writer.Header().Set("Location", v.signIn(in, v.here(post)))
 		r.Writer.WriteHeader(http.StatusFound)
 	case errors.Is(fault, errNoRole):
-		v.Title, v.Sub = "This page is for those who run this server, and who help its users.", "An administrator can give you a role."
+		v.Title, v.Sub = "This page is for operators and support staff.", "Ask an administrator to assign you a role."
 		p.write(v, http.StatusForbidden)
 	case fault != nil:
-		v.Title = "This member cannot tell who you are: it does not reach enough of the others."
+		v.Title = "This member cannot verify your session, because it cannot reach a quorum. Try another member."
 		p.write(v, http.StatusServiceUnavailable)
 	default:
 		if status := v.fill(post); status != http.StatusSeeOther {
@@ -167,7 +167,7 @@ func (v *view) fill(post bool) int {
 	case query.Get("user") != "":
 		return v.person(query, post)
 	case post:
-		v.Title = "There is nothing to change here."
+		v.Title = "This page is read-only."
 		return http.StatusBadRequest
 	case query.Get("login") != "":
 		return v.login(query.Get("login"))
@@ -207,7 +207,7 @@ func (v *view) redirect(query string) int {
 func (p *Page) write(v *view, status int) {
 	var b bytes.Buffer
 	if err := p.template.ExecuteTemplate(&b, "page", v); err != nil {
-		v.r.Logger().Error("the page for operators cannot be made", "err", err)
+		v.r.Logger().Error("cannot render the operator page", "err", err)
 		v.r.Writer.WriteHeader(http.StatusInternalServerError)
 		return
 	}

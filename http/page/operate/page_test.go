@@ -37,8 +37,8 @@ func TestWhoSeesWhat(t *testing.T) {
 		sees, lacks []string
 	}{
 		{"", "", http.StatusFound, nil, nil},
-		{"annabel", "/", http.StatusForbidden, []string{"An administrator can give you a role."}, []string{cluster, of, "wrong password"}},
-		{"wall", "/", http.StatusOK, []string{"Logins work. All 3 members are there.", cluster, journeys, of, "scarter", "0.9.2"}, nil},
+		{"annabel", "/", http.StatusForbidden, []string{"Ask an administrator to assign you a role."}, []string{cluster, of, "wrong password"}},
+		{"wall", "/", http.StatusOK, []string{"Logins work. All 3 members are up.", cluster, journeys, of, "scarter", "0.9.2"}, nil},
 		{"helper", "/", http.StatusOK, []string{cluster, journeys, of}, nil},
 		{"chief", "/", http.StatusOK, []string{cluster, journeys, of}, nil},
 		{"local", "/alpha", http.StatusOK, []string{"Logins work.", of}, []string{cluster, journeys, "scarter", "0.9.2"}},
@@ -101,14 +101,14 @@ func TestSearch(t *testing.T) {
 		"q=10.1.0.0/24":                     "7 logins from 10.1.0.0/24",
 		"q=10.1.0.7":                        "One login from 10.1.0.7",
 		"q=10.1.0.7&until=2026-01-01T12:00": "No logins from 10.1.0.7",
-		"q=ann":                             "3 logins for “ann” Any time Last hour Last night Last 7 days Last 30 days From and until From Until UTC Show Users anna Anna Lee, anna@example.com cannot log in annabel",
-		"tree=Login&failed=true":            "20 failed logins by Login",
-		"q=x&since=yesterday":               "When was that?",
-		"user=annabell":                     "Nobody is called “annabell” This is what was typed. No user of / has that name. Is it one of these? annabel",
+		"q=ann":                             "3 logins for “ann” Any time Last hour Last night Last 7 days Last 30 days Custom range From Until UTC Show Users anna Anna Lee, anna@example.com cannot log in annabel",
+		"tree=Login&failed=true":            "20 failed logins with journey Login",
+		"q=x&since=yesterday":               "Invalid time range",
+		"user=annabell":                     "No user named “annabell” The name is shown as it was entered. Realm / has no user with this name. Similar user names annabel",
 		"user=anna":                         "anna cannot log in: the account is locked after wrong passwords, until",
 		"user=chief":                        "chief can log in",
 		"login=9f3a0000":                    "anna: failed, wrong password",
-		"login=zz":                          "No member remembers this login.",
+		"login=zz":                          "No member has a record of this login.",
 	} {
 		if got := text(s.ask(http.MethodGet, "?"+query, token, nil).Body.String()); !strings.HasPrefix(got, want) {
 			t.Errorf("%s:\n got %s\nwant %s", query, got, want)
@@ -116,7 +116,7 @@ func TestSearch(t *testing.T) {
 	}
 	s.add("/alpha", "leaf", "")
 	s.logins[3].Realm, s.logins[3].User = "/alpha", "leaf"
-	if got := text(s.ask(http.MethodGet, "?tree=Login&failed=true&in=%2Falpha", token, nil).Body.String()); !strings.HasPrefix(got, "One failed login by Login in /alpha") {
+	if got := text(s.ask(http.MethodGet, "?tree=Login&failed=true&in=%2Falpha", token, nil).Body.String()); !strings.HasPrefix(got, "One failed login with journey Login in /alpha") {
 		t.Errorf("a journey of /alpha, where / has one of that name: %s", got)
 	}
 	if page := s.ask(http.MethodGet, "", token, nil).Body.String(); !strings.Contains(page, `href="?failed=true&amp;in=%2Fcustomers&amp;tree=Registration"`) {
@@ -140,8 +140,8 @@ func TestNobodyCanTell(t *testing.T) {
 		status int
 		says   string
 	}{
-		"?q=10.1.0.7": {http.StatusServiceUnavailable, "Nobody can tell now."}, "?q=anna": {http.StatusSeeOther, ""},
-		"?login=9f3a0000": {http.StatusServiceUnavailable, "Nobody can tell now."}, "?user=anna": {http.StatusOK, "Last logins Nobody can tell now."},
+		"?q=10.1.0.7": {http.StatusServiceUnavailable, "Logins cannot be loaded right now."}, "?q=anna": {http.StatusSeeOther, ""},
+		"?login=9f3a0000": {http.StatusServiceUnavailable, "Logins cannot be loaded right now."}, "?user=anna": {http.StatusOK, "Recent logins Not available right now."},
 	} {
 		if a := s.ask(http.MethodGet, query, token, nil); a.Code != want.status || !strings.Contains(text(a.Body.String()), want.says) {
 			t.Errorf("%s: %d %s", query, a.Code, text(a.Body.String()))
@@ -149,7 +149,7 @@ func TestNobodyCanTell(t *testing.T) {
 	}
 }
 
-// Logins are found also while the users' directory is away.
+// Logins are found also while the users' directory is unreachable.
 func TestSearchWithoutUsers(t *testing.T) {
 	s := newStage(t)
 	s.people()

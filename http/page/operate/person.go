@@ -60,13 +60,13 @@ func (p person) mustChange() bool { return len(p.Reset) > 0 && strings.EqualFold
 func (p person) May() string {
 	switch {
 	case p.inactive():
-		return "cannot log in: the account is inactive"
+		return "cannot log in: the account is disabled"
 	case !p.Locked.IsZero():
 		return "cannot log in: the account is locked after wrong passwords"
 	case len(p.CodeLocks) > 0:
 		return "may be unable to log in: an authenticator is locked"
 	case p.mustChange():
-		return "can log in, and has to choose a new password then"
+		return "can log in, but must then choose a new password"
 	}
 	return "can log in"
 }
@@ -116,7 +116,7 @@ func (d device) Sort() string {
 	case wire.AuthenticatorApp:
 		return "Authenticator app"
 	case wire.PushPhone:
-		return "Phone for push messages"
+		return "Phone for push notifications"
 	case wire.BoundApp:
 		return "Bound app"
 	case wire.RememberedDevice:
@@ -142,7 +142,7 @@ func (v *view) user(in realm.Name, name string) (one person, status int) {
 func (v *view) person(query url.Values, post bool) int {
 	in, err := realm.Parse(cmp.Or(query.Get("realm"), string(v.Home())))
 	if err != nil {
-		v.Title = "There is no such realm."
+		v.Title = "The realm does not exist."
 		return http.StatusNotFound
 	}
 	name := query.Get("user")
@@ -155,10 +155,10 @@ func (v *view) person(query url.Values, post bool) int {
 		v.nobody(in, name)
 		return status
 	case http.StatusForbidden:
-		v.Main, v.Title = "notice", "You see the users of "+string(v.Home())+" alone."
+		v.Main, v.Title = "notice", "You can only view users of realm "+string(v.Home())+"."
 		return status
 	default:
-		v.Main, v.Title = "notice", "Nobody can tell now who this is."
+		v.Main, v.Title = "notice", "The user cannot be loaded right now. Try again in a moment."
 		return http.StatusServiceUnavailable
 	}
 	who := session.Principal{Realm: in, Username: one.Name}
@@ -167,7 +167,7 @@ func (v *view) person(query url.Values, post bool) int {
 	one.Help = !one.Self && refused == nil
 	switch {
 	case post && one.Self:
-		v.Alert = "Your own account has a page of its own."
+		v.Alert = "Use your account page to change your own account."
 	case post:
 		if status := v.help(in, one); status != 0 {
 			return status
@@ -190,8 +190,8 @@ func everything() url.Values { return url.Values{"_queryFilter": {"true"}} }
 // have lost its end.
 func (v *view) nobody(in realm.Name, name string) {
 	typed := strings.TrimSuffix(name, "…")
-	v.Title = "Nobody is called “" + name + "”"
-	v.Sub = "This is what was typed. No user of " + string(in) + " has that name."
+	v.Title = "No user named “" + name + "”"
+	v.Sub = "The name is shown as it was entered. Realm " + string(in) + " has no user with this name."
 	v.Person.Similar = v.similar(in, typed)
 	const enough = 3
 	if letters := []rune(typed); len(v.Person.Similar) == 0 && len(letters) > enough {

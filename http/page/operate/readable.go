@@ -29,7 +29,7 @@ func readable(chance io.Reader, atLeast int) (string, error) {
 	for i, letters := range form {
 		at, err := rand.Int(chance, big.NewInt(int64(len(letters))))
 		if err != nil {
-			return "", fmt.Errorf("make a password: %w", err)
+			return "", fmt.Errorf("generate a password: %w", err)
 		}
 		letter := letters[at.Int64() : at.Int64()+1]
 		if i%wordLetters == 0 {

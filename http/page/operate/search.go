@@ -68,7 +68,7 @@ func (v *view) search(query url.Values) int {
 		q.Until, err = readTime(query.Get(paramUntil), v.r.Now)
 	}
 	if err != nil {
-		v.Title, v.Alert = "When was that?", err.Error()
+		v.Title, v.Alert = "Invalid time range", err.Error()
 		return http.StatusBadRequest
 	}
 	s.Logins = list[logbook.Login](v.visitor, within(v.Home(), "realm-config/sojourn/logins"), q.Values())
@@ -91,7 +91,7 @@ func (v *view) search(query url.Values) int {
 
 // untold says that there may be what was looked for.
 func (v *view) untold() int {
-	v.Main, v.Title, v.Sub = "notice", "Nobody can tell now.", "Try again in a moment."
+	v.Main, v.Title, v.Sub = "notice", "Logins cannot be loaded right now.", "Try again in a moment."
 	return http.StatusServiceUnavailable
 }
 
@@ -111,7 +111,7 @@ func readTime(text string, now time.Time) (time.Time, error) {
 			return at, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%q is no time such as 2026-03-01T12:00", text)
+	return time.Time{}, fmt.Errorf("%q is not a time such as 2026-03-01T12:00", text)
 }
 
 // times offers stretches of time for the same search.
@@ -186,7 +186,7 @@ func found(n int, q logbook.Query, text string) string {
 		count = fmt.Sprintf("%d %ss", n, what)
 	}
 	if q.Tree != "" {
-		count += " by " + q.Tree
+		count += " with journey " + q.Tree
 	}
 	if q.Realm != "" {
 		count += " in " + q.Realm
@@ -240,7 +240,7 @@ func (v *view) login(id string) int {
 		return v.untold()
 	}
 	if len(found) == 0 {
-		v.Title = "No member remembers this login."
+		v.Title = "No member has a record of this login."
 		return http.StatusNotFound
 	}
 	l := &found[0]

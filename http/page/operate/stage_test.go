@@ -122,7 +122,7 @@ func (s *stage) fill(scene string) {
 	defer s.mu.Unlock()
 	now := time.Now()
 	s.figures, s.logins = logbook.Figures{Waiting: 37}, nil
-	why := map[string]int{"wrong password": 421, "nobody went on with it in time": 113, "the account is locked": 41, "no such user": 18, "the script Risk failed: x is not defined": 3}
+	why := map[string]int{"wrong password": 421, "the user did not continue in time": 113, "the account is locked": 41, "no such user": 18, "the script Risk failed: x is not defined": 3}
 	raw, _ := json.Marshal(map[string]any{"reasons": why, "waiting": 37})
 	if err := json.Unmarshal(raw, &s.figures); err != nil {
 		s.t.Fatal(err)
@@ -132,7 +132,7 @@ func (s *stage) fill(scene string) {
 	}
 	s.figures.Journeys = []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 21034, Failed: 460}, {Realm: "/customers", Name: "Registration", Succeeded: 812, Failed: 113}, {Realm: "/", Name: "StepUp", Succeeded: 2210, Failed: 23}}
 	names := []string{"anna", "b.jensen@example.com", "", "مريم", "a-very-long-name-that-somebody-has-chosen-and-that-does-not-end@a-long-domain.example.com", "scarter", "mrossi"}
-	reasons := []string{"wrong password", "the account is locked", "the script Risk failed: x is not defined", "nobody went on with it in time"}
+	reasons := []string{"wrong password", "the account is locked", "the script Risk failed: x is not defined", "the user did not continue in time"}
 	for i := range 20 {
 		l := logbook.Login{
 			ID: fmt.Sprintf("%08x54dd7b3e885fbb0cd12cf6c6dae", 0x9f3a0000+i*4099), Realm: "/", Tree: "Login", User: names[i%len(names)], Client: fmt.Sprintf("10.1.%d.%d", i%3, i+7), Device: "Firefox on Linux",

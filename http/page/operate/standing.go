@@ -39,10 +39,10 @@ type known struct {
 // judge finds what an operator has to know first.
 func judge(k known) standing {
 	if k.Down != "" {
-		return standing{down, "Nobody can log in at this member: " + k.Down + ".", nil}
+		return standing{down, "Logins are unavailable on this member: " + k.Down + ".", nil}
 	}
 	if leaderless(k.Members) {
-		return standing{down, "Nobody can log in: the members are choosing who leads.", nil}
+		return standing{down, "Logins are unavailable: the cluster is electing a leader.", nil}
 	}
 	worries := slices.Concat(failing(k.Minutes), absent(k.Members, k.Now), disks(k.Members))
 	s := standing{well, "Logins work.", nil}
@@ -53,7 +53,7 @@ func judge(k known) standing {
 			s.Title = worries[0]
 		}
 	case there > 1:
-		s.Title += fmt.Sprintf(" All %d members are there.", there)
+		s.Title += fmt.Sprintf(" All %d members are up.", there)
 	}
 	s.Also = slices.Concat(s.Also, releases(k.Members))
 	return s
@@ -110,9 +110,9 @@ func absent(all []wire.ClusterMember, now time.Time) []string {
 	case 0:
 		return nil
 	case 1:
-		text = gone[0] + " is away"
+		text = gone[0] + " is unreachable"
 	default:
-		text = fmt.Sprintf("%d of %d members are away", len(gone), alive(all)+len(gone))
+		text = fmt.Sprintf("%d of %d members are unreachable", len(gone), alive(all)+len(gone))
 	}
 	if !since.IsZero() {
 		text += ", last seen " + ago(now.Sub(since))
@@ -175,7 +175,7 @@ func releases(all []wire.ClusterMember) []string {
 		}
 		parts[i] = enumerate(run[version]) + verb + version
 	}
-	return []string{fmt.Sprintf("%d releases at once: %s.", len(order), strings.Join(parts, "; "))}
+	return []string{fmt.Sprintf("%d releases are running: %s.", len(order), strings.Join(parts, "; "))}
 }
 
 // enumerate writes "a, b and c".

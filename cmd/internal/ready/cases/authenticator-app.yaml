@@ -23,7 +23,7 @@ cases:
 
   - name: wrong codes
     steps: [[carol, Secret1!], [a], [b], [c], [d]]
-    end: {failure: That did not match too many times. Please start again.}
+    end: {failure: Too many failed attempts. Please start again.}
 
   - name: wrong passwords
     steps: [[carol, a], [carol, a], [carol, a], [carol, a]]

@@ -19,7 +19,7 @@ cases:
   - name: nobody learns that there is no such account
     steps:
       - [nobody@example.com]
-      - ask: {SuspendedTextOutputCallback: 'If there is an account with this address, its name is on its way there.'}
+      - ask: {SuspendedTextOutputCallback: 'If an account has this email address, we have sent the user name to it.'}
     mails: []
 
   - name: a wrong password

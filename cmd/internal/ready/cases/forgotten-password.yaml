@@ -56,7 +56,7 @@ cases:
   - name: a password that cannot be stored
     readOnly: true
     steps: [[bjensen], resume, [a new and long one]]
-    end: {failure: Your new password could not be stored. The old one is still good.}
+    end: {failure: Your new password could not be saved. Your old password is still valid.}
 
   - name: a first one for who has come by an identity provider
     steps: [[dora], resume, [a new and long one]]

@@ -13,7 +13,7 @@ cases:
   - name: password and code
     steps:
       - [bjensen, Secret1!]
-      - header: Look into your mail
+      - header: Check your email
         answer: [{state: oneTimePassword}]
     mails: [{to: barbara@example.com, subject: Your one-time code}]
 
@@ -32,9 +32,9 @@ cases:
 
   - name: but not for ever
     steps: [[bjensen, Secret1!], [a], [b], [c], [d]]
-    end: {failure: That did not match too many times. Please start again.}
+    end: {failure: Too many failed attempts. Please start again.}
 
   - name: nobody gets a code without the password
     steps: [[bjensen, a], [bjensen, b], [bjensen, c], [bjensen, d]]
-    end: {failure: That did not match too many times. Please start again.}
+    end: {failure: Too many failed attempts. Please start again.}
     mails: []

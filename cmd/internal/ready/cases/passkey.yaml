@@ -46,11 +46,11 @@ cases:
       - [wrong]
       - ["000000"]
       - ["000000"]
-    end: {failure: That did not match too many times. Please start again.}
+    end: {failure: Too many failed attempts. Please start again.}
 
   - name: wrong passwords as well
     steps: [[unsupported], [a, a], [a, a], [a, a], [a, a]]
-    end: {failure: That did not match too many times. Please start again.}
+    end: {failure: Too many failed attempts. Please start again.}
 
   - name: a new passkey
     journey: AddPasskey

@@ -22,7 +22,7 @@ cases:
 
   - name: it does not vouch for the address
     steps: [provider: {sub: 1, email: ann@example.com, email_verified: false, preferred_username: ann}]
-    end: {failure: The other service has not confirmed an email address of yours. Create your account another way.}
+    end: {failure: The other service did not provide a verified email address. Create your account another way.}
 
   - name: somebody has the address
     steps: [provider: {sub: 1, email: demo@example.com, given_name: A, family_name: B}]

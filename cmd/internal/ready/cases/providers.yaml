@@ -28,7 +28,7 @@ cases:
 
   - name: the same number at another provider is somebody else
     steps: [[office], provider: {sub: 3}]
-    end: {failure: 'No account here is linked to that one. Sign in another way, then link it in your account.'}
+    end: {failure: 'That account is not linked to an account on this site. Sign in another way, then link it on your account page.'}
 
   - name: no at the provider
     steps: [[google], provider: deny]
@@ -68,7 +68,7 @@ cases:
   - name: a directory that takes no link
     readOnly: true
     steps: [[google], provider: {sub: 1, email: demo@example.com}, [Link them], [Secret1!]]
-    end: {failure: The accounts could not be linked. Ask your administrator.}
+    end: {failure: The accounts could not be linked. Contact your administrator.}
 
   - name: nor is one linked against its owner's will
     steps: [[google], provider: {sub: 1, email: demo@example.com}, [Cancel]]

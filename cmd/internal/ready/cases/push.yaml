@@ -73,7 +73,7 @@ cases:
     journey: AddPhone
     signedIn: paul
     steps: [[Secret1!], phone: approve]
-    end: {failure: "Your account has a phone already. To use another, remove that one first."}
+    end: {failure: "Your account already has a phone. Remove it before you add another one."}
 
   - name: nor one that does not scan
     journey: AddPhone

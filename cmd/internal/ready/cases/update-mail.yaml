@@ -50,4 +50,4 @@ cases:
     signedIn: bjensen
     readOnly: true
     steps: [[Secret1!], [babs@example.com], resume]
-    end: {failure: Your new address could not be stored. The old one is still good.}
+    end: {failure: Your new email address could not be saved. Your old address is still in use.}

@@ -23,7 +23,7 @@ cases:
   - name: a wrong password changes nothing
     signedIn: bjensen
     steps: [[wrong], [wrong], [wrong], [wrong]]
-    end: {failure: That did not match too many times. Please start again.}
+    end: {failure: Too many failed attempts. Please start again.}
     stored: {bjensen: {password: Secret1!}}
 
   - name: the journey needs a session
@@ -40,13 +40,13 @@ cases:
   - name: a stranger stays outside
     journey: Confirm
     steps: [[bjensen, a], [bjensen, b], [bjensen, c], [nobody, d]]
-    end: {failure: That did not match too many times. Please start again.}
+    end: {failure: Too many failed attempts. Please start again.}
 
   - name: a password that cannot be stored
     signedIn: bjensen
     readOnly: true
     steps: [[Secret1!], [a new and long one]]
-    end: {failure: Your new password could not be stored. The old one is still good.}
+    end: {failure: Your new password could not be saved. Your old password is still valid.}
 
   - name: who has a phone is asked there as well
     signedIn: paul

@@ -1,4 +1,4 @@
-# What "serve --dev" has beside the ready journeys.
+# Journeys that "serve --dev" adds to the built-in ones.
 journeys:
   Login:
     description: Asks for the name and password on one page, then for a second factor if the user has one.
@@ -28,7 +28,7 @@ journeys:
         then: {Retry: Code, Reject: failure}
 
   Retry:
-    description: As Login, but a wrong password may be corrected twice.
+    description: Like Login, but allows two more attempts after a wrong password.
     categories: [Demonstration]
     nodes:
       Sign in:
@@ -69,8 +69,8 @@ journeys:
         then: {Dashboard: Dashboard, Profile: "Sure?"}
       Sure?:
         type: MessageNode
-        message: {en: "Your profile is shown to nobody. Go on?"}
-        messageYes: {en: Go on}
+        message: {en: "Your profile is private. Continue?"}
+        messageYes: {en: Continue}
         messageNo: {en: Cancel}
         then: {true: Profile, false: failure}
       Dashboard:

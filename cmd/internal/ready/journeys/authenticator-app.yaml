@@ -1,7 +1,7 @@
-# Sign in with a password, and a code of an authenticator app. Who is signed in can add one
+# Sign in with a password and a TOTP code. Signed-in users can add an authenticator app
 journeys:
   AuthenticatorApp:
-    description: Name and password, then a code of an authenticator app. Who has none sets one up.
+    description: Asks for the user name and password, then for a TOTP code. Users without an authenticator app enroll one.
     nodes:
       Name and password:
         type: InnerTreeEvaluatorNode
@@ -15,7 +15,7 @@ journeys:
         type: InnerTreeEvaluatorNode
         tree: AppCode
         then: {true: success, false: failure}
-      Phone: # else who knows the password of somebody with a phone adds an app
+      Phone: # otherwise the password alone could add an app to an account that has a phone
         type: InnerTreeEvaluatorNode
         tree: PhoneApproval
         then: {true: New app, false: failure}
@@ -25,7 +25,7 @@ journeys:
         then: {true: success, false: failure}
 
   AddAuthenticatorApp:
-    description: Who is signed in adds an authenticator app, and gets recovery codes.
+    description: Lets a signed-in user add an authenticator app, and shows recovery codes.
     mustRun: true
     accountLink:
       en: Add an authenticator app
@@ -44,7 +44,7 @@ journeys:
         then: {true: success, false: failure}
 
   NewApp:
-    description: Shows a code to scan, and keeps the app once it has given a right code.
+    description: Shows a QR code, and stores the authenticator app after the user enters a valid TOTP code.
     innerTreeOnly: true
     nodes:
       Scan:

@@ -1,7 +1,7 @@
-# Get a forgotten user name by mail
+# Recover a forgotten user name by email
 journeys:
   ForgottenUsername:
-    description: Mails the user name to the address of an account, with a link to sign in.
+    description: Sends the user name and a sign-in link to the email address of the account.
     loginLink:
       en: Forgot your user name?
       de: Benutzernamen vergessen?
@@ -18,7 +18,7 @@ journeys:
           es: ¿Olvidó su nombre de usuario?
           ar: هل نسيت اسم المستخدم؟
         pageDescription:
-          en: Enter your email address. We send the name there.
+          en: Enter your email address. We will send you your user name.
           de: Geben Sie Ihre E-Mail-Adresse ein. Wir schicken den Namen dorthin.
           fr: Saisissez votre adresse e-mail. Nous y enverrons le nom.
           es: Escriba su correo electrónico. Le enviaremos el nombre.
@@ -28,14 +28,14 @@ journeys:
       Find:
         type: IdentifyExistingUserNode
         identityAttribute: mail
-        then: {else: Send the name} # to nobody, if there is no such account: nobody learns that
+        then: {else: Send the name} # an unknown account gets the same page and no email, to prevent user enumeration
       Send the name:
         type: EmailSuspendNode
         emailTemplateName: forgottenUsername
         objectLookup: true
         identityAttribute: mail
         emailSuspendMessage:
-          en: If there is an account with this address, its name is on its way there.
+          en: If an account has this email address, we have sent the user name to it.
           de: Wenn es ein Konto mit dieser Adresse gibt, ist sein Name dorthin unterwegs.
           fr: S’il existe un compte avec cette adresse, son nom est en route.
           es: Si existe una cuenta con esta dirección, su nombre va de camino.
@@ -56,20 +56,20 @@ emailTemplates:
       ar: اسم المستخدم الخاص بك
     message:
       en: |
-        Somebody asked for the user name of your account at {{object.site}}. It is:
+        We received a request for the user name of your account at {{object.site}}. Your user name is:
 
         {{object.userName}}
 
-        This link leads on to your password. It works once:
+        Open this link to sign in. The link works only once:
         {{object.resumeURI}}
 
-        If that was not you, do nothing. Nobody else has seen the name.
+        If you did not make this request, you can ignore this email. Your user name was not shown to anyone else.
       de: |
         Jemand hat nach dem Benutzernamen Ihres Kontos bei {{object.site}} gefragt. Er lautet:
 
         {{object.userName}}
 
-        Dieser Link führt weiter zu Ihrem Passwort. Er gilt einmal:
+        Öffnen Sie diesen Link, um sich anzumelden. Er gilt einmal:
         {{object.resumeURI}}
 
         Waren Sie das nicht, dann tun Sie nichts. Niemand sonst hat den Namen gesehen.
@@ -78,7 +78,7 @@ emailTemplates:
 
         {{object.userName}}
 
-        Ce lien mène à la saisie de votre mot de passe. Il ne sert qu’une fois :
+        Ouvrez ce lien pour vous connecter. Il ne sert qu’une fois :
         {{object.resumeURI}}
 
         Si ce n’était pas vous, ne faites rien. Personne d’autre n’a vu ce nom.
@@ -87,7 +87,7 @@ emailTemplates:
 
         {{object.userName}}
 
-        Este enlace le lleva a escribir su contraseña. Sirve una sola vez:
+        Abra este enlace para iniciar sesión. Sirve una sola vez:
         {{object.resumeURI}}
 
         Si no fue usted, no haga nada. Nadie más ha visto el nombre.
@@ -96,7 +96,7 @@ emailTemplates:
 
         {{object.userName}}
 
-        يقودك هذا الرابط إلى إدخال كلمة المرور. يعمل مرة واحدة:
+        افتح هذا الرابط لتسجيل الدخول. يعمل مرة واحدة:
         {{object.resumeURI}}
 
         إن لم تكن أنت من طلبه فلا تفعل شيئًا. لم يرَ الاسمَ أحد غيرك.

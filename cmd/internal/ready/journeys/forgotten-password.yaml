@@ -1,7 +1,7 @@
-# Choose a new password by a link that comes by mail
+# Reset a forgotten password with a link sent by email
 journeys:
   ResetPassword:
-    description: A new password for who has forgotten theirs, by a link that comes by mail.
+    description: Lets a user reset a forgotten password with a link sent by email.
     loginLink:
       en: Forgot your password?
       de: Passwort vergessen?
@@ -18,7 +18,7 @@ journeys:
           es: ¿Olvidó su contraseña?
           ar: هل نسيت كلمة المرور؟
         pageDescription:
-          en: Enter your user name or your email address. We send you a link.
+          en: Enter your user name or your email address. We will send you a link.
           de: Geben Sie Ihren Benutzernamen oder Ihre E-Mail-Adresse ein. Wir schicken Ihnen einen Link.
           fr: Saisissez votre nom d’utilisateur ou votre adresse e-mail. Nous vous enverrons un lien.
           es: Escriba su nombre de usuario o su correo electrónico. Le enviaremos un enlace.
@@ -32,14 +32,14 @@ journeys:
       Find by name:
         type: IdentifyExistingUserNode
         identityAttribute: userName
-        then: {else: Send a link} # to nobody, if there is no such account: nobody learns that
+        then: {else: Send a link} # an unknown account gets the same page and no email, to prevent user enumeration
       Send a link:
         type: EmailSuspendNode
         emailTemplateName: resetPassword
         objectLookup: true
         emailSuspendMessage:
-          en: If there is such an account, a link is on its way to its email address. Open it to go on.
-          de: Wenn es dieses Konto gibt, ist ein Link an dessen E-Mail-Adresse unterwegs. Öffnen Sie ihn, um weiterzugehen.
+          en: If this account exists, we have sent a link to its email address. Open the link to continue.
+          de: Wenn es dieses Konto gibt, ist ein Link an dessen E-Mail-Adresse unterwegs. Öffnen Sie ihn, um fortzufahren.
           fr: Si ce compte existe, un lien est en route vers son adresse e-mail. Ouvrez-le pour continuer.
           es: Si existe esa cuenta, un enlace va de camino a su correo electrónico. Ábralo para continuar.
           ar: إذا كان هذا الحساب موجودًا فسيصل رابط إلى بريده الإلكتروني. افتحه للمتابعة.
@@ -64,7 +64,7 @@ journeys:
       Not stored:
         type: SetFailureDetailsNode
         failureMessage:
-          en: Your new password could not be stored. The old one is still good.
+          en: Your new password could not be saved. Your old password is still valid.
           de: Ihr neues Passwort konnte nicht gespeichert werden. Das alte gilt weiter.
           fr: Votre nouveau mot de passe n’a pas pu être enregistré. L’ancien reste valable.
           es: No se pudo guardar su contraseña nueva. La anterior sigue siendo válida.
@@ -81,12 +81,12 @@ emailTemplates:
       ar: اختر كلمة مرور جديدة
     message:
       en: |
-        Somebody asked for a new password for the account {{object.userName}} at {{object.site}}.
+        We received a request to reset the password of the account {{object.userName}} at {{object.site}}.
 
-        Open this link to choose one. It works once:
+        Open this link to choose a new password. The link works only once:
         {{object.resumeURI}}
 
-        If that was not you, do nothing. Your password stays as it is.
+        If you did not make this request, you can ignore this email. Your password will not change.
       de: |
         Jemand hat für das Konto {{object.userName}} bei {{object.site}} ein neues Passwort angefordert.
 

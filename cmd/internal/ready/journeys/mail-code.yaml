@@ -1,13 +1,13 @@
-# Sign in with a password, and a code that comes by mail, or that of an app
+# Sign in with a password and a one-time code from an email or an authenticator app
 journeys:
   MailCode:
-    description: Name and password, then a code of the authenticator app, or by mail for who has none.
+    description: Asks for the user name and password, then for a TOTP code. Users without an authenticator app get a code by email.
     nodes:
       Name and password:
         type: InnerTreeEvaluatorNode
         tree: NameAndPassword
         then: {true: Has an app, false: failure}
-      Has an app: # else who reads somebody's mails gets around it
+      Has an app: # otherwise access to the mailbox would bypass the app
         type: AttributePresentDecisionNode
         presentAttribute: oathDeviceProfiles
         then: {true: App, false: Code}

@@ -1,7 +1,7 @@
-# Sign in by a passkey, without a name. Who is signed in can add one
+# Sign in with a passkey, without a user name. Signed-in users can add a passkey
 journeys:
   Passkey:
-    description: A passkey says who signs in. Who has none uses the password.
+    description: Identifies the user by a passkey. Users without a passkey enter their password.
     loginLink:
       en: Sign in with a passkey
       de: Mit einem Passkey anmelden
@@ -11,7 +11,7 @@ journeys:
     nodes:
       Use a passkey:
         type: WebAuthnAuthenticationNode
-        requiresResidentKey: true # it has the name
+        requiresResidentKey: true # the passkey stores the user name
         userVerificationRequirement: REQUIRED
         then: {success: success, else: Name and password}
       Name and password:
@@ -44,11 +44,11 @@ journeys:
       Too often:
         type: SetFailureDetailsNode
         failureMessage:
-          en: That did not match too many times. Please start again.
-          de: Das stimmte zu oft nicht überein. Bitte beginnen Sie neu.
-          fr: Cela n’a pas correspondu trop de fois. Veuillez recommencer.
-          es: No ha coincidido demasiadas veces. Empiece de nuevo.
-          ar: لم تتطابق البيانات مرات كثيرة. ابدأ من جديد من فضلك.
+          en: Too many failed attempts. Please start again.
+          de: Zu viele Fehlversuche. Bitte beginnen Sie neu.
+          fr: Trop de tentatives infructueuses. Veuillez recommencer.
+          es: Demasiados intentos fallidos. Empiece de nuevo.
+          ar: محاولات فاشلة كثيرة. ابدأ من جديد من فضلك.
         then: failure
       App:
         type: InnerTreeEvaluatorNode
@@ -56,7 +56,7 @@ journeys:
         then: {true: success, false: failure}
 
   AddPasskey:
-    description: Who is signed in adds a passkey, and gets recovery codes.
+    description: Lets a signed-in user add a passkey, and shows recovery codes.
     mustRun: true
     accountLink:
       en: Add a passkey

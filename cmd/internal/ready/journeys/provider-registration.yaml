@@ -1,7 +1,7 @@
-# Create an account by an identity provider: anybody can whose address one vouches for
+# Create an account through an identity provider. Open to anyone with a verified email address
 journeys:
   ProviderRegistration:
-    description: A new account without a password. Its name is the email address that an identity provider vouches for.
+    description: Creates an account without a password. The user name is the email address that the identity provider has verified.
     loginLink:
       en: Create an account with {{provider}}
       de: Konto mit {{provider}} anlegen
@@ -50,7 +50,7 @@ journeys:
       No address:
         type: SetFailureDetailsNode
         failureMessage:
-          en: The other service has not confirmed an email address of yours. Create your account another way.
+          en: The other service did not provide a verified email address. Create your account another way.
           de: Der andere Dienst hat keine E-Mail-Adresse von Ihnen bestätigt. Legen Sie Ihr Konto anders an.
           fr: L’autre service n’a confirmé aucune de vos adresses e-mail. Créez votre compte autrement.
           es: El otro servicio no ha confirmado ningún correo suyo. Cree su cuenta de otra forma.
@@ -59,7 +59,7 @@ journeys:
       Not created:
         type: SetFailureDetailsNode
         failureMessage:
-          en: Your account could not be created. If you have one already, sign in.
+          en: Your account could not be created. If you already have an account, sign in.
           de: Ihr Konto konnte nicht angelegt werden. Wenn Sie schon eines haben, melden Sie sich an.
           fr: Votre compte n’a pas pu être créé. Si vous en avez déjà un, connectez-vous.
           es: No se pudo crear su cuenta. Si ya tiene una, inicie sesión.

@@ -1,7 +1,7 @@
-# Sign in to an account at an identity provider, such as Google. Who is signed in can link one
+# Sign in through an identity provider, such as Google. Signed-in users can link an account
 journeys:
   Provider:
-    description: An identity provider says who signs in. The first time, the account of that address is asked for, and linked.
+    description: Authenticates the user through an identity provider. The first time, the user signs in to the account with the same email address to link it.
     loginLink:
       en: Sign in with {{provider}}
       de: Mit {{provider}} anmelden
@@ -24,13 +24,13 @@ journeys:
         type: IdentifyExistingUserNode
         identityAttribute: mail
         then: {true: Shall we link, false: Nobody}
-      Shall we link: # else people take the next page for the provider's, and give its password
+      Shall we link: # otherwise users may enter their identity provider's password on the next page
         type: MessageNode
         message:
-          en: An account here has your email address. Sign in to that account once, and the two are linked.
+          en: An account on this site already has your email address. Sign in to that account once to link the two accounts.
           de: Ein Konto hier hat Ihre E-Mail-Adresse. Melden Sie sich einmal bei diesem Konto an, dann sind beide verknüpft.
-          fr: Un compte d’ici a votre adresse e-mail. Connectez-vous une fois à ce compte, et les deux seront liés.
-          es: Una cuenta de aquí tiene su correo. Inicie sesión una vez en esa cuenta y las dos quedarán vinculadas.
+          fr: Un compte de ce site a déjà votre adresse e-mail. Connectez-vous une fois à ce compte, et les deux seront liés.
+          es: Una cuenta de este sitio ya tiene su correo. Inicie sesión una vez en esa cuenta y las dos quedarán vinculadas.
           ar: يوجد هنا حساب يحمل بريدك الإلكتروني. سجِّل الدخول إليه مرة واحدة ليُربط الحسابان.
         messageYes: {en: Link them, de: Verknüpfen, fr: Les lier, es: Vincularlas, ar: اربطهما}
         messageNo: {en: Cancel, de: Abbrechen, fr: Annuler, es: Cancelar, ar: إلغاء}
@@ -38,13 +38,13 @@ journeys:
       Nobody:
         type: SetFailureDetailsNode
         failureMessage:
-          en: No account here is linked to that one. Sign in another way, then link it in your account.
+          en: That account is not linked to an account on this site. Sign in another way, then link it on your account page.
           de: Mit diesem Konto ist hier keines verknüpft. Melden Sie sich anders an, und verknüpfen Sie es dann in Ihrem Konto.
-          fr: Aucun compte d’ici n’est lié à celui-là. Connectez-vous autrement, puis liez-le dans votre compte.
-          es: Ninguna cuenta de aquí está vinculada a esa. Inicie sesión de otra forma y vincúlela después en su cuenta.
+          fr: Ce compte n’est lié à aucun compte de ce site. Connectez-vous autrement, puis liez-le dans votre compte.
+          es: Esa cuenta no está vinculada a ninguna cuenta de este sitio. Inicie sesión de otra forma y vincúlela después en su cuenta.
           ar: لا يوجد هنا حساب مرتبط بذلك الحساب. سجِّل الدخول بطريقة أخرى، ثم اربطه من حسابك.
         then: failure
-      Is it you: # an address alone opens no account: providers hand them out again
+      Is it you: # an email address is not proof enough: identity providers reassign addresses
         type: InnerTreeEvaluatorNode
         tree: ConfirmIdentity
         then: {true: Link, false: failure}
@@ -55,7 +55,7 @@ journeys:
       Not linked: &notLinked
         type: SetFailureDetailsNode
         failureMessage:
-          en: The accounts could not be linked. Ask your administrator.
+          en: The accounts could not be linked. Contact your administrator.
           de: Die Konten konnten nicht verknüpft werden. Fragen Sie Ihren Administrator.
           fr: Les comptes n’ont pas pu être liés. Adressez-vous à votre administrateur.
           es: No se han podido vincular las cuentas. Consulte a su administrador.
@@ -63,7 +63,7 @@ journeys:
         then: failure
 
   AddProvider:
-    description: Who is signed in links an account at an identity provider.
+    description: Lets a signed-in user link an account at an identity provider.
     mustRun: true
     accountLink:
       en: Link your account at {{provider}}

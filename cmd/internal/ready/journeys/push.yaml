@@ -1,7 +1,7 @@
-# Sign in with a password, and approve that on a phone, by a gateway. Who is signed in can add one
+# Sign in with a password and push approval (needs a gateway). Signed-in users can add a phone
 journeys:
   Push:
-    description: Name and password, then a number to choose on the phone. Who has none sets one up.
+    description: Asks for the user name and password, then for push approval with number matching. Users without a phone enroll one.
     nodes:
       Name and password:
         type: InnerTreeEvaluatorNode
@@ -15,7 +15,7 @@ journeys:
         type: InnerTreeEvaluatorNode
         tree: PhoneApproval
         then: {true: success, false: failure}
-      App: # else who knows the password of somebody with an app adds a phone
+      App: # otherwise the password alone could add a phone to an account that has an app
         type: InnerTreeEvaluatorNode
         tree: AppCode
         then: {true: Scan, false: failure}
@@ -35,7 +35,7 @@ journeys:
         then: success
 
   AddPhone:
-    description: Who is signed in adds a phone, and gets recovery codes.
+    description: Lets a signed-in user add a phone for push approval, and shows recovery codes.
     mustRun: true
     accountLink:
       en: Approve sign-ins on your phone
@@ -55,7 +55,7 @@ journeys:
       One is enough:
         type: SetFailureDetailsNode
         failureMessage:
-          en: Your account has a phone already. To use another, remove that one first.
+          en: Your account already has a phone. Remove it before you add another one.
           de: Ihr Konto hat schon ein Telefon. Entfernen Sie es zuerst, um ein anderes zu verwenden.
           fr: Votre compte a déjà un téléphone. Pour en utiliser un autre, retirez d’abord celui-ci.
           es: Su cuenta ya tiene un teléfono. Para usar otro, quite antes ese.

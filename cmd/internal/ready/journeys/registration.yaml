@@ -1,7 +1,7 @@
-# Create an account. Its name is the email address, which a link proves first
+# Create an account (self-registration). The user name is the email address, verified by a link
 journeys:
   Registration:
-    description: A new account. Its name is the email address, which a link by mail proves first.
+    description: Creates an account. The user name is the email address, which the user first verifies by opening a link.
     loginLink: &create
       en: Create an account
       de: Konto anlegen
@@ -35,13 +35,13 @@ journeys:
         identityAttribute: userName
         then: {true: Tell the owner, false: Send a link}
 
-      # Both show the same: the mail alone tells whether there is an account.
+      # Both nodes show the same page. Only the email reveals whether the account exists.
       Tell the owner:
         type: EmailSuspendNode
         emailTemplateName: alreadyRegistered
         emailSuspendMessage: &sent
-          en: We have sent you a link. Open it to go on.
-          de: Wir haben Ihnen einen Link geschickt. Öffnen Sie ihn, um weiterzugehen.
+          en: We have sent you a link by email. Open it to continue.
+          de: Wir haben Ihnen einen Link geschickt. Öffnen Sie ihn, um fortzufahren.
           fr: Nous vous avons envoyé un lien. Ouvrez-le pour continuer.
           es: Le hemos enviado un enlace. Ábralo para continuar.
           ar: أرسلنا إليك رابطًا. افتحه للمتابعة.
@@ -71,7 +71,7 @@ journeys:
       Not created:
         type: SetFailureDetailsNode
         failureMessage:
-          en: Your account could not be created. If you have one already, sign in.
+          en: Your account could not be created. If you already have an account, sign in.
           de: Ihr Konto konnte nicht angelegt werden. Wenn Sie schon eines haben, melden Sie sich an.
           fr: Votre compte n’a pas pu être créé. Si vous en avez déjà un, connectez-vous.
           es: No se pudo crear su cuenta. Si ya tiene una, inicie sesión.
@@ -88,16 +88,16 @@ emailTemplates:
       ar: أكِّد بريدك الإلكتروني
     message:
       en: |
-        Somebody began to create an account with this address at {{object.site}}.
+        We received a request to create an account with this email address at {{object.site}}.
 
-        If that was you, open this link to go on. It works once:
+        Open this link to continue. The link works only once:
         {{object.resumeURI}}
 
-        If not, do nothing. No account is created.
+        If you did not make this request, you can ignore this email. No account will be created.
       de: |
         Jemand hat begonnen, mit dieser Adresse ein Konto bei {{object.site}} anzulegen.
 
-        Waren Sie das, dann öffnen Sie diesen Link, um weiterzugehen. Er gilt einmal:
+        Waren Sie das, dann öffnen Sie diesen Link, um fortzufahren. Er gilt einmal:
         {{object.resumeURI}}
 
         Wenn nicht, dann tun Sie nichts. Es wird kein Konto angelegt.
@@ -125,19 +125,19 @@ emailTemplates:
   alreadyRegistered:
     mimeType: text/plain
     subject:
-      en: You have an account already
+      en: You already have an account
       de: Sie haben schon ein Konto
       fr: Vous avez déjà un compte
       es: Ya tiene una cuenta
       ar: لديك حساب بالفعل
     message:
       en: |
-        Somebody began to create an account with this address at {{object.site}}. There is one already.
+        We received a request to create an account with this email address at {{object.site}}, but you already have one.
 
-        If that was you, open this link to sign in. It works once:
+        Open this link to sign in. The link works only once:
         {{object.resumeURI}}
 
-        If not, do nothing. Your account stays as it is.
+        If you did not make this request, you can ignore this email. Your account will not change.
       de: |
         Jemand hat begonnen, mit dieser Adresse ein Konto bei {{object.site}} anzulegen. Es gibt schon eines.
 

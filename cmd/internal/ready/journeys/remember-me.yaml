@@ -1,7 +1,7 @@
-# Sign in with a password, and stay signed in on this device if you like
+# Sign in with a password, with the option to stay signed in on this device
 journeys:
   RememberMe:
-    description: Name and password, which a browser may be spared for up to 30 days.
+    description: Asks for the user name and password, and can remember the browser for up to 30 days.
     nodes:
       Is it remembered:
         type: PersistentCookieDecisionNode
@@ -18,8 +18,8 @@ journeys:
       Ask:
         type: MessageNode
         message:
-          en: Stay signed in on this device? Say no if others use it.
-          de: Auf diesem Gerät angemeldet bleiben? Sagen Sie nein, wenn andere es benutzen.
+          en: Stay signed in on this device? Choose No on a shared device.
+          de: Auf diesem Gerät angemeldet bleiben? Wählen Sie Nein, wenn andere es benutzen.
           fr: Rester connecté sur cet appareil ? Répondez non si d’autres l’utilisent.
           es: ¿Mantener la sesión iniciada en este dispositivo? Diga que no si otros lo usan.
           ar: هل تبقى مسجَّل الدخول على هذا الجهاز؟ اختر «لا» إن كان آخرون يستخدمونه.

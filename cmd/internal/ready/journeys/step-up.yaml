@@ -1,7 +1,7 @@
-# Ask who is signed in for a second factor, which lifts the session to level 10
+# Step-up authentication: a second factor raises the session to authentication level 10
 journeys:
   StepUp:
-    description: A passkey, a code of an app, a phone or a code by mail lifts a session to level 10.
+    description: Raises the session to authentication level 10 with a passkey, a TOTP code, push approval or a code sent by email.
     mustRun: true
     nodes:
       Do we know who:

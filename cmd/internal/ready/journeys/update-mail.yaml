@@ -1,7 +1,7 @@
-# Change the email address of who is signed in. The new one counts once a link has proven it
+# Change the signed-in user's email address. The new address is verified by a link first
 journeys:
   UpdateMail:
-    description: Who is signed in gives a new email address. It is stored once a link there was opened.
+    description: Lets a signed-in user change the email address. The new address is stored after the user opens a link sent to it.
     mustRun: true
     accountLink:
       en: Change your email address
@@ -28,13 +28,13 @@ journeys:
         type: EmailSuspendNode
         emailTemplateName: confirmAddress
         emailSuspendMessage:
-          en: We have sent a link to your new address. Open it, and the address is yours.
+          en: We have sent a link to your new address. Open the link to confirm the change.
           de: Wir haben einen Link an Ihre neue Adresse geschickt. Öffnen Sie ihn, dann gilt sie.
           fr: Nous avons envoyé un lien à votre nouvelle adresse. Ouvrez-le pour qu’elle soit prise en compte.
           es: Hemos enviado un enlace a su nueva dirección. Ábralo para que sea válida.
           ar: أرسلنا رابطًا إلى عنوانك الجديد. افتحه ليصبح معتمدًا.
         then: Same browser
-      Same browser: # else the address may be a stranger's, who must not get into the account
+      Same browser: # a mistyped address must not give its owner access to the account
         type: ScriptedDecisionNode
         script: |
           var user = typeof existingSession === "undefined" ? null : existingSession.get("UserToken");
@@ -51,7 +51,7 @@ journeys:
       Not stored:
         type: SetFailureDetailsNode
         failureMessage:
-          en: Your new address could not be stored. The old one is still good.
+          en: Your new email address could not be saved. Your old address is still in use.
           de: Ihre neue Adresse konnte nicht gespeichert werden. Die alte gilt weiter.
           fr: Votre nouvelle adresse n’a pas pu être enregistrée. L’ancienne reste valable.
           es: No se pudo guardar su nueva dirección. La anterior sigue siendo válida.
@@ -68,12 +68,12 @@ emailTemplates:
       ar: أكِّد بريدك الإلكتروني الجديد
     message:
       en: |
-        Somebody wants to use this address for an account at {{object.site}}.
+        We received a request to use this email address for an account at {{object.site}}.
 
-        If that was you, open this link. It works once:
+        If you made this request, open this link to confirm. The link works only once:
         {{object.resumeURI}}
 
-        If not, do nothing. The address is not used.
+        If you did not, you can ignore this email. The address will not be used.
       de: |
         Jemand möchte diese Adresse für ein Konto bei {{object.site}} verwenden.
 

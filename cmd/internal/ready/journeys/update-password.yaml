@@ -1,8 +1,8 @@
-# Change the password of who is signed in
+# Change the signed-in user's password
 journeys:
   UpdatePassword:
-    description: Who is signed in proves it, and chooses a new password.
-    mustRun: true # also for who has a session
+    description: Reauthenticates a signed-in user, then asks for a new password.
+    mustRun: true # run even if the user has a session
     nodes:
       Is it you:
         type: InnerTreeEvaluatorNode
@@ -24,7 +24,7 @@ journeys:
       Not stored:
         type: SetFailureDetailsNode
         failureMessage:
-          en: Your new password could not be stored. The old one is still good.
+          en: Your new password could not be saved. Your old password is still valid.
           de: Ihr neues Passwort konnte nicht gespeichert werden. Das alte gilt weiter.
           fr: Votre nouveau mot de passe n’a pas pu être enregistré. L’ancien reste valable.
           es: No se pudo guardar su contraseña nueva. La anterior sigue siendo válida.

@@ -1,7 +1,7 @@
-# Other journeys ask here for a code of the app or approval on the phone, if somebody has one
+# Inner journey: asks for a TOTP code or push approval, if the user has enrolled either
 journeys:
   AppCode:
-    description: Asks who has an authenticator app for a code of it, or for a recovery code. Who has a phone for push instead is asked there. Others go on.
+    description: Asks users with an authenticator app for a TOTP code or a recovery code. Users with only a phone get a push notification. Other users continue.
     innerTreeOnly: true
     nodes:
       Code:
@@ -22,9 +22,9 @@ journeys:
       Too often:
         type: SetFailureDetailsNode
         failureMessage:
-          en: That did not match too many times. Please start again.
-          de: Das stimmte zu oft nicht überein. Bitte beginnen Sie neu.
-          fr: Cela n’a pas correspondu trop de fois. Veuillez recommencer.
-          es: No ha coincidido demasiadas veces. Empiece de nuevo.
-          ar: لم تتطابق البيانات مرات كثيرة. ابدأ من جديد من فضلك.
+          en: Too many failed attempts. Please start again.
+          de: Zu viele Fehlversuche. Bitte beginnen Sie neu.
+          fr: Trop de tentatives infructueuses. Veuillez recommencer.
+          es: Demasiados intentos fallidos. Empiece de nuevo.
+          ar: محاولات فاشلة كثيرة. ابدأ من جديد من فضلك.
         then: failure

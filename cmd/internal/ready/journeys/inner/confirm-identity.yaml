@@ -1,7 +1,7 @@
-# Other journeys ask here for a passkey or the password, and for the name only if nobody is known
+# Inner journey: reauthenticates with a passkey or password, and asks an unknown user for a name
 journeys:
   ConfirmIdentity:
-    description: Asks for a passkey, or for the password or else an identity provider, and a code of the authenticator app of who has one.
+    description: Reauthenticates the user with a passkey, the password or an identity provider. Without a passkey, it also asks for an enrolled second factor.
     innerTreeOnly: true
     nodes:
       Do we know who:
@@ -10,14 +10,14 @@ journeys:
         then: {true: Passkey, false: Name and password}
       Passkey:
         type: WebAuthnAuthenticationNode
-        userVerificationRequirement: REQUIRED # a key that is left in a machine is not enough
+        userVerificationRequirement: REQUIRED # a security key left in a computer is not enough
         isRecoveryCodeAllowed: true
         then: {success: success, recoveryCode: Recovery code, else: Has a password}
       Has a password:
         type: AttributePresentDecisionNode
         presentAttribute: password
         then: {true: Password, false: Has a provider}
-      Has a provider: # which may let anybody in who sits at this browser: so only for who has no other way
+      Has a provider: # last resort: the identity provider may accept anyone who uses this browser
         type: SelectIdPNode
         offerOnlyExisting: true
         identityAttribute: userName
@@ -32,14 +32,14 @@ journeys:
       Password:
         type: PageNode
         pageHeader:
-          en: Is it you?
-          de: Sind Sie es?
+          en: Confirm your identity
+          de: Bestätigen Sie, dass Sie es sind
           fr: Est-ce bien vous ?
           es: ¿Es usted?
           ar: هل هذا أنت؟
         pageDescription:
-          en: Enter your password to go on.
-          de: Geben Sie Ihr Passwort ein, um weiterzugehen.
+          en: Enter your password to continue.
+          de: Geben Sie Ihr Passwort ein, um fortzufahren.
           fr: Saisissez votre mot de passe pour continuer.
           es: Escriba su contraseña para continuar.
           ar: أدخل كلمة المرور للمتابعة.
@@ -63,9 +63,9 @@ journeys:
       Too often:
         type: SetFailureDetailsNode
         failureMessage:
-          en: That did not match too many times. Please start again.
-          de: Das stimmte zu oft nicht überein. Bitte beginnen Sie neu.
-          fr: Cela n’a pas correspondu trop de fois. Veuillez recommencer.
-          es: No ha coincidido demasiadas veces. Empiece de nuevo.
-          ar: لم تتطابق البيانات مرات كثيرة. ابدأ من جديد من فضلك.
+          en: Too many failed attempts. Please start again.
+          de: Zu viele Fehlversuche. Bitte beginnen Sie neu.
+          fr: Trop de tentatives infructueuses. Veuillez recommencer.
+          es: Demasiados intentos fallidos. Empiece de nuevo.
+          ar: محاولات فاشلة كثيرة. ابدأ من جديد من فضلك.
         then: failure

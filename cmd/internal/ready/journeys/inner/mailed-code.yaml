@@ -1,7 +1,7 @@
-# Other journeys ask here for a code that they mail
+# Inner journey: sends a one-time code by email and asks for it
 journeys:
   MailedCode:
-    description: Mails a code to somebody who is known, and asks for it.
+    description: Sends a one-time code to the email address of the identified user, and asks for the code.
     innerTreeOnly: true
     nodes:
       Make a code:
@@ -14,13 +14,13 @@ journeys:
       Ask for it:
         type: PageNode
         pageHeader:
-          en: Look into your mail
-          de: Sehen Sie in Ihre E-Mails
+          en: Check your email
+          de: Prüfen Sie Ihren Posteingang
           fr: Consultez vos e-mails
           es: Revise su correo
-          ar: انظر في بريدك
+          ar: تحقَّق من بريدك الإلكتروني
         pageDescription:
-          en: We have sent you a code. It is good for five minutes.
+          en: We have sent you a code. It is valid for five minutes.
           de: Wir haben Ihnen einen Code geschickt. Er gilt fünf Minuten.
           fr: Nous vous avons envoyé un code. Il est valable cinq minutes.
           es: Le hemos enviado un código. Sirve durante cinco minutos.
@@ -33,9 +33,9 @@ journeys:
       Too often:
         type: SetFailureDetailsNode
         failureMessage:
-          en: That did not match too many times. Please start again.
-          de: Das stimmte zu oft nicht überein. Bitte beginnen Sie neu.
-          fr: Cela n’a pas correspondu trop de fois. Veuillez recommencer.
-          es: No ha coincidido demasiadas veces. Empiece de nuevo.
-          ar: لم تتطابق البيانات مرات كثيرة. ابدأ من جديد من فضلك.
+          en: Too many failed attempts. Please start again.
+          de: Zu viele Fehlversuche. Bitte beginnen Sie neu.
+          fr: Trop de tentatives infructueuses. Veuillez recommencer.
+          es: Demasiados intentos fallidos. Empiece de nuevo.
+          ar: محاولات فاشلة كثيرة. ابدأ من جديد من فضلك.
         then: failure

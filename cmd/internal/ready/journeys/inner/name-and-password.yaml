@@ -1,7 +1,7 @@
-# Other journeys ask here for name and password. An email address is as good as the name
+# Inner journey: asks for a user name or email address, and the password
 journeys:
   NameAndPassword:
-    description: Asks for name and password, and again if they are wrong. Other journeys begin with it.
+    description: Asks for the user name and password, and asks again if they are wrong. Other journeys start with this one.
     innerTreeOnly: true
     nodes:
       Name and password:
@@ -17,7 +17,7 @@ journeys:
       Find by address:
         type: IdentifyExistingUserNode
         identityAttribute: mail
-        then: {else: Check} # which takes the name as it is, if nobody has this address
+        then: {else: Check} # if no user has this email address, Check treats the input as a user name
       Check:
         type: IdentityStoreDecisionNode
         then: {TRUE: success, else: Once more}
@@ -28,9 +28,9 @@ journeys:
       Too often:
         type: SetFailureDetailsNode
         failureMessage:
-          en: That did not match too many times. Please start again.
-          de: Das stimmte zu oft nicht überein. Bitte beginnen Sie neu.
-          fr: Cela n’a pas correspondu trop de fois. Veuillez recommencer.
-          es: No ha coincidido demasiadas veces. Empiece de nuevo.
-          ar: لم تتطابق البيانات مرات كثيرة. ابدأ من جديد من فضلك.
+          en: Too many failed attempts. Please start again.
+          de: Zu viele Fehlversuche. Bitte beginnen Sie neu.
+          fr: Trop de tentatives infructueuses. Veuillez recommencer.
+          es: Demasiados intentos fallidos. Empiece de nuevo.
+          ar: محاولات فاشلة كثيرة. ابدأ من جديد من فضلك.
         then: failure

@@ -1,16 +1,16 @@
-# Other journeys ask here for approval on a phone, if somebody has one
+# Inner journey: asks for push approval, if the user has enrolled a phone
 journeys:
   PhoneApproval:
-    description: Asks who has a phone for push to choose a number on it, or for a recovery code. Others go on.
+    description: Asks users with an enrolled phone to select a number on it or to enter a recovery code. Other users continue.
     innerTreeOnly: true
     nodes:
       Ask the phone:
         type: PushAuthenticationSenderNode
-        pushType: CHALLENGE # who is tired of being asked cannot just say yes
+        pushType: CHALLENGE # number matching protects against MFA fatigue attacks
         mandatory: true
         contextInfo: true
         userMessage:
-          en: Is it you who signs in as {{user}} at {{issuer}}?
+          en: Are you signing in as {{user}} at {{issuer}}?
           de: Melden Sie sich gerade als {{user}} bei {{issuer}} an?
           fr: Est-ce vous qui vous connectez en tant que {{user}} sur {{issuer}} ?
           es: ¿Está iniciando sesión como {{user}} en {{issuer}}?

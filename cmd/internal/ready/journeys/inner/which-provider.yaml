@@ -1,7 +1,7 @@
-# Other journeys learn here which identity provider somebody wants
+# Inner journey: selects an identity provider
 journeys:
   WhichProvider:
-    description: Takes the identity provider that the link has named, or asks for one.
+    description: Uses the identity provider named in the link, or asks the user to select one.
     innerTreeOnly: true
     nodes:
       Is one named:
