@@ -119,9 +119,9 @@ func (r *Request) demand(x session.Session, role realm.Role, in realm.Name) erro
 	}
 	switch wanted := settings.Administrators; {
 	case wanted.Journey != "" && !slices.Contains(x.Trees, wanted.Journey):
-		return Error{Status: http.StatusForbidden, Message: "This takes a login by the journey " + wanted.Journey}
+		return Error{Status: http.StatusForbidden, Message: "This operation requires a login with the journey " + wanted.Journey + ": log in again with that journey"}
 	case x.AuthLevel < wanted.Level:
-		return Error{Status: http.StatusForbidden, Message: fmt.Sprintf("This takes a login at authentication level %d", wanted.Level)}
+		return Error{Status: http.StatusForbidden, Message: fmt.Sprintf("This operation requires authentication level %d: log in again with a journey that reaches that level", wanted.Level)}
 	}
 	return r.requirePolicyMFA(x, settings)
 }
@@ -167,18 +167,18 @@ func IsOf(x session.Session, who session.Principal) bool {
 // NotHelped refuses to let support help a user who has a role.
 func NotHelped(in realm.Name) Error {
 	e := Lacks(realm.Administrator, in)
-	e.Message = "This user has a role. " + e.Message
+	e.Message = "Support staff cannot change a user who has a role. " + e.Message
 	return e
 }
 
 // Lacks says which role something takes.
 func Lacks(role realm.Role, in realm.Name) Error {
-	where := "at the top level"
+	where := "in the top-level realm"
 	if in != realm.Root {
 		where = "in the realm " + string(in)
 	}
 	return Error{
-		Status: http.StatusForbidden, Message: fmt.Sprintf("This takes the role %s %s", role, where),
+		Status: http.StatusForbidden, Message: fmt.Sprintf("This operation requires the role %s %s: ask an administrator", role, where),
 		Detail: []callback.Entry{{Name: "role", Value: role.String()}},
 	}
 }

@@ -75,14 +75,14 @@ func (r *Request) RequireLogin(who identity.Identity, need account.Requirement) 
 	}
 	within := ""
 	if !need.Since.IsZero() {
-		within = fmt.Sprintf(" of the last %d minutes", r.Now.Sub(need.Since)/time.Minute)
+		within = fmt.Sprintf(" within the last %d minutes", r.Now.Sub(need.Since)/time.Minute)
 	}
 	refusal := Error{
-		Status: http.StatusForbidden, Message: "This needs a login" + within + ": log in again, with ForceAuth=true",
+		Status: http.StatusForbidden, Message: "This operation requires a login" + within + ": log in again with ForceAuth=true",
 		Detail: []callback.Entry{{Name: "freshLogin", Value: true}},
 	}
 	if gap == account.NeedsSecondFactor {
-		refusal.Message = "This needs a login" + within + " with a second factor: log in again, with ForceAuth=true&requireMfa=enrolled"
+		refusal.Message = "This operation requires a login" + within + " with a second factor: log in again with ForceAuth=true&requireMfa=enrolled"
 		refusal.Detail = append(refusal.Detail, callback.Entry{Name: "secondFactor", Value: true})
 	}
 	return refusal

@@ -23,7 +23,7 @@ func TestBodiesFromFiles(t *testing.T) {
 	for name, body := range map[string]string{
 		"Latin-1": "{\"a\":\"J\xfcrgen\"}", "UTF-16": "\xff\xfe{\x00}\x00", "UTF-16 without a mark": "{\x00}\x00",
 	} {
-		if w := r.Ask(put(body)); w.Code != 400 || !strings.Contains(w.Body.String(), "not in UTF-8") {
+		if w := r.Ask(put(body)); w.Code != 400 || !strings.Contains(w.Body.String(), "not valid UTF-8") {
 			t.Errorf("%s: %d %s", name, w.Code, w.Body)
 		}
 	}

@@ -71,7 +71,7 @@ func (h *Handler) mount(e Endpoint) error {
 	}
 	if e.Scope != there.Scope || e.Form != there.Form || e.MaxBody != there.MaxBody || e.Large != there.Large ||
 		!slices.Equal(e.Versions, there.Versions) || e.Serve != nil || there.Serve != nil {
-		return fmt.Errorf("api: two rooms disagree about %s", e.Name)
+		return fmt.Errorf("api: conflicting definitions of endpoint %s", e.Name)
 	}
 	there.Operations = append(there.Operations, e.Operations...)
 	return nil

@@ -35,14 +35,14 @@ var (
 	ErrUnauthorised = Error{Status: http.StatusUnauthorized, Message: "Access Denied"}
 	ErrForbidden    = Error{Status: http.StatusForbidden}
 	ErrMethod       = Error{Status: http.StatusMethodNotAllowed, Message: "Method Not Allowed"}
-	ErrTooLarge     = Error{Status: http.StatusRequestEntityTooLarge, Message: "The request body is too large"}
+	ErrTooLarge     = Error{Status: http.StatusRequestEntityTooLarge, Message: "The request body is too large: send a smaller body"}
 	ErrNotJSON      = BadRequest("The request could not be processed because the provided content is not valid JSON")
 
-	errOtherSite = Error{Status: http.StatusForbidden, Message: "A request whose session is in the cookie needs the header X-Requested-With or Accept-API-Version"}
-	errSlowBody  = Error{Status: http.StatusRequestTimeout, Message: "The request body took too long"}
+	errOtherSite = Error{Status: http.StatusForbidden, Message: "CSRF protection: a request that uses the session cookie must have the header X-Requested-With or Accept-API-Version"}
+	errSlowBody  = Error{Status: http.StatusRequestTimeout, Message: "Timed out reading the request body: send the request again"}
 	errMediaType = Error{Status: http.StatusUnsupportedMediaType, Message: "Unsupported Media Type"}
-	errCutBody   = BadRequest("The request body ended early")
-	errEncoding  = BadRequest("The request body is not in UTF-8 but in another encoding, such as Latin-1 or UTF-16")
+	errCutBody   = BadRequest("The request body is incomplete: send the request again")
+	errEncoding  = BadRequest("The request body is not valid UTF-8: convert it from its encoding, such as Latin-1 or UTF-16")
 )
 
 // BadRequest refuses a request as it is.

@@ -14,14 +14,14 @@ func ReadFilter(r *Request) (filter.Filter, error) {
 		return filter.Constant(true), nil
 	}
 	if !given {
-		return nil, BadRequest("The _queryFilter parameter is missing")
+		return nil, BadRequest("The _queryFilter parameter is missing: use _queryFilter=true to list everything")
 	}
 	if len(text) > maxFilter {
 		return nil, BadRequest("The _queryFilter is too long")
 	}
 	f, err := filter.Parse(text)
 	if err != nil {
-		return nil, BadRequest("The _queryFilter is not understood: " + Shorten(text) + " (" + err.Error() + ")")
+		return nil, BadRequest("The _queryFilter is invalid: " + Shorten(text) + " (" + err.Error() + ")")
 	}
 	return f, nil
 }

@@ -274,7 +274,7 @@ func TestNewRefuses(t *testing.T) {
 	}
 	s, other := newStand(t), newStand(t)
 	other.versions = []string{"9.0"}
-	if _, err := api.New(s.cfg, s, other); err == nil || !strings.Contains(err.Error(), "disagree about authenticate") {
+	if _, err := api.New(s.cfg, s, other); err == nil || !strings.Contains(err.Error(), "conflicting definitions of endpoint authenticate") {
 		t.Errorf("two rooms with one endpoint: %v", err)
 	}
 }

@@ -55,7 +55,7 @@ func AnswerResults(r *Request, bodies [][]byte) error {
 }
 
 // ErrPageCookie refuses a _pagedResultsCookie that no page has given.
-var ErrPageCookie = BadRequest("The _pagedResultsCookie is not one of ours")
+var ErrPageCookie = BadRequest("The _pagedResultsCookie is invalid: use the pagedResultsCookie of the previous response")
 
 // ReadPage reads _pageSize, at most as many as are allowed, and _pagedResultsCookie:
 // what the page before ended with, nil for the first.
@@ -63,7 +63,7 @@ func ReadPage(r *Request, most int) (size int, after []byte, err error) {
 	size = most
 	if text := r.Query.Get("_pageSize"); text != "" {
 		if size, err = strconv.Atoi(text); err != nil || size < 1 {
-			return 0, nil, BadRequest("The _pageSize is not a number of results")
+			return 0, nil, BadRequest("The _pageSize must be a positive integer")
 		}
 	}
 	after, err = base64.RawURLEncoding.DecodeString(r.Query.Get("_pagedResultsCookie"))

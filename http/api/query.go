@@ -30,7 +30,7 @@ func parseFields(raw string) (Query, error) {
 			continue
 		}
 		if i+2 >= len(raw) || !isHex(raw[i+1]) || !isHex(raw[i+2]) {
-			return "", BadRequest("The query string has a malformed escape")
+			return "", BadRequest("The query string has an invalid percent-encoding")
 		}
 	}
 	return Query(raw), nil

@@ -63,7 +63,7 @@ func Precondition(r *Request) (realm.Precondition, error) {
 	match, noneMatch := r.HTTP.Header.Get("If-Match"), r.HTTP.Header.Get("If-None-Match")
 	switch {
 	case match != "" && noneMatch != "":
-		return realm.Precondition{}, Error{Status: http.StatusPreconditionFailed, Message: "If-Match and If-None-Match exclude each other"}
+		return realm.Precondition{}, Error{Status: http.StatusPreconditionFailed, Message: "Send either If-Match or If-None-Match, not both"}
 	case noneMatch != "" && noneMatch != "*":
 		return realm.Precondition{}, BadRequest("If-None-Match can only be *")
 	}

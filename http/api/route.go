@@ -252,7 +252,7 @@ func (r *Request) MayGoTo(target string) bool {
 		return true
 	}
 	if site, ok := listable(target); ok && len(target) <= r.Settings.Deployment.MaxGoto {
-		r.WarnOnce("goto "+string(r.Realm)+" "+site, "a goto is passed over: the realm's validGotoDestinations do not list it", slog.String("goto", site))
+		r.WarnOnce("goto "+string(r.Realm)+" "+site, "ignored a goto URL that is not allowed: add it to the realm's validGotoDestinations", slog.String("goto", site))
 	}
 	return false
 }

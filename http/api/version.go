@@ -30,7 +30,7 @@ func newVersions(texts []string) (versions, error) {
 	for i, text := range texts {
 		v, ok := parseVersion(text)
 		if !ok {
-			return nil, fmt.Errorf("api: %q is no version", text)
+			return nil, fmt.Errorf("api: %q is not a version", text)
 		}
 		list[i] = served{v, []string{"resource=" + text}}
 	}

@@ -67,7 +67,7 @@ func TestChangesRefused(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Retry-After", "10")
 		w.WriteHeader(http.StatusServiceUnavailable)
-		_, _ = io.WriteString(w, `{"code":503,"reason":"Service Unavailable","message":"Too many streams of notifications"}`)
+		_, _ = io.WriteString(w, `{"code":503,"reason":"Service Unavailable","message":"Too many notification streams: try again later"}`)
 	}))
 	defer server.Close()
 	c, err := New(Config{Base: server.URL})

@@ -83,7 +83,7 @@ const (
 func New(cfg Config) (*Client, error) {
 	base, err := url.Parse(cfg.Base)
 	if err != nil || (base.Scheme != "http" && base.Scheme != "https") || base.Host == "" {
-		return nil, fmt.Errorf("client: %q is no URL of a server: it needs http:// or https:// and a host", cfg.Base)
+		return nil, fmt.Errorf("client: %q is not a server URL: it needs http:// or https:// and a host", cfg.Base)
 	}
 	cfg.Cookie = cmp.Or(cfg.Cookie, "iPlanetDirectoryPro")
 	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
@@ -211,9 +211,9 @@ func whole(r *http.Response) (answer, error) {
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxAnswer+1))
 	switch {
 	case err != nil:
-		return answer{}, fmt.Errorf("client: read the answer to %s %s: %w", r.Request.Method, r.Request.URL.Path, err)
+		return answer{}, fmt.Errorf("client: read the response to %s %s: %w", r.Request.Method, r.Request.URL.Path, err)
 	case len(body) > maxAnswer:
-		return answer{}, fmt.Errorf("client: the answer to %s %s is larger than %d bytes", r.Request.Method, r.Request.URL.Path, maxAnswer)
+		return answer{}, fmt.Errorf("client: the response to %s %s is larger than %d bytes", r.Request.Method, r.Request.URL.Path, maxAnswer)
 	}
 	return answer{r.StatusCode, r.Header, body}, nil
 }
@@ -272,7 +272,7 @@ func call[T any](ctx context.Context, c *Client, r request) (out T, err error) {
 		return out, err
 	}
 	if err := json.Unmarshal(a.body, &out); err != nil {
-		return out, fmt.Errorf("client: the answer to %s %s: %w", r.method, r.path, err)
+		return out, fmt.Errorf("client: decode the response to %s %s: %w", r.method, r.path, err)
 	}
 	return out, nil
 }

@@ -80,7 +80,7 @@ func (c *Client) authenticate(ctx context.Context, r request) (wire.Reply, error
 	case a.status >= http.StatusBadRequest && (err != nil || reply.Step == nil):
 		return wire.Reply{}, refusal(a)
 	case err != nil:
-		return wire.Reply{}, fmt.Errorf("client: the answer to authenticate: %w", err)
+		return wire.Reply{}, fmt.Errorf("client: decode the response to authenticate: %w", err)
 	case reply.Failure != nil:
 		return wire.Reply{}, refusal(a)
 	}

@@ -224,7 +224,7 @@ func (c *Client) ExportUsers(ctx context.Context, realm string, secrets bool) it
 			}
 		}
 		if err := lines.Err(); err != nil {
-			yield(wire.User{}, fmt.Errorf("client: export users: it broke off: %w", err))
+			yield(wire.User{}, fmt.Errorf("client: export users: the response was interrupted: %w", err))
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (g *Guard) admit(r *api.Request, v visit, x session.Session) error {
 	}
 	identify(r, x, settings)
 	if v.realm == "" && g.mixes(x.Principal.Realm) {
-		r.WarnOnce("forward auth of all realms", "forward auth lets in users of several realms, and applications may take those of one name for one: name the realm in the proxy's configuration, ?realm=/")
+		r.WarnOnce("forward auth of all realms", "forward auth accepts users of all realms, so applications may confuse users with the same name: add ?realm=/ or another realm to the URL in the proxy's configuration")
 	}
 	r.Touch(x)
 	r.Writer.WriteHeader(http.StatusOK)
@@ -171,7 +171,7 @@ func turnAway(r *api.Request, v visit, parameters url.Values) {
 	}
 	page := v.opensPage(r.HTTP.Header)
 	if page && !reached(settings.Deployment.Cookies.Domains, where.Hostname(), v.host()) {
-		r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "an application is on no domain of the session cookie: its visitors could never log in",
+		r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "forward auth denied a request, because the session cookie does not cover the application's host: add a parent domain to cookie.domains",
 			slog.String("application", v.host()), slog.String("login", where.Hostname()), slog.String("cookieDomains", strings.Join(settings.Deployment.Cookies.Domains, " ")))
 		r.Writer.WriteHeader(http.StatusForbidden)
 		return
@@ -180,7 +180,7 @@ func turnAway(r *api.Request, v visit, parameters url.Values) {
 	if v.url != "" {
 		query.Set("goto", v.url)
 		if page && !leadsBack(r, v, settings) {
-			r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "a login does not lead back to this application: validGotoDestinations does not list it", slog.String("application", v.host()))
+			r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "users cannot return to this application after login: add it to the realm's validGotoDestinations", slog.String("application", v.host()))
 		}
 	}
 	maps.Copy(query, parameters)
@@ -217,7 +217,7 @@ func loginPage(r *api.Request, settings *realm.Settings) (*url.URL, error) {
 				site = "https://" + r.HTTP.Host
 			}
 			if u, err := url.Parse(site); err == nil && !loopback(u.Hostname()) {
-				r.WarnOnce("forward auth at "+site, "visitors are sent to log in at the name by which a proxy asks, which they may not know: set http.publicURL", slog.String("login", site))
+				r.WarnOnce("forward auth at "+site, "forward auth redirects to the host name that the proxy uses, which browsers may not reach: set http.publicURL", slog.String("login", site))
 			}
 		}
 		text = site + r.Base + "/XUI/"

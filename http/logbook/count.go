@@ -31,7 +31,7 @@ func Kinds() []string {
 // ParseBy reads what a request wants to have counted.
 func ParseBy(text string) (By, error) {
 	if !slices.Contains(Kinds(), text) {
-		return "", fmt.Errorf("logins are counted by %s, not by %q", strings.Join(Kinds(), ", "), text)
+		return "", fmt.Errorf("logins can be counted by %s, not by %q", strings.Join(Kinds(), ", "), text)
 	}
 	return By(text), nil
 }

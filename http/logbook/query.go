@@ -98,7 +98,7 @@ func ParseNetwork(text string) (netip.Prefix, error) {
 	}
 	network, err := netip.ParsePrefix(text)
 	if err != nil {
-		return network, fmt.Errorf("%q is neither an address nor a network such as 10.1.0.0/16", text)
+		return network, fmt.Errorf("%q is neither an IP address nor a network such as 10.1.0.0/16", text)
 	}
 	return network.Masked(), nil
 }

@@ -121,11 +121,11 @@ func judge(a ask, c *realm.Client, p *realm.Provider) (w wish, err error) {
 	case a.response == "":
 		return w, invalid("Missing parameters: response_type")
 	case a.response != responseCode:
-		return w, refused("unsupported_response_type", "The response type is not supported: only code is")
+		return w, refused("unsupported_response_type", "The response type is not supported: use response_type=code")
 	case a.mode != "" && a.mode != modeQuery && a.mode != modeForm:
-		return w, invalid("The response mode is not supported")
+		return w, invalid("The response mode is not supported: see response_modes_supported in the discovery document")
 	case !slices.Contains(c.Grants, grantCode):
-		return w, refused("unauthorized_client", "The client may not use the grant type authorization_code")
+		return w, refused("unauthorized_client", "The client may not use the grant type authorization_code: add it to the client's grantTypes")
 	}
 	if err := judgeChallenge(a, c, p); err != nil {
 		return w, err
@@ -143,7 +143,7 @@ func judge(a ask, c *realm.Client, p *realm.Provider) (w wish, err error) {
 	if a.maxAge != "" {
 		seconds, err := strconv.ParseUint(a.maxAge, 10, 32)
 		if err != nil {
-			return w, invalid("The parameter max_age is no number of seconds")
+			return w, invalid("The parameter max_age must be a number of seconds")
 		}
 		w.maxAge = time.Duration(seconds) * time.Second //nolint:gosec // 32 bits
 	}
@@ -205,7 +205,7 @@ func (w *wish) read(prompt string) error {
 		}
 	}
 	if w.silent && (w.login || w.consent) {
-		return invalid("The parameter prompt has none beside another value")
+		return invalid("The parameter prompt cannot combine none with another value")
 	}
 	return nil
 }

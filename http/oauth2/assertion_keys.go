@@ -121,7 +121,7 @@ func (p *published) ask(ctx context.Context, address string) ([]jose.JSONWebKey,
 		keys, err = keysIn(answer.Body)
 	}
 	if err != nil {
-		return nil, &session.UnavailableError{Reason: fmt.Sprintf("the keys of a client at %s cannot be read: %v", address, err), RetryAfter: askedAgain}
+		return nil, &session.UnavailableError{Reason: fmt.Sprintf("cannot fetch the client's JWKS from %s: %v", address, err), RetryAfter: askedAgain}
 	}
 	return keys, nil
 }

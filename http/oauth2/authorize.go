@@ -22,8 +22,8 @@ var (
 	errInteraction = refused("interaction_required", "The request requires some interaction that is not allowed.")
 	errConsent     = refused("consent_required", "The request requires consent.")
 	errDeclined    = refused("access_denied", "Resource Owner did not authorize the request")
-	errLogin       = refused("login_required", "The user could not be asked who they are")
-	errOther       = refused("login_required", "Another user is logged in")
+	errLogin       = refused("login_required", "The login did not meet the requirements of the request: check acr_values, max_age and the client's journey")
+	errOther       = refused("login_required", "Another user is logged in: log out first")
 	errMFA         = refused("access_denied", "The login did not use the required second factor")
 	errAccount     = refused("access_denied", "The user's account is inactive or was deleted")
 )
@@ -94,7 +94,7 @@ func (v *visit) begin() (err error) {
 	}
 	v.client, err = v.config.Clients.Client(v.r.Context(), v.r.Realm, v.ask.client)
 	if errors.Is(err, realm.ErrNoClient) {
-		return refused(errClient.code, fmt.Sprintf("There is no client %q in realm %s", api.Shorten(v.ask.client), v.r.Realm))
+		return refused(errClient.code, fmt.Sprintf("There is no client %q in realm %s: check client_id, or register it with sojourn clients add", api.Shorten(v.ask.client), v.r.Realm))
 	}
 	if err != nil {
 		return err
@@ -231,7 +231,7 @@ func (v *visit) genuine(x session.Session) (bool, error) {
 	case err != nil && !errors.Is(err, grant.ErrToken):
 		return false, err
 	}
-	v.config.Pages.Fault(v.r, "The decision does not come from the page that asked for it")
+	v.config.Pages.Fault(v.r, "The consent decision did not come from the consent page: start the login again")
 	return false, nil
 }
 

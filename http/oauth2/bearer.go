@@ -45,7 +45,7 @@ func (s *Server) userinfo(r *api.Request) error {
 	}
 	t, c, err := s.living(r, text)
 	if err == nil && !slices.Contains(t.Scopes, openID) {
-		return refusal{http.StatusForbidden, "insufficient_scope", "The access token was not given for a login: it lacks the scope openid"}
+		return refusal{http.StatusForbidden, "insufficient_scope", "The access token lacks the scope openid: request that scope at the authorization endpoint"}
 	}
 	if err != nil {
 		return ofBearer(err)

@@ -39,7 +39,7 @@ func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, u user) (m
 			Client: script.Application{ID: c.ID, Grants: c.Grants, Scopes: c.Scopes, Redirects: c.Redirects, Properties: c.Properties},
 		}, func(ctx context.Context) (map[string]string, error) { return s.givenIn(ctx, g) })
 		if err != nil { // as in AM: nobody knows what the application would make of other claims
-			return nil, fmt.Errorf("make claims: %w", err)
+			return nil, fmt.Errorf("build claims: %w", err)
 		}
 	}
 	if !known {
@@ -63,7 +63,7 @@ func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, u user) (m
 	}
 	var who string
 	if json.Unmarshal(all["sub"], &who) != nil || who == "" {
-		return nil, fmt.Errorf("make claims: a script has sub be %s, and it has to be a text", all["sub"])
+		return nil, fmt.Errorf("build claims: a script set sub to %s, but sub must be a string", all["sub"])
 	}
 	return all, nil
 }

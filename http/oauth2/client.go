@@ -72,7 +72,7 @@ func (s *Server) shown(r *api.Request, f *fields) (c *realm.Client, id string, e
 	return c, id, nil
 }
 
-var errTwoWays = invalid("A client has to show who it is in one way")
+var errTwoWays = invalid("The client must use only one authentication method")
 
 // decoded is a part of the header, which is encoded as in a form (RFC 6749 section 2.3.1). Some
 // clients leave that out.

@@ -63,6 +63,17 @@ func TestNothingThere(t *testing.T) {
 	}
 }
 
+func TestDiscoveryWithoutProviderNamesNextStep(t *testing.T) {
+	out := newStand(t).ask(asked{path: "/.well-known/openid-configuration"})
+	var got map[string]string
+	if err := json.Unmarshal(out.Body.Bytes(), &got); err != nil {
+		t.Fatal(err)
+	}
+	if got["error_description"] != "No OpenID Connect provider for realm /" || !strings.Contains(got["error_hint"], "sojourn clients add") {
+		t.Errorf("%d %s", out.Code, out.Body)
+	}
+}
+
 func TestKeys(t *testing.T) {
 	s := newStand(t)
 	out := s.ask(asked{path: "/alpha/connect/jwk_uri"})

@@ -31,11 +31,11 @@ func (f *fields) get(name string, most int) string {
 	switch {
 	case f.fault != nil:
 	case !once:
-		f.fault = invalid("The parameter " + name + " is there more than once")
+		f.fault = invalid("The parameter " + name + " must be sent only once")
 	case len(value) > most:
 		f.fault = invalid("The parameter " + name + " is too long")
 	case strings.ContainsFunc(value, unreadable):
-		f.fault = invalid("The parameter " + name + " has characters that are none")
+		f.fault = invalid("The parameter " + name + " contains invalid characters")
 	}
 	return value
 }

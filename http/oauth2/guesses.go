@@ -75,7 +75,7 @@ func (g *guesses) begin(h realm.SecretHash, shown [sha256.Size]byte, now time.Ti
 	case subtle.ConstantTimeCompare(t.right[:], shown[:]) == 1:
 		return t, true, nil
 	case t.count >= maxTries:
-		return t, false, &session.UnavailableError{Reason: "somebody guesses at the secret of a client: give it a longer one", RetryAfter: t.since.Add(triesPause).Sub(now)}
+		return t, false, &session.UnavailableError{Reason: "too many wrong secrets for a client: give the client a longer secret", RetryAfter: t.since.Add(triesPause).Sub(now)}
 	}
 	t.count++
 	return t, false, nil

@@ -122,7 +122,7 @@ func (h hint) means(root session.ID) bool {
 }
 
 // errHint says that a text is no ID token that was given in a realm.
-var errHint = invalid("This is no ID token of the realm")
+var errHint = invalid("The token is not an ID token issued by this realm")
 
 // maxHint bounds an ID token that is read, in bytes.
 const maxHint = 16 << 10
@@ -188,7 +188,7 @@ func (s *Server) idTokenInfo(r *api.Request) error {
 		return err
 	}
 	if h.Client != c.ID || r.Now.Unix() >= h.Expires {
-		return invalid("The ID token has expired, or is another client's")
+		return invalid("The ID token has expired, or was issued to another client")
 	}
 	return r.Answer(append(r.Buf[:0], h.said...))
 }

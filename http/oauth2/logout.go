@@ -63,7 +63,7 @@ func (s *Server) logout(r *api.Request, sent api.Query) (to string, err error) {
 		return "", err
 	}
 	if client != "" && client != h.Client {
-		return "", invalid("The ID token was given to another client than client_id")
+		return "", invalid("The ID token was not issued to the client in client_id")
 	}
 	if err := s.leadsTo(r, h.Client, to); err != nil {
 		return "", err

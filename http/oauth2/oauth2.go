@@ -235,9 +235,12 @@ func (s *Server) serve(r *api.Request, path string, fault error) error {
 func (s *Server) provides(r *api.Request) error {
 	switch {
 	case r.Settings.Provider == nil:
-		return refusal{http.StatusNotFound, "not_found", "No OpenID Connect provider for realm " + string(r.Realm)}
+		return hintedError{
+			refusal{http.StatusNotFound, "not_found", "No OpenID Connect provider for realm " + string(r.Realm)},
+			"Register the first application with sojourn clients add, which enables OpenID Connect for the realm",
+		}
 	case s.config.Site == "":
-		return refusal{http.StatusNotFound, "not_found", "This cluster has no address that its applications know: http.publicURL has to be set"}
+		return refusal{http.StatusNotFound, "not_found", "OpenID Connect requires a public URL: set http.publicURL in the configuration file"}
 	}
 	return nil
 }

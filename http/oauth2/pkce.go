@@ -21,11 +21,11 @@ func judgeChallenge(a ask, c *realm.Client, p *realm.Provider) error {
 	case a.challenge == "" && a.method != "":
 		return invalid("Missing parameters: code_challenge")
 	case a.challenge == "" && (c.Public || p.PKCE == realm.AllPKCE):
-		return invalid("Missing parameters: code_challenge. This client has to use PKCE")
+		return invalid("Missing parameters: code_challenge. This client must use PKCE")
 	case a.challenge != "" && a.method != methodS256:
 		return invalid("The parameter code_challenge_method must be S256")
 	case a.challenge != "" && len(a.challenge) != challengeLen:
-		return invalid("The parameter code_challenge is no SHA-256 in base64url")
+		return invalid("The parameter code_challenge must be a base64url-encoded SHA-256 hash")
 	}
 	return nil
 }

@@ -20,6 +20,16 @@ type refusal struct {
 
 func (f refusal) Error() string { return f.about }
 
+// hintedError adds the next step to a refusal whose description is AM's and must not change.
+// The response has the hint in the field error_hint.
+type hintedError struct {
+	cause refusal
+	hint  string
+}
+
+func (e hintedError) Error() string { return e.cause.about }
+func (e hintedError) Unwrap() error { return e.cause }
+
 // Refusals that more than one endpoint gives. The texts are AM's.
 var (
 	errClient = refusal{http.StatusUnauthorized, "invalid_client", "Client authentication failed"}
@@ -56,7 +66,7 @@ func explain(r *api.Request, err error) refusal {
 // that. Anybody may ask so, and no more than one line a second is a warning.
 func warn(r *api.Request, f refusal, client string, more ...slog.Attr) {
 	more = append(more, slog.String("application", api.Shorten(client)), slog.String("why", f.about))
-	r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "an application is refused", more...)
+	r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "refused a request from an OAuth client", more...)
 }
 
 // refuse tells an application of an error. Who has shown an Authorization header is told which
@@ -73,7 +83,11 @@ func refuse(r *api.Request, err error) {
 		}
 	}
 	r.Buf = append(wire.AppendString(append(r.Buf[:0], `{"error_description":`...), f.about), `,"error":"`...)
-	r.Buf = append(append(r.Buf, f.code...), `"}`...)
+	r.Buf = append(append(r.Buf, f.code...), '"')
+	if hinted, ok := errors.AsType[hintedError](err); ok {
+		r.Buf = wire.AppendString(append(r.Buf, `,"error_hint":`...), hinted.hint)
+	}
+	r.Buf = append(r.Buf, '}')
 	r.Write(f.status, r.Buf)
 }
 

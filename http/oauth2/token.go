@@ -50,7 +50,7 @@ func (s *Server) token(r *api.Request) error {
 	case serve == nil:
 		return refused("unsupported_grant_type", "Grant type is not supported: "+api.Shorten(kind))
 	case !slices.Contains(c.Grants, kind):
-		return refused("unauthorized_client", "The client may not use the grant type "+kind)
+		return refused("unauthorized_client", "The client may not use the grant type "+kind+": add it to the client's grantTypes")
 	}
 	made, err := serve(f)
 	if err != nil {
@@ -111,7 +111,7 @@ func (e exchange) refresh(f *fields) (given, error) {
 	if asked := strings.Fields(scope); len(asked) > 0 {
 		fewer.Scopes = slices.Compact(slices.Sorted(slices.Values(asked)))
 		if slices.ContainsFunc(asked, func(one string) bool { return !slices.Contains(t.Scopes, one) }) {
-			return given{}, refused("invalid_scope", "The refresh token has not all of these scopes")
+			return given{}, refused("invalid_scope", "The requested scopes exceed those of the refresh token")
 		}
 	}
 	renews := e.p.RenewsRefresh || e.client.Public // of whom a stolen token would be good for ever
@@ -125,7 +125,7 @@ func (e exchange) refresh(f *fields) (given, error) {
 // credentials gives a client a token for itself.
 func (e exchange) credentials(f *fields) (given, error) {
 	if e.client.Public {
-		return given{}, refused("unauthorized_client", "A public client has nothing to show who it is")
+		return given{}, refused("unauthorized_client", "A public client cannot use the grant type client_credentials: use a confidential client")
 	}
 	scopes, err := scopesOf(f.get("scope", maxField), e.client, &e.p)
 	if f.fault != nil {

@@ -67,14 +67,14 @@ func (c *Client) DialContext(ctx context.Context, network, address string) (net.
 func (c *Client) Call(ctx context.Context, r script.Request) (script.Response, error) {
 	at, err := url.Parse(r.URL)
 	if err != nil || at.Host == "" || at.Scheme != "http" && at.Scheme != "https" {
-		return script.Response{}, &script.Error{Text: fmt.Sprintf("%.200q is no address of a server", r.URL)}
+		return script.Response{}, &script.Error{Text: fmt.Sprintf("%.200q is not a valid HTTP or HTTPS URL", r.URL)}
 	}
 	if !c.hosts.covers(at.Hostname(), portOf(at)) {
-		return script.Response{}, &script.Error{Text: fmt.Sprintf("it calls %.200s, which scripts.hosts does not list", at.Host)}
+		return script.Response{}, &script.Error{Text: fmt.Sprintf("it calls %.200s, which is not allowed: add the host to scripts.hosts", at.Host)}
 	}
 	q, err := http.NewRequestWithContext(ctx, r.Method, r.URL, strings.NewReader(r.Body))
 	if err != nil {
-		return script.Response{}, &script.Error{Text: "its request is none: " + err.Error()}
+		return script.Response{}, &script.Error{Text: "its HTTP request is invalid: " + err.Error()}
 	}
 	for name, values := range r.Headers {
 		for _, value := range values {
@@ -84,13 +84,13 @@ func (c *Client) Call(ctx context.Context, r script.Request) (script.Response, e
 	q.Header.Del("Accept-Encoding") // what the connection asks for itself, it also unpacks
 	if host := q.Header.Get("Host"); host != "" {
 		if other := (&url.URL{Host: host}); !c.hosts.covers(other.Hostname(), cmp.Or(other.Port(), portOf(at))) {
-			return script.Response{}, &script.Error{Text: fmt.Sprintf("its header Host is %.200s, which scripts.hosts does not list", host)}
+			return script.Response{}, &script.Error{Text: fmt.Sprintf("its Host header is %.200s, which is not allowed: add the host to scripts.hosts", host)}
 		}
 		q.Host = host
 	}
 	client, err := c.showing(r.Certificate)
 	if err != nil {
-		return script.Response{}, &script.Error{Text: "its certificate and key are none: " + err.Error()}
+		return script.Response{}, &script.Error{Text: "its client certificate or key is invalid: " + err.Error()}
 	}
 	got, err := client.Do(q)
 	if errors.Is(err, errInternal) {
@@ -102,10 +102,10 @@ func (c *Client) Call(ctx context.Context, r script.Request) (script.Response, e
 	defer got.Body.Close() //nolint:errcheck // it was read
 	body, err := io.ReadAll(io.LimitReader(got.Body, maxAnswer+1))
 	if err != nil {
-		return script.Response{}, fmt.Errorf("read the answer of %s: %w", at.Host, err)
+		return script.Response{}, fmt.Errorf("read the response from %s: %w", at.Host, err)
 	}
 	if len(body) > maxAnswer {
-		return script.Response{}, &script.Error{Text: fmt.Sprintf("the answer of %.200s has more than %d bytes", at.Host, maxAnswer)}
+		return script.Response{}, &script.Error{Text: fmt.Sprintf("the response from %.200s is larger than %d bytes", at.Host, maxAnswer)}
 	}
 	return script.Response{Status: got.StatusCode, Reason: http.StatusText(got.StatusCode), Headers: got.Header, Body: string(body)}, nil
 }

@@ -79,12 +79,12 @@ func TestCall(t *testing.T) {
 	}{
 		"listed with its port": {[]string{at.Host}, server.URL, "hello", false},
 		"listed by name":       {[]string{"127.0.0.1"}, server.URL, "hello", false},
-		"nobody listed":        {nil, server.URL, at.Host + ", which scripts.hosts does not list", true},
+		"nobody listed":        {nil, server.URL, at.Host + ", which is not allowed: add the host to scripts.hosts", true},
 		"all listed":           {[]string{"*"}, server.URL, errInternal.Error(), true},
 		"all of a name":        {[]string{"*.0.0.1"}, server.URL, errInternal.Error(), true},
-		"another is listed":    {[]string{"*.example.com", "example.com"}, server.URL, "does not list", true},
-		"no address":           {[]string{"*"}, "file:///etc/hostname", "is no address of a server", true},
-		"a large answer":       {[]string{at.Host}, server.URL + "/large", "more than 1048576 bytes", true},
+		"another is listed":    {[]string{"*.example.com", "example.com"}, server.URL, "add the host to scripts.hosts", true},
+		"no address":           {[]string{"*"}, "file:///etc/hostname", "is not a valid HTTP or HTTPS URL", true},
+		"a large answer":       {[]string{at.Host}, server.URL + "/large", "larger than 1048576 bytes", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := NewClient(NewHosts(tt.hosts), System(time.Second), nil)
@@ -106,7 +106,7 @@ func TestCall(t *testing.T) {
 	if got, err := c.Call(t.Context(), script.Request{Method: "GET", URL: server.URL + "/away"}); err != nil || got.Status != http.StatusFound {
 		t.Errorf("a redirect: %+v, %v", got, err)
 	}
-	for host, want := range map[string]string{"127.0.0.1": "", "127.0.0.1:1": "does not list", "other.example.com": "does not list"} {
+	for host, want := range map[string]string{"127.0.0.1": "", "127.0.0.1:1": "add the host to scripts.hosts", "other.example.com": "add the host to scripts.hosts"} {
 		got, err := c.Call(t.Context(), script.Request{Method: "GET", URL: server.URL + "/host", Headers: map[string][]string{"host": {host}}})
 		refused, _ := errors.AsType[*script.Error](err)
 		if want == "" && (err != nil || got.Body != host) || want != "" && (refused == nil || !strings.Contains(refused.Text, want)) {

@@ -8,7 +8,7 @@ import (
 )
 
 // errPlain keeps a webhook from being called.
-var errPlain = errors.New("a host that is called without TLS must be listed in webhooks.hosts")
+var errPlain = errors.New("the URL does not use TLS: use https, or list the host in webhooks.hosts")
 
 // check says why a URL is not called: without TLS it needs to be listed.
 func check(hosts Hosts, text string) error {

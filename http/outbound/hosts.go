@@ -13,7 +13,7 @@ import (
 )
 
 // errInternal is an address that nobody but the operator may point at.
-var errInternal = errors.New("an address of this machine, of its link or of cloud metadata is called only where the configuration names its host")
+var errInternal = errors.New("local, link-local and cloud metadata addresses are blocked: to allow one, list its host by name in the configuration")
 
 // Hosts are what an operator lists: "host" or "host:port", "*.example.com" for all hosts
 // below a name, "*" for all.
@@ -79,7 +79,7 @@ func public(_, address string, _ syscall.RawConn) error {
 	}
 	own, err := net.InterfaceAddrs() // which may change while we run
 	if err != nil {
-		return fmt.Errorf("look at this machine's addresses: %w", err)
+		return fmt.Errorf("list this machine's IP addresses: %w", err)
 	}
 	if to := plain(at.Addr()); internal(to) || slices.ContainsFunc(own, func(a net.Addr) bool { return means(a, to) }) {
 		return errInternal

@@ -16,7 +16,7 @@ import (
 const maxCall = 256 << 10
 
 // errLarge says that a call is larger than any may be.
-var errLarge = errors.New("more than 256 KiB once its values are put in")
+var errLarge = errors.New("larger than 256 KiB after substituting variables")
 
 type call struct {
 	url    string

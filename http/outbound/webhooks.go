@@ -145,7 +145,7 @@ func (s *Webhooks) Ended(x session.Session, r session.Reason) {
 			continue
 		}
 		if n := s.dropped.Add(1); n&(n-1) == 0 { // at each power of two: a flood is not one of lines
-			s.config.Log.Warn("logout webhooks are dropped: too many wait", "dropped", n)
+			s.config.Log.Warn("dropped logout webhooks because the queue is full: check that their receivers respond", "dropped", n)
 		}
 	}
 }
@@ -249,7 +249,7 @@ func (s *Webhooks) tell(ctx context.Context, e ended) {
 		return
 	}
 	s.failed.Add(1)
-	s.config.Log.Warn("a logout webhook was not told", "realm", string(e.session.Principal.Realm), "webhook", e.name,
+	s.config.Log.Warn("cannot deliver a logout webhook: check its URL and its receiver", "realm", string(e.session.Principal.Realm), "webhook", e.name,
 		"event", e.reason.String(), "err", err)
 }
 
@@ -299,7 +299,7 @@ func (s *Webhooks) Call(ctx context.Context, r realm.Name, name string, values m
 	}
 	q, err := http.NewRequestWithContext(ctx, w.Method, c.url, strings.NewReader(c.body))
 	if err != nil {
-		return finalError{errors.New("the URL with its values put in is none")}
+		return finalError{errors.New("the URL is invalid after substituting variables")}
 	}
 	q.Header = c.header
 	if q.Header.Get("User-Agent") == "" {
@@ -323,9 +323,9 @@ func (s *Webhooks) Call(ctx context.Context, r realm.Name, name string, values m
 	case resp.StatusCode < 300:
 		return nil
 	case resp.StatusCode >= 500, resp.StatusCode == http.StatusTooManyRequests, resp.StatusCode == http.StatusRequestTimeout:
-		return fmt.Errorf("answered with status %d", resp.StatusCode)
+		return fmt.Errorf("responded with status %d", resp.StatusCode)
 	}
-	return finalError{fmt.Errorf("answered with status %d", resp.StatusCode)}
+	return finalError{fmt.Errorf("responded with status %d", resp.StatusCode)}
 }
 
 // wait reports whether ctx lasted so long.

@@ -75,7 +75,7 @@ func (p *Pages) Busy(r *api.Request, err error, fields url.Values) {
 		v.later("", again)
 		return
 	}
-	r.Logger().Error("an application's user could not be answered", "err", err)
+	r.Logger().Error("cannot process an OAuth request from a browser", "err", err)
 	v.notice(http.StatusInternalServerError, bad(v.Say.Broken), again)
 }
 

@@ -47,8 +47,8 @@ func (v *view) Foreign() bool { return v.p.foreignLink(v.r) }
 // from is judged by names, which a proxy may change.
 var (
 	errForeign = errors.New("the form was sent by a page of another site")
-	errRenamed = errors.New("the form comes from a page that was opened under another name than the one that arrives here: " +
-		"have the proxy pass on the header Host, or set http.publicURL to the address that browsers open")
+	errRenamed = errors.New("the form's origin does not match the Host header: " +
+		"make the proxy forward the Host header, or set http.publicURL to the URL that browsers use")
 )
 
 func (p *Pages) tellForeign(r *api.Request) {
@@ -56,7 +56,7 @@ func (p *Pages) tellForeign(r *api.Request) {
 	if r.HTTP.Header.Get("Sec-Fetch-Site") == "" {
 		why = errRenamed
 	}
-	r.WarnOnce("form "+origin+" "+r.HTTP.Host, "a form was refused", slog.Any("err", why),
+	r.WarnOnce("form "+origin+" "+r.HTTP.Host, "refused a cross-origin form submission", slog.Any("err", why),
 		slog.String("path", r.HTTP.URL.Path), slog.String("origin", origin), slog.String("host", r.HTTP.Host), slog.String("site", p.Site))
 	if p.Refused != nil {
 		p.Refused(r, why)

@@ -176,7 +176,7 @@ func (p *Pages) question(v *view, s *wire.Step, a *alert, given form.Answers) {
 	f := form.New(s, v.Say, given.Expecting(v.r.Query.Get("login_hint")))
 	v.Form, v.Alert = &f, v.fitting(a, &f)
 	if len(f.Unknown) > 0 {
-		v.r.Logger().Warn("a callback cannot be shown on the login page", "types", f.Unknown)
+		v.r.Logger().Warn("the login page does not support a callback type: change the journey, or use an SDK", "types", f.Unknown)
 		if f.Texts {
 			v.notice(http.StatusBadRequest, bad(v.Say.NoPage), v.startAgain())
 			return
@@ -246,7 +246,7 @@ func (p *Pages) welcome(v *view, s *wire.Success) {
 		return
 	}
 	if !form.Leads(to) {
-		v.r.Logger().Warn("a login leads to an address that is none", "url", to)
+		v.r.Logger().Warn("the redirect URL after a login is invalid: check the journey's success and failure URLs", "url", to)
 		to = v.Base + "/console"
 	}
 	v.leave(to)

@@ -187,7 +187,7 @@ func (v *view) locked() language.Notice {
 // noPage says that there is no such page, and tells the operator why, who is asked about the
 // request by its number.
 func (v *view) noPage(why string, next step) {
-	v.r.Logger().Log(v.r.Context(), v.r.WarnLevel(), "a login page that is asked for is not there", "why", why)
+	v.r.Logger().Log(v.r.Context(), v.r.WarnLevel(), "the requested login page does not exist: check the realm and journey in the link", "why", why)
 	v.notice(http.StatusBadRequest, bad(v.Say.NoPage), next)
 }
 
@@ -229,7 +229,7 @@ func (p *Pages) outage(v *view, fault error) {
 	case known:
 		v.noPage(e.Message, link(v.Say.PageLink, v.Base+"/XUI/"))
 	default:
-		v.r.Logger().Error("a page could not be shown", "err", fault)
+		v.r.Logger().Error("cannot render a page", "err", fault)
 		v.notice(http.StatusInternalServerError, bad(v.Say.Broken), v.startAgain())
 	}
 }

@@ -36,7 +36,7 @@ func (v *view) remember(s *wire.Step, to *form.Redirect) {
 	u, err := url.Parse(to.URL)
 	kept := string(s.AuthID) + "~" + base64.RawURLEncoding.EncodeToString([]byte(v.query()))
 	if err != nil || len(kept) > maxReturn {
-		v.r.Logger().Warn("a journey that leads elsewhere cannot be come back to", "bytes", len(kept), "err", err)
+		v.r.Logger().Warn("cannot store the login's state before an external redirect", "bytes", len(kept), "err", err)
 		return
 	}
 	query := u.Query()

@@ -24,7 +24,7 @@ const sealTime = 5 * time.Minute
 // it.
 const maxForm = 256 << 10
 
-var errSealed = errors.New("the answers are not sealed by this server, or too old")
+var errSealed = errors.New("the encrypted form data is invalid or has expired")
 
 // fields reads a form. Those that were sealed are taken in its place.
 func (p *Pages) fields(v *view) (url.Values, error) {

@@ -46,7 +46,7 @@ func TestRefusedConnectionsAreLogged(t *testing.T) {
 	for range 2 { // the second is refused, and then the listener is closed: nobody needs to know
 		_, _ = one.Accept()
 	}
-	if text := said.String(); strings.Count(text, "\n") != 2 || !strings.Contains(text, "too many open files") || !strings.Contains(text, "connections are refused") {
+	if text := said.String(); strings.Count(text, "\n") != 2 || !strings.Contains(text, "too many open files") || !strings.Contains(text, "refusing connections") {
 		t.Errorf("said:\n%s", text)
 	}
 }

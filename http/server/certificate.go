@@ -44,7 +44,7 @@ func (p *keyPair) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if now := p.now(); now.Sub(p.looked) >= ReloadInterval {
 		p.looked = now
 		if err := p.load(); err != nil {
-			p.log.Error("the new certificate is not usable, the old one stays in use", "err", err)
+			p.log.Error("cannot load the new certificate, so the old one stays in use: check the certificate and key files", "err", err)
 		}
 	}
 	return p.current, nil
@@ -80,7 +80,7 @@ func (t TLS) Load() (tls.Certificate, error) {
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil && bytes.Contains(key, []byte("ENCRYPTED")) {
-		err = errors.New("the key is encrypted: nobody is there to type its passphrase; \"openssl pkey -in FILE -out NEW\" takes it off")
+		err = errors.New("the key is encrypted: remove its passphrase with \"openssl pkey -in FILE -out NEW\"")
 	}
 	if err != nil {
 		return pair, fmt.Errorf("certificate %s with key %s: %w", t.CertFile, t.KeyFile, err)

@@ -39,7 +39,7 @@ func ClientIP(proxies []string, log *slog.Logger) (func(*http.Request) string, e
 		client := peer.Addr().Unmap()
 		if !ours.have(client) {
 			if said := r.Header; (len(said["X-Forwarded-For"]) > 0 || len(said["Forwarded"]) > 0) && told.First(client.String()) {
-				log.WarnContext(r.Context(), "what a proxy says of its clients is not believed, and all have its address: http.proxies does not list it", "proxy", client)
+				log.WarnContext(r.Context(), "ignoring forwarded client IPs from an untrusted proxy, so all its clients share one IP address: add the proxy to http.proxies", "proxy", client)
 			}
 			return client.String()
 		}
@@ -66,7 +66,7 @@ func parseNetworks(texts []string) (networks, error) {
 		if err != nil {
 			addr, addrErr := netip.ParseAddr(text)
 			if addrErr != nil {
-				return nil, fmt.Errorf("proxy %q is neither an address nor a network", text)
+				return nil, fmt.Errorf("proxy %q is neither an IP address nor a network", text)
 			}
 			addr = addr.Unmap().WithZone("")
 			prefix = netip.PrefixFrom(addr, addr.BitLen())

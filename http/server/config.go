@@ -183,7 +183,7 @@ func (c Config) validate() error {
 		}
 		for _, other := range c.Mounts[:i] {
 			if other.Path == m.Path {
-				faults = append(faults, fmt.Errorf("mount %s stands twice", m.Path))
+				faults = append(faults, fmt.Errorf("mount %s is defined twice", m.Path))
 			}
 		}
 	}

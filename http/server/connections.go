@@ -151,7 +151,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		if err != nil {
 			// net/http tries again, and says so where nobody looks.
 			if !errors.Is(err, net.ErrClosed) && l.seldom.Due("accept") {
-				l.log.Error("no connection can be taken", "err", err)
+				l.log.Error("cannot accept connections", "err", err)
 			}
 			return nil, err
 		}
@@ -159,7 +159,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 			return n, nil
 		}
 		if l.seldom.Due("full") {
-			l.log.Warn("connections are refused: there are as many as may be, and none is idle", "limit", l.conns.limit)
+			l.log.Warn("refusing connections: the connection limit is reached and no connection is idle", "limit", l.conns.limit)
 		}
 		if l.conns.plain {
 			_ = raw.SetWriteDeadline(time.Now().Add(refusalTime))
@@ -171,7 +171,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 
 // refusal is all that a connection over the limit is told.
 func refusal() []byte {
-	body := refusalBody(http.StatusServiceUnavailable, "Too many connections")
+	body := refusalBody(http.StatusServiceUnavailable, "Too many connections: try again later")
 	return fmt.Appendf(nil, "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\n"+
 		"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
 }

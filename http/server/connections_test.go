@@ -42,7 +42,7 @@ func TestConnectionCapRefusesWhenAllAreBusy(t *testing.T) {
 	_, _ = br.ReadString('\n')
 	resp, body := answer(t, bufio.NewReader(r.dial()))
 	if resp.StatusCode != 503 || resp.Header.Get("Retry-After") != "1" ||
-		body != `{"code":503,"reason":"Service Unavailable","message":"Too many connections"}` {
+		body != `{"code":503,"reason":"Service Unavailable","message":"Too many connections: try again later"}` {
 		t.Errorf("got %d %s", resp.StatusCode, body)
 	}
 	send(t, busy, "{}")

@@ -74,7 +74,7 @@ func (f *frontDoor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if f.multiplexed.Add(1) > int64(f.cfg.Limits.Connections) {
 			f.refused.Add(1)
 			e.Header().Set("Retry-After", "1")
-			refuse(e, http.StatusServiceUnavailable, "Too many requests in flight")
+			refuse(e, http.StatusServiceUnavailable, "Too many requests in flight: try again later")
 			return
 		}
 	}
@@ -96,7 +96,7 @@ func (f *frontDoor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 			e.Header().Set("Retry-After", "1")
-			refuse(e, http.StatusServiceUnavailable, "Too many requests in flight")
+			refuse(e, http.StatusServiceUnavailable, "Too many requests in flight: try again later")
 			return
 		}
 		e.counted = true

@@ -152,5 +152,5 @@ func (s *Server) drain(ctx context.Context) error {
 		return nil
 	}
 	_ = s.http.Close()
-	return fmt.Errorf("stop serving: requests still running after %s were cut", s.cfg.Limits.DrainTime.Round(time.Millisecond))
+	return fmt.Errorf("stop serving: requests still running after %s were aborted", s.cfg.Limits.DrainTime.Round(time.Millisecond))
 }

@@ -349,7 +349,7 @@ func TestInFlightCap(t *testing.T) {
 	three, _ := get("/json/x")
 	resp, body := answer(t, three)
 	if resp.StatusCode != 503 || resp.Header.Get("Retry-After") != "1" ||
-		body != `{"code":503,"reason":"Service Unavailable","message":"Too many requests in flight"}` {
+		body != `{"code":503,"reason":"Service Unavailable","message":"Too many requests in flight: try again later"}` {
 		t.Errorf("got %d %s", resp.StatusCode, body)
 	}
 	health, _ := get("/json/health/live")
@@ -426,7 +426,7 @@ func TestConfigFaults(t *testing.T) {
 	if err == nil {
 		t.Fatal("no error")
 	}
-	for _, want := range []string{"negative", "no logger", `context path "am/"`, `mount path "x"`, "mount x has no handler", "mount /y stands twice", "certificate file"} {
+	for _, want := range []string{"negative", "no logger", `context path "am/"`, `mount path "x"`, "mount x has no handler", "mount /y is defined twice", "certificate file"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is not in %v", want, err)
 		}

@@ -68,7 +68,7 @@ func TestStopCutsWhatDoesNotEnd(t *testing.T) {
 	if err := <-cause; !errors.Is(err, server.ErrServerClosed) {
 		t.Errorf("cause %v", err)
 	}
-	if err := <-r.done; err == nil || !strings.Contains(err.Error(), "cut") {
+	if err := <-r.done; err == nil || !strings.Contains(err.Error(), "aborted") {
 		t.Errorf("Run: %v", err)
 	}
 }

@@ -227,7 +227,7 @@ func (s *signer) signed(content, signature []byte) bool {
 func foreign(text string) error {
 	parts := strings.Split(text, ".")
 	if len(parts) != 3 {
-		return fmt.Errorf("%w, it is not of three parts", ErrNotJWT)
+		return fmt.Errorf("%w, it does not have three parts", ErrNotJWT)
 	}
 	for _, part := range parts[:2] {
 		raw, err := b64.DecodeString(part)

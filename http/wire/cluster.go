@@ -137,7 +137,7 @@ type KeyRotation struct {
 }
 
 var (
-	errPurposes = errors.New("purposes must be a list of texts")
+	errPurposes = errors.New("purposes must be a list of strings")
 	errKeep     = errors.New(`keep must be a duration that is not negative, such as "24h"`)
 )
 

@@ -28,29 +28,29 @@ func ParseOrigin(text string) (string, error) {
 	case !ok:
 		return fault("it needs a scheme and a host")
 	case strings.ContainsAny(rest, "/?#@"):
-		return fault("it has a scheme, a host and a port, and nothing else")
+		return fault("use only a scheme, a host and a port")
 	case strings.Contains(rest, "*"):
-		return fault("each origin is listed by itself, without *")
+		return fault("wildcards are not supported; list each origin")
 	}
 	u, err := url.Parse(scheme + "://" + rest)
 	if err != nil || !strings.EqualFold(u.Scheme, scheme) {
-		return fault("it cannot be read")
+		return fault("it is not a valid URL")
 	}
 	if u.Hostname() == "" || u.Scheme == "file" {
-		return fault("pages without a host may be anybody's")
+		return fault("an origin without a host would match any page")
 	}
 	host, ok := strings.ToLower(u.Hostname()), true
 	if u.Scheme == "http" || u.Scheme == "https" {
 		host, ok = webHost(host)
 	}
 	if !ok || !strings.HasPrefix(host, "[") && strings.ContainsFunc(host, noHost) {
-		return fault("browsers know no such host")
+		return fault("the host name is invalid")
 	}
 	port := u.Port()
 	if port != "" {
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil || n == 0 {
-			return fault("there is no such port")
+			return fault("the port is invalid")
 		}
 		if port = ":" + strconv.FormatUint(n, 10); u.Scheme == "http" && n == 80 || u.Scheme == "https" && n == 443 {
 			port = ""

@@ -114,7 +114,7 @@ func (s *scanner) peek() byte {
 
 func (s *scanner) end() error {
 	if s.peek() != 0 || s.pos < len(s.data) {
-		return s.fail("text after the end")
+		return s.fail("unexpected data after the value")
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func (s *scanner) key(base int) ([]byte, error) {
 	}
 	for _, earlier := range s.keys[base:] {
 		if bytes.Equal(earlier, name) {
-			return nil, s.fail("a key stands twice in one object")
+			return nil, s.fail("duplicate key in an object")
 		}
 	}
 	if len(s.keys)-base >= MaxKeys {
@@ -419,14 +419,14 @@ func (s *scanner) quoted() (inside []byte, escaped bool, err error) {
 			s.pos++
 		}
 	}
-	return nil, false, s.fail("a string has no end")
+	return nil, false, s.fail("unterminated string")
 }
 
 // escape checks one escape; surrogates must come in pairs.
 func (s *scanner) escape() error {
 	rest := s.data[s.pos:]
 	if len(rest) < 2 {
-		return s.fail("a string has no end")
+		return s.fail("unterminated string")
 	}
 	switch rest[1] {
 	case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
@@ -446,7 +446,7 @@ func (s *scanner) escape() error {
 	}
 	low, ok := hex4(rest[6:])
 	if !ok || utf16.DecodeRune(unit, low) == utf8.RuneError {
-		return s.fail("half a surrogate pair")
+		return s.fail("unpaired surrogate")
 	}
 	s.pos += 6
 	return nil

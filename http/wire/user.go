@@ -137,7 +137,7 @@ func (u User) MarshalJSON() ([]byte, error) {
 type AttributeError struct{ Name string }
 
 func (e *AttributeError) Error() string {
-	return fmt.Sprintf("%q has to be a text, a number, true or false, or a list of these", e.Name)
+	return fmt.Sprintf("%q must be a string, a number, a boolean or a list of these", e.Name)
 }
 
 // UnmarshalJSON reads a user strictly: a text, a number, a truth value or a list of

@@ -55,7 +55,7 @@ func TestBadInput(t *testing.T) {
 			`{"type":"PasswordCallback","output":[],"input":[{"name":"IDToken2","value":"x"}]}]}`
 	}
 	const gone, badSignature = "Session has timed out", "AuthId JWT Signature not valid"
-	const notJSON, twice = "Invalid JSON at byte ", "Invalid JSON at byte %d: a key stands twice in one object"
+	const notJSON, twice = "Invalid JSON at byte ", "Invalid JSON at byte %d: duplicate key in an object"
 	for _, tt := range []struct {
 		name    string
 		request request
@@ -68,7 +68,7 @@ func TestBadInput(t *testing.T) {
 		{"a text", request{body: `"authId"`}, 400, notJSON},
 		{"cut", request{body: `{"authId":"x"`}, 400, notJSON},
 		{"text behind the end", request{body: `{} {}`}, 400, notJSON},
-		{"no UTF-8", request{body: "{\"a\":\"\xff\"}"}, 400, "The request body is not in UTF-8"},
+		{"no UTF-8", request{body: "{\"a\":\"\xff\"}"}, 400, "The request body is not valid UTF-8"},
 		{"half a surrogate", request{body: `{"a":"\ud800"}`}, 400, notJSON},
 		{"a control character", request{body: "{\"a\":\"\x01\"}"}, 400, notJSON},
 		{"the same key twice", request{body: `{"authId":"x","authId":"y"}`}, 400, fmt.Sprintf(twice, 22)},

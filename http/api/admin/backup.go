@@ -29,7 +29,7 @@ func (c Cluster) backup(r *api.Request) error {
 	case !w.begun:
 		return err
 	}
-	r.Logger().Error("backup cut short", "err", err)
+	r.Logger().Error("backup was interrupted: run it again", "err", err)
 	panic(http.ErrAbortHandler)
 }
 

@@ -65,7 +65,7 @@ func (k documents) changeClient(r *api.Request) error {
 	if text, given := r.Query.Find("oldSecretFor"); given {
 		seconds, err := strconv.ParseUint(text, 10, 31)
 		if err != nil {
-			return api.BadRequest("oldSecretFor is a number of seconds")
+			return api.BadRequest("The oldSecretFor parameter must be a number of seconds")
 		}
 		w.OldUntil = r.Now.Add(time.Duration(seconds) * time.Second) //nolint:gosec // of 31 bits
 	}

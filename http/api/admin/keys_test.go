@@ -35,7 +35,7 @@ func TestKeys(t *testing.T) {
 	for _, keep := range []string{`"-1s"`, `"soon"`, `7`, `null`} {
 		r.Want("keep "+keep, as("POST", path+"?_action=rotate", `{"keep":`+keep+`}`), 400, bad)
 	}
-	r.Want("no list", as("POST", path+"?_action=rotate", `{"purposes":"authid"}`), 400, `{"code":400,"reason":"Bad Request","message":"purposes must be a list of texts"}`)
+	r.Want("no list", as("POST", path+"?_action=rotate", `{"purposes":"authid"}`), 400, `{"code":400,"reason":"Bad Request","message":"purposes must be a list of strings"}`)
 	r.Keyring.Fail = &session.UnavailableError{Reason: "no leader", RetryAfter: time.Second}
 	for _, a := range []apitest.Asked{as("GET", path, ""), as("POST", path+"?_action=rotate", "")} {
 		if w := r.Ask(a); w.Code != 503 || w.Header().Get("Retry-After") != "1" {

@@ -22,7 +22,7 @@ type Logins interface {
 func (c Cluster) logins(r *api.Request) error {
 	given, err := url.ParseQuery(r.HTTP.URL.RawQuery)
 	if err != nil {
-		return api.BadRequest("The query is not understood")
+		return api.BadRequest("The query string is malformed: check its URL encoding")
 	}
 	q, err := logbook.ParseQuery(given)
 	if err != nil {

@@ -25,7 +25,7 @@ type Members interface {
 }
 
 // ErrNoMember says that no member has an id.
-var ErrNoMember = api.Error{Status: http.StatusNotFound, Message: "No such member"}
+var ErrNoMember = api.Error{Status: http.StatusNotFound, Message: "No such member: list the members with sojourn members"}
 
 // members lists by name. Without a filter, all are meant.
 func (c Cluster) members(r *api.Request) error {

@@ -31,12 +31,12 @@ func TestMembers(t *testing.T) {
 	}
 	r.Want("all, by name", as("GET", path), 200, `{"result":[`+one+","+three+","+two+`],"resultCount":3`+tail)
 	r.Want("filtered", as("GET", path+"?_queryFilter=state+eq+%22dead%22"), 200, `{"result":[`+three+`],"resultCount":1`+tail)
-	r.Want("bad filter", as("GET", path+"?_queryFilter=x"), 400, `{"code":400,"reason":"Bad Request","message":"The _queryFilter is not understood: x (at byte 1: \"\" is no comparison)"}`)
+	r.Want("bad filter", as("GET", path+"?_queryFilter=x"), 400, `{"code":400,"reason":"Bad Request","message":"The _queryFilter is invalid: x (at byte 1: \"\" is no comparison)"}`)
 	r.Want("one alone", as("GET", path+"/a1"), 405, `{"code":405,"reason":"Method Not Allowed","message":"Method Not Allowed"}`)
 	r.Want("no action", as("POST", path+"/a1"), 400, `{"code":400,"reason":"Bad Request","message":"The _action parameter is missing"}`)
 	r.Want("another action", as("POST", path+"/a1?_action=demote"), 501, `{"code":501,"reason":"Not Implemented","message":"Action demote not implemented for this resource"}`)
 	for _, action := range []string{"remove", "promote"} {
-		r.Want(action+" nobody", as("POST", path+"/zz?_action="+action), 404, `{"code":404,"reason":"Not Found","message":"No such member"}`)
+		r.Want(action+" nobody", as("POST", path+"/zz?_action="+action), 404, `{"code":404,"reason":"Not Found","message":"No such member: list the members with sojourn members"}`)
 	}
 	r.Want("remove without a quorum", as("POST", path+"/a1?_action=remove"), 409, `{"code":409,"reason":"Conflict","message":"1 of 2 voters would be alive: no quorum"}`)
 	r.Want("promote", as("POST", path+"/c3?_action=promote"), 200, done)
@@ -44,7 +44,7 @@ func TestMembers(t *testing.T) {
 		`{"result":[`+three[:len(`{"_id":"c3","member":"","name":"three","address":"","http":"","voter":`)]+
 			`true`+three[len(`{"_id":"c3","member":"","name":"three","address":"","http":"","voter":false`):]+`],"resultCount":1`+tail)
 	r.Want("remove", as("POST", path+"/c3?_action=remove"), 200, done)
-	r.Want("remove again", as("POST", path+"/c3?_action=remove"), 404, `{"code":404,"reason":"Not Found","message":"No such member"}`)
+	r.Want("remove again", as("POST", path+"/c3?_action=remove"), 404, `{"code":404,"reason":"Not Found","message":"No such member: list the members with sojourn members"}`)
 
 	r.Members.Fail = &session.UnavailableError{Reason: "no leader", RetryAfter: 1500 * time.Millisecond}
 	for _, a := range []apitest.Asked{as("GET", path), as("POST", path+"/b2?_action=remove"), as("POST", path+"/b2?_action=promote")} {

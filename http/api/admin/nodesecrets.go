@@ -49,7 +49,7 @@ func (c Config) keepJourneySecrets(r *api.Request, documents []realm.Document) e
 func (c Config) keepNodeSecrets(r *api.Request, d realm.Document, stored json.RawMessage) (json.RawMessage, error) {
 	body, dropped, err := c.NodeTypes.KeepDocumentSecrets(d.Body, stored)
 	if len(dropped) > 0 {
-		r.Logger().Warn("a stored secret is removed", "reason", node.DroppedSecretReason, "node", d.ID, "attributes", dropped)
+		r.Logger().Warn("removed a stored secret from a node: set it again if the node needs it", "reason", node.DroppedSecretReason, "node", d.ID, "attributes", dropped)
 	}
 	return body, err
 }

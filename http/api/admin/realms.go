@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -102,7 +103,7 @@ func (c Config) queryRealms(r *api.Request) error {
 }
 
 // errInactive says what an inactive realm would promise.
-var errInactive = api.BadRequest("Realms cannot be made inactive: delete the realm, or disable its trees")
+var errInactive = api.BadRequest("Realms cannot be deactivated: delete the realm, or disable its journeys")
 
 // newRealm reads a request's body as a realm and makes the document that is
 // stored for it.
@@ -173,14 +174,14 @@ func (c Config) putRealm(r *api.Request) error {
 		return err
 	}
 	if old.ID == string(realm.Root) {
-		return api.Error{Status: http.StatusForbidden, Message: "The top level realm cannot be changed"}
+		return api.Error{Status: http.StatusForbidden, Message: "The top-level realm cannot be changed"}
 	}
 	d, err := newRealm(r)
 	if err != nil {
 		return err
 	}
 	if realm.Name(d.ID).Key() != realm.Name(old.ID).Key() {
-		return api.InvalidAttribute("name", "a realm keeps its name")
+		return api.InvalidAttribute("name", "a realm cannot be renamed; create a new realm instead")
 	}
 	d.ID = old.ID
 	if err := c.checkNames(r, d, &old); err != nil {
@@ -205,7 +206,7 @@ func (c Config) deleteRealm(r *api.Request) error {
 		return err
 	}
 	if d.ID == string(realm.Root) {
-		return api.Error{Status: http.StatusForbidden, Message: "The top level realm cannot be deleted"}
+		return api.Error{Status: http.StatusForbidden, Message: "The top-level realm cannot be deleted"}
 	}
 	if !api.Matches(p, d.Rev) {
 		return realm.ErrConflict
@@ -216,7 +217,7 @@ func (c Config) deleteRealm(r *api.Request) error {
 	}
 	for _, other := range all {
 		if strings.HasPrefix(other.ID, d.ID+"/") {
-			return api.Error{Status: http.StatusConflict, Message: "The realm has realms below it"}
+			return api.Error{Status: http.StatusConflict, Message: "The realm has subrealms: delete them first"}
 		}
 	}
 	if err := c.Documents.Writable(realm.KindRealm); err != nil { // before its users go
@@ -339,7 +340,7 @@ func reservedNames() []string {
 func (c Config) checkNames(r *api.Request, d realm.Document, old *realm.Document) error {
 	added := realm.AliasesOf(d)
 	if len(added) > realm.MaxAliases {
-		return api.InvalidAttribute("aliases", "there are too many")
+		return api.InvalidAttribute("aliases", fmt.Sprintf("a realm can have at most %d aliases", realm.MaxAliases))
 	}
 	if old != nil {
 		known := realm.AliasesOf(*old)
@@ -357,17 +358,17 @@ func (c Config) checkNames(r *api.Request, d realm.Document, old *realm.Document
 	if old == nil {
 		name := d.ID[strings.LastIndexByte(d.ID, '/')+1:]
 		if slices.Contains(reservedNames(), strings.ToLower(name)) {
-			return api.InvalidAttribute("name", name+" is the name of an endpoint")
+			return api.InvalidAttribute("name", name+" is reserved for an endpoint; choose another name")
 		}
 		for _, other := range realms {
 			if other.ID != d.ID && strings.EqualFold(string(realm.Name(other.ID).Key()), string(realm.Name(d.ID).Key())) {
-				return api.Error{Status: http.StatusConflict, Message: "The realm " + other.ID + " has this name, but for its capitals or for marks that nobody sees"}
+				return api.Error{Status: http.StatusConflict, Message: "The realm " + other.ID + " has the same name, apart from case or invisible characters: choose another name"}
 			}
 		}
 		added = append(added, strings.TrimPrefix(d.ID, "/"))
 	}
 	if name, other := realm.Claimed(realm.Name(d.ID), added, realms); other != "" {
-		return api.Error{Status: http.StatusConflict, Message: name + " is an alias of the realm " + string(other)}
+		return api.Error{Status: http.StatusConflict, Message: name + " is an alias of the realm " + string(other) + ": choose another name, or remove that alias"}
 	}
 	return nil
 }

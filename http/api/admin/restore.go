@@ -39,7 +39,7 @@ type OpenBackup interface {
 func (c Config) restoreRealm(r *api.Request) error {
 	within, err := realm.Parse(r.Query.Get("realm"))
 	if err != nil || r.Query.Get("realm") == "" {
-		return api.BadRequest("The parameter realm has to name a realm, such as /alpha")
+		return api.BadRequest("The realm parameter must be a realm path, such as /alpha")
 	}
 	re := &restoring{
 		Config: c, r: r, within: within, user: identity.Key(identity.Unmarked(r.Query.Get("user"))), yes: r.Query.Get("yes") == "true",
@@ -148,17 +148,17 @@ func (re *restoring) realms() error {
 		return &api.ConflictError{Reason: "The backup has no realm " + string(re.within) + "; it has " + strings.Join(append([]string{"/"}, names...), ", ")}
 	}
 	if _, is := re.before[re.within]; !is && re.user != "" {
-		return &api.ConflictError{Reason: "There is no realm " + string(re.within) + ": restore it as a whole"}
+		return &api.ConflictError{Reason: "There is no realm " + string(re.within) + ": restore the whole realm first"}
 	}
 	if parts := re.within.Parts(); len(parts) > 1 {
 		parent := "/" + strings.Join(parts[:len(parts)-1], "/")
 		if !slices.ContainsFunc(outside, func(d realm.Document) bool { return d.ID == parent }) {
-			return &api.ConflictError{Reason: "There is no realm " + parent + " above it: restore that"}
+			return &api.ConflictError{Reason: "The parent realm " + parent + " does not exist: restore it first"}
 		}
 	}
 	for name, d := range re.after {
 		if alias, other := realm.Claimed(name, realm.AliasesOf(d), outside); other != "" && re.user == "" {
-			return &api.ConflictError{Reason: alias + ", an alias of " + string(name) + " in the backup, is now one of the realm " + string(other) + ": take it away there first"}
+			return &api.ConflictError{Reason: alias + ", an alias of " + string(name) + " in the backup, now belongs to the realm " + string(other) + ": remove the alias from that realm first"}
 		}
 	}
 	return nil

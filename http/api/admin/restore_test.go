@@ -262,16 +262,16 @@ func TestRestoreRealmRefuses(t *testing.T) {
 		status int
 		says   string
 	}{
-		"no realm":      {"yes=true", nil, 400, "has to name a realm"},
-		"an empty name": {"realm=&yes=true", nil, 400, "has to name a realm"},
+		"no realm":      {"yes=true", nil, 400, "must be a realm path"},
+		"an empty name": {"realm=&yes=true", nil, 400, "must be a realm path"},
 		"not in it":     {"realm=/alpha/new&yes=true", nil, 409, "The backup has no realm /alpha/new; it has /, /alpha, /alpha/eu, /beta"},
 		"an alias":      {"realm=customers&yes=true", nil, 409, "has no realm /customers"},
 		"nothing above it": {"realm=/alpha/eu", func(s *scene) {
 			delete(s.Docs.All, apitest.DocumentKey{Kind: realm.KindRealm, Realm: "/", ID: "/alpha"})
-		}, 409, "no realm /alpha above it"},
+		}, 409, "parent realm /alpha does not exist"},
 		"an alias that another realm has now": {"realm=/alpha&yes=true", func(s *scene) {
 			s.Docs.All[apitest.DocumentKey{Kind: realm.KindRealm, Realm: "/", ID: "/beta"}] = document(realm.KindRealm, "/", "/beta", `{"aliases":["Customers"]}`)
-		}, 409, "is now one of the realm /beta"},
+		}, 409, "now belongs to the realm /beta"},
 		"from a folder": {"realm=/alpha&yes=true", func(s *scene) { s.cut.from = "/etc/realms" }, 409, "/etc/realms"},
 	} {
 		t.Run(name, func(t *testing.T) {

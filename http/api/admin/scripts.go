@@ -191,10 +191,10 @@ func (c Config) warn(r *api.Request, scripts ...tree.Script) (texts []string, er
 	for _, s := range scripts {
 		faults, err := c.JudgeScript(r.Context(), s, beside)
 		if err != nil {
-			r.Logger().WarnContext(r.Context(), "a script is stored that was not judged", "script", s.Name, "err", err)
+			r.Logger().WarnContext(r.Context(), "stored a script without validating it", "script", s.Name, "err", err)
 		}
 		for _, fault := range faults {
-			r.Logger().WarnContext(r.Context(), "a script is stored that cannot run as written", "script", s.Name, "err", fault)
+			r.Logger().WarnContext(r.Context(), "stored a script that has errors: fix it before a journey uses it", "script", s.Name, "err", fault)
 			texts = append(texts, fault.Error())
 		}
 	}
@@ -234,7 +234,7 @@ func (c Config) deleteScript(r *api.Request) error {
 			continue
 		}
 		if namesScript(n, id) {
-			return api.Error{Status: http.StatusConflict, Message: "The script is used by node " + d.ID}
+			return api.Error{Status: http.StatusConflict, Message: "The script is used by node " + d.ID + ": change or delete the node first"}
 		}
 	}
 	if err := c.servesOthers(r, id); err != nil {
@@ -253,11 +253,11 @@ func (c Config) servesOthers(r *api.Request, id string) error {
 		return nil
 	}
 	if p := r.Settings.Provider; p != nil && strings.EqualFold(p.ClaimsScript, id) {
-		return api.Error{Status: http.StatusConflict, Message: "The script is used by the OAuth2 provider"}
+		return api.Error{Status: http.StatusConflict, Message: "The script is used by the OAuth2 provider: remove it from the oauth-oidc settings first"}
 	}
 	for _, p := range r.Settings.IdentityProviders {
 		if strings.EqualFold(p.Script, id) {
-			return api.Error{Status: http.StatusConflict, Message: "The script is used by identity provider " + p.Name}
+			return api.Error{Status: http.StatusConflict, Message: "The script is used by identity provider " + p.Name + ": change or delete the identity provider first"}
 		}
 	}
 	clients, err := c.Documents.Documents(r.Context(), realm.KindClient, r.Realm)
@@ -266,7 +266,7 @@ func (c Config) servesOthers(r *api.Request, id string) error {
 	}
 	for _, d := range clients {
 		if one, err := settings.Client(d.ID, d.Body); err == nil && one.Overrides != nil && strings.EqualFold(one.Overrides.ClaimsScript, id) {
-			return api.Error{Status: http.StatusConflict, Message: "The script is used by client " + api.Shorten(d.ID)}
+			return api.Error{Status: http.StatusConflict, Message: "The script is used by client " + api.Shorten(d.ID) + ": change or delete the client first"}
 		}
 	}
 	return nil

@@ -72,7 +72,7 @@ func (c Config) putJourney(r *api.Request) error {
 		return api.BadRequest(api.ShortenTo(err.Error(), api.MaxDetail))
 	}
 	if len(export.Journeys) != 1 || export.Journeys[0].Tree.Name != api.ResourceName(r) {
-		return api.BadRequest("The body must be the journey that the path names, and no other")
+		return api.BadRequest("The body must contain only the journey named in the path")
 	}
 	types := c.NodeTypes
 	if r.Query.Get("force") != "true" {

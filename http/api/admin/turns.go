@@ -35,6 +35,6 @@ func (t *turns) take(ctx context.Context, who string) (leave func(), err error) 
 	case place <- struct{}{}:
 		return func() { <-place }, nil
 	case <-ctx.Done():
-		return nil, &session.UnavailableError{Reason: "you ask for more at once than can be answered", RetryAfter: waiting}
+		return nil, &session.UnavailableError{Reason: "too many concurrent requests from this caller: send one at a time", RetryAfter: waiting}
 	}
 }

@@ -99,10 +99,10 @@ func (r *Rig) Steps(t *testing.T, steps []Step) {
 	}
 }
 
-// Lacks is what somebody is told without the role that something takes; where is "at the top level"
+// Lacks is what somebody is told without the role that something takes; where is "in the top-level realm"
 // or "in the realm /alpha".
 func Lacks(role, where string) string {
-	return `{"code":403,"reason":"Forbidden","message":"This takes the role ` + role + " " + where + `","detail":{"role":"` + role + `"}}`
+	return `{"code":403,"reason":"Forbidden","message":"This operation requires the role ` + role + " " + where + `: ask an administrator","detail":{"role":"` + role + `"}}`
 }
 
 // Bearer is the header of who presents a token.

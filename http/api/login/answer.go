@@ -146,7 +146,7 @@ func setCookies(r *api.Request, wanted []node.Cookie) {
 		err := w.Check()
 		own := strings.EqualFold(w.Name, ours.Name) || strings.EqualFold(w.Name, ours.LBName) || strings.HasPrefix(w.Name, wire.ReturnCookiePrefix)
 		if err != nil || own {
-			r.Logger().Warn("a cookie of a tree is not set", "cookie", w.Name, "reserved", own, "err", err)
+			r.Logger().Warn("cannot set a cookie that a journey requested: check its name and value", "cookie", w.Name, "reserved", own, "err", err)
 			continue
 		}
 		w, hostOnly := keepable(w)

@@ -42,7 +42,7 @@ func (h *handler) authenticate(r *api.Request) error {
 	// Anybody can make up the id of a suspended journey, and what opens nothing costs
 	// a fresh read of the store: it has no better claim to a place than a start.
 	if !h.Begins(r.Context()) {
-		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many requests in progress", RetryAfter: api.RetryAfter}
+		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many requests in progress: try again later", RetryAfter: api.RetryAfter}
 	}
 	if id := r.Query.Get("suspendedId"); id != "" {
 		return h.resumeSuspended(r, journey.SuspendedID(id))
@@ -190,7 +190,7 @@ func currentSession(r *api.Request) (*session.Session, session.TokenID, error) {
 	found, err := r.Session(token)
 	switch {
 	case errors.Is(err, session.ErrNotFound) && upgrade != "":
-		return nil, "", api.BadRequest("The session to upgrade is not valid")
+		return nil, "", api.BadRequest("The session to upgrade is not valid: log in again without it")
 	case errors.Is(err, session.ErrNotFound):
 		return nil, "", nil
 	case err != nil:

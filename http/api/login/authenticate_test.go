@@ -418,7 +418,7 @@ func TestBusy(t *testing.T) {
 	for _, body := range []string{"", "{}"} {
 		w := s.do(s.request(start, body, header("X-OpenAM-Username", "bjensen")))
 		if w.Code != http.StatusServiceUnavailable || w.Header().Get("Retry-After") != "1" ||
-			w.Body.String() != `{"code":503,"reason":"Service Unavailable","message":"Too many requests in progress"}` {
+			w.Body.String() != `{"code":503,"reason":"Service Unavailable","message":"Too many requests in progress: try again later"}` {
 			t.Errorf("start: %d %s", w.Code, w.Body)
 		}
 	}

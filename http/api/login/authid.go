@@ -53,7 +53,7 @@ func (h *handler) verify(r *api.Request, text wire.SignedAuthID) (wire.AuthID, e
 }
 
 var (
-	errNoSealer = &session.UnavailableError{Reason: "journeys cannot be sealed here", RetryAfter: api.RetryAfter}
+	errNoSealer = &session.UnavailableError{Reason: "this member cannot encrypt journey state", RetryAfter: api.RetryAfter}
 	// errTooMuch is the answer of a journey that has come to hold more than a
 	// client can carry. AM has no such limit and so no text; a client can do no
 	// more about it than about any other failure.
@@ -75,7 +75,7 @@ func (h *handler) sign(r *api.Request, ref journey.Ref) (wire.SignedAuthID, erro
 			return "", &session.UnavailableError{Reason: missing.Error(), RetryAfter: api.RetryAfter}
 		}
 		if err != nil {
-			return "", tooMuch(r, ref, fmt.Errorf("seal a journey: %w", err))
+			return "", tooMuch(r, ref, fmt.Errorf("encrypt journey state: %w", err))
 		}
 		a.Sealed = wire.Sealed(text)
 	}
@@ -93,7 +93,7 @@ func tooMuch(r *api.Request, ref journey.Ref, err error) error {
 	if !errors.Is(err, clientside.ErrSize) && !errors.Is(err, wire.ErrAuthIDSize) {
 		return err
 	}
-	r.Logger().Log(r.Context(), r.WarnLevel(), "a journey is too large for its client: use compression, or the CTS store",
+	r.Logger().Log(r.Context(), r.WarnLevel(), "journey state is too large for client-side storage: enable compression, or use the CTS store",
 		"tree", ref.IndexValue, "journey", ref.Journey.String(), "bytes", len(ref.State))
 	return errTooMuch
 }

@@ -71,11 +71,11 @@ func (h *handler) initiate(r *api.Request, body []byte) error {
 	}
 	q := transaction.Request{Tree: in.Value, Session: in.Session, Data: in.Data, Retry: in.AllowRetry, TrackingID: in.TrackingID}
 	if in.Type != "service" {
-		return badTransaction("type: only service is known")
+		return badTransaction("type: must be service")
 	}
 	if in.Subject != nil {
 		if in.Subject.Name == "" || cmp.Or(in.Subject.Type, "user") != "user" {
-			return badTransaction("subject: the type user and a name are needed")
+			return badTransaction("subject: must have the type user and a name")
 		}
 		q.Subject = in.Subject.Name
 	}

@@ -100,7 +100,7 @@ func TestErrorCatalogue(t *testing.T) {
 		},
 		{
 			name: "authId no JWT", body: `{"authId":"hello"}`, status: 400,
-			want: `{"code":400,"reason":"Bad Request","message":"Failed to parse JWT, it is not of three parts"}`,
+			want: `{"code":400,"reason":"Bad Request","message":"Failed to parse JWT, it does not have three parts"}`,
 		},
 		{
 			name: "authId missing", body: `{"callbacks":[]}`, status: 400,
@@ -213,23 +213,23 @@ func TestErrorCatalogue(t *testing.T) {
 		},
 		{
 			name: "body too large", body: `{"x":"` + strings.Repeat("x", 256<<10) + `"}`, status: 413,
-			want: `{"code":413,"reason":"Request Entity Too Large","message":"The request body is too large"}`,
+			want: `{"code":413,"reason":"Request Entity Too Large","message":"The request body is too large: send a smaller body"}`,
 		},
 		{
 			name: "body too large, size not told", body: "{}", edit: stream(strings.NewReader(strings.Repeat(" ", 257<<10)), nil), status: 413,
-			want: `{"code":413,"reason":"Request Entity Too Large","message":"The request body is too large"}`,
+			want: `{"code":413,"reason":"Request Entity Too Large","message":"The request body is too large: send a smaller body"}`,
 		},
 		{
 			name: "body over the listener's limit", edit: stream(strings.NewReader(""), &http.MaxBytesError{Limit: 1}), status: 413,
-			want: `{"code":413,"reason":"Request Entity Too Large","message":"The request body is too large"}`,
+			want: `{"code":413,"reason":"Request Entity Too Large","message":"The request body is too large: send a smaller body"}`,
 		},
 		{
 			name: "body too slow", edit: stream(strings.NewReader("{"), os.ErrDeadlineExceeded), status: 408,
-			want: `{"code":408,"reason":"Request Timeout","message":"The request body took too long"}`,
+			want: `{"code":408,"reason":"Request Timeout","message":"Timed out reading the request body: send the request again"}`,
 		},
 		{
 			name: "body cut off", edit: stream(strings.NewReader("{"), io.ErrUnexpectedEOF), status: 400,
-			want: `{"code":400,"reason":"Bad Request","message":"The request body ended early"}`,
+			want: `{"code":400,"reason":"Bad Request","message":"The request body is incomplete: send the request again"}`,
 		},
 		{
 			name: "no such resource version", edit: header("Accept-API-Version", "resource=999.0"), status: 404,
@@ -262,7 +262,7 @@ func TestErrorCatalogue(t *testing.T) {
 		},
 		{
 			name: "upgrade of a session that is none", path: start + "?sessionUpgradeSSOTokenId=nope", status: 400,
-			want: `{"code":400,"reason":"Bad Request","message":"The session to upgrade is not valid"}`,
+			want: `{"code":400,"reason":"Bad Request","message":"The session to upgrade is not valid: log in again without it"}`,
 		},
 		{
 			name: "suspended id", path: start + "?suspendedId=abc", status: 401,
@@ -274,11 +274,11 @@ func TestErrorCatalogue(t *testing.T) {
 				r.Header.Del("Accept-API-Version")
 				r.Header.Set("Cookie", "iPlanetDirectoryPro=x")
 			}, status: 403,
-			want: `{"code":403,"reason":"Forbidden","message":"A request whose session is in the cookie needs the header X-Requested-With or Accept-API-Version"}`,
+			want: `{"code":403,"reason":"Forbidden","message":"CSRF protection: a request that uses the session cookie must have the header X-Requested-With or Accept-API-Version"}`,
 		},
 		{
 			name: "malformed query", path: start + "?goto=%zz", status: 400,
-			want: `{"code":400,"reason":"Bad Request","message":"The query string has a malformed escape"}`,
+			want: `{"code":400,"reason":"Bad Request","message":"The query string has an invalid percent-encoding"}`,
 		},
 		{
 			name: "long query", path: start + "?x=" + strings.Repeat("x", 16<<10), status: 414,
@@ -290,7 +290,7 @@ func TestErrorCatalogue(t *testing.T) {
 		},
 		{
 			name: "username twice", edit: header("X-OpenAM-Username", "a", "b"), status: 400,
-			want: `{"code":400,"reason":"Bad Request","message":"X-OpenAM-Username stands more than once"}`,
+			want: `{"code":400,"reason":"Bad Request","message":"X-OpenAM-Username must be sent only once"}`,
 		},
 		{
 			name: "unlisted trouble", set: fails(errors.New("disk of /srv on fire")), status: 500,

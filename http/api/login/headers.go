@@ -35,7 +35,7 @@ func credential(values []string, name string) (*string, error) {
 		return nil, nil //nolint:nilnil // absent is an answer here
 	}
 	if len(values) > 1 {
-		return nil, api.BadRequest(name + " stands more than once")
+		return nil, api.BadRequest(name + " must be sent only once")
 	}
 	if len(values[0]) > maxCredential {
 		return nil, api.BadRequest(name + " is too long")

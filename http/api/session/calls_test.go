@@ -93,13 +93,13 @@ func TestSessionCalls(t *testing.T) {
 		{"properties of a dead one of one's own", path + "getSessionProperties", "3.1", "", dead, nil, 401, apitest.AccessDenied},
 		{"update", path + "updateSessionProperties", "3.1", `{"LoginLocation":"40.7,-74"}`, second, nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"40.7,-74","am.x":""}`},
 		{"update with a number", path + "updateSessionProperties", "3.1", `{"am.x":5,"tokenId":null}`, second, nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"40.7,-74","am.x":"5"}`},
-		{"update with an object", path + "updateSessionProperties", "3.1", `{"am.x":{}}`, second, nil, 400, `{"code":400,"reason":"Bad Request","message":"\"am.x\" has to be a text, a number, true or false, or a list of these"}`},
+		{"update with an object", path + "updateSessionProperties", "3.1", `{"am.x":{}}`, second, nil, 400, `{"code":400,"reason":"Bad Request","message":"\"am.x\" must be a string, a number, a boolean or a list of these"}`},
 		{"update with nothing", path + "updateSessionProperties", "3.1", `{"am.x":null}`, second, nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"40.7,-74","am.x":""}`},
 		{"update by token in the body", path + "updateSessionProperties", "3.1", `{"am.x":"1","tokenId":"` + string(second) + `"}`, "", nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"40.7,-74","am.x":"1"}`},
 		{"update away", path + "updateSessionProperties", "3.1", `{"LoginLocation":""}`, second, nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"","am.x":"1"}`},
 		{"update what is not listed", path + "updateSessionProperties", "3.1", `{"am.x":"2","other":"x"}`, second, nil, 403, apitest.Forbidden},
 		{"update what is protected", path + "updateSessionProperties", "3.1", `{"AMCtxId":"x"}`, second, nil, 403, apitest.Forbidden},
-		{"update nothing", path + "updateSessionProperties", "3.1", `{}`, second, nil, 400, `{"code":400,"reason":"Bad Request","message":"No session properties are given"}`},
+		{"update nothing", path + "updateSessionProperties", "3.1", `{}`, second, nil, 400, `{"code":400,"reason":"Bad Request","message":"The body must contain at least one session property"}`},
 		{"update too long", path + "updateSessionProperties", "3.1", `{"am.x":"` + strings.Repeat("x", 4<<10+1) + `"}`, second, nil, 400, `{"code":400,"reason":"Bad Request","message":"The value of am.x is too long"}`},
 
 		{"isActive", path + "isActive", "1.1", "", own, nil, 200, `{"active":true}`},
@@ -126,7 +126,7 @@ func TestSessionCalls(t *testing.T) {
 		},
 
 		{"logoutByHandle of somebody else", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + handle + `"]}`, other, nil, 403, apitest.Lacks("support", "in the realm /alpha")},
-		{"logoutByHandle of a session that its holder keeps", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + string(held.Handle()) + `"]}`, other, nil, 403, apitest.Lacks("administrator", "at the top level")},
+		{"logoutByHandle of a session that its holder keeps", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + string(held.Handle()) + `"]}`, other, nil, 403, apitest.Lacks("administrator", "in the top-level realm")},
 		{"logoutByHandle of one's own", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + mine + `"]}`, second, nil, 200, `{"result":{"` + mine + `":true}}`},
 		{"logoutByHandle by a stranger", path + "logoutByHandle", "3.1", `{"sessionHandles":[]}`, "", nil, 401, apitest.AccessDenied},
 		{"logoutByHandle without a list", path + "logoutByHandle", "3.1", `{}`, admin, nil, 400, `{"code":400,"reason":"Bad Request","message":"The sessionHandles array is missing"}`},
@@ -134,7 +134,7 @@ func TestSessionCalls(t *testing.T) {
 		{"ended by its handle", path + "validate", "3.0", "", own, nil, 200, `{"valid":false}`},
 
 		{"logoutByUser of somebody else", path + "logoutByUser", "5.1", `{"username":"bjensen"}`, other, nil, 403, apitest.Lacks("support", "in the realm /alpha")},
-		{"logoutByUser through another realm", "/realms/root/sessions?_action=logoutByUser", "5.1", `{"username":"bjensen"}`, second, nil, 403, apitest.Lacks("support", "at the top level")},
+		{"logoutByUser through another realm", "/realms/root/sessions?_action=logoutByUser", "5.1", `{"username":"bjensen"}`, second, nil, 403, apitest.Lacks("support", "in the top-level realm")},
 		{"logoutByUser by a stranger", path + "logoutByUser", "5.1", `{"username":"bjensen"}`, "", nil, 401, apitest.AccessDenied},
 		{"logoutByUser of nobody", path + "logoutByUser", "5.1", `{}`, admin, nil, 400, `{"code":400,"reason":"Bad Request","message":"The username is missing"}`},
 		{"logoutByUser of oneself", path + "logoutByUser", "5.1", `{"username":"BJensen"}`, second, nil, 200, `{"result":true}`},

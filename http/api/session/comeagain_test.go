@@ -27,7 +27,7 @@ func TestBrowsersComeAgain(t *testing.T) {
 			l := listen(t, r, "/realms/root/realms/alpha", browser)
 			got := l.heard()
 			if l.status != 200 || l.header.Get("Content-Type") != "text/event-stream" || len(got) != 3 || got[2] != "END" ||
-				!regexp.MustCompile(`^retry: 1\d{4}$`).MatchString(got[0]) || got[1] != `event: over|data: {"reason":"Too many streams of notifications"}` {
+				!regexp.MustCompile(`^retry: 1\d{4}$`).MatchString(got[0]) || got[1] != `event: over|data: {"reason":"Too many notification streams: try again later"}` {
 				t.Fatalf("%d %v %q", l.status, l.header, got)
 			}
 			pauses[got[0]] = true

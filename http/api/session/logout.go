@@ -107,7 +107,7 @@ func (h *handler) logoutByHandle(r *api.Request) error {
 	case handles == nil:
 		return api.BadRequest("The sessionHandles array is missing")
 	case len(handles) > maxHandles:
-		return api.BadRequest("Too many session handles")
+		return api.BadRequest("Too many session handles: split them into several requests")
 	}
 	named := make([]session.Handle, len(handles))
 	for i, handle := range handles {

@@ -32,9 +32,9 @@ const (
 	ownStreams = 4
 )
 
-var errStreams = api.Error{Status: http.StatusServiceUnavailable, Message: "Too many streams of notifications", RetryAfter: 10 * time.Second}
+var errStreams = api.Error{Status: http.StatusServiceUnavailable, Message: "Too many notification streams: try again later", RetryAfter: 10 * time.Second}
 
-var errOwnStreams = api.Error{Status: http.StatusServiceUnavailable, Message: "Too many streams of notifications of this session", RetryAfter: 10 * time.Second}
+var errOwnStreams = api.Error{Status: http.StatusServiceUnavailable, Message: "Too many notification streams for this session: close one first", RetryAfter: 10 * time.Second}
 
 // listeners counts the streams of each session that has some. It is safe for
 // concurrent use.

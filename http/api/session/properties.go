@@ -168,7 +168,7 @@ func (h *handler) deleteProperties(r *api.Request) error {
 // that the realm lists, none that the server sets itself.
 func (h *handler) applyProperties(r *api.Request, found session.Session, changes map[string]string) (session.Session, error) {
 	if len(changes) == 0 {
-		return session.Session{}, api.BadRequest("No session properties are given")
+		return session.Session{}, api.BadRequest("The body must contain at least one session property")
 	}
 	names, err := readable(r, found)
 	if err != nil {

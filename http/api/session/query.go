@@ -85,13 +85,13 @@ func (h *handler) readWanted(r *api.Request) (wanted, error) {
 		term, ok := part.(*filter.Comparison)
 		switch {
 		case !ok:
-			return w, api.BadRequest("Only eq and and are supported in query filter")
+			return w, api.BadRequest("Only the operators 'eq' and 'and' are supported in query filter")
 		case term.Attribute != "username" && term.Attribute != "realm" && term.Attribute != "sessionHandle":
 			return w, api.BadRequest(api.Shorten(term.Attribute) + " is not supported in query filter")
 		case term.Op != "eq":
 			return w, api.BadRequest("Only eq is supported in query filter")
 		case term.Text == "":
-			return w, api.BadRequest("A " + term.Attribute + " is needed in query filter")
+			return w, api.BadRequest("The " + term.Attribute + " in the query filter must not be empty")
 		case term.Attribute == "username":
 			if w.of.Username, err = api.UserCalled(r.Context(), h.Users, r.Realm, term.Text); err != nil {
 				return w, err

@@ -35,9 +35,9 @@ func readUserBody(r *api.Request) (wire.User, error) {
 func checkUser(u wire.User) error {
 	switch {
 	case u.Password != "" && u.Hash != "":
-		return api.BadRequest("Either userpassword or _hash, not both")
+		return api.BadRequest("Send either userpassword or _hash, not both")
 	case u.Status != "" && u.Status != string(identity.Active) && u.Status != string(identity.Inactive):
-		return api.InvalidAttribute("inetUserStatus", "Active or Inactive")
+		return api.InvalidAttribute("inetUserStatus", "must be Active or Inactive")
 	case len(u.Attributes) > maxAttributes:
 		return api.BadRequest("Too many attributes")
 	}
@@ -53,7 +53,7 @@ func checkUser(u wire.User) error {
 				return slices.ContainsFunc(own.values, func(one string) bool { return strings.EqualFold(one, value) })
 			}
 			if name != own.name || len(values) > 1 || len(values) == 1 && !known(values[0]) {
-				return api.InvalidAttribute(own.name, strings.Join(own.values, " or ")+", by this name")
+				return api.InvalidAttribute(own.name, "must be "+strings.Join(own.values, " or ")+", and the attribute name is case-sensitive")
 			}
 		}
 	}
@@ -190,7 +190,7 @@ func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exa
 		return found, err
 	}
 	if edit.Change.Admin != nil && found.InDirectory {
-		return found, api.InvalidAttribute("_admin", "users of a directory are administrators by a group: roles.administrators")
+		return found, api.InvalidAttribute("_admin", "LDAP users become administrators through a group; set roles.administrators")
 	}
 	if edit.Change.Admin != nil || exact {
 		edit.Change.Seen, edit.Change.At = found.Shown(r.Now), r.Now

@@ -234,7 +234,7 @@ func (c Config) renameDevice(r *api.Request) error {
 		return err
 	}
 	if strings.TrimSpace(text) == "" {
-		return api.BadRequest(d.name + " is needed")
+		return api.BadRequest(d.name + " is required")
 	}
 	name, err := amjson.Marshal(factor.NameOf(text))
 	if err != nil {
@@ -301,10 +301,10 @@ func (c Config) optOut(r *api.Request) error {
 	}
 	var wanted struct{ Value *bool }
 	if json.Unmarshal(body, &wanted) != nil || wanted.Value == nil {
-		return api.BadRequest(`{"value":true} or {"value":false} is needed`)
+		return api.BadRequest(`The body must be {"value":true} or {"value":false}`)
 	}
 	if !d.kind.Recovers() {
-		return api.Error{Status: http.StatusNotImplemented, Message: "Nobody can opt out of these devices"}
+		return api.Error{Status: http.StatusNotImplemented, Message: "Users cannot opt out of this type of device"}
 	}
 	value := factor.Chosen
 	if *wanted.Value {

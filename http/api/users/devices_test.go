@@ -71,14 +71,14 @@ func TestDevices(t *testing.T) {
 		{"a kind that is none", "GET", "2fa/pager?_queryFilter=true", "", 404, `{"code":404,"reason":"Not Found","message":"Resource 'bjensen/devices/2fa/pager' not found"}`},
 		{"rename", "PUT", "2fa/webauthn/w1", `{"deviceName":" Old\n phone ","key":null,"uuid":"w9","recoveryCodes":["mine"]}`, 200, strings.Replace(phone, "Phone", "Old phone", 1)},
 		{"rename a profile", "PUT", "profile/p1", `{"alias":"Work"}`, 200, strings.Replace(laptop, "Laptop", "Work", 1)},
-		{"rename to nothing", "PUT", "2fa/webauthn/w1", `{"deviceName":" "}`, 400, `{"code":400,"reason":"Bad Request","message":"deviceName is needed"}`},
+		{"rename to nothing", "PUT", "2fa/webauthn/w1", `{"deviceName":" "}`, 400, `{"code":400,"reason":"Bad Request","message":"deviceName is required"}`},
 		{"opted out", "POST", "2fa/oath?_action=check", "", 200, `{"result":true}`},
 		{"not of this", "POST", "2fa/push?_action=check", "", 200, `{"result":false}`},
 		{"opt out", "POST", "2fa/push?_action=skip", `{"value":true}`, 200, `{}`},
 		{"opted out", "POST", "2fa/push?_action=check", "", 200, `{"result":true}`},
 		{"opt in", "POST", "2fa/push?_action=skip", `{"value":false}`, 200, `{}`},
 		{"in again", "POST", "2fa/push?_action=check", "", 200, `{"result":false}`},
-		{"opt out of bound devices", "POST", "2fa/binding?_action=skip", `{"value":true}`, 501, `{"code":501,"reason":"Not Implemented","message":"Nobody can opt out of these devices"}`},
+		{"opt out of bound devices", "POST", "2fa/binding?_action=skip", `{"value":true}`, 501, `{"code":501,"reason":"Not Implemented","message":"Users cannot opt out of this type of device"}`},
 		{"codes for a bound device", "POST", "2fa/binding/b1?_action=recoveryCodes", "", 501, `{"code":501,"reason":"Not Implemented","message":"These devices have no recovery codes"}`},
 		{"remove", "DELETE", "2fa/webauthn/w2", "{}", 200, key},
 		{"again", "DELETE", "2fa/webauthn/w2", "", 404, apitest.Missing},
@@ -174,11 +174,11 @@ func TestDevicesAtOnce(t *testing.T) {
 	}
 }
 
-const staleLogin = `{"code":403,"reason":"Forbidden","message":"This needs a login of the last 15 minutes: log in again, with ForceAuth=true",` +
+const staleLogin = `{"code":403,"reason":"Forbidden","message":"This operation requires a login within the last 15 minutes: log in again with ForceAuth=true",` +
 	`"detail":{"freshLogin":true}}`
 
-const weakLogin = `{"code":403,"reason":"Forbidden","message":"This needs a login of the last 15 minutes with a second factor: ` +
-	`log in again, with ForceAuth=true&requireMfa=enrolled","detail":{"freshLogin":true,"secondFactor":true}}`
+const weakLogin = `{"code":403,"reason":"Forbidden","message":"This operation requires a login within the last 15 minutes with a second factor: ` +
+	`log in again with ForceAuth=true&requireMfa=enrolled","detail":{"freshLogin":true,"secondFactor":true}}`
 
 // Users need a recent login with their second factor to change their own authenticators.
 func TestFreshLogin(t *testing.T) {

@@ -35,7 +35,7 @@ func (c Config) exportAll(r *api.Request) error {
 	}
 	ctx, err := c.Stream(r.Context(), true)
 	if err != nil {
-		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many answers under way", RetryAfter: 10 * time.Second}
+		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many streaming responses in progress: try again later", RetryAfter: 10 * time.Second}
 	}
 	c.Exported(r.By, r.TransactionID(), r.Realm, secrets)
 	api.BeginLines(r)
@@ -67,7 +67,7 @@ func (c Config) exportAll(r *api.Request) error {
 
 // cutShort ends an answer that has begun: only a connection that breaks tells its client.
 func cutShort(r *api.Request, err error) error {
-	r.Logger().Error("export of users cut short", "realm", r.Realm, "err", err)
+	r.Logger().Error("user export was interrupted: run it again", "realm", r.Realm, "err", err)
 	panic(http.ErrAbortHandler)
 }
 

@@ -120,7 +120,7 @@ func mayChange(r *api.Request, now identity.Identity, u wire.User, changed map[s
 	shown := showUser(r, now)
 	switch {
 	case u.Password != "" || u.Hash != "":
-		return api.Error{Status: http.StatusForbidden, Message: "The own password is changed by _action=changePassword"}
+		return api.Error{Status: http.StatusForbidden, Message: "Use _action=changePassword to change your own password"}
 	case u.Status != "" && u.Status != shown.Status, u.Admin != nil && *u.Admin != *shown.Admin:
 		return api.Lacks(realm.Administrator, r.Realm)
 	}
@@ -129,7 +129,7 @@ func mayChange(r *api.Request, now identity.Identity, u wire.User, changed map[s
 			return api.Error{Status: http.StatusForbidden, Message: "Only an administrator can change " + api.Shorten(name)}
 		}
 		if len(changed[name]) > maxOwnValues || slices.ContainsFunc(changed[name], func(value string) bool { return utf8.RuneCountInString(value) > maxOwnValue }) {
-			return api.InvalidAttribute(name, fmt.Sprintf("at most %d values of %d characters are possible", maxOwnValues, maxOwnValue))
+			return api.InvalidAttribute(name, fmt.Sprintf("at most %d values of %d characters are allowed", maxOwnValues, maxOwnValue))
 		}
 		if realm.Reaches(name) {
 			if err := requireRecentLogin(r); err != nil {

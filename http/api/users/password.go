@@ -19,7 +19,7 @@ import (
 // What somebody is told who changes the own password.
 var (
 	errWrongPassword = api.Error{Status: http.StatusForbidden, Message: "The current password is wrong"}
-	errNoPassword    = api.Error{Status: http.StatusForbidden, Message: "The account is locked or inactive"}
+	errNoPassword    = api.Error{Status: http.StatusForbidden, Message: "The account is locked or inactive: contact an administrator"}
 )
 
 // guessTime is how long a guess at a password may be asked for again.
@@ -45,7 +45,7 @@ func (c Config) changePassword(r *api.Request) error {
 	case err != nil:
 		return err
 	case old == "" || next == "":
-		return api.BadRequest("currentpassword and userpassword are needed")
+		return api.BadRequest("currentpassword and userpassword are required")
 	}
 	if err := identity.CheckNew(identity.Secret(next), name, r.Settings.Passwords); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (c Config) replace(r *api.Request, name string, old, next identity.Secret) 
 	guess := identity.Guess{Policy: r.Settings.Lockout, Until: r.Now.Add(guessTime), Place: identity.PlaceOf(r.ClientIP())}
 	for _, mark := range []*identity.Mark{&guess.Journey, &guess.Key} {
 		if _, err := io.ReadFull(c.Rand, mark[:]); err != nil {
-			return fmt.Errorf("number a guess: %w", err)
+			return fmt.Errorf("generate an ID for the password attempt: %w", err)
 		}
 	}
 	_, err := c.apply(r, name, account.Edit{Password: next, Current: &account.CurrentPassword{Password: old, Guess: guess}})

@@ -77,7 +77,7 @@ func patchedUser(patch []wire.PatchOperation, now identity.Identity) (u wire.Use
 // Nested attributes stand under their path.
 func patched(patch []wire.PatchOperation, now func(attribute string) []string) (map[string][]string, error) {
 	if len(patch) > maxAttributes {
-		return nil, api.BadRequest("Too many operations")
+		return nil, api.BadRequest("Too many operations: split the patch into several requests")
 	}
 	changed := map[string][]string{}
 	for _, p := range patch {
@@ -88,7 +88,7 @@ func patched(patch []wire.PatchOperation, now func(attribute string) []string) (
 		}
 		values, ok := applied(p, at, slices.Clone(values))
 		if attribute == "" || !ok {
-			return nil, api.BadRequest("The operation " + api.Shorten(p.Operation) + " of " + api.Shorten(p.Field) + " is not possible")
+			return nil, api.BadRequest("The operation " + api.Shorten(p.Operation) + " is not supported for " + api.Shorten(p.Field))
 		}
 		changed[attribute] = values
 	}

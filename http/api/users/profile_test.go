@@ -96,10 +96,10 @@ func TestChangeOwnProfile(t *testing.T) {
 		{"what is not theirs", "PUT", `{"sn":"X","mail":"x@example.com"}`, nil, 403, refused("Only an administrator can change mail")},
 		{"the status", "PUT", `{"inetUserStatus":"Inactive"}`, nil, 403, apitest.Lacks("administrator", "in the realm /alpha")},
 		{"the right to administer", "PUT", `{"_admin":true}`, nil, 403, apitest.Lacks("administrator", "in the realm /alpha")},
-		{"the password", "PUT", `{"userpassword":"Correct-Horse-7"}`, nil, 403, refused("The own password is changed by _action=changePassword")},
-		{"a hash", "PUT", `{"_hash":"x"}`, nil, 403, refused("The own password is changed by _action=changePassword")},
+		{"the password", "PUT", `{"userpassword":"Correct-Horse-7"}`, nil, 403, refused("Use _action=changePassword to change your own password")},
+		{"a hash", "PUT", `{"_hash":"x"}`, nil, 403, refused("Use _action=changePassword to change your own password")},
 		{"by what one logs in", "PUT", `{"kbaInfo":"x"}`, nil, 403, refused("Only an administrator can change kbaInfo")},
-		{"too much", "PUT", `{"sn":"` + strings.Repeat("x", 4001) + `"}`, nil, 400, `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Sn: at most 20 values of 4000 characters are possible"}`},
+		{"too much", "PUT", `{"sn":"` + strings.Repeat("x", 4001) + `"}`, nil, 400, `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Sn: at most 20 values of 4000 characters are allowed"}`},
 		{"an old revision", "PUT", `{"sn":"X"}`, map[string]string{"If-Match": "1"}, 412, `{"code":412,"reason":"Precondition Failed","message":"Precondition Failed"}`},
 		{
 			"a patch", "PATCH", `[{"operation":"replace","field":"/sn","value":"J."},{"op":"remove","path":"/givenName"},{"operation":"add","field":"telephoneNumber","value":["1","2"]}]`, nil, 200,

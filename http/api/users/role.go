@@ -100,7 +100,7 @@ func mayHelp(r *api.Request, who identity.Identity, u wire.User) error {
 		return api.NotHelped(r.Realm)
 	case len(who.Attributes[identity.AttributeAgent]) > 0:
 		e := api.Lacks(realm.Administrator, r.Realm)
-		e.Message = "This is an application, and no person. " + e.Message
+		e.Message = "This account belongs to an application. " + e.Message
 		return e
 	case u.Status != "" && who.Status == identity.Inactive && !who.LockedOut(r.Settings.Lockout):
 		e := api.Lacks(realm.Administrator, r.Realm)

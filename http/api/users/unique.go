@@ -32,7 +32,7 @@ func takeID(u *wire.User) (string, error) {
 	case len(ids) == 0:
 		return "", nil
 	case len(ids) > 1:
-		return "", api.InvalidAttribute(identity.AttributeID, "a user has one ID")
+		return "", api.InvalidAttribute(identity.AttributeID, "a user must have exactly one ID")
 	}
 	return ids[0], nil
 }

@@ -39,7 +39,7 @@ func TestGotoPassedOver(t *testing.T) {
 	} {
 		r.Ask(apitest.Asked{Path: "/users?_action=validateGoto", Cookie: token, Body: `{"goto":"` + target + `"}`})
 	}
-	if said := log.String(); strings.Count(said, "\n") != 1 || !strings.Contains(said, "validGotoDestinations do not list it") || !strings.Contains(said, "goto=https://app.example.org\n") {
+	if said := log.String(); strings.Count(said, "\n") != 1 || !strings.Contains(said, "add it to the realm's validGotoDestinations") || !strings.Contains(said, "goto=https://app.example.org\n") {
 		t.Errorf("the log says %q", said)
 	}
 }
@@ -83,7 +83,7 @@ func TestUsers(t *testing.T) {
 		{Name: "password and hash", Method: "PUT", Path: path + "/bob", Body: `{"userpassword":"Ch4ng31t","_hash":"y"}`, Status: 400},
 		{Name: "a hash that is none", Method: "PUT", Path: path + "/bob", Body: `{"_hash":"{SSHA}abc"}`, Status: 400},
 		{Name: "a key twice", Method: "PUT", Path: path + "/bob", Body: `{"mail":"a","mail":"b"}`, Status: 400, Want: apitest.NotJSON},
-		{Name: "a nested value", Method: "PUT", Path: path + "/bob", Body: `{"kba":[{"q":1}]}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"\"kba\" has to be a text, a number, true or false, or a list of these"}`},
+		{Name: "a nested value", Method: "PUT", Path: path + "/bob", Body: `{"kba":[{"q":1}]}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"\"kba\" must be a string, a number, a boolean or a list of these"}`},
 		{Name: "a name that is none", Method: "POST", Path: path + "?_action=create", Body: `{"username":"a,b","userpassword":"Ch4ng31t"}`, Status: 400},
 		{Name: "create only", Method: "PUT", Path: path + "/bob", Body: `{}`, Header: map[string]string{"If-None-Match": "*"}, Status: 412},
 		{Name: "an old revision", Method: "PUT", Path: path + "/bob", Body: `{}`, Header: map[string]string{"If-Match": `"1"`}, Status: 412},

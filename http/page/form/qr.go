@@ -15,7 +15,7 @@ const quiet = 4
 func draw(text string) (path template.HTMLAttr, size int, err error) {
 	code, err := qr.Encode(text, qr.L)
 	if err != nil {
-		return "", 0, fmt.Errorf("draw a code: %w", err)
+		return "", 0, fmt.Errorf("draw a QR code: %w", err)
 	}
 	var b strings.Builder
 	b.WriteString(`d="`)
