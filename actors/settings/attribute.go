@@ -35,6 +35,8 @@ type attribute struct {
 	unknown func(json.RawMessage) []string
 	// process attributes have their default from the process configuration.
 	process bool
+	// unit is what the number of a duration counts; zero for other attributes.
+	unit time.Duration
 }
 
 func (a attribute) path() string {
@@ -183,7 +185,9 @@ func count(group, name string, to *time.Duration, unit time.Duration, low int64)
 		n, err := amjson.Units(raw, low)
 		return amjson.Duration(n, unit), err
 	}
-	return value(group, name, fmt.Sprintf("%s, from %d", units, low), to, read, func(d time.Duration) any { return amjson.Count(d, unit) })
+	a := value(group, name, fmt.Sprintf("%s, from %d", units, low), to, read, func(d time.Duration) any { return amjson.Count(d, unit) })
+	a.unit = unit
+	return a
 }
 
 func text(group, name string, to *string, values string, check func(string) error) attribute {

@@ -184,12 +184,14 @@ func lasting(group, name string, to *time.Duration, low int64) attribute {
 		n, err := amjson.Units(raw, low)
 		return amjson.Duration(n, time.Second), err
 	}
-	return value(group, name, fmt.Sprintf("seconds, from %d; -1: no end", low), to, read, func(d time.Duration) any {
+	a := value(group, name, fmt.Sprintf("seconds, from %d; -1: no end", low), to, read, func(d time.Duration) any {
 		if d == realm.Forever {
 			return -1
 		}
 		return amjson.Count(d, time.Second)
 	})
+	a.unit = time.Second
+	return a
 }
 
 // journeys are texts by name.

@@ -3,6 +3,7 @@ package settings
 import (
 	"encoding/json"
 	"slices"
+	"time"
 
 	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
@@ -23,6 +24,8 @@ type Setting struct {
 	// Default is in JSON. Process says that the process configuration has it.
 	Default json.RawMessage
 	Process bool
+	// Unit is what the number of a duration counts: seconds or minutes. It is zero for other settings.
+	Unit time.Duration
 }
 
 // Reference lists every attribute that has a name here, document by document.
@@ -64,7 +67,7 @@ func (a attribute) setting(document string, global bool) Setting {
 	}
 	return Setting{
 		Document: document, Path: a.path(), Global: global, Realm: !global, Wide: a.wide, Values: a.values, About: a.about,
-		None: a.none, Default: preset, Process: a.process,
+		None: a.none, Default: preset, Process: a.process, Unit: a.unit,
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// makeCertificate is "certificate NAME DURATION": it writes NAME.pem and NAME.key for
-// 127.0.0.1, signed by themselves, which run out after that time.
+// makeCertificate is "certificate NAME DURATION [HOST]": it writes a self-signed NAME.pem and
+// NAME.key for HOST, or for 127.0.0.1, that expire after DURATION.
 func makeCertificate(ts *testscript.TestScript, _ bool, args []string) {
 	left, err := time.ParseDuration(args[1])
 	ts.Check(err)
@@ -26,6 +26,9 @@ func makeCertificate(ts *testscript.TestScript, _ bool, args []string) {
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: args[0]}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(left),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
+	}
+	if len(args) > 2 {
+		template.IPAddresses, template.DNSNames, template.IsCA = nil, args[2:], false
 	}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	ts.Check(err)

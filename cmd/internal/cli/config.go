@@ -22,8 +22,6 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-const envConfig = "SOJOURN_CONFIG"
-
 type configFlags struct {
 	file string
 	dev  bool
@@ -36,7 +34,7 @@ type configFlags struct {
 // that people and tests give most.
 func addConfigFlags(cmd *cobra.Command) *configFlags {
 	f := &configFlags{fs: cmd.Flags(), keys: map[string]string{}}
-	f.fs.StringVar(&f.file, "config", "", "YAML `file` to read (or "+envConfig+"); see: sojourn config sample")
+	f.fs.StringVar(&f.file, "config", "", "YAML `file` to read (or "+command.EnvConfig+"); see: sojourn config sample")
 	f.fs.BoolVar(&f.dev, "dev", false, "try it out: loopback only, a temporary folder, a demo user, sample journeys")
 	f.fs.StringToStringVar(&f.set, "set", nil, "set any value, as in http.path=/am; may be repeated")
 	for _, x := range []struct{ name, key, usage string }{
@@ -61,14 +59,14 @@ func addConfigFlags(cmd *cobra.Command) *configFlags {
 
 func (f *configFlags) load(env command.Env) (config.Loaded, error) {
 	s := config.Sources{
-		Dev: f.dev, Env: env.Environ, EnvIgnored: []string{envConfig, command.EnvServer},
+		Dev: f.dev, Env: env.Environ, EnvIgnored: []string{command.EnvConfig, command.EnvServer},
 		Flags: maps.Clone(f.set), FileName: f.file,
 	}
 	if _, err := os.Stat(env.Getenv(command.EnvSecretFile)); f.dev && errors.Is(err, fs.ErrNotExist) {
 		s.EnvIgnored = append(s.EnvIgnored, command.EnvSecretFile) // another server's, seen from its folder; --dev makes its own
 	}
 	if s.FileName == "" {
-		s.FileName = env.Getenv(envConfig)
+		s.FileName = env.Getenv(command.EnvConfig)
 	}
 	if s.FileName != "" {
 		var err error

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -98,7 +99,11 @@ func examine(ctx context.Context, env command.Env, flags *configFlags, member co
 		return found, nil // what else there is depends on the configuration
 	}
 	c := loaded.Config
-	member.SecretFile, member.SecretShared, member.CAFile = c.SecretFile, c.SecretShared, c.CA
+	member.SecretFile, member.SecretShared = c.SecretFile, c.SecretShared
+	member.SetConfig(c, cmp.Or(flags.file, env.Getenv(command.EnvConfig)))
+	if c.HTTP.TLSCert == "" || loaded.Origin("ca") == "--ca" {
+		member.CAFile = c.CA
+	}
 	checks := slices.Concat(ofMachine(c, member.Server != ""), ofNeighbours(c))
 	if member.Server != "" {
 		forJourneys, forSubjects := member, member // the checks run concurrently

@@ -106,9 +106,12 @@ sojourn login --status`,
 		"realms delete":   `sojourn realms delete /alpha --yes`,
 		"realms settings": `sojourn realms settings /alpha --changed`,
 		"realms get":      `sojourn realms get @global server-advanced`,
-		"realms set":      `echo '{"dynamic.maxIdleTime":15}' | sojourn realms set /alpha session -`,
 		"realms reset":    `sojourn realms reset /alpha session`,
 		"realms import":   `sojourn realms import /alpha alpha.json`,
+		"realms set": `sojourn realms set /alpha session dynamic.maxIdleTime=15 dynamic.maxSessionTime=7d
+sojourn realms set / authentication core.orgConfig=Staff
+sojourn realms set / validation 'validGotoDestinations=https://a.example.com/*,https://b.example.com/*'
+sojourn realms set /alpha session session.json`,
 		"realms export": `sojourn realms export /alpha > alpha.json
 sojourn realms export --to realms`,
 

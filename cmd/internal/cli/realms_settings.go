@@ -99,20 +99,32 @@ func doesWithout(id string, err error) error {
 
 func realmsSet(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set REALM DOCUMENT FILE", Short: "Change settings by a file's", Args: command.Wants("REALM", "DOCUMENT", "FILE"),
-		Long: `Change the settings of a document that FILE ("-" for the standard input) names:
-JSON as "get" prints it, or with the names that "settings" lists, as in
-{"dynamic.maxIdleTime":15}. A null takes a setting back: what holds for all realms,
-or by default, holds again. All others stay, unless --replace makes the file the
-whole document.` + aboutWhose,
+		Use: "set REALM SERVICE {KEY=VALUE... | FILE}", Short: "Change the settings of a realm", Args: command.Wants("REALM", "SERVICE", "KEY=VALUE or FILE", "..."),
+		Long: `Change settings of one service, such as session or authentication. Other settings keep
+their values unless you pass --replace.
+
+KEY is a name that "sojourn realms settings" lists. The form of VALUE depends on the setting:
+
+  number, boolean, string   15, true, Login
+  duration                  a number in the setting's own unit, or 90m, 12h, 30d
+  list                      a,b or '["a","b"]'; an empty value is an empty list
+  object                    '{"name":"value"}'
+  null                      resets the setting to its global value or its default
+
+A list replaces the stored list. If an item contains a comma, use the JSON form. An LDAP
+distinguished name counts as one item.
+
+Instead of KEY=VALUE pairs, you can pass a JSON file, or "-" for standard input. The file
+has the form that "sojourn realms get" prints, or dotted keys: {"dynamic.maxIdleTime":15}.
+` + aboutWhose,
 	}
-	replace := cmd.Flags().Bool("replace", false, "take back all settings of the document that the file does not name")
+	replace := cmd.Flags().Bool("replace", false, "reset all other settings of the service")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, id, err := oneDocument(args)
 		if err != nil {
 			return err
 		}
-		text, err := command.ReadInput(env, args[2], realm.MaxDocument)
+		text, err := readSettingsArguments(env, id, name == client.Global, args[2:])
 		if err != nil {
 			return err
 		}

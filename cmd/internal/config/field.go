@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"sojourn/cmd/internal/secret"
+	"sojourn/cmd/internal/textfile"
 )
 
 // field is one value of a Config that a single text can set.
@@ -105,7 +106,11 @@ func assign(target any, text string) error {
 		}
 		*p = int(n)
 	case *time.Duration:
-		return readDuration(p, text)
+		d, err := textfile.ParseDuration(text)
+		if err != nil {
+			return err
+		}
+		*p = d
 	default:
 		panic(fmt.Sprintf("config: a field has type %T, which no text can set", target))
 	}
@@ -122,18 +127,6 @@ func readBool(to *bool, text string) error {
 		return fmt.Errorf("%q is not true or false", text)
 	}
 	return nil
-}
-
-func readDuration(to *time.Duration, text string) error {
-	d, err := time.ParseDuration(strings.ReplaceAll(text, " ", ""))
-	if err == nil {
-		*to = d
-		return nil
-	}
-	if n, err := whole(text); err == nil {
-		return fmt.Errorf("%q has no unit: %ds are seconds, %dm minutes", text, n, n)
-	}
-	return fmt.Errorf("%q is not a duration such as 30s or 5m", text)
 }
 
 func splitList(text string) []string {

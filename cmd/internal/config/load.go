@@ -163,7 +163,7 @@ func (l *Loaded) applyEnv(s Sources, all []field) []Fault {
 		}
 		f, known := byName[name]
 		if !known {
-			faults = append(faults, Fault{Origin: name, Message: "no such setting" + textfile.Nearest(name, byName)})
+			faults = append(faults, Fault{Origin: name, Message: "no such setting" + suggestVariable(name, byName)})
 			continue
 		}
 		if _, hidden := f.in(&l.Config).(*secret.Text); !hidden && quoted(text) {
@@ -215,7 +215,7 @@ func (l *Loaded) applyFlags(s Sources, all []field) []Fault {
 		}
 		f, known := byKey[key]
 		if !known {
-			faults = append(faults, Fault{Origin: origin, Message: "no such setting" + textfile.Nearest(key, byKey)})
+			faults = append(faults, Fault{Origin: origin, Message: "no such setting" + suggestKey(key, byKey)})
 			continue
 		}
 		if err := assign(f.in(&l.Config), s.Flags[key]); err != nil {

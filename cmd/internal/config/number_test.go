@@ -51,7 +51,7 @@ func TestYAMLSurprises(t *testing.T) {
 		"a list for one":             {"name: [a, b]", "name: one value is needed here"},
 		"keys for one":               {"name: {a: b}", "name: a value is needed here"},
 		"keys in a list":             {"http: {origins: [a: b]}", "a list of texts"},
-		"a duration without unit":    {"limits: {readTime: 30}", "30s are seconds"},
+		"a duration without unit":    {"limits: {readTime: 30}", "write 30s for seconds"},
 		"a duration with a space":    {"limits: {readTime: 1m 30s}", "1m30s"},
 		"tabs":                       {"limits:\n\tjourneys: 1", "indented with spaces"},
 		"Windows' line ends":         {"name: a\r\ndata: b\r\n", "a"},

@@ -58,7 +58,7 @@ func (w *walker) mapping(n *yaml.Node, prefix string) {
 		case known:
 			w.value(at, value, key, f.in(w.config))
 		default:
-			w.fault(at.Line, "", "unknown key %q%s", name, textfile.Nearest(key, w.fields))
+			w.fault(at.Line, "", "unknown key %q%s", name, suggestKey(key, w.fields))
 		}
 	})
 }
@@ -79,7 +79,7 @@ func (w *walker) directories(list *yaml.Node) {
 				w.value(key, value, at+"."+name, f.in(&entry))
 				return
 			}
-			w.fault(key.Line, "", "unknown key %q%s", name, textfile.Nearest(ldapKey+"."+name, known))
+			w.fault(key.Line, "", "unknown key %q%s", name, suggestKey(ldapKey+"."+name, known))
 		})
 		w.config.LDAP = append(w.config.LDAP, entry)
 	}

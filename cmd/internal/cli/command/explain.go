@@ -24,6 +24,8 @@ func (m *Member) Explain(ctx context.Context, err error) error {
 	_, isUnknown := errors.AsType[x509.UnknownAuthorityError](err)
 	_, isAnother := errors.AsType[x509.HostnameError](err)
 	switch {
+	case (isUnknown || isAnother) && m.localServer().certificateErr != nil:
+		advice = fmt.Sprintf("http.tlsCert could not be read (%v): run the command as the server's user, or pass --server and --ca", m.localServer().certificateErr)
 	case isUnknown:
 		advice = "name the file with the authority that has signed the member's certificate: --ca FILE, or " + envCA
 	case isAnother:

@@ -3,11 +3,11 @@ package command
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
+	"os"
 	"runtime"
 	"strings"
 
@@ -15,7 +15,6 @@ import (
 
 	"sojourn/actors/realm"
 	"sojourn/cmd/internal/secret"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 )
 
@@ -29,7 +28,7 @@ const (
 	DefaultServer = "http://127.0.0.1:8080/am"
 )
 
-var errNoSecret = errors.New("the cluster secret is needed: --secret FILE or " + EnvSecretFile)
+var errNoSecret = errors.New("the cluster secret is required: pass the server's configuration with --config FILE, or the secret with --secret FILE or " + EnvSecretFile)
 
 // Member is the running member that a command talks to, and its realm.
 type Member struct {
@@ -45,23 +44,30 @@ type Member struct {
 	CAFile string
 	realm  string
 	login  *Login // of who asks; nil before it was looked for
+
+	configFile                   string       // the value of --config
+	hasConfigFlag, hasSecretFlag bool         // which flags the command has
+	local                        *localServer // nil until the configuration file is read
+	defaultURL                   string       // empty until URL has chosen one
 }
 
 // AddServer adds the flags that name a member and its authorities, to a command and all of its
 // subcommands.
 func AddServer(env Env, cmd *cobra.Command) *Member {
-	m := &Member{Env: env}
+	m := &Member{Env: env, hasConfigFlag: true}
 	fs := cmd.PersistentFlags()
-	fs.StringVar(&m.Server, "server", "", "`URL` of a running member (or "+EnvServer+"; default: where you have logged in, else "+DefaultServer+")")
-	fs.StringVar(&m.CAFile, "ca", "", "`file` (PEM) with authorities of your own, which are believed beside the system's (or "+envCA+")")
+	fs.StringVar(&m.configFile, "config", "", "the server's configuration `file`, to read its URL, cluster secret and certificate from (or "+EnvConfig+")")
+	fs.StringVar(&m.Server, "server", "", "server `URL` (or "+EnvServer+"; default: from --config, else your last login, else "+DefaultServer+")")
+	fs.StringVar(&m.CAFile, "ca", "", "PEM `file` with additional CA certificates to trust (or "+envCA+")")
 	return m
 }
 
 // AddMember is AddServer with the flags for the secret.
 func AddMember(env Env, cmd *cobra.Command) *Member {
 	m, fs := AddServer(env, cmd), cmd.PersistentFlags()
-	fs.StringVar(&m.SecretFile, "secret", "", "`file` with the cluster secret (or "+EnvSecretFile+"); without one you are who has logged in")
-	fs.BoolVar(&m.SecretShared, "secret-shared", false, "accept a secret file that others on this machine may read")
+	m.hasSecretFlag = true
+	fs.StringVar(&m.SecretFile, "secret", "", "cluster secret `file` (or "+EnvSecretFile+"; default: from --config, else use the session from \"sojourn login\")")
+	fs.BoolVar(&m.SecretShared, "secret-shared", false, "accept a secret file that other users of this machine can read")
 	return m
 }
 
@@ -81,16 +87,30 @@ func Realm(text string) (string, error) {
 	return string(name), nil
 }
 
-// URL is the member's: flag, environment, where somebody has logged in, default.
+// URL returns the server's URL, from the first of: --server, SOJOURN_SERVER, the
+// configuration file, the last login, the default.
 func (m *Member) URL() string {
-	named := cmp.Or(m.Server, m.Env.Getenv(EnvServer))
-	if named == "" && !m.hasSecret() {
-		named = m.Env.Logins().Last().Server
+	if named := m.namedServer(); named != "" {
+		return named
 	}
-	return cmp.Or(named, DefaultServer)
+	if m.defaultURL == "" {
+		m.defaultURL = m.configuredURL()
+	}
+	if m.defaultURL == "" && !m.hasOwnSecret() {
+		m.defaultURL = m.Env.Logins().Last().Server
+	}
+	return cmp.Or(m.defaultURL, DefaultServer)
 }
 
-func (m *Member) hasSecret() bool { return m.SecretFile != "" || m.Env.SecretVariable() != "" }
+func (m *Member) namedServer() string { return cmp.Or(m.Server, m.Env.Getenv(EnvServer)) }
+
+// hasOwnSecret reports whether a flag or a variable provides the cluster secret.
+func (m *Member) hasOwnSecret() bool { return m.SecretFile != "" || m.Env.SecretVariable() != "" }
+
+// hasSecret reports whether the command authenticates with the cluster secret.
+func (m *Member) hasSecret() bool {
+	return m.hasOwnSecret() || m.hasSecretFlag && m.localServer().secretFile != "" && !m.prefersLogin()
+}
 
 // SecretVariable names the variable that has the cluster secret, or the file with it; empty
 // where none does.
@@ -105,6 +125,9 @@ func (e Env) SecretVariable() string {
 
 // Login is that of the person who asks, the zero value where the cluster secret asks.
 func (m *Member) Login() (Login, error) {
+	if err := m.checkConfig(); err != nil {
+		return Login{}, err
+	}
 	if m.login != nil || m.hasSecret() {
 		return *cmp.Or(m.login, &Login{}), nil
 	}
@@ -140,7 +163,10 @@ func (m *Member) Beside(address string) *Member {
 // InClear reports whether others could read on the way what is sent to the member.
 func (m *Member) InClear() bool {
 	u, err := url.Parse(m.URL())
-	return err == nil && u.Scheme == "http" && !onLoopback(u.Hostname())
+	if err != nil || u.Scheme != "http" || onLoopback(u.Hostname()) {
+		return false
+	}
+	return m.URL() != m.localServer().url || !isOwnAddress(u.Hostname())
 }
 
 // With makes a client, lets do use it, and says what to do next when the member
@@ -188,6 +214,9 @@ func (m *Member) client() (*client.Client, error) {
 
 // Client is one of the member. It warns where others can read on the way what it sends.
 func (m *Member) Client(c client.Config, sends string) (*client.Client, error) {
+	if err := m.checkConfig(); err != nil {
+		return nil, err
+	}
 	u, err := url.Parse(m.URL())
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return nil, Misuse("--server: %q is not like %s", m.URL(), DefaultServer)
@@ -211,7 +240,8 @@ func (m *Member) Operator() (client.OperatorToken, error) {
 	return client.OperatorToken(master.OperatorToken().Reveal()), nil
 }
 
-// Secret is the cluster secret: of the flag, or of the environment.
+// Secret returns the cluster secret, from the first of: --secret, the environment, the
+// configuration file.
 func (m *Member) Secret() (secret.Secret, error) {
 	file := m.SecretFile
 	if file == "" {
@@ -220,19 +250,20 @@ func (m *Member) Secret() (secret.Secret, error) {
 		}
 		file = m.Env.Getenv(EnvSecretFile)
 	}
-	if file == "" {
+	local := m.localServer()
+	switch {
+	case file != "":
+		return ReadSecret(file, m.SecretShared || local.secretShared)
+	case local.err != nil:
+		return secret.Secret{}, local.err
+	case local.secretFile == "":
 		return secret.Secret{}, Exit(ExitMisuse, errNoSecret)
 	}
-	return ReadSecret(file, m.SecretShared)
-}
-
-// TLS is what a member that speaks https is checked with.
-func (m *Member) TLS() (*tls.Config, error) {
-	known, err := textfile.KnownAuthorities(cmp.Or(m.CAFile, m.Env.Getenv(envCA)))
-	if err != nil {
-		return nil, fmt.Errorf("read --ca, or %s: %w", envCA, err)
+	found, err := ReadSecret(local.secretFile, m.SecretShared || local.secretShared)
+	if errors.Is(err, os.ErrPermission) {
+		return found, fmt.Errorf("%w; run the command as the server's user or as root, or log in with \"sojourn login\" and omit --config", err)
 	}
-	return &tls.Config{RootCAs: known, MinVersion: tls.VersionTLS12}, nil
+	return found, err
 }
 
 // system is the one that this program runs on, as browsers call it.

@@ -1,0 +1,243 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"sojourn/cmd/internal/config"
+	"sojourn/cmd/internal/textfile"
+)
+
+// EnvConfig is the environment variable that names the server's configuration file.
+const EnvConfig = "SOJOURN_CONFIG"
+
+// probeTimeout limits a connection attempt to a port of this machine.
+const probeTimeout = time.Second
+
+// localServer describes how to reach the server that a configuration file sets up, from
+// the server's own machine. The zero value means that there is no file.
+type localServer struct {
+	file           string
+	url            string // empty if the port is chosen at startup
+	publicHost     string
+	secretFile     string
+	secretShared   bool
+	caFile         string
+	certificate    *x509.Certificate // nil without TLS, or if the file is unreadable
+	certificateErr error
+	err            error // why the configuration file could not be loaded
+}
+
+// loadLocalServer reads a configuration file and applies the environment, as "serve" does.
+// Unknown SOJOURN_ variables are ignored: scripts may use the prefix for their own.
+func loadLocalServer(env Env, file string) *localServer {
+	text, err := ReadFile(file, config.MaxFile)
+	if err != nil {
+		return &localServer{err: fmt.Errorf("read the server's configuration: %w; check --config or %s", err, EnvConfig)}
+	}
+	if _, err := config.Load(config.Sources{File: text, FileName: file}); err != nil {
+		return &localServer{err: fmt.Errorf("read the server's configuration: %w; see: sojourn config check %s", err, file)}
+	}
+	loaded, _ := config.Load(config.Sources{File: text, FileName: file, Env: env.Environ})
+	return newLocalServer(loaded.Config, file)
+}
+
+func newLocalServer(c config.Config, file string) *localServer {
+	s := &localServer{
+		file: file, secretFile: resolvePath(c.SecretFile, file), secretShared: c.SecretShared, caFile: resolvePath(c.CA, file),
+	}
+	scheme := "http"
+	if c.HTTP.TLSCert != "" {
+		scheme = "https"
+		s.certificate, s.certificateErr = readLeaf(resolvePath(c.HTTP.TLSCert, file))
+	}
+	if public, err := url.Parse(c.HTTP.PublicURL); err == nil {
+		s.publicHost = public.Hostname()
+	}
+	host, port, err := net.SplitHostPort(c.HTTP.Addr)
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1" // a wildcard listener accepts both IPv4 and IPv6
+	}
+	if err == nil && port != "0" {
+		s.url = (&url.URL{Scheme: scheme, Host: net.JoinHostPort(host, port), Path: c.HTTP.Path}).String()
+	}
+	return s
+}
+
+// resolvePath locates a file that a configuration file names. The server resolves relative
+// paths against its working directory, which is usually that of the configuration file.
+func resolvePath(path, configFile string) string {
+	if path == "" || filepath.IsAbs(path) {
+		return path
+	}
+	if _, err := os.Stat(path); err == nil {
+		return path
+	}
+	return filepath.Join(filepath.Dir(configFile), path)
+}
+
+func readLeaf(path string) (*x509.Certificate, error) {
+	text, err := textfile.ReadArmour(path)
+	if err != nil {
+		return nil, err
+	}
+	chain, err := textfile.Certificates(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return chain[0], nil
+}
+
+// listensAt reports whether server is a URL of this server's own listener.
+func (s *localServer) listensAt(server string) bool {
+	own, ownErr := url.Parse(s.url)
+	asked, askedErr := url.Parse(server)
+	if s.file == "" || errors.Join(ownErr, askedErr) != nil {
+		return false
+	}
+	return asked.Host == own.Host || onLoopback(asked.Hostname()) && (s.url == "" || asked.Port() == own.Port())
+}
+
+// certifiedName returns the name to verify the server's certificate against when it is
+// dialed as host. A certificate is usually issued for the public name, not the listen address.
+func (s *localServer) certifiedName(host string) string {
+	names := []string{host, s.publicHost}
+	for _, name := range s.certificate.DNSNames {
+		names = append(names, strings.Replace(name, "*", "sojourn", 1))
+	}
+	for _, ip := range s.certificate.IPAddresses {
+		names = append(names, ip.String())
+	}
+	found := slices.IndexFunc(names, func(name string) bool { return s.certificate.VerifyHostname(name) == nil })
+	return names[max(found, 0)]
+}
+
+// SetConfig makes the member trust the certificate of the server that c configures.
+func (m *Member) SetConfig(c config.Config, file string) { m.local = newLocalServer(c, file) }
+
+// localServer returns the server of --config or SOJOURN_CONFIG. The file is read once.
+func (m *Member) localServer() *localServer {
+	if m.local != nil {
+		return m.local
+	}
+	m.local = &localServer{}
+	if file := cmp.Or(m.configFile, m.Env.Getenv(EnvConfig)); file != "" && m.hasConfigFlag {
+		m.local = loadLocalServer(m.Env, file)
+	}
+	return m.local
+}
+
+// prefersLogin reports whether a saved login takes precedence over SOJOURN_CONFIG. Users who
+// have logged in keep their own identity and rights unless they pass --config.
+func (m *Member) prefersLogin() bool {
+	if m.configFile != "" || m.hasOwnSecret() {
+		return false
+	}
+	login := m.Env.Logins().Last()
+	if named := m.namedServer(); named != "" {
+		login, _ = m.Env.Logins().Of(named) // Login reports the error
+	}
+	return login.Session != "" || !m.hasSecretFlag && login.Server != ""
+}
+
+// configuredURL returns the server's URL according to the configuration file, or "".
+func (m *Member) configuredURL() string {
+	configured := m.localServer().url
+	if configured == "" || m.prefersLogin() {
+		return ""
+	}
+	if m.configFile == "" && m.hasOwnSecret() {
+		return chooseServer(configured, acceptsConnections)
+	}
+	return configured
+}
+
+// chooseServer returns configured, unless only the default server is running. Before 0.4.0,
+// commands ignored SOJOURN_CONFIG, and "serve --http" may override the address in the file.
+func chooseServer(configured string, running func(server string) bool) string {
+	if configured != DefaultServer && !running(configured) && running(DefaultServer) {
+		return DefaultServer
+	}
+	return configured
+}
+
+func acceptsConnections(server string) bool {
+	u, err := url.Parse(server)
+	if err != nil {
+		return false
+	}
+	conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(context.Background(), "tcp", u.Host)
+	return err == nil && conn.Close() == nil
+}
+
+// checkConfig returns an error if the command depends on a configuration file that is unusable.
+// A broken SOJOURN_CONFIG is ignored as long as there are other credentials.
+func (m *Member) checkConfig() error {
+	local := m.localServer()
+	if m.configFile == "" && (m.hasOwnSecret() || !m.hasSecretFlag || m.prefersLogin()) {
+		return nil
+	}
+	if local.file != "" && local.url == "" && m.namedServer() == "" {
+		return Misuse("http.addr in %s has no fixed port: pass the server's URL with --server", local.file)
+	}
+	return local.err
+}
+
+// TLS returns the settings for verifying the server's certificate. With a configuration file,
+// the certificate in http.tlsCert is trusted too, unless --ca was passed.
+func (m *Member) TLS() (*tls.Config, error) {
+	local := m.localServer()
+	roots, err := textfile.KnownAuthorities(cmp.Or(m.CAFile, m.Env.Getenv(envCA)))
+	if err != nil {
+		return nil, fmt.Errorf("read the CA certificates of --ca or %s: %w", envCA, err)
+	}
+	if roots == nil {
+		roots, _ = textfile.KnownAuthorities(local.caFile) // if it was needed, verification fails
+	}
+	settings := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
+	if local.certificate == nil {
+		if m.URL() == local.url {
+			settings.ServerName = local.publicHost
+		}
+		return settings, nil
+	}
+	if m.CAFile == "" {
+		settings.RootCAs = withCertificate(roots, local.certificate)
+	}
+	if u, err := url.Parse(m.URL()); err == nil && local.listensAt(m.URL()) {
+		settings.ServerName = local.certifiedName(u.Hostname())
+	}
+	return settings, nil
+}
+
+// withCertificate adds a certificate to roots, where nil stands for the system's.
+func withCertificate(roots *x509.CertPool, certificate *x509.Certificate) *x509.CertPool {
+	if roots == nil {
+		roots, _ = x509.SystemCertPool() // a machine may have none
+	}
+	if roots == nil {
+		roots = x509.NewCertPool()
+	}
+	roots.AddCert(certificate)
+	return roots
+}
+
+// isOwnAddress reports whether host is an IP address of this machine.
+func isOwnAddress(host string) bool {
+	addresses, _ := net.InterfaceAddrs() // without them, no address counts as local
+	return slices.ContainsFunc(addresses, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		return ok && network.IP.Equal(net.ParseIP(host))
+	})
+}
