@@ -31,6 +31,7 @@ func pageType() Type {
 	return Type{
 		Name:  PageType,
 		Title: "Page Node",
+		Help:  describePage(),
 		Pure:  true,
 		New: func(c *Config) (Node, error) {
 			p := Page{
@@ -41,6 +42,22 @@ func pageType() Type {
 			c.Raw("nodes", "Nodes", Default(json.RawMessage("[]")))
 			return p, nil
 		},
+	}
+}
+
+func describePage() Help {
+	return Help{
+		Category: CategoryFlow,
+		Purpose: "Combines several nodes on one page, such as a username and a password field. " +
+			"The page has the outcomes of its last node, and only that node may have more than one outcome. " +
+			"A page cannot contain another page, an inner journey or a node that suspends the login.",
+		Attributes: map[string]string{
+			"pageHeader":      "The page's heading, by locale.",
+			"pageDescription": "The text below the heading, by locale.",
+			"stage":           "A name for the page. The client receives it as `stage`, and can use it to choose a layout.",
+			"nodes":           "The nodes on the page, in order. In YAML, each entry is a type name, or a mapping with `type` and attributes.",
+		},
+		Example: []string{"pageHeader: {en: Sign in}", "nodes: [UsernameCollectorNode, PasswordCollectorNode]", "then: Next"},
 	}
 }
 
@@ -62,6 +79,7 @@ func innerTreeType() Type {
 	return Type{
 		Name:  InnerTreeType,
 		Title: "Inner Tree Evaluator",
+		Help:  describeInnerTree(),
 		Pure:  true,
 		New: func(c *Config) (Node, error) {
 			t := InnerTree{
@@ -74,5 +92,22 @@ func innerTreeType() Type {
 			}
 			return t, nil
 		},
+	}
+}
+
+func describeInnerTree() Help {
+	return Help{
+		Category: CategoryFlow,
+		Purpose:  "Runs another journey (an inner journey) as one step of this journey.",
+		Attributes: map[string]string{
+			"tree":                "The name of the journey to run, in the same realm.",
+			"displayErrorOutcome": "Adds the outcome `error`. If false, an error in the inner journey ends the login.",
+		},
+		Outcomes: map[string]string{
+			"true":  "The inner journey ended in success.",
+			"false": "The inner journey ended in failure.",
+			"error": "The inner journey ended with an error. Requires `displayErrorOutcome`.",
+		},
+		Example: []string{"tree: Login"},
 	}
 }

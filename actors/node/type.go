@@ -14,6 +14,8 @@ type Type struct {
 	// Name is AM's, without a "product-" prefix; Title is what AM's editor
 	// shows.
 	Name, Title string
+	// Help documents the type for the authors of journeys.
+	Help Help
 	// Pure says that Process depends on configuration, settings, locale and state alone:
 	// no effect, no randomness, no headers, no clock. A journey that meets only
 	// pure nodes before its first callbacks is kept nowhere until it is

@@ -14,12 +14,25 @@ func attributePresentDecisionType() node.Type {
 	return node.Type{
 		Name:  "AttributePresentDecisionNode",
 		Title: "Attribute Present Decision",
+		Help:  describeAttributePresentDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return attributePresentDecision{
 				name:      c.Text("presentAttribute", "Present Attribute", node.Default(node.KeyPassword)),
 				attribute: identityAttribute(c, "userName"),
 			}, nil
+		},
+	}
+}
+
+func describeAttributePresentDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Checks whether the user's stored profile has a value for an attribute. " +
+			"The login ends with an error if the user is not found.",
+		Attributes: map[string]string{
+			"presentAttribute":  "The attribute to look for. `password` checks whether the user has a password.",
+			"identityAttribute": identifiedAttributeHelp,
 		},
 	}
 }
@@ -47,6 +60,7 @@ func attributeValueDecisionType() node.Type {
 	return node.Type{
 		Name:  "AttributeValueDecisionNode",
 		Title: "Attribute Value Decision",
+		Help:  describeAttributeValueDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return attributeValueDecision{
@@ -56,6 +70,22 @@ func attributeValueDecisionType() node.Type {
 				attribute: identityAttribute(c, "userName"),
 			}, nil
 		},
+	}
+}
+
+func describeAttributeValueDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Compares an attribute of the user's stored profile with a fixed value. " +
+			"The login ends with an error if the user is not found.",
+		Attributes: map[string]string{
+			"comparisonOperation": "`EQUALS` checks that one of the attribute's values equals `comparisonValue`. " +
+				"`PRESENT` checks that the attribute has any value.",
+			"comparisonAttribute": "The profile attribute to compare.",
+			"comparisonValue":     "The value that `EQUALS` compares with, case-sensitively. An empty value never matches.",
+			"identityAttribute":   identifiedAttributeHelp,
+		},
+		Example: []string{"comparisonAttribute: country", "comparisonValue: DE"},
 	}
 }
 

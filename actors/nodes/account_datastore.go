@@ -17,6 +17,7 @@ func dataStoreDecisionType() node.Type {
 	return node.Type{
 		Name:  "DataStoreDecisionNode",
 		Title: "Data Store Decision",
+		Help:  describeDataStoreDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, node.KeyPassword)
 			c.Leaves(node.True, node.False)
@@ -25,16 +26,36 @@ func dataStoreDecisionType() node.Type {
 	}
 }
 
+func describeDataStoreDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Verifies the collected username and password against the realm's user store. " +
+			"A locked account gives the outcome `false`. " +
+			"To handle locked accounts and expired passwords separately, use Identity Store Decision.",
+	}
+}
+
 // agentDataStoreDecisionType is the same for agents alone. Their sessions say that they are some.
 func agentDataStoreDecisionType() node.Type {
 	t := dataStoreDecisionType()
 	t.Name, t.Title = "AgentDataStoreDecisionNode", "Agent Data Store Decision"
+	t.Help = describeAgentDataStoreDecision()
 	t.New = func(c *node.Config) (node.Node, error) {
 		c.Reads(node.KeyUsername, node.KeyPassword)
 		c.Leaves(node.True, node.False)
 		return dataStoreDecision{agents: true}, nil
 	}
 	return t
+}
+
+func describeAgentDataStoreDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Verifies the collected username and password of an agent, such as a gateway. " +
+			"An agent is a user with the attribute `agentType`. " +
+			"Create one with `sojourn users add gateway --attribute agentType=IdentityGatewayAgent --password-stdin`. " +
+			"An agent's session can also look up any session whose token the agent has, as gateways do for their visitors.",
+	}
 }
 
 func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {

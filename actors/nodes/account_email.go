@@ -33,6 +33,7 @@ func emailSuspendType() node.Type {
 	return node.Type{
 		Name:     "EmailSuspendNode",
 		Title:    "Email Suspend Node",
+		Help:     describeEmailSuspend(),
 		Suspends: true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := emailSuspend{
@@ -48,6 +49,25 @@ func emailSuspendType() node.Type {
 				return nil, errors.New("suspendDuration: it cannot be negative")
 			}
 			return n, nil
+		},
+	}
+}
+
+func describeEmailSuspend() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Sends an email with a link (a magic link) and suspends the login until the link is opened. " +
+			"Use the node to verify an email address or to reset a password. " +
+			"The user sees the same message whether or not an account or address was found. " + templateSyntaxHelp,
+		Attributes: map[string]string{
+			"emailTemplateName":   "The name of the email template. In the template, `{{object.resumeURI}}` is the link.",
+			"emailAttribute":      "The attribute that contains the recipient's email address.",
+			"emailSuspendMessage": "The message shown while the login is suspended, by locale.",
+			"objectLookup": "Sends the email to the address stored in the user's profile. " +
+				"If false, the email goes to the address that the journey has collected, as in a registration.",
+			"identityAttribute": "The attribute used to find the user if `objectLookup` is true.",
+			"suspendDuration": "How long the link is valid, in minutes. 0 uses the realm setting `trees.suspendedAuthenticationTimeout`. " +
+				"Negative values are rejected.",
 		},
 	}
 }
@@ -152,6 +172,7 @@ func emailTemplateType() node.Type {
 	return node.Type{
 		Name:  "EmailTemplateNode",
 		Title: "Email Template Node",
+		Help:  describeEmailTemplate(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyOTP)
 			c.Leaves(emailSent, emailNotSent)
@@ -160,6 +181,23 @@ func emailTemplateType() node.Type {
 				addressAttribute:  c.Text("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
 				identityAttribute: identityAttribute(c, "userName"),
 			}, nil
+		},
+	}
+}
+
+func describeEmailTemplate() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose:  "Sends an email to the address stored in the user's profile, and continues without waiting. " + templateSyntaxHelp,
+		Attributes: map[string]string{
+			"emailTemplateName": "The name of the email template. " +
+				"In the template, `{{object.oneTimePassword}}` is the code from an earlier HOTP Generator.",
+			"emailAttribute":    "The profile attribute that contains the recipient's email address.",
+			"identityAttribute": identifiedAttributeHelp,
+		},
+		Outcomes: map[string]string{
+			"EMAIL_SENT":     "The email was accepted for delivery.",
+			"EMAIL_NOT_SENT": "The user was not found or has no valid email address.",
 		},
 	}
 }

@@ -62,6 +62,7 @@ func identityStoreDecisionType() node.Type {
 	return node.Type{
 		Name:  "IdentityStoreDecisionNode",
 		Title: "Identity Store Decision",
+		Help:  describeIdentityStoreDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, node.KeyPassword)
 			c.Leaves(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
@@ -72,6 +73,20 @@ func identityStoreDecisionType() node.Type {
 				mixedCase:     c.Flag("mixedCaseForPasswordChangeMessages", "Use mixed case for password change messages"),
 			}, nil
 		},
+	}
+}
+
+func describeIdentityStoreDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Verifies the collected username and password against the realm's user store, with separate outcomes for locked accounts and expired passwords. " +
+			"If the password must be changed, the node prompts for a new one.",
+		Attributes: map[string]string{
+			"minimumPasswordLength":              minimumChangedPasswordHelp,
+			"useUniversalIdForUsername":          "After a successful check, replaces `username` in shared state with the user's universal ID.",
+			"mixedCaseForPasswordChangeMessages": mixedCaseHelp,
+		},
+		Outcomes: describePasswordOutcomes(),
 	}
 }
 

@@ -15,6 +15,7 @@ func ldapDecisionType() node.Type {
 	return node.Type{
 		Name:  "LdapDecisionNode",
 		Title: "LDAP Decision",
+		Help:  describeLdapDecision(),
 		Refusals: node.Refusals{
 			storeFalse:   {Reason: node.WrongPassword, Text: "the directory refuses the name or the password"},
 			storeLocked:  {Reason: node.AccountLocked, Text: "the account is locked in the directory"},
@@ -55,6 +56,50 @@ func ldapDecisionType() node.Type {
 				return nil, errors.New("mtlsEnabled: directories are asked with a password, and not with a certificate of our own")
 			}
 			return n, nil
+		},
+	}
+}
+
+func describeLdapDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Verifies the collected username and password against an LDAP directory that is configured in the node. " +
+			"If the password must be changed, the node prompts for a new one. " +
+			"The user also needs a profile in the realm, named as in `userProfileAttribute`. " +
+			"The server setting `scripts.hosts` must list the LDAP servers.",
+		Attributes: map[string]string{
+			"primaryServers":      "The LDAP servers to try first, each as `host:port`.",
+			"secondaryServers":    "The LDAP servers to try if no primary server is reachable, each as `host:port`.",
+			"accountSearchBaseDn": "The base DN of the user search. Several entries are joined with commas into one DN.",
+			"adminDn":             "The DN of the service account that searches for users.",
+			"adminPassword": "The password of the service account. " +
+				"Exports from frodo omit it, so set it after an import, preferably as a placeholder such as `&{esv.ldap.password}`.",
+			"userProfileAttribute":   "The LDAP attribute whose value is the user's name in the realm.",
+			"searchFilterAttributes": "The LDAP attributes that the entered username is matched against.",
+			"userSearchFilter":       "An additional LDAP filter that users must match, such as `(objectClass=person)`.",
+			"searchScope":            "The search depth: only the base entry (`OBJECT`), its direct children (`ONE_LEVEL`), or all entries below it (`SUBTREE`).",
+			"ldapConnectionMode": "How the connection is secured. " +
+				"Unencrypted `LDAP` works only for servers that `scripts.hosts` lists without a wildcard.",
+			"mtlsEnabled":                        "Must be false. Client certificates are not supported for LDAP.",
+			"mtlsSecretLabel":                    node.NoEffect,
+			"returnUserDn":                       node.NoEffect,
+			"userCreationAttrs":                  node.NoEffect,
+			"minimumPasswordLength":              minimumChangedPasswordHelp,
+			"beheraEnabled":                      node.NoEffect,
+			"trustAllServerCertificates":         node.NoEffect + " Server certificates are always verified.",
+			"heartbeatInterval":                  node.NoEffect,
+			"heartbeatTimeUnit":                  node.NoEffect,
+			"ldapOperationsTimeout":              "The timeout of one LDAP operation, in seconds, capped at 30. 0 means 10 seconds.",
+			"mixedCaseForPasswordChangeMessages": mixedCaseHelp,
+			"affinityLevel":                      node.NoEffect,
+		},
+		Outcomes: describePasswordOutcomes(),
+		Example: []string{
+			`primaryServers: ["ldap.example.com:636"]`,
+			"ldapConnectionMode: LDAPS",
+			`accountSearchBaseDn: ["ou=people,dc=example,dc=com"]`,
+			"adminDn: cn=sojourn,dc=example,dc=com",
+			`adminPassword: "&{esv.ldap.password}"`,
 		},
 	}
 }

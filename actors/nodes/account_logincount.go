@@ -15,8 +15,20 @@ func incrementLoginCountType() node.Type {
 	return node.Type{
 		Name:  "IncrementLoginCountNode",
 		Title: "Increment Login Count",
+		Help:  describeIncrementLoginCount(),
 		New: func(c *node.Config) (node.Node, error) {
 			return incrementLoginCount{identityAttribute(c, "userName")}, nil
+		},
+	}
+}
+
+func describeIncrementLoginCount() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Adds one to the user's stored login count, which Login Count Decision reads. " +
+			"The login continues even if the user is not found or the user store rejects the change.",
+		Attributes: map[string]string{
+			"identityAttribute": identifiedAttributeHelp,
 		},
 	}
 }
@@ -44,6 +56,7 @@ func loginCountDecisionType() node.Type {
 	return node.Type{
 		Name:  "LoginCountDecisionNode",
 		Title: "Login Count Decision",
+		Help:  describeLoginCountDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return loginCountDecision{
@@ -51,6 +64,19 @@ func loginCountDecisionType() node.Type {
 				amount:    c.Whole("amount", "Amount", node.Default(25), node.AtLeast(1)),
 				attribute: identityAttribute(c, "userName"),
 			}, nil
+		},
+	}
+}
+
+func describeLoginCountDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Checks whether the user's login count has reached a number, for example to ask for more profile data at the third login. " +
+			"Increment Login Count maintains the count.",
+		Attributes: map[string]string{
+			"interval":          "`AT` is true only when the count equals `amount`. `EVERY` is true at each multiple of `amount`.",
+			"amount":            "The number of logins.",
+			"identityAttribute": identifiedAttributeHelp,
 		},
 	}
 }

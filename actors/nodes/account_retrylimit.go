@@ -29,6 +29,7 @@ func retryLimitDecisionType() node.Type {
 	return node.Type{
 		Name:        "RetryLimitDecisionNode",
 		Title:       "Retry Limit Decision",
+		Help:        describeRetryLimitDecision(),
 		CountsTries: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(string(c.ID)+retryCount, node.KeyUsername)
@@ -38,6 +39,25 @@ func retryLimitDecisionType() node.Type {
 				onUser: c.Flag("incrementUserAttributeOnFailure", "Save Retry Limit to User", node.Default(true)),
 			}, nil
 		},
+	}
+}
+
+func describeRetryLimitDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Limits the number of retries, for example after a wrong password or code. " +
+			"The node counts how often the login reaches it.",
+		Attributes: map[string]string{
+			"retryLimit": "The number of retries allowed.",
+			"incrementUserAttributeOnFailure": "Stores the count in the user's profile, so that a new login does not reset it. " +
+				"The stored count is reset by the outcome `Reject` and by a successful login. " +
+				"If false, each login has a separate count.",
+		},
+		Outcomes: map[string]string{
+			"Retry":  "The limit has not been reached.",
+			"Reject": "All retries have been used.",
+		},
+		Example: []string{"retryLimit: 3", "then: {Retry: Ask password, Reject: failure}"},
 	}
 }
 

@@ -13,12 +13,21 @@ func accountActiveDecisionType() node.Type {
 	return node.Type{
 		Name:     "AccountActiveDecisionNode",
 		Title:    "Account Active Decision",
+		Help:     describeAccountActiveDecision(),
 		Refusals: node.Refusals{node.False: {Reason: node.AccountInactive, Text: "the account is inactive"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername)
 			c.Leaves(node.True, node.False)
 			return accountActiveDecision{}, nil
 		},
+	}
+}
+
+func describeAccountActiveDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Checks whether the user's account is active: neither disabled nor locked out. " +
+			"The login ends with an error if the user is not found.",
 	}
 }
 
@@ -42,12 +51,23 @@ func accountLockoutType() node.Type {
 	return node.Type{
 		Name:  "AccountLockoutNode",
 		Title: "Account Lockout",
+		Help:  describeAccountLockout(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername)
 			if c.Text("lockAction", "Lock Action", node.Default("LOCK"), node.OneOf("LOCK", "UNLOCK")) == "UNLOCK" {
 				return accountLockout{identity.Active}, nil
 			}
 			return accountLockout{identity.Inactive}, nil
+		},
+	}
+}
+
+func describeAccountLockout() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose:  "Locks or unlocks the user's account by setting its status. The login ends with an error if the user is not found.",
+		Attributes: map[string]string{
+			"lockAction": "`LOCK` disables the account until it is unlocked. `UNLOCK` makes the account active again.",
 		},
 	}
 }

@@ -14,6 +14,7 @@ func anonymousUser() node.Type {
 	return node.Type{
 		Name:  "AnonymousUserNode",
 		Title: "Anonymous User Mapping",
+		Help:  describeAnonymousUser(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			name := c.Text("anonymousUserName", "Anonymous User Name", node.Default("anonymous"), node.Required)
@@ -27,6 +28,16 @@ func anonymousUser() node.Type {
 	}
 }
 
+func describeAnonymousUser() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose:  "Continues the login as a fixed account, for example for guest access. The node does not verify any credentials.",
+		Attributes: map[string]string{
+			"anonymousUserName": "The username of the account that the session is created for.",
+		},
+	}
+}
+
 // displayUserName shows the user's name: the one collected, else that of the
 // user found by the identity attribute.
 type displayUserName struct{ name, attribute string }
@@ -35,6 +46,7 @@ func displayUserNameType() node.Type {
 	return node.Type{
 		Name:  "DisplayUserNameNode",
 		Title: "Display Username",
+		Help:  describeDisplayUserName(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := displayUserName{
 				name:      c.Text("userName", "Username", node.Default("userName"), node.Required),
@@ -42,6 +54,18 @@ func displayUserNameType() node.Type {
 			}
 			c.Reads(n.name)
 			return n, nil
+		},
+	}
+}
+
+func describeDisplayUserName() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Shows the user's username, for example in a forgotten-username journey. " +
+			"The node shows the collected username, or else looks up the user.",
+		Attributes: map[string]string{
+			"userName":          "The attribute that contains the name to show.",
+			"identityAttribute": "The attribute used to find the user if no username has been collected.",
 		},
 	}
 }
@@ -76,12 +100,26 @@ func identifyExistingUserType() node.Type {
 	return node.Type{
 		Name:  "IdentifyExistingUserNode",
 		Title: "Identify Existing User",
+		Help:  describeIdentifyExistingUser(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return identifyExistingUser{
 				identifier: c.Text("identifier", "Identifier", node.Default("userName")),
 				attribute:  identityAttribute(c, "mail"),
 			}, nil
+		},
+	}
+}
+
+func describeIdentifyExistingUser() node.Help {
+	return node.Help{
+		Category: node.CategoryAccounts,
+		Purpose: "Looks up a user by a collected attribute, such as an email address, and continues the login as that user. " +
+			"The outcome is `true` if the user is found. The node does not verify any credentials.",
+		Attributes: map[string]string{
+			"identifier": "The profile attribute whose value is stored as `username` in shared state.",
+			"identityAttribute": "The attribute to search by. " +
+				"The node searches for the value collected for this attribute, or else for the collected username.",
 		},
 	}
 }

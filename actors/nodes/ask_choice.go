@@ -21,6 +21,7 @@ func choiceCollectorType() node.Type {
 	return node.Type{
 		Name:  "ChoiceCollectorNode",
 		Title: "Choice Collector",
+		Help:  describeChoiceCollector(),
 		Pure:  true,
 		Named: true,
 		New: func(c *node.Config) (node.Node, error) {
@@ -29,6 +30,24 @@ func choiceCollectorType() node.Type {
 			n.prompt = c.Text("prompt", "Prompt")
 			c.Leaves(outcomesOf(n.choices)...)
 			return n, nil
+		},
+	}
+}
+
+func describeChoiceCollector() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose: "Asks the user to choose one of several options. Each option is an outcome. " +
+			"If there is only one option, the node selects it without asking.",
+		Attributes: map[string]string{
+			"choices":       "The options to show, which are also the names of the outcomes. Without options, the login ends with an error.",
+			"defaultChoice": "The preselected option. If empty, the first option is preselected.",
+			"prompt":        "The question shown with the options.",
+		},
+		Example: []string{
+			"prompt: How do you want to sign in?",
+			"choices: [Password, Passkey]",
+			"then: {Password: Ask password, Passkey: Ask passkey}",
 		},
 	}
 }
@@ -59,6 +78,7 @@ func messageType() node.Type {
 	return node.Type{
 		Name:  "MessageNode",
 		Title: "Message Node",
+		Help:  describeMessage(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
@@ -69,6 +89,24 @@ func messageType() node.Type {
 				field: c.Text("stateField", "Shared State Property Name"),
 			}, nil
 		},
+	}
+}
+
+func describeMessage() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose:  "Shows a message with a positive and a negative button, and continues with the user's choice.",
+		Attributes: map[string]string{
+			"message":    "The message, by locale.",
+			"messageYes": "The label of the positive button, by locale. If empty, the label is \"Yes\".",
+			"messageNo":  "The label of the negative button, by locale. If empty, the label is \"No\".",
+			"stateField": "A shared state key that receives the choice: 0 for the positive button, 1 for the negative one.",
+		},
+		Outcomes: map[string]string{
+			"true":  "The user chose the positive button.",
+			"false": "The user chose the negative button.",
+		},
+		Example: []string{`message: {en: "Do you want to continue?"}`},
 	}
 }
 

@@ -20,6 +20,7 @@ func deviceProfileCollectorType() node.Type {
 	return node.Type{
 		Name:  "DeviceProfileCollectorNode",
 		Title: "Device Profile Collector",
+		Help:  describeDeviceProfileCollector(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return deviceProfileCollector{
@@ -28,6 +29,20 @@ func deviceProfileCollectorType() node.Type {
 				location: c.Flag("deviceLocation", "Collect Device Location"),
 				message:  c.Dict("message", "Message"),
 			}, nil
+		},
+	}
+}
+
+func describeDeviceProfileCollector() node.Help {
+	return node.Help{
+		Category: node.CategoryDevices,
+		Purpose: "Asks the browser or app for a device profile (device fingerprint), and stores it in shared state as `forgeRock.device.profile`. " +
+			"The client supplies the profile, so its contents are not verified.",
+		Attributes: map[string]string{
+			"maximumSize":    "The maximum size of the profile, in KiB, capped at 64. A larger profile is rejected.",
+			"deviceMetadata": "Requests device metadata, such as the platform and browser.",
+			"deviceLocation": "Requests the device's location. Users can decline to share it.",
+			"message":        "The message shown while the profile is collected, by locale.",
 		},
 	}
 }

@@ -16,8 +16,17 @@ func passwordCollectorType() node.Type {
 	return node.Type{
 		Name:  "PasswordCollectorNode",
 		Title: "Password Collector",
+		Help:  describePasswordCollector(),
 		Pure:  true,
 		New:   func(*node.Config) (node.Node, error) { return passwordCollector{}, nil },
+	}
+}
+
+func describePasswordCollector() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose: "Prompts for a password and stores it in transient state as `password`. " +
+			"A later node, such as Data Store Decision, verifies it.",
 	}
 }
 
@@ -41,9 +50,21 @@ func createPasswordType() node.Type {
 	return node.Type{
 		Name:  "CreatePasswordNode",
 		Title: "Create Password",
+		Help:  describeCreatePassword(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return createPassword{c.Whole("minPasswordLength", "Minimum Password Length", node.Default(8))}, nil
+		},
+	}
+}
+
+func describeCreatePassword() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose: "Prompts for a new password twice, and checks it against the realm's password policy. " +
+			"A later node, such as Create Object or Patch Object, stores it.",
+		Attributes: map[string]string{
+			"minPasswordLength": "The minimum password length, in characters. The realm setting `passwords.minimumLength` applies if it is higher.",
 		},
 	}
 }
@@ -97,12 +118,25 @@ func validatedPasswordType() node.Type {
 	return node.Type{
 		Name:  "ValidatedPasswordNode",
 		Title: "Platform Password",
+		Help:  describeValidatedPassword(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return validatedPassword{
 				validate:  c.Flag("validateInput", "Validate Password"),
 				attribute: c.Text("passwordAttribute", "Password Attribute", node.Default(node.KeyPassword)),
 			}, nil
+		},
+	}
+}
+
+func describeValidatedPassword() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose:  "Prompts for a password, either to log in or as a new password for Create Object or Patch Object.",
+		Attributes: map[string]string{
+			"validateInput": "Prompts again until the password meets the realm's password policy and has at least 8 characters. " +
+				"Enable it for new passwords only.",
+			"passwordAttribute": "The object attribute under which the password is collected.",
 		},
 	}
 }

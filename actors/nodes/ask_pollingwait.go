@@ -33,6 +33,7 @@ func pollingWaitType() node.Type {
 	return node.Type{
 		Name:  "PollingWaitNode",
 		Title: "Polling Wait Node",
+		Help:  describePollingWait(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(string(c.ID)+waitEnd, string(c.ID)+waitEarly)
 			n := pollingWait{
@@ -51,6 +52,26 @@ func pollingWaitType() node.Type {
 				c.Leaves(waitSpam)
 			}
 			return n, nil
+		},
+	}
+}
+
+func describePollingWait() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose:  "Makes the client wait and then submit again, for example to poll for an external event.",
+		Attributes: map[string]string{
+			"secondsToWait":          "How long to wait, in seconds.",
+			"spamDetectionEnabled":   "Adds the outcome `SPAM` for clients that submit too early too often.",
+			"spamDetectionTolerance": "The number of early submissions that are tolerated.",
+			"waitingMessage":         "The message shown while waiting, by locale. `{{time}}` is replaced with `secondsToWait`.",
+			"exitable":               "Shows a button that cancels the wait, and adds the outcome `EXITED`.",
+			"exitMessage":            "The label of the cancel button, by locale.",
+		},
+		Outcomes: map[string]string{
+			"DONE":   "The waiting time has passed.",
+			"EXITED": "The user pressed the cancel button. Requires `exitable`.",
+			"SPAM":   "The client submitted too early too often. Requires `spamDetectionEnabled`.",
 		},
 	}
 }

@@ -18,11 +18,23 @@ func metadataType() node.Type {
 	return node.Type{
 		Name:  "MetadataNode",
 		Title: "State Metadata",
+		Help:  describeMetadata(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := metadata{c.List("attributes", "Attributes")}
 			c.Reads(n.attributes...)
 			return n, nil
+		},
+	}
+}
+
+func describeMetadata() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose: "Returns values from shared state to the client in a `MetadataCallback`. " +
+			"Use the node inside a Page Node, before the last node: by itself, it never continues.",
+		Attributes: map[string]string{
+			"attributes": "The shared state keys to return.",
 		},
 	}
 }
@@ -46,10 +58,23 @@ func debugType() node.Type {
 	return node.Type{
 		Name:  "DebugNode",
 		Title: "Debug Node",
+		Help:  describeDebug(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads("*")
 			return debug{c.Flag("popupEnabled", "Popup Enabled", node.Default(true))}, nil
+		},
+	}
+}
+
+func describeDebug() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose: "Shows the login's state in a browser popup, to help you debug a journey. " +
+			"Transient and secure values, such as passwords, are redacted. " +
+			"Every user who reaches the node sees the shared state, so remove the node before production use.",
+		Attributes: map[string]string{
+			"popupEnabled": "Opens the popup. If false, the node continues without showing the state.",
 		},
 	}
 }

@@ -11,10 +11,21 @@ func usernameCollectorType() node.Type {
 	return node.Type{
 		Name:  "UsernameCollectorNode",
 		Title: "Username Collector",
+		Help:  describeUsernameCollector(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.List("autocompleteValues", "Autocomplete Values")
 			return usernameCollector{}, nil
+		},
+	}
+}
+
+func describeUsernameCollector() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose:  "Prompts for a username and stores it in shared state as `username`.",
+		Attributes: map[string]string{
+			"autocompleteValues": node.NoEffect,
 		},
 	}
 }
@@ -48,6 +59,7 @@ func validatedUsernameType() node.Type {
 	return node.Type{
 		Name:  "ValidatedUsernameNode",
 		Title: "Platform Username",
+		Help:  describeValidatedUsername(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := validatedUsername{
@@ -60,6 +72,20 @@ func validatedUsernameType() node.Type {
 			}
 			n.policies = usernamePolicies(n.attribute)
 			return n, nil
+		},
+	}
+}
+
+func describeValidatedUsername() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose:  "Prompts for a username, either to log in or as the name of a new account for Create Object.",
+		Attributes: map[string]string{
+			"validateInput": "Prompts again until the username is not in use, has 1 to 255 characters and contains no `/`. " +
+				"Enable it for registration only.",
+			"usernameAttribute":  "The object attribute under which the username is collected.",
+			"autocompleteValues": node.NoEffect,
+			"prepopulate":        "Prefills the field with `username` from shared state.",
 		},
 	}
 }

@@ -22,6 +22,7 @@ func zeroPageLoginType() node.Type {
 	return node.Type{
 		Name:  "ZeroPageLoginNode",
 		Title: "Zero Page Login Collector",
+		Help:  describeZeroPageLogin(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return zeroPageLogin{
@@ -30,6 +31,24 @@ func zeroPageLoginType() node.Type {
 				anyReferer:     c.Flag("allowWithoutReferer", "Allow without referer", node.Default(true)),
 				referers:       c.List("referrerWhiteList", "Referer Whitelist"),
 			}, nil
+		},
+	}
+}
+
+func describeZeroPageLogin() node.Help {
+	return node.Help{
+		Category: node.CategoryInput,
+		Purpose: "Reads the username and password from HTTP request headers, so that a client can log in with one request. " +
+			"Header values may use RFC 2047 encoding. A later node verifies the credentials.",
+		Attributes: map[string]string{
+			"usernameHeader":      "The name of the header that contains the username.",
+			"passwordHeader":      "The name of the header that contains the password.",
+			"allowWithoutReferer": "Accepts requests with any `Referer` header, or none. If false, the header must be in `referrerWhiteList`.",
+			"referrerWhiteList":   "The accepted `Referer` values, compared by exact match. Used only if `allowWithoutReferer` is false.",
+		},
+		Outcomes: map[string]string{
+			"true":  "The request has at least one of the two headers.",
+			"false": "The request has neither header, or its `Referer` is not accepted.",
 		},
 	}
 }

@@ -35,6 +35,19 @@ func appKeyOf(c *node.Config, faults ...string) appKey {
 	}
 }
 
+// describeAppKeyAttributes describes the attributes that appKeyOf reads.
+func describeAppKeyAttributes() map[string]string {
+	return map[string]string{
+		"applicationIds":      "The Android package names and iOS bundle IDs of the apps that may sign. If empty, every signature is rejected.",
+		"title":               "The title of the app's authentication prompt, by locale.",
+		"subtitle":            "The subtitle of the app's authentication prompt, by locale.",
+		"description":         "The description in the app's authentication prompt, by locale.",
+		"timeout":             "How long the app waits for the user, in seconds.",
+		"skewAllowance":       "The tolerated difference between the device's clock and the server's, in seconds, capped at 3600.",
+		"clientErrorOutcomes": "The errors reported by the app that become outcomes of the same name. Any other error gives the outcome `failure`.",
+	}
+}
+
 func (k appKey) prompt(c *node.Context) callback.Prompt {
 	return callback.Prompt{
 		Title: c.Localise(k.title, "Confirm that it is you"), Subtitle: c.Localise(k.subtitle, "This device is to be known"),
@@ -72,6 +85,7 @@ func deviceBindingType() node.Type {
 	return node.Type{
 		Name:     "DeviceBindingNode",
 		Title:    "Device Binding",
+		Help:     describeDeviceBinding(),
 		Refusals: node.Refusals{failed: {Text: "the application's key is not taken"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, challengeKey(c.ID))
@@ -93,6 +107,29 @@ func deviceBindingType() node.Type {
 			}
 			return n, nil
 		},
+	}
+}
+
+func describeDeviceBinding() node.Help {
+	return node.Help{
+		Category: node.CategoryDevices,
+		Purpose: "Binds a mobile device to the user's account. " +
+			"The app creates a key pair and signs a challenge, and the node stores the public key for Device Signing Verifier. " + deviceStorageHelp,
+		Attributes: node.Merged(describeAppKeyAttributes(), map[string]string{
+			"authenticationType":           "How the user unlocks the private key on the device.",
+			"maxSavedDevices":              "The maximum number of bound devices per user. 0 means no limit.",
+			"postponeDeviceProfileStorage": "Leaves the device in transient state, for a later Device Binding Storage node to store.",
+			"attestation":                  "Must be false. Android key attestation is not supported.",
+		}),
+		Outcomes: map[string]string{
+			"success":           "The signature is valid, and the device was stored or left for Device Binding Storage.",
+			"failure":           "The signature is invalid, or the device could not be stored.",
+			"exceedDeviceLimit": "The user already has `maxSavedDevices` devices. Requires a limit above 0.",
+			"Unsupported":       "The app reports that the device does not support the operation.",
+			"Abort":             "The app reports that the user cancelled.",
+			"Timeout":           "The app reports that the user did not respond in time.",
+		},
+		Example: []string{"applicationIds: [com.example.app]"},
 	}
 }
 

@@ -35,6 +35,7 @@ func geofenceType() node.Type {
 	return node.Type{
 		Name:     "DeviceGeoFencingNode",
 		Title:    "Device Geofencing",
+		Help:     describeGeofence(),
 		Refusals: node.Refusals{node.False: {Text: "the device is at none of the trusted locations, or does not say where it is"}},
 		New: func(c *node.Config) (_ node.Node, err error) {
 			c.Reads(keyDeviceProfile)
@@ -53,6 +54,21 @@ func geofenceType() node.Type {
 	}
 }
 
+func describeGeofence() node.Help {
+	return node.Help{
+		Category: node.CategoryDevices,
+		Purpose: "Checks whether the device is near a trusted location. " +
+			"Requires an earlier Device Profile Collector with `deviceLocation`. " +
+			"The device reports its own location, so the result is not proof. " +
+			"A device that reports no location gives the outcome `false`.",
+		Attributes: map[string]string{
+			"locations": "The trusted locations, each as `latitude,longitude`.",
+			"distance":  "The radius around each location, in kilometers. Decimals are allowed.",
+		},
+		Example: []string{`locations: ["52.52,13.405"]`},
+	}
+}
+
 func (n geofence) Process(c *node.Context) (node.Action, error) {
 	told, err := collectedProfile(c)
 	at, known := told.Place()
@@ -66,12 +82,30 @@ func locationMatchType() node.Type {
 	return node.Type{
 		Name:     "DeviceLocationMatchNode",
 		Title:    "Device Location Match",
+		Help:     describeLocationMatch(),
 		Refusals: node.Refusals{node.False: {Text: "the device is too far from where it was"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(keyDeviceProfile, node.KeyUsername)
 			c.Leaves(node.True, node.False, unknownDevice)
 			radius, err := decimal(c, "distance", "Maximum Radius (km)", "10", math.MaxFloat64)
 			return locationMatch{radius}, err
+		},
+	}
+}
+
+func describeLocationMatch() node.Help {
+	return node.Help{
+		Category: node.CategoryDevices,
+		Purpose: "Checks whether the device is near the location in its saved profile. " +
+			"Requires an earlier Device Profile Collector with `deviceLocation`. " +
+			"The device reports its own location, so the result is not proof.",
+		Attributes: map[string]string{
+			"distance": "The maximum distance from the saved location, in kilometers. Decimals are allowed.",
+		},
+		Outcomes: map[string]string{
+			"true":          "The device is within the distance.",
+			"false":         "The device is too far from the saved location.",
+			"unknownDevice": "The device reported no location, or the user has no saved location for it.",
 		},
 	}
 }
@@ -97,12 +131,28 @@ func tamperingType() node.Type {
 	return node.Type{
 		Name:     "DeviceTamperingVerificationNode",
 		Title:    "Device Tampering Verification",
+		Help:     describeTampering(),
 		Refusals: node.Refusals{node.False: {Text: "the device may be rooted, or does not say"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(keyDeviceProfile)
 			c.Leaves(node.True, node.False)
 			most, err := decimal(c, "score", "Score Threshold", "0", 1)
 			return tampering{most}, err
+		},
+	}
+}
+
+func describeTampering() node.Help {
+	return node.Help{
+		Category: node.CategoryDevices,
+		Purpose: "Checks the device's jailbreak or root detection score. Requires an earlier Device Profile Collector. " +
+			"The app reports the score itself, so the result is not proof.",
+		Attributes: map[string]string{
+			"score": "The highest accepted score, from 0 (no sign of tampering) to 1.",
+		},
+		Outcomes: map[string]string{
+			"true":  "The score is at most `score`.",
+			"false": "The score is higher, or the device reported none.",
 		},
 	}
 }

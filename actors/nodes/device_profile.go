@@ -61,6 +61,7 @@ func deviceMatchType() node.Type {
 	return node.Type{
 		Name:     "DeviceMatchNode",
 		Title:    "Device Match",
+		Help:     describeDeviceMatch(),
 		Suspends: true, // as its script may
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceMatch{
@@ -77,6 +78,25 @@ func deviceMatchType() node.Type {
 			}
 			r.device = true
 			return &decision{running: r, outcomes: []string{string(node.True), string(node.False), string(unknownDevice)}}, err
+		},
+	}
+}
+
+func describeDeviceMatch() node.Help {
+	return node.Help{
+		Category: node.CategoryDevices,
+		Purpose: "Compares the collected device profile with the user's saved profiles, to recognize a known device. " +
+			"Requires an earlier Device Profile Collector with `deviceMetadata`.",
+		Attributes: map[string]string{
+			"acceptableVariance": "The number of metadata values that may differ from the saved profile.",
+			"expiration":         "The number of days after its last use for which a saved profile can match.",
+			"useScript":          "Lets `script` choose the outcome instead of the built-in comparison.",
+			"script":             "The matching script, used if `useScript` is true. " + scriptReferenceHelp,
+		},
+		Outcomes: map[string]string{
+			"true":          "The device matches its saved profile.",
+			"false":         "The device differs too much, or its saved profile has expired.",
+			"unknownDevice": "The user has no saved profile for this device.",
 		},
 	}
 }
@@ -155,6 +175,7 @@ func deviceSaveType() node.Type {
 	return node.Type{
 		Name:  "DeviceSaveNode",
 		Title: "Device Profile Save",
+		Help:  describeDeviceSave(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceSave{
 				nameKey:  c.Text("variableName", "Device Name Variable"),
@@ -167,6 +188,20 @@ func deviceSaveType() node.Type {
 				c.Reads(n.nameKey)
 			}
 			return n, nil
+		},
+	}
+}
+
+func describeDeviceSave() node.Help {
+	return node.Help{
+		Category: node.CategoryDevices,
+		Purpose: "Saves the collected device profile in the user's `deviceProfiles` attribute, in PingAM's format. " +
+			"Requires an earlier Device Profile Collector. " + deviceStorageHelp,
+		Attributes: map[string]string{
+			"variableName":       "The state key that contains a name for the device. If empty, a new profile gets the name that the device reports.",
+			"maxSavedProfiles":   "The maximum number of profiles per user, capped at 20. The least recently used profiles are removed first.",
+			"saveDeviceMetadata": "Saves the device's metadata.",
+			"saveDeviceLocation": "Saves the device's location.",
 		},
 	}
 }

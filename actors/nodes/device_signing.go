@@ -38,6 +38,7 @@ func deviceSigningType() node.Type {
 	return node.Type{
 		Name:     "DeviceSigningVerifierNode",
 		Title:    "Device Signing Verifier",
+		Help:     describeDeviceSigning(),
 		Refusals: node.Refusals{failed: {Text: "the application's signature is not valid"}, noBound: {Text: "the user has no bound device"}, keyNotFound: {Text: "the user has not bound this device"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceSigning{}
@@ -57,6 +58,30 @@ func deviceSigningType() node.Type {
 			}
 			return n, nil
 		},
+	}
+}
+
+func describeDeviceSigning() node.Help {
+	return node.Help{
+		Category: node.CategoryDevices,
+		Purpose: "Authenticates the user with a signature from a device that Device Binding has bound. " +
+			"If no username has been collected, the signed token identifies the user.",
+		Attributes: node.Merged(describeAppKeyAttributes(), map[string]string{
+			"challenge":            "Has the app sign a random, single-use challenge. If false, the app signs the value of `sharedStateAttribute`.",
+			"sharedStateAttribute": "The state key of the value to sign. Required if `challenge` is false.",
+			"captureFailure":       node.NoEffect + " The reason for an invalid signature is always stored in shared state as `DeviceSigningVerifierNode.FAILURE`.",
+		}),
+		Outcomes: map[string]string{
+			"success":             "The signature is valid.",
+			"failure":             "The signature is invalid, or the user is unknown or disabled.",
+			"noDeviceRegistered":  "The user has no bound device.",
+			"keyNotFound":         "The signing key does not belong to any of the user's bound devices.",
+			"Unsupported":         "The app reports that the device does not support the operation.",
+			"Abort":               "The app reports that the user cancelled.",
+			"Timeout":             "The app reports that the user did not respond in time.",
+			"ClientNotRegistered": "The app reports that it has no key for the user.",
+		},
+		Example: []string{"applicationIds: [com.example.app]"},
 	}
 }
 

@@ -12,6 +12,9 @@
 //	ending_*   what the end of a journey carries
 //	script_*   scripts of a realm
 //
+// Each type has a describe function next to it, which returns its node.Help. help.go has the
+// descriptions that several types share.
+//
 // Three things are shared. user.go finds the user of whom a node speaks. signed_token.go reads what
 // things and applications have signed. managed_* says what a managed object is here: a user, with
 // the attributes that IDM's managed/user has. Its nested attributes stand in an identity under their

@@ -16,6 +16,7 @@ func setCustomCookie() node.Type {
 	return node.Type{
 		Name:  "SetCustomCookieNode",
 		Title: "Set Custom Cookie",
+		Help:  describeSetCustomCookie(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			cookie := node.Cookie{
@@ -33,6 +34,25 @@ func setCustomCookie() node.Type {
 	}
 }
 
+func describeSetCustomCookie() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose:  "Sets a cookie with a fixed value in the next response.",
+		Attributes: map[string]string{
+			"name":  "The name of the cookie.",
+			"value": "The value of the cookie. Name and value together can have at most 4096 bytes.",
+			"maxAge": "The cookie's lifetime, in seconds. With 0, the cookie lasts until the browser closes. " +
+				"A negative value deletes the cookie.",
+			"domain":            "The cookie's domain. If empty, the server's cookie domains are used.",
+			"path":              "The cookie's path. If empty, the path is `/`.",
+			"useSecureCookie":   secureCookieHelp,
+			"useHttpOnlyCookie": httpOnlyCookieHelp,
+			"sameSite":          "The cookie's `SameSite` attribute.",
+		},
+		Example: []string{"name: theme", "value: dark"},
+	}
+}
+
 // persistentCookieName is AM's name for the cookie.
 const persistentCookieName = "session-jwt"
 
@@ -42,12 +62,24 @@ func setPersistentCookie() node.Type {
 	return node.Type{
 		Name:  "SetPersistentCookieNode",
 		Title: "Set Persistent Cookie",
+		Help:  describeSetPersistentCookie(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			p := node.Persist{Idle: idleTimeout(c), Max: c.Hours("maxLife", "Max Life (hours)", node.Default(5), node.AtLeast(1))}
 			err := describeCookie(c, &p)
 			return node.Then(func(c *node.Context) { c.Ending.SetPersistent(p) }), err
 		},
+	}
+}
+
+func describeSetPersistentCookie() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose: "Sets a persistent \"remember me\" cookie if the login succeeds. " +
+			"Persistent Cookie Decision accepts the cookie in later logins.",
+		Attributes: node.Merged(describePersistentCookieAttributes(), map[string]string{
+			"maxLife": "The cookie's maximum lifetime, in hours, however often it is used.",
+		}),
 	}
 }
 
@@ -62,6 +94,19 @@ func describeCookie(c *node.Config, p *node.Persist) error {
 	p.Key = keyName(c.Text("hmacSigningKey", "HMAC Signing Key", node.Secret()), c.Text("signingKeyPurpose", "Signing Key Secret Label Identifier"))
 	p.Name = c.Text("persistentCookieName", "Persistent Cookie Name", node.Default(persistentCookieName), node.Required)
 	return node.Cookie{Name: p.Name}.Check()
+}
+
+// describePersistentCookieAttributes describes the attributes that describeCookie reads.
+func describePersistentCookieAttributes() map[string]string {
+	return map[string]string{
+		"idleTimeout":       "How long the cookie stays valid without being used, in hours.",
+		"useSecureCookie":   secureCookieHelp,
+		"useHttpOnlyCookie": httpOnlyCookieHelp,
+		"hmacSigningKey": "Separates the cookies of different journeys: a cookie is accepted only by nodes with the same value. " +
+			"The cookie itself is encrypted with the cluster's keys, not with this value.",
+		"signingKeyPurpose":    "A label that separates cookies as `hmacSigningKey` does, and takes precedence over it.",
+		"persistentCookieName": "The name of the cookie.",
+	}
 }
 
 // keyName tells keys apart. Cookies are sealed with keys of the cluster's; what
@@ -89,6 +134,7 @@ func persistentCookieDecisionType() node.Type {
 	return node.Type{
 		Name:  "PersistentCookieDecisionNode",
 		Title: "Persistent Cookie Decision",
+		Help:  describePersistentCookieDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			n := persistentCookieDecision{
@@ -98,6 +144,17 @@ func persistentCookieDecisionType() node.Type {
 			err := describeCookie(c, &n.cookie)
 			return n, err
 		},
+	}
+}
+
+func describePersistentCookieDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose: "Authenticates the user with a \"remember me\" cookie that Set Persistent Cookie has set in the same realm. " +
+			"The outcome is `true` if the request has a valid cookie. A successful login renews the cookie's idle timeout.",
+		Attributes: node.Merged(describePersistentCookieAttributes(), map[string]string{
+			"enforceClientIp": "Accepts the cookie only from the IP address that it was issued to.",
+		}),
 	}
 }
 

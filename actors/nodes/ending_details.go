@@ -9,18 +9,43 @@ import (
 
 // setErrorDetails gives the answer after an error a message and details.
 func setErrorDetails() node.Type {
-	return details("Error", func(e *node.Ending) (*string, *map[string]string) { return &e.ErrorMessage, &e.ErrorDetails })
+	return details("Error", describeSetErrorDetails(), func(e *node.Ending) (*string, *map[string]string) { return &e.ErrorMessage, &e.ErrorDetails })
+}
+
+func describeSetErrorDetails() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose:  "Sets the message and additional details that the client receives if the login ends with an error.",
+		Attributes: map[string]string{
+			"errorMessage": "The error message, by locale.",
+			"errorDetails": "Keys and values to add to the details of the error response.",
+		},
+		Example: []string{"errorMessage: {en: Sign-in is unavailable. Try again later.}"},
+	}
 }
 
 // setFailureDetails does the same for the answer after failure.
 func setFailureDetails() node.Type {
-	return details("Failure", func(e *node.Ending) (*string, *map[string]string) { return &e.FailureMessage, &e.FailureDetails })
+	return details("Failure", describeSetFailureDetails(), func(e *node.Ending) (*string, *map[string]string) { return &e.FailureMessage, &e.FailureDetails })
 }
 
-func details(of string, in func(*node.Ending) (message *string, details *map[string]string)) node.Type {
+func describeSetFailureDetails() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose:  "Sets the message and additional details that the client receives if the login ends in failure.",
+		Attributes: map[string]string{
+			"failureMessage": "The failure message, by locale.",
+			"failureDetails": "Keys and values to add to the details of the failure response.",
+		},
+		Example: []string{"failureMessage: {en: Only staff can sign in here.}", "then: failure"},
+	}
+}
+
+func details(of string, help node.Help, in func(*node.Ending) (message *string, details *map[string]string)) node.Type {
 	return node.Type{
 		Name:  "Set" + of + "DetailsNode",
 		Title: "Set " + of + " Details",
+		Help:  help,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			message := c.Dict(strings.ToLower(of)+"Message", of+" Message")
@@ -40,6 +65,7 @@ func setSuccessDetails() node.Type {
 	return node.Type{
 		Name:  "SetSuccessDetailsNode",
 		Title: "Set Success Details",
+		Help:  describeSetSuccessDetails(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			details, properties := c.Dict("successDetails", "Success Details"), c.Dict("sessionProperties", "Session Properties")
@@ -60,20 +86,55 @@ func setSuccessDetails() node.Type {
 	}
 }
 
+func describeSetSuccessDetails() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose:  "Adds fields to the JSON response of a successful login. The names `tokenId`, `successUrl` and `realm` are reserved.",
+		Attributes: map[string]string{
+			"successDetails":    "The fields to add, with fixed values.",
+			"sessionProperties": "The fields to add from the session. Each key is a field name, and each value is the name of a session property.",
+		},
+		Example: []string{"successDetails: {portal: staff}"},
+	}
+}
+
 // setSuccessURL notes where to go after a journey that succeeds.
 func setSuccessURL() node.Type {
-	return setURL("SetSuccessUrlNode", "Success URL", "successUrl", node.KeySuccessURL)
+	return setURL("SetSuccessUrlNode", "Success URL", "successUrl", node.KeySuccessURL, describeSetSuccessURL())
+}
+
+func describeSetSuccessURL() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose:  "Sets the URL that the user is redirected to after a successful login.",
+		Attributes: map[string]string{
+			"successUrl": "The URL to redirect to.",
+		},
+		Example: []string{"successUrl: https://app.example.com/"},
+	}
 }
 
 // setFailureURL notes where to go after one that fails.
 func setFailureURL() node.Type {
-	return setURL("SetFailureUrlNode", "Failure URL", "failureUrl", node.KeyFailureURL)
+	return setURL("SetFailureUrlNode", "Failure URL", "failureUrl", node.KeyFailureURL, describeSetFailureURL())
 }
 
-func setURL(name, title, property, key string) node.Type {
+func describeSetFailureURL() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose:  "Sets the URL that the user is redirected to after a failed login.",
+		Attributes: map[string]string{
+			"failureUrl": "The URL to redirect to.",
+		},
+		Example: []string{"failureUrl: https://app.example.com/help", "then: failure"},
+	}
+}
+
+func setURL(name, title, property, key string, help node.Help) node.Type {
 	return node.Type{
 		Name:  name,
 		Title: title,
+		Help:  help,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			url := c.Text(property, title, node.Required)

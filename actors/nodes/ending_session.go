@@ -16,6 +16,7 @@ func setSessionProperties() node.Type {
 	return node.Type{
 		Name:  "SetSessionPropertiesNode",
 		Title: "Set Session Properties",
+		Help:  describeSetSessionProperties(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			properties := c.Dict("properties", "Properties")
@@ -34,11 +35,25 @@ func setSessionProperties() node.Type {
 	}
 }
 
+func describeSetSessionProperties() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose:  "Adds properties to the session that a successful login creates, and can override the session timeouts.",
+		Attributes: map[string]string{
+			"properties":     "The session properties, by name. Properties that the server sets itself are rejected.",
+			"maxSessionTime": "The session's maximum lifetime, in minutes. If omitted, the journey's or realm's value applies.",
+			"maxIdleTime":    "The session's idle timeout, in minutes. If omitted, the journey's or realm's value applies.",
+		},
+		Example: []string{"properties: {department: sales}"},
+	}
+}
+
 // removeSessionProperties takes back what nodes before it gave to the session.
 func removeSessionProperties() node.Type {
 	return node.Type{
 		Name:  "RemoveSessionPropertiesNode",
 		Title: "Remove Session Properties",
+		Help:  describeRemoveSessionProperties(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			names := map[string]string{}
@@ -53,12 +68,24 @@ func removeSessionProperties() node.Type {
 	}
 }
 
+func describeRemoveSessionProperties() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose:  "Removes session properties that earlier nodes have set.",
+		Attributes: map[string]string{
+			"propertyNames": "The names of the properties to remove. Properties that the server sets itself are rejected.",
+		},
+		Example: []string{"propertyNames: [department]"},
+	}
+}
+
 // registerLogoutWebhook has the session that a success makes name a webhook to
 // call when it ends. Whether there is such a webhook is seen then, as with AM.
 func registerLogoutWebhook() node.Type {
 	return node.Type{
 		Name:  "RegisterLogoutWebhookNode",
 		Title: "Register Logout Webhook",
+		Help:  describeRegisterLogoutWebhook(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			name := c.Text("webhookName", "Webhook Name", node.Required)
@@ -69,5 +96,17 @@ func registerLogoutWebhook() node.Type {
 				c.Ending.SetProperty(session.PropertyWebhooks, session.AddWebhook(c.Ending.Properties[session.PropertyWebhooks], name))
 			}), nil
 		},
+	}
+}
+
+func describeRegisterLogoutWebhook() node.Help {
+	return node.Help{
+		Category: node.CategoryResults,
+		Purpose:  "Registers a webhook that is called when the session from this login ends.",
+		Attributes: map[string]string{
+			"webhookName": "The name of a webhook in the realm. The name cannot contain a vertical bar. " +
+				"The webhook is not looked up until the session ends.",
+		},
+		Example: []string{"webhookName: logout"},
 	}
 }

@@ -10,12 +10,25 @@ func authLevelDecisionType() node.Type {
 	return node.Type{
 		Name:  "AuthLevelDecisionNode",
 		Title: "Auth Level Decision",
+		Help:  describeAuthLevelDecision(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyAuthLevel)
 			c.Leaves(node.True, node.False)
 			return authLevelDecision{c.Whole("authLevelRequirement", "Sufficient Authentication Level")}, nil
 		},
+	}
+}
+
+func describeAuthLevelDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose: "Checks whether the login's authentication level is at least a given value. " +
+			"The outcome is `false` if the login has no level.",
+		Attributes: map[string]string{
+			"authLevelRequirement": "The minimum authentication level.",
+		},
+		Example: []string{"authLevelRequirement: 10"},
 	}
 }
 
@@ -29,11 +42,23 @@ func modifyAuthLevelType() node.Type {
 	return node.Type{
 		Name:  "ModifyAuthLevelNode",
 		Title: "Modify Auth Level",
+		Help:  describeModifyAuthLevel(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyAuthLevel)
 			return modifyAuthLevel{c.Whole("authLevelIncrement", "Value to Add")}, nil
 		},
+	}
+}
+
+func describeModifyAuthLevel() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose:  "Raises or lowers the login's authentication level.",
+		Attributes: map[string]string{
+			"authLevelIncrement": "The number to add to the level. A negative number lowers it.",
+		},
+		Example: []string{"authLevelIncrement: 10"},
 	}
 }
 

@@ -22,6 +22,7 @@ func flowControlType() node.Type {
 	return node.Type{
 		Name:  "FlowControlNode",
 		Title: "Flow Control",
+		Help:  describeFlowControl(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(flowA, flowB)
 			n := flowControl{c.Whole("percentageA", "Percentage A", node.Default(50))}
@@ -32,6 +33,23 @@ func flowControlType() node.Type {
 			}
 			return n, nil
 		},
+	}
+}
+
+func describeFlowControl() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose:  "Splits logins at random between two paths, for A/B tests and gradual rollouts.",
+		Attributes: map[string]string{
+			"percentageA":         "The percentage of logins that get the outcome `A`, from 0 to 100.",
+			"outcomeADisplayName": node.NoEffect,
+			"outcomeBDisplayName": node.NoEffect,
+		},
+		Outcomes: map[string]string{
+			"A": "Chosen for `percentageA` percent of logins.",
+			"B": "Chosen for all other logins.",
+		},
+		Example: []string{"percentageA: 10", "then: {A: New page, B: Old page}"},
 	}
 }
 

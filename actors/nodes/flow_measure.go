@@ -16,9 +16,22 @@ func meterType() node.Type {
 	return node.Type{
 		Name:  "MeterNode",
 		Title: "Meter",
+		Help:  describeMeter(),
 		New: func(c *node.Config) (node.Node, error) {
 			return meter{c.Text("metricKey", "Metric Key", node.Required)}, nil
 		},
+	}
+}
+
+func describeMeter() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose: "Increments a counter in the member's metrics each time a login reaches the node. " +
+			"The count is approximate: a step that is retried is counted again, and a restart resets the count.",
+		Attributes: map[string]string{
+			"metricKey": "The value of the label `metric` in the Prometheus counter `sojourn_node_events_total`.",
+		},
+		Example: []string{"metricKey: signups"},
 	}
 }
 
@@ -38,9 +51,20 @@ func timerStart() node.Type {
 	return node.Type{
 		Name:  "TimerStartNode",
 		Title: "Timer Start",
+		Help:  describeTimerStart(),
 		New: func(c *node.Config) (node.Node, error) {
 			key := startTime(c)
 			return node.Then(func(c *node.Context) { c.State.PutShared(key, float64(c.Now.UnixMilli())) }), nil
+		},
+	}
+}
+
+func describeTimerStart() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose:  "Records the current time in shared state, for a later Timer Stop.",
+		Attributes: map[string]string{
+			"startTimeProperty": "The shared state key that receives the start time, in milliseconds since 1970.",
 		},
 	}
 }
@@ -53,11 +77,25 @@ func timerStopType() node.Type {
 	return node.Type{
 		Name:  "TimerStopNode",
 		Title: "Timer Stop",
+		Help:  describeTimerStop(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := timerStop{key: startTime(c), metric: c.Text("metricKey", "Metric Key", node.Required)}
 			c.Reads(n.key)
 			return n, nil
 		},
+	}
+}
+
+func describeTimerStop() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose: "Records the time since Timer Start in the member's metrics. " +
+			"Without an earlier Timer Start, the node records nothing.",
+		Attributes: map[string]string{
+			"startTimeProperty": "The shared state key that Timer Start has used.",
+			"metricKey":         "The value of the label `metric` in the Prometheus counters `sojourn_node_seconds_total` and `sojourn_node_events_total`.",
+		},
+		Example: []string{"metricKey: signup_time"},
 	}
 }
 

@@ -7,6 +7,7 @@ func setState() node.Type {
 	return node.Type{
 		Name:  "SetStateNode",
 		Title: "Set State",
+		Help:  describeSetState(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			attributes := c.Dict("attributes", "Attributes")
@@ -19,6 +20,17 @@ func setState() node.Type {
 	}
 }
 
+func describeSetState() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose:  "Stores fixed values in shared state.",
+		Attributes: map[string]string{
+			"attributes": "The string values to store, by state key.",
+		},
+		Example: []string{"attributes: {plan: free}"},
+	}
+}
+
 // sessionData copies a property of the session that the request carries into
 // the state. Without session or property nothing is set. The nodes behind it speak of
 // who is signed in.
@@ -26,6 +38,7 @@ func sessionData() node.Type {
 	return node.Type{
 		Name:  "SessionDataNode",
 		Title: "Get Session Data",
+		Help:  describeSessionData(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername)
 			property := c.Text("sessionDataKey", "Session Data Key", node.Required)
@@ -38,5 +51,20 @@ func sessionData() node.Type {
 				c.PresumeUser()
 			}), nil
 		},
+	}
+}
+
+func describeSessionData() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose: "Copies a property of the request's existing session into shared state. " +
+			"If the session or the property does not exist, nothing is copied. " +
+			"If no username has been collected, later nodes act on the session's user.",
+		Attributes: map[string]string{
+			"sessionDataKey": "The session property to read. " +
+				"All of PingAM's standard properties are available, such as `UserToken` for the username.",
+			"sharedStateKey": "The shared state key that receives the value.",
+		},
+		Example: []string{"sessionDataKey: UserToken", "sharedStateKey: userName"},
 	}
 }

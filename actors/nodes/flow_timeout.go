@@ -17,6 +17,7 @@ func updateJourneyTimeoutType() node.Type {
 	return node.Type{
 		Name:  "UpdateJourneyTimeoutNode",
 		Title: "Update Journey Timeout",
+		Help:  describeUpdateJourneyTimeout(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := updateJourneyTimeout{
@@ -28,6 +29,18 @@ func updateJourneyTimeoutType() node.Type {
 			}
 			return n, nil
 		},
+	}
+}
+
+func describeUpdateJourneyTimeout() node.Help {
+	return node.Help{
+		Category: node.CategoryFlow,
+		Purpose:  "Changes how long the current login may take before it times out.",
+		Attributes: map[string]string{
+			"operation": "`SET` replaces the timeout with `value`. `MODIFY` adds `value` to the timeout.",
+			"value":     "A number of minutes. It must be positive for `SET`, and may be negative for `MODIFY`.",
+		},
+		Example: []string{"operation: SET", "value: 15"},
 	}
 }
 

@@ -47,6 +47,18 @@ func appLookOf(c *node.Config) appLook {
 	}
 }
 
+// describeAppLookAttributes describes the attributes that appLookOf reads.
+func describeAppLookAttributes() map[string]string {
+	return map[string]string{
+		"issuer":                "The service name that the authenticator app shows.",
+		"bgColor":               "The background color of the account in the app, as a hex RGB value. Not all apps use it.",
+		"imgUrl":                "The URL of a logo for the account in the app. Not all apps use it.",
+		"generateRecoveryCodes": recoveryCodesHelp,
+		"scanQRCodeMessage":     "The message shown with the QR code, by locale.",
+		"accountName":           "The profile attribute that the app shows as the account name. If the attribute is empty, the username is shown.",
+	}
+}
+
 // show shows an address as a code to scan, and then the way on.
 func (l appLook) show(c *node.Context, address string, then callback.Callback) (node.Action, error) {
 	script, err := drawingScript(address)
@@ -80,6 +92,7 @@ func appRegistrationType() node.Type {
 	return node.Type{
 		Name:  "OathRegistrationNode",
 		Title: "OATH Registration",
+		Help:  describeAppRegistration(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := appRegistration{
 				appLook: appLookOf(c),
@@ -99,6 +112,30 @@ func appRegistrationType() node.Type {
 			c.Leaves(succeeded, unsuccessful)
 			return n, nil
 		},
+	}
+}
+
+func describeAppRegistration() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Enrolls an authenticator app (TOTP or HOTP) by showing a QR code. " +
+			"The node does not check that the user has scanned the code. " +
+			"To check it, set `postponeDeviceProfileStorage`, and continue with OATH Token Verifier and then OATH Device Storage Node. " + deviceStorageHelp,
+		Attributes: node.Merged(describeAppLookAttributes(), map[string]string{
+			"minSharedSecretLength":        "The length of the shared secret, in hexadecimal digits. Values outside 32 to 256 are adjusted to that range.",
+			"algorithm":                    oathAlgorithmHelp,
+			"totpTimeInterval":             totpIntervalHelp,
+			"totpHashAlgorithm":            totpHashHelp,
+			"passwordLength":               "The number of digits in a code.",
+			"addChecksum":                  "Expects a checksum digit at the end of each HOTP code.",
+			"truncationOffset":             "The fixed truncation offset for HOTP codes, from 1 to 15. Any other value selects the standard dynamic truncation.",
+			"postponeDeviceProfileStorage": "Leaves the authenticator app in transient state, for a later OATH Device Storage Node to store.",
+		}),
+		Outcomes: map[string]string{
+			"successOutcome": "The authenticator app was stored or left for OATH Device Storage Node.",
+			"failureOutcome": "The authenticator app could not be stored.",
+		},
+		Example: []string{"issuer: Example", "postponeDeviceProfileStorage: true"},
 	}
 }
 

@@ -28,6 +28,7 @@ func authenticationType() node.Type {
 	return node.Type{
 		Name:  "WebAuthnAuthenticationNode",
 		Title: "WebAuthn Authentication Node",
+		Help:  describeAuthentication(),
 		Refusals: node.Refusals{
 			failed: {Reason: node.NoPasskey, Text: "the passkey was not accepted"},
 			faulty: {Reason: node.NoPasskey},
@@ -48,6 +49,29 @@ func authenticationType() node.Type {
 			}
 			return n, nil
 		},
+	}
+}
+
+func describeAuthentication() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Authenticates the user with a passkey or security key (WebAuthn, FIDO2). " +
+			"Requires a collected username, unless `requiresResidentKey` is true.",
+		Attributes: node.Merged(describeCeremonyAttributes(), map[string]string{
+			"isRecoveryCodeAllowed":   "Offers to use a recovery code instead, and adds the outcome `recoveryCode`.",
+			"detectSignCountMismatch": "Adds the outcome `successSignCountMismatch`, to detect cloned authenticators.",
+		}),
+		Outcomes: map[string]string{
+			"unsupported":  "The browser does not support WebAuthn.",
+			"noDevice":     "The user has no passkey, or does not exist.",
+			"success":      "The signature is valid.",
+			"failure":      "The signature, the origin or the passkey was not accepted.",
+			"error":        "The browser reported an error, for example because the user cancelled.",
+			"recoveryCode": "The user chose to enter a recovery code. Requires `isRecoveryCodeAllowed`.",
+			"successSignCountMismatch": "The signature is valid, but the authenticator's signature counter did not increase. " +
+				"Requires `detectSignCountMismatch`.",
+		},
+		Example: []string{"then: {success: Next, else: failure}"},
 	}
 }
 

@@ -46,6 +46,7 @@ func tokenVerifierType() node.Type {
 	return node.Type{
 		Name:     "OathTokenVerifierNode",
 		Title:    "OATH Token Verifier",
+		Help:     describeTokenVerifier(),
 		Refusals: node.Refusals{unsuccessful: {Reason: node.WrongCode, Text: "wrong code of an authenticator app"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := tokenVerifier{rule: factor.Rule{
@@ -63,6 +64,29 @@ func tokenVerifierType() node.Type {
 				c.Leaves(byRecovery)
 			}
 			return n, nil
+		},
+	}
+}
+
+func describeTokenVerifier() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Prompts for a code from the user's authenticator app (TOTP or HOTP) and verifies it. " +
+			"Each code can be used once, and the number of wrong codes per account is limited.",
+		Attributes: map[string]string{
+			"algorithm":                oathAlgorithmHelp,
+			"hotpWindowSize":           "How many HOTP codes ahead of the stored counter are accepted, capped at 1000.",
+			"totpTimeInterval":         totpIntervalHelp,
+			"totpTimeSteps":            "How many time steps before and after the expected one are accepted, capped at 1000.",
+			"totpHashAlgorithm":        totpHashHelp,
+			"maximumAllowedClockDrift": "How far the app's clock may drift from the server's, in time steps.",
+			"isRecoveryCodeAllowed":    "Offers to use a recovery code instead, and adds the outcome `recoveryCodeOutcome`.",
+		},
+		Outcomes: map[string]string{
+			"successOutcome":       "The code is correct.",
+			"failureOutcome":       "The code is wrong or has already been used.",
+			"notRegisteredOutcome": "The user has no authenticator app, or does not exist.",
+			"recoveryCodeOutcome":  "The user chose to enter a recovery code. Requires `isRecoveryCodeAllowed`.",
 		},
 	}
 }

@@ -37,6 +37,7 @@ func registrationOptionsType() node.Type {
 	return node.Type{
 		Name:  "MultiFactorRegistrationOptionsNode",
 		Title: "MFA Registration Options",
+		Help:  describeRegistrationOptions(),
 		New: func(c *node.Config) (node.Node, error) {
 			mandatory := c.Flag("mandatory", "Remove 'skip' option")
 			app := c.Flag("getApp", "Display Get Authenticator App", node.Default(true))
@@ -60,6 +61,32 @@ func registrationOptionsType() node.Type {
 			c.Reads(node.KeyUsername, keyMethod)
 			return n, nil
 		},
+	}
+}
+
+func describeRegistrationOptions() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Asks a user without a second factor whether to register a device, get the app, skip or opt out. " +
+			"Place the node after the \"not registered\" outcome of OATH Token Verifier or Push Sender. " +
+			"As in PingAM, users who have opted out are asked again. " +
+			"To avoid that, check first with Attribute Value Decision whether `oath2faEnabled` is `1`.",
+		Attributes: map[string]string{
+			"mandatory":           "Removes the options to skip and to opt out.",
+			"getApp":              "Offers the option to get an authenticator app.",
+			"message":             "The message shown above the options, by locale.",
+			"registerDeviceLabel": "The label of the register option, by locale.",
+			"getAppLabel":         "The label of the option to get the app, by locale.",
+			"skipStepLabel":       "The label of the skip option, by locale.",
+			"optOutLabel":         "The label of the opt-out option, by locale.",
+		},
+		Outcomes: map[string]string{
+			"registerOutcome": "The user wants to register a device.",
+			"getAppOutcome":   "The user wants to get an authenticator app. Requires `getApp`.",
+			"skipOutcome":     "The user wants to skip registration this time. Absent if `mandatory` is true.",
+			"optOutOutcome":   "The user wants to opt out. Absent if `mandatory` is true.",
+		},
+		Example: []string{"mandatory: true", "then: {registerOutcome: Register, getAppOutcome: Get the app}"},
 	}
 }
 
@@ -94,10 +121,20 @@ func optOutType() node.Type {
 	return node.Type{
 		Name:  "OptOutMultiFactorAuthenticationNode",
 		Title: "Opt-out Multi-Factor Authentication",
+		Help:  describeOptOut(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, keyMethod)
 			return optOut{}, nil
 		},
+	}
+}
+
+func describeOptOut() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Records in the user's profile that the user has opted out of a second factor. " +
+			"For authenticator apps, `oath2faEnabled` becomes `1`. Place the node after MFA Registration Options. " +
+			"As in PingAM, nothing is recorded for a user who once registered a device and has none left.",
 	}
 }
 
@@ -129,6 +166,7 @@ func appLinksType() node.Type {
 	return node.Type{
 		Name:  "GetAuthenticatorAppNode",
 		Title: "Get Authenticator App",
+		Help:  describeAppLinks(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return appLinks{
@@ -137,6 +175,19 @@ func appLinksType() node.Type {
 				apple:   c.Text("appleLink", "Apple App Store URL", node.Default("https://itunes.apple.com/app/forgerock-authenticator/id1038442926")),
 				google:  c.Text("googleLink", "Google Play URL", node.Default("https://play.google.com/store/apps/details?id=com.forgerock.authenticator")),
 			}, nil
+		},
+	}
+}
+
+func describeAppLinks() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose:  "Shows links to download an authenticator app from the App Store and Google Play.",
+		Attributes: map[string]string{
+			"message":       "The message, by locale. `{{appleLink}}` and `{{googleLink}}` are replaced with the links.",
+			"continueLabel": "The label of the continue button, by locale.",
+			"appleLink":     "The URL of the app in the App Store.",
+			"googleLink":    "The URL of the app in Google Play.",
 		},
 	}
 }

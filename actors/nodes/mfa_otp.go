@@ -30,12 +30,24 @@ func oneTimePasswordGeneratorType() node.Type {
 	return node.Type{
 		Name:  "OneTimePasswordGeneratorNode",
 		Title: "HOTP Generator",
+		Help:  describeOneTimePasswordGenerator(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := oneTimePasswordGenerator{c.Whole("length", "One Time Password Length", node.Default(8), node.AtLeast(minOTP))}
 			if n.length > maxOTP {
 				return nil, fmt.Errorf("length: %d is more than %d", n.length, maxOTP)
 			}
 			return n, nil
+		},
+	}
+}
+
+func describeOneTimePasswordGenerator() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Generates a random numeric one-time password (OTP) and stores it in transient state as `oneTimePassword`. " +
+			"Send it with OTP Email Sender or OTP SMS Sender, and verify it with OTP Collector Decision.",
+		Attributes: map[string]string{
+			"length": "The number of digits, at most 64.",
 		},
 	}
 }
@@ -63,12 +75,25 @@ func oneTimePasswordCollectorType() node.Type {
 	return node.Type{
 		Name:     "OneTimePasswordCollectorDecisionNode",
 		Title:    "OTP Collector Decision",
+		Help:     describeOneTimePasswordCollector(),
 		Pure:     true,
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "wrong one-time password"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyOTP, node.KeyOTPTime, node.KeyUsername, keyOTPDelivery, keyOTPFailures)
 			c.Leaves(node.True, node.False)
 			return oneTimePasswordCollector{c.Minutes("passwordExpiryTime", "One Time Password Validity Length", node.Default(5))}, nil
+		},
+	}
+}
+
+func describeOneTimePasswordCollector() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Prompts for the one-time password from HOTP Generator and verifies it. " +
+			"Each code can be used once, and the number of wrong codes is limited. " +
+			"The code counts as an authentication factor only if it was sent to the address or phone number stored in the user's profile.",
+		Attributes: map[string]string{
+			"passwordExpiryTime": "How long the code is valid after it was generated, in minutes.",
 		},
 	}
 }

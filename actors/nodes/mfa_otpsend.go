@@ -35,6 +35,7 @@ func oneTimePasswordMailType() node.Type {
 	return node.Type{
 		Name:  "OneTimePasswordSmtpSenderNode",
 		Title: "OTP Email Sender",
+		Help:  describeOneTimePasswordMail(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := newOTPSender(c, "mail")
 			attribute := cmp.Or(c.Text("emailAttribute", "Email Attribute Name", node.Default("mail")), "mail")
@@ -50,12 +51,30 @@ func oneTimePasswordMailType() node.Type {
 	}
 }
 
+func describeOneTimePasswordMail() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Sends the one-time password from HOTP Generator by email. " +
+			"The node uses the email address that the journey has collected, or else the address in the user's profile. " +
+			"If there is no address, the login continues as if the code had been sent.",
+		Attributes: node.Merged(describeOTPSenderAttributes(), map[string]string{
+			"passwordPurpose": "A label for reading the SMTP password from `scripts.values`. " +
+				"With the label `LABEL`, the value is named `am.authentication.nodes.otp.mail.LABEL.password`.",
+			"emailAttribute": "The attribute that contains the email address.",
+			"emailSubject":   "The subject, by locale.",
+			"emailContent": "The body, by locale. `{{OTP}}` is replaced with the code. Without `{{OTP}}`, the code is appended. " +
+				"A body that contains HTML tags is sent as HTML.",
+		}),
+	}
+}
+
 // oneTimePasswordTextType sends by a gateway that makes a text message of a mail to
 // number@carrier, or by one that a webhook calls.
 func oneTimePasswordTextType() node.Type {
 	return node.Type{
 		Name:  "OneTimePasswordSmsSenderNode",
 		Title: "OTP SMS Sender",
+		Help:  describeOneTimePasswordText(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := newOTPSender(c, "sms")
 			number := c.Text("mobilePhoneAttributeName", "Mobile Phone Number Attribute Name", node.Default("telephoneNumber"), node.Required)
@@ -67,6 +86,24 @@ func oneTimePasswordTextType() node.Type {
 			n.defaultText = func(locales []string) string { return node.Localise(otpTexts(), locales, "") }
 			return n, nil
 		},
+	}
+}
+
+func describeOneTimePasswordText() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Sends the one-time password from HOTP Generator by SMS, through a webhook or as an email to `number@carrier`. " +
+			"If the user has no phone number, the login continues as if the code had been sent.",
+		Attributes: node.Merged(describeOTPSenderAttributes(), map[string]string{
+			"passwordPurpose": "A label for reading the SMTP password from `scripts.values`. " +
+				"With the label `LABEL`, the value is named `am.authentication.nodes.otp.sms.LABEL.password`.",
+			"mobilePhoneAttributeName": "The profile attribute that contains the phone number.",
+			"mobileCarrierAttributeName": "The profile attribute that contains the domain of the carrier's email-to-SMS gateway. " +
+				"The domain can also follow the number, after `@`. Without a domain or a webhook, nothing is sent.",
+			"smsSubject": "The subject, by locale.",
+			"smsContent": "The message, by locale. `{{OTP}}` is replaced with the code. Without `{{OTP}}`, the code is appended.",
+		}),
+		Example: []string{"smsGatewayImplementationClass: sms-gateway"},
 	}
 }
 
@@ -95,6 +132,21 @@ func newOTPSender(c *node.Config, kind string) otpSender {
 		n.server.TLS = "starttls" // no password is sent in the clear
 	}
 	return n
+}
+
+// describeOTPSenderAttributes describes the attributes that newOTPSender reads.
+func describeOTPSenderAttributes() map[string]string {
+	return map[string]string{
+		"hostName": "The SMTP server for this node. It is used only if the server setting `scripts.hosts` lists it. " +
+			"Otherwise, or if empty, the email is sent through `mail.host` from `mail.from`.",
+		"hostPort":         "The port of the node's SMTP server.",
+		"username":         "The username for the node's SMTP server.",
+		"password":         "The password for the node's SMTP server.",
+		"fromEmailAddress": "The sender address, used with the node's SMTP server.",
+		"sslOption":        "How the connection to the node's SMTP server is secured. If `username` is set, `NON_SSL` is treated as `START_TLS`.",
+		"smsGatewayImplementationClass": "The default value sends an email. " +
+			"Any other value is the name of a webhook in the realm, which receives the message instead, for example to pass it to an SMS gateway.",
+	}
 }
 
 func (n otpSender) Process(c *node.Context) (node.Action, error) {

@@ -62,6 +62,24 @@ func ceremonyOf(c *node.Config) ceremony {
 	return n
 }
 
+// describeCeremonyAttributes describes the attributes that ceremonyOf reads.
+func describeCeremonyAttributes() map[string]string {
+	return map[string]string{
+		"relyingPartyDomain": "The relying party ID: the domain that passkeys are bound to. If empty, the host of the login page is used. " +
+			"Set it for native apps and for login pages on other hosts.",
+		"origins": "The origins that may use passkeys, such as `https://login.example.com`. " +
+			"If empty, the origins of `http.publicURL`, `http.origins` and the realm's login page are accepted. " +
+			"Without `http.publicURL`, the origin of the request is accepted. " +
+			"Set it for native apps and for login pages on other hosts.",
+		"userVerificationRequirement": "Whether the authenticator must verify the user with a PIN or biometrics. The server enforces only `REQUIRED`.",
+		"timeout":                     "How long the browser waits for the authenticator, in seconds, capped at one day.",
+		"requiresResidentKey": "Uses discoverable credentials (resident keys), so that users can log in without entering a username. " +
+			"This works for usernames of up to 48 bytes.",
+		"residentKeyRequirement": "`REQUIRED` has the same effect as `requiresResidentKey`. Other values have no effect.",
+		"asScript":               "Sends the challenge to the client as JavaScript. If false, the challenge is sent as JSON in a `MetadataCallback`.",
+	}
+}
+
 // party is who asks for signatures. Where no origins are configured it is the server's own site,
 // the realm's login page and who may call the API with credentials. If the site is not known it is the page that sent the request: one
 // of this server's names itself in the Referer alone.

@@ -21,11 +21,21 @@ func recoveryDisplayType() node.Type {
 	return node.Type{
 		Name:  "RecoveryCodeDisplayNode",
 		Title: "Recovery Code Display Node",
+		Help:  describeRecoveryDisplay(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(keyRecovery, keyRecoveryFor)
 			return recoveryDisplay{}, nil
 		},
+	}
+}
+
+func describeRecoveryDisplay() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Shows the recovery codes that an earlier registration node has generated. " +
+			"The codes have 16 characters and are stored as hashes, so they can be shown only once. " +
+			"If there are no new codes, the node shows nothing.",
 	}
 }
 
@@ -88,12 +98,24 @@ func recoveryCollectorType() node.Type {
 	return node.Type{
 		Name:     "RecoveryCodeCollectorDecisionNode",
 		Title:    "Recovery Code Collector Decision",
+		Help:     describeRecoveryCollector(),
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "wrong recovery code"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, own(c.ID))
 			c.Leaves(node.True, node.False)
 			c.Text("recoveryCodeType", "Recovery Code Type", node.Default("OATH"), node.OneOf("OATH", "PUSH", "WEB_AUTHN"))
 			return recoveryCollector{}, nil
+		},
+	}
+}
+
+func describeRecoveryCollector() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Prompts for a recovery code and verifies it. Each code can be used once. " +
+			"Codes imported from PingAM work if PingAM stored them unencrypted.",
+		Attributes: map[string]string{
+			"recoveryCodeType": node.NoEffect + " The node accepts any recovery code of the account.",
 		},
 	}
 }

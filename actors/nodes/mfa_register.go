@@ -30,8 +30,42 @@ func registrationType() node.Type {
 	return node.Type{
 		Name:     "WebAuthnRegistrationNode",
 		Title:    "WebAuthn Registration Node",
+		Help:     describeRegistration(),
 		Refusals: node.Refusals{failed: {Reason: node.NoPasskey}, faulty: {Reason: node.NoPasskey}},
 		New:      newRegistration,
+	}
+}
+
+func describeRegistration() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose:  "Registers a passkey or security key (WebAuthn, FIDO2) for the user. Attestation certificates are not verified. " + deviceStorageHelp,
+		Attributes: node.Merged(describeCeremonyAttributes(), map[string]string{
+			"relyingPartyName":      "The service name that the browser shows.",
+			"attestationPreference": "Must be `NONE`. PingAM's values `INDIRECT` and `DIRECT` are rejected, because attestation is not verified.",
+			"acceptedSigningAlgorithms": "The accepted signature algorithms, in order of preference. " +
+				"Each is one of `ES256`, `ES384`, `ES512`, `RS256`, `RS384`, `RS512`, `RS1` and `EdDSA` (or `EDDSA`).",
+			"authenticatorAttachment":              "The kind of authenticator to request: built into the device (`PLATFORM`), external (`CROSS_PLATFORM`), or either (`UNSPECIFIED`).",
+			"trustStoreAlias":                      node.NoEffect,
+			"enforceRevocationCheck":               node.NoEffect,
+			"validateFidoU2fAaguid":                node.NoEffect,
+			"fidoCertificationLevel":               "Must be `OFF`. FIDO certification levels are not checked.",
+			"excludeCredentials":                   "Prevents the user from registering the same authenticator twice.",
+			"generateRecoveryCodes":                recoveryCodesHelp,
+			"storeAttestationDataInTransientState": "Stores `webauthnData`, `webauthnAttestationType` and `webauthnDeviceAaguid` in transient state, for later scripts.",
+			"postponeDeviceProfileStorage": "Leaves the passkey in transient state, for a later WebAuthn Device Storage Node to store. " +
+				"Use it if the account does not exist yet.",
+			"displayNameSharedState": "The state key that contains the user's display name for the passkey. If empty, the username is used.",
+			"maxSavedDevices":        "The maximum number of passkeys per user. 0 means no limit. Ignored if `postponeDeviceProfileStorage` is true.",
+		}),
+		Outcomes: map[string]string{
+			"unsupported":       "The browser does not support WebAuthn.",
+			"success":           "The passkey was stored or left for WebAuthn Device Storage Node.",
+			"failure":           "The passkey was not accepted or could not be stored.",
+			"error":             "The browser reported an error, for example because the user cancelled.",
+			"exceedDeviceLimit": "The user already has `maxSavedDevices` passkeys. Requires a limit above 0.",
+		},
+		Example: []string{"relyingPartyName: Example", "then: {success: Next, else: failure}"},
 	}
 }
 

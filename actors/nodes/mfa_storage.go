@@ -28,6 +28,7 @@ func passkeyStorageType() node.Type {
 	return node.Type{
 		Name:  "WebAuthnDeviceStorageNode",
 		Title: "WebAuthn Device Storage Node",
+		Help:  describePasskeyStorage(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := passkeyStorage{
 				codes: c.Flag("generateRecoveryCodes", "Generate recovery codes", node.Default(true)),
@@ -39,6 +40,22 @@ func passkeyStorageType() node.Type {
 				c.Leaves(exceeded)
 			}
 			return n, nil
+		},
+	}
+}
+
+func describePasskeyStorage() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose:  "Stores the passkey from an earlier WebAuthn Registration Node that has `postponeDeviceProfileStorage` set. " + deviceStorageHelp,
+		Attributes: map[string]string{
+			"generateRecoveryCodes": recoveryCodesHelp,
+			"maxSavedDevices":       "The maximum number of passkeys per user. 0 means no limit.",
+		},
+		Outcomes: map[string]string{
+			"success":           "The passkey was stored.",
+			"failure":           "There is no new passkey, or it could not be stored.",
+			"exceedDeviceLimit": "The user already has `maxSavedDevices` passkeys. Requires a limit above 0.",
 		},
 	}
 }
@@ -70,10 +87,22 @@ func appStorageType() node.Type {
 	return node.Type{
 		Name:  "OathDeviceStorageNode",
 		Title: "OATH Device Storage Node",
+		Help:  describeAppStorage(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, keyApp, keyAppCodes)
 			c.Leaves(succeeded, unsuccessful)
 			return appStorage{}, nil
+		},
+	}
+}
+
+func describeAppStorage() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose:  "Stores the authenticator app from an earlier OATH Registration that has `postponeDeviceProfileStorage` set. " + deviceStorageHelp,
+		Outcomes: map[string]string{
+			"successOutcome": "The authenticator app was stored.",
+			"failureOutcome": "There is no new authenticator app, or it could not be stored.",
 		},
 	}
 }
@@ -94,11 +123,20 @@ func deviceBindingStorageType() node.Type {
 	return node.Type{
 		Name:  "DeviceBindingStorageNode",
 		Title: "Device Binding Storage",
+		Help:  describeDeviceBindingStorage(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, keyBound)
 			c.Leaves(node.True, node.False)
 			return deviceBindingStorage{}, nil
 		},
+	}
+}
+
+func describeDeviceBindingStorage() node.Help {
+	return node.Help{
+		Category: node.CategoryDevices,
+		Purpose: "Stores the device from an earlier Device Binding that has `postponeDeviceProfileStorage` set. " +
+			"The outcome is `true` if the device was stored. " + deviceStorageHelp,
 	}
 }
 

@@ -83,6 +83,7 @@ func twilioSenderType() node.Type {
 	return node.Type{
 		Name:  "VerifyAuthSenderNode",
 		Title: "Twilio Verify Sender",
+		Help:  describeTwilioSender(),
 		New: func(c *node.Config) (node.Node, error) {
 			login := c.Text("accountSID", "Account SID", node.Required) + ":" + c.Text("authToken", "Authentication Token", node.Secret("url"))
 			n := twilioSender{
@@ -97,6 +98,34 @@ func twilioSenderType() node.Type {
 				c.Leaves(node.True, twilioError)
 			}
 			return n, nil
+		},
+	}
+}
+
+func describeTwilioSender() node.Help {
+	return node.Help{
+		Category: node.CategoryExternal,
+		Purpose: "Has Twilio Verify send a one-time code by SMS, voice call, email or WhatsApp. " +
+			"The server setting `scripts.hosts` must list `verify.twilio.com`.",
+		Attributes: map[string]string{
+			"accountSID": "The SID of your Twilio account.",
+			"authToken":  "The auth token of your Twilio account. Use a placeholder such as `&{esv.twilio.token}`.",
+			"url":        "The base URL of the Twilio Verify API.",
+			"serviceSID": "The SID of your Twilio Verify service.",
+			"channel":    "How the code is delivered.",
+			"requestIdentifier": "Prompts for the phone number or email address if the state has none. " +
+				"A code sent to an entered number does not prove that the user owns the account.",
+			"identifierSharedState": twilioRecipientHelp,
+		},
+		Outcomes: map[string]string{
+			"outcome": "The code was sent. This is the only outcome if `identifierSharedState` is empty.",
+			"true":    "The code was sent. Requires `identifierSharedState`.",
+			"error":   "There is no recipient, or the request to Twilio failed. Requires `identifierSharedState`.",
+		},
+		Example: []string{
+			`accountSID: "&{esv.twilio.account}"`,
+			`authToken: "&{esv.twilio.token}"`,
+			`serviceSID: "&{esv.twilio.service}"`,
 		},
 	}
 }
@@ -149,6 +178,7 @@ func twilioCollectorType() node.Type {
 	return node.Type{
 		Name:     "VerifyAuthCollectorDecisionNode",
 		Title:    "Twilio Verify Collector Decision",
+		Help:     describeTwilioCollector(),
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "Twilio does not take the code"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := twilioCollector{hidden: c.Flag("hideCode", "Hide Code", node.Default(true)), twilio: twilioOf(c)}
@@ -157,6 +187,22 @@ func twilioCollectorType() node.Type {
 				c.Leaves(twilioError)
 			}
 			return n, nil
+		},
+	}
+}
+
+func describeTwilioCollector() node.Help {
+	return node.Help{
+		Category: node.CategoryExternal,
+		Purpose:  "Prompts for the code that Twilio Verify Sender has sent, and has Twilio verify it.",
+		Attributes: map[string]string{
+			"hideCode":              "Masks the code as it is typed, like a password.",
+			"identifierSharedState": twilioRecipientHelp,
+		},
+		Outcomes: map[string]string{
+			"true":  "Twilio approved the code.",
+			"false": "The code is wrong or has expired.",
+			"error": "No code was sent, or the request to Twilio failed. Requires `identifierSharedState`.",
 		},
 	}
 }
@@ -195,10 +241,27 @@ func twilioRecipientType() node.Type {
 	return node.Type{
 		Name:  "VerifyAuthIdentifierNode",
 		Title: "Twilio Verify Identifier",
+		Help:  describeTwilioRecipient(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername)
 			c.Leaves(node.True, node.False, twilioError)
 			return twilioRecipient{c.Text("identifierAttribute", "Identifier Attribute", node.Default("telephoneNumber")), twilioOf(c).key}, nil
+		},
+	}
+}
+
+func describeTwilioRecipient() node.Help {
+	return node.Help{
+		Category: node.CategoryExternal,
+		Purpose:  "Copies the user's phone number or email address from the profile into shared state, for Twilio Verify Sender.",
+		Attributes: map[string]string{
+			"identifierAttribute":   "The profile attribute that contains the phone number or email address.",
+			"identifierSharedState": "The shared state key that receives the value. If empty, the key is `userIdentifier`.",
+		},
+		Outcomes: map[string]string{
+			"true":  "The attribute has a value.",
+			"false": "The attribute is empty.",
+			"error": "The user was not found.",
 		},
 	}
 }

@@ -19,6 +19,7 @@ func attributeCollectorType() node.Type {
 	return node.Type{
 		Name:  "AttributeCollectorNode",
 		Title: "Attribute Collector",
+		Help:  describeAttributeCollector(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyAttributes)
 			names := c.List("attributesToCollect", "Attributes to Collect", node.Required)
@@ -37,6 +38,23 @@ func attributeCollectorType() node.Type {
 			}
 			return n, nil
 		},
+	}
+}
+
+func describeAttributeCollector() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Prompts for profile attributes, for Create Object or Patch Object to store. " +
+			"If a node has identified the user, the fields are prefilled from the profile.",
+		Attributes: map[string]string{
+			"attributesToCollect": "The attributes to prompt for. Write nested attributes as a path, such as `preferences/updates`. " +
+				"`preferences/updates` and `preferences/marketing` are checkboxes, and all other attributes are strings. " +
+				"Passwords, roles and other protected attributes are skipped.",
+			"required":          "Requires a value in every text field.",
+			"validateInputs":    "Checks that `mail` is a valid email address, and sends the validation rules to the client.",
+			"identityAttribute": node.NoEffect,
+		},
+		Example: []string{"attributesToCollect: [givenName, sn, mail]", "required: true"},
 	}
 }
 

@@ -19,11 +19,25 @@ func consentCollectorType() node.Type {
 	return node.Type{
 		Name:  "ConsentNode",
 		Title: "Consent Collector",
+		Help:  describeConsentCollector(),
 		New: func(c *node.Config) (node.Node, error) {
 			return consentCollector{
 				required: c.Flag("allRequired", "All Required"),
 				message:  c.Dict("message", "Privacy & Consent Message"),
 			}, nil
+		},
+	}
+}
+
+func describeConsentCollector() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Asks the user for consent to share data with each party in the realm setting `consents.texts`. " +
+			"If the setting is empty, the node asks nothing. " +
+			"Create Object or Patch Object stores the consents in `consentedMappings`.",
+		Attributes: map[string]string{
+			"allRequired": "Prompts again until the user consents to all parties.",
+			"message":     "The message shown with each consent request, by locale.",
 		},
 	}
 }

@@ -17,6 +17,7 @@ func queryFilterDecisionType() node.Type {
 	return node.Type{
 		Name:  "QueryFilterDecisionNode",
 		Title: "Query Filter Decision",
+		Help:  describeQueryFilterDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			text := c.Text("queryFilter", "Query Filter", node.Required)
@@ -27,6 +28,19 @@ func queryFilterDecisionType() node.Type {
 			}
 			return n, nil
 		},
+	}
+}
+
+func describeQueryFilterDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Checks whether the user's stored profile matches a query filter. " +
+			"The login ends with an error if the user is not found.",
+		Attributes: map[string]string{
+			"queryFilter":       "A filter in the syntax of the REST API's `_queryFilter`, such as `/country eq \"DE\" and /mail pr`.",
+			"identityAttribute": identifiedAttributeHelp,
+		},
+		Example: []string{"queryFilter: /mail pr"},
 	}
 }
 
@@ -45,12 +59,23 @@ func requiredAttributesDecisionType() node.Type {
 	return node.Type{
 		Name:  "RequiredAttributesDecisionNode",
 		Title: "Required Attributes Present",
+		Help:  describeRequiredAttributesDecision(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyAttributes)
 			c.Leaves(node.True, node.False)
 			identityResource(c)
 			return requiredAttributesDecision{}, nil
+		},
+	}
+}
+
+func describeRequiredAttributesDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose:  "Checks whether the journey has collected all attributes that Create Object requires: `userName`, `givenName`, `sn` and `mail`.",
+		Attributes: map[string]string{
+			"identityResource": identityResourceHelp,
 		},
 	}
 }

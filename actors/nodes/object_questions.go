@@ -26,11 +26,25 @@ func defineQuestionsType() node.Type {
 	return node.Type{
 		Name:  "KbaCreateNode",
 		Title: "KBA Definition",
+		Help:  describeDefineQuestions(),
 		New: func(c *node.Config) (node.Node, error) {
 			return defineQuestions{
 				message: c.Dict("message", "Purpose Message"),
 				own:     c.Flag("allowUserDefinedQuestions", "Allow User-Defined Questions", node.Default(true)),
 			}, nil
+		},
+	}
+}
+
+func describeDefineQuestions() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Asks the user to choose and answer security questions (knowledge-based authentication, KBA). " +
+			"The realm settings `questions.texts` and `questions.minimum` define the questions and their number. " +
+			"Create Object or Patch Object stores the answers as hashes.",
+		Attributes: map[string]string{
+			"message":                   "The message shown with each question, by locale.",
+			"allowUserDefinedQuestions": "Lets users write their own questions.",
 		},
 	}
 }
@@ -136,9 +150,21 @@ func questionsDecisionType() node.Type {
 	return node.Type{
 		Name:  "KbaDecisionNode",
 		Title: "KBA Decision",
+		Help:  describeQuestionsDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return questionsDecision{identityAttribute(c, "userName")}, nil
+		},
+	}
+}
+
+func describeQuestionsDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Checks whether the user has stored answers to as many security questions as the realm requires (`questions.minimum`). " +
+			"Answers imported from PingIDM do not count.",
+		Attributes: map[string]string{
+			"identityAttribute": identifiedAttributeHelp,
 		},
 	}
 }
@@ -160,12 +186,27 @@ func verifyQuestionsType() node.Type {
 	return node.Type{
 		Name:  "KbaVerifyNode",
 		Title: "KBA Verification",
+		Help:  describeVerifyQuestions(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return verifyQuestions{
 				answers:   c.Text("kbaInfoAttribute", "KBA Attribute", node.Default(node.AttributeQuestions)),
 				attribute: identityAttribute(c, "userName"),
 			}, nil
+		},
+	}
+}
+
+func describeVerifyQuestions() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Asks the user's security questions and verifies the answers, ignoring case and spaces. " +
+			"The realm setting `questions.asked` sets the number of questions. " +
+			"The outcome is `false` if an answer is wrong or the user has too few stored answers. " +
+			"To limit guessing, follow `false` with a Retry Limit Decision.",
+		Attributes: map[string]string{
+			"kbaInfoAttribute":  "The profile attribute that contains the stored answers.",
+			"identityAttribute": identifiedAttributeHelp,
 		},
 	}
 }

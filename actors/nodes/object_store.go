@@ -34,6 +34,7 @@ func patchObjectType() node.Type {
 	return node.Type{
 		Name:  "PatchObjectNode",
 		Title: "Patch Object",
+		Help:  describePatchObject(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(append(objectInputs(), keyCopiedLinks)...)
 			c.Leaves(patched, failure)
@@ -42,6 +43,24 @@ func patchObjectType() node.Type {
 			identityResource(c)
 			n.attribute = identityAttribute(c, "userName")
 			return n, nil
+		},
+	}
+}
+
+func describePatchObject() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Updates the user's profile with the attributes, password, security answers, consents and accepted terms that the journey has collected. " +
+			"An empty string removes an attribute.",
+		Attributes: map[string]string{
+			"patchAsObject":     node.NoEffect,
+			"ignoredFields":     "The collected attributes that must not be stored.",
+			"identityResource":  identityResourceHelp,
+			"identityAttribute": identifiedAttributeHelp,
+		},
+		Outcomes: map[string]string{
+			"PATCHED": "The profile was updated.",
+			"FAILURE": "The change would rename the user, or the user store rejected it, as a read-only LDAP directory does.",
 		},
 	}
 }
@@ -73,11 +92,27 @@ func createObjectType() node.Type {
 	return node.Type{
 		Name:  "CreateObjectNode",
 		Title: "Create Object",
+		Help:  describeCreateObject(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(objectInputs()...)
 			c.Leaves(created, failure)
 			identityResource(c)
 			return createObject{}, nil
+		},
+	}
+}
+
+func describeCreateObject() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Creates a user account from the data that the journey has collected, for self-registration. " +
+			"The attributes `userName`, `givenName`, `sn` and `mail` are required.",
+		Attributes: map[string]string{
+			"identityResource": identityResourceHelp,
+		},
+		Outcomes: map[string]string{
+			"CREATED": "The account was created.",
+			"FAILURE": "A required attribute is missing, the username is in use, or the user store rejected the account, as a read-only LDAP directory does.",
 		},
 	}
 }

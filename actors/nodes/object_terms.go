@@ -21,10 +21,19 @@ func acceptTermsType() node.Type {
 	return node.Type{
 		Name:  "AcceptTermsAndConditionsNode",
 		Title: "Accept Terms and Conditions",
+		Help:  describeAcceptTerms(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(keyVersion)
 			return acceptTerms{}, nil
 		},
+	}
+}
+
+func describeAcceptTerms() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Shows the terms and conditions from the realm settings `terms.version` and `terms.texts`, and continues when the user accepts them. " +
+			"Create Object or Patch Object stores the acceptance. The login ends with an error if the realm has no terms.",
 	}
 }
 
@@ -62,9 +71,21 @@ func termsDecisionType() node.Type {
 	return node.Type{
 		Name:  "TermsAndConditionsDecisionNode",
 		Title: "Terms and Conditions Decision",
+		Help:  describeTermsDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return termsDecision{identityAttribute(c, "userName")}, nil
+		},
+	}
+}
+
+func describeTermsDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryProfile,
+		Purpose: "Checks whether the user has accepted the current terms and conditions (the realm setting `terms.version`). " +
+			"The outcome is `true` if the realm has no terms.",
+		Attributes: map[string]string{
+			"identityAttribute": identifiedAttributeHelp,
 		},
 	}
 }

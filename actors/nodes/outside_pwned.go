@@ -26,6 +26,7 @@ func pwnedPasswordType() node.Type {
 	return node.Type{
 		Name:     "HaveIBeenPwnedPasswordNode",
 		Title:    "Have I Been Pwned Password",
+		Help:     describePwnedPassword(),
 		Refusals: node.Refusals{node.True: {Reason: node.UnfitPassword, Text: "the password is known from data breaches"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pwnedPassword{
@@ -40,6 +41,29 @@ func pwnedPasswordType() node.Type {
 			c.Leaves(node.True, node.False)
 			return n, nil
 		},
+	}
+}
+
+func describePwnedPassword() node.Help {
+	return node.Help{
+		Category: node.CategoryExternal,
+		Purpose: "Checks whether the collected password appears in known data breaches, using the Have I Been Pwned range API. " +
+			"Only the first five hexadecimal digits of the password's SHA-1 hash are sent.",
+		Attributes: map[string]string{
+			"url":       "The URL of the range API: the public service or your mirror. The server setting `scripts.hosts` must list its host.",
+			"userAgent": "The `User-Agent` header of the request.",
+			"apiKey":    "The `Hibp-Api-Key` header of the request.",
+			"password":  "The state key that contains the password to check.",
+			"threshold": "The number of times that a password may appear in breaches and still be accepted.",
+			"breaches": "The shared state key that receives the number of appearances, or 0 if the password is accepted. " +
+				"If empty, nothing is stored.",
+		},
+		Outcomes: map[string]string{
+			"true": "The password appears more than `threshold` times, or no password was collected.",
+			"false": "The password is accepted. " +
+				"This is also the outcome if the service fails or does not respond within 3 seconds, which the log and `sojourn logins` report.",
+		},
+		Example: []string{"then: {true: failure, false: Next}"},
 	}
 }
 

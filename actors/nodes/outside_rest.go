@@ -46,7 +46,52 @@ type rest struct {
 }
 
 func restType() node.Type {
-	return node.Type{Name: "RESTNode", Title: "HTTP Client", Named: true, New: newREST}
+	return node.Type{Name: "RESTNode", Title: "HTTP Client", Help: describeRest(), Named: true, New: newREST}
+}
+
+func describeRest() node.Help {
+	return node.Help{
+		Category: node.CategoryExternal,
+		Purpose: "Sends an HTTP request to an external REST API, and chooses an outcome from the response. " +
+			"In the URL, query, headers and body, `${name}` inserts a state value and `${name.$.items[0]}` inserts part of one. " +
+			"Inserted values are escaped for their position. " +
+			"If a member fails during the request, only a request that is safe to repeat, such as GET, is sent again.",
+		Attributes: map[string]string{
+			"restURL":            "The URL to call. The server setting `scripts.hosts` must list its host.",
+			"requestMode":        "The HTTP method.",
+			"queryParamsMap":     "The query parameters, by name.",
+			"headersMap":         "The request headers, by name.",
+			"basicAuthnUsername": "The username for HTTP Basic authentication.",
+			"basicAuthnPassword": "The password for HTTP Basic authentication.",
+			"basicAuthn":         "Enables HTTP Basic authentication.",
+			"payload": "The request body. A body that consists of only one variable is sent without escaping. " +
+				"GET and HEAD requests have no body.",
+			"bodyType": "The body's format, which sets the `Content-Type` and how inserted values are escaped. " +
+				"With `CUSTOM`, set `Content-Type` in `headersMap`.",
+			"timeout":          "How long to wait for the response, in seconds, capped at 8.",
+			"responseCodes":    "The status codes that become outcomes, such as `200` or `4xx`. An exact code takes precedence over a class.",
+			"statusCodeReturn": "The shared state key that receives the status code.",
+			"bodyReturn":       "The shared state key that receives the response body.",
+			"jpToSSMapper": "Copies parts of a JSON response into shared state. " +
+				"Each key is a state key, and each value is a JSONPath expression. Functions such as `.length()` are not supported.",
+			"jpToOutcomeMapper": "Chooses an outcome from a JSON response. Each key is an outcome, and each value is a JSONPath expression. " +
+				"The first match in alphabetical order wins, and takes precedence over `responseCodes`.",
+			"deleteRequestBody": "Sends `payload` with a DELETE request.",
+			"publicCert":        "The client certificate for mutual TLS, in PEM format.",
+			"privateKey":        "The private key for mutual TLS, in PEM format.",
+			"usemTLS":           "Enables mutual TLS with `publicCert` and `privateKey`.",
+			"disableCertChecks": "Must be false. Server certificates are always verified.",
+		},
+		Outcomes: map[string]string{
+			"NOMATCHRESPONSE": "The response matches neither `jpToOutcomeMapper` nor `responseCodes`.",
+			"ERROR":           "No response was received.",
+		},
+		Example: []string{
+			"restURL: https://api.example.com/users/${username}",
+			`responseCodes: ["200"]`,
+			`then: {"200": Next, else: failure}`,
+		},
+	}
 }
 
 func newREST(c *node.Config) (node.Node, error) {

@@ -32,6 +32,7 @@ func pushRegistrationType() node.Type {
 	return node.Type{
 		Name:  "PushRegistrationNode",
 		Title: "Push Registration",
+		Help:  describePushRegistration(),
 		Refusals: node.Refusals{
 			timedOut: {Reason: node.NoApproval, Text: "no phone has scanned the code in time"}, unsuccessful: {Text: "the phone is not kept"},
 		},
@@ -42,6 +43,23 @@ func pushRegistrationType() node.Type {
 			c.Leaves(succeeded, unsuccessful, timedOut)
 			return n, nil
 		},
+	}
+}
+
+func describePushRegistration() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Registers the user's phone for push notifications by showing a QR code, and waits for the app to respond. " +
+			"Each user can have one phone. " + deviceStorageHelp,
+		Attributes: node.Merged(describeAppLookAttributes(), map[string]string{
+			"timeout": "How long the user has to scan the QR code, in seconds, capped at 3600.",
+		}),
+		Outcomes: map[string]string{
+			"successOutcome": "The phone was registered, or the user already has one.",
+			"failureOutcome": "The phone's response was rejected, or the phone could not be stored.",
+			"timeoutOutcome": "No phone responded in time.",
+		},
+		Example: []string{"issuer: Example"},
 	}
 }
 

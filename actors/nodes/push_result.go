@@ -28,6 +28,7 @@ func pushResultType() node.Type {
 	return node.Type{
 		Name:  "PushResultVerifierNode",
 		Title: "Push Result Verifier Node",
+		Help:  describePushResult(),
 		Refusals: node.Refusals{
 			pushDenied:  {Reason: node.NoApproval, Text: "the login was denied at the phone, or the wrong number chosen"},
 			pushExpired: {Reason: node.NoApproval, Text: "the phone has not answered in time"},
@@ -37,6 +38,20 @@ func pushResultType() node.Type {
 			c.Leaves(pushApproved, pushDenied, pushExpired, pushWaiting)
 			return pushResult{}, nil
 		},
+	}
+}
+
+func describePushResult() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose:  "Checks whether the user has responded to the push notification from Push Sender.",
+		Outcomes: map[string]string{
+			"TRUE":    "The user approved the login.",
+			"FALSE":   "The user denied the login, or chose the wrong number.",
+			"EXPIRED": "The user did not respond in time.",
+			"WAITING": "The user has not responded yet. Connect this outcome to a Push Wait Node.",
+		},
+		Example: []string{"then: {TRUE: Next, WAITING: Wait, else: failure}"},
 	}
 }
 
@@ -81,6 +96,7 @@ func pushWaitType() node.Type {
 	return node.Type{
 		Name:  "PushWaitNode",
 		Title: "Push Wait Node",
+		Help:  describePushWait(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushWait{pollingWait: pollingWait{exitable: true}}
 			n.seconds = c.Whole("secondsToWait", "Seconds To Wait", node.Default(5))
@@ -90,6 +106,24 @@ func pushWaitType() node.Type {
 			c.Reads(string(c.ID)+waitEnd, string(c.ID)+waitEarly, keyPush, keyPushNumber)
 			c.Leaves(waitDone, waitExited)
 			return n, nil
+		},
+	}
+}
+
+func describePushWait() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Makes the client wait for the response to a push notification. " +
+			"For number matching, the node also shows the number to choose in the app.",
+		Attributes: map[string]string{
+			"secondsToWait":    "How long to wait before the next check, in seconds.",
+			"waitingMessage":   "The message shown while waiting, by locale. `{{time}}` is replaced with `secondsToWait`.",
+			"challengeMessage": "The message shown for number matching, by locale. `{{challenge}}` is replaced with the number.",
+			"exitMessage":      "The label of the cancel button, by locale.",
+		},
+		Outcomes: map[string]string{
+			"DONE":   "The waiting time has passed, or the phone has responded. Connect this outcome to a Push Result Verifier Node.",
+			"EXITED": "The user pressed the cancel button.",
 		},
 	}
 }

@@ -46,6 +46,7 @@ func pushSenderType() node.Type {
 	return node.Type{
 		Name:     "PushAuthenticationSenderNode",
 		Title:    "Push Sender",
+		Help:     describePushSender(),
 		Refusals: node.Refusals{noPhone: {Text: "the user has no phone for push"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushSender{
@@ -65,6 +66,31 @@ func pushSenderType() node.Type {
 				c.Leaves(failure)
 			}
 			return n, nil
+		},
+	}
+}
+
+func describePushSender() node.Help {
+	return node.Help{
+		Category: node.CategoryMFA,
+		Purpose: "Sends a push notification that asks the user to approve the login. " +
+			"The notification is delivered through the realm's webhook named `push`. " +
+			"Continue with Push Wait Node and Push Result Verifier Node.",
+		Attributes: map[string]string{
+			"messageTimeout": "How long the user has to respond, in milliseconds, capped at one hour.",
+			"userMessage":    "The notification's message, by locale. `{{user}}` and `{{issuer}}` are replaced with the username and the issuer.",
+			"mandatory":      "Ignores the user's opt-out, and removes the outcome `SKIPPED`.",
+			"contextInfo":    "Includes the client IP, the user agent and any collected location in the notification.",
+			"customPayload":  "The state keys whose values are included in the notification, up to 3 KiB in total.",
+			"pushType":       "How the user approves: with a tap (`DEFAULT`), by number matching (`CHALLENGE`), or with biometrics (`BIOMETRIC`).",
+			"captureFailure": "Adds the outcome `FAILURE`. If false, a notification that cannot be sent ends the login with an error.",
+		},
+		Outcomes: map[string]string{
+			"SENT":           "The notification was sent.",
+			"NOT_REGISTERED": "The user has no registered phone, or does not exist.",
+			"SKIPPED":        "The user has opted out of push. Absent if `mandatory` is true.",
+			"FAILURE": "The notification could not be sent. The reason is in shared state as `PushAuthFailureReason`. " +
+				"Requires `captureFailure`.",
 		},
 	}
 }

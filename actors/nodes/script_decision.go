@@ -25,6 +25,7 @@ func decisionType() node.Type {
 	return node.Type{
 		Name:     "ScriptedDecisionNode",
 		Title:    "Scripted Decision",
+		Help:     describeDecision(),
 		Suspends: true,
 		Named:    true,
 		New: func(c *node.Config) (node.Node, error) {
@@ -40,6 +41,22 @@ func decisionType() node.Type {
 			n.inputs = inputs
 			return &n, err
 		},
+	}
+}
+
+func describeDecision() node.Help {
+	return node.Help{
+		Category: node.CategoryScripts,
+		Purpose: "Runs a JavaScript script that chooses an outcome. The script can also send callbacks or suspend the login. " +
+			"When the user responds, the script runs again from the beginning.",
+		Attributes: map[string]string{
+			"script":   "The script to run. " + scriptReferenceHelp,
+			"outcomes": "The outcomes that the script can choose. Any other outcome ends the login with an error.",
+			"inputs":   scriptInputsHelp,
+			"outputs": "The state keys that a script with `evaluatorVersion` 1.0 must set. Its other changes to the state are discarded. " +
+				"`*` retains all changes.",
+		},
+		Example: []string{`script: action.goTo("allow");`, "outcomes: [allow, deny]", "then: {allow: Next, deny: failure}"},
 	}
 }
 

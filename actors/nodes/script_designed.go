@@ -47,6 +47,7 @@ func designedType() node.Type {
 	return node.Type{
 		Name:     tree.DesignedType,
 		Title:    "types of the Node Designer",
+		Help:     describeDesigned(),
 		Open:     true,
 		Suspends: true,
 		Named:    true,
@@ -82,6 +83,15 @@ func designedType() node.Type {
 			r := running{script: script.Resolved{Program: p}, inputs: named(d.Inputs), settings: settings}
 			return &designed{decision{r, d.Outcomes, nil}, d.ErrorOutcome}, nil
 		},
+	}
+}
+
+func describeDesigned() node.Help {
+	return node.Help{
+		Category: node.CategoryScripts,
+		Purpose: "Runs a custom node type that was created with PingAM's Node Designer. The type's name starts with `designer-`. " +
+			"Its definition contains the script, attributes and outcomes, and must be imported with the journey, in a file with `nodeTypes`. " +
+			"If the definition enables `errorOutcome`, a failing script gives the outcome `Script Error`.",
 	}
 }
 

@@ -24,6 +24,7 @@ func configProviderType(find func(name string) (*node.Type, bool)) node.Type {
 	return node.Type{
 		Name:     "ConfigProviderNode",
 		Title:    "Configuration Provider",
+		Help:     describeConfigProvider(),
 		Suspends: true,
 		New: func(c *node.Config) (node.Node, error) {
 			id := c.Text("script", "Script")
@@ -46,6 +47,29 @@ func configProviderType(find func(name string) (*node.Type, bool)) node.Type {
 				return nil, fmt.Errorf("nodeType: no script can configure the type %s", t.Name)
 			}
 			return &configProvider{r, t}, err
+		},
+	}
+}
+
+func describeConfigProvider() node.Help {
+	return node.Help{
+		Category: node.CategoryScripts,
+		Purpose: "Runs a node of another type, with attributes that a script computes each time a login reaches the node. " +
+			"The node has the outcomes of that type, in addition to `CONFIGURATION_FAILED`.",
+		Attributes: map[string]string{
+			"script": "The script, which must set the variable `config` to an object with the attributes. " + scriptReferenceHelp,
+			"nodeType": "The type name of the node to run. " +
+				"Pages, inner journeys, Choice Collector and types that run a script are not allowed.",
+			"nodeVersion":  node.NoEffect,
+			"scriptInputs": scriptInputsHelp,
+		},
+		Outcomes: map[string]string{
+			"CONFIGURATION_FAILED": "The script failed or returned invalid attributes. The reason is in shared state as `errorMessage`.",
+		},
+		Example: []string{
+			"nodeType: SetStateNode",
+			`script: 'config = {attributes: {plan: "free"}};'`,
+			"then: {outcome: Next, CONFIGURATION_FAILED: failure}",
 		},
 	}
 }

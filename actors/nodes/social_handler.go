@@ -34,6 +34,7 @@ func providerHandlerType(name, title string, newer bool) node.Type {
 	return node.Type{
 		Name:     name,
 		Title:    title,
+		Help:     describeProviderHandler(newer),
 		Refusals: node.Refusals{interrupted: {Reason: node.NoProvider}, noAccount: {Reason: node.NotLinked, Text: "no account is linked to that at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
 			id := c.Text("script", "Transformation Script")
@@ -56,6 +57,39 @@ func providerHandlerType(name, title string, newer bool) node.Type {
 				n.id, n.script.Fault = script.StockAccount, ""
 			}
 			return n, err
+		},
+	}
+}
+
+func describeProviderHandler(newer bool) node.Help {
+	help := describeLegacyProviderHandler()
+	if newer {
+		help.Purpose = "Logs the user in at the identity provider chosen in Select Identity Provider (social login), and finds the linked account."
+		help.Attributes["detectConnectionTimeOut"] = node.NoEffect
+		help.Attributes["subjectAttribute"] = "The claim that identifies the user in account links. If empty, the identity provider's `authenticationIdKey` is used."
+		help.Outcomes[string(interrupted)] = "The login at the identity provider failed or was cancelled."
+	}
+	return help
+}
+
+func describeLegacyProviderHandler() node.Help {
+	return node.Help{
+		Category: node.CategoryProviders,
+		Purpose: "Logs the user in at the identity provider chosen in Select Identity Provider (social login), and finds the linked account. " +
+			"A failed or cancelled login at the identity provider ends the login. " +
+			"To handle that case in the journey, use Social Provider Handler Node.",
+		Attributes: map[string]string{
+			"script": "The script that maps the identity provider's normalized profile to user attributes. " +
+				"If empty, a built-in mapping is used. " + scriptReferenceHelp,
+			"usernameAttribute": "The mapped attribute that becomes the username of a new account.",
+			"clientType": "`BROWSER` redirects the browser to the identity provider. " +
+				"With `NATIVE`, a mobile app logs in with the identity provider's SDK and submits the resulting token.",
+			"storeTokens": "Stores the identity provider's tokens in transient state, for later scripts.",
+		},
+		Outcomes: map[string]string{
+			"ACCOUNT_EXISTS": "An account is linked to the user's identity at the identity provider.",
+			"NO_ACCOUNT": "No account is linked. " +
+				"Create a linked account with Create Object or Provision Dynamic Account, or link an existing account with Patch Object.",
 		},
 	}
 }

@@ -42,6 +42,7 @@ func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 	return node.Type{
 		Name:     name,
 		Title:    title,
+		Help:     describeOlderProvider(typ),
 		Refusals: node.Refusals{noAccount: {Reason: node.NotLinked, Text: "no account is linked to that at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
 			p := realm.ProviderTemplate(typ)
@@ -76,6 +77,56 @@ func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 			return n, err
 		},
 	}
+}
+
+func describeOlderProvider(typ string) node.Help {
+	provider := map[string]string{realm.TypeFacebook: "Facebook", realm.TypeGoogle: "Google", realm.TypeOAuth2: "an OAuth 2.0 identity provider"}[typ]
+	help := node.Help{
+		Category: node.CategoryProviders,
+		Purpose: "Logs the user in with " + provider + ", using settings in the node instead of the realm's identity providers. " +
+			"The node exists for journeys imported from PingAM. In new journeys, use Social Provider Handler Node.",
+		Attributes: map[string]string{
+			"clientId": "The client ID that the identity provider has issued.",
+			"clientSecret": "The client secret. " +
+				"Exports from frodo omit it, so set it after an import, preferably as a placeholder such as `&{esv.social.secret}`.",
+			"authorizeEndpoint": "The URL of the identity provider's authorization endpoint.",
+			"tokenEndpoint":     "The URL of the identity provider's token endpoint.",
+			"userInfoEndpoint":  "The URL that returns the user's profile.",
+			"scopeString":       "The `scope` parameter, sent exactly as written.",
+			"redirectURI": "The redirect URI that is registered at the identity provider. " +
+				"If empty, the server's default redirect URI for identity providers is used.",
+			"provider":                "The identity provider's name. Account links start with this name, so do not reuse it for another identity provider.",
+			"authenticationIdKey":     "The claim that contains the user's unique ID at the identity provider.",
+			"basicAuth":               "Sends the client credentials with HTTP Basic authentication. If false, they are sent in the request body.",
+			"cfgAccountProviderClass": accountProviderHelp,
+			"cfgAccountMapperClass": "Must be empty or name PingAM's `JsonAttributeMapper` class. " +
+				"Append `|attribute|prefix` to add a prefix to an attribute's values. Custom Java classes are rejected.",
+			"cfgAccountMapperConfiguration": "Maps claims to the profile attributes that are used to find the account. " +
+				"If empty, the account is found by its link in `aliasList`.",
+			"cfgAttributeMappingClasses":       "The attribute mappers, each in the same format as `cfgAccountMapperClass`.",
+			"cfgAttributeMappingConfiguration": "Maps claims to the profile attributes of a new account.",
+			"saveUserAttributesToSession":      "Copies the mapped attributes into session properties.",
+			"cfgMixUpMitigation":               "Requires the authorization response to have an `iss` parameter that matches `issuer`.",
+			"issuer":                           "The identity provider's issuer. Used only if `cfgMixUpMitigation` is true.",
+		},
+		Outcomes: map[string]string{
+			"ACCOUNT_EXISTS": "A matching account was found.",
+			"NO_ACCOUNT":     "No account was found. Create one with Provision Dynamic Account.",
+		},
+		Example: []string{"clientId: my-client", `clientSecret: "&{esv.social.secret}"`},
+	}
+	if typ == realm.TypeOAuth2 {
+		help.Attributes["scopeDelimiter"] = node.NoEffect
+		help.Attributes["trustEmail"] = "Treats the identity provider's email addresses as verified even without the claim `email_verified`."
+		help.Example = append(help.Example,
+			"provider: example",
+			"authorizeEndpoint: https://id.example.com/authorize",
+			"tokenEndpoint: https://id.example.com/token",
+			"userInfoEndpoint: https://id.example.com/userinfo",
+			"scopeString: profile email",
+		)
+	}
+	return help
 }
 
 // AM's own classes, whose work these nodes do.
@@ -183,9 +234,23 @@ func provisionType() node.Type {
 	return node.Type{
 		Name:  "ProvisionDynamicAccountNode",
 		Title: "Provision Dynamic Account",
+		Help:  describeProvision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(append(objectInputs(), keyUserInfo)...)
 			return provision{}, ownClass("accountProviderClass", c.Text("accountProviderClass", "Account Provider"), defaultAccounts)
+		},
+	}
+}
+
+func describeProvision() node.Help {
+	return node.Help{
+		Category: node.CategoryProviders,
+		Purpose: "Creates an account from the profile that an identity provider has returned, and links it to that identity provider. " +
+			"Place the node after the outcome `NO_ACCOUNT`. " +
+			"If the profile has no username, the email address is used, or else the link. " +
+			"The login fails if the username is in use.",
+		Attributes: map[string]string{
+			"accountProviderClass": accountProviderHelp,
 		},
 	}
 }

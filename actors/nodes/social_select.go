@@ -30,6 +30,7 @@ func providerChoiceType() node.Type {
 	return node.Type{
 		Name:      "SelectIdPNode",
 		Title:     "Select Identity Provider",
+		Help:      describeProviderChoice(),
 		Pure:      true,
 		SkipsPage: elsewhere,
 		New: func(c *node.Config) (node.Node, error) {
@@ -48,6 +49,27 @@ func providerChoiceType() node.Type {
 			}
 			return n, nil
 		},
+	}
+}
+
+func describeProviderChoice() node.Help {
+	return node.Help{
+		Category: node.CategoryProviders,
+		Purpose: "Lets the user choose one of the realm's identity providers, or a local login. " +
+			"If there is only one option, the node selects it without asking. " +
+			"As the last node of a page, its buttons skip the page's other fields.",
+		Attributes: map[string]string{
+			"includeLocalAuthentication": "Offers a local login as well, and adds the outcome `localAuthentication`.",
+			"offerOnlyExisting":          "Offers only the identity providers that the user's account is linked to.",
+			"passwordAttribute":          node.NoEffect,
+			"identityAttribute":          "The attribute used to find the user if `offerOnlyExisting` is true.",
+			"filteredProviders":          "The names of the identity providers to offer. If empty, all enabled identity providers are offered.",
+		},
+		Outcomes: map[string]string{
+			"socialAuthentication": "The user chose an identity provider. Connect this outcome to a Social Provider Handler Node.",
+			"localAuthentication":  "The user chose a local login, or there is no identity provider to offer. Requires `includeLocalAuthentication`.",
+		},
+		Example: []string{"then: {socialAuthentication: Provider, localAuthentication: Ask password}"},
 	}
 }
 

@@ -43,6 +43,7 @@ func thingLoginType() node.Type {
 	return node.Type{
 		Name:     "IotAuthenticationNode",
 		Title:    "Authenticate Thing",
+		Help:     describeThingLogin(),
 		Refusals: node.Refusals{failed: {Text: "the thing's token is not valid"}, register: {Text: "the thing is not known, or has another key"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(challengeKey(c.ID))
@@ -53,6 +54,27 @@ func thingLoginType() node.Type {
 			c.Flag("issueRestrictedToken", "Issue Restricted Token")
 			n.others = c.List("additionalAudienceValues", "Additional Audience Values")
 			return n, nil
+		},
+	}
+}
+
+func describeThingLogin() node.Help {
+	return node.Help{
+		Category: node.CategoryThings,
+		Purpose: "Authenticates an IoT device (a thing) with a JWT that it has signed. " +
+			"A thing is a user with the attributes `thingType` and `thingKeys`, a JSON Web Key Set. " +
+			"To block a thing, disable its account. PingAM's `/json/things` endpoint is not implemented.",
+		Attributes: map[string]string{
+			"jwtAuthenticationMethod": "With `PROOF_OF_POSSESSION`, the thing signs a challenge. " +
+				"With `CLIENT_ASSERTION`, the thing sends a JWT client assertion (RFC 7523).",
+			"issueRestrictedToken": node.NoEffect,
+			"additionalAudienceValues": "Additional accepted values of the `aud` claim. " +
+				"The realm's path is always accepted for proof of possession, and the token endpoint's URL for client assertions.",
+		},
+		Outcomes: map[string]string{
+			"success":  "The JWT is valid.",
+			"failure":  "The JWT is invalid or has expired.",
+			"register": "The thing or its key is unknown. Connect this outcome to Register Thing.",
 		},
 	}
 }

@@ -29,6 +29,7 @@ func thingRegistrationType() node.Type {
 	return node.Type{
 		Name:     "IotRegistrationNode",
 		Title:    "Register Thing",
+		Help:     describeThingRegistration(),
 		Refusals: node.Refusals{failed: {Text: "the thing cannot be registered: its token or certificate is not valid, or it may not have that name"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(challengeKey(c.ID))
@@ -51,6 +52,32 @@ func thingRegistrationType() node.Type {
 			}
 			return n, nil
 		},
+	}
+}
+
+func describeThingRegistration() node.Help {
+	return node.Help{
+		Category: node.CategoryThings,
+		Purpose: "Registers the public key of an IoT device (a thing). " +
+			"The trusted CA certificates for all realms are read, in PEM format, from the value `am.services.iot.cert.verification` in `scripts.values`. " +
+			"A thing's certificate is verified only at registration, and revocation lists are not checked.",
+		Attributes: map[string]string{
+			"jwtRegistrationMethod": "With `POP_WITH_CERTIFICATE`, the thing's key must have a trusted certificate in `x5c`. " +
+				"With `POP_WITHOUT_TRUST`, any client can register. Software statements are not supported.",
+			"verifySubject": "Requires the certificate's CN or UID to equal the thing's name. " +
+				"If false, a trusted certificate can register any name.",
+			"createIdentity":          "Creates an account for an unknown thing. If false, the account must already exist.",
+			"allowKeyRotation":        "Lets a registered thing replace its key.",
+			"defaultAttributeValues":  "Fixed values for the thing's profile, by attribute.",
+			"claimToAttributeMapping": "Copies JWT claims into the thing's profile. Each key is a claim, and each value is an attribute.",
+			"allowAttributeOverwrite": "Lets a registration overwrite attributes that already have a value.",
+			"nameValidationRegex":     "A regular expression (RE2 syntax) that the whole name of the thing must match. If empty, any name is allowed.",
+		},
+		Outcomes: map[string]string{
+			"success": "The key was registered.",
+			"failure": "The JWT, certificate or name was rejected, or the account could not be created or updated.",
+		},
+		Example: []string{"createIdentity: true"},
 	}
 }
 

@@ -79,7 +79,8 @@ func TestNodes(t *testing.T) {
 		{Name: "an id that is none", Method: "PUT", Path: alphaTrees + "nodes/DataStoreDecisionNode/x", Body: "{}", Status: 400},
 		{Name: "a value that is none", Method: "PUT", Path: alphaTrees + "nodes/RetryLimitDecisionNode/" + apitest.NodeID, Body: `{"retryLimit":"many"}`, Status: 400},
 		{Name: "outcomes", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode?_action=listOutcomes", Body: "{}", Status: 200, Want: `[{"displayName":"True","id":"true"},{"displayName":"False","id":"false"}]`},
-		{Name: "type", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode?_action=getType", Status: 200, Want: `{"_id":"DataStoreDecisionNode","name":"Data Store Decision","collection":true,"tags":[],"metadata":{"tags":[]},"help":""}`},
+		{Name: "type", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode?_action=getType", Status: 200, Want: `{"_id":"DataStoreDecisionNode","name":"Data Store Decision","collection":true,"tags":[],"metadata":{"tags":[]},"help":"Verifies the collected username and password against the realm's user store. ` +
+			"A locked account gives the outcome `false`. To handle locked accounts and expired passwords separately, use Identity Store Decision.\"}"},
 		{Name: "versions", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode?_action=versionInfo", Status: 200, Want: `[{"version":"1.0","changelog":""}]`},
 		{Name: "schema", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode/1.0?_action=schema", Status: 200, Want: `{"type":"object","properties":{}}`},
 		{Name: "delete", Method: "DELETE", Path: path, Status: 200, Want: one},
@@ -105,13 +106,19 @@ func TestNodeTypes(t *testing.T) {
 			r.T = t
 			var schema struct {
 				Properties map[string]struct {
-					Type  string `json:"type"`
-					Order int    `json:"propertyOrder"`
+					Type        string `json:"type"`
+					Order       int    `json:"propertyOrder"`
+					Description string `json:"description"`
 				} `json:"properties"`
 			}
 			w := r.Ask(apitest.Asked{Path: alphaTrees + "nodes/" + kind.ID + "?_action=schema", Header: header})
 			if err := json.Unmarshal(w.Body.Bytes(), &schema); err != nil || w.Code != 200 {
 				t.Fatalf("schema: %d %s", w.Code, w.Body)
+			}
+			for name, p := range schema.Properties {
+				if p.Description == "" {
+					t.Errorf("%s has no description in the schema", name)
+				}
 			}
 			var template map[string]any
 			w = r.Ask(apitest.Asked{Path: alphaTrees + "nodes/" + kind.ID + "?_action=template", Header: header})

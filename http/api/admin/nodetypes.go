@@ -19,7 +19,7 @@ type shownNodeType struct {
 }
 
 func showNodeType(t *node.Type) shownNodeType {
-	shown := shownNodeType{ID: t.Name, Name: t.Title, Collection: true, Tags: []string{}}
+	shown := shownNodeType{ID: t.Name, Name: t.Title, Collection: true, Tags: []string{}, Help: t.Help.Purpose}
 	shown.Metadata.Tags = []string{}
 	return shown
 }
@@ -58,13 +58,17 @@ type property struct {
 }
 
 func (c Config) nodeSchema(r *api.Request) error {
-	fields, ok := c.NodeTypes.Schema(typeOf(r))
+	t, ok := c.NodeTypes.Type(typeOf(r))
 	if !ok {
 		return noNodeType(r)
 	}
+	fields, _ := c.NodeTypes.Schema(t.Name) // the type exists
 	b := append(r.Buf[:0], `{"type":"object","properties":{`...)
 	for i, f := range fields {
-		p := property{Title: f.Title, Order: 100 * (i + 1), Type: f.Type, Default: f.Shown, Required: f.Required, Enum: f.Options}
+		p := property{
+			Title: f.Title, Description: t.Help.Attributes[f.Name], Order: 100 * (i + 1),
+			Type: f.Type, Default: f.Shown, Required: f.Required, Enum: f.Options,
+		}
 		switch f.Type {
 		case "array":
 			p.Items = &items{"string"}

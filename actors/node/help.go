@@ -1,0 +1,49 @@
+package node
+
+// Help documents a node type for the authors of journeys. The REST schemas and the node reference
+// are generated from it. It is built with the registry, and is neither stored nor read during a login.
+//
+// Descriptions are complete sentences, with names and values in backticks.
+type Help struct {
+	Category Category
+	// Purpose explains what the node does and what it requires.
+	Purpose string
+	// Attributes describes every attribute by name, with its unit. It does not repeat what the
+	// attribute's rules declare: the default, OneOf, AtLeast, Required and Secret.
+	Attributes map[string]string
+	// Outcomes describes every fixed outcome by name. It may be empty if the only outcome is
+	// Next, or if Purpose explains True and False.
+	Outcomes map[string]string
+	// Example has the YAML lines of a typical node, without "type". It needs "then" only if the
+	// first outcome is not the one that should continue the login.
+	Example []string
+}
+
+// NoEffect describes an attribute that is read only so that exports from AM can be imported.
+const NoEffect = "Accepted for compatibility with PingAM, but has no effect."
+
+// Category groups node types in the reference. Its value is the heading.
+type Category string
+
+// The categories of node types.
+const (
+	CategoryInput     Category = "User input"
+	CategoryAccounts  Category = "Passwords and accounts"
+	CategoryMFA       Category = "Multi-factor authentication (MFA)"
+	CategoryProfile   Category = "Registration and profile"
+	CategoryProviders Category = "Identity providers (social login)"
+	CategoryDevices   Category = "Devices"
+	CategoryThings    Category = "Internet of Things (IoT)"
+	CategoryExternal  Category = "External services"
+	CategoryFlow      Category = "Pages, flow and state"
+	CategoryResults   Category = "Sessions, cookies and redirects"
+	CategoryScripts   Category = "Scripts"
+)
+
+// ListCategories returns all categories in the order of the reference.
+func ListCategories() []Category {
+	return []Category{
+		CategoryInput, CategoryAccounts, CategoryMFA, CategoryProfile, CategoryProviders, CategoryDevices,
+		CategoryThings, CategoryExternal, CategoryFlow, CategoryResults, CategoryScripts,
+	}
+}
