@@ -14,7 +14,7 @@ import (
 // deaths is how many of each kind are timed.
 const deaths = 6
 
-// TestDeathIsNoticed in bounded time, and is logged as one. DESIGN.md has figures.
+// TestDeathIsNoticed in bounded time, and is logged as one. docs/performance.md has figures.
 func TestDeathIsNoticed(t *testing.T) {
 	for _, c := range []struct {
 		name    string

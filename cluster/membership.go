@@ -179,7 +179,7 @@ func (c Config) validate(self record) error {
 	return errors.Join(faults...)
 }
 
-// settings are those of DESIGN.md, "Detection".
+// settings are those of DESIGN.md, "Failure detection".
 func (m *Membership) settings() *memberlist.Config {
 	slow := m.slow
 	c := memberlist.DefaultLANConfig()
