@@ -159,7 +159,7 @@ func TestScriptsPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shown := regexp.MustCompile("(?s)In (\\S+):\n\n```js\n(.*?)```").FindAllSubmatch(page, -1)
+	shown := regexp.MustCompile("(?s) script \\((\\S+)\\)\n\n```js\n(.*?)```").FindAllSubmatch(page, -1)
 	if len(shown) != 2 || strings.Count(string(page), "```js\n") != 3 {
 		t.Fatalf("%d scripts are shown with their generation, expected 2 and no others", len(shown))
 	}
