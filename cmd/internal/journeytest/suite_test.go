@@ -66,9 +66,9 @@ func told(t testing.TB, s *Suite, f File) string {
 
 func TestExample(t *testing.T) {
 	s, f := suite(t, "login.yaml")
-	const want = `lets in who knows the password: Sign in: outcome, Check password: true, Check risk: allow
+	const want = `accepts the correct password: Sign in: outcome, Check password: true, Check risk: allow
 refuses a wrong password: Sign in: outcome, Check password: false
-lets nobody in while nobody knows the risk: Sign in: outcome, Check password: true, Check risk: deny
+denies access if the risk service is down: Sign in: outcome, Check password: true, Check risk: deny
 `
 	if got := told(t, s, f); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

@@ -4,7 +4,7 @@ users: {bjensen: Secret1!}
 variables: {esv.api: https://api.example.com}
 
 cases:
-  - name: lets in who knows the password
+  - name: accepts the correct password
     steps:
       - [bjensen, Secret1!]
     calls:
@@ -17,7 +17,7 @@ cases:
         answer: [bjensen, wrong]
     end: failure
 
-  - name: lets nobody in while nobody knows the risk
+  - name: denies access if the risk service is down
     steps:
       - [bjensen, Secret1!]
     calls:
