@@ -1,7 +1,7 @@
-# Envoy: the filters of a listener in front of an application that only those reach who have
-# signed in. The cluster "sojourn" has the members.
+# Envoy example: the HTTP filters of a listener that protects an application with forward auth.
+# Define an Envoy cluster named "sojourn" that contains the Sojourn members.
 http_filters:
-  # Whatever a visitor says of his identity, in any spelling that applications may read as
+  # Remove forged identity headers, in every spelling that an application may read as
   # Remote-User.
   - name: forged
     typed_config:
@@ -18,17 +18,17 @@ http_filters:
   - name: envoy.filters.http.ext_authz
     typed_config:
       "@type": type.googleapis.com/envoy.extensions.filters.http.ext_authz.v3.ExtAuthz
-      # Without this, "cannot say now" would become 403.
+      # Return 503 if Sojourn is unavailable. Envoy's default is 403.
       status_on_error: {code: ServiceUnavailable}
       allowed_headers:
         patterns: [{exact: cookie}, {exact: accept}, {exact: x-requested-with}, {exact: x-forwarded-proto}]
       http_service:
         server_uri: {uri: sojourn:8080, cluster: sojourn, timeout: 1s}
-        # The visitor's path and query follow it.
+        # Envoy appends the path and query of the original request.
         path_prefix: /am/forward-auth/envoy;realm=root
         authorization_response:
           allowed_upstream_headers:
-            # The cookie is without the one that opens the visitor's account at the login server.
+            # The cookie header contains the visitor's cookies without Sojourn's session cookie.
             patterns: [{prefix: remote-}, {exact: cookie}]
   - name: envoy.filters.http.router
     typed_config:

@@ -1,4 +1,5 @@
--- Asks Sojourn whether a request may pass. A member that cannot say is passed over.
+-- Forward auth hook for Apache. It asks Sojourn to authenticate each request, and tries the
+-- next member if one is unavailable.
 local members = {
   "http://10.0.0.1:8080/am/forward-auth?realm=/",
   "http://10.0.0.2:8080/am/forward-auth?realm=/",
@@ -20,7 +21,7 @@ function check(r)
     ["Accept"] = from["Accept"],
     ["X-Requested-With"] = from["X-Requested-With"],
   }
-  -- Whatever a visitor says of his identity, in any spelling that applications may read
+  -- Remove forged identity headers, in every spelling that an application may read
   -- as Remote-User.
   for name in pairs(r:headers_in_table()) do
     if name:lower():find("^remote%W") then from[name] = nil end
@@ -30,8 +31,8 @@ function check(r)
     local _, status, answer = http.request({ url = members[turn], headers = headers, redirect = false })
     if status == 200 then
       from["Remote-User"], from["Remote-Realm"] = answer["remote-user"], answer["remote-realm"]
-      from["Cookie"] = answer["cookie"] -- without the one that opens the visitor's account
-      return apache2.DECLINED -- what else the configuration asks for decides
+      from["Cookie"] = answer["cookie"] -- without Sojourn's session cookie
+      return apache2.DECLINED -- let Apache's other access rules decide
     elseif status == 302 then
       r.headers_out["Location"] = answer["location"]
       return 302

@@ -1,5 +1,5 @@
--- Asks Sojourn whether a request may pass. The members stand in the variable SOJOURN,
--- separated by commas; one that cannot say is passed over.
+-- Forward auth action for HAProxy. It asks Sojourn to authenticate each request, and tries the next
+-- member if one is unavailable. The environment variable SOJOURN lists the URLs, separated by commas.
 local members = {}
 for url in os.getenv("SOJOURN"):gmatch("[^,]+") do members[#members + 1] = url end
 local turn = 0

@@ -1,16 +1,15 @@
-# Traefik: dynamic configuration. The login page at login.example.com over three members,
-# and an application that only those reach who have signed in. Releases 2.11 and 3
-# understand all that is set here.
+# Traefik example (dynamic configuration) for versions 2.11 and 3. It balances
+# login.example.com over three Sojourn members, and protects app.example.com with forward auth.
 #
-# forwardAuth asks one address alone. So that it finds another member while one restarts,
-# it asks Traefik itself, at an entry point that the static configuration needs:
+# forwardAuth accepts only one address. To fail over between members, it calls Traefik itself
+# on an internal entry point. Add that entry point to the static configuration:
 #
 #   entryPoints:
 #     members:
 #       address: 127.0.0.1:8079
 #       forwardedHeaders: {trustedIPs: [127.0.0.1/32]}
 #
-# The members then see 127.0.0.1 as a proxy too: list it in http.proxies.
+# The members then see 127.0.0.1 as an additional proxy, so list it in http.proxies.
 http:
   routers:
     login:
@@ -32,13 +31,13 @@ http:
     signed-in:
       forwardAuth:
         address: http://127.0.0.1:8079/am/forward-auth?realm=/
-        # What matches is taken away from visitors, in any spelling that applications may
-        # read as Remote-User.
+        # Replace matching request headers with Sojourn's. This removes forged identity
+        # headers, in every spelling that an application may read as Remote-User.
         authResponseHeadersRegex: (?i)^Remote[^a-z0-9]
-        # Without the one that opens the visitor's account at the login server.
+        # Forward the visitor's cookies without Sojourn's session cookie.
         authResponseHeaders: [Cookie]
-        # From 3.6.9 on. Older releases refuse the whole file for it, newer ones warn
-        # where it is missing.
+        # Enable the next line on Traefik 3.6.9 or later, which warns if the option is missing.
+        # Older versions reject the whole file if it is set.
         # maxResponseBodySize: 65536
   services:
     sojourn:

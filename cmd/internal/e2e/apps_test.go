@@ -12,14 +12,14 @@ import (
 	"testing"
 )
 
-// TestAppInABrowser has somebody open the web page of docs/guides/app-development.md, which leads to the login and
+// TestAppInABrowser has somebody open the web page of docs/guides/am-sdks.md, which leads to the login and
 // back. BROWSER names a folder with the packages of .ci/pages.
 func TestAppInABrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {
 		t.Skip("set BROWSER, as .ci/run does")
 	}
-	text := fileOfManual(t, "app.html")
+	text := fileOfManual(t, "am-sdks.md", "app.html")
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html")
 		_, _ = io.WriteString(w, text)
@@ -38,16 +38,16 @@ func TestAppInABrowser(t *testing.T) {
 	must(t, visit.Run())
 }
 
-// fileOfManual is a file that docs/guides/app-development.md shows.
-func fileOfManual(t *testing.T, name string) string {
+// fileOfManual returns the content of the file called name that a page of docs/guides shows.
+func fileOfManual(t *testing.T, page, name string) string {
 	t.Helper()
-	manual, err := os.ReadFile("../../../docs/guides/app-development.md")
+	manual, err := os.ReadFile(filepath.Join("../../../docs/guides", page))
 	must(t, err)
 	_, block, _ := strings.Cut(string(manual), "<!-- file "+name+" -->\n```")
 	_, text, _ := strings.Cut(block, "\n")
 	text, _, found := strings.Cut(text, "```\n")
 	if !found {
-		t.Fatalf("docs/guides/app-development.md has no %s", name)
+		t.Fatalf("docs/guides/%s has no %s", page, name)
 	}
 	return text
 }

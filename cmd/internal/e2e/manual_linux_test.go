@@ -226,7 +226,8 @@ func newReader(t *testing.T) *reader {
 	})
 	r.shell, r.done = shell, done
 	must(t, os.Symlink(program, filepath.Join(r.dir, "sojourn")))
-	r.types(t, `go() { case "$1 $2" in "build "*) ln -sf "$PROGRAM" "$3" ;; "run ."|"get "*) command go "$@" ;; "run "*) shift 2; "$PROGRAM" "$@" ;; "mod "*) command go "$@" ;; *) return 1 ;; esac; }
+	r.types(t, `go() { case "$1 $2 $3" in "build -o hello") command go "$@"; return ;; esac
+case "$1 $2" in "build "*) ln -sf "$PROGRAM" "$3" ;; "run ."|"get "*) command go "$@" ;; "run "*) shift 2; "$PROGRAM" "$@" ;; "mod "*) command go "$@" ;; *) return 1 ;; esac; }
 `)
 	return r
 }

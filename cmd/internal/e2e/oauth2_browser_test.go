@@ -31,7 +31,7 @@ func TestApplicationsInABrowser(t *testing.T) {
 	}
 	bundle(t, packages, filepath.Join(packages, "ping.js"), pingFolder)
 	source := filepath.Join(packages, "app.jsx")
-	must(t, os.WriteFile(source, []byte(strings.Replace(fileOfManual(t, "app.jsx"), "http://localhost:8080", front.site, 1)), 0o600))
+	must(t, os.WriteFile(source, []byte(strings.Replace(fileOfManual(t, "app-development.md", "app.jsx"), "http://localhost:8080", front.site, 1)), 0o600))
 	bundle(t, packages, source, reactFolder)
 
 	first := members[0]
