@@ -124,7 +124,7 @@ func mailNeeded(ctx context.Context, env command.Env, c *client.Client, journeys
 	}
 	for _, m := range members {
 		if m.Self && m.Mail != nil && !*m.Mail {
-			fmt.Fprintf(env.Stderr, "%s: no mails are sent before the server knows a mail server: set mail.host and mail.from, see docs/guides/install.md#mail\n", strings.Join(journeys, ", "))
+			fmt.Fprintf(env.Stderr, "%s: no mails are sent before the server knows a mail server: set mail.host and mail.from, see docs/guides/email.md\n", strings.Join(journeys, ", "))
 		}
 	}
 	return nil

@@ -181,7 +181,7 @@ func rights(t *testing.T) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, found := strings.Cut(string(raw), "| role | may | commands |\n| --- | --- | --- |\n")
+	_, table, found := strings.Cut(string(raw), "| Role | Permissions | Commands |\n| --- | --- | --- |\n")
 	if !found {
 		t.Fatal("docs/guides/administration.md has no table of commands")
 	}

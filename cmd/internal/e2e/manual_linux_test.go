@@ -41,6 +41,10 @@ const blockLimit = 2 * time.Minute
 // "needs" and "opens" may both stand there, with a comma. "<!-- with a member -->" on a line of its own says that the reader runs one already, as
 // install.md says; "<!-- with the release before -->" is explained at earlier. A block of text that
 // follows is what the commands print, with "..." for what differs.
+//
+// Two more markers go on a line by themselves. "<!-- with a cluster -->" runs the blocks of its
+// section in a separate shell, against the test cluster of cluster.md, and only with LONG=1.
+// "<!-- with its own addresses -->" is for a page whose configuration file sets the address.
 func TestManual(t *testing.T) {
 	for _, tool := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -54,18 +58,31 @@ func TestManual(t *testing.T) {
 		if len(blocks) == 0 {
 			continue
 		}
-		blocks, upgrade := apart(string(text), blocks)
+		blocks, upgrade := apart(string(text), earlier, blocks)
 		if len(upgrade) > 0 && testenv.Long() { // it builds the previous release
 			t.Run(filepath.Base(page)+" upgrade", func(t *testing.T) {
 				t.Parallel()
-				upgrades(t, blocks[0], upgrade)
+				upgrades(t, readClusterSetup(t)[0], upgrade)
+			})
+		}
+		blocks, clustered := apart(string(text), "\n<!-- with a cluster -->\n", blocks)
+		if len(clustered) > 0 && testenv.Long() {
+			t.Run(filepath.Base(page)+" cluster", func(t *testing.T) {
+				t.Parallel()
+				reader := newReader(t)
+				for _, b := range slices.Concat(readClusterSetup(t), clustered) {
+					reader.do(t, b)
+				}
 			})
 		}
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
 			reader := newReader(t)
+			if strings.Contains(string(text), "\n<!-- with its own addresses -->\n") {
+				reader.types(t, "unset SOJOURN_HTTP_ADDR SOJOURN_SERVER\n")
+			}
 			if strings.Contains(string(text), "\n<!-- with a member -->\n") {
-				for _, b := range runAMember(t) {
+				for _, b := range readGuideSection(t, "install.md", "Start a server") {
 					reader.do(t, b)
 				}
 			}
@@ -85,14 +102,20 @@ func manualPages(t *testing.T) []string {
 	return slices.Concat(pages, sections, []string{"../../../README.md"})
 }
 
-// runAMember are the blocks of that section of install.md.
-func runAMember(t *testing.T) []block {
+// readClusterSetup returns the blocks that start the three-member test cluster and add a user.
+func readClusterSetup(t *testing.T) []block {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/guides/install.md")
+	return readGuideSection(t, "cluster.md", "Try a cluster on one machine")
+}
+
+// readGuideSection returns the blocks under one second-level heading of a page in docs/guides.
+func readGuideSection(t *testing.T, page, heading string) []block {
+	t.Helper()
+	text, err := os.ReadFile("../../../docs/guides/" + page)
 	must(t, err)
-	_, section, found := strings.Cut(string(text), "\n## Run a member\n")
+	_, section, found := strings.Cut(string(text), "\n## "+heading+"\n")
 	if !found {
-		t.Fatal("install.md does not say how to run a member")
+		t.Fatalf("%s has no section %q", page, heading)
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
 	return blocksOf(section)

@@ -10,19 +10,19 @@ import (
 	"sojourn/http/wire"
 )
 
-// earlier stands, on a line of its own, in a section whose reader has the members that the
-// page's first block starts, of the previous release.
+// earlier marks, on a line by itself, a section that starts with the test cluster of cluster.md
+// running the previous release.
 const earlier = "\n<!-- with the release before -->\n"
 
-// apart takes the blocks of such a section out of those of its page.
-func apart(page string, all []block) (rest, section []block) {
-	before, after, found := strings.Cut(page, earlier)
+// apart separates the blocks between marker and the end of its section from the page's other blocks.
+func apart(page, marker string, all []block) (rest, section []block) {
+	before, after, found := strings.Cut(page, marker)
 	if !found {
 		return all, nil
 	}
 	after, _, _ = strings.Cut(after, "\n## ")
 	first := strings.Count(before, "\n")
-	last := first + strings.Count(earlier+after, "\n")
+	last := first + strings.Count(marker+after, "\n")
 	for _, b := range all {
 		if first < b.line && b.line <= last {
 			section = append(section, b)
