@@ -43,7 +43,7 @@ func (r *release) info(program, zsh string) *nfpm.Info {
 		Name: "sojourn", Arch: r.arch, Platform: "linux",
 		Version: r.version, VersionSchema: "none",
 		Maintainer:      "Sojourn <sojourn@localhost>",
-		Description:     "Login server with the REST API of PingAM\nJourneys, sessions, users and login pages in one program, alone or as a cluster.",
+		Description:     "Identity provider with OpenID Connect and the PingAM REST API\nSingle sign-on in one binary, as a single server or a highly available cluster.",
 		DisableGlobbing: true,
 		MTime:           r.at,
 	}

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: sojourn
-description: Login server with the REST API of PingAM, as a cluster
+description: Highly available identity provider with OpenID Connect and the PingAM REST API
 type: application
 # Both equal the version in cmd/internal/cli/version.go.
 version: 0.4.0

@@ -1,39 +1,42 @@
-# Members of the cluster: 3 go on without one, 5 without two. See docs/guides/cluster.md.
+# Number of cluster members: 3 tolerate one failure, 5 tolerate two. See docs/guides/containers.md.
 replicas: 3
 
 image:
   repository: sojourn
-  # Empty: the chart's appVersion.
+  # Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
-  # Names of secrets for a private registry.
+  # Names of image pull Secrets for a private registry.
   pullSecrets: []
 
-# How clients reach the cluster, such as https://login.example.com.
+# URL at which users and applications reach Sojourn, such as https://login.example.com.
+# Required for OpenID Connect and for links in emails.
 publicURL: ""
 
-# Addresses or networks of the ingress, whose X-Forwarded-For is believed.
+# Trusted proxies: IP addresses or networks of the ingress controller. Sojourn reads the client
+# IP address from X-Forwarded-For only in requests from these addresses.
 proxies: []
 
-# Clients come by https alone: cookies are for https then.
+# Mark cookies as Secure. Set to false only if browsers connect over plain HTTP.
 secureCookie: true
 
-# More settings by their variables, such as SOJOURN_LOG_FORMAT: json. "sojourn config
-# sample" has all of them.
+# Additional configuration as environment variables, such as SOJOURN_LOG_FORMAT: json.
+# See docs/reference/configuration.md for all variables.
 settings: {}
 
-# A secret of your own with the key "secret", as "sojourn keys new" writes it. Empty: one is
-# made at the first installation and kept from then on. Tools that render charts without
-# looking into the cluster need their own.
+# Name of an existing Secret whose key "secret" holds the cluster secret, as written by
+# "sojourn keys new". If empty, the chart generates a secret at the first installation and
+# preserves it. Required for tools that render the chart offline, such as Argo CD.
 existingSecret: ""
 
-# A config map of your own with the key "ca.crt": authorities that members believe beside the
-# system's, wherever they call others.
+# Name of a ConfigMap whose key "ca.crt" holds additional CA certificates to trust for outgoing
+# connections, such as LDAP and SMTP.
 authorities: ""
 
+# The persistent volume of each member.
 storage:
   size: 10Gi
-  # Empty: the cluster's default class.
+  # Defaults to the default StorageClass.
   class: ""
 
 resources:
@@ -47,5 +50,5 @@ service:
   type: ClusterIP
   port: 80
 
-# The domain of the Kubernetes cluster's own names.
+# DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local

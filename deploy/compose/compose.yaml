@@ -1,8 +1,9 @@
-# A cluster of three members on one machine: docs/guides/containers.md says how to start it. On
-# machines of their own, each has one of these services, and "ports" opens 7946 as well.
+# A cluster of three members on one machine. See docs/guides/containers.md for instructions.
+# To use separate machines, run one of these services on each, publish port 7946 (TCP and UDP),
+# and use the machines' addresses in SOJOURN_CLUSTER_JOIN and SOJOURN_CLUSTER_ADVERTISE.
 
 x-member: &member
-  image: sojourn:${SOJOURN_TAG:?the version of the image}
+  image: sojourn:${SOJOURN_TAG:?set SOJOURN_TAG to the tag of the image}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -12,7 +13,7 @@ x-member: &member
 
 x-cluster: &cluster
   SOJOURN_SECRET_FILE: /run/secrets/sojourn
-  SOJOURN_SECRET_SHARED: "true" # the file is mounted with the mode that it has outside
+  SOJOURN_SECRET_SHARED: "true" # Compose mounts the file with its mode on the host
   SOJOURN_CLUSTER_ADDR: ":7946"
   SOJOURN_CLUSTER_JOIN: m1:7946,m2:7946,m3:7946
   SOJOURN_CLUSTER_EXPECT: "3"

@@ -1,18 +1,17 @@
-# The configuration of this member. "sojourn config sample" prints every key with its
-# default and what it means; "sojourn config check FILE" judges a file before a restart.
+# Sojourn server configuration. "sojourn config sample" prints all keys with their defaults
+# and descriptions. Run "sojourn config check FILE" to validate this file before a restart.
 
 data: /var/lib/sojourn
 
-# Made at the first start. All members of a cluster need the same.
+# The cluster secret, created at the first start. All members of a cluster need the same secret.
 secretFile: /etc/sojourn/secret
 
-# Authorities of your own (PEM), for all that this server calls: directories, mail servers
-# and others.
+# Additional CA certificates (PEM) to trust for outgoing connections, such as LDAP and SMTP.
 # ca: /etc/sojourn/ca.pem
 
 http:
   addr: 127.0.0.1:8080
 
-# Who logged in, who failed to, and who changed what, in AM's four files: at most 1 GiB each.
+# The audit log of logins and changes: four JSON files, each about 1 GiB at most with rotation.
 audit:
   folder: /var/log/sojourn

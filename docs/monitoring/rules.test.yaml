@@ -1,9 +1,9 @@
-# What each alert is for, and what it must keep silent about: promtool test rules rules.test.yaml
-# Members are asked every 15 s. Each test changes some series of a cluster that is well.
+# Tests when each alert fires and when it must not. Run with: promtool test rules rules.test.yaml
+# The scrape interval is 15 s. Each test changes some series of a healthy cluster.
 rule_files: [rules.yaml]
 evaluation_interval: 15s
 tests:
-  - name: all is well
+  - name: the cluster is healthy
     interval: 15s
     input_series:
       - {series: 'up{job="sojourn",instance="a"}', values: '1x60'}
@@ -27,7 +27,7 @@ tests:
       - expr: group by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))
         eval_time: 15m
         exp_samples: []
-  - name: a leader dies, and another leads after a scrape
+  - name: the leader fails, and a new one is elected by the next scrape
     interval: 15s
     input_series:
       - {series: 'up{job="sojourn",instance="a"}', values: '1x60'}
@@ -71,7 +71,7 @@ tests:
       - expr: group by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))
         eval_time: 15m
         exp_samples: []
-  - name: nobody answers
+  - name: no member can be scraped
     interval: 15s
     input_series:
       - {series: 'up{job="sojourn",instance="a"}', values: '1x30 0x30'}
@@ -94,7 +94,7 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="SojournUnreachable"}', value: 1}
-  - name: nobody leads
+  - name: there is no leader
     interval: 15s
     input_series:
       - {series: 'up{job="sojourn",instance="a"}', values: '1x60'}
@@ -117,7 +117,7 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="SojournNoLeader"}', value: 1}
-  - name: a member stays away
+  - name: a member stays down
     interval: 15s
     input_series:
       - {series: 'up{job="sojourn",instance="a"}', values: '1x60'}
@@ -140,7 +140,7 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="SojournMemberAway"}', value: 1}
-  - name: somebody guesses passwords, hours after the start
+  - name: an attacker guesses passwords, hours after the start
     interval: 1m
     input_series:
       - {series: 'am_authentication_count{job="sojourn",instance="a",outcome="success"}', values: '0+36x180'}
@@ -150,7 +150,7 @@ tests:
         eval_time: 3h
         exp_samples:
           - {labels: '{alertname="SojournLoginsFail"}', value: 1}
-  - name: a few people mistype
+  - name: a few users mistype their passwords
     interval: 15s
     input_series:
       - {series: 'up{job="sojourn",instance="a"}', values: '1x60'}
@@ -172,7 +172,7 @@ tests:
       - expr: group by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))
         eval_time: 15m
         exp_samples: []
-  - name: journeys are lost
+  - name: logins in progress are lost
     interval: 15s
     input_series:
       - {series: 'up{job="sojourn",instance="a"}', values: '1x60'}
@@ -230,14 +230,14 @@ tests:
         eval_time: 90m
         exp_alerts:
           - exp_labels: {severity: warning, job: sojourn, instance: b}
-            exp_annotations: {summary: "The disk of b is full within a day, if it goes on like this"}
+            exp_annotations: {summary: "The disk of b is predicted to be full within a day"}
       - {alertname: SojournDiskLow, eval_time: 210m, exp_alerts: []}
       - alertname: SojournDiskLow
         eval_time: 214m
         exp_alerts:
           - exp_labels: {severity: critical, job: sojourn, instance: b}
             exp_annotations: {summary: "The disk of b is nearly full"}
-  - name: a certificate runs out in ten days, another in thirty
+  - name: a certificate expires in ten days, another in thirty
     interval: 15s
     input_series:
       - {series: 'sojourn_certificate_end_timestamp_seconds{job="sojourn",instance="a",certificate="http.tlsCert"}', values: '864000x60'}
@@ -261,7 +261,7 @@ tests:
       - expr: group by (alertname, tree) (ALERTS{alertstate="firing"})
         eval_time: 330m
         exp_samples: [{labels: '{alertname="SojournJourneyFails",tree="Passkey"}', value: 1}]
-  - name: a member is slow, and the disk of another
+  - name: one member is slow, and another has a slow disk
     interval: 1m
     input_series:
       - {series: 'sojourn_login_median_seconds{job="sojourn",instance="a"}', values: '0.04x60'}
@@ -282,7 +282,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="SojournDiskSlow",instance="b"}', value: 1}
           - {labels: '{alertname="SojournMemberSlow",instance="c"}', value: 1}
-  - name: an upgrade has begun, and waits for its day
+  - name: a rolling upgrade stays unfinished for a day
     interval: 1m
     input_series:
       - {series: 'sojourn_build_info{job="sojourn",instance="a",version="1"}', values: '1x30'}

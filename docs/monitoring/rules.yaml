@@ -1,5 +1,5 @@
-# Alerts for the job "sojourn", as docs/guides/monitoring.md has Prometheus ask for it.
-# Tested by: promtool test rules rules.test.yaml
+# Prometheus alert rules for the scrape job "sojourn". See docs/guides/monitoring.md.
+# Test with: promtool test rules rules.test.yaml
 groups:
   - name: sojourn
     rules:
@@ -7,38 +7,38 @@ groups:
         expr: sum by (job) (up{job="sojourn"}) == 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: No member answers Prometheus}
+        annotations: {summary: Prometheus cannot scrape any Sojourn member}
 
       - alert: SojournNoLeader
         expr: max by (job) (sojourn_leader) == 0
         for: 20s
         labels: {severity: critical}
-        annotations: {summary: "No member leads, so nobody can log in"}
+        annotations: {summary: "The cluster has no leader, so all logins fail"}
 
       - alert: SojournMemberAway
         expr: max by (job) (sum by (job, instance) (sojourn_members{state!="alive"})) > 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "{{ $value }} of the cluster's members are away"}
+        annotations: {summary: "{{ $value }} cluster member(s) are down"}
 
-      # The share of logins that fail, beside that of the day before, where there are enough
-      # to say so.
+      # Compares the login failure rate with that of the last 24 hours. Requires more than 20
+      # failures, so that a few typos on a quiet server do not fire the alert.
       - alert: SojournLoginsFail
         expr: |
           sum by (job) (rate(am_authentication_count{outcome="failure"}[10m])) / sum by (job) (rate(am_authentication_count{outcome!="timeout"}[10m]))
             > 2 * sum by (job) (rate(am_authentication_count{outcome="failure"}[1d])) / sum by (job) (rate(am_authentication_count{outcome!="timeout"}[1d]))
           and sum by (job) (increase(am_authentication_count{outcome="failure"}[10m])) > 20
         labels: {severity: warning}
-        annotations: {summary: "{{ $value | humanizePercentage }} of the logins fail, twice as many as on the day before"}
+        annotations: {summary: "{{ $value | humanizePercentage }} of logins are failing, more than twice the rate of the last 24 hours"}
 
-      # The same for each journey: the one that broke may be a small part of all.
+      # The same comparison for each journey, because a broken journey may be a small share of all logins.
       - alert: SojournJourneyFails
         expr: |
           sum by (job, realm, tree) (rate(sojourn_journey_outcomes_total{outcome="failure"}[30m])) / sum by (job, realm, tree) (rate(sojourn_journey_outcomes_total[30m]))
             > 2 * sum by (job, realm, tree) (rate(sojourn_journey_outcomes_total{outcome="failure"}[1d])) / sum by (job, realm, tree) (rate(sojourn_journey_outcomes_total[1d]))
           and sum by (job, realm, tree) (increase(sojourn_journey_outcomes_total{outcome="failure"}[30m])) > 20
         labels: {severity: warning}
-        annotations: {summary: "{{ $value | humanizePercentage }} of the journeys {{ $labels.tree }} in realm {{ $labels.realm }} fail, twice as many as on the day before"}
+        annotations: {summary: "{{ $value | humanizePercentage }} of logins with journey {{ $labels.tree }} in realm {{ $labels.realm }} are failing, more than twice the rate of the last 24 hours"}
 
       - alert: SojournMemberSlow
         expr: |
@@ -46,32 +46,32 @@ groups:
           and sojourn_login_median_seconds > on (job) group_left 0.05 + min by (job) (sojourn_login_median_seconds)
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "A login takes {{ $value | humanizeDuration }} at {{ $labels.instance }}, more than three times as long as elsewhere"}
+        annotations: {summary: "The median login on {{ $labels.instance }} takes {{ $value | humanizeDuration }}, more than three times as long as on the fastest member"}
 
       - alert: SojournDiskSlow
         expr: histogram_quantile(0.5, sum by (job, instance, le) (rate(sojourn_disk_flush_seconds_bucket[5m]))) > 0.05
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to keep a write"}
+        annotations: {summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to flush a write"}
 
       - alert: SojournReleasesDiffer
         expr: count by (job) (count by (job, version) (sojourn_build_info)) > 1
         for: 1d
         labels: {severity: warning}
-        annotations: {summary: "{{ $value }} releases run in one cluster for more than a day"}
+        annotations: {summary: "The cluster has been running {{ $value }} different releases for more than a day"}
 
       - alert: SojournJourneysLost
         expr: sum by (job) (increase(sojourn_journeys_lost_total[5m])) > 0
         labels: {severity: warning}
-        annotations: {summary: Logins in progress were lost with the members that held them}
+        annotations: {summary: Logins in progress were lost because too many members failed at once}
 
       - alert: SojournStoreSlow
         expr: sum by (job, instance) (rate(am_cts_task_seconds_total[90s])) / sum by (job, instance) (rate(am_cts_task_count[90s])) > 0.1
         for: 3m
         labels: {severity: warning}
-        annotations: {summary: "The token store of {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average"}
+        annotations: {summary: "Token store operations on {{ $labels.instance }} take {{ $value | humanizeDuration }} on average"}
 
-      # A member below limits.minFreeDisk leads only if all are: then nobody can log in.
+      # A member below limits.minFreeDisk gives up leadership. If all members are below it, logins fail.
       - alert: SojournDiskLow
         expr: max by (job, instance) (sojourn_disk_level) > 0
         for: 1m
@@ -82,9 +82,9 @@ groups:
         expr: min by (job, instance) (predict_linear(sojourn_disk_free_bytes[6h], 86400)) < 536870912
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "The disk of {{ $labels.instance }} is full within a day, if it goes on like this"}
+        annotations: {summary: "The disk of {{ $labels.instance }} is predicted to be full within a day"}
 
       - alert: SojournCertificateEnds
         expr: min by (job, instance, certificate) (sojourn_certificate_end_timestamp_seconds) - time() < 14 * 86400
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.certificate }} of {{ $labels.instance }} runs out in {{ $value | humanizeDuration }}: put a new one into its file"}
+        annotations: {summary: "The certificate {{ $labels.certificate }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}: replace the file"}

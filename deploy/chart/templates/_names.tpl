@@ -7,7 +7,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ .Values.existingSecret | default (printf "%s-secret" .Release.Name) }}
 {{- end }}
 
-{{- /* Where members find each other: the name of all of them, or with that of a pod before it, of one. */}}
+{{- /* Address of the headless Service, which resolves to all members. Prefix a pod name to address one member. */}}
 {{- define "sojourn.members" -}}
 {{ .Release.Name }}-members.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:7946
 {{- end }}

@@ -7,7 +7,7 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-members
   replicas: {{ $replicas }}
-  # The first members found the cluster together. Upgrades replace one after the other all the same.
+  # The initial members must start together to bootstrap the cluster. Upgrades still replace one pod at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "sojourn.labels" . | nindent 6 }}
@@ -15,7 +15,7 @@ spec:
     metadata:
       labels: {{- include "sojourn.labels" . | nindent 8 }}
     spec:
-      # For preStop, and then for limits.noticeTime, handoverTime and drainTime.
+      # Covers the preStop hook plus limits.noticeTime, limits.handoverTime and limits.drainTime.
       terminationGracePeriodSeconds: 240
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -33,7 +33,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # Members on different machines, where there are enough.
+      # Spread the members across Kubernetes nodes where possible.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -58,7 +58,7 @@ spec:
               value: ":8080"
             - name: SOJOURN_SECRET_FILE
               value: /secret/secret
-            - name: SOJOURN_SECRET_SHARED # with the pod's group, by which Kubernetes hands it over
+            - name: SOJOURN_SECRET_SHARED # Kubernetes makes the file readable by the pod's group
               value: "true"
             - name: SOJOURN_COOKIE_SECURE
               value: {{ .Values.secureCookie | quote }}
@@ -69,8 +69,8 @@ spec:
             {{- if gt $replicas 1 }}
             - name: SOJOURN_CLUSTER_JOIN
               value: {{ include "sojourn.members" . }}
-            # All of them found the cluster, at most the 9 that are allowed. Members that are added
-            # later are fewer, and cannot found another one.
+            # Bootstrapping requires all replicas (at most 9, the limit of cluster.expect), so members
+            # that are added later are too few to bootstrap a second cluster.
             - name: SOJOURN_CLUSTER_EXPECT
               value: {{ min $replicas 9 | quote }}
             {{- end }}
@@ -90,8 +90,8 @@ spec:
             - name: {{ $name }}
               value: {{ $value | quote }}
             {{- end }}
-          # A member goes when the others are whole. So an upgrade, which replaces one after the
-          # other, and a drained machine lose no login. Kubernetes sends it no more requests by then.
+          # Wait until the cluster is fully replicated before stopping, so that a rolling upgrade or
+          # a node drain loses no login. Kubernetes has already stopped routing requests to the pod.
           lifecycle:
             preStop:
               exec:
@@ -104,7 +104,7 @@ spec:
             - name: cluster-udp
               containerPort: 7946
               protocol: UDP
-          # Reading the log of a large folder may take minutes.
+          # Replaying the log of a large data directory can take minutes.
           startupProbe:
             httpGet: &live
               path: /am/json/health/live

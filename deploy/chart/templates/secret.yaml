@@ -6,8 +6,8 @@ metadata:
   name: {{ include "sojourn.secret" . }}
   labels: {{- include "sojourn.labels" . | nindent 4 }}
   annotations:
-    helm.sh/resource-policy: keep # volumes that outlive the release need it
-immutable: true # another one would log everybody out
+    helm.sh/resource-policy: keep # the volumes outlive the release and need this secret
+immutable: true # a different secret would invalidate all sessions
 data:
   secret: {{ if $made }}{{ $made.data.secret }}{{ else }}{{ randBytes 32 | b64enc }}{{ end }}
 {{- end }}

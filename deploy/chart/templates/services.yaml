@@ -1,4 +1,4 @@
-# For clients: any member that is ready.
+# Routes HTTP requests to any ready member.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
       port: {{ .Values.service.port }}
       targetPort: http
 ---
-# For members, which look for each other before they are ready.
+# Headless Service for member discovery, which must work before the members are ready.
 apiVersion: v1
 kind: Service
 metadata:
