@@ -181,6 +181,27 @@ func New(cfg Config, rooms ...Room) (*Handler, error) {
 // Endpoints are the names of all endpoints, in order.
 func (h *Handler) Endpoints() []string { return slices.Sorted(maps.Keys(h.json.endpoints)) }
 
+// Route is a kind of request that the server accepts.
+type Route struct {
+	Method string
+	// Path is the part after the realm. A segment in braces matches any one segment.
+	Path string
+	// Action is the _action parameter, or empty if there is none.
+	Action string
+	Scope  Scope
+}
+
+// Routes lists the operations of all endpoints below /json, in no particular order.
+func (h *Handler) Routes() []Route {
+	var routes []Route
+	for name, e := range h.json.endpoints {
+		for _, o := range e.Operations {
+			routes = append(routes, Route{o.Method, strings.TrimSuffix(name+"/"+o.Path, "/"), o.Action, e.Scope})
+		}
+	}
+	return routes
+}
+
 // ServeHTTP answers one request.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	if h.cors.handle(w, in, nil) {

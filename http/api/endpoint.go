@@ -25,7 +25,7 @@ type Endpoint struct {
 	Form    Form
 	Scope   Scope
 	// Operations are what the endpoint offers. Serve stands in their place where
-	// it judges path, method and caller itself.
+	// it judges path, method and caller itself; Operations then only list its routes.
 	Operations []Operation
 	Serve      func(*Request) error
 }

@@ -178,6 +178,17 @@ func endpoints() map[string]endpoint {
 	}
 }
 
+// Routes lists the endpoints below Path, in no particular order.
+func Routes() []api.Route {
+	var routes []api.Route
+	for path, e := range endpoints() {
+		for method := range strings.SplitSeq(e.methods, ", ") {
+			routes = append(routes, api.Route{Method: method, Path: path, Scope: api.InRealm})
+		}
+	}
+	return routes
+}
+
 // Handler serves requests below Path, which the frame of the API has read.
 func (s *Server) Handler(frame *api.Handler) http.Handler {
 	var names []string // of which some are there twice

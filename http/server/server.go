@@ -25,6 +25,9 @@ type Server struct {
 	cancel   context.CancelCauseFunc
 }
 
+// Mounts returns the paths that the server serves, with their handlers.
+func (s *Server) Mounts() []Mount { return s.cfg.Mounts }
+
 // Listen opens the listener of a configuration. Connections wait in the
 // kernel's queue until Run.
 func Listen(cfg Config) (*Server, error) {

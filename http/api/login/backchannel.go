@@ -18,18 +18,19 @@ import (
 // has an OAuth 2.0 token of a certain scope; here, where there is no OAuth 2.0,
 // it is an administrator or the operator.
 
+// listBackChannelCalls returns the handlers below authenticate/backchannel, by name.
+func (h *handler) listBackChannelCalls() map[string]func(*api.Request, []byte) error {
+	return map[string]func(*api.Request, []byte) error{"initialize": h.initiate, "info": h.transactionInfo}
+}
+
 // backChannel serves authenticate/backchannel/initialize and /info.
 func (h *handler) backChannel(r *api.Request) error {
-	var run func(*api.Request, []byte) error
-	switch name := r.Path[len(r.Path)-1]; {
-	case len(r.Path) != 2 || r.Path[0] != "backchannel" || h.Transactions == nil:
+	if len(r.Path) != 2 || r.Path[0] != "backchannel" || h.Transactions == nil {
 		return api.NotFound(r.Path[0])
-	case name == "initialize":
-		run = h.initiate
-	case name == "info":
-		run = h.transactionInfo
-	default:
-		return api.NotFound(name)
+	}
+	run := h.listBackChannelCalls()[r.Path[1]]
+	if run == nil {
+		return api.NotFound(r.Path[1])
 	}
 	if r.HTTP.Method != http.MethodPost {
 		return notPost(r)

@@ -79,9 +79,16 @@ func (c Config) Mount() (api.Table, error) {
 		return api.Table{}, errors.New("login: Journeys, Phones, AuthIDs, Current and Begins are required")
 	}
 	h := &handler{Config: c}
+	routes := []api.Operation{{Method: http.MethodPost}}
+	for name := range h.listBackChannelCalls() {
+		routes = append(routes, api.Operation{Method: http.MethodPost, Path: "backchannel/" + name})
+	}
 	return api.Table{
-		Endpoints: []api.Endpoint{{Name: "authenticate", Versions: []string{"1.2", "2.1"}, Form: api.Login, Serve: h.authenticate}, h.push()},
-		Explain:   explain,
+		Endpoints: []api.Endpoint{
+			{Name: "authenticate", Versions: []string{"1.2", "2.1"}, Form: api.Login, Serve: h.authenticate, Operations: routes},
+			h.push(),
+		},
+		Explain: explain,
 	}, nil
 }
 

@@ -1,0 +1,3720 @@
+# Edit this file by hand. "go test ./cmd/internal/daemon -run OpenAPI" checks it against the server.
+openapi: 3.1.0
+
+info:
+  title: Sojourn REST API
+  version: 0.4.0
+  description: |
+    The REST API of the Sojourn identity provider. It follows the REST API of PingAM.
+    rest-api.md explains realms in paths, authentication, API versions, errors and paging.
+
+    A `POST` operation selects what to do with the `_action` query parameter. If the body depends on
+    the action, the `title` of each alternative schema lists the actions that use it.
+
+servers:
+  - url: '{origin}/am'
+    description: The path `/am` is the default of `http.path`.
+    variables: {origin: {default: 'http://127.0.0.1:8080'}}
+security: [{sessionHeader: []}, {sessionCookie: []}, {operatorToken: []}]
+
+tags:
+  - {name: Authentication, description: Log in by running a journey.}
+  - {name: Sessions, description: 'Validate, list and revoke sessions.'}
+  - name: Users
+    description: Manage users, their second factors and their linked accounts. Users can also manage their own account. Some self-service changes require a recent login.
+  - name: OAuth 2.0 and OpenID Connect
+    description: The endpoints of the OpenID provider. The issuer URL uses the same realm path as the request.
+  - name: Forward auth
+    description: Authenticate requests for a reverse proxy. These endpoints accept every HTTP method and ignore the body.
+  - name: Realms
+    description: Manage realms. These operations require the administrator role in the top-level realm. The reader role is enough to list realms.
+  - name: Settings
+    description: Read and change the settings of a realm, and the global settings that realms inherit. These operations require the administrator role.
+  - {name: Journeys and nodes, description: Manage journeys and their nodes. These operations require the administrator role.}
+  - {name: Scripts, description: Manage scripts. These operations require the administrator role.}
+  - {name: OAuth clients, description: Register applications. These operations require the administrator role.}
+  - name: Identity providers
+    description: Configure social login and other external identity providers. These operations require the administrator role.
+  - name: Email templates and webhooks
+    description: Manage email templates and webhooks. These operations require the administrator role.
+  - name: Operations
+    description: Operate the cluster. These endpoints are specific to Sojourn. The reader role can read members, logins and statistics. All other operations require the administrator role.
+  - {name: Health and server information, description: 'Health checks, metrics and server information.'}
+
+paths:
+  /json/realms/{realm}/authenticate:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - name: Accept-API-Version
+        in: header
+        description: '`resource=VERSION`. The versions are 1.2 and 2.1.'
+        schema: {type: string}
+    post:
+      tags: [Authentication]
+      operationId: authenticate
+      summary: Start or continue a login
+      description: Send no body to start a login. While the response has an `authId`, fill in its callbacks and send it back.
+      security: [{}, {sessionHeader: []}, {sessionCookie: []}]
+      parameters:
+        - name: authIndexType
+          in: query
+          description: 'How to select the journey: `service`, `composite_advice`, `level` or `transaction`. Without it, the default journey of the realm runs.'
+          schema: {type: string}
+        - {name: authIndexValue, in: query, description: 'For `service`, the journey name.', schema: {type: string}}
+        - {name: goto, in: query, description: URL to return as `successUrl`. The realm must allow it., schema: {type: string}}
+        - name: gotoOnFail
+          in: query
+          description: URL to return as `detail.failureUrl`. The realm must allow it.
+          schema: {type: string}
+        - name: ForceAuth
+          in: query
+          description: Run the journey even if the request has a valid session.
+          schema: {type: boolean}
+        - {name: noSession, in: query, description: Do not create a session., schema: {type: boolean}}
+        - {name: sessionUpgradeSSOTokenId, in: query, description: Token of the session to upgrade., schema: {type: string}}
+        - name: suspendedId
+          in: query
+          description: Resume a suspended login. The value comes from a link in an email.
+          schema: {type: string}
+        - {name: locale, in: query, description: Language of the prompts. It overrides `Accept-Language`., schema: {type: string}}
+        - {name: X-OpenAM-Username, in: header, description: 'User name, for a login in one request.', schema: {type: string}}
+        - {name: X-OpenAM-Password, in: header, description: 'Password, for a login in one request.', schema: {type: string}}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/StepAnswer'}}}}
+      responses:
+        '200':
+          description: The next step, or the session token if the login is complete. A completed login also sets the session cookie.
+          content:
+            application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Step'}, {$ref: '#/components/schemas/LoginSuccess'}]}}
+        '400':
+          description: The journey or realm does not exist, or the body is invalid.
+          content:
+            application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Error'}, {$ref: '#/components/schemas/ErrorV1'}]}}
+        '401':
+          description: 'The login failed. If `detail.errorCode` is `"110"`, the login has expired: start again.'
+          content:
+            application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Error'}, {$ref: '#/components/schemas/ErrorV1'}]}}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/authenticate/backchannel/initialize:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [Authentication]
+      operationId: createTransaction
+      summary: Start back-channel authentication
+      description: Requires the administrator role.
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/TransactionRequest'}}}}
+      responses:
+        '200':
+          description: The transaction.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [transaction, redirectUri]
+                properties:
+                  transaction: {type: string, description: Transaction ID.}
+                  redirectUri: {type: string, description: Login page for the user.}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/authenticate/backchannel/info:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [Authentication]
+      operationId: getTransaction
+      summary: Get the state of back-channel authentication
+      description: Requires the administrator role.
+      requestBody:
+        content: {application/json: {schema: {type: object, required: [transaction], properties: {transaction: {type: string}}}}}
+      responses:
+        '200': {description: The transaction., content: {application/json: {schema: {$ref: '#/components/schemas/Transaction'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/push/sns/message:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [Authentication]
+      operationId: sendPushResponse
+      summary: Respond from an authenticator app
+      description: |
+        The signed `jwt` authenticates the phone.
+
+        - `register`: Completes the registration of a phone.
+        - `authenticate`: Approves or denies a login.
+        - `refresh`: Updates the device token of a phone.
+      security: []
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [register, authenticate, refresh]}}]
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [jwt]
+              properties:
+                jwt: {type: string}
+                messageId: {type: string, description: For `register` and `authenticate`.}
+                username: {type: string, description: For `refresh`.}
+                mechanismUid: {type: string, description: For `refresh`.}
+      responses:
+        '200':
+          description: The response was accepted.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Empty'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/sessions:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - name: Accept-API-Version
+        in: header
+        description: '`resource=VERSION`. The versions are 1.2, 2.1, 3.1, 4.0 and 5.1.'
+        schema: {type: string}
+    get:
+      tags: [Sessions]
+      operationId: listSessions
+      summary: List sessions
+      description: The filter supports `eq` and `and` on `username`, `realm` and `sessionHandle`. Listing the sessions of other users requires the reader role.
+      parameters:
+        - {$ref: '#/components/parameters/QueryFilter'}
+        - {$ref: '#/components/parameters/PageSize'}
+        - {$ref: '#/components/parameters/PageCookie'}
+      responses:
+        '200':
+          description: The sessions.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Session'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Sessions]
+      operationId: runSessionAction
+      summary: Validate, read, change or revoke sessions
+      description: |
+        An action applies to the session in `tokenId`, or else to the session of the caller.
+
+        - `validate`: Reports whether the session is valid.
+        - `getSessionInfo`: Returns the session without resetting its idle time.
+        - `getSessionInfoAndResetIdleTime`: Returns the session and resets its idle time.
+        - `refresh`: Resets the idle time.
+        - `logout`: Revokes the session.
+        - `getSessionProperties`: Returns the properties that the realm exposes.
+        - `updateSessionProperties`: Sets the properties in the body.
+        - `logoutByHandle`: Revokes the sessions in `sessionHandles`. For other users, it requires the support role.
+        - `logoutByUser`: Revokes all sessions of `username`. For other users, it requires the support role.
+        - `isActive`: Reports whether the session is valid. Version 1 only.
+        - `getIdle`: Returns the idle time in seconds. Version 1 only.
+        - `getMaxIdle`: Returns the idle timeout in minutes. Version 1 only.
+        - `getMaxSessionTime`: Returns the maximum lifetime in minutes. Version 1 only.
+        - `getTimeLeft`: Returns the remaining lifetime in seconds. Version 1 only.
+        - `getMaxTime`: Same as `getTimeLeft`. Version 1 only.
+        - `getPropertyNames`: Returns the names of the exposed properties. Version 1 only.
+        - `getProperty`: Returns the named properties. Version 1 only.
+        - `setProperty`: Sets the properties in the body. Version 1 only.
+        - `deleteProperty`: Removes the named properties. Version 1 only.
+      security: [{}, {sessionHeader: []}, {sessionCookie: []}, {operatorToken: []}]
+      parameters:
+        - name: _action
+          in: query
+          required: true
+          schema:
+            type: string
+            enum:
+              - validate
+              - getSessionInfo
+              - getSessionInfoAndResetIdleTime
+              - refresh
+              - logout
+              - getSessionProperties
+              - updateSessionProperties
+              - logoutByHandle
+              - logoutByUser
+              - isActive
+              - getIdle
+              - getMaxIdle
+              - getMaxSessionTime
+              - getTimeLeft
+              - getMaxTime
+              - getPropertyNames
+              - getProperty
+              - setProperty
+              - deleteProperty
+        - {name: tokenId, in: query, description: The session to act on., schema: {type: string}}
+        - {name: refresh, in: query, description: Whether `validate` and `isActive` reset the idle time., schema: {type: boolean}}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/SessionRequest'}}}}
+      responses:
+        '200':
+          description: The result of the action.
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - {title: validate, $ref: '#/components/schemas/SessionValidation'}
+                  - {title: 'getSessionInfo, getSessionInfoAndResetIdleTime', $ref: '#/components/schemas/Session'}
+                  - {title: refresh, $ref: '#/components/schemas/SessionTimes'}
+                  - {title: logout, type: object, required: [result], properties: {result: {type: string}}}
+                  - title: getSessionProperties, updateSessionProperties, getProperty
+                    $ref: '#/components/schemas/SessionProperties'
+                  - {title: isActive, type: object, required: [active], properties: {active: {type: boolean}}}
+                  - {title: getIdle, type: object, required: [idletime], properties: {idletime: {type: integer}}}
+                  - {title: getMaxIdle, type: object, required: [maxidletime], properties: {maxidletime: {type: integer}}}
+                  - title: getMaxSessionTime
+                    type: object
+                    required: [maxsessiontime]
+                    properties: {maxsessiontime: {type: integer}}
+                  - {title: 'getTimeLeft, getMaxTime', type: object, required: [maxtime], properties: {maxtime: {type: integer}}}
+                  - title: getPropertyNames
+                    type: object
+                    required: [properties]
+                    properties: {properties: {type: array, items: {type: string}}}
+                  - {title: 'setProperty, deleteProperty', $ref: '#/components/schemas/Success'}
+                  - title: logoutByHandle
+                    type: object
+                    required: [result]
+                    properties: {result: {type: object, additionalProperties: {type: boolean}}}
+                  - {title: logoutByUser, $ref: '#/components/schemas/BooleanResult'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/sessions/{tokenId}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: tokenId, in: path, required: true, description: Session token., schema: {type: string}}
+      - name: Accept-API-Version
+        in: header
+        description: '`resource=VERSION`. The versions are 1.2, 2.1, 3.1, 4.0 and 5.1.'
+        schema: {type: string}
+    post:
+      tags: [Sessions]
+      operationId: runSessionActionByToken
+      summary: Run a session action with the token in the path
+      description: This form exists for older PingAM clients. Prefer `POST /sessions`, because proxies log paths.
+      security: [{}, {sessionHeader: []}, {sessionCookie: []}, {operatorToken: []}]
+      parameters:
+        - name: _action
+          in: query
+          required: true
+          schema:
+            type: string
+            enum:
+              - validate
+              - getSessionInfo
+              - getSessionInfoAndResetIdleTime
+              - refresh
+              - logout
+              - getSessionProperties
+              - updateSessionProperties
+              - isActive
+              - getIdle
+              - getMaxIdle
+              - getMaxSessionTime
+              - getTimeLeft
+              - getMaxTime
+              - getPropertyNames
+              - getProperty
+              - setProperty
+              - deleteProperty
+        - {name: refresh, in: query, description: Whether `validate` and `isActive` reset the idle time., schema: {type: boolean}}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/SessionRequest'}}}}
+      responses:
+        '200':
+          description: The result of the action.
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - {title: validate, $ref: '#/components/schemas/SessionValidation'}
+                  - {title: 'getSessionInfo, getSessionInfoAndResetIdleTime', $ref: '#/components/schemas/Session'}
+                  - {title: refresh, $ref: '#/components/schemas/SessionTimes'}
+                  - {title: logout, type: object, required: [result], properties: {result: {type: string}}}
+                  - title: getSessionProperties, updateSessionProperties, getProperty
+                    $ref: '#/components/schemas/SessionProperties'
+                  - {title: isActive, type: object, required: [active], properties: {active: {type: boolean}}}
+                  - {title: getIdle, type: object, required: [idletime], properties: {idletime: {type: integer}}}
+                  - {title: getMaxIdle, type: object, required: [maxidletime], properties: {maxidletime: {type: integer}}}
+                  - title: getMaxSessionTime
+                    type: object
+                    required: [maxsessiontime]
+                    properties: {maxsessiontime: {type: integer}}
+                  - {title: 'getTimeLeft, getMaxTime', type: object, required: [maxtime], properties: {maxtime: {type: integer}}}
+                  - title: getPropertyNames
+                    type: object
+                    required: [properties]
+                    properties: {properties: {type: array, items: {type: string}}}
+                  - {title: 'setProperty, deleteProperty', $ref: '#/components/schemas/Success'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/sessions/notifications:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Sessions]
+      operationId: streamSessionEvents
+      summary: Stream session events
+      description: Callers with a role receive events for all sessions of the realm. Other callers receive events for their current session.
+      parameters:
+        - {name: Last-Event-ID, in: header, description: 'Resume after this event, on any member.', schema: {type: string}}
+      responses:
+        '200':
+          description: Server-sent events named `open`, `ended`, `changed`, `missed` and `over`, with JSON data.
+          content: {text/event-stream: {schema: {type: string}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - name: Accept-API-Version
+        in: header
+        description: '`resource=VERSION`. The versions are 1.2, 2.1, 3.0 and 4.0.'
+        schema: {type: string}
+    get:
+      tags: [Users]
+      operationId: listUsers
+      summary: List users
+      description: Returns at most 500 users per page, sorted by name. Requires the reader role.
+      parameters:
+        - {$ref: '#/components/parameters/QueryFilter'}
+        - {$ref: '#/components/parameters/PageSize'}
+        - {$ref: '#/components/parameters/PageCookie'}
+        - {$ref: '#/components/parameters/Fields'}
+      responses:
+        '200':
+          description: The users.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/User'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Users]
+      operationId: runUsersAction
+      summary: Create, import or export users, or identify the caller
+      description: |
+        - `create`: Creates a user. Requires the administrator role.
+        - `import`: Creates users from a body with one JSON object per line. Requires the administrator role.
+        - `export`: Returns all users, one JSON object per line. Requires the administrator role.
+        - `idFromSession`: Returns the user of the session.
+        - `validateGoto`: Returns `goto` if the realm allows that URL, and otherwise the default success URL.
+      parameters:
+        - name: _action
+          in: query
+          required: true
+          schema: {type: string, enum: [create, import, export, idFromSession, validateGoto]}
+        - {name: overwrite, in: query, description: 'For `import`: replace existing users.', schema: {type: boolean}}
+        - name: secrets
+          in: query
+          description: 'For `export`: include password hashes and the secrets of second factors.'
+          schema: {type: boolean, default: true}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              anyOf:
+                - {title: create, $ref: '#/components/schemas/UserInput'}
+                - {title: validateGoto, type: object, required: [goto], properties: {goto: {type: string}}}
+          application/x-ndjson: {schema: {type: string}}
+      responses:
+        '200':
+          description: The result of the action.
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - {title: import, $ref: '#/components/schemas/ImportReport'}
+                  - {title: idFromSession, $ref: '#/components/schemas/SessionUser'}
+                  - {title: validateGoto, type: object, required: [successURL], properties: {successURL: {type: string}}}
+            application/x-ndjson: {schema: {type: string}}
+        '201':
+          description: The user was created.
+          headers: {Location: {description: Path of the new user., required: true, schema: {type: string}}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: username, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Users]
+      operationId: getUser
+      summary: Get a user
+      parameters: [{$ref: '#/components/parameters/Fields'}]
+      responses:
+        '200': {description: The user., content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Users]
+      operationId: putUser
+      summary: Create or change a user
+      description: Attributes that the body omits stay unchanged.
+      parameters:
+        - {$ref: '#/components/parameters/IfMatch'}
+        - {$ref: '#/components/parameters/IfNoneMatch'}
+        - {$ref: '#/components/parameters/KeepSessions'}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/UserInput'}}}}
+      responses:
+        '200': {description: The changed user., content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}
+        '201': {description: The user was created., content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      tags: [Users]
+      operationId: patchUser
+      summary: Change attributes of a user
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/KeepSessions'}]
+      requestBody: {content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/PatchOperation'}}}}}
+      responses:
+        '200': {description: The changed user., content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Users]
+      operationId: deleteUser
+      summary: Delete a user
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The user was deleted.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [_id, success]
+                properties:
+                  _id: {type: string}
+                  _rev: {type: string}
+                  success: {type: string, enum: ['true'], description: 'A string, as in PingAM.'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Users]
+      operationId: runUserAction
+      summary: Change your password, or revoke your other sessions
+      description: |
+        - `changePassword`: Changes the password of the caller.
+        - `logoutOthers`: Revokes all other sessions of the caller.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [changePassword, logoutOthers]}}
+        - {$ref: '#/components/parameters/KeepSessions'}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              description: For `changePassword`.
+              required: [currentpassword, userpassword]
+              properties: {currentpassword: {type: string}, userpassword: {type: string, description: New password.}}
+      responses:
+        '200': {description: The action succeeded., content: {application/json: {schema: {$ref: '#/components/schemas/Empty'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/oauth2/applications:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: username, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Users]
+      operationId: listApplications
+      summary: List applications with access
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The applications with access.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/Application'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/oauth2/applications/{clientId}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: username, in: path, required: true, schema: {type: string}}
+      - {name: clientId, in: path, required: true, schema: {type: string}}
+    delete:
+      tags: [Users]
+      operationId: revokeApplication
+      summary: Revoke the access of an application
+      responses:
+        '200':
+          description: The revoked application.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Application'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/providers:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: username, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Users]
+      operationId: listLinkedProviders
+      summary: List linked identity providers
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The linked identity providers.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/LinkedProvider'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/providers/{name}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: username, in: path, required: true, schema: {type: string}}
+      - {name: name, in: path, required: true, description: Name of the identity provider., schema: {type: string}}
+    delete:
+      tags: [Users]
+      operationId: unlinkProvider
+      summary: Unlink an identity provider
+      responses:
+        '200':
+          description: The unlinked identity provider.
+          content: {application/json: {schema: {$ref: '#/components/schemas/LinkedProvider'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/devices/2fa/{kind}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: username, in: path, required: true, schema: {type: string}}
+      - name: kind
+        in: path
+        required: true
+        description: '`oath` is an authenticator app (TOTP), `webauthn` a passkey, `push` a phone and `binding` a bound mobile app.'
+        schema: {type: string, enum: [oath, webauthn, push, binding]}
+    get:
+      tags: [Users]
+      operationId: listAuthenticators
+      summary: List second factors
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The second factors.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/Authenticator'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Users]
+      operationId: runAuthenticatorsAction
+      summary: Opt out of a kind of second factor, or reset it
+      description: |
+        - `check`: Reports whether the user has opted out.
+        - `skip`: Opts out if `value` is true, and opts in if it is false.
+        - `reset`: Removes all devices of this kind.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [check, skip, reset]}}]
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, description: For `skip`., required: [value], properties: {value: {type: boolean}}}
+      responses:
+        '200':
+          description: The result of the action.
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - {title: 'check, reset', $ref: '#/components/schemas/BooleanResult'}
+                  - {title: skip, $ref: '#/components/schemas/Empty'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/devices/2fa/{kind}/{uuid}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: username, in: path, required: true, schema: {type: string}}
+      - name: kind
+        in: path
+        required: true
+        description: '`oath` is an authenticator app (TOTP), `webauthn` a passkey, `push` a phone and `binding` a bound mobile app.'
+        schema: {type: string, enum: [oath, webauthn, push, binding]}
+      - {name: uuid, in: path, required: true, schema: {type: string}}
+    get:
+      tags: [Users]
+      operationId: getAuthenticator
+      summary: Get a second factor
+      responses:
+        '200':
+          description: The second factor.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Authenticator'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Users]
+      operationId: renameAuthenticator
+      summary: Rename a second factor
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, required: [deviceName], properties: {deviceName: {type: string}}, additionalProperties: true}
+      responses:
+        '200':
+          description: The renamed second factor.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Authenticator'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Users]
+      operationId: deleteAuthenticator
+      summary: Remove a second factor
+      responses:
+        '200':
+          description: The removed second factor.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Authenticator'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Users]
+      operationId: createRecoveryCodes
+      summary: Replace the recovery codes of the account
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [recoveryCodes]}}]
+      responses:
+        '200':
+          description: The new codes. They are shown only once.
+          content:
+            application/json:
+              schema: {type: object, required: [recoveryCodes], properties: {recoveryCodes: {type: array, items: {type: string}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/devices/profile:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: username, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Users]
+      operationId: listDeviceProfiles
+      summary: List remembered devices
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The remembered devices.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/DeviceProfile'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/devices/profile/{identifier}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: username, in: path, required: true, schema: {type: string}}
+      - {name: identifier, in: path, required: true, schema: {type: string}}
+    get:
+      tags: [Users]
+      operationId: getDeviceProfile
+      summary: Get a remembered device
+      responses:
+        '200':
+          description: The remembered device.
+          content: {application/json: {schema: {$ref: '#/components/schemas/DeviceProfile'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Users]
+      operationId: renameDeviceProfile
+      summary: Rename a remembered device
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, required: [alias], properties: {alias: {type: string}}, additionalProperties: true}
+      responses:
+        '200':
+          description: The renamed remembered device.
+          content: {application/json: {schema: {$ref: '#/components/schemas/DeviceProfile'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Users]
+      operationId: deleteDeviceProfile
+      summary: Remove a remembered device
+      responses:
+        '200':
+          description: The removed remembered device.
+          content: {application/json: {schema: {$ref: '#/components/schemas/DeviceProfile'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /oauth2/realms/{realm}/.well-known/openid-configuration:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: getDiscovery
+      summary: Get the discovery document
+      security: []
+      responses:
+        '200': {description: The metadata., content: {application/json: {schema: {$ref: '#/components/schemas/Discovery'}}}}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/connect/jwk_uri:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: getJWKS
+      summary: Get the public signing keys (JWKS)
+      security: []
+      responses:
+        '200':
+          description: The key set.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [keys]
+                properties: {keys: {type: array, items: {$ref: '#/components/schemas/JSONWebKey'}}}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/authorize:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: authorize
+      summary: Start the authorization code flow
+      security: [{}, {sessionCookie: []}]
+      parameters:
+        - {name: client_id, in: query, required: true, schema: {type: string}}
+        - {name: response_type, in: query, required: true, schema: {type: string, enum: [code]}}
+        - {name: redirect_uri, in: query, schema: {type: string}}
+        - {name: scope, in: query, schema: {type: string}}
+        - {name: state, in: query, schema: {type: string}}
+        - {name: nonce, in: query, schema: {type: string}}
+        - {name: code_challenge, in: query, description: PKCE challenge., schema: {type: string}}
+        - {name: code_challenge_method, in: query, schema: {type: string, enum: [S256]}}
+        - {name: response_mode, in: query, schema: {type: string, enum: [query, form_post]}}
+        - {name: prompt, in: query, schema: {type: string}}
+        - {name: max_age, in: query, schema: {type: integer}}
+        - {name: acr_values, in: query, schema: {type: string}}
+        - {name: service, in: query, description: Journey name., schema: {type: string}}
+        - {name: id_token_hint, in: query, schema: {type: string}}
+        - {name: login_hint, in: query, schema: {type: string}}
+        - {name: ui_locales, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: The consent page, or the form for `response_mode=form_post`.
+          content: {text/html: {schema: {type: string}}}
+        '302':
+          description: Redirect to the login page, or to the redirect URI with `code` or `error`.
+          headers: {Location: {description: Target URL., required: true, schema: {type: string}}}
+        '400':
+          description: An error page, if the client or the redirect URI is invalid.
+          content: {text/html: {schema: {type: string}}}
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: authorizeByForm
+      summary: Start the authorization code flow, or submit consent
+      security: [{}, {sessionCookie: []}]
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              required: [client_id, response_type]
+              properties:
+                client_id: {type: string}
+                response_type: {type: string, enum: [code]}
+                redirect_uri: {type: string}
+                scope: {type: string}
+                state: {type: string}
+                nonce: {type: string}
+                code_challenge: {type: string, description: PKCE challenge.}
+                code_challenge_method: {type: string, enum: [S256]}
+                response_mode: {type: string, enum: [query, form_post]}
+                prompt: {type: string}
+                max_age: {type: integer}
+                acr_values: {type: string}
+                service: {type: string, description: Journey name.}
+                id_token_hint: {type: string}
+                login_hint: {type: string}
+                ui_locales: {type: string}
+                decision: {type: string, enum: [allow, deny], description: Consent decision.}
+                csrf: {type: string, description: The session token. Required with `decision`.}
+      responses:
+        '200':
+          description: The consent page, or the form for `response_mode=form_post`.
+          content: {text/html: {schema: {type: string}}}
+        '303':
+          description: Redirect to the login page, or to the redirect URI with `code` or `error`.
+          headers: {Location: {description: Target URL., required: true, schema: {type: string}}}
+        '400':
+          description: An error page, if the client or the redirect URI is invalid.
+          content: {text/html: {schema: {type: string}}}
+
+  /oauth2/realms/{realm}/access_token:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: createTokens
+      summary: Get tokens
+      security: [{clientSecret: []}, {}]
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              required: [grant_type]
+              properties:
+                grant_type: {type: string, enum: [authorization_code, refresh_token, client_credentials]}
+                code: {type: string}
+                redirect_uri: {type: string}
+                code_verifier: {type: string}
+                refresh_token: {type: string}
+                scope: {type: string}
+                client_id: {type: string}
+                client_secret: {type: string, description: Instead of HTTP Basic authentication.}
+                client_assertion: {type: string, description: For `private_key_jwt`.}
+                client_assertion_type: {type: string}
+      responses:
+        '200': {description: The tokens., content: {application/json: {schema: {$ref: '#/components/schemas/Tokens'}}}}
+        '400': {$ref: '#/components/responses/OAuthError'}
+        '401': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/userinfo:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: getUserInfo
+      summary: Get claims about the user
+      security: [{accessToken: []}]
+      responses:
+        '200': {description: The claims., content: {application/json: {schema: {$ref: '#/components/schemas/Claims'}}}}
+        '401': {$ref: '#/components/responses/OAuthError'}
+        '403': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: postUserInfo
+      summary: Get claims about the user
+      security: [{accessToken: []}]
+      responses:
+        '200': {description: The claims., content: {application/json: {schema: {$ref: '#/components/schemas/Claims'}}}}
+        '401': {$ref: '#/components/responses/OAuthError'}
+        '403': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/introspect:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: introspectToken
+      summary: Introspect an access token
+      description: Requires a confidential client. To introspect tokens of other clients, the client needs the scope `am-introspect-all-tokens`.
+      security: [{clientSecret: []}, {}]
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              required: [token]
+              properties:
+                token: {type: string}
+                client_id: {type: string}
+                client_secret: {type: string, description: Instead of HTTP Basic authentication.}
+                client_assertion: {type: string, description: For `private_key_jwt`.}
+                client_assertion_type: {type: string}
+      responses:
+        '200':
+          description: The state of the token.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Introspection'}}}
+        '400': {$ref: '#/components/responses/OAuthError'}
+        '401': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/token/revoke:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: revokeToken
+      summary: Revoke a token
+      description: Revoking a refresh token also revokes all other tokens of its grant.
+      security: [{clientSecret: []}, {}]
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              required: [token]
+              properties:
+                token: {type: string}
+                client_id: {type: string}
+                client_secret: {type: string, description: Instead of HTTP Basic authentication.}
+                client_assertion: {type: string, description: For `private_key_jwt`.}
+                client_assertion_type: {type: string}
+      responses:
+        '200':
+          description: The token is revoked or was unknown.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Empty'}}}
+        '400': {$ref: '#/components/responses/OAuthError'}
+        '401': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/tokeninfo:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: getTokenInfo
+      summary: Get information about an access token (legacy)
+      security: [{accessToken: []}, {}]
+      parameters: [{name: access_token, in: query, description: Instead of the `Authorization` header., schema: {type: string}}]
+      responses:
+        '200': {description: The token., content: {application/json: {schema: {$ref: '#/components/schemas/TokenInfo'}}}}
+        '401': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/idtokeninfo:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: validateIDToken
+      summary: Validate an ID token
+      security: [{clientSecret: []}, {}]
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              required: [id_token]
+              properties:
+                id_token: {type: string}
+                client_id: {type: string}
+                client_secret: {type: string, description: Instead of HTTP Basic authentication.}
+                client_assertion: {type: string, description: For `private_key_jwt`.}
+                client_assertion_type: {type: string}
+      responses:
+        '200':
+          description: The claims of the token.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Claims'}}}
+        '400': {$ref: '#/components/responses/OAuthError'}
+        '401': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/connect/endSession:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: endSession
+      summary: Log out (RP-initiated logout)
+      security: []
+      parameters:
+        - {name: id_token_hint, in: query, description: 'Required, except in a browser.', schema: {type: string}}
+        - {name: client_id, in: query, schema: {type: string}}
+        - {name: post_logout_redirect_uri, in: query, schema: {type: string}}
+        - {name: state, in: query, schema: {type: string}}
+      responses:
+        '204': {description: The session was revoked.}
+        '302':
+          description: Redirect to `post_logout_redirect_uri` or to the logout page.
+          headers: {Location: {description: Target URL., required: true, schema: {type: string}}}
+        '400':
+          description: The request is invalid. Browsers get an error page.
+          content: {application/json: {schema: {$ref: '#/components/schemas/OAuthError'}}, text/html: {schema: {type: string}}}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: endSessionByForm
+      summary: Log out (RP-initiated logout)
+      security: []
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              properties:
+                id_token_hint: {type: string, description: 'Required, except in a browser.'}
+                client_id: {type: string}
+                post_logout_redirect_uri: {type: string}
+                state: {type: string}
+      responses:
+        '204': {description: The session was revoked.}
+        '303':
+          description: Redirect to `post_logout_redirect_uri` or to the logout page.
+          headers: {Location: {description: Target URL., required: true, schema: {type: string}}}
+        '400':
+          description: The request is invalid. Browsers get an error page.
+          content: {application/json: {schema: {$ref: '#/components/schemas/OAuthError'}}, text/html: {schema: {type: string}}}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /forward-auth:
+    get:
+      tags: [Forward auth]
+      operationId: forwardAuth
+      summary: Authenticate a request for Traefik, Caddy, HAProxy or Apache
+      security: [{sessionHeader: []}, {sessionCookie: []}]
+      parameters:
+        - {name: realm, in: query, description: 'Accept only sessions of this realm, such as `/`.', schema: {type: string}}
+        - {name: acr, in: query, description: Required authentication level or journey name., schema: {type: string}}
+        - {name: X-Forwarded-Method, in: header, schema: {type: string}}
+        - {name: X-Forwarded-Proto, in: header, schema: {type: string}}
+        - {name: X-Forwarded-Host, in: header, schema: {type: string}}
+        - {name: X-Forwarded-Uri, in: header, schema: {type: string}}
+      responses:
+        '200':
+          description: The session is valid.
+          headers:
+            Remote-User: {description: User name., required: true, schema: {type: string}}
+            Remote-Realm: {description: Realm of the user., required: true, schema: {type: string}}
+        '302':
+          description: A browser has no valid session.
+          headers: {Location: {description: Login page., required: true, schema: {type: string}}}
+        '401':
+          description: The request has no valid session.
+          headers: {Location: {description: Login page., required: true, schema: {type: string}}}
+        '403': {description: The session cookie does not cover the host of the application.}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /forward-auth/nginx:
+    get:
+      tags: [Forward auth]
+      operationId: forwardAuthNginx
+      summary: Authenticate a request for nginx
+      security: [{sessionHeader: []}, {sessionCookie: []}]
+      parameters:
+        - {name: realm, in: query, description: 'Accept only sessions of this realm, such as `/`.', schema: {type: string}}
+        - {name: acr, in: query, description: Required authentication level or journey name., schema: {type: string}}
+        - {name: X-Original-URL, in: header, schema: {type: string}}
+        - {name: X-Original-Method, in: header, schema: {type: string}}
+      responses:
+        '200':
+          description: The session is valid.
+          headers:
+            Remote-User: {description: User name., required: true, schema: {type: string}}
+            Remote-Realm: {description: Realm of the user., required: true, schema: {type: string}}
+        '401':
+          description: The request has no valid session.
+          headers: {Location: {description: Login page., required: true, schema: {type: string}}}
+        '403': {description: The session cookie does not cover the host of the application.}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /forward-auth/envoy/{path}:
+    parameters:
+      - name: path
+        in: path
+        required: true
+        description: Path of the original request. It can contain slashes.
+        schema: {type: string}
+    get:
+      tags: [Forward auth]
+      operationId: forwardAuthEnvoy
+      summary: Authenticate a request for Envoy
+      description: 'The query belongs to the application, so put requirements in the path: `/forward-auth/envoy;realm=root;acr=2/...`.'
+      security: [{sessionHeader: []}, {sessionCookie: []}]
+      parameters: [{name: X-Forwarded-Proto, in: header, schema: {type: string}}]
+      responses:
+        '200':
+          description: The session is valid.
+          headers:
+            Remote-User: {description: User name., required: true, schema: {type: string}}
+            Remote-Realm: {description: Realm of the user., required: true, schema: {type: string}}
+        '302':
+          description: A browser has no valid session.
+          headers: {Location: {description: Login page., required: true, schema: {type: string}}}
+        '401':
+          description: The request has no valid session.
+          headers: {Location: {description: Login page., required: true, schema: {type: string}}}
+        '403': {description: The session cookie does not cover the host of the application.}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/realms:
+    get:
+      tags: [Realms]
+      operationId: listRealms
+      summary: List realms
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The realms.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Realm'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Realms]
+      operationId: createRealm
+      summary: Create a realm
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Realm'}}}}
+      responses:
+        '201':
+          description: The realm was created.
+          headers: {Location: {description: Path of the new resource., required: true, schema: {type: string}}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Realm'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/realms/{id}:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: The realm path in base64url, such as `L2FscGhh` for `/alpha`.
+        schema: {type: string}
+    get:
+      tags: [Realms]
+      operationId: getRealm
+      summary: Get a realm
+      responses:
+        '200': {description: The realm., content: {application/json: {schema: {$ref: '#/components/schemas/Realm'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Realms]
+      operationId: putRealm
+      summary: Change the aliases of a realm
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Realm'}}}}
+      responses:
+        '200': {description: The changed realm., content: {application/json: {schema: {$ref: '#/components/schemas/Realm'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Realms]
+      operationId: deleteRealm
+      summary: Delete a realm with its users and configuration
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted realm., content: {application/json: {schema: {$ref: '#/components/schemas/Realm'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Settings]
+      operationId: getRealmAuthentication
+      summary: Get the realm's authentication settings
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Settings]
+      operationId: putRealmAuthentication
+      summary: Replace the realm's authentication settings
+      description: Settings that the body omits return to their inherited values.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      tags: [Settings]
+      operationId: patchRealmAuthentication
+      summary: Change the realm's authentication settings
+      description: The body is a JSON merge patch (RFC 7396).
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Settings]
+      operationId: resetRealmAuthentication
+      summary: Reset the realm's authentication settings
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/services:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [Settings]
+      operationId: listRealmServices
+      summary: List the realm's services
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [nextdescendents]}}]
+      responses:
+        '200':
+          description: The settings of each service.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result]
+                properties: {result: {type: array, items: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/services/{service}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - name: service
+        in: path
+        required: true
+        schema: {type: string, enum: [session, amSessionPropertyWhitelist, validation, sojourn]}
+    get:
+      tags: [Settings]
+      operationId: getRealmService
+      summary: Get the realm's settings of a service
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Settings]
+      operationId: putRealmService
+      summary: Replace the realm's settings of a service
+      description: Settings that the body omits return to their inherited values.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      tags: [Settings]
+      operationId: patchRealmService
+      summary: Change the realm's settings of a service
+      description: The body is a JSON merge patch (RFC 7396).
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Settings]
+      operationId: resetRealmService
+      summary: Reset the realm's settings of a service
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Settings]
+      operationId: listRealmServiceChildren
+      summary: List the child resources of a service
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [nextdescendents]}}]
+      responses:
+        '200':
+          description: An empty list, for PingAM tools.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result]
+                properties:
+                  result:
+                    type: array
+                    items: {type: [string, number, boolean, array, object, 'null']}
+                    description: Always empty.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/services/oauth-oidc:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Settings]
+      operationId: getOpenIDProvider
+      summary: Get the realm's OpenID provider settings
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Settings]
+      operationId: putOpenIDProvider
+      summary: Replace the realm's OpenID provider settings
+      description: Settings that the body omits return to their inherited values.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '201':
+          description: The settings were created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      tags: [Settings]
+      operationId: patchOpenIDProvider
+      summary: Change the realm's OpenID provider settings
+      description: The body is a JSON merge patch (RFC 7396).
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Settings]
+      operationId: deleteOpenIDProvider
+      summary: Delete the realm's OpenID provider settings
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Settings]
+      operationId: runOpenIDProviderAction
+      summary: Enable OpenID Connect
+      description: |
+        - `create`: Creates the OpenID provider settings.
+        - `nextdescendents`: Lists the child resources.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create, nextdescendents]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}}
+      responses:
+        '200':
+          description: An empty list, for PingAM tools.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result]
+                properties:
+                  result:
+                    type: array
+                    items: {type: [string, number, boolean, array, object, 'null']}
+                    description: Always empty.
+        '201':
+          description: The settings were created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/settings:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Settings]
+      operationId: listEffectiveSettings
+      summary: List effective settings
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The effective settings.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/EffectiveSetting'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/authentication:
+    get:
+      tags: [Settings]
+      operationId: getGlobalAuthentication
+      summary: Get the global authentication settings
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Settings]
+      operationId: putGlobalAuthentication
+      summary: Replace the global authentication settings
+      description: Settings that the body omits return to their inherited values.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      tags: [Settings]
+      operationId: patchGlobalAuthentication
+      summary: Change the global authentication settings
+      description: The body is a JSON merge patch (RFC 7396).
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Settings]
+      operationId: resetGlobalAuthentication
+      summary: Reset the global authentication settings
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/services:
+    post:
+      tags: [Settings]
+      operationId: listGlobalServices
+      summary: List the global services
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [nextdescendents]}}]
+      responses:
+        '200':
+          description: The settings of each service.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result]
+                properties: {result: {type: array, items: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/services/{service}:
+    parameters:
+      - name: service
+        in: path
+        required: true
+        schema: {type: string, enum: [session, amSessionPropertyWhitelist, validation, oauth-oidc, sojourn, platform, rest]}
+    get:
+      tags: [Settings]
+      operationId: getGlobalService
+      summary: Get the global settings of a service
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Settings]
+      operationId: putGlobalService
+      summary: Replace the global settings of a service
+      description: Settings that the body omits return to their inherited values.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      tags: [Settings]
+      operationId: patchGlobalService
+      summary: Change the global settings of a service
+      description: The body is a JSON merge patch (RFC 7396).
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Settings]
+      operationId: resetGlobalService
+      summary: Reset the global settings of a service
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Settings]
+      operationId: listGlobalServiceChildren
+      summary: List the child resources of a service
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [nextdescendents]}}]
+      responses:
+        '200':
+          description: An empty list, for PingAM tools.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result]
+                properties:
+                  result:
+                    type: array
+                    items: {type: [string, number, boolean, array, object, 'null']}
+                    description: Always empty.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/servers/server-default/properties/{group}:
+    parameters: [{name: group, in: path, required: true, schema: {type: string, enum: [session, security, advanced]}}]
+    get:
+      tags: [Settings]
+      operationId: getServerProperties
+      summary: Get server properties
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Settings]
+      operationId: putServerProperties
+      summary: Replace server properties
+      description: Settings that the body omits return to their inherited values.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      tags: [Settings]
+      operationId: patchServerProperties
+      summary: Change server properties
+      description: The body is a JSON merge patch (RFC 7396).
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      requestBody: {content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Settings]
+      operationId: resetServerProperties
+      summary: Reset server properties
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The settings, including defaults.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/authentication/authenticationtrees:
+    get:
+      tags: [Settings]
+      operationId: getJourneyDefaults
+      summary: Get the global journey settings
+      responses:
+        '200':
+          description: An empty document, for PingAM tools.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Settings'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/authenticationtrees/trees:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: listJourneys
+      summary: List journeys
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The journeys.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Journey'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Journeys and nodes]
+      operationId: createJourney
+      summary: Create a journey
+      description: The body must have the name in `_id`.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Journey'}}}}
+      responses:
+        '201':
+          description: The journey was created.
+          headers: {Location: {description: Path of the new resource., required: true, schema: {type: string}}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Journey'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/authenticationtrees/trees/{name}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: getJourney
+      summary: Get a journey
+      responses:
+        '200': {description: The journey., content: {application/json: {schema: {$ref: '#/components/schemas/Journey'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Journeys and nodes]
+      operationId: putJourney
+      summary: Create or replace a journey
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Journey'}}}}
+      responses:
+        '200':
+          description: The journey was replaced.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Journey'}}}
+        '201':
+          description: The journey was created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Journey'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Journeys and nodes]
+      operationId: deleteJourney
+      summary: Delete a journey
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted journey., content: {application/json: {schema: {$ref: '#/components/schemas/Journey'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/journeys/{name}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    put:
+      tags: [Journeys and nodes]
+      operationId: importJourney
+      summary: Import a journey with its nodes, scripts and email templates
+      description: Stores everything in one step. Import inner journeys first.
+      parameters: [{name: force, in: query, description: Store the journey even if it cannot run., schema: {type: boolean}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/JourneyExport'}}}}
+      responses:
+        '200':
+          description: The journey was replaced.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [_id]
+                properties: {_id: {type: string}, warnings: {type: array, items: {type: string}, description: Errors in scripts.}}
+        '201':
+          description: The journey was created.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [_id]
+                properties: {_id: {type: string}, warnings: {type: array, items: {type: string}, description: Errors in scripts.}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/authenticationtrees/nodes:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [Journeys and nodes]
+      operationId: listNodeTypesOrNodes
+      summary: List all node types or all nodes
+      description: |
+        - `getAllTypes`: Lists the node types.
+        - `nextdescendents`: Lists the nodes of the realm.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [getAllTypes, nextdescendents]}}
+        - {$ref: '#/components/parameters/IncludeSecrets'}
+      responses:
+        '200':
+          description: The result of the action.
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - title: getAllTypes
+                    type: object
+                    required: [result]
+                    properties: {result: {type: array, items: {$ref: '#/components/schemas/NodeType'}}}
+                  - title: nextdescendents
+                    type: object
+                    required: [result]
+                    properties: {result: {type: array, items: {$ref: '#/components/schemas/Node'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/authenticationtrees/nodes/{nodeType}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: nodeType, in: path, required: true, description: 'Node type, such as `PageNode`.', schema: {type: string}}
+    get:
+      tags: [Journeys and nodes]
+      operationId: listNodes
+      summary: List nodes of a type
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}, {$ref: '#/components/parameters/IncludeSecrets'}]
+      responses:
+        '200':
+          description: The nodes of a type.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Node'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Journeys and nodes]
+      operationId: runNodeTypeAction
+      summary: Create a node, or describe a node type
+      description: |
+        - `create`: Creates a node.
+        - `schema`: Returns the attributes of the type.
+        - `template`: Returns the default attribute values.
+        - `getType`: Returns the name and description of the type.
+        - `listOutcomes`: Returns the outcomes for the attributes in the body.
+        - `versionInfo`: Lists the versions of the type.
+        - `nextdescendents`: Lists the nodes of the type.
+      parameters:
+        - name: _action
+          in: query
+          required: true
+          schema: {type: string, enum: [create, schema, template, getType, listOutcomes, versionInfo, nextdescendents]}
+        - {$ref: '#/components/parameters/IncludeSecrets'}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+      responses:
+        '200':
+          description: The result of the action.
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - {title: schema, $ref: '#/components/schemas/NodeSchema'}
+                  - {title: template, type: object}
+                  - {title: getType, $ref: '#/components/schemas/NodeType'}
+                  - {title: listOutcomes, type: array, items: {$ref: '#/components/schemas/Outcome'}}
+                  - {title: versionInfo, type: array, items: {$ref: '#/components/schemas/NodeVersion'}}
+                  - title: nextdescendents
+                    type: object
+                    required: [result]
+                    properties: {result: {type: array, items: {$ref: '#/components/schemas/Node'}}}
+        '201': {description: The node was created., content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/authenticationtrees/nodes/{nodeType}/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: nodeType, in: path, required: true, description: 'Node type, such as `PageNode`.', schema: {type: string}}
+      - name: id
+        in: path
+        required: true
+        description: UUID of the node. For `POST`, the version of the node type, such as `1.0`.
+        schema: {type: string}
+    get:
+      tags: [Journeys and nodes]
+      operationId: getNode
+      summary: Get a node
+      parameters: [{$ref: '#/components/parameters/IncludeSecrets'}]
+      responses:
+        '200': {description: The node., content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Journeys and nodes]
+      operationId: putNode
+      summary: Create or replace a node
+      description: Secret attributes that the body omits keep their stored values.
+      parameters:
+        - {$ref: '#/components/parameters/IfMatch'}
+        - {$ref: '#/components/parameters/IfNoneMatch'}
+        - {$ref: '#/components/parameters/IncludeSecrets'}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+      responses:
+        '200': {description: The node was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '201': {description: The node was created., content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Journeys and nodes]
+      operationId: deleteNode
+      summary: Delete a node
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted node., content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Journeys and nodes]
+      operationId: runNodeVersionAction
+      summary: Describe a version of a node type
+      parameters:
+        - name: _action
+          in: query
+          required: true
+          schema: {type: string, enum: [schema, template, getType, listOutcomes, versionInfo, nextdescendents]}
+        - {$ref: '#/components/parameters/IncludeSecrets'}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+      responses:
+        '200':
+          description: The result of the action.
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - {title: schema, $ref: '#/components/schemas/NodeSchema'}
+                  - {title: template, type: object}
+                  - {title: getType, $ref: '#/components/schemas/NodeType'}
+                  - {title: listOutcomes, type: array, items: {$ref: '#/components/schemas/Outcome'}}
+                  - {title: versionInfo, type: array, items: {$ref: '#/components/schemas/NodeVersion'}}
+                  - title: nextdescendents
+                    type: object
+                    required: [result]
+                    properties: {result: {type: array, items: {$ref: '#/components/schemas/Node'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/authenticationtrees/nodes/{nodeType}/{version}/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: nodeType, in: path, required: true, description: 'Node type, such as `PageNode`.', schema: {type: string}}
+      - {name: version, in: path, required: true, description: 'Version of the node type, such as `1.0`.', schema: {type: string}}
+      - {name: id, in: path, required: true, description: UUID of the node., schema: {type: string}}
+    get:
+      tags: [Journeys and nodes]
+      operationId: getVersionedNode
+      summary: Get a node
+      parameters: [{$ref: '#/components/parameters/IncludeSecrets'}]
+      responses:
+        '200': {description: The node., content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Journeys and nodes]
+      operationId: putVersionedNode
+      summary: Create or replace a node
+      parameters:
+        - {$ref: '#/components/parameters/IfMatch'}
+        - {$ref: '#/components/parameters/IfNoneMatch'}
+        - {$ref: '#/components/parameters/IncludeSecrets'}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+      responses:
+        '200': {description: The node was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '201': {description: The node was created., content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Journeys and nodes]
+      operationId: deleteVersionedNode
+      summary: Delete a node
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted node., content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/scripts:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Scripts]
+      operationId: listScripts
+      summary: List scripts
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The scripts.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Script'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Scripts]
+      operationId: runScriptsAction
+      summary: Create or validate a script
+      description: |
+        - `create`: Creates a script.
+        - `validate`: Checks a script for errors without storing it.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create, validate]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Script'}}}}
+      responses:
+        '200':
+          description: The result of `validate`.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ScriptValidation'}}}
+        '201': {description: The script was created., content: {application/json: {schema: {$ref: '#/components/schemas/Script'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/scripts/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: id, in: path, required: true, description: UUID of the script., schema: {type: string}}
+    get:
+      tags: [Scripts]
+      operationId: getScript
+      summary: Get a script
+      responses:
+        '200': {description: The script., content: {application/json: {schema: {$ref: '#/components/schemas/Script'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Scripts]
+      operationId: putScript
+      summary: Create or replace a script
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Script'}}}}
+      responses:
+        '200':
+          description: The script was replaced.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Script'}}}
+        '201': {description: The script was created., content: {application/json: {schema: {$ref: '#/components/schemas/Script'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Scripts]
+      operationId: deleteScript
+      summary: Delete a script
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The deleted script.
+          content: {application/json: {schema: {type: object, required: [_id], properties: {_id: {type: string}}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/agents/OAuth2Client:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth clients]
+      operationId: listClients
+      summary: List OAuth clients
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The OAuth clients.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/OAuthClient'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [OAuth clients]
+      operationId: createClient
+      summary: Create an OAuth client
+      description: The body must have the client ID in `_id`.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/OAuthClient'}}}}
+      responses:
+        '201':
+          description: The OAuth client was created.
+          headers: {Location: {description: Path of the new resource., required: true, schema: {type: string}}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/OAuthClient'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/agents/OAuth2Client/{clientId}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: clientId, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [OAuth clients]
+      operationId: getClient
+      summary: Get an OAuth client
+      responses:
+        '200': {description: The OAuth client., content: {application/json: {schema: {$ref: '#/components/schemas/OAuthClient'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [OAuth clients]
+      operationId: putClient
+      summary: Create or replace an OAuth client
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/OAuthClient'}}}}
+      responses:
+        '200':
+          description: The OAuth client was replaced.
+          content: {application/json: {schema: {$ref: '#/components/schemas/OAuthClient'}}}
+        '201':
+          description: The OAuth client was created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/OAuthClient'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      tags: [OAuth clients]
+      operationId: patchClient
+      summary: Change an OAuth client
+      description: The body is a JSON merge patch (RFC 7396).
+      parameters:
+        - {$ref: '#/components/parameters/IfMatch'}
+        - name: oldSecretFor
+          in: query
+          description: Seconds for which the previous client secret stays valid.
+          schema: {type: integer}
+      requestBody: {content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: The changed OAuth client.
+          content: {application/json: {schema: {$ref: '#/components/schemas/OAuthClient'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [OAuth clients]
+      operationId: deleteClient
+      summary: Delete an OAuth client
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The deleted OAuth client.
+          content: {application/json: {schema: {$ref: '#/components/schemas/OAuthClient'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/services/SocialIdentityProviders:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Identity providers]
+      operationId: getIdentityProviderService
+      summary: Get the redirect URI to register with identity providers
+      responses:
+        '200':
+          description: The service.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [enabled, defaultRedirectURI]
+                properties: {_id: {type: string}, enabled: {type: boolean}, defaultRedirectURI: {type: string}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Identity providers]
+      operationId: listIdentityProviders
+      summary: List identity providers
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [nextdescendents]}}]
+      responses:
+        '200':
+          description: The identity providers.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result]
+                properties: {result: {type: array, items: {$ref: '#/components/schemas/IdentityProvider'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/services/SocialIdentityProviders/{type}/{name}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: type, in: path, required: true, description: 'Type, such as `oidcConfig`.', schema: {type: string}}
+      - {name: name, in: path, required: true, schema: {type: string}}
+    get:
+      tags: [Identity providers]
+      operationId: getIdentityProvider
+      summary: Get an identity provider
+      responses:
+        '200':
+          description: The identity provider.
+          content: {application/json: {schema: {$ref: '#/components/schemas/IdentityProvider'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Identity providers]
+      operationId: putIdentityProvider
+      summary: Create or replace an identity provider
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/IdentityProvider'}}}}
+      responses:
+        '200':
+          description: The identity provider was replaced.
+          content: {application/json: {schema: {$ref: '#/components/schemas/IdentityProvider'}}}
+        '201':
+          description: The identity provider was created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/IdentityProvider'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Identity providers]
+      operationId: deleteIdentityProvider
+      summary: Delete an identity provider
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The deleted identity provider.
+          content: {application/json: {schema: {$ref: '#/components/schemas/IdentityProvider'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/emailTemplates:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Email templates and webhooks]
+      operationId: listEmailTemplates
+      summary: List email templates
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The email templates.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/EmailTemplate'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/emailTemplates/{name}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Email templates and webhooks]
+      operationId: getEmailTemplate
+      summary: Get an email template
+      responses:
+        '200':
+          description: The email template.
+          content: {application/json: {schema: {$ref: '#/components/schemas/EmailTemplate'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Email templates and webhooks]
+      operationId: putEmailTemplate
+      summary: Create or replace an email template
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/EmailTemplate'}}}}
+      responses:
+        '200':
+          description: The email template was replaced.
+          content: {application/json: {schema: {$ref: '#/components/schemas/EmailTemplate'}}}
+        '201':
+          description: The email template was created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/EmailTemplate'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Email templates and webhooks]
+      operationId: deleteEmailTemplate
+      summary: Delete an email template
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200':
+          description: The deleted email template.
+          content: {application/json: {schema: {$ref: '#/components/schemas/EmailTemplate'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/webhooks:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Email templates and webhooks]
+      operationId: listWebhooks
+      summary: List webhooks
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The webhooks.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Webhook'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/webhooks/{name}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Email templates and webhooks]
+      operationId: getWebhook
+      summary: Get a webhook
+      responses:
+        '200': {description: The webhook., content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Email templates and webhooks]
+      operationId: putWebhook
+      summary: Create or replace a webhook
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
+      responses:
+        '200':
+          description: The webhook was replaced.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}
+        '201':
+          description: The webhook was created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Email templates and webhooks]
+      operationId: deleteWebhook
+      summary: Delete a webhook
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted webhook., content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/sojourn/members:
+    get:
+      tags: [Operations]
+      operationId: listMembers
+      summary: List cluster members
+      responses:
+        '200':
+          description: The members, sorted by name.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Member'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/sojourn/members/{id}:
+    parameters: [{name: id, in: path, required: true, description: The `_id` of the member., schema: {type: string}}]
+    post:
+      tags: [Operations]
+      operationId: runMemberAction
+      summary: Remove or promote a member
+      description: |
+        - `remove`: Removes the member from the cluster permanently.
+        - `promote`: Makes the member a voter.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [remove, promote]}}]
+      responses:
+        '200':
+          description: The change was committed.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Success'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/sojourn/keys:
+    get:
+      tags: [Operations]
+      operationId: listKeys
+      summary: List signing and encryption keys
+      responses:
+        '200':
+          description: The key rings, without key material.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/KeyRing'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Operations]
+      operationId: rotateKeys
+      summary: Rotate keys
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [rotate]}}]
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                purposes: {type: array, items: {type: string}, description: Key rings to rotate. The default is all.}
+                keep:
+                  type: string
+                  description: How long to accept the old keys, such as `24h`. The default is the lifetime of what they protect.
+      responses:
+        '200':
+          description: The rotated key rings. All members use the new keys.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/KeyRing'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/sojourn/backup:
+    get:
+      tags: [Operations]
+      operationId: createBackup
+      summary: Download a backup
+      responses:
+        '200': {description: The backup., content: {application/octet-stream: {}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Operations]
+      operationId: restoreBackup
+      summary: Restore a backup
+      description: |
+        Without `_action`, the backup replaces all data of the cluster.
+
+        - `restoreRealm`: Restores one realm with its subrealms, or one user.
+      parameters:
+        - {name: _action, in: query, schema: {type: string, enum: [restoreRealm]}}
+        - {name: realm, in: query, description: 'For `restoreRealm`: the realm path, such as `/alpha`.', schema: {type: string}}
+        - {name: user, in: query, description: 'For `restoreRealm`: restore only this user.', schema: {type: string}}
+        - name: 'yes'
+          in: query
+          description: 'For `restoreRealm`: apply the changes. Without it, the request is a dry run.'
+          schema: {type: boolean}
+      requestBody: {content: {application/octet-stream: {}}}
+      responses:
+        '200':
+          description: The result.
+          content:
+            application/json:
+              schema:
+                anyOf: [{$ref: '#/components/schemas/Success'}, {title: restoreRealm, $ref: '#/components/schemas/RestoreReport'}]
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/sojourn/logins:
+    get:
+      tags: [Operations]
+      operationId: listLogins
+      summary: Search the login history of all realms
+      parameters:
+        - {name: id, in: query, description: Login ID or its prefix., schema: {type: string}}
+        - {name: realm, in: query, description: Realm path., schema: {type: string}}
+        - {name: tree, in: query, description: Journey name., schema: {type: string}}
+        - {name: user, in: query, schema: {type: string}}
+        - name: text
+          in: query
+          description: Part of a user name, or a login ID, request ID or client IP.
+          schema: {type: string}
+        - {name: failed, in: query, description: Return only failed logins., schema: {type: boolean}}
+        - {name: from, in: query, description: Client IP or network., schema: {type: string}}
+        - {name: since, in: query, schema: {type: string, format: date-time}}
+        - {name: until, in: query, schema: {type: string, format: date-time}}
+        - name: count
+          in: query
+          description: Return counts grouped by this field.
+          schema: {type: string, enum: [journey, reason, user, client, member, realm, minute]}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
+      responses:
+        '200':
+          description: The logins, newest first, or their counts.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties:
+                  result: {items: {anyOf: [{$ref: '#/components/schemas/Login'}, {$ref: '#/components/schemas/LoginCount'}]}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/global-config/sojourn/figures:
+    get:
+      tags: [Operations]
+      operationId: getLoginStatistics
+      summary: Get login statistics of all realms
+      responses:
+        '200':
+          description: The statistics of the last hour.
+          content: {application/json: {schema: {$ref: '#/components/schemas/LoginStatistics'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/logins:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Operations]
+      operationId: listRealmLogins
+      summary: Search the login history of a realm and its subrealms
+      parameters:
+        - {name: id, in: query, description: Login ID or its prefix., schema: {type: string}}
+        - {name: realm, in: query, description: Realm path., schema: {type: string}}
+        - {name: tree, in: query, description: Journey name., schema: {type: string}}
+        - {name: user, in: query, schema: {type: string}}
+        - name: text
+          in: query
+          description: Part of a user name, or a login ID, request ID or client IP.
+          schema: {type: string}
+        - {name: failed, in: query, description: Return only failed logins., schema: {type: boolean}}
+        - {name: from, in: query, description: Client IP or network., schema: {type: string}}
+        - {name: since, in: query, schema: {type: string, format: date-time}}
+        - {name: until, in: query, schema: {type: string, format: date-time}}
+        - name: count
+          in: query
+          description: Return counts grouped by this field.
+          schema: {type: string, enum: [journey, reason, user, client, member, realm, minute]}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
+      responses:
+        '200':
+          description: The logins, newest first, or their counts.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties:
+                  result: {items: {anyOf: [{$ref: '#/components/schemas/Login'}, {$ref: '#/components/schemas/LoginCount'}]}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/figures:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Operations]
+      operationId: getRealmLoginStatistics
+      summary: Get login statistics of a realm and its subrealms
+      responses:
+        '200':
+          description: The statistics of the last hour.
+          content: {application/json: {schema: {$ref: '#/components/schemas/LoginStatistics'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/health/live:
+    get:
+      tags: [Health and server information]
+      operationId: checkLiveness
+      summary: Liveness check
+      security: []
+      responses:
+        '200': {description: The member is running.}
+        '503': {description: The member has failed. Restart it.}
+
+  /json/health/ready:
+    get:
+      tags: [Health and server information]
+      operationId: checkReadiness
+      summary: Readiness check
+      security: []
+      responses:
+        '200': {description: The member can serve requests.}
+        '503':
+          description: The member is not ready. The body, if present, gives the reason.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+
+  /isAlive.jsp:
+    get:
+      tags: [Health and server information]
+      operationId: checkLivenessLegacy
+      summary: Liveness check at the legacy PingAM path
+      security: []
+      responses:
+        '200': {description: The member is running., content: {text/html: {schema: {type: string}}}}
+        '503': {description: The member has failed., content: {text/html: {schema: {type: string}}}}
+
+  /metrics:
+    get:
+      tags: [Health and server information]
+      operationId: getMetrics
+      summary: Get Prometheus metrics
+      description: This path exists only if a metrics password is configured, or with `--dev`.
+      security: [{metricsPassword: []}]
+      responses:
+        '200': {description: The metrics in the Prometheus text format., content: {text/plain: {schema: {type: string}}}}
+        '401': {description: The user name or password is wrong., content: {text/plain: {schema: {type: string}}}}
+
+  /metrics/prometheus:
+    get:
+      tags: [Health and server information]
+      operationId: getMetricsAM
+      summary: Get Prometheus metrics (PingAM path)
+      description: This path exists only if a metrics password is configured, or with `--dev`.
+      security: [{metricsPassword: []}]
+      responses:
+        '200': {description: The metrics in the Prometheus text format., content: {text/plain: {schema: {type: string}}}}
+        '401': {description: The user name or password is wrong., content: {text/plain: {schema: {type: string}}}}
+
+  /metrics/prometheus/0.0.4:
+    get:
+      tags: [Health and server information]
+      operationId: getMetricsAMVersioned
+      summary: Get Prometheus metrics (PingAM path)
+      description: This path exists only if a metrics password is configured, or with `--dev`.
+      security: [{metricsPassword: []}]
+      responses:
+        '200': {description: The metrics in the Prometheus text format., content: {text/plain: {schema: {type: string}}}}
+        '401': {description: The user name or password is wrong., content: {text/plain: {schema: {type: string}}}}
+
+  /json/metrics/prometheus:
+    get:
+      tags: [Health and server information]
+      operationId: getMetricsAMLegacy
+      summary: Get Prometheus metrics (PingAM path)
+      description: This path exists only if a metrics password is configured, or with `--dev`.
+      security: [{metricsPassword: []}]
+      responses:
+        '200': {description: The metrics in the Prometheus text format., content: {text/plain: {schema: {type: string}}}}
+        '401': {description: The user name or password is wrong., content: {text/plain: {schema: {type: string}}}}
+
+  /json/realms/{realm}/serverinfo/*:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Health and server information]
+      operationId: getServerInfo
+      summary: Get the cookie name and other public settings
+      description: The `*` is literal.
+      security: []
+      responses:
+        '200': {description: The settings., content: {application/json: {schema: {$ref: '#/components/schemas/ServerInfo'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/serverinfo/cookieDomains:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Health and server information]
+      operationId: getCookieDomains
+      summary: Get the domains of the session cookie
+      security: []
+      responses:
+        '200':
+          description: The domains.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [_id, domains]
+                properties: {_id: {type: string}, _rev: {type: string}, domains: {type: array, items: {type: string}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/serverinfo/version:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Health and server information]
+      operationId: getVersion
+      summary: Get the server version
+      responses:
+        '200':
+          description: The version.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [_id, version, fullVersion, revision, date]
+                properties:
+                  _id: {type: string}
+                  _rev: {type: string}
+                  version: {type: string, description: The PingAM version that Sojourn is compatible with.}
+                  fullVersion: {type: string, description: Includes the Sojourn release.}
+                  revision: {type: string}
+                  date: {type: string}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '403':
+          description: The request has no valid session.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+        default: {$ref: '#/components/responses/Error'}
+
+components:
+  securitySchemes:
+    sessionHeader:
+      type: apiKey
+      in: header
+      name: iPlanetDirectoryPro
+      description: A session token from `authenticate`. The header has the name of the session cookie (`cookie.name`).
+    sessionCookie:
+      type: apiKey
+      in: cookie
+      name: iPlanetDirectoryPro
+      description: The session cookie. Under `/json`, a request that changes data also needs the header `X-Requested-With` or `Accept-API-Version`.
+    operatorToken:
+      type: http
+      scheme: bearer
+      description: The token that the `sojourn` command derives from the cluster secret. It has all roles in all realms.
+    clientSecret: {type: http, scheme: basic, description: The ID and secret of an OAuth client.}
+    accessToken: {type: http, scheme: bearer, description: An OAuth 2.0 access token.}
+    metricsPassword:
+      type: http
+      scheme: basic
+      description: The user name and password from the `metrics` section of the configuration file.
+  parameters:
+    Realm:
+      name: realm
+      in: path
+      required: true
+      description: '`root` for the top-level realm, or the name of a realm directly below it.'
+      schema: {type: string, default: root}
+    QueryFilter:
+      name: _queryFilter
+      in: query
+      required: true
+      description: Filter, such as `mail eq "ann@example.com"`. Use `true` for all results.
+      schema: {type: string}
+    PageSize:
+      name: _pageSize
+      in: query
+      description: Maximum number of results. The server can return fewer.
+      schema: {type: integer, minimum: 1}
+    PageCookie:
+      name: _pagedResultsCookie
+      in: query
+      description: The `pagedResultsCookie` of the previous page.
+      schema: {type: string}
+    Fields: {name: _fields, in: query, description: Comma-separated fields to return., schema: {type: string}}
+    IfMatch:
+      name: If-Match
+      in: header
+      description: Apply the change only if the resource has this revision.
+      schema: {type: string}
+    IfNoneMatch:
+      name: If-None-Match
+      in: header
+      description: Create the resource only if it does not exist.
+      schema: {type: string, enum: ['*']}
+    IncludeSecrets:
+      name: includeSecrets
+      in: query
+      description: Return secret attributes instead of null.
+      schema: {type: boolean}
+    KeepSessions:
+      name: keepSessions
+      in: query
+      description: Keep the sessions of the user after a password change.
+      schema: {type: boolean}
+  responses:
+    BadRequest:
+      description: The request is invalid, or the realm does not exist.
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    Unauthorized:
+      description: The request has no valid session.
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    Forbidden:
+      description: The caller lacks a role, a recent login or the CSRF header.
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    NotFound:
+      description: The resource does not exist.
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    Conflict:
+      description: The request conflicts with existing data.
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    PreconditionFailed:
+      description: '`If-Match` or `If-None-Match` does not match.'
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    Unavailable:
+      description: The member is overloaded or has no quorum. Retry later, or use another member.
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+      headers: {Retry-After: {description: Seconds to wait., schema: {type: string}}}
+    Error:
+      description: Another error, such as 405, 413, 415, 500, or 501 for an unknown `_action`.
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    OAuthError:
+      description: The request was refused.
+      content: {application/json: {schema: {$ref: '#/components/schemas/OAuthError'}}}
+    NoProvider:
+      description: OpenID Connect is not enabled for the realm. `sojourn clients add` enables it.
+      content: {application/json: {schema: {$ref: '#/components/schemas/OAuthError'}}}
+  schemas:
+    Error:
+      type: object
+      description: An error from an endpoint under `/json`.
+      required: [code, reason, message]
+      properties:
+        code: {type: integer, description: HTTP status code.}
+        reason: {type: string, description: HTTP reason phrase.}
+        message: {type: string}
+        detail:
+          type: object
+          description: Depends on the error. Examples are `errorCode`, `failureUrl`, `role`, `freshLogin` and `validAttributes`.
+    ErrorV1:
+      type: object
+      description: An error from version 1 of `authenticate`.
+      required: [errorMessage]
+      properties: {errorMessage: {type: string}}
+      additionalProperties: true
+    OAuthError:
+      type: object
+      description: An error from an endpoint under `/oauth2` (RFC 6749, section 5.2).
+      required: [error, error_description]
+      properties:
+        error: {type: string, description: 'Error code, such as `invalid_grant`.'}
+        error_description: {type: string}
+        error_hint: {type: string, description: 'The next step, for some errors.'}
+    Page:
+      type: object
+      description: One page of query results.
+      required: [result, resultCount, pagedResultsCookie, totalPagedResultsPolicy, totalPagedResults, remainingPagedResults]
+      properties:
+        result: {type: array, items: {type: object}}
+        resultCount: {type: integer, description: Number of results in this page.}
+        pagedResultsCookie:
+          type: [string, 'null']
+          description: Send this value as `_pagedResultsCookie` to get the next page. It is null on the last page.
+        totalPagedResultsPolicy: {type: string, enum: [NONE]}
+        totalPagedResults: {type: integer, description: 'Always -1, because totals are not counted.'}
+        remainingPagedResults: {type: integer, description: Always -1.}
+    Success: {type: object, required: [success], properties: {success: {type: boolean}}}
+    BooleanResult: {type: object, required: [result], properties: {result: {type: boolean}}}
+    Empty: {type: object, maxProperties: 0}
+    ResourceType:
+      type: object
+      required: [_id]
+      properties: {_id: {type: string}, name: {type: string}, collection: {type: boolean}, version: {type: string}}
+    CallbackValue:
+      type: object
+      required: [name]
+      properties: {name: {type: string}, value: {type: [string, number, boolean, array, object, 'null']}}
+    Callback:
+      type: object
+      description: One prompt or message of a login step.
+      required: [type]
+      properties:
+        type: {type: string, description: 'Callback type, such as `NameCallback` or `PasswordCallback`.'}
+        output:
+          type: array
+          items: {$ref: '#/components/schemas/CallbackValue'}
+          description: Data to display. You can omit it in a request.
+        input:
+          type: array
+          items: {$ref: '#/components/schemas/CallbackValue'}
+          description: Fields to fill in. Set each `value`, and keep each `name`.
+        _id: {type: integer}
+    Step:
+      type: object
+      description: One step of a login. Fill in the callbacks and send the object back.
+      required: [authId, callbacks]
+      properties:
+        authId: {type: string, description: Signed token that identifies the login and its step.}
+        callbacks: {type: array, items: {$ref: '#/components/schemas/Callback'}}
+        stage: {type: string, description: Layout hint from the page node.}
+        header: {type: string}
+        description: {type: string}
+        template: {type: string}
+    StepAnswer:
+      type: object
+      description: The previous step with its inputs filled in. Send no body to start a login.
+      properties: {authId: {type: string}, callbacks: {type: array, items: {$ref: '#/components/schemas/Callback'}}}
+      additionalProperties: true
+    LoginSuccess:
+      type: object
+      description: A completed login.
+      required: [successUrl, realm]
+      properties:
+        tokenId:
+          type: string
+          description: Session token. It is absent with `noSession=true`, and empty if the request's session already satisfies the journey.
+        successUrl: {type: string}
+        realm: {type: string}
+      additionalProperties: true
+    Subject: {type: object, required: [name], properties: {type: {type: string, enum: [user]}, name: {type: string}}}
+    TransactionRequest:
+      type: object
+      required: [type, value]
+      properties:
+        type: {type: string, enum: [service]}
+        value: {type: string, description: Journey name.}
+        subject: {$ref: '#/components/schemas/Subject'}
+        data: {type: object, description: Initial state for the journey.}
+        allowRetry: {type: boolean, description: Whether the user can try again after a failed login.}
+        trackingId: {type: string, description: ID for the audit log.}
+        session: {type: string, description: Handle of the session in which the transaction must be authorized.}
+    Transaction:
+      type: object
+      required: [state, result, auditTrackingIds, type, value, sessionProperties]
+      properties:
+        state: {type: string, enum: [CREATED, IN_PROGRESS, COMPLETED]}
+        result: {type: string, enum: [UNKNOWN, APPROVED, DENIED]}
+        auditTrackingIds: {type: array, items: {type: string}}
+        type: {type: string, enum: [service]}
+        value: {type: string, description: Journey name.}
+        subject: {$ref: '#/components/schemas/Subject'}
+        sessionProperties: {type: object, additionalProperties: {type: string}}
+    SessionValidation:
+      type: object
+      required: [valid]
+      properties:
+        valid: {type: boolean}
+        sessionUid: {type: string, description: ID of the session in the audit log.}
+        uid: {type: string, description: User name.}
+        realm: {type: string}
+    Session:
+      type: object
+      required: [username, universalId, realm, latestAccessTime, maxIdleExpirationTime, maxSessionExpirationTime]
+      properties:
+        username: {type: string}
+        universalId: {type: string}
+        realm: {type: string}
+        sessionHandle:
+          type: string
+          description: Identifies the session for `logoutByHandle`, but is not a credential. Lists and versions before 4.0 have it.
+        latestAccessTime: {type: string, format: date-time}
+        maxIdleExpirationTime: {type: string, format: date-time}
+        maxSessionExpirationTime: {type: string, format: date-time}
+        properties:
+          type: object
+          additionalProperties: {type: string}
+          description: The session properties that the realm exposes. Requires version 4.0 or later.
+        creationTime: {type: string, format: date-time, description: Only in lists.}
+        clientAddress: {type: string, description: Client IP of the login. Only in lists.}
+        device: {type: string, description: Browser and operating system. Only in lists.}
+    SessionTimes:
+      type: object
+      required: [uid, realm, idletime, maxidletime, maxsessiontime, maxtime]
+      properties:
+        uid: {type: string}
+        realm: {type: string}
+        idletime: {type: integer, description: Seconds since the last access.}
+        maxidletime: {type: integer, description: Idle timeout in minutes.}
+        maxsessiontime: {type: integer, description: Maximum lifetime in minutes.}
+        maxtime: {type: integer, description: Seconds until the session expires.}
+    SessionProperties: {type: object, additionalProperties: {type: string}, description: Session properties by name.}
+    SessionRequest:
+      type: object
+      description: The fields depend on the action. To update properties, send them as additional fields.
+      properties:
+        tokenId: {type: string, description: The session to act on. The default is the caller's session.}
+        sessionHandles: {type: array, items: {type: string}, description: For `logoutByHandle`.}
+        username: {type: string, description: For `logoutByUser`.}
+        properties: {type: array, items: {type: string}, description: 'Property names, for `getProperty` and `deleteProperty`.'}
+      additionalProperties: {type: string}
+    User:
+      type: object
+      description: A user. Every other field is a profile attribute, such as `mail`, `cn`, `givenName` or `sn`.
+      required: [_id]
+      properties:
+        _id: {type: string, description: User name.}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        username: {type: string}
+        realm: {type: string}
+        inetUserStatus: {type: array, items: {type: string, enum: [Active, Inactive]}}
+        _admin: {type: boolean, description: Whether the user administers all realms.}
+        _role: {type: string, enum: [administrator, support, reader], description: The user's highest role.}
+        _stableId: {type: string, description: Permanent ID of the account. It is returned only if `_fields` names it.}
+        _lockedUntil: {type: string, format: date-time, description: End of the current lockout.}
+        _codeLocks:
+          type: object
+          additionalProperties: {type: string, format: date-time}
+          description: End of the lockout of each authenticator that is locked after wrong codes.
+        _noPassword: {type: boolean, description: Tells signed-in users that their account has no password.}
+      additionalProperties: {type: array, items: {type: string}}
+    UserInput:
+      type: object
+      description: Every other field is a profile attribute.
+      properties:
+        username: {type: string, description: Required for `create` and `import`.}
+        userpassword: {type: string, description: New password.}
+        _hash: {type: string, description: 'Password hash, instead of `userpassword`.'}
+        inetUserStatus:
+          type: [string, array]
+          items: {type: string}
+          description: '`Active` or `Inactive`. `Active` also unlocks the account.'
+        _admin: {type: boolean}
+      additionalProperties: {type: [string, number, boolean, array, 'null']}
+    PatchOperation:
+      type: object
+      required: [operation, field]
+      properties:
+        operation: {type: string, enum: [add, replace, remove]}
+        field: {type: string, description: Attribute name or JSON pointer.}
+        value: {type: [string, array], items: {type: string}}
+    ImportError: {type: object, required: [line, message], properties: {line: {type: integer}, message: {type: string}}}
+    ImportReport:
+      type: object
+      required: [created, replaced, existing, failed]
+      properties:
+        created: {type: integer}
+        replaced: {type: integer, description: Existing users that were overwritten.}
+        existing: {type: integer, description: Existing users that were left unchanged.}
+        failed: {type: integer}
+        errors: {type: [array, 'null'], items: {$ref: '#/components/schemas/ImportError'}, description: The first 20 errors.}
+    SessionUser:
+      type: object
+      required: [id, realm, dn, successURL, fullLoginURL]
+      properties:
+        id: {type: string}
+        realm: {type: string}
+        dn: {type: string}
+        successURL: {type: string}
+        fullLoginURL: {type: string}
+    Application:
+      type: object
+      description: An OAuth client that the user has granted access.
+      required: [_id, name, scopes, givenDateTime]
+      properties:
+        _id: {type: string, description: Client ID.}
+        _rev: {type: string}
+        name: {type: string}
+        scopes: {type: object, additionalProperties: {type: string}, description: Display text of each granted scope.}
+        givenDateTime: {type: string, format: date-time}
+        expiryDateTime: {type: [string, 'null'], format: date-time, description: Always null.}
+    LinkedProvider:
+      type: object
+      required: [_id, name]
+      properties:
+        _id: {type: string, description: Name of the identity provider.}
+        name: {type: string, description: Display name.}
+    Authenticator:
+      type: object
+      description: An enrolled second factor. Secrets are never returned. Other fields depend on the kind.
+      required: [_id]
+      properties:
+        _id: {type: string}
+        _rev: {type: string}
+        uuid: {type: string}
+        deviceName: {type: string}
+        createdDate: {type: integer, description: Milliseconds since 1970.}
+        lastAccessDate: {type: integer, description: Milliseconds since 1970.}
+        recoveryCodesLeft: {type: integer}
+      additionalProperties: true
+    DeviceProfile:
+      type: object
+      description: A remembered device.
+      required: [_id]
+      properties:
+        _id: {type: string}
+        _rev: {type: string}
+        identifier: {type: string}
+        alias: {type: string}
+        lastSelectedDate: {type: integer, description: Milliseconds since 1970.}
+        metadata: {type: object}
+        location: {type: object}
+      additionalProperties: true
+    Realm:
+      type: object
+      required: [name]
+      properties:
+        _id: {type: string, description: The realm path in base64url.}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        name: {type: string}
+        parentPath: {type: [string, 'null'], description: Path of the parent realm. It is null for the top-level realm.}
+        active: {type: boolean, description: Must be true.}
+        aliases: {type: array, items: {type: string}, description: Alternative names and host names.}
+    Settings:
+      type: object
+      description: A settings document. realm-settings.md lists the fields of each service.
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+      additionalProperties: true
+    EffectiveSetting:
+      type: object
+      required: [_id, document, setting, value, origin]
+      properties:
+        _id: {type: string}
+        document: {type: string}
+        setting: {type: string}
+        value: {type: [string, number, boolean, array, object, 'null']}
+        origin:
+          type: string
+          enum: [default, process, global, realm]
+          description: Where the value comes from. `process` is the configuration file.
+    JourneyNode:
+      type: object
+      required: [nodeType]
+      properties:
+        nodeType: {type: string}
+        displayName: {type: string}
+        connections: {type: object, additionalProperties: {type: string}, description: ID of the next node for each outcome.}
+        x: {type: number}
+        y: {type: number}
+      additionalProperties: true
+    Journey:
+      type: object
+      description: A journey, which PingAM calls a tree. It refers to its nodes by ID.
+      required: [entryNodeId, nodes]
+      properties:
+        _id: {type: string, description: Journey name.}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        description: {type: [string, 'null']}
+        enabled: {type: boolean}
+        entryNodeId: {type: string}
+        nodes: {type: object, additionalProperties: {$ref: '#/components/schemas/JourneyNode'}}
+        innerTreeOnly: {type: boolean, description: Whether only other journeys can call this journey.}
+        mustRun: {type: boolean, description: Whether the journey runs for users who already have a session.}
+        noSession: {type: boolean, description: Whether the journey ends without a session.}
+        transactionalOnly: {type: boolean}
+        staticNodes: {type: object, description: Editor positions.}
+        uiConfig: {type: object}
+      additionalProperties: true
+    JourneyExport:
+      type: object
+      description: One journey with its dependencies, in the export format of the frodo CLI.
+      properties:
+        tree: {$ref: '#/components/schemas/Journey'}
+        nodes: {type: object, additionalProperties: {$ref: '#/components/schemas/Node'}}
+        innerNodes:
+          type: object
+          additionalProperties: {$ref: '#/components/schemas/Node'}
+          description: Nodes inside page nodes.
+        scripts: {type: object}
+        emailTemplates: {type: object}
+        socialIdentityProviders: {type: object}
+      additionalProperties: true
+    Outcome: {type: object, required: [id, displayName], properties: {id: {type: string}, displayName: {type: string}}}
+    Node:
+      type: object
+      description: A node. Every other field is an attribute of its type. nodes.md lists the attributes.
+      properties:
+        _id: {type: string, description: UUID.}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        _outcomes: {type: array, items: {$ref: '#/components/schemas/Outcome'}}
+      additionalProperties: true
+    NodeType:
+      type: object
+      required: [_id, name]
+      properties:
+        _id: {type: string}
+        name: {type: string}
+        collection: {type: boolean}
+        help: {type: string}
+        tags: {type: array, items: {type: string}}
+        metadata: {type: object}
+    NodeAttribute:
+      type: object
+      required: [title, description, type, required]
+      properties:
+        title: {type: string}
+        description: {type: string}
+        type: {type: string}
+        required: {type: boolean}
+        propertyOrder: {type: integer}
+        default: {type: [string, number, boolean, array, object, 'null']}
+        enum: {type: array, items: {type: string}}
+      additionalProperties: true
+    NodeSchema:
+      type: object
+      required: [type, properties]
+      properties:
+        type: {type: string, enum: [object]}
+        properties: {type: object, additionalProperties: {$ref: '#/components/schemas/NodeAttribute'}}
+      additionalProperties: true
+    NodeVersion: {type: object, required: [version], properties: {version: {type: string}, changelog: {type: string}}}
+    Script:
+      type: object
+      required: [script]
+      properties:
+        _id: {type: string, description: UUID.}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        name: {type: string, description: Unique in the realm. Required to store the script.}
+        description: {type: [string, 'null']}
+        script: {type: string, description: Source code in base64.}
+        language: {type: string, description: '`JAVASCRIPT`.'}
+        context: {type: string, description: 'Script type, such as `AUTHENTICATION_TREE_DECISION_NODE`.'}
+        evaluatorVersion: {type: string, description: '`1.0` or `2.0`.'}
+        createdBy: {type: string}
+        creationDate: {type: integer, description: Milliseconds since 1970.}
+        lastModifiedBy: {type: string}
+        lastModifiedDate: {type: integer, description: Milliseconds since 1970.}
+      additionalProperties: true
+    ScriptError:
+      type: object
+      required: [line, column, message]
+      properties: {line: {type: integer}, column: {type: integer}, message: {type: string}}
+    ScriptValidation:
+      type: object
+      required: [success]
+      properties: {success: {type: boolean}, errors: {type: array, items: {$ref: '#/components/schemas/ScriptError'}}}
+    EmailTemplate:
+      type: object
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        enabled: {type: boolean}
+        from: {type: string}
+        defaultLocale: {type: string}
+        mimeType: {type: string, enum: [text/plain, text/html]}
+        subject: {type: object, additionalProperties: {type: string}, description: Subject by language.}
+        message: {type: object, additionalProperties: {type: string}, description: Body by language.}
+        html: {type: object, additionalProperties: {type: string}, description: HTML body by language.}
+      additionalProperties: true
+    Webhook:
+      type: object
+      required: [url]
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        url: {type: string}
+        body: {type: string}
+        headers: {type: object, additionalProperties: {type: string}}
+      additionalProperties: true
+    IdentityProvider:
+      type: object
+      description: An external identity provider. Other fields depend on its type.
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        clientId: {type: string}
+        clientSecret: {type: string, description: Never returned.}
+        wellKnownEndpoint: {type: string}
+        transform: {type: string, description: ID of the script that maps the profile.}
+      additionalProperties: true
+    OAuthClient:
+      type: object
+      description: 'An OAuth client. A single client has each attribute as `{"inherited": false, "value": ...}`, and a list has plain values. Requests can use either form.'
+      properties:
+        _id: {type: string, description: Client ID.}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        coreOAuth2ClientConfig:
+          type: object
+          description: '`userpassword` (the client secret), `clientType`, `redirectionUris`, `scopes` and token lifetimes.'
+        advancedOAuth2ClientConfig:
+          type: object
+          description: '`grantTypes`, `isConsentImplied`, `javascriptOrigins` and others.'
+        coreOpenIDClientConfig: {type: object}
+        signEncOAuth2ClientConfig: {type: object}
+      additionalProperties: true
+    Discovery:
+      type: object
+      description: OpenID provider metadata (OpenID Connect Discovery 1.0).
+      required:
+        - issuer
+        - authorization_endpoint
+        - token_endpoint
+        - userinfo_endpoint
+        - introspection_endpoint
+        - revocation_endpoint
+        - end_session_endpoint
+        - jwks_uri
+      properties:
+        issuer: {type: string}
+        authorization_endpoint: {type: string}
+        token_endpoint: {type: string}
+        userinfo_endpoint: {type: string}
+        introspection_endpoint: {type: string}
+        revocation_endpoint: {type: string}
+        end_session_endpoint: {type: string}
+        jwks_uri: {type: string}
+        scopes_supported: {type: array, items: {type: string}}
+        claims_supported: {type: array, items: {type: string}}
+        acr_values_supported: {type: array, items: {type: string}}
+        response_types_supported: {type: array, items: {type: string}}
+        response_modes_supported: {type: array, items: {type: string}}
+        grant_types_supported: {type: array, items: {type: string}}
+        subject_types_supported: {type: array, items: {type: string}}
+        code_challenge_methods_supported: {type: array, items: {type: string}}
+        id_token_signing_alg_values_supported: {type: array, items: {type: string}}
+        token_endpoint_auth_methods_supported: {type: array, items: {type: string}}
+        token_endpoint_auth_signing_alg_values_supported: {type: array, items: {type: string}}
+        revocation_endpoint_auth_methods_supported: {type: array, items: {type: string}}
+        introspection_endpoint_auth_methods_supported: {type: array, items: {type: string}}
+        authorization_response_iss_parameter_supported: {type: boolean}
+        claims_parameter_supported: {type: boolean}
+        request_parameter_supported: {type: boolean}
+        request_uri_parameter_supported: {type: boolean}
+        version: {type: string}
+    JSONWebKey:
+      type: object
+      required: [kty, kid]
+      properties: {kty: {type: string}, kid: {type: string}, use: {type: string}, alg: {type: string}}
+      additionalProperties: true
+    Tokens:
+      type: object
+      required: [access_token, token_type, expires_in, scope]
+      properties:
+        access_token: {type: string}
+        token_type: {type: string, enum: [Bearer]}
+        expires_in: {type: integer, description: Seconds.}
+        scope: {type: string}
+        refresh_token: {type: string}
+        id_token: {type: string}
+    Claims:
+      type: object
+      description: Claims about a user. The scopes and the claims script decide which other claims are present.
+      required: [sub]
+      properties:
+        sub: {type: string}
+        subname: {type: string, description: User name.}
+        name: {type: string}
+        preferred_username: {type: string}
+        email: {type: string}
+      additionalProperties: true
+    Introspection:
+      type: object
+      description: For an invalid token, only `active` is present.
+      required: [active]
+      properties:
+        active: {type: boolean}
+        scope: {type: string}
+        realm: {type: string}
+        client_id: {type: string}
+        user_id: {type: string}
+        username: {type: string}
+        token_type: {type: string, enum: [Bearer]}
+        exp: {type: integer}
+        iat: {type: integer}
+        sub: {type: string}
+        subname: {type: string}
+        iss: {type: string}
+        auth_level: {type: integer}
+        authGrantId: {type: string}
+        expires_in: {type: integer}
+    TokenInfo:
+      type: object
+      required: [access_token, token_type, realm, client_id, scope, auth_level, expires_in]
+      properties:
+        access_token: {type: string}
+        token_type: {type: string, enum: [Bearer]}
+        realm: {type: string}
+        client_id: {type: string}
+        scope: {type: array, items: {type: string}}
+        auth_level: {type: integer}
+        expires_in: {type: integer}
+    ZeroPageLogin:
+      type: object
+      required: [enabled, refererWhitelist, allowedWithoutReferer]
+      properties:
+        enabled: {type: boolean}
+        refererWhitelist: {type: array, items: {type: string}}
+        allowedWithoutReferer: {type: boolean}
+    ServerInfo:
+      type: object
+      description: Additional fields exist for PingAM's SDKs.
+      required: [_id, realm, cookieName, secureCookie, domains, lang, zeroPageLogin]
+      properties:
+        _id: {type: string}
+        _rev: {type: string}
+        realm: {type: string}
+        cookieName: {type: string, description: Name of the session cookie and of the session header.}
+        secureCookie: {type: boolean}
+        domains: {type: array, items: {type: string}, description: Cookie domains.}
+        lang: {type: string}
+        zeroPageLogin: {$ref: '#/components/schemas/ZeroPageLogin'}
+      additionalProperties: true
+    Member:
+      type: object
+      required: [_id, member, name, address, http, voter, leader, self, state, disk]
+      properties:
+        _id: {type: string, description: ID of the member's data directory.}
+        member: {type: string, description: ID of the running process.}
+        name: {type: string}
+        address: {type: string, description: Cluster address.}
+        http: {type: string, description: HTTP address.}
+        voter: {type: boolean}
+        leader: {type: boolean}
+        self: {type: boolean, description: Whether this member sent the response.}
+        state: {type: string, enum: [alive, left, dead, unknown]}
+        disk: {type: string, description: '`plenty`, `low`, `full`, or empty if unknown.'}
+        lease: {type: [number, 'null'], description: Seconds for which the member may still serve reads.}
+        lag: {type: [integer, 'null'], description: Number of raft log entries behind the leader.}
+        waiting: {type: [integer, 'null'], description: 'Logins in progress in the member''s memory, including replicas.'}
+        outstanding: {type: [integer, 'null'], description: Logins that the member still has to replicate.}
+        lastSeen: {type: [string, 'null'], format: date-time}
+        sees: {type: [array, 'null'], items: {type: string}, description: Members that this member considers alive.}
+        protocol: {type: integer, description: Cluster protocol version.}
+        version: {type: string, description: Release.}
+        median: {type: number, description: Median login latency in seconds.}
+        flush: {type: number, description: Median disk flush time in seconds.}
+        mail: {type: boolean, description: Whether the member can send email.}
+    KeyGeneration:
+      type: object
+      required: [number, state, since, until]
+      properties:
+        number: {type: integer}
+        state: {type: string, enum: [announced, active, accepted]}
+        since: {type: [string, 'null'], format: date-time}
+        until: {type: [string, 'null'], format: date-time, description: When the generation stops being accepted.}
+    KeyRing:
+      type: object
+      required: [_id, private, generations]
+      properties:
+        _id: {type: string, description: 'Purpose of the keys, such as `authid`.'}
+        private: {type: array, items: {type: string}, description: Algorithms that have a private key.}
+        generations: {type: array, items: {$ref: '#/components/schemas/KeyGeneration'}}
+    LoginNode:
+      type: object
+      required: [at, tree, node, type, name, outcome, reason]
+      properties:
+        at: {type: string, format: date-time}
+        tree: {type: string}
+        node: {type: string, description: Node ID.}
+        type: {type: string}
+        name: {type: string}
+        outcome: {type: string}
+        reason: {type: string}
+    LoginOutcome: {type: string, enum: [waits, suspended, refused, succeeded, failed, timed out]}
+    LoginStep:
+      type: object
+      required: [at, member, request, client, outcome, reason, nodes]
+      properties:
+        at: {type: string, format: date-time}
+        member: {type: string}
+        request: {type: string, description: Transaction ID of the request.}
+        client: {type: string, description: Client IP.}
+        outcome: {$ref: '#/components/schemas/LoginOutcome'}
+        reason: {type: string}
+        nodes: {type: [array, 'null'], items: {$ref: '#/components/schemas/LoginNode'}}
+    Login:
+      type: object
+      required: [_id, realm, tree, user, client, began, latest, outcome, reason, steps]
+      properties:
+        _id: {type: string}
+        realm: {type: string}
+        tree: {type: string, description: Journey name.}
+        user: {type: string}
+        client: {type: string, description: Client IP.}
+        device: {type: string}
+        began: {type: string, format: date-time}
+        latest: {type: string, format: date-time}
+        expires: {type: string, format: date-time}
+        outcome: {$ref: '#/components/schemas/LoginOutcome'}
+        reason: {type: string, description: Why the login did not succeed.}
+        steps: {type: [array, 'null'], items: {$ref: '#/components/schemas/LoginStep'}}
+    LoginCount:
+      type: object
+      required: [name, succeeded, failed]
+      properties: {name: {type: string}, realm: {type: string}, succeeded: {type: integer}, failed: {type: integer}}
+    Minute: {type: object, required: [succeeded, failed], properties: {succeeded: {type: integer}, failed: {type: integer}}}
+    LoginStatistics:
+      type: object
+      required: [minutes, reasons, waiting]
+      properties:
+        minutes: {type: array, items: {$ref: '#/components/schemas/Minute'}, description: 'The last 60 minutes, oldest first.'}
+        reasons: {type: [object, 'null'], additionalProperties: {type: integer}, description: Number of failures by reason.}
+        journeys: {type: array, items: {$ref: '#/components/schemas/LoginCount'}}
+        waiting: {type: integer, description: Logins in progress.}
+    RestoreCounts:
+      type: object
+      required: [back, changed, gone]
+      properties:
+        back: {type: integer, description: Recreated.}
+        changed: {type: integer, description: Reverted.}
+        gone: {type: integer, description: Deleted.}
+    RestoreReport:
+      type: object
+      required: [realm, done, realms, users, documents]
+      properties:
+        realm: {type: string}
+        user: {type: string}
+        made: {type: string, format: date-time, description: When the backup was created.}
+        done: {type: boolean, description: False for a dry run.}
+        realms: {$ref: '#/components/schemas/RestoreCounts'}
+        users: {$ref: '#/components/schemas/RestoreCounts'}
+        documents: {$ref: '#/components/schemas/RestoreCounts'}
