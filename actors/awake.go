@@ -24,7 +24,7 @@ const (
 )
 
 // errCrowded is the answer to whoever comes beyond maxWaiting.
-var errCrowded = &session.UnavailableError{Reason: "too many requests wait for one journey", RetryAfter: time.Second}
+var errCrowded = &session.UnavailableError{Reason: "too many concurrent requests for one login", RetryAfter: time.Second}
 
 // awake has the actors of the journeys that somebody is at. A journey is addressed by its id:
 // the first to come wakes it, and it falls asleep with the last.

@@ -134,7 +134,7 @@ func TestDrainEnds(t *testing.T) {
 		defer cancel()
 		begun := time.Now()
 		err := c.members[0].Drain(ctx)
-		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(fmt.Sprint(err), "journeys still name this member") {
+		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(fmt.Sprint(err), "logins still have a replica on this member") {
 			t.Errorf("among frozen members: %v", err)
 		}
 		if took := time.Since(begun); took > 12*time.Second {

@@ -206,7 +206,7 @@ func (all *Journeys) do(ctx context.Context, r request) record.Answer {
 
 // errBegun is the answer to a start that arrived twice. The first gives the
 // journey to its client.
-var errBegun = &session.UnavailableError{Reason: "the journey was begun before", RetryAfter: time.Second}
+var errBegun = &session.UnavailableError{Reason: "the login has already started", RetryAfter: time.Second}
 
 func (m *beginning) put(j *Journey) {
 	j.asked = asked{id: m.ID, start: m, caller: m.Request.Session, settings: m.Settings}

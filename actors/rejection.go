@@ -25,7 +25,7 @@ func (j *Journey) describeRejection() string {
 	case node.WrongCode:
 		general = "wrong code"
 	case node.WrongAnswer:
-		general = "a security question was answered wrongly"
+		general = "wrong answer to a security question"
 	case node.AccountLocked:
 		general = "the account is locked"
 	case node.AccountInactive:

@@ -21,7 +21,7 @@ func (j *Journey) run(ctx context.Context, r request) {
 		if fault := recover(); fault != nil { // the journey stays where it was
 			j.all.logger.Error("a journey step panicked", "realm", j.ref.Realm, "tree", j.tree(), "journey", j.id,
 				"fault", fmt.Sprintf("%T", fault), "stack", string(debug.Stack()))
-			j.err = fmt.Errorf("a step of tree %s panicked", j.tree())
+			j.err = fmt.Errorf("a step of journey %s panicked", j.tree())
 		}
 	}()
 	r.put(j)
@@ -83,7 +83,7 @@ func (j *Journey) tree() string {
 
 // errOvertaken says that another answer to the step was faster. What that has
 // left is the newest record now, which tells what to make of this one.
-var errOvertaken = errors.New("another answer to the step was faster")
+var errOvertaken = errors.New("another request answered the step first")
 
 // act does what the verdict on the answers says.
 func (j *Journey) act(ctx context.Context) {
@@ -274,7 +274,7 @@ func (j *Journey) report() {
 	case j.done.Success:
 		r.User = j.done.Session.Principal.Username
 	case j.denied != "":
-		r.Why = "the user has as many sessions as are allowed"
+		r.Why = "the user has reached the session limit"
 	default:
 		why := j.done.Why(r.Visits)
 		r.Why, r.Cause = why.Text, why.Reason
@@ -409,7 +409,7 @@ func (j *Journey) replay(ctx context.Context) error {
 	then.Now, then.Rand, then.Request = j.ref.Started, noRandom{}, &j.trace.Request
 	state, step, err := j.opens.Start(then, j.trace.NoSession, nil)
 	if _, asks := step.(journey.Ask); err != nil || !asks || state.Traced || state.Step != j.ref.Step {
-		return errors.New("the start of a journey did not replay as it was")
+		return errors.New("replaying the start of the login gave a different result")
 	}
 	j.state = state
 	return nil
@@ -419,6 +419,6 @@ func (j *Journey) replay(ctx context.Context) error {
 // that can be replayed.
 type noRandom struct{}
 
-var errReplayRandom = errors.New("a replayed start may not draw random bytes")
+var errReplayRandom = errors.New("a replayed start must not use random bytes")
 
 func (noRandom) Read([]byte) (int, error) { return 0, errReplayRandom }

@@ -67,7 +67,7 @@ func (all *Journeys) ServeAtOnce(from string, body []byte) (raw []byte, done boo
 func (all *Journeys) serve(ctx context.Context, from string, body []byte) (a record.Answer) {
 	defer func() {
 		if fault := recover(); fault != nil {
-			all.logger.Error("a request of another member panicked", "member", from,
+			all.logger.Error("panic while handling a request from another member", "member", from,
 				"fault", fmt.Sprintf("%T", fault), "stack", string(debug.Stack()))
 			a = record.Answer{Err: fmt.Errorf("a request of member %s panicked", from)}
 		}
@@ -81,7 +81,7 @@ func (all *Journeys) serve(ctx context.Context, from string, body []byte) (a rec
 		err = record.ErrMalformed
 	}
 	if err != nil {
-		all.logger.Warn("a request of another member cannot be read", "member", from, "bytes", len(body), "err", err)
+		all.logger.Warn("cannot decode a request from another member", "member", from, "bytes", len(body), "err", err)
 		return record.Answer{Err: &record.RefusedError{Reason: err.Error()}}
 	}
 	all.counts.served.Add(1)

@@ -129,7 +129,7 @@ func (j *Journey) storeSuspended(ctx context.Context, b *record.Status) error {
 	}
 	plain, err := json.Marshal(kept)
 	if err != nil {
-		return fmt.Errorf("encode a suspended journey: %w", err)
+		return fmt.Errorf("encode a suspended login: %w", err)
 	}
 	p := token.Put{Kind: token.Suspended, ID: tokenOf(id), Expires: kept.Until.Add(replica.Grace)}
 	own, err := j.all.sealer.Under(string(id))
@@ -140,7 +140,7 @@ func (j *Journey) storeSuspended(ctx context.Context, b *record.Status) error {
 		return err
 	}
 	if len(p.Body) > token.MaxBody {
-		return fmt.Errorf("a suspended journey of %d bytes is too large for the store", len(p.Body))
+		return fmt.Errorf("a suspended login of %d bytes is too large to store", len(p.Body))
 	}
 	if !j.all.admission.add(p.Expires) {
 		return errManyIn
@@ -204,7 +204,7 @@ func (all *Journeys) suspended(ctx context.Context, r journey.ResumeSuspendedReq
 	}
 	kept, err := all.unseal(r.ID, t)
 	if err != nil {
-		return nil, fmt.Errorf("a suspended journey cannot be read: %w", err)
+		return nil, fmt.Errorf("decode a suspended login: %w", err)
 	}
 	proof := all.suspending.proof(r.ID)
 	shown := kept.Bound && slices.ContainsFunc(r.Request.Cookies(proof.Name), func(value string) bool {
@@ -256,7 +256,7 @@ func (all *Journeys) resumed(id journey.SuspendedID, m *answering) {
 	p := token.Put{Kind: token.Suspended, ID: tokenOf(id), Seq: kept.stored.Seq, Expires: kept.stored.Expires}
 	all.running.Go(func() {
 		if _, _, err := all.config.Stored.PutToken(all.running.Until(time.Now().Add(clearTime)), p); err != nil {
-			all.logger.Debug("what was suspended is still stored", "journey", kept.Journey, "err", err)
+			all.logger.Debug("cannot delete the stored state of a resumed login", "journey", kept.Journey, "err", err)
 		}
 	})
 }

@@ -43,8 +43,8 @@ type version struct {
 }
 
 var (
-	errNoStore = &session.UnavailableError{Reason: "this member has no store for journeys", RetryAfter: 5 * time.Second}
-	errManyIn  = &session.UnavailableError{Reason: "too many journeys in the store", RetryAfter: 5 * time.Second}
+	errNoStore = &session.UnavailableError{Reason: "this member has no store for logins in progress", RetryAfter: 5 * time.Second}
+	errManyIn  = &session.UnavailableError{Reason: "too many logins in progress in the store", RetryAfter: 5 * time.Second}
 )
 
 func (k tokenStore) begin(j *Journey) { j.version = &version{} }
@@ -143,7 +143,7 @@ func (k tokenStore) put(ctx context.Context, j *Journey, b *record.Status) error
 		return err
 	}
 	if len(p.Body) > token.MaxBody {
-		return fmt.Errorf("a journey of %d bytes is too large for the store", len(p.Body))
+		return fmt.Errorf("a login of %d bytes is too large to store", len(p.Body))
 	}
 	if p.Seq == 0 && !j.all.admission.add(p.Expires) {
 		return errManyIn

@@ -124,7 +124,7 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	edit.Change.Attributes = maps.Clone(edit.Change.Attributes)
 	maps.DeleteFunc(edit.Change.Attributes, func(name string, _ []string) bool { return identity.IsSystemAttribute(name) })
 	if edit.Current != nil && edit.Password == "" {
-		return identity.Identity{}, fmt.Errorf("%w: it is empty", identity.ErrPassword)
+		return identity.Identity{}, fmt.Errorf("%w: the password is empty", identity.ErrPassword)
 	}
 	op := operation{Editor: e, realm: r, edit: edit, by: by}
 	for range maxAttempts {
@@ -298,7 +298,7 @@ func (op *operation) preparePassword(ctx context.Context, who identity.Identity)
 		case verdict != identity.Match && verdict != identity.Expired:
 			return &PasswordError{verdict}
 		case verdict == identity.Expired && op.edit.Password == current.Password:
-			return fmt.Errorf("%w: it is the one that has to be changed", identity.ErrPassword)
+			return fmt.Errorf("%w: the new password must differ from the current one", identity.ErrPassword)
 		}
 		op.verified = checked.Hash
 	}

@@ -280,14 +280,14 @@ func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settin
 	layers := settings.Layers{Process: c.process}
 	var err error
 	if layers.Global, err = c.bodies(ctx, realm.KindGlobal, realm.Root); err != nil {
-		return nil, fmt.Errorf("read settings of all realms: %w", err)
+		return nil, fmt.Errorf("read global settings: %w", err)
 	}
 	if layers.Own, err = c.bodies(ctx, realm.KindSettings, r); err != nil {
 		return nil, fmt.Errorf("read settings of %s: %w", r, err)
 	}
 	settings, err := layers.Settings()
 	if err != nil {
-		c.logger.Error("stored settings are at fault, and count as absent", "realm", r, "err", err)
+		c.logger.Error("ignoring invalid stored settings: correct them with \"sojourn realms set\"", "realm", r, "err", err)
 	}
 	if settings.IdentityProviders, err = c.identityProviders(ctx, r); err != nil {
 		return nil, fmt.Errorf("read identity providers of %s: %w", r, err)
@@ -302,7 +302,7 @@ func (c *Catalog) identityProviders(ctx context.Context, r realm.Name) (all real
 		written, _ := realm.DecodeIdentityProvider(d.ID, d.Body)
 		p, err := realm.DecodeIdentityProvider(d.ID, node.ResolveDocument(d.Body, c.Value))
 		if err != nil || written == nil {
-			c.logger.Error("a stored identity provider is at fault, and counts as absent", "realm", r, "provider", d.ID, "err", err)
+			c.logger.Error("ignoring an invalid stored identity provider: correct or delete it", "realm", r, "provider", d.ID, "err", err)
 			continue
 		}
 		p.Secret = written.Secret // it is looked up when it is needed: secrets are replaced
@@ -331,7 +331,7 @@ func (c *Catalog) Alias(ctx context.Context, text string) (r realm.Name, ok bool
 		}
 		all, claimed := realm.NewAliases(documents)
 		if len(claimed) > 0 {
-			c.logger.Error("aliases that several realms have mean none of them", "aliases", claimed)
+			c.logger.Error("ignoring aliases that several realms use: give each alias to only one realm", "aliases", claimed)
 		}
 		return &all, nil
 	})

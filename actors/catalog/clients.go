@@ -81,7 +81,7 @@ func (c *Catalog) clients(ctx context.Context, cache *realmCache, r realm.Name) 
 			}
 			if one.Client == nil || one.rev != d.Rev {
 				if one.Client, err = settings.Client(d.ID, d.Body); err != nil {
-					c.logger.Error("a stored client is at fault in what counts as absent", "realm", r, "client", d.ID, "err", err)
+					c.logger.Error("ignoring invalid settings of a stored OAuth client: correct them", "realm", r, "client", d.ID, "err", err)
 				}
 				one.rev = d.Rev
 			}

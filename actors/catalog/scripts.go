@@ -26,7 +26,7 @@ func (c *Catalog) runsScript(config tree.Config) bool {
 // withScript gives a node the script that it names. Where that may ask for others, libraries
 // has all of its realm.
 func withScript(config *tree.Config, stored script.Stored, found bool, libraries map[string]string) error {
-	resolved := script.Resolved{Fault: fmt.Sprintf("there is no script %.80q", scriptOf(*config))}
+	resolved := script.Resolved{Fault: fmt.Sprintf("script %.80q not found", scriptOf(*config))}
 	if found {
 		p, err := script.NewProgram(stored, libraries)
 		if resolved = (script.Resolved{Program: p}); err != nil {
@@ -35,7 +35,7 @@ func withScript(config *tree.Config, stored script.Stored, found bool, libraries
 	}
 	raw, err := resolved.Encode()
 	if err != nil {
-		return fmt.Errorf("keep the script of node %s: %w", config.ID, err)
+		return fmt.Errorf("attach the script to node %s: %w", config.ID, err)
 	}
 	config.Attributes[script.Attribute] = raw
 	return nil
@@ -152,7 +152,7 @@ func (c *Catalog) script(ctx context.Context, r realm.Name, id string, into *com
 		return s, false, err
 	}
 	if s, err = stored(d); err != nil {
-		c.logger.Error("a stored script cannot be read", "realm", r, "script", id, "err", err)
+		c.logger.Error("cannot read a stored script: import it again", "realm", r, "script", id, "err", err)
 		return s, false, nil
 	}
 	return s, true, nil

@@ -39,7 +39,7 @@ func (c *Catalog) Tend(ctx context.Context) {
 			return
 		}
 		if err := c.tendAll(ctx); err != nil && ctx.Err() == nil {
-			c.logger.Debug("replaced versions of trees are looked through later", "err", err)
+			c.logger.Debug("cleanup of old journey versions postponed", "err", err)
 		}
 		select {
 		case <-time.After(tendPause):
@@ -163,7 +163,7 @@ func (c *Catalog) bound(ctx context.Context, r realm.Name, kept []version) error
 		faults = append(faults, c.forget(ctx, r, v.id, v.rev))
 	}
 	if gone > 0 {
-		c.logger.Warn("trees are changed so often that replaced versions are given up before their journeys have ended",
+		c.logger.Warn("journeys change too often: dropped old versions that logins in progress may still use",
 			"realm", r, "kept", len(kept)-gone, "dropped", gone)
 	}
 	return errors.Join(faults...)

@@ -140,7 +140,7 @@ func (c *Catalog) readTree(get realm.Getter, r realm.Name, name string, into *co
 			return config, err
 		}
 		if config, err = tree.DecodeNode(d.Body); err != nil {
-			c.logger.Error("a stored node cannot be read", "realm", r, "node", id, "err", err)
+			c.logger.Error("cannot read a stored node: import its journey again", "realm", r, "node", id, "err", err)
 			return tree.Config{}, nil
 		}
 		config.ID = id
@@ -159,7 +159,7 @@ func (c *Catalog) readTree(get realm.Getter, r realm.Name, name string, into *co
 		}
 		t, err := tree.DecodeTree(d.ID, d.Body)
 		if err != nil {
-			c.logger.Error("a stored tree cannot be read", "realm", r, "tree", d.ID, "err", err)
+			c.logger.Error("cannot read a stored journey: import it again", "realm", r, "tree", d.ID, "err", err)
 			continue
 		}
 		set.Trees[d.ID] = t
@@ -253,7 +253,7 @@ func (c *Catalog) resolved(r realm.Name, config tree.Config) tree.Config {
 	}
 	config, missing := node.Resolve(config, value)
 	if len(missing) > 0 {
-		c.logger.Error("placeholders of a node have no value: journeys end where they come to it", "realm", r, "node", config.ID, "placeholders", missing)
+		c.logger.Error("logins will fail at a node whose placeholders have no value: set them in scripts.values", "realm", r, "node", config.ID, "placeholders", missing)
 	}
 	return config
 }

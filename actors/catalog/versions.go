@@ -39,7 +39,7 @@ func (c *Catalog) pin(ctx context.Context, t *compiledTree) error {
 		return nil
 	}
 	if err := c.store(ctx, t); err != nil {
-		return session.OutOfTime(fmt.Errorf("keep version %s of tree %q: %w", p.Version, p.Name, err))
+		return session.OutOfTime(fmt.Errorf("store version %s of journey %q: %w", p.Version, p.Name, err))
 	}
 	p.pinned.Store(true)
 	return nil
@@ -63,7 +63,7 @@ func (c *Catalog) store(ctx context.Context, t *compiledTree) error {
 		var a archived
 		if there {
 			if a, err = decodeArchived(was); err != nil {
-				c.logger.Warn("a stored version of a tree cannot be read and is left as it is", "realm", p.Realm, "tree", p.Name, "err", err)
+				c.logger.Warn("cannot read a stored journey version: leaving it unchanged", "realm", p.Realm, "tree", p.Name, "err", err)
 				return nil
 			}
 			if a.Until.IsZero() {
@@ -80,7 +80,7 @@ func (c *Catalog) store(ctx context.Context, t *compiledTree) error {
 		}
 		switch _, err = c.write(ctx, p.Realm, p.Version.String(), a, was.Rev); {
 		case errors.Is(err, errTooLong):
-			c.logger.Warn("a tree is too large to be kept when it is replaced: journeys on it then begin again at members that have not run it",
+			c.logger.Warn("journey is too large to retain its old version: after a change, logins in progress restart on members that have not run it",
 				"realm", p.Realm, "tree", p.Name, "limit", realm.MaxDocument)
 			return nil
 		case errors.Is(err, realm.ErrConflict) && !there:
@@ -96,11 +96,11 @@ func (c *Catalog) store(ctx context.Context, t *compiledTree) error {
 		}
 		return err
 	}
-	return &session.UnavailableError{Reason: "a version of a tree is changed by several members", RetryAfter: time.Second}
+	return &session.UnavailableError{Reason: "several members are updating the same journey version", RetryAfter: time.Second}
 }
 
 // errTooLong says that a version does not fit into a document.
-var errTooLong = errors.New("larger than a document may be")
+var errTooLong = errors.New("exceeds the maximum document size")
 
 // write stores a version in place of the one with the revision rev, or where
 // there is none, and returns its revision.
@@ -128,14 +128,14 @@ func (c *Catalog) recall(ctx context.Context, r realm.Name, name string, version
 	}
 	a, err := decodeArchived(d)
 	if err == nil && a.Tree != name {
-		err = fmt.Errorf("it is one of tree %q", a.Tree)
+		err = fmt.Errorf("the version belongs to journey %q", a.Tree)
 	}
 	var compiled *journey.Plan
 	if err == nil {
 		compiled, err = a.compile(r, d.ID, c.types)
 	}
 	if err != nil {
-		c.logger.Error("a stored version of a tree cannot be run", "realm", r, "tree", name, "version", version, "err", err)
+		c.logger.Error("cannot run a stored journey version", "realm", r, "tree", name, "version", version, "err", err)
 		return nil, journey.ErrGone
 	}
 	return newPlan(compiled), nil
@@ -208,10 +208,10 @@ func archive(set *tree.Set, name string, now time.Time) (archived, error) {
 func decodeArchived(d realm.Document) (archived, error) {
 	var a archived
 	if err := json.Unmarshal(d.Body, &a); err != nil {
-		return archived{}, fmt.Errorf("version %.40q of a tree: %w", d.ID, err)
+		return archived{}, fmt.Errorf("journey version %.40q: %w", d.ID, err)
 	}
 	if a.Format != archiveFormat {
-		return archived{}, fmt.Errorf("version %.40q of a tree has format %d, which is not known here", d.ID, a.Format)
+		return archived{}, fmt.Errorf("journey version %.40q has format %d, which this release does not support", d.ID, a.Format)
 	}
 	return a, nil
 }
@@ -223,7 +223,7 @@ func (a archived) compile(r realm.Name, version string, types *node.Registry) (*
 	for name, raw := range a.Trees {
 		t, err := tree.DecodeTree(name, raw)
 		if err != nil {
-			return nil, fmt.Errorf("tree %q: %w", name, err)
+			return nil, fmt.Errorf("journey %q: %w", name, err)
 		}
 		set.Trees[name] = t
 	}
@@ -236,7 +236,7 @@ func (a archived) compile(r realm.Name, version string, types *node.Registry) (*
 		set.Nodes[id] = config
 	}
 	if is := set.Version(a.Tree); is.String() != version {
-		return nil, fmt.Errorf("the definitions make version %s", is)
+		return nil, fmt.Errorf("the stored definitions hash to version %s", is)
 	}
 	return journey.Compile(set, a.Tree, types)
 }

@@ -96,7 +96,7 @@ func TestVersionDamaged(t *testing.T) {
 			if _, err := catalog.PlanOf(t.Context(), realm.Root, "Login", version); !errors.Is(err, journey.ErrGone) {
 				t.Errorf("got %v", err)
 			}
-			if !strings.Contains(log.String(), "cannot be run") {
+			if !strings.Contains(log.String(), "cannot run a stored journey version") {
 				t.Errorf("the operator is told %q", log.String())
 			}
 		})

@@ -15,7 +15,7 @@ import (
 // is made once is kept as theirs are.
 func (s *Scripts) callServer(ctx context.Context, once Once, r realm.Name, c node.CallServer) (node.Called, error) {
 	if s == nil {
-		return node.Called{Fault: "no other server is called here"}, nil
+		return node.Called{Fault: "outgoing HTTP requests are not available"}, nil
 	}
 	got, fault, err := kept(ctx, s, once, r, c.Request, c.Once, func(again bool) node.Called {
 		if again && !harmless(c.Request.Method) {
@@ -37,7 +37,7 @@ func (s *Scripts) callServer(ctx context.Context, once Once, r realm.Name, c nod
 		got = node.Called{Fault: fault}
 	}
 	if err == nil && got.Fault != "" {
-		s.config.Log.Warn("a node has no answer of a server", "realm", r, "err", got.Fault)
+		s.config.Log.Warn("HTTP request from a node failed", "realm", r, "err", got.Fault)
 	}
 	return got, err
 }

@@ -64,7 +64,7 @@ func (e *Runner) update(ctx context.Context, once Once, r realm.Name, name strin
 	case identity.Matched:
 		return e.edit(ctx, once, r, name, account.Edit{Change: change})
 	}
-	panic(fmt.Sprintf("a node asks for a change of type %T", c))
+	panic(fmt.Sprintf("a node requested an unknown change of type %T", c))
 }
 
 // report passes on an event that did not go through the Editor.

@@ -32,7 +32,7 @@ func (c Claimants) Claims(ctx context.Context, r realm.Name, id string, about sc
 	}
 	if p == nil {
 		if _, stock := script.Stock(id); !stock {
-			err = &script.Error{Script: id, Text: "there is no such script"}
+			err = &script.Error{Script: id, Text: "script not found"}
 		}
 		return nil, false, err
 	}
@@ -40,7 +40,7 @@ func (c Claimants) Claims(ctx context.Context, r realm.Name, id string, about sc
 	v := &visit{scripts: s, runner: &Runner{Config{Users: c.Users, Suffix: c.Suffix}}, ctx: ctx, realm: r, program: p, brief: true}
 	v.record.Now = s.config.Now()
 	if _, err := io.ReadFull(s.config.Rand, v.record.Seed[:]); err != nil {
-		return nil, true, fmt.Errorf("draw the chance of a script: %w", err)
+		return nil, true, fmt.Errorf("generate the script's random seed: %w", err)
 	}
 	copy(v.once.Journey[:], v.record.Seed[:])
 	world := script.World{Realm: string(r), Script: id, Claims: &about, Cookie: s.config.Cookie}
@@ -56,7 +56,7 @@ func (c Claimants) Claims(ctx context.Context, r realm.Name, id string, about sc
 // reader is the Host of a script that changes nothing: it runs whenever an application asks.
 type reader struct{ *visit }
 
-const reads = "a script that makes claims changes no users and sends no mails"
+const reads = "a claims script cannot change users or send emails"
 
 // Change refuses to change a user.
 func (reader) Change(string, map[string][]string) (*script.Identity, error) {

@@ -48,8 +48,8 @@ func TestClaims(t *testing.T) {
 		t.Errorf("%s, %t, %v, want %s", got, known, err, want)
 	}
 	for text, want := range map[string]string{
-		`identity.setAttribute("mail", ["x"]); identity.store()`:                         "changes no users",
-		`openidm.action("external/email", "sendTemplate", {templateName: "a", to: "b"})`: "sends no mails",
+		`identity.setAttribute("mail", ["x"]); identity.store()`:                         "cannot change users",
+		`openidm.action("external/email", "sendTemplate", {templateName: "a", to: "b"})`: "or send emails",
 		`nothing.at.all`: "line 1: ReferenceError",
 	} {
 		_, _, err := claims(text)

@@ -20,7 +20,7 @@ type Directories interface {
 // password follows it here too: whoever knew the old one may have sessions of the realm.
 func (e *Runner) bind(ctx context.Context, once Once, r realm.Name, b node.Bind) (node.Bound, error) {
 	if e.config.Directories == nil {
-		return node.Bound{Fault: "no directory is asked here"}, nil
+		return node.Bound{Fault: "LDAP connections are not available"}, nil
 	}
 	var verdict identity.Verdict
 	var who identity.Identity

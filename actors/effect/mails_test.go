@@ -96,8 +96,8 @@ func TestSendMail(t *testing.T) {
 		mail  node.SendMail
 		fault string
 	}{
-		"no template":             {to("nothing", "ann@example.com"), "no template"},
-		"switched off":            {to("off", "ann@example.com"), "switched off"},
+		"no template":             {to("nothing", "ann@example.com"), "no email template"},
+		"switched off":            {to("off", "ann@example.com"), "is disabled"},
 		"broken":                  {to("broken", "ann@example.com"), "has no end"},
 		"no address":              {to("welcome", "ann"), ""},
 		"a header in the address": {to("welcome", "ann@example.com\r\nBcc: bob@example.com"), ""},
@@ -160,7 +160,7 @@ func TestSendText(t *testing.T) {
 	docs := &catalogtest.Store{}
 	docs.Put(realm.KindWebhook, "texts", `{}`)
 	e.config.Documents = docs
-	for webhook, want := range map[string]node.MailSent{"texts": {OK: true}, "others": {Fault: `the realm has no webhook "others", which is to pass messages on`}} {
+	for webhook, want := range map[string]node.MailSent{"texts": {OK: true}, "others": {Fault: `the realm has no webhook "others" to deliver the message: create it, or change smsGatewayImplementationClass`}} {
 		sent, err := e.Run(t.Context(), Once{}, realm.Root, node.SendText{To: "+15550109999", Text: "x", Webhook: webhook})
 		if m := box.mails[len(box.mails)-1]; err != nil || sent != want || m.Webhook != "texts" && want.OK || m.To != "+15550109999" && want.OK {
 			t.Errorf("by %s: %+v, %v", webhook, sent, err)

@@ -18,7 +18,7 @@ type Providers interface {
 	Redeem(ctx context.Context, r node.Redeem) (node.Vouched, error)
 }
 
-const noProviders = "no identity provider is asked here"
+const noProviders = "identity providers are not available"
 
 func (e *Runner) authorize(ctx context.Context, r realm.Name, a node.Authorize) node.Authorization {
 	if e.config.Providers == nil {
@@ -36,7 +36,7 @@ func (e *Runner) redeem(ctx context.Context, once Once, r realm.Name, proof node
 	p := *proof.Provider
 	proof.Provider = &p
 	if p.Secret = e.secret(p.Secret); node.HasPlaceholder(string(p.Secret)) {
-		return node.Vouched{Fault: e.providerFault(r, &p, errors.New("the placeholder in its clientSecret has no value"))}, nil
+		return node.Vouched{Fault: e.providerFault(r, &p, errors.New("the placeholder in clientSecret has no value: set it in scripts.values"))}, nil
 	}
 	got, fault, err := kept(ctx, e.config.Scripts, once, r, []string{p.Name, proof.Kind, proof.Proof}, true, func(again bool) node.Vouched {
 		vouched, err := e.config.Providers.Redeem(ctx, proof)
@@ -66,7 +66,7 @@ func (e *Runner) providerFault(r realm.Name, p *realm.IdentityProvider, err erro
 		return ""
 	}
 	text := fmt.Sprintf("%.400s", err)
-	e.config.Logger.Warn("an identity provider vouches for nobody", "realm", r, "provider", p.Name, "err", text)
+	e.config.Logger.Warn("login at an identity provider failed", "realm", r, "provider", p.Name, "err", text)
 	return text
 }
 
@@ -83,7 +83,7 @@ func (e *Runner) findScript(ctx context.Context, r realm.Name, f node.FindScript
 		p, err = script.NewProgram(stock, nil)
 	}
 	if p == nil {
-		return script.Resolved{Fault: fmt.Sprintf("there is no script %.80q", f.ID)}, err
+		return script.Resolved{Fault: fmt.Sprintf("script %.80q not found", f.ID)}, err
 	}
 	return script.Resolved{Program: p}, err
 }

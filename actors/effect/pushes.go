@@ -89,12 +89,12 @@ func pushKey(r realm.Name, about string) token.ID {
 
 func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.Message) (node.Pushed, error) {
 	if p == nil {
-		return node.Pushed{Fault: "no phone is asked here"}, nil
+		return node.Pushed{Fault: "push notifications are not available"}, nil
 	}
 	m.ID = p.pushID(uuid.UUID(once.mark("push", identity.Key(m.User))), m.Registers)
 	if !m.Registers {
 		if may, err := p.mayAsk(ctx, r, m); err != nil || !may {
-			return node.Pushed{Fault: fmt.Sprintf("the user has approved none of %d messages within %v", maxUnapproved, unapprovedFor)}, err
+			return node.Pushed{Fault: fmt.Sprintf("rate limit reached: the user approved none of %d push notifications within %v", maxUnapproved, unapprovedFor)}, err
 		}
 	}
 	now, _, err := p.put(ctx, r, m, 0)
@@ -118,7 +118,7 @@ func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.Mes
 func (p *Pushes) send(ctx context.Context, r realm.Name, m factor.Message) (fault string) {
 	defer p.sending.Add(-1)
 	if p.sending.Add(1) > maxSending {
-		return fmt.Sprintf("%d messages wait for gateways already", maxSending)
+		return fmt.Sprintf("%d push notifications are already waiting for the gateway", maxSending)
 	}
 	err := p.config.Gateway(ctx, r, PushGateway, map[string]string{
 		"id": m.ID, "message": m.Signed, "text": m.Text, "user": m.User,
@@ -126,7 +126,7 @@ func (p *Pushes) send(ctx context.Context, r realm.Name, m factor.Message) (faul
 	})
 	switch {
 	case errors.Is(err, realm.ErrNoDocument):
-		return fmt.Sprintf("the realm has no webhook %q, which is to pass messages on to phones", PushGateway)
+		return fmt.Sprintf("the realm has no webhook %q to deliver push notifications: create it", PushGateway)
 	case err != nil:
 		return fmt.Sprintf("the webhook %q: %v", PushGateway, err)
 	}
@@ -177,7 +177,7 @@ func (p *Pushes) count(ctx context.Context, r realm.Name, user string, next func
 			return err
 		}
 	}
-	return contended("the count of a user's messages")
+	return contended("the user's push notification count")
 }
 
 func (p *Pushes) put(ctx context.Context, r realm.Name, m factor.Message, seq uint64) (now token.Token, won bool, err error) {
@@ -187,7 +187,7 @@ func (p *Pushes) put(ctx context.Context, r realm.Name, m factor.Message, seq ui
 		body, err = p.sealer.Seal(token.Push, id, body)
 	}
 	if err != nil {
-		return now, false, fmt.Errorf("write a message for a phone: %w", err)
+		return now, false, fmt.Errorf("encode a push message: %w", err)
 	}
 	return p.config.Tokens.PutToken(ctx, token.Put{Kind: token.Push, ID: id, Seq: seq, Expires: m.Until.Add(answerKept), Body: body})
 }
@@ -198,7 +198,7 @@ func (p *Pushes) open(t token.Token) (m factor.Message, err error) {
 		err = json.Unmarshal(body, &m)
 	}
 	if err != nil {
-		return m, fmt.Errorf("read a message for a phone: %w", err)
+		return m, fmt.Errorf("decode a push message: %w", err)
 	}
 	return m, nil
 }

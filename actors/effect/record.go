@@ -56,14 +56,14 @@ func (v *visit) keep(ctx context.Context) error {
 		return err
 	}
 	if err := errors.Join(json.NewEncoder(w).Encode(v.record), w.Close()); err != nil {
-		return fmt.Errorf("write what a script has done: %w", err)
+		return fmt.Errorf("encode the script's call record: %w", err)
 	}
 	body, err := v.scripts.sealer.Seal(token.Script, id, packed.Bytes())
 	if err != nil {
 		return err
 	}
 	if len(body) > token.MaxBody {
-		return v.fault(fmt.Sprintf("what its calls have brought must be kept before one that changes something, and takes more than %d KiB", token.MaxBody>>10))
+		return v.fault(fmt.Sprintf("the results of earlier calls must be stored before a call with side effects, but exceed %d KiB: request less data", token.MaxBody>>10))
 	}
 	expires := v.once.Until.Add(rememberFor)
 	if now := v.scripts.config.Now(); !expires.After(now) {
@@ -77,7 +77,7 @@ func (v *visit) keep(ctx context.Context) error {
 		return nil
 	}
 	if err := v.open(now); err != nil {
-		return fmt.Errorf("read what a script has done: %w", err)
+		return fmt.Errorf("decode the script's call record: %w", err)
 	}
 	return errAgain
 }

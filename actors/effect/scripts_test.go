@@ -174,7 +174,7 @@ func TestScriptTwice(t *testing.T) {
 		t.Errorf("%d calls were made: %q", posts, s.asked)
 	}
 	got, err := visits(t, member(t, store, s, at), `httpClient.send("https://a/other", {method: "POST"}); action.goTo("a")`, at, 1)
-	if err != nil || got.Fault == nil || !strings.Contains(got.Fault.Error(), "asks for something else") {
+	if err != nil || got.Fault == nil || !strings.Contains(got.Fault.Error(), "made a different call") {
 		t.Errorf("one that changes its mind: %+v, %v", got, err)
 	}
 	store.down = true

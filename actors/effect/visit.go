@@ -52,7 +52,7 @@ func (v *visit) fault(text string) error { return &script.Error{Script: v.progra
 func do[T any](v *visit, what string, arguments any, kept bool, f func(again bool) (T, error)) (value T, err error) {
 	about, err := about(arguments)
 	if err != nil {
-		return value, v.fault("what it asks for is no JSON: " + err.Error())
+		return value, v.fault("the call's arguments cannot be encoded as JSON: " + err.Error())
 	}
 	at := v.next
 	v.next++
@@ -60,14 +60,14 @@ func do[T any](v *visit, what string, arguments any, kept bool, f func(again boo
 	if again {
 		made := v.record.Calls[at]
 		if made.What != what || made.About != about {
-			return value, v.fault(fmt.Sprintf("it was run again and asks for something else: call %d was %s", at+1, made.What))
+			return value, v.fault(fmt.Sprintf("the script made a different call when it was run again: call %d was %s", at+1, made.What))
 		}
 		if made.Done {
 			return recalled[T](made)
 		}
 	} else {
 		if at == maxCalls {
-			return value, v.fault(fmt.Sprintf("it makes more than %d calls", maxCalls))
+			return value, v.fault(fmt.Sprintf("exceeded the limit of %d calls", maxCalls))
 		}
 		v.record.Calls = append(v.record.Calls, call{What: what, About: about})
 		if kept {
@@ -97,7 +97,7 @@ func (v *visit) note(at int, kept bool, value any, err error) error {
 	}
 	raw, encodes := json.Marshal(value)
 	if encodes != nil {
-		return v.fault("what its call has brought is no JSON: " + encodes.Error())
+		return v.fault("the call's result cannot be encoded as JSON: " + encodes.Error())
 	}
 	made.Done, made.Value, made.Thrown = true, raw, thrown
 	if kept {
@@ -128,7 +128,7 @@ func (v *visit) HTTP(r script.Request) (script.Response, error) {
 			return got, err
 		}
 		if err != nil {
-			v.scripts.config.Log.Warn("a script has no answer of a server", "realm", v.realm, "script", v.program.Name, "err", err)
+			v.scripts.config.Log.Warn("HTTP request from a script failed", "realm", v.realm, "script", v.program.Name, "err", err)
 			got = script.Response{Status: http.StatusBadGateway, Headers: map[string][]string{}}
 		}
 		got.At = v.scripts.config.Now().UnixMilli()
@@ -141,7 +141,7 @@ func (v *visit) HTTP(r script.Request) (script.Response, error) {
 }
 
 // errLost is a call that may have been carried out.
-var errLost = errors.New("a member ended before its answer was kept, and it is not made again")
+var errLost = errors.New("a member stopped before the response was stored, and the request is not safe to repeat")
 
 // found is a user as scripts see one.
 func (v *visit) found(who identity.Identity, err error) (*script.Identity, error) {
@@ -149,7 +149,7 @@ func (v *visit) found(who identity.Identity, err error) (*script.Identity, error
 	case errors.Is(err, identity.ErrNotFound), errors.Is(err, identity.ErrAmbiguous):
 		return nil, nil
 	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrValue):
-		return nil, refused("the store of users does not take it")
+		return nil, refused("the user store rejected the change")
 	case err != nil:
 		return nil, err
 	}
@@ -180,13 +180,13 @@ func (v *visit) Change(name string, attributes map[string][]string) (*script.Ide
 	change := identity.Matched{Attributes: attributes}
 	if status, ok := attributes["inetUserStatus"]; ok {
 		if len(attributes) > 1 || len(status) != 1 || status[0] != string(identity.Active) && status[0] != string(identity.Inactive) {
-			return nil, refused("inetUserStatus is Active or Inactive, and is changed by itself")
+			return nil, refused("inetUserStatus must be Active or Inactive, and must be changed separately from other attributes")
 		}
 		change = identity.Matched{Status: identity.Status(status[0])}
 	}
 	for attribute := range attributes {
 		if identity.IsSystemAttribute(attribute) || slices.ContainsFunc(beside(), func(name string) bool { return strings.EqualFold(attribute, name) }) {
-			return nil, refused("the attribute " + attribute + " is not a script's to change")
+			return nil, refused("the attribute " + attribute + " cannot be changed by a script")
 		}
 	}
 	return do(v, "change", []any{name, attributes}, true, func(bool) (*script.Identity, error) {
@@ -221,7 +221,7 @@ func (v *visit) Mail(m script.Mail) error {
 		if !sent.OK {
 			text := sent.Fault
 			if text == "" {
-				text = "the address is none"
+				text = "the email address is invalid"
 			}
 			return struct{}{}, &script.Thrown{Class: "org.forgerock.json.resource.InternalServerErrorException", Message: text, Code: http.StatusInternalServerError}
 		}
@@ -249,5 +249,5 @@ func (v *visit) Log(level, text string) {
 	}
 	v.lines++
 	levels := map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
-	v.scripts.config.Log.Log(v.ctx, levels[level], "a script says", "realm", v.realm, "script", v.program.Name, "text", text[:min(len(text), maxLogLine)])
+	v.scripts.config.Log.Log(v.ctx, levels[level], "script log message", "realm", v.realm, "script", v.program.Name, "text", text[:min(len(text), maxLogLine)])
 }

@@ -69,9 +69,9 @@ type Message struct {
 // What is wrong with what a phone sends.
 var (
 	// ErrNotAsked is a token that no phone has signed which was asked, or one that is too late or not the first.
-	ErrNotAsked = errors.New("no message waits for this answer")
+	ErrNotAsked = errors.New("no pending push notification matches this response")
 	// ErrNumber is an answer that counts, as a no.
-	ErrNumber = errors.New("it is not the number that is shown")
+	ErrNumber = errors.New("the chosen number does not match the displayed number")
 )
 
 // MaxToken bounds what a phone signs, in bytes.

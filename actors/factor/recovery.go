@@ -26,7 +26,7 @@ const (
 func (d *Device) NewRecoveryCodes(random io.Reader) ([]string, error) {
 	drawn := make([]byte, recoveryCodes*codeLetters)
 	if _, err := io.ReadFull(random, drawn); err != nil {
-		return nil, fmt.Errorf("draw recovery codes: %w", err)
+		return nil, fmt.Errorf("generate recovery codes: %w", err)
 	}
 	for i, b := range drawn {
 		drawn[i] = codeAlphabet[int(b)%len(codeAlphabet)]

@@ -113,12 +113,12 @@ func TestIDTokens(t *testing.T) {
 		"a good one":          {},
 		"a clock that is off": {claims: map[string]any{"exp": time.Now().Add(-time.Second).Unix()}},
 		"an old one":          {claims: map[string]any{"exp": time.Now().Add(-time.Hour).Unix()}, want: "expired"},
-		"another nonce":       {claims: map[string]any{"nonce": "other"}, want: "nonce of another login"},
-		"no nonce":            {claims: map[string]any{"nonce": nil}, want: "nonce of another login"},
+		"another nonce":       {claims: map[string]any{"nonce": "other"}, want: "nonce does not match this login"},
+		"no nonce":            {claims: map[string]any{"nonce": nil}, want: "nonce does not match this login"},
 		"another issuer":      {claims: map[string]any{"iss": "https://other.example"}, want: "different provider"},
 		"another audience":    {claims: map[string]any{"aud": "other"}, want: "audience"},
-		"for another party":   {claims: map[string]any{"aud": []string{"shop", "other"}, "azp": "other"}, want: "another application"},
-		"nobody":              {claims: map[string]any{"sub": ""}, want: `has no "sub"`},
+		"for another party":   {claims: map[string]any{"aud": []string{"shop", "other"}, "azp": "other"}, want: "issued to another client"},
+		"nobody":              {claims: map[string]any{"sub": ""}, want: `has no claim "sub"`},
 		"another key": {want: "signature", spoil: func(w *world, _ *node.Redeem) {
 			w.key = newKey()
 			w.gives(office, nil)
@@ -129,16 +129,16 @@ func TestIDTokens(t *testing.T) {
 		"an application's": {spoil: func(w *world, r *node.Redeem) {
 			r.Kind, r.Proof = node.IDToken, idToken(w.key, jose.ES256, office, nil)
 		}},
-		"an access token alone":  {want: "proves nothing", spoil: func(_ *world, r *node.Redeem) { r.Kind = node.AccessToken }},
-		"none":                   {want: "there is none", spoil: func(w *world, _ *node.Redeem) { w.answers[office+"/token"] = map[string]any{"access_token": "a"} }},
-		"sent back by another":   {want: "sent back by", spoil: func(_ *world, r *node.Redeem) { r.Issuer = "https://other.example" }},
+		"an access token alone":  {want: "cannot be verified", spoil: func(_ *world, r *node.Redeem) { r.Kind = node.AccessToken }},
+		"none":                   {want: "the token is missing", spoil: func(w *world, _ *node.Redeem) { w.answers[office+"/token"] = map[string]any{"access_token": "a"} }},
+		"sent back by another":   {want: "wrong issuer", spoil: func(_ *world, r *node.Redeem) { r.Issuer = "https://other.example" }},
 		"a code that is refused": {want: "status 404", spoil: func(w *world, _ *node.Redeem) { delete(w.answers, office+"/token") }},
-		"a profile of another": {want: "another one than", spoil: func(w *world, r *node.Redeem) {
+		"a profile of another": {want: "subject differs", spoil: func(w *world, r *node.Redeem) {
 			r.Provider.UserInfo, w.answers[office+"/me"] = office+"/me", map[string]any{"sub": "2"}
 		}},
-		"a discovery of another": {want: "it is set up as", spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer = office + "/" }},
+		"a discovery of another": {want: "the configured issuer is", spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer = office + "/" }},
 		"one of several issuers": {claims: map[string]any{"iss": office + "/7"}, spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer, r.Provider.Issuers = office+`/\d`, true }},
-		"none of them": {claims: map[string]any{"iss": office + "/7.example"}, want: "its issuer is", spoil: func(_ *world, r *node.Redeem) {
+		"none of them": {claims: map[string]any{"iss": office + "/7.example"}, want: "unexpected issuer", spoil: func(_ *world, r *node.Redeem) {
 			r.Provider.Issuer, r.Provider.Issuers = office+`/\d`, true
 		}},
 	} {

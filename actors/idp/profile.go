@@ -23,7 +23,7 @@ const (
 // Vouch is what comes of the claims that a provider has made for a proof.
 func Vouch(r node.Redeem, claims map[string]any) (v node.Vouched, err error) {
 	if v.Subject = text(claims, r.Provider.Subject); v.Subject == "" {
-		return v, fmt.Errorf("what it says of the user has no %.80q, which authenticationIdKey names", r.Provider.Subject)
+		return v, fmt.Errorf("the user's profile has no claim %.80q: check authenticationIdKey", r.Provider.Subject)
 	}
 	v.Raw, v.Profile = normalise(r.Provider, claims, r.User)
 	return v, nil

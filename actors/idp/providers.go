@@ -86,7 +86,7 @@ func (all *Providers) with(ctx context.Context, p *realm.IdentityProvider, ask f
 	}
 	all.mu.Unlock()
 	if full {
-		return fmt.Errorf("%d logins wait for it already", maxWaiting)
+		return fmt.Errorf("%d logins are already waiting for this identity provider", maxWaiting)
 	}
 	defer func() {
 		all.mu.Lock()
@@ -102,7 +102,7 @@ func (all *Providers) with(ctx context.Context, p *realm.IdentityProvider, ask f
 		err = ask(ctx, m)
 	}
 	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("it has not answered within %v", patience)
+		return fmt.Errorf("no response within %v", patience)
 	}
 	return err
 }
@@ -144,10 +144,10 @@ func (all *Providers) discover(ctx context.Context, p *realm.IdentityProvider) (
 		ctx, cancel := context.WithTimeout(ctx, patience/2) // what was known before may still do
 		defer cancel()
 		if err := all.get(ctx, p.Discovery, "", &told); err != nil {
-			return nil, fmt.Errorf("read its discovery: %w", err)
+			return nil, fmt.Errorf("read the discovery document: %w", err)
 		}
 		if p.Issuer != "" && !p.Issuers && told.IssuerURL != p.Issuer {
-			return nil, fmt.Errorf("its discovery says that it is %.200q, and it is set up as %.200q", told.IssuerURL, p.Issuer)
+			return nil, fmt.Errorf("the discovery document has the issuer %.200q, but the configured issuer is %.200q", told.IssuerURL, p.Issuer)
 		}
 	}
 	m := &metadata{ProviderConfig: oidc.ProviderConfig{
@@ -155,7 +155,7 @@ func (all *Providers) discover(ctx context.Context, p *realm.IdentityProvider) (
 		UserInfoURL: cmp.Or(p.UserInfo, told.UserInfoURL), JWKSURL: cmp.Or(p.Keys, told.JWKSURL),
 	}}
 	if m.AuthURL == "" || m.TokenURL == "" || p.OpenID() && (m.JWKSURL == "" || m.IssuerURL == "") {
-		return nil, errors.New("its discovery lacks one of issuer, authorization_endpoint, token_endpoint and jwks_uri")
+		return nil, errors.New("the discovery document must have issuer, authorization_endpoint, token_endpoint and jwks_uri")
 	}
 	return m, nil
 }
@@ -171,12 +171,12 @@ func (all *Providers) get(ctx context.Context, address, token string, into any) 
 		return plain(err)
 	}
 	if got.Status != http.StatusOK {
-		return fmt.Errorf("it answers with status %d", got.Status)
+		return fmt.Errorf("the response has HTTP status %d", got.Status)
 	}
 	decoder := json.NewDecoder(strings.NewReader(got.Body))
 	decoder.UseNumber()
 	if decoder.Decode(into) != nil {
-		return errors.New("its answer is not the JSON that is expected")
+		return errors.New("the response is not the expected JSON")
 	}
 	return nil
 }

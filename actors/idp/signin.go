@@ -68,7 +68,7 @@ func (all *Providers) Redeem(ctx context.Context, r node.Redeem) (v node.Vouched
 	p := r.Provider
 	err = all.with(ctx, p, func(ctx context.Context, m *metadata) error {
 		if r.Issuer != "" && m.IssuerURL != "" && !m.issues(p, r.Issuer) {
-			return fmt.Errorf("the browser was sent back by %.200q", r.Issuer)
+			return fmt.Errorf("the authorization response has the wrong issuer %.200q", r.Issuer)
 		}
 		if v.Tokens, err = all.tokens(ctx, m, r); err != nil {
 			return err
@@ -76,12 +76,12 @@ func (all *Providers) Redeem(ctx context.Context, r node.Redeem) (v node.Vouched
 		claims := map[string]any{}
 		if p.OpenID() && r.Kind != node.AccessToken {
 			if claims, err = all.verify(ctx, m, r, v.Tokens[node.IDToken]); err != nil {
-				return fmt.Errorf("its ID token is refused: %w", err)
+				return fmt.Errorf("invalid ID token: %w", err)
 			}
 		}
 		if access := v.Tokens[node.AccessToken]; access != "" && m.UserInfoURL != "" {
 			if err := all.userInfo(ctx, m, p, access, claims); err != nil {
-				return fmt.Errorf("ask it about the user: %w", err)
+				return fmt.Errorf("request user info: %w", err)
 			}
 		}
 		tokens := v.Tokens
@@ -115,7 +115,7 @@ func (all *Providers) tokens(ctx context.Context, m *metadata, r node.Redeem) (m
 		return map[string]string{r.Kind: r.Proof}, all.introspect(ctx, r.Provider, r.Proof)
 	}
 	// An access token lets in at any application that somebody has given it to, unless its provider tells whose it is.
-	return nil, fmt.Errorf("an application has brought a token of the type %.40q, which proves nothing of this provider", r.Kind)
+	return nil, fmt.Errorf("the app submitted a token of type %.40q, which cannot be verified for this identity provider", r.Kind)
 }
 
 func (all *Providers) exchange(ctx context.Context, m *metadata, r node.Redeem) (_ map[string]string, err error) {
@@ -131,10 +131,10 @@ func (all *Providers) exchange(ctx context.Context, m *metadata, r node.Redeem) 
 	}
 	got, err := client.Exchange(ctx, r.Proof, with...)
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // all else of its answer may quote what it was sent
-		return nil, fmt.Errorf("it gives no tokens for the code: status %d, error %.80q", refused.Response.StatusCode, refused.ErrorCode)
+		return nil, fmt.Errorf("the token endpoint rejected the authorization code: status %d, error %.80q", refused.Response.StatusCode, refused.ErrorCode)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("ask it for tokens: %w", plain(err))
+		return nil, fmt.Errorf("request tokens: %w", plain(err))
 	}
 	id, _ := got.Extra(node.IDToken).(string)
 	tokens := map[string]string{node.AccessToken: got.AccessToken, "refresh_token": got.RefreshToken, node.IDToken: id}
@@ -147,15 +147,15 @@ func (all *Providers) exchange(ctx context.Context, m *metadata, r node.Redeem) 
 func appleSecret(p *realm.IdentityProvider, issuer string, now time.Time) (string, error) {
 	block, _ := pem.Decode([]byte(p.Secret))
 	if block == nil {
-		return "", errors.New("with teamId and keyId its secret must be the text of Apple's .p8 file")
+		return "", errors.New("with teamId and keyId, the client secret must be the contents of Apple's .p8 file")
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		return "", fmt.Errorf("read its key: %w", err)
+		return "", fmt.Errorf("read the private key: %w", err)
 	}
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: key, KeyID: p.Key}}, nil)
 	if err != nil {
-		return "", fmt.Errorf("sign by its key: %w", err)
+		return "", fmt.Errorf("sign the client secret: %w", err)
 	}
 	return jwt.Signed(signer).Claims(jwt.Claims{
 		Issuer: p.Team, Subject: p.ClientID, Audience: jwt.Audience{issuer},
@@ -172,10 +172,10 @@ func (all *Providers) introspect(ctx context.Context, p *realm.IdentityProvider,
 		} `json:"data"`
 	}
 	if err := all.get(ctx, p.Introspection+"?input_token="+url.QueryEscape(token), p.ClientID+"|"+string(p.Secret), &told); err != nil {
-		return fmt.Errorf("ask it whose the token is: %w", err)
+		return fmt.Errorf("introspect the token: %w", err)
 	}
 	if !told.Data.Valid || told.Data.App != p.ClientID {
-		return errors.New("the token is not valid, or was given to another application")
+		return errors.New("the token is invalid, or was issued to another client")
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func (all *Providers) introspect(ctx context.Context, p *realm.IdentityProvider,
 // verify returns what an ID token says, if it is for this login.
 func (all *Providers) verify(ctx context.Context, m *metadata, r node.Redeem, raw string) (map[string]any, error) {
 	if raw == "" {
-		return nil, errors.New("there is none")
+		return nil, errors.New("the token is missing")
 	}
 	p := r.Provider
 	token, err := oidc.NewVerifier(m.IssuerURL, m.keys, &oidc.Config{
@@ -199,11 +199,11 @@ func (all *Providers) verify(ctx context.Context, m *metadata, r node.Redeem, ra
 	}
 	switch {
 	case p.Issuers && !m.issues(p, token.Issuer):
-		return nil, fmt.Errorf("its issuer is %.200q", token.Issuer)
+		return nil, fmt.Errorf("unexpected issuer %.200q", token.Issuer)
 	case r.Nonce != "" && subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(r.Nonce)) != 1:
-		return nil, errors.New("it has the nonce of another login")
+		return nil, errors.New("the nonce does not match this login")
 	case len(token.Audience) > 1 && text(claims, "azp") != p.ClientID:
-		return nil, errors.New("it was given to another application")
+		return nil, errors.New("the token was issued to another client")
 	}
 	return claims, nil
 }
@@ -215,7 +215,7 @@ func (all *Providers) userInfo(ctx context.Context, m *metadata, p *realm.Identi
 		return err
 	}
 	if signed := text(claims, "sub"); signed != "" && text(told, "sub") != signed {
-		return errors.New("it speaks of another one than the ID token")
+		return errors.New("the subject differs from the ID token's")
 	}
 	if _, another := told[claimEmail]; another && text(told, claimEmail) != text(claims, claimEmail) {
 		delete(claims, claimVerified) // which was said of the other address

@@ -29,7 +29,7 @@ func TestCircle(t *testing.T) {
 		return struct{}{}, env.Now, nil
 	}
 	state, step, err := journey.Start(plan, env, false, nil)
-	if done, ok := step.(journey.Done); !ok || done.Success || !strings.Contains(done.Err.Error(), "without asking anything") {
+	if done, ok := step.(journey.Done); !ok || done.Success || !strings.Contains(done.Err.Error(), "without a prompt") {
 		t.Errorf("after %d rounds: %v, %v", rounds, step, err)
 	}
 	if n := len(state.Ending.NodeTypes); n != 1 { // what each round adds to would be copied in each

@@ -124,7 +124,7 @@ func (r *run) enterStepUp(who identity.Identity, gap account.Gap) error {
 	case gap == account.NeedsPassword && !who.HasPassword():
 		return node.Refusal{Reason: node.LoginRequired, Text: "a new login is required, and the user has no password to confirm"}
 	case !available || len(r.s.Frames) >= maxFrames:
-		return node.Refusal{Reason: node.MFARequired, Text: "a stronger login is required, and cannot be asked for here"}
+		return node.Refusal{Reason: node.MFARequired, Text: "a stronger login is required, but cannot be requested at this point"}
 	}
 	if !identity.Same(r.s.Ending.User, who.Name) {
 		r.s.Ending.User, r.s.Ending.UniversalID = who.Name, ""

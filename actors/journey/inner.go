@@ -12,7 +12,7 @@ import (
 // among their inputs.
 func (r *run) enterInner(v *vertex) error {
 	if len(r.s.Frames) == maxFrames {
-		return &nodeError{v, fmt.Errorf("inner trees deeper than %d", maxFrames)}
+		return &nodeError{v, fmt.Errorf("inner journeys are nested more than %d levels deep", maxFrames)}
 	}
 	called := r.plan.programs[v.inner.name]
 	own := r.s.Values.Transient

@@ -121,11 +121,11 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 	main, ok := set.Trees[name]
 	switch {
 	case !ok:
-		return nil, fmt.Errorf("%w: %s has no tree %q", ErrNoTree, set.Realm, name)
+		return nil, fmt.Errorf("%w: %s has no journey %q", ErrNoTree, set.Realm, name)
 	case !main.Enabled:
-		return nil, fmt.Errorf("%w: tree %q is disabled", ErrNoTree, name)
+		return nil, fmt.Errorf("%w: journey %q is disabled", ErrNoTree, name)
 	case main.InnerOnly:
-		return nil, fmt.Errorf("%w: tree %q runs only inside others", ErrNoTree, name)
+		return nil, fmt.Errorf("%w: journey %q runs only as an inner journey", ErrNoTree, name)
 	}
 	c := compiler{set: set, types: types, programs: map[string]*program{}, configs: map[tree.NodeID]tree.Config{}}
 	if err := c.program(main); err != nil {
@@ -195,11 +195,11 @@ func (c *compiler) addProgram(t *tree.Tree) *program {
 // program validates and compiles a realm's tree and the trees that it calls.
 func (c *compiler) program(t *tree.Tree) error {
 	if _, ok := t.Nodes[t.Entry]; !ok && !ending(t.Entry) {
-		return fmt.Errorf("%w: entry node %s of tree %q does not exist", ErrNoTree, t.Entry, t.Name)
+		return fmt.Errorf("%w: entry node %s of journey %q does not exist", ErrNoTree, t.Entry, t.Name)
 	}
 	for id := range t.Nodes {
 		if !tree.IsUUID(id) {
-			return fmt.Errorf("%w: node id %q of tree %q is not a UUID", ErrNoTree, id, t.Name)
+			return fmt.Errorf("%w: node id %q of journey %q is not a UUID", ErrNoTree, id, t.Name)
 		}
 	}
 	for _, v := range c.addProgram(t).vertices {
@@ -208,7 +208,7 @@ func (c *compiler) program(t *tree.Tree) error {
 		}
 		called, ok := c.set.Trees[v.inner.name]
 		if !ok || !called.Enabled {
-			v.err = fmt.Errorf("inner tree %q is missing or disabled", v.inner.name)
+			v.err = fmt.Errorf("inner journey %q is missing or disabled", v.inner.name)
 			v.inner = nil
 			continue
 		}
@@ -265,7 +265,7 @@ func (c *compiler) page(v *vertex, def node.Page, raw tree.Config, version strin
 	for _, child := range children {
 		cv := c.vertex(child.ID, child.Type, child.Version, nil)
 		if cv.page != nil || cv.inner != nil {
-			return nil, fmt.Errorf("a page cannot hold the %s %s", child.Type, child.ID)
+			return nil, fmt.Errorf("a page cannot contain the %s %s", child.Type, child.ID)
 		}
 		if cv.err != nil {
 			return nil, fmt.Errorf("page child %s: %w", child.ID, cv.err)

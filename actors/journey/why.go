@@ -80,12 +80,12 @@ func shown(effect, result any) node.Refusal {
 			(result.Verdict == identity.Barred || result.Verdict == identity.Locked && result.Identity.Failures.Locks == 0):
 			return node.Refusal{Reason: node.AccountInactive, Text: "the account is inactive"}
 		case result.Verdict == identity.Expired && result.Identity.MustChange():
-			return node.Refusal{Reason: node.PasswordExpired, Text: "the password has to be changed"}
+			return node.Refusal{Reason: node.PasswordExpired, Text: "the password must be changed"}
 		}
 		return judged(result.Verdict)
 	case node.Proven:
 		if _, answers := effect.(node.CheckAnswers); answers && result.Verdict == identity.Mismatch {
-			return node.Refusal{Reason: node.WrongAnswer, Text: "a security question was answered wrongly"}
+			return node.Refusal{Reason: node.WrongAnswer, Text: "wrong answer to a security question"}
 		}
 		if result.Verdict == identity.Unknown || result.Verdict == identity.Mismatch || result.Verdict == identity.Passwordless {
 			return node.Refusal{} // the node says what was wrong
@@ -103,7 +103,7 @@ func shown(effect, result any) node.Refusal {
 		case looks:
 			return noSuchUser()
 		default:
-			return node.Refusal{Text: "the user could not be changed"}
+			return node.Refusal{Text: "the user could not be updated"}
 		}
 	case node.CookieOpened:
 		if !result.OK {
@@ -112,13 +112,13 @@ func shown(effect, result any) node.Refusal {
 	case node.MailSent:
 		switch {
 		case result.Fault != "":
-			return node.Refusal{Text: "no mail could be sent: " + result.Fault}
+			return node.Refusal{Text: "the email could not be sent: " + result.Fault}
 		case !result.OK:
-			return node.Refusal{Text: "the user has no valid mail address, or number for text messages"}
+			return node.Refusal{Text: "the user has no valid email address or phone number"}
 		}
 	case node.Called:
 		if result.Fault != "" {
-			return node.Refusal{Text: "another server has not answered: " + result.Fault}
+			return node.Refusal{Text: "an HTTP request failed: " + result.Fault}
 		}
 	case node.Scripted:
 		if result.Fault != nil {
@@ -175,12 +175,12 @@ func (d *Done) Why(visits []Visit) node.Refusal {
 			why.Text += exhausted
 			return why
 		case v.of.CountsTries:
-			exhausted = ", as often as is allowed"
+			exhausted = ", and the retry limit was reached"
 		case v.Outcome != node.Next && v.Type != node.InnerTreeType:
 			return v.why()
 		}
 	}
-	return node.Refusal{Text: "the tree leads to Failure"}
+	return node.Refusal{Text: "the journey leads to Failure"}
 }
 
 // why is what was in the way, else what it means that the node was left in this way.
@@ -191,7 +191,7 @@ func (v *Visit) why() node.Refusal {
 	if refusal := v.of.Refusals[v.Outcome]; refusal.Text != "" {
 		return refusal
 	}
-	return node.Refusal{Text: fmt.Sprintf("%s came to %q", v.Title(), v.Outcome)}
+	return node.Refusal{Text: fmt.Sprintf("%s had the outcome %q", v.Title(), v.Outcome)}
 }
 
 // Title is what people call the node.

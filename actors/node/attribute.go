@@ -52,7 +52,7 @@ func valueOf[T any](p *Property, raw json.RawMessage, parse func(json.RawMessage
 		return value, errRequired
 	}
 	if text, ok := any(value).(string); ok && len(p.Options) > 0 && !slices.Contains(p.Options, text) {
-		return value, fmt.Errorf("%q is none of %s", text, strings.Join(p.Options, ", "))
+		return value, fmt.Errorf("%q must be one of %s", text, strings.Join(p.Options, ", "))
 	}
 	if n, ok := any(value).(int); ok && p.Min != 0 && n < p.Min {
 		return value, fmt.Errorf("%d is less than %d", n, p.Min)
@@ -86,7 +86,7 @@ func single(raw json.RawMessage) (string, error) {
 	}
 	text, err := amjson.Text(raw)
 	if err != nil {
-		return "", fmt.Errorf("a single value is needed, not %.40s", raw)
+		return "", fmt.Errorf("expected a single value, got %.40s", raw)
 	}
 	return text, nil
 }
@@ -127,7 +127,7 @@ func list(raw json.RawMessage) ([]string, error) {
 		texts[i], err = single(items[i])
 	}
 	if err != nil {
-		return nil, fmt.Errorf("a list of single values is needed, not %.40s", raw)
+		return nil, fmt.Errorf("expected a list of single values, got %.40s", raw)
 	}
 	return texts, nil
 }
@@ -140,7 +140,7 @@ func dict(raw json.RawMessage) (map[string]string, error) {
 		texts[key], err = text, errors.Join(err, wrong)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("an object of single values is needed, not %.40s", raw)
+		return nil, fmt.Errorf("expected an object of single values, got %.40s", raw)
 	}
 	return texts, nil
 }

@@ -39,19 +39,19 @@ const maxCookie = 4096
 func (c Cookie) Check() error {
 	switch {
 	case !isToken(c.Name):
-		return fmt.Errorf("%.80q is no name of a cookie", c.Name)
+		return fmt.Errorf("%.80q is not a valid cookie name", c.Name)
 	case len(c.Name)+len(c.Value) > maxCookie:
 		return fmt.Errorf("the cookie %s is longer than %d bytes", c.Name, maxCookie)
 	case !all(c.Value, func(b byte) bool { return b > ' ' && b < 0x7f && !strings.ContainsRune(`",;\`, rune(b)) }):
-		return fmt.Errorf("the value of the cookie %s holds what a cookie cannot", c.Name)
+		return fmt.Errorf("the value of the cookie %s must be printable ASCII without spaces, quotes, commas, semicolons or backslashes", c.Name)
 	case !all(c.Path, func(b byte) bool { return b >= ' ' && b < 0x7f && b != ';' }) || c.Path != "" && c.Path[0] != '/':
-		return fmt.Errorf("the path of the cookie %s must be one, without a semicolon", c.Name)
+		return fmt.Errorf("the path of the cookie %s must start with a slash and contain no semicolon", c.Name)
 	case !all(c.Domain, func(b byte) bool {
 		return b == '.' || b == '-' || '0' <= b && b <= '9' || 'a' <= b|0x20 && b|0x20 <= 'z'
 	}):
-		return fmt.Errorf("the domain of the cookie %s must be a host's name", c.Name)
+		return fmt.Errorf("the domain of the cookie %s must be a host name", c.Name)
 	case !slices.Contains([]string{"", "lax", "strict", "none"}, c.SameSite):
-		return fmt.Errorf("the SameSite of the cookie %s is %.20q", c.Name, c.SameSite)
+		return fmt.Errorf("the cookie %s has the invalid SameSite value %.20q", c.Name, c.SameSite)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func NewRegistry(types ...Type) *Registry {
 			panic(fmt.Sprintf("node type %q registered twice or unnamed", t.Name))
 		}
 		if t.New == nil {
-			panic(fmt.Sprintf("node type %q cannot make nodes", t.Name))
+			panic(fmt.Sprintf("node type %q has no constructor", t.Name))
 		}
 		r.types[t.Name] = t
 	}

@@ -68,7 +68,7 @@ func (r *Registry) KeepSecrets(c, stored tree.Config) (_ tree.Config, dropped []
 }
 
 // DroppedSecretReason explains why KeepSecrets has dropped a secret, and what to do.
-const DroppedSecretReason = "the node may now send it to another server: set it again"
+const DroppedSecretReason = "the node's destination server may have changed: set the secret again"
 
 // KeepDocumentSecrets is KeepSecrets for nodes in their stored form. stored is nil for a new node.
 func (r *Registry) KeepDocumentSecrets(body, stored json.RawMessage) (_ json.RawMessage, dropped []string, err error) {

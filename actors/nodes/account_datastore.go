@@ -79,7 +79,7 @@ func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if n.agents {
 		kind := firstOf(checked.Identity, identity.AttributeAgent)
 		if kind == "" {
-			c.Reason = "the user is no agent: one has the attribute " + identity.AttributeAgent
+			c.Reason = "the user is not an agent: agents must have the attribute " + identity.AttributeAgent
 			return node.Goto(node.False), nil
 		}
 		c.Ending.SetProperty(session.PropertyAgent, kind)

@@ -46,7 +46,7 @@ func emailSuspendType() node.Type {
 			}
 			c.Reads(keyLinkRecipient)
 			if n.duration < 0 {
-				return nil, errors.New("suspendDuration: it cannot be negative")
+				return nil, errors.New("suspendDuration: must not be negative")
 			}
 			return n, nil
 		},
@@ -156,7 +156,7 @@ func fault(m node.MailSent) error {
 	if m.Fault == "" {
 		return nil
 	}
-	return errors.New("no mail was sent: " + m.Fault)
+	return errors.New("cannot send email: " + m.Fault)
 }
 
 // emailTemplate mails a text and goes on. The text may have the journey's one-time password.

@@ -17,9 +17,9 @@ func ldapDecisionType() node.Type {
 		Title: "LDAP Decision",
 		Help:  describeLdapDecision(),
 		Refusals: node.Refusals{
-			storeFalse:   {Reason: node.WrongPassword, Text: "the directory refuses the name or the password"},
-			storeLocked:  {Reason: node.AccountLocked, Text: "the account is locked in the directory"},
-			storeExpired: {Reason: node.PasswordExpired, Text: "the password has expired in the directory"},
+			storeFalse:   {Reason: node.WrongPassword, Text: "the LDAP directory rejected the username or password"},
+			storeLocked:  {Reason: node.AccountLocked, Text: "the account is locked in the LDAP directory"},
+			storeExpired: {Reason: node.PasswordExpired, Text: "the password has expired in the LDAP directory"},
 		},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, node.KeyPassword)
@@ -53,7 +53,7 @@ func ldapDecisionType() node.Type {
 			c.Text("affinityLevel", "LDAP Affinity Level", node.Default("NONE"))
 			n.passwords = ofDirectory{to}
 			if byCertificate {
-				return nil, errors.New("mtlsEnabled: directories are asked with a password, and not with a certificate of our own")
+				return nil, errors.New("mtlsEnabled: LDAP client certificates are not supported: set it to false, and use adminDn and adminPassword")
 			}
 			return n, nil
 		},
@@ -139,7 +139,7 @@ type ofDirectory struct{ to identity.Directory }
 func (d ofDirectory) check(c *node.Context, user, password, next string) (checked, error) {
 	said := node.Do(c, node.Bind{To: d.to, User: user, Password: identity.Secret(password), New: identity.Secret(next)})
 	if said.Fault != "" {
-		return checked{}, errors.New("the directory is not asked: " + said.Fault)
+		return checked{}, errors.New("cannot query the LDAP directory: " + said.Fault)
 	}
 	if said.Verdict == identity.Match {
 		c.State.PutShared(node.KeyUsername, said.Name)

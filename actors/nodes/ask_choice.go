@@ -55,7 +55,7 @@ func describeChoiceCollector() node.Help {
 func (n choiceCollector) Process(c *node.Context) (node.Action, error) {
 	switch len(n.choices) {
 	case 0: // AM takes such a node, and ends the login here
-		return nil, errors.New("there are no choices")
+		return nil, errors.New("the attribute choices is empty")
 	case 1:
 		return node.Goto(tree.Outcome(n.choices[0])), nil
 	}

@@ -62,7 +62,7 @@ func (k appKey) signs(c *node.Context, t signedToken, challenge string) bool {
 
 // fault is the way for what an application could not do.
 func (k appKey) fault(c *node.Context, text string) node.Action {
-	c.Reason = fmt.Sprintf("the application says %.100q", text)
+	c.Reason = fmt.Sprintf("the app reported the error %.100q", text)
 	if slices.Contains(k.errors, text) {
 		return node.Goto(text)
 	}
@@ -86,7 +86,7 @@ func deviceBindingType() node.Type {
 		Name:     "DeviceBindingNode",
 		Title:    "Device Binding",
 		Help:     describeDeviceBinding(),
-		Refusals: node.Refusals{failed: {Text: "the application's key is not taken"}},
+		Refusals: node.Refusals{failed: {Text: "the app's key was rejected"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, challengeKey(c.ID))
 			n := deviceBinding{
@@ -103,7 +103,7 @@ func deviceBindingType() node.Type {
 			}
 			c.Leaves(outcomesOf(n.errors)...)
 			if attests {
-				return nil, errors.New("attestation: what the maker of a phone vouches for is not judged here")
+				return nil, errors.New("attestation: key attestation is not supported: set it to false")
 			}
 			return n, nil
 		},

@@ -20,7 +20,7 @@ func decimal(c *node.Config, name, title, preset string, most float64) (float64,
 	text := c.Text(name, title, node.Default(preset))
 	n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !(n >= 0 && n <= most) {
-		return 0, fmt.Errorf("%s: %.40q is no number such as %s", name, text, preset)
+		return 0, fmt.Errorf("%s: %.40q is not a number in the allowed range, such as %s", name, text, preset)
 	}
 	return n, nil
 }
@@ -36,7 +36,7 @@ func geofenceType() node.Type {
 		Name:     "DeviceGeoFencingNode",
 		Title:    "Device Geofencing",
 		Help:     describeGeofence(),
-		Refusals: node.Refusals{node.False: {Text: "the device is at none of the trusted locations, or does not say where it is"}},
+		Refusals: node.Refusals{node.False: {Text: "the device is not at a trusted location, or did not report its location"}},
 		New: func(c *node.Config) (_ node.Node, err error) {
 			c.Reads(keyDeviceProfile)
 			c.Leaves(node.True, node.False)
@@ -46,7 +46,7 @@ func geofenceType() node.Type {
 			for _, text := range texts {
 				at, ok := factor.ParsePlace(text)
 				if n.places = append(n.places, at); !ok {
-					err = errors.Join(err, fmt.Errorf("locations: %.80q is no latitude and longitude such as 52.52,13.405", text))
+					err = errors.Join(err, fmt.Errorf("locations: %.80q must be a latitude and longitude, such as 52.52,13.405", text))
 				}
 			}
 			return n, err
@@ -83,7 +83,7 @@ func locationMatchType() node.Type {
 		Name:     "DeviceLocationMatchNode",
 		Title:    "Device Location Match",
 		Help:     describeLocationMatch(),
-		Refusals: node.Refusals{node.False: {Text: "the device is too far from where it was"}},
+		Refusals: node.Refusals{node.False: {Text: "the device is too far from its saved location"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(keyDeviceProfile, node.KeyUsername)
 			c.Leaves(node.True, node.False, unknownDevice)
@@ -132,7 +132,7 @@ func tamperingType() node.Type {
 		Name:     "DeviceTamperingVerificationNode",
 		Title:    "Device Tampering Verification",
 		Help:     describeTampering(),
-		Refusals: node.Refusals{node.False: {Text: "the device may be rooted, or does not say"}},
+		Refusals: node.Refusals{node.False: {Text: "the device may be rooted, or did not report a tampering score"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(keyDeviceProfile)
 			c.Leaves(node.True, node.False)

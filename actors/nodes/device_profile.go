@@ -12,7 +12,7 @@ import (
 )
 
 // errNoProfile ends a journey that comes to a node for a device before the device was asked.
-var errNoProfile = errors.New("no Device Profile Collector has collected what this node needs of the device")
+var errNoProfile = errors.New("the device profile is missing or incomplete: add a Device Profile Collector before this node")
 
 // collectedProfile is what the device has told in this journey.
 func collectedProfile(c *node.Context) (factor.Profile, error) {
@@ -227,7 +227,7 @@ func (n deviceSave) Process(c *node.Context) (node.Action, error) {
 		return all[max(0, len(all)-n.most):]
 	})
 	if err == nil && !stored {
-		err = errors.New("the user's store does not take profiles of devices: a directory needs " + string(factor.Profiles) + " among the attributes that it lets write")
+		err = errors.New("the user store rejected the device profile: for an LDAP directory, add " + string(factor.Profiles) + " to the writable attributes")
 	}
 	return node.Goto(node.Next), err
 }

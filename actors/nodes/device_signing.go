@@ -39,7 +39,7 @@ func deviceSigningType() node.Type {
 		Name:     "DeviceSigningVerifierNode",
 		Title:    "Device Signing Verifier",
 		Help:     describeDeviceSigning(),
-		Refusals: node.Refusals{failed: {Text: "the application's signature is not valid"}, noBound: {Text: "the user has no bound device"}, keyNotFound: {Text: "the user has not bound this device"}},
+		Refusals: node.Refusals{failed: {Text: "the app's signature is not valid"}, noBound: {Text: "the user has no bound device"}, keyNotFound: {Text: "the user has not bound this device"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceSigning{}
 			drawn := c.Flag("challenge", "Challenge", node.Default(true))
@@ -54,7 +54,7 @@ func deviceSigningType() node.Type {
 			c.Leaves(passed, failed, noBound, keyNotFound)
 			c.Leaves(outcomesOf(n.errors)...)
 			if !drawn && data == "" {
-				return nil, errors.New("sharedStateAttribute: a value is required without a challenge")
+				return nil, errors.New("sharedStateAttribute: a value is required if challenge is false")
 			}
 			return n, nil
 		},

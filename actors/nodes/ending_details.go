@@ -70,7 +70,7 @@ func setSuccessDetails() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			details, properties := c.Dict("successDetails", "Success Details"), c.Dict("sessionProperties", "Session Properties")
 			for _, key := range []string{"tokenId", "successUrl", "realm"} {
-				const fault = "%s: %s is part of every answer"
+				const fault = "%s: %s is a reserved response field"
 				if _, there := details[key]; there {
 					return nil, fmt.Errorf(fault, "successDetails", key)
 				}

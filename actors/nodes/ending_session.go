@@ -24,7 +24,7 @@ func setSessionProperties() node.Type {
 			maxIdle := c.Minutes("maxIdleTime", "Maximum Idle Time", node.AtLeast(1))
 			for name := range properties {
 				if session.Protected(name) {
-					return nil, fmt.Errorf("properties: %s is set by the server alone", name)
+					return nil, fmt.Errorf("properties: %s can be set only by the server", name)
 				}
 			}
 			return node.Then(func(c *node.Context) {
@@ -59,7 +59,7 @@ func removeSessionProperties() node.Type {
 			names := map[string]string{}
 			for _, name := range c.List("propertyNames", "Property Names", node.Required) {
 				if session.Protected(name) {
-					return nil, fmt.Errorf("propertyNames: %s is set by the server alone", name)
+					return nil, fmt.Errorf("propertyNames: %s can be changed only by the server", name)
 				}
 				names[name] = ""
 			}
@@ -90,7 +90,7 @@ func registerLogoutWebhook() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			name := c.Text("webhookName", "Webhook Name", node.Required)
 			if strings.Contains(name, "|") {
-				return nil, errors.New("webhookName: it cannot hold a vertical bar")
+				return nil, errors.New("webhookName: must not contain a vertical bar")
 			}
 			return node.Then(func(c *node.Context) {
 				c.Ending.SetProperty(session.PropertyWebhooks, session.AddWebhook(c.Ending.Properties[session.PropertyWebhooks], name))

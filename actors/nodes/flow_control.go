@@ -29,7 +29,7 @@ func flowControlType() node.Type {
 			c.Text("outcomeADisplayName", "Outcome A Display Name", node.Default("A"))
 			c.Text("outcomeBDisplayName", "Outcome B Display Name", node.Default("B"))
 			if n.percentageA < 0 || n.percentageA > 100 {
-				return nil, errors.New("percentageA: not between 0 and 100")
+				return nil, errors.New("percentageA: must be between 0 and 100")
 			}
 			return n, nil
 		},
@@ -56,7 +56,7 @@ func describeFlowControl() node.Help {
 func (n flowControl) Process(c *node.Context) (node.Action, error) {
 	drawn, err := digits(c.Rand, 2)
 	if err != nil {
-		return nil, fmt.Errorf("draw a way: %w", err)
+		return nil, fmt.Errorf("choose a random outcome: %w", err)
 	}
 	if int(drawn[0]-'0')*10+int(drawn[1]-'0') < n.percentageA {
 		return node.Goto(flowA), nil

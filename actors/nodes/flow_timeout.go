@@ -50,7 +50,7 @@ func (n updateJourneyTimeout) Process(c *node.Context) (node.Action, error) {
 		limit += c.Limit
 	}
 	if limit <= 0 {
-		return nil, fmt.Errorf("the journey's limit of %v changed by %v is not positive", c.Limit, n.value)
+		return nil, fmt.Errorf("the login timeout of %v is no longer positive after adding %v", c.Limit, n.value)
 	}
 	c.Ending.MaxDuration = limit
 	return node.Goto(node.Next), nil

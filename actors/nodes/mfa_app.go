@@ -220,7 +220,7 @@ func escaped(text string) string { return strings.ReplaceAll(url.QueryEscape(tex
 func drawingScript(text string) (string, error) {
 	code, err := qr.Encode(text, qr.L)
 	if err != nil {
-		return "", fmt.Errorf("draw a code for an app: %w", err)
+		return "", fmt.Errorf("create a QR code: %w", err)
 	}
 	bits := make([]byte, (code.Size*code.Size+7)/8)
 	for at := range code.Size * code.Size {

@@ -47,7 +47,7 @@ func tokenVerifierType() node.Type {
 		Name:     "OathTokenVerifierNode",
 		Title:    "OATH Token Verifier",
 		Help:     describeTokenVerifier(),
-		Refusals: node.Refusals{unsuccessful: {Reason: node.WrongCode, Text: "wrong code of an authenticator app"}},
+		Refusals: node.Refusals{unsuccessful: {Reason: node.WrongCode, Text: "wrong authenticator app code"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := tokenVerifier{rule: factor.Rule{
 				Counted:  c.Text("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",

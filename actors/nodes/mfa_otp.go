@@ -55,7 +55,7 @@ func describeOneTimePasswordGenerator() node.Help {
 func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) {
 	code, err := digits(c.Rand, n.length)
 	if err != nil {
-		return nil, fmt.Errorf("draw a one-time password: %w", err)
+		return nil, fmt.Errorf("generate a one-time password: %w", err)
 	}
 	c.State.Remove(keyOTPDelivery)
 	c.State.Remove(keyOTPFailures)

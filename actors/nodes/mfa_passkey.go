@@ -107,7 +107,7 @@ func (n ceremony) party(c *node.Context) passkey.Party {
 func explain(c *node.Context, posted passkey.Posted, p passkey.Party) {
 	c.Reason = "the passkey's signature is not valid"
 	if at := posted.Origin(); !slices.ContainsFunc(p.Origins, func(o string) bool { return strings.EqualFold(o, at) }) {
-		c.Reason = fmt.Sprintf("the passkey was used at %.200q, and is taken from %s alone (the node's origins)", at, strings.Join(p.Origins, ", "))
+		c.Reason = fmt.Sprintf("the passkey was used at the origin %.200q, but the node accepts only %s: check the node's origins", at, strings.Join(p.Origins, ", "))
 	}
 }
 
@@ -149,7 +149,7 @@ func refused(c *node.Context, p passkey.Posted) tree.Outcome {
 		return unsupported
 	case p.Fault != "":
 		c.State.PutShared(keyException, p.Fault)
-		c.Reason = fmt.Sprintf("the browser gave no passkey: %.200q", p.Fault)
+		c.Reason = fmt.Sprintf("the browser reported a WebAuthn error: %.200q", p.Fault)
 		return faulty
 	}
 	return ""

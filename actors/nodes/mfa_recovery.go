@@ -165,7 +165,7 @@ func (p recoveryCode) Judge(who identity.Identity, attempt string) (right bool, 
 func own(id tree.NodeID) string { return string(id) + ".passkey" }
 
 func (recoveryCollector) ask(c *node.Context) (node.Action, error) {
-	attempt, err := draw(c, 16, "the name of an attempt")
+	attempt, err := draw(c, 16, "an attempt ID")
 	if err != nil {
 		return nil, err
 	}

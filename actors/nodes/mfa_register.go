@@ -94,15 +94,15 @@ func newRegistration(c *node.Config) (node.Node, error) {
 		c.Leaves(exceeded)
 	}
 	if attestation != "NONE" {
-		return nil, fmt.Errorf("attestationPreference: %s needs a trust store, and there is none; NONE is taken", attestation)
+		return nil, fmt.Errorf("attestationPreference: %s is not supported, because attestation is not verified: use NONE", attestation)
 	}
 	if certified != "OFF" {
-		return nil, errors.New("fidoCertificationLevel: certificates of authenticators are not checked; OFF is taken")
+		return nil, errors.New("fidoCertificationLevel: authenticator certificates are not checked: use OFF")
 	}
 	for _, name := range algorithms {
 		algorithm, ok := passkey.Algorithm(name)
 		if !ok {
-			return nil, fmt.Errorf("acceptedSigningAlgorithms: %.40q is not known", name)
+			return nil, fmt.Errorf("acceptedSigningAlgorithms: %.40q is not supported: use ES256, ES384, ES512, RS256, RS384, RS512, RS1 or EdDSA", name)
 		}
 		n.algorithms = append(n.algorithms, algorithm)
 	}

@@ -182,7 +182,7 @@ func noteUse(c *node.Context, who identity.Identity, kind factor.Kind, used fact
 func newDevice(c *node.Context, name string) (factor.Device, error) {
 	id, err := uuid.NewRandomFromReader(c.Rand)
 	if err != nil {
-		return factor.Device{}, fmt.Errorf("draw the id of a device: %w", err)
+		return factor.Device{}, fmt.Errorf("generate a device ID: %w", err)
 	}
 	return factor.Device{UUID: id.String(), Name: name, Created: c.Now.UnixMilli(), LastAccess: c.Now.UnixMilli()}, nil
 }

@@ -54,11 +54,11 @@ func (twilio) post(c *node.Context, address, login string, form url.Values) (sta
 	status, _ = said.Status.(string)
 	switch {
 	case got.Fault != "":
-		return "", fmt.Errorf("ask Twilio: %s", got.Fault)
+		return "", fmt.Errorf("call Twilio: %s", got.Fault)
 	case form.Has("Code") && (got.Answer.Status == 404 || got.Answer.Status == 429): // used, old, or tried too often
 		return "", nil
 	case got.Answer.Status/100 != 2 || unread != nil:
-		return "", fmt.Errorf("ask Twilio: status %d, its error %d", got.Answer.Status, said.Code)
+		return "", fmt.Errorf("call Twilio: HTTP status %d, Twilio error %d", got.Answer.Status, said.Code)
 	}
 	return status, nil
 }
@@ -179,7 +179,7 @@ func twilioCollectorType() node.Type {
 		Name:     "VerifyAuthCollectorDecisionNode",
 		Title:    "Twilio Verify Collector Decision",
 		Help:     describeTwilioCollector(),
-		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "Twilio does not take the code"}},
+		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "Twilio rejected the code"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := twilioCollector{hidden: c.Flag("hideCode", "Hide Code", node.Default(true)), twilio: twilioOf(c)}
 			c.Reads(n.key, keyVerification)

@@ -62,7 +62,7 @@ func (n defineQuestions) Process(c *node.Context) (node.Action, error) {
 	}
 	needed, texts := c.Settings.Questions.Needed(), c.Settings.Questions.Texts
 	if !n.own && len(texts) < needed {
-		return nil, errors.New("the setting questions.texts of the realm has fewer questions than a user must answer (questions.minimum, questions.asked)")
+		return nil, errors.New("the realm setting questions.texts has too few questions: add some, or lower questions.minimum and questions.asked")
 	}
 	ids := slices.SortedFunc(maps.Keys(texts), func(a, b string) int { // "2" before "10"
 		return cmp.Or(len(a)-len(b), strings.Compare(a, b))

@@ -54,9 +54,9 @@ func (acceptTerms) Process(c *node.Context) (node.Action, error) {
 	terms := c.Settings.Terms
 	switch {
 	case terms.Version == "":
-		return nil, errors.New("there are no terms to accept: the setting terms.version of the realm is missing")
+		return nil, errors.New("there are no terms to accept: set the realm setting terms.version")
 	case len(terms.Texts) == 0:
-		return nil, errors.New("there are no terms to accept: the setting terms.texts of the realm is missing")
+		return nil, errors.New("there are no terms to accept: set the realm setting terms.texts")
 	}
 	c.State.PutShared(keyVersion, terms.Version)
 	return node.Ask{Callbacks: []callback.Callback{

@@ -27,7 +27,7 @@ func pwnedPasswordType() node.Type {
 		Name:     "HaveIBeenPwnedPasswordNode",
 		Title:    "Have I Been Pwned Password",
 		Help:     describePwnedPassword(),
-		Refusals: node.Refusals{node.True: {Reason: node.UnfitPassword, Text: "the password is known from data breaches"}},
+		Refusals: node.Refusals{node.True: {Reason: node.UnfitPassword, Text: "the password appears in known data breaches"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pwnedPassword{
 				url:       c.Text("url", "Range API", node.Default("https://api.pwnedpasswords.com/range/"), node.Required),
@@ -82,7 +82,7 @@ func (n pwnedPassword) Process(c *node.Context) (node.Action, error) {
 	if got.Answer.Status == 200 {
 		count = breachesOf(got.Answer.Body, hash[5:])
 	} else {
-		c.Reason = "nobody knows whether the password was in a data breach: the service has not answered"
+		c.Reason = "the password was not checked for data breaches: the request to the service failed"
 	}
 	if count <= n.threshold {
 		count = 0

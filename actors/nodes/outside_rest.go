@@ -125,7 +125,7 @@ func newREST(c *node.Config) (node.Node, error) {
 	}
 
 	if anyCertificate {
-		return nil, errors.New("disableCertChecks: certificates are always checked")
+		return nil, errors.New("disableCertChecks: certificates are always checked: set it to false")
 	}
 	var err error
 	if n.parts, err = pathsOf(parts); err != nil {

@@ -34,7 +34,7 @@ func pushRegistrationType() node.Type {
 		Title: "Push Registration",
 		Help:  describePushRegistration(),
 		Refusals: node.Refusals{
-			timedOut: {Reason: node.NoApproval, Text: "no phone has scanned the code in time"}, unsuccessful: {Text: "the phone is not kept"},
+			timedOut: {Reason: node.NoApproval, Text: "the QR code was not scanned in time"}, unsuccessful: {Text: "the phone could not be registered"},
 		},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushRegistration{appLook: appLookOf(c)}

@@ -30,8 +30,8 @@ func pushResultType() node.Type {
 		Title: "Push Result Verifier Node",
 		Help:  describePushResult(),
 		Refusals: node.Refusals{
-			pushDenied:  {Reason: node.NoApproval, Text: "the login was denied at the phone, or the wrong number chosen"},
-			pushExpired: {Reason: node.NoApproval, Text: "the phone has not answered in time"},
+			pushDenied:  {Reason: node.NoApproval, Text: "the user denied the push notification, or chose the wrong number"},
+			pushExpired: {Reason: node.NoApproval, Text: "the push notification was not answered in time"},
 		},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(node.KeyUsername, keyPush)
@@ -74,7 +74,7 @@ func (pushResult) Process(c *node.Context) (node.Action, error) {
 	}
 	found := node.Do(c, node.Lookup{User: c.User()})
 	if !identity.Same(found.Identity.Name, m.User) || !slices.ContainsFunc(factor.Of(found.Identity, factor.Push), m.Device.Replaces) {
-		c.Reason = "the phone that has approved is not the user's, or not any more"
+		c.Reason = "the approving phone is not registered to the user"
 		return node.Goto(pushDenied), nil
 	}
 	identify(c, found.Identity, found.UniversalID)

@@ -47,7 +47,7 @@ func pushSenderType() node.Type {
 		Name:     "PushAuthenticationSenderNode",
 		Title:    "Push Sender",
 		Help:     describePushSender(),
-		Refusals: node.Refusals{noPhone: {Text: "the user has no phone for push"}},
+		Refusals: node.Refusals{noPhone: {Text: "the user has no phone registered for push notifications"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushSender{
 				timeout:   time.Duration(min(c.Whole("messageTimeout", "Message Timeout", node.Default(120_000), node.AtLeast(1)), int(maxPushTime/time.Millisecond))) * time.Millisecond,
@@ -100,7 +100,7 @@ func (n pushSender) Process(c *node.Context) (node.Action, error) {
 	case c.User() == "":
 		return n.fail(c, "MISSING_USERNAME", errNobody)
 	case c.State.Has(keyPush):
-		return n.fail(c, "SENDER_ALREADY_USED", errors.New("a message was sent before, and no Push Result Verifier has seen its end"))
+		return n.fail(c, "SENDER_ALREADY_USED", errors.New("an earlier push notification is still pending: add a Push Result Verifier Node before sending another"))
 	}
 	who := node.Do(c, node.Lookup{User: c.User()}).Identity
 	phones, err := devicesOf(who, factor.Push)
@@ -119,7 +119,7 @@ func (n pushSender) Process(c *node.Context) (node.Action, error) {
 	}
 	pushed := node.Do(c, node.Push{Message: m})
 	if m = pushed.Message; pushed.Fault != "" || m.ID == "" {
-		return n.fail(c, "TRANSMISSION_FAILURE", errors.New("no message was sent to the phone: "+pushed.Fault))
+		return n.fail(c, "TRANSMISSION_FAILURE", errors.New("cannot send the push notification: "+pushed.Fault))
 	}
 	c.State.PutShared(keyPush, m.ID)
 	c.State.PutShared(keyPushPhone, m.Device.Member(factor.MechanismID))
@@ -159,7 +159,7 @@ func (n pushSender) message(c *node.Context, who identity.Identity, phone factor
 		"i": strconv.FormatInt(c.Now.UnixMilli(), 10), "t": strconv.Itoa(int(n.timeout / time.Second)),
 	}
 	if len(claims["p"]) > maxPayload {
-		return m, errors.New("customPayload: more than 3 KiB")
+		return m, errors.New("customPayload: the values exceed 3 KiB")
 	}
 	if n.context {
 		claims["x"] = literal(contextOf(c))

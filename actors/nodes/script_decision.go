@@ -79,7 +79,7 @@ func (n *decision) follow(c *node.Context, r script.Result) (node.Action, error)
 	}
 	for name := range r.Properties {
 		if session.Protected(name) {
-			return nil, n.fault(fmt.Sprintf("the session property %.80s is set by the server alone", name))
+			return nil, n.fault(fmt.Sprintf("the session property %.80s can be set only by the server", name))
 		}
 	}
 	e := c.Ending

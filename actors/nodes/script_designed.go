@@ -34,11 +34,11 @@ type design struct {
 func designOf(c *node.Config) (design, error) {
 	raw := c.Raw(tree.Design, "Definition")
 	if len(raw) == 0 {
-		return design{}, errors.New("the definition of its type is missing: it belongs into the journey's folder, as a file with nodeTypes")
+		return design{}, errors.New("the node type's definition is missing: add a file with nodeTypes to the journey's directory")
 	}
 	var d design
 	if err := json.Unmarshal(raw, &d); err != nil {
-		return d, fmt.Errorf("the definition of its type cannot be read: %w", err)
+		return d, fmt.Errorf("cannot read the node type's definition: %w", err)
 	}
 	return d, nil
 }
@@ -103,7 +103,7 @@ func textOf(raw json.RawMessage) (string, error) {
 		return text, nil
 	}
 	if json.Unmarshal(raw, &lines) != nil {
-		return "", errors.New("the definition of its type has no script")
+		return "", errors.New("the node type's definition has no script")
 	}
 	return strings.Join(lines, "\n"), nil
 }

@@ -37,14 +37,14 @@ func configProviderType(find func(name string) (*node.Type, bool)) node.Type {
 			t, ok := find(name)
 			if !ok {
 				c.Leaves(configurationFailed)
-				return nil, fmt.Errorf("nodeType: there is no type %.80q here", name)
+				return nil, fmt.Errorf("nodeType: the type %.80q is not supported", name)
 			}
 			reads, outcomes := t.Preset(c.ID)
 			c.Reads(reads...)
 			c.Leaves(append(outcomes, configurationFailed)...)
 			// What such types run, or lead to, is known before a journey begins.
 			if t.IsStructural() || slices.ContainsFunc(t.Properties(), node.Property.Given) || len(outcomes) == 0 {
-				return nil, fmt.Errorf("nodeType: no script can configure the type %s", t.Name)
+				return nil, fmt.Errorf("nodeType: the type %s cannot be configured by a script", t.Name)
 			}
 			return &configProvider{r, t}, err
 		},
@@ -105,7 +105,7 @@ func (n *configProvider) Process(c *node.Context) (node.Action, error) {
 func (n *configProvider) configured(id tree.NodeID, config string) (node.Node, error) {
 	raw := tree.Config{ID: id, Type: n.typ.Name}
 	if err := json.Unmarshal([]byte(config), &raw.Attributes); err != nil {
-		return nil, n.fault("its configuration is no object")
+		return nil, n.fault("config must be an object")
 	}
 	made, err := n.typ.Make(raw)
 	return made.Node, err

@@ -64,7 +64,7 @@ func (n running) run(c *node.Context, with func(*script.World)) (node.Scripted, 
 		w.Journey = script.Journey{Name: t.Name, Resource: t.IdentityResource, Inner: t.InnerOnly, MustRun: t.MustRun}
 	}
 	if _, err := io.ReadFull(c.Rand, w.Seed[:]); err != nil {
-		return none, fmt.Errorf("draw the seed of a script: %w", err)
+		return none, fmt.Errorf("generate the script's random seed: %w", err)
 	}
 	if w.Profile == nil && strings.Contains(n.script.Text, "suspend") {
 		var err error

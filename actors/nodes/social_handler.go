@@ -35,7 +35,7 @@ func providerHandlerType(name, title string, newer bool) node.Type {
 		Name:     name,
 		Title:    title,
 		Help:     describeProviderHandler(newer),
-		Refusals: node.Refusals{interrupted: {Reason: node.NoProvider}, noAccount: {Reason: node.NotLinked, Text: "no account is linked to that at the identity provider"}},
+		Refusals: node.Refusals{interrupted: {Reason: node.NoProvider}, noAccount: {Reason: node.NotLinked, Text: "no account is linked to the user's identity at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
 			id := c.Text("script", "Transformation Script")
 			n := providerHandler{
@@ -101,7 +101,7 @@ func (n providerHandler) Process(c *node.Context) (node.Action, error) {
 	}
 	p := c.Settings.IdentityProviders.Named(name)
 	if p == nil {
-		return nil, fmt.Errorf("the realm has no identity provider %.130q, or that is disabled", name)
+		return nil, fmt.Errorf("the identity provider %.130q does not exist in the realm, or is disabled", name)
 	}
 	ask, vouched, err := visit(c, p, n.native)
 	if refusal, is := errors.AsType[node.Refusal](err); is && n.newer {
@@ -117,7 +117,7 @@ func (n providerHandler) Process(c *node.Context) (node.Action, error) {
 	}
 	link := p.Link(cmp.Or(firstText(vouched.Raw[n.subject]), vouched.Subject))
 	if other := c.Settings.IdentityProviders.Of(link); other != p {
-		return nil, fmt.Errorf("identity provider %q names somebody as %q would: give one of them another name", p.Name, other.Name)
+		return nil, fmt.Errorf("account links of identity provider %q conflict with those of %q: rename one of them", p.Name, other.Name)
 	}
 	found, err := linkedTo(c, link)
 	if err != nil {
@@ -150,7 +150,7 @@ func (n running) transform(c *node.Context, p *realm.IdentityProvider, v *node.V
 	case ran.Fault != nil:
 		return nil, ran.Fault
 	case json.Unmarshal(ran.Result.Config, &made) != nil:
-		return nil, n.fault("it ends with no object")
+		return nil, n.fault("the script must end with an object")
 	}
 	c.State.Shared, c.State.Transient, c.State.Secure = ran.Result.Shared, ran.Result.Transient, ran.Result.Secure
 	return made, nil

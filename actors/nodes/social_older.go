@@ -43,7 +43,7 @@ func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 		Name:     name,
 		Title:    title,
 		Help:     describeOlderProvider(typ),
-		Refusals: node.Refusals{noAccount: {Reason: node.NotLinked, Text: "no account is linked to that at the identity provider"}},
+		Refusals: node.Refusals{noAccount: {Reason: node.NotLinked, Text: "no account is linked to the user's identity at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
 			p := realm.ProviderTemplate(typ)
 			p.ClientID, p.Secret = c.Text("clientId", "Client ID", node.Required), realm.ProviderSecret(c.Text("clientSecret", "Client Secret", node.Secret("tokenEndpoint")))
@@ -137,7 +137,7 @@ const (
 
 func ownClass(attribute, class, own string) error {
 	if class != "" && !strings.HasSuffix("."+class, "."+own) {
-		return fmt.Errorf("%s: the class %.200q is not run here: use a Social Provider Handler with a script", attribute, class)
+		return fmt.Errorf("%s: the Java class %.200q is not supported: use a Social Provider Handler with a script", attribute, class)
 	}
 	return nil
 }
@@ -184,7 +184,7 @@ func (m mapping) of(raw map[string]any) map[string]any {
 
 func (n olderProvider) Process(c *node.Context) (node.Action, error) {
 	if sent := c.Request.Parameters; n.iss && c.Answers != nil && len(sent["code"]) > 0 && len(sent["iss"]) == 0 {
-		return nil, notVouched(n.provider, "the browser has come back without an issuer, which cfgMixUpMitigation demands")
+		return nil, notVouched(n.provider, "the authorization response has no iss parameter, which cfgMixUpMitigation requires")
 	}
 	ask, vouched, err := visit(c, n.provider, false)
 	if ask != nil || err != nil {
@@ -279,9 +279,9 @@ func (provision) Process(c *node.Context) (node.Action, error) {
 	}
 	switch {
 	case errors.Is(made.Refused, identity.ErrTaken):
-		return nil, node.Refusal{Reason: node.NotLinked, Text: "no account is made: another one has its name"}
+		return nil, node.Refusal{Reason: node.NotLinked, Text: "cannot create the account: the username is in use"}
 	case !made.OK:
-		return nil, fmt.Errorf("no account is made: %w", cmp.Or(made.Refused, errors.New(cmp.Or(c.Reason, "the store of users does not take it"))))
+		return nil, fmt.Errorf("cannot create the account: %w", cmp.Or(made.Refused, errors.New(cmp.Or(c.Reason, "the user store rejected the change"))))
 	}
 	identify(c, made.Identity, made.UniversalID)
 	c.State.PutShared(node.KeyUsername, made.Identity.Name)

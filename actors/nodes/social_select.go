@@ -94,7 +94,7 @@ func (n providerChoice) Process(c *node.Context) (node.Action, error) {
 	case n.local:
 		return node.Goto(here), nil
 	default:
-		return nil, errors.New(`there is no identity provider to offer: "sojourn providers list" shows those of the realm`)
+		return nil, errors.New(`there is no identity provider to offer: check the realm's with "sojourn providers list"`)
 	}
 	c.State.PutShared(keyProvider, chosen)
 	return node.Goto(elsewhere), nil

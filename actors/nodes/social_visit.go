@@ -35,7 +35,7 @@ func visit(c *node.Context, p *realm.IdentityProvider, native bool) (node.Action
 			return nil, vouched, nil
 		}
 	}
-	drawn, err := draw(c, 32, "the state of a visit")
+	drawn, err := draw(c, 32, "the OAuth state")
 	if err != nil {
 		return nil, node.Vouched{}, err
 	}
@@ -76,7 +76,7 @@ func brought(c *node.Context, a node.Authorize, native bool) (r node.Redeem, err
 			return r, err
 		}
 		if r.Kind, err = c.Answer(0).Text(1); err == nil && r.Proof == "" {
-			err = notVouched(a.Provider, "the application has brought no token")
+			err = notVouched(a.Provider, "the app submitted no token")
 		}
 		return r, err
 	}
@@ -89,11 +89,11 @@ func brought(c *node.Context, a node.Authorize, native bool) (r node.Redeem, err
 	r.Kind, r.Proof, r.Issuer, r.User = node.Code, parameter("code"), parameter("iss"), parameter("user")
 	switch refused := parameter("error"); {
 	case refused != "":
-		err = notVouched(a.Provider, fmt.Sprintf("it has sent the browser back with the error %.80q", refused))
+		err = notVouched(a.Provider, fmt.Sprintf("the authorization response has the error %.80q", refused))
 	case r.Proof == "":
-		err = notVouched(a.Provider, "the browser has come back without a code")
+		err = notVouched(a.Provider, "the authorization response has no code")
 	case subtle.ConstantTimeCompare([]byte(parameter("state")), []byte(a.State)) != 1:
-		err = notVouched(a.Provider, "the browser has come back with the state of another login")
+		err = notVouched(a.Provider, "the state in the authorization response does not match this login")
 	}
 	return r, err
 }

@@ -21,7 +21,7 @@ func certified(c *node.Context, key jose.JSONWebKey) (bool, error) {
 		Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), CurrentTime: c.Now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
 	}
 	if !trusted.Roots.AppendCertsFromPEM([]byte(node.Do(c, node.ReadValue{Name: thingAuthorities}))) {
-		return false, errors.New("nobody vouches for things: " + thingAuthorities + " in scripts.values has no certificate in PEM")
+		return false, errors.New("no CA is trusted for things: " + thingAuthorities + " in scripts.values must contain a PEM certificate")
 	}
 	if len(key.Certificates) == 0 {
 		return false, nil

@@ -44,7 +44,7 @@ func thingLoginType() node.Type {
 		Name:     "IotAuthenticationNode",
 		Title:    "Authenticate Thing",
 		Help:     describeThingLogin(),
-		Refusals: node.Refusals{failed: {Text: "the thing's token is not valid"}, register: {Text: "the thing is not known, or has another key"}},
+		Refusals: node.Refusals{failed: {Text: "the thing's token is not valid"}, register: {Text: "the thing is unknown, or has a different key"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(challengeKey(c.ID))
 			c.Leaves(passed, failed, register)

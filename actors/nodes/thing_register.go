@@ -30,7 +30,7 @@ func thingRegistrationType() node.Type {
 		Name:     "IotRegistrationNode",
 		Title:    "Register Thing",
 		Help:     describeThingRegistration(),
-		Refusals: node.Refusals{failed: {Text: "the thing cannot be registered: its token or certificate is not valid, or it may not have that name"}},
+		Refusals: node.Refusals{failed: {Text: "the thing cannot be registered: its token or certificate is invalid, or its name is not allowed"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Reads(challengeKey(c.ID))
 			c.Leaves(passed, failed)

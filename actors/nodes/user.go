@@ -72,7 +72,7 @@ func identityAttribute(c *node.Config, preset string) string {
 }
 
 // errNobody ends a journey at a node that needs a user and finds none.
-var errNobody = errors.New("no user in the journey's state, or none that exists")
+var errNobody = errors.New("the node needs a user, but none has been identified or the user does not exist")
 
 // identify records the user of the journey, also for the later session.
 func identify(c *node.Context, who identity.Identity, universalID string) {
@@ -83,7 +83,7 @@ func identify(c *node.Context, who identity.Identity, universalID string) {
 // errTooManyAttempts ends a journey whose authenticator is locked. No outcome of a node stands for
 // that, and asking again would only tell the user that a correct code is wrong.
 var errTooManyAttempts = node.Refusal{ //nolint:gochecknoglobals // an error value
-	Reason: node.TooManyAttempts, Text: "too many wrong codes: the authenticator is locked for a while",
+	Reason: node.TooManyAttempts, Text: "too many wrong codes: the authenticator is temporarily locked",
 }
 
 // acceptProof reports whether a code or answer was correct, and then records the method. An account
@@ -104,7 +104,7 @@ func acceptProof(c *node.Context, proven node.Proven, m account.Method) (right b
 func draw(c *node.Context, size int, what string) ([]byte, error) {
 	drawn := make([]byte, size)
 	if _, err := io.ReadFull(c.Rand, drawn); err != nil {
-		return nil, fmt.Errorf("draw %s: %w", what, err)
+		return nil, fmt.Errorf("generate %s: %w", what, err)
 	}
 	return drawn, nil
 }

@@ -35,7 +35,7 @@ type Made struct {
 	Attestation, Model string
 }
 
-var errCeremony = errors.New("no good passkey")
+var errCeremony = errors.New("invalid passkey")
 
 // Register verifies a new credential: a signature over the challenge, in base64, by a key of
 // one of the algorithms. What an authenticator's maker vouches for is not looked at.

@@ -55,7 +55,7 @@ func curveName(number int64) string {
 	return ""
 }
 
-var errKey = errors.New("a public key that is not supported")
+var errKey = errors.New("unsupported public key")
 
 // keyOf reads the key that an authenticator has made.
 func keyOf(cose []byte) (*factor.Key, error) {

@@ -40,7 +40,7 @@ const maxPosted = 64 << 10
 // faultMark begins an exception.
 const faultMark = "ERROR::"
 
-var errPosted = errors.New("the outcome cannot be read")
+var errPosted = errors.New("malformed WebAuthn response")
 
 // ReadPosted reads an outcome, which newer clients wrap in JSON.
 func ReadPosted(text string) (Posted, error) {

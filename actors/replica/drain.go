@@ -18,7 +18,7 @@ const (
 )
 
 // ErrNobody says that no other member could take a leaving member's journeys.
-var ErrNobody = errors.New("there is no other member to hold the journeys")
+var ErrNobody = errors.New("no other member can take over the logins in progress")
 
 // Drain moves the journeys of this member to others, and returns when no
 // record names it any more. Its view must say that it is draining. Until Close
@@ -39,7 +39,7 @@ func (rs *Replicas) Drain(ctx context.Context) error {
 		}
 		shutdown.Rest(ctx, pause)
 		if ctx.Err() != nil {
-			return fmt.Errorf("drain: %d journeys still name this member: %w", left, context.Cause(ctx))
+			return fmt.Errorf("drain: %d logins still have a replica on this member: %w", left, context.Cause(ctx))
 		}
 	}
 }
@@ -97,10 +97,10 @@ func (rs *Replicas) Survey(ctx context.Context, m, leaving placement.MemberID) (
 	}
 	a, err := rs.Peers.Ask(ctx, m, body)
 	if err != nil {
-		return Survey{}, fmt.Errorf("ask member %s about its journeys: %w", m, err)
+		return Survey{}, fmt.Errorf("query member %s for its logins: %w", m, err)
 	}
 	if a.Surveyed == nil {
-		return Survey{}, fmt.Errorf("member %s does not say how many journeys it has", m)
+		return Survey{}, fmt.Errorf("member %s did not report its number of logins", m)
 	}
 	return Survey(*a.Surveyed), nil
 }

@@ -77,7 +77,7 @@ func (h *heirs) run() {
 	}
 }
 
-var errUnregistered = errors.New("this run is not registered yet, so the one before may not be over")
+var errUnregistered = errors.New("this process is not registered yet, so the member's previous process may still be running")
 
 // ask asks everybody once. A member that is over by the end of a round may have given
 // journeys to one that had answered before: only an answer of each counts.

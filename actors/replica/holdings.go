@@ -62,7 +62,7 @@ func (h filter) has(id journey.ID) bool {
 
 // errForgetful is the answer of a member that had too many ended journeys to remember
 // them all.
-var errForgetful = errors.New("some journeys were forgotten before their time")
+var errForgetful = errors.New("some logins were evicted before they expired")
 
 // Holdings tells of which journeys anything is held here.
 func (s *table) Holdings(now time.Time) (filter, error) {

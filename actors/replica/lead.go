@@ -226,7 +226,7 @@ func (rs *Replicas) Settle(l *Lead) {
 		if err := rs.write(ctx, proposal{id: id, record: r})[0]; err == nil {
 			rs.leave(id, h.Record.Prev, r)
 		} else if !errors.Is(err, journey.ErrGone) {
-			rs.config.Logger.Debug("a change of a journey's members is not ended yet", "journey", id, "err", err)
+			rs.config.Logger.Debug("a change of a login's replicas is not complete yet", "journey", id, "err", err)
 		}
 	})
 }

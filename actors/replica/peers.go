@@ -50,7 +50,7 @@ func newPeers(c Config) (*Peers, error) {
 	p := &Peers{config: c}
 	var err error
 	if p.nothing, err = record.Encode(&record.Accept{}); err != nil {
-		return nil, fmt.Errorf("encode a question: %w", err)
+		return nil, fmt.Errorf("encode a request: %w", err)
 	}
 	p.suspects.are, p.suspects.hails = map[placement.MemberID]bool{}, map[placement.MemberID]bool{}
 	p.suspects.begin = func(m placement.Member) { c.Running.Go(func() { p.probe(m) }) }
@@ -64,7 +64,7 @@ var (
 	ErrLost     = errors.New("no answer")
 	// ErrUnread is the answer to a client when a member has answered what cannot be read.
 	ErrUnread = &session.UnavailableError{
-		Reason: "the member that was asked for the journey does not answer", RetryAfter: time.Second, Unknown: true,
+		Reason: "the member that holds the login does not respond", RetryAfter: time.Second, Unknown: true,
 	}
 )
 
@@ -125,7 +125,7 @@ func (p *Peers) heard(to placement.Member, raw []byte, err error, late bool) (re
 	}
 	answer, err := record.DecodeAnswer(raw)
 	if err != nil {
-		p.config.Logger.Warn("an answer of another member cannot be read", "member", to.ID, "bytes", len(raw), "err", err)
+		p.config.Logger.Warn("cannot decode a response from another member", "member", to.ID, "bytes", len(raw), "err", err)
 		return record.Answer{}, ErrUnread
 	}
 	if _, refused := errors.AsType[*record.RefusedError](answer.Err); refused {

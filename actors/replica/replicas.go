@@ -114,7 +114,7 @@ func (rs *Replicas) Accept(from string, m *record.Accept) []record.Accepted {
 	for i, c := range m.Copies {
 		r, err := register.ReadRecord(c.Record, rs.Name)
 		if err != nil {
-			rs.config.Logger.Warn("a record of another member cannot be read", "member", from, "journey", c.ID, "bytes", len(c.Record), "err", err)
+			rs.config.Logger.Warn("cannot decode a login record from another member", "member", from, "journey", c.ID, "bytes", len(c.Record), "err", err)
 			said[i].Full = true // not this member's to keep
 			continue
 		}

@@ -199,7 +199,7 @@ func (rs *Replicas) hear(t *register.Takeover, q *Bid, p promised) error {
 	if p.said.Record != nil {
 		r, err := register.ReadRecord(p.said.Record, rs.Name)
 		if err != nil {
-			rs.config.Logger.Warn("a record of another member cannot be read", "member", p.from, "bytes", len(p.said.Record), "err", err)
+			rs.config.Logger.Warn("cannot decode a login record from another member", "member", p.from, "bytes", len(p.said.Record), "err", err)
 			t.Failed(p.from)
 			return nil
 		}

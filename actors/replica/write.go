@@ -200,7 +200,7 @@ func (rs *Replicas) send(parcels []batch, list []proposal, raw [][]byte, done fu
 			}
 			var err error
 			if body, err = record.Encode(m); err != nil {
-				rs.config.Logger.Error("records of journeys cannot be sent", "member", p.to, "err", err)
+				rs.config.Logger.Error("cannot send login records to another member", "member", p.to, "err", err)
 				done(batchResult{batch: p})
 				continue
 			}

@@ -24,7 +24,7 @@ func fromGroovy(text string) (string, error) {
 		return ""
 	})
 	if interpolates || groovyOwn.MatchString(bare) {
-		return "", errors.New("it has more of Groovy than AM's own scripts for profiles have: write it in JavaScript")
+		return "", errors.New("only the Groovy used by PingAM's default profile scripts is supported: rewrite the script in JavaScript")
 	}
 	text = groovyDeclaration.ReplaceAllString(groovyImport.ReplaceAllString(text, ""), "${1}let $2")
 	return "(function (JsonValue) { const { json, object, field, array } = JsonValue; " + text + "\n})(org.forgerock.json.JsonValue)", nil

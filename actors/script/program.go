@@ -47,7 +47,7 @@ func NewProgram(s Stored, libraries map[string]string) (*Program, error) {
 			return nil, err
 		}
 	case s.Language != "" && !strings.EqualFold(s.Language, "JAVASCRIPT"):
-		return nil, errors.New("it is written in " + s.Language + ", and JavaScript alone runs here")
+		return nil, errors.New("the script is written in " + s.Language + ", but only JavaScript is supported")
 	}
 	if s.Context != Decision {
 		p.Context = s.Context
@@ -130,7 +130,7 @@ func (r Resolved) Encode() (json.RawMessage, error) { return json.Marshal(r) }
 // DecodeResolved reads what Encode wrote; nothing is a node that was given none.
 func DecodeResolved(raw json.RawMessage) (Resolved, error) {
 	if len(raw) == 0 {
-		return Resolved{Fault: "the script was not looked for"}, nil
+		return Resolved{Fault: "the script was not loaded"}, nil
 	}
 	var r Resolved
 	err := json.Unmarshal(raw, &r)

@@ -71,7 +71,7 @@ type Request struct {
 func (r Request) Check() error {
 	switch {
 	case r.Tree == "" || len(r.Tree) > maxName:
-		return errors.New("value: the name of a tree is needed")
+		return errors.New("value: a journey name is required")
 	case len(r.Subject) > maxName:
 		return errors.New("subject: the name is too long")
 	case len(r.Data) > MaxData:
@@ -81,13 +81,13 @@ func (r Request) Check() error {
 	}
 	if r.Session != "" {
 		if _, err := r.Session.ID(); err != nil {
-			return errors.New("session: a session's handle is needed")
+			return errors.New("session: a session handle is required")
 		}
 	}
 	if r.Data != nil {
 		var object map[string]any
 		if json.Unmarshal(r.Data, &object) != nil || object == nil {
-			return errors.New("data: an object is needed")
+			return errors.New("data: must be an object")
 		}
 	}
 	return nil
@@ -133,7 +133,7 @@ func Decode(raw []byte) (Transaction, error) {
 // What can be wrong with an attempt to authorise a transaction.
 var (
 	// ErrUnknown: there is no such transaction in the realm, or it is over.
-	ErrUnknown = errors.New("the transaction is not known, or is over")
+	ErrUnknown = errors.New("the transaction is unknown or has ended")
 	// ErrSession: it is for another session or another user.
 	ErrSession = errors.New("the transaction is for another session")
 )
@@ -197,7 +197,7 @@ func (id ID) String() string { return uuid.UUID(id).String() }
 func NewID(random io.Reader) (ID, error) {
 	id, err := uuid.NewRandomFromReader(random)
 	if err != nil {
-		err = fmt.Errorf("draw the id of a transaction: %w", err)
+		err = fmt.Errorf("generate a transaction ID: %w", err)
 	}
 	return ID(id), err
 }

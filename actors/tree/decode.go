@@ -82,7 +82,7 @@ func DecodeTreeStrict(name string, raw []byte) (*Tree, error) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(t.Nodes)) {
 		if t.Nodes[id].Type == "" {
-			return nil, &ValueError{attrNodes, amjson.Pointer(string(id)), "a nodeType is needed"}
+			return nil, &ValueError{attrNodes, amjson.Pointer(string(id)), "nodeType is required"}
 		}
 	}
 	if _, ok := t.Nodes[t.Entry]; !ok && !t.Entry.Ends() {
@@ -103,7 +103,7 @@ func CheckName(name string) error {
 	}
 	for _, r := range name {
 		if unicode.IsControl(r) {
-			return &NameError{name, "it holds a control character"}
+			return &NameError{name, "it contains a control character"}
 		}
 	}
 	return nil
@@ -191,7 +191,7 @@ func (t *Tree) setNodes(raw json.RawMessage) error {
 		return &ValueError{Attribute: attrNodes, Detail: err.Error()}
 	}
 	if len(nodes) > MaxNodes {
-		return &ValueError{Attribute: attrNodes, Detail: fmt.Sprintf("%d nodes are more than the limit of %d", len(nodes), MaxNodes)}
+		return &ValueError{Attribute: attrNodes, Detail: fmt.Sprintf("%d nodes exceed the limit of %d", len(nodes), MaxNodes)}
 	}
 	for _, id := range slices.Sorted(maps.Keys(nodes)) {
 		if t.Nodes[NodeID(id)], err = decodeVertex(id, nodes[id]); err != nil {
@@ -230,7 +230,7 @@ func decodeVertex(id string, raw json.RawMessage) (Vertex, error) {
 			for _, outcome := range slices.Sorted(maps.Keys(targets)) {
 				var to *NodeID
 				if json.Unmarshal(targets[outcome], &to) != nil || to == nil {
-					return Vertex{}, fault(fmt.Errorf("a node's id is needed, not %s", amjson.Shape(targets[outcome])), name, outcome)
+					return Vertex{}, fault(fmt.Errorf("expected a node ID, got %s", amjson.Shape(targets[outcome])), name, outcome)
 				}
 				v.Connections[Outcome(outcome)] = *to
 			}
@@ -286,7 +286,7 @@ func (t *Tree) Encode() ([]byte, error) {
 	}
 	out, err := amjson.Marshal(doc)
 	if err != nil {
-		return nil, fmt.Errorf("encode tree %q: %w", t.Name, err)
+		return nil, fmt.Errorf("encode journey %q: %w", t.Name, err)
 	}
 	return out, nil
 }

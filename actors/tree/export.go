@@ -135,11 +135,11 @@ func (d *importer) journey(s source) error {
 		return fmt.Errorf("/tree: %w", err)
 	}
 	if members == nil {
-		return errors.New("/tree: it is missing")
+		return errors.New("/tree is missing")
 	}
 	if name == "" {
 		if name, err = optional(members["_id"]); err != nil || name == "" {
-			return errors.New("/tree/_id: the tree's name is needed")
+			return errors.New("/tree/_id: the journey's name is required")
 		}
 	}
 	if d.seen = append(d.seen, name); len(d.names) > 0 && !slices.Contains(d.names, name) {
@@ -158,7 +158,7 @@ func (d *importer) journey(s source) error {
 		return err
 	}
 	if len(j.Nodes) > MaxNodes {
-		return fmt.Errorf("/nodes: %d nodes are more than the limit of %d", len(j.Nodes), MaxNodes)
+		return fmt.Errorf("/nodes: %d nodes exceed the limit of %d", len(j.Nodes), MaxNodes)
 	}
 	if err := j.addNodeTypes(s.sections["nodeTypes"]); err != nil {
 		return fmt.Errorf("/nodeTypes%w", err)
@@ -199,7 +199,7 @@ func (j *Journey) checkIDs() error {
 	}
 	for _, id := range ids {
 		if id == "" || len(id) > MaxName {
-			return fmt.Errorf("an id has 1 to %d bytes, not %d", MaxName, len(id))
+			return fmt.Errorf("an ID must have 1 to %d bytes, not %d", MaxName, len(id))
 		}
 	}
 	return nil
@@ -214,7 +214,7 @@ func (j *Journey) addNodes(raw json.RawMessage) error {
 		for i, item := range list {
 			c, err := decodeListed(item)
 			if err == nil && c.ID == "" {
-				err = errors.New("_id is needed")
+				err = errors.New("_id is required")
 			}
 			if err == nil {
 				err = j.addNode(c, item)
@@ -283,7 +283,7 @@ func (d *importer) addScripts(j *Journey, from source) error {
 			if d.parts.find(realm.KindScript, id) != nil {
 				continue // it lies beside the journey
 			}
-			d.ignore("script %q of journey %q, which has no text", id, j.Tree.Name)
+			d.ignore("script %q of journey %q, which has no source code", id, j.Tree.Name)
 			continue
 		}
 		j.Scripts[id] = s

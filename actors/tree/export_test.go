@@ -42,7 +42,7 @@ func TestDecodeExportForms(t *testing.T) {
 		{"nulls", `{"tree":` + treeJSON + `,"nodes":null,"innerNodes":null,"scripts":null,"themes":null}`, 0, 0, nil},
 		{"other sections", `{"trees":{"Login":{"tree":` + treeJSON + `,"emailTemplates":{"a":{}},"themes":[1],"variable":{}}},"more":1}`, 0, 0, []string{`section "themes" of journey "Login"`, `section "more"`}},
 		{"node of nobody", `{"tree":` + treeJSON + `,"nodes":{` + page + `,"zz":{"_type":{"_id":"X"}}}}`, 1, 0, []string{`node "zz", which is not part of journey "Login"`}},
-		{"script without text", `{"tree":` + treeJSON + `,"scripts":{"s":{"_id":"s"}}}`, 0, 0, []string{`script "s" of journey "Login", which has no text`}},
+		{"script without text", `{"tree":` + treeJSON + `,"scripts":{"s":{"_id":"s"}}}`, 0, 0, []string{`script "s" of journey "Login", which has no source code`}},
 		{"name of the key", `{"trees":{"Login":{"tree":` + strings.Replace(treeJSON, "Login", "default/Login", 1) + `}}}`, 0, 0, nil},
 		{"type from the tree", `{"tree":` + treeJSON + `,"nodes":{"00000000-0000-4000-8000-000000000001":{"nodes":[{"_id":"00000000-0000-4000-8000-000000000002","nodeType":"X"}]},"00000000-0000-4000-8000-000000000002":{}}}`, 2, 0, nil},
 		{"no journeys", `{"trees":{}}`, 0, 0, nil},
@@ -97,8 +97,8 @@ func TestDecodeExportFaults(t *testing.T) {
 	tests := []struct{ name, raw, want string }{
 		{"empty", "", "journey file: the text ends too early"},
 		{"a list", "[]", "an object is needed, not a list"},
-		{"something else", `{"foo":1,"bar":2}`, "neither trees nor tree nor entryNodeId is there, only bar, foo"},
-		{"Amster", `{"metadata":{},"data":{}}`, "one entity of an Amster or file-based export"},
+		{"something else", `{"foo":1,"bar":2}`, "expected the key trees, tree or entryNodeId, but found only bar, foo"},
+		{"Amster", `{"metadata":{},"data":{}}`, "one part of an Amster or file-based export"},
 		{"a key twice", `{"trees":{"A":` + journey + `,"A":` + journey + `}}`, `/trees: the key "A" stands there twice`},
 		{"a node twice", `{"tree":` + treeJSON + `,"nodes":{` + page + `,` + page + `}}`, `/nodes: the key "` + string(n1) + `" stands there twice`},
 		{"trailing data", journey + journey, "more data follows"},
@@ -107,26 +107,26 @@ func TestDecodeExportFaults(t *testing.T) {
 		{"too deep", `{"tree":` + strings.Repeat("[", 100) + strings.Repeat("]", 100) + `}`, "deeper than 64 levels"},
 		{"too large", `{"a":"` + strings.Repeat("a", tree.MaxFileSize) + `"}`, "larger than 8388608 bytes"},
 		{"trees are a list", `{"trees":[]}`, "/trees: an object is needed, not a list"},
-		{"too many journeys", `{"trees":{` + strings.Join(journeys, ",") + `}}`, "/trees: 5001 journeys are more than the limit of 5000"},
+		{"too many journeys", `{"trees":{` + strings.Join(journeys, ",") + `}}`, "/trees: 5001 journeys exceed the limit of 5000"},
 		{"journey is a list", `{"trees":{"A":[]}}`, "/trees/A: an object is needed, not a list"},
-		{"journey without tree", `{"trees":{"A":{}}}`, "/trees/A: /tree: it is missing"},
-		{"tree is null", `{"tree":null,"entryNodeId":1}`, "/tree: it is missing"},
-		{"tree without a name", `{"tree":{}}`, "/tree/_id: the tree's name is needed"},
+		{"journey without tree", `{"trees":{"A":{}}}`, "/trees/A: /tree is missing"},
+		{"tree is null", `{"tree":null,"entryNodeId":1}`, "/tree is missing"},
+		{"tree without a name", `{"tree":{}}`, "/tree/_id: the journey's name is required"},
 		{"broken tree", `{"trees":{"A":{"tree":{"nodes":{"a":1}}}}}`, "/trees/A: /tree: nodes/a: an object is needed, not a number"},
 		{"name", `{"trees":{"":{"tree":{"_id":"a\nb"}}}}`, "control character"},
 		{"nodes are a text", `{"tree":` + treeJSON + `,"nodes":"x"}`, "/nodes: an object is needed, not a text"},
 		{"node is a text", `{"tree":` + treeJSON + `,"innerNodes":{"a":"x"}}`, "/innerNodes/a: an object is needed, not a text"},
-		{"listed node without id", `{"tree":` + treeJSON + `,"nodes":[{}]}`, "/nodes/0: _id is needed"},
+		{"listed node without id", `{"tree":` + treeJSON + `,"nodes":[{}]}`, "/nodes/0: _id is required"},
 		{"listed node's details", `{"tree":` + treeJSON + `,"nodes":[{"_id":"a","nodeType":"X","details":1}]}`, "/nodes/0: details: an object is needed, not a number"},
-		{"too many nodes", `{"tree":` + treeJSON + `,"nodes":{` + strings.Join(many, ",") + `}}`, "/nodes: 2001 nodes are more than the limit of 2000"},
+		{"too many nodes", `{"tree":` + treeJSON + `,"nodes":{` + strings.Join(many, ",") + `}}`, "/nodes: 2001 nodes exceed the limit of 2000"},
 		{"node too large", `{"tree":` + treeJSON + `,"nodes":{"a":{"b":"` + strings.Repeat("a", 1<<20) + `"}}}`, "/nodes/a: larger than 1048576 bytes"},
 		{"scripts are a list", `{"tree":` + treeJSON + `,"scripts":[1]}`, "/scripts: an object is needed, not a list"},
-		{"script's text", `{"tree":` + treeJSON + `,"scripts":{"a":{"script":{}}}}`, "/scripts/a: script: a text or a list of lines is needed"},
-		{"one node in two ways", `{"trees":{"Login":` + journey + `,"Other":` + other + `}}`, "node " + string(n1) + ` is defined otherwise in journey "Other"`},
+		{"script's text", `{"tree":` + treeJSON + `,"scripts":{"a":{"script":{}}}}`, "/scripts/a: script: expected a string or a list of lines"},
+		{"one node in two ways", `{"trees":{"Login":` + journey + `,"Other":` + other + `}}`, "node " + string(n1) + ` is defined differently in journey "Other"`},
 		{
 			"one script in two ways",
 			`{"trees":{"A":{"tree":` + treeJSON + `,"scripts":{"s":{"script":["a"]}}},"B":{"tree":` + treeJSON + `,"scripts":{"s":{"script":["b"]}}}}}`,
-			`script s is defined otherwise in journey "B"`,
+			`script s is defined differently in journey "B"`,
 		},
 	}
 	for _, tt := range tests {
@@ -327,7 +327,7 @@ func TestRefusedAlone(t *testing.T) {
 			t.Errorf("of %q: took %q, refused %q, %v", tt.only, taken, refused, err)
 		}
 	}
-	if _, err := tree.DecodeExport(raw, "None"); err == nil || !strings.Contains(err.Error(), `no journey "None" in it, only Bad, Good, One, Other`) {
+	if _, err := tree.DecodeExport(raw, "None"); err == nil || !strings.Contains(err.Error(), `journey "None" not found; the export contains Bad, Good, One, Other`) {
 		t.Errorf("a name that is not there: %v", err)
 	}
 }

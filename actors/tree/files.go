@@ -62,11 +62,11 @@ func (e *RealmsError) Error() string {
 	for i, name := range e.Realms {
 		texts[i] = string(name)
 	}
-	return "there are journeys of several realms: " + strings.Join(texts, ", ")
+	return "found journeys of several realms: " + strings.Join(texts, ", ")
 }
 
 // errNothing says that there is no journey in a folder.
-var errNothing = errors.New("there are no journeys in it")
+var errNothing = errors.New("no journeys found")
 
 // Add takes a file. In a folder, what is no part of a journey is passed over. An
 // error is about this file alone.
@@ -92,7 +92,7 @@ func (f *Files) Add(file File) error {
 		return nil // trees of another kind
 	case members["data"] != nil && members["metadata"] != nil:
 		if alone {
-			return errors.New("this is one entity of an Amster or file-based export, which is read as a folder")
+			return errors.New("this file is only one part of an Amster or file-based export: specify the export's directory instead")
 		}
 		return f.addEntity(file, members)
 	case members["tree"] != nil && members["trees"] == nil:
@@ -121,7 +121,7 @@ func (f *Files) Add(file File) error {
 	}
 	found, err := f.addDeployment(file, members)
 	if err == nil && !found && alone {
-		err = fmt.Errorf("neither trees nor tree nor entryNodeId is there, only %s", strings.Join(slices.Sorted(maps.Keys(members)), ", "))
+		err = fmt.Errorf("expected the key trees, tree or entryNodeId, but found only %s", strings.Join(slices.Sorted(maps.Keys(members)), ", "))
 	}
 	return err
 }
@@ -183,7 +183,7 @@ func (f *Files) addSections(file File, of string, members map[string]json.RawMes
 		return nil, fmt.Errorf("/trees: %w", err)
 	}
 	if len(trees) > MaxJourneys {
-		return nil, fmt.Errorf("/trees: %d journeys are more than the limit of %d", len(trees), MaxJourneys)
+		return nil, fmt.Errorf("/trees: %d journeys exceed the limit of %d", len(trees), MaxJourneys)
 	}
 	for _, name := range slices.Sorted(maps.Keys(trees)) {
 		sections, err := amjson.Object(trees[name])
@@ -340,7 +340,7 @@ func (f *Files) Export(wanted realm.Name, names ...string) (Export, error) {
 	for _, name := range names {
 		if !slices.ContainsFunc(out.Journeys, func(j Journey) bool { return j.Tree.Name == name }) &&
 			!slices.ContainsFunc(out.Refused, func(r RefusedError) bool { return r.Name == name }) {
-			return Export{}, fmt.Errorf("there is no journey %q in it, only %s", name, strings.Join(d.seen, ", "))
+			return Export{}, fmt.Errorf("journey %q not found; the export contains %s", name, strings.Join(d.seen, ", "))
 		}
 	}
 	if len(names) > 0 {

@@ -195,18 +195,18 @@ func TestFilesFaults(t *testing.T) {
 		folder map[string]string
 		want   string
 	}{
-		{"no journeys", map[string]string{"a.json": `{"name":"package","scripts":{"a":"b"}}`}, "there are no journeys in it"},
-		{"a path out of the folder", withScript(`"file://../../../etc/passwd"`), `a/b/t.json: script ` + scriptID + `: the file "../../../etc/passwd" is outside the folder`},
-		{"a path from the top", withScript(`"file:///secret.js"`), `the file "/secret.js" is outside the folder`},
-		{"a path of Windows", withScript(`{"file":"..\\..\\..\\secret.js"}`), `is outside the folder`},
-		{"no such file", withScript(`{"$base64:encode":{"$inline":"none.js"}}`), `there is no file "none.js"`},
-		{"a node in two ways", map[string]string{"t.json": `{"_id":"Gate",` + gateTree + `}`, "x.json": node(""), "y.json": node(`,"stage":"z"`)}, "is defined in x.json, and otherwise in y.json"},
+		{"no journeys", map[string]string{"a.json": `{"name":"package","scripts":{"a":"b"}}`}, "no journeys found"},
+		{"a path out of the folder", withScript(`"file://../../../etc/passwd"`), `a/b/t.json: script ` + scriptID + `: the file "../../../etc/passwd" is outside the import directory`},
+		{"a path from the top", withScript(`"file:///secret.js"`), `the file "/secret.js" is outside the import directory`},
+		{"a path of Windows", withScript(`{"file":"..\\..\\..\\secret.js"}`), `is outside the import directory`},
+		{"no such file", withScript(`{"$base64:encode":{"$inline":"none.js"}}`), `file "none.js" not found`},
+		{"a node in two ways", map[string]string{"t.json": `{"_id":"Gate",` + gateTree + `}`, "x.json": node(""), "y.json": node(`,"stage":"z"`)}, "is defined differently in x.json and in y.json"},
 		{"a node that is none", map[string]string{"t.json": `{"_id":"Gate",` + gateTree + `}`, "x.json": `{"_id":"` + string(n1) + `","_type":"x"}`}, "x.json: _type: an object is needed"},
-		{"a journey in two ways", map[string]string{"t.json": `{"_id":"Gate",` + gateTree + `}`, "u.json": `{"_id":"Gate","entryNodeId":"x"}`}, "it is defined otherwise in another file"},
+		{"a journey in two ways", map[string]string{"t.json": `{"_id":"Gate",` + gateTree + `}`, "u.json": `{"_id":"Gate","entryNodeId":"x"}`}, "another file defines it differently"},
 		{"its script in two ways", map[string]string{
 			"t.json": `{"trees":{"Gate":{"tree":{"_id":"Gate","entryNodeId":"x","nodes":{}},"scripts":{"s":{"script":"a"}}}}}`,
 			"u.json": `{"trees":{"Gate":{"tree":{"_id":"Gate","entryNodeId":"x","nodes":{}},"scripts":{"s":{"script":"b"}}}}}`,
-		}, "it is defined otherwise in another file"},
+		}, "another file defines it differently"},
 		{"a broken journey", map[string]string{"t.json": `{"trees":{"Gate":{"tree":{"nodes":1}}}}`}, "t.json: /trees/Gate: /tree: nodes: an object is needed"},
 	}
 	for _, tt := range tests {
@@ -218,7 +218,7 @@ func TestFilesFaults(t *testing.T) {
 		})
 	}
 	export, err := tree.DecodeExport([]byte(`{"trees":{"Gate":{"tree":{` + gateTree + `},"scripts":{"a":{"script":"file://a.js"}}}}}`))
-	if err = errors.Join(err, export.Err()); err == nil || !strings.Contains(err.Error(), `/scripts/a: its text is in the file "a.js", which did not come with it`) {
+	if err = errors.Join(err, export.Err()); err == nil || !strings.Contains(err.Error(), `/scripts/a: the contents are in the file "a.js", which was not included`) {
 		t.Errorf("a file that stands alone: %v", err)
 	}
 }

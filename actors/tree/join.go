@@ -34,7 +34,7 @@ func Join(all []Export) Export {
 	}
 	for _, name := range slices.Sorted(maps.Keys(differing)) {
 		if differing[name] {
-			d.refused = append(d.refused, RefusedError{name, errors.New("it is defined otherwise in another file")})
+			d.refused = append(d.refused, RefusedError{name, errors.New("another file defines it differently")})
 			d.journeys = slices.DeleteFunc(d.journeys, func(j Journey) bool { return j.Tree.Name == name })
 		}
 	}
@@ -69,7 +69,7 @@ func (d *importer) settle() {
 			if d.journeys[i].sameAs(d.journeys[with], what) {
 				with = several[0]
 			}
-			faults[i] = cmp.Or(faults[i], fmt.Errorf("%s is defined otherwise in journey %q of the same file: import one of them by its name",
+			faults[i] = cmp.Or(faults[i], fmt.Errorf("%s is defined differently in journey %q of the same file: import one journey at a time, by name",
 				what, d.journeys[with].Tree.Name))
 		}
 	}

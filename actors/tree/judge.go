@@ -14,7 +14,7 @@ func Judge(s *Set, name string, types Types) Report {
 	t, ok := s.Trees[name]
 	v := validator{set: s, types: types, tree: t}
 	if !ok {
-		v.problem(Error, KindNoTree, place{}, "there is no such tree")
+		v.problem(Error, KindNoTree, place{}, "the journey does not exist")
 		v.report[0].Tree = name
 		return v.report
 	}
@@ -55,7 +55,7 @@ func (v *validator) definition() {
 		v.problem(Error, KindName, place{}, "%v", err)
 	}
 	if n := len(v.tree.Nodes); n > MaxNodes {
-		v.problem(Error, KindTooLarge, place{}, "%d nodes are more than the limit of %d", n, MaxNodes)
+		v.problem(Error, KindTooLarge, place{}, "%d nodes exceed the limit of %d", n, MaxNodes)
 	}
 	if _, ok := v.tree.Nodes[v.tree.Entry]; !ok && !v.tree.Entry.Ends() {
 		v.problem(Error, KindNoEntry, place{}, "%v", &EntryError{Entry: v.tree.Entry})
@@ -68,7 +68,7 @@ func (v *validator) vertex(id NodeID, vertex Vertex) {
 	for _, outcome := range slices.Sorted(maps.Keys(vertex.Connections)) {
 		to := vertex.Connections[outcome]
 		if _, ok := v.tree.Nodes[to]; !ok && !to.Ends() {
-			v.problem(Warning, KindDangling, at, "outcome %q leads to node %q, which is not in the tree: journeys end there", outcome, to)
+			v.problem(Warning, KindDangling, at, "outcome %q leads to node %q, which is not in the journey: logins will fail there", outcome, to)
 		}
 	}
 	c, outcomes, ok := v.config(at, vertex.Type)
@@ -87,9 +87,9 @@ func (v *validator) vertex(id NodeID, vertex Vertex) {
 func (v *validator) id(at place) {
 	switch {
 	case at.id.Static():
-		v.problem(Error, KindStaticID, at, "the id belongs to the nodes that every tree shares")
+		v.problem(Error, KindStaticID, at, "the node ID is reserved for the Start, Success and Failure nodes")
 	case !IsUUID(at.id):
-		v.problem(Error, KindNodeID, at, "the id is not a UUID: AM takes such a tree and then answers \"No Configuration found\"")
+		v.problem(Error, KindNodeID, at, "the node ID must be a UUID: otherwise logins fail with \"No Configuration found\", as in PingAM")
 	}
 }
 
@@ -103,21 +103,21 @@ func (v *validator) config(at place, typeName string) (c Config, outcomes []Outc
 	}
 	d, known := v.types.Describe(Config{ID: at.id, Type: typeName, Attributes: c.Attributes})
 	if !known {
-		v.problem(Error, KindUnknownType, at, "the node type %q is not known", typeName)
+		v.problem(Error, KindUnknownType, at, "the node type %q is not supported", typeName)
 	}
 	switch {
 	case !ok:
-		v.problem(Warning, KindMissingConfig, at, "the node has no configuration: journeys end where they come to it")
+		v.problem(Warning, KindMissingConfig, at, "the node has no configuration: logins that reach it will fail")
 		return c, nil, false
 	case Base(c.Type) != Base(typeName):
-		v.problem(Error, KindMissingConfig, at, "a %q is configured here, not a %q", c.Type, typeName)
+		v.problem(Error, KindMissingConfig, at, "the node's configuration has the type %q, but the journey expects %q", c.Type, typeName)
 		return c, nil, false
 	}
 	for _, fault := range d.Faults {
 		v.problem(Error, KindConfig, at, "%s", fault)
 	}
 	for _, name := range d.Needs {
-		v.problem(Warning, KindPlaceholder, at, "the placeholder &{%.80s} needs a value where the tree runs", name)
+		v.problem(Warning, KindPlaceholder, at, "the placeholder &{%.80s} needs a value on the server: set it in scripts.values", name)
 	}
 	for _, name := range d.Unknown {
 		v.problem(Warning, KindUnknownAttribute, at, "%s has no attribute %q", typeName, name)
@@ -134,7 +134,7 @@ func (v *validator) page(page place, c Config, version string) []Outcome {
 		return nil
 	}
 	if len(children) == 0 {
-		v.problem(Warning, KindEmptyPage, page, "the page has no nodes: journeys end where they come to it")
+		v.problem(Warning, KindEmptyPage, page, "the page has no nodes: logins that reach it will fail")
 		return nil
 	}
 	var outcomes []Outcome
@@ -142,13 +142,13 @@ func (v *validator) page(page place, c Config, version string) []Outcome {
 		at := place{child.ID, child.DisplayName}
 		v.id(at)
 		if base := Base(child.Type); base == PageType || base == InnerTreeType {
-			v.problem(Error, KindNested, at, "the page %q cannot hold a %s", page.id, base)
+			v.problem(Error, KindNested, at, "the page %q cannot contain a %s", page.id, base)
 			outcomes = nil
 			continue
 		}
 		_, outcomes, _ = v.config(at, child.Type)
 		if i < len(children)-1 && len(outcomes) > 1 {
-			v.problem(Error, KindPageOutcomes, at, "a node with %d outcomes must be the last of the page %q", len(outcomes), page.id)
+			v.problem(Error, KindPageOutcomes, at, "a node with %d outcomes must be the last node of the page %q", len(outcomes), page.id)
 		}
 	}
 	return PageOutcomes(version, children[len(children)-1].ID, outcomes)
@@ -159,17 +159,17 @@ func (v *validator) inner(at place, c Config) {
 	called, ok := v.set.Trees[name]
 	switch {
 	case name == "":
-		v.problem(Error, KindMissingInner, at, "no inner tree is named")
+		v.problem(Error, KindMissingInner, at, "no inner journey is specified: set the attribute \"tree\"")
 	case !ok:
-		v.problem(Error, KindMissingInner, at, "there is no inner tree %q", name)
+		v.problem(Error, KindMissingInner, at, "the inner journey %q does not exist", name)
 	case !called.Enabled:
-		v.problem(Error, KindDisabledInner, at, "the inner tree %q is disabled", name)
+		v.problem(Error, KindDisabledInner, at, "the inner journey %q is disabled", name)
 	}
 	if v.callers == nil {
 		v.callers = v.set.Callers(v.tree.Name)
 	}
 	if _, again := v.callers[name]; again && ok {
-		v.problem(Warning, KindRecursion, at, "the inner tree %q comes back to this tree", name)
+		v.problem(Warning, KindRecursion, at, "the inner journey %q calls this journey recursively", name)
 	}
 }
 
@@ -179,7 +179,7 @@ func (v *validator) outcomes(at place, vertex Vertex, outcomes []Outcome) {
 	}
 	for _, outcome := range outcomes {
 		if _, ok := vertex.Connections[outcome]; !ok {
-			v.problem(Warning, KindUnconnectedOutcome, at, "outcome %q leads nowhere", outcome)
+			v.problem(Warning, KindUnconnectedOutcome, at, "outcome %q is not connected", outcome)
 		}
 	}
 	for _, outcome := range slices.Sorted(maps.Keys(vertex.Connections)) {
@@ -201,7 +201,7 @@ func (v *validator) paths() {
 	}
 	for id, vertex := range v.tree.Nodes {
 		if _, ok := seen[id]; !ok {
-			v.problem(Warning, KindUnreachable, place{id, vertex.DisplayName}, "no path from the entry leads here")
+			v.problem(Warning, KindUnreachable, place{id, vertex.DisplayName}, "the node cannot be reached from the entry node")
 		}
 	}
 	if _, ok := seen[Success]; !ok {

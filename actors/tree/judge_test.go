@@ -208,10 +208,10 @@ func TestReport(t *testing.T) {
 	delete(v.Connections, "true")
 	delete(s.Trees, "Inner")
 	report := tree.Judge(s, "Login", someTypes())
-	want := `error   tree "Login", node "My InnerTreeEvaluatorNode" ("00000000-0000-4000-8000-0000000000aa"): there is no inner tree "Inner"
-warning tree "Login": no path leads to Success
-warning tree "Login", node "Check\x1b[2J" ("00000000-0000-4000-8000-000000000002"): the node has no configuration: journeys end where they come to it
-warning tree "Login", node "My InnerTreeEvaluatorNode" ("00000000-0000-4000-8000-0000000000aa"): no path from the entry leads here
+	want := `error   journey "Login", node "My InnerTreeEvaluatorNode" ("00000000-0000-4000-8000-0000000000aa"): the inner journey "Inner" does not exist
+warning journey "Login": no path leads to Success
+warning journey "Login", node "Check\x1b[2J" ("00000000-0000-4000-8000-000000000002"): the node has no configuration: logins that reach it will fail
+warning journey "Login", node "My InnerTreeEvaluatorNode" ("00000000-0000-4000-8000-0000000000aa"): the node cannot be reached from the entry node
 `
 	if report.String() != want {
 		t.Errorf("got\n%swant\n%s", report, want)

@@ -73,7 +73,7 @@ func (p parts) find(kind realm.DocumentKind, id string) *part {
 func (p parts) use(kind realm.DocumentKind, id string) (*part, error) {
 	found := p.find(kind, id)
 	if found != nil && found.rival != "" {
-		return nil, fmt.Errorf("%s %s is defined in %s, and otherwise in %s", kind, id, found.file, found.rival)
+		return nil, fmt.Errorf("%s %s is defined differently in %s and in %s", kind, id, found.file, found.rival)
 	}
 	if found != nil && found.err != nil {
 		return nil, fmt.Errorf("%s: %w", found.file, found.err)
@@ -282,12 +282,12 @@ func (p parts) text(raw json.RawMessage, file string) (text string, apart bool, 
 func (p parts) other(name string, dirs ...string) (string, error) {
 	slashed := strings.ReplaceAll(name, `\`, "/")
 	if p.read == nil {
-		return "", fmt.Errorf("its text is in the file %.200q, which did not come with it", name)
+		return "", fmt.Errorf("the contents are in the file %.200q, which was not included", name)
 	}
 	for _, dir := range dirs {
 		full := path.Join(dir, slashed)
 		if path.IsAbs(slashed) || !fs.ValidPath(full) {
-			return "", fmt.Errorf("the file %.200q is outside the folder, and is not read", name)
+			return "", fmt.Errorf("the file %.200q is outside the import directory: move it inside", name)
 		}
 		text, err := p.read(full)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -298,5 +298,5 @@ func (p parts) other(name string, dirs ...string) (string, error) {
 		}
 		return strings.ReplaceAll(string(text), "\r\n", "\n"), nil
 	}
-	return "", fmt.Errorf("there is no file %.200q", name)
+	return "", fmt.Errorf("file %.200q not found", name)
 }

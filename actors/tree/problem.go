@@ -41,7 +41,7 @@ func JudgeImport(s *Set, e Export, types Types) []Judged {
 				}
 				all[i].Report = append(all[i].Report, Problem{
 					Severity: Error, Kind: KindMissingInner, Tree: j.Tree.Name, Node: id, DisplayName: vertex.DisplayName,
-					Text: "the inner tree \"" + inner + "\" has errors and is not there without them",
+					Text: "the inner journey \"" + inner + "\" has errors, and the realm has no working version of it",
 				})
 				bad[j.Tree.Name], changed = true, true
 			}
@@ -61,12 +61,12 @@ func templates(j Journey) (found Report) {
 		}
 		if err == nil && t.Pending() {
 			found = append(found, Problem{
-				Severity: Warning, Kind: KindPlaceholder, Tree: j.Tree.Name, Text: fmt.Sprintf("email template %.80q: its sender %.80q needs a value where the tree runs", name, t.From),
+				Severity: Warning, Kind: KindPlaceholder, Tree: j.Tree.Name, Text: fmt.Sprintf("email template %.80q: the sender %.80q needs a value on the server: set it in scripts.values", name, t.From),
 			})
 		}
 		if err == nil && !t.Enabled {
 			found = append(found, Problem{
-				Severity: Warning, Kind: KindEmailTemplate, Tree: j.Tree.Name, Text: fmt.Sprintf("email template %.80q is disabled: no mail is sent", name),
+				Severity: Warning, Kind: KindEmailTemplate, Tree: j.Tree.Name, Text: fmt.Sprintf("email template %.80q is disabled: no email will be sent", name),
 			})
 		}
 		if err != nil {
@@ -153,9 +153,9 @@ type Problem struct { //nolint:errname // a line of a report first, an error whe
 // that it is safe for a terminal.
 func (p Problem) Error() string {
 	if p.Node == "" {
-		return fmt.Sprintf("tree %q: %s", p.Tree, p.Text)
+		return fmt.Sprintf("journey %q: %s", p.Tree, p.Text)
 	}
-	return fmt.Sprintf("tree %q, node %q (%q): %s", p.Tree, p.DisplayName, p.Node, p.Text)
+	return fmt.Sprintf("journey %q, node %q (%q): %s", p.Tree, p.DisplayName, p.Node, p.Text)
 }
 
 // Report is what was found: errors first, then by node.

@@ -56,7 +56,7 @@ func (j Journey) encodeProviders() (map[string]json.RawMessage, error) {
 func providers(j Journey) (found Report) {
 	for _, name := range slices.Sorted(maps.Keys(j.Providers)) {
 		if _, err := realm.DecodeIdentityProvider(name, j.Providers[name]); err != nil {
-			found = append(found, Problem{Severity: Warning, Kind: KindProvider, Tree: j.Tree.Name, Text: fmt.Sprintf("an identity provider is left out: %.400v", err)})
+			found = append(found, Problem{Severity: Warning, Kind: KindProvider, Tree: j.Tree.Name, Text: fmt.Sprintf("skipping an identity provider: %.400v", err)})
 		}
 	}
 	return found

@@ -211,10 +211,10 @@ func (v Version) MarshalText() ([]byte, error) {
 func (v *Version) UnmarshalText(text []byte) error {
 	var read Version
 	if len(text) != hex.EncodedLen(len(read)) {
-		return fmt.Errorf("%.40q is not a tree version", text)
+		return fmt.Errorf("%.40q is not a journey version", text)
 	}
 	if _, err := hex.Decode(read[:], text); err != nil {
-		return fmt.Errorf("%q is not a tree version", text)
+		return fmt.Errorf("%q is not a journey version", text)
 	}
 	*v = read
 	return nil

@@ -69,7 +69,7 @@ func scriptText(raw json.RawMessage) (string, error) {
 	}
 	var text string
 	if json.Unmarshal(raw, &text) != nil {
-		return "", errors.New("a text or a list of lines is needed")
+		return "", errors.New("expected a string or a list of lines")
 	}
 	var quoted string
 	if strings.HasPrefix(text, `"`) && json.Unmarshal([]byte(text), &quoted) == nil {

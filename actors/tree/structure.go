@@ -35,7 +35,7 @@ func Children(c Config) ([]Child, error) {
 	}
 	var items []json.RawMessage
 	if err := json.Unmarshal(raw, &items); err != nil {
-		return nil, fmt.Errorf("nodes: a list is needed, not %s", amjson.Shape(raw))
+		return nil, fmt.Errorf("nodes: expected a list, got %s", amjson.Shape(raw))
 	}
 	children := make([]Child, len(items))
 	for i, item := range items {
@@ -60,10 +60,10 @@ func childOf(raw json.RawMessage) (Child, error) {
 		DisplayName string `json:"displayName"`
 	}
 	if err := json.Unmarshal(raw, &object); err != nil {
-		return Child{}, errors.New("an object is needed, with texts for _id, nodeType and displayName")
+		return Child{}, errors.New("expected an object with the strings _id, nodeType and displayName")
 	}
 	if object.ID == "" || object.NodeType == "" {
-		return Child{}, errors.New("_id and nodeType are needed")
+		return Child{}, errors.New("_id and nodeType are required")
 	}
 	return Child{object.ID, object.NodeType, object.NodeVersion, object.DisplayName}, nil
 }
@@ -72,7 +72,7 @@ func childOfText(text string) (Child, error) {
 	parts := strings.SplitN(text, ":", 4)
 	switch {
 	case len(parts) < 3 || parts[0] == "" || parts[1] == "":
-		return Child{}, fmt.Errorf("%q is not id:type:name", text)
+		return Child{}, fmt.Errorf("%q must have the form id:type:name", text)
 	case len(parts) == 4 && strings.Trim(parts[2], "0123456789.") == "":
 		return Child{NodeID(parts[0]), parts[1], parts[2], parts[3]}, nil
 	}

@@ -137,7 +137,7 @@ type AttributeError struct {
 }
 
 func (e *AttributeError) Error() string {
-	return fmt.Sprintf("trees have no attribute %q; there are %s", e.Name, strings.Join(e.Valid, ", "))
+	return fmt.Sprintf("unknown journey attribute %q; valid attributes are %s", e.Name, strings.Join(e.Valid, ", "))
 }
 
 // ValueError says that an attribute of a tree holds what it cannot hold. AM
@@ -157,12 +157,12 @@ type EntryError struct{ Entry NodeID }
 
 func (e *EntryError) Error() string {
 	if e.Entry == "" {
-		return "the tree names no entry node"
+		return "the journey has no entry node"
 	}
-	return fmt.Sprintf("the entry node %q is not in the tree", e.Entry)
+	return fmt.Sprintf("the entry node %q is not in the journey", e.Entry)
 }
 
 // NameError says that a text cannot name a tree.
 type NameError struct{ Name, Detail string }
 
-func (e *NameError) Error() string { return fmt.Sprintf("tree name %.80q: %s", e.Name, e.Detail) }
+func (e *NameError) Error() string { return fmt.Sprintf("journey name %.80q: %s", e.Name, e.Detail) }

@@ -334,8 +334,8 @@ func TestErrorsCross(t *testing.T) {
 		}
 	})
 	t.Run("any other", func(t *testing.T) {
-		err := crossing(t, errors.New("a step of tree Login panicked"))
-		if err.Error() != "a step of tree Login panicked" {
+		err := crossing(t, errors.New("a step of journey Login panicked"))
+		if err.Error() != "a step of journey Login panicked" {
 			t.Errorf("came back as %v", err)
 		}
 		if got := crossing(t, errors.New(strings.Repeat("é", maxText))); len(got.Error()) > maxText {

@@ -88,7 +88,7 @@ func (j *inquiry) script(ctx context.Context, s tree.Script) error {
 	}
 	if text := without(p.Text, false); strings.ContainsRune(text, utf8.RuneError) {
 		j.faults = append(j.faults, &script.Error{
-			Script: p.Name, Line: lineOf(text, strings.IndexRune(text, utf8.RuneError)), Text: "it has \ufffd in place of a letter that was not UTF-8: save it as UTF-8 again",
+			Script: p.Name, Line: lineOf(text, strings.IndexRune(text, utf8.RuneError)), Text: "the script contains \ufffd, which replaced a character that was not UTF-8: save the original as UTF-8",
 		})
 	}
 	faults, err := j.missing(ctx, p, library)
@@ -104,7 +104,7 @@ func (j *inquiry) script(ctx context.Context, s tree.Script) error {
 		switch {
 		case !there:
 			j.faults = append(j.faults, &script.Error{
-				Script: p.Name, Line: asked.line, Text: fmt.Sprintf("there is no library %q: it is a script with the context LIBRARY", asked.name),
+				Script: p.Name, Line: asked.line, Text: fmt.Sprintf("library %q not found: add a script with that name and the context LIBRARY", asked.name),
 			})
 		case !j.seen[asked.name]:
 			j.seen[asked.name] = true
@@ -120,11 +120,11 @@ func (j *inquiry) script(ctx context.Context, s tree.Script) error {
 func unread(text string) *script.Error {
 	switch at := strings.IndexByte(text, 0); {
 	case strings.TrimSpace(text) == "":
-		return &script.Error{Text: "it is empty"}
+		return &script.Error{Text: "the script is empty"}
 	case at >= 0:
-		return &script.Error{Line: lineOf(text, at), Text: "it has a zero byte, as UTF-16 has: save it as UTF-8"}
+		return &script.Error{Line: lineOf(text, at), Text: "the script contains a zero byte and may be UTF-16: save it as UTF-8"}
 	case encoded.MatchString(strings.TrimSpace(text)):
-		return &script.Error{Line: 1, Text: "it is base64 of what is not UTF-8: save the script as UTF-8 and encode that"}
+		return &script.Error{Line: 1, Text: "the script is base64 of data that is not UTF-8: save it as UTF-8, then encode it"}
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (by Judge) missing(ctx context.Context, p *script.Program, library bool) ([
 	for i, what := range gone {
 		faults[i] = &script.Error{Script: p.Name, Line: names[what].line, Text: "there is no " + what}
 		if strings.HasPrefix(what, binding) && !slices.Contains(nowhere, what) {
-			faults[i].Text += map[bool]string{true: " in scripts of 2.0, but in those of 1.0", false: " in scripts of 1.0, but in those of 2.0"}[p.Next] + ": evaluatorVersion says which it is"
+			faults[i].Text += map[bool]string{true: " in version 2.0 scripts, only in version 1.0", false: " in version 1.0 scripts, only in version 2.0"}[p.Next] + ": check the script's evaluatorVersion"
 		}
 	}
 	slices.SortStableFunc(faults, func(a, b *script.Error) int { return cmp.Compare(a.Line, b.Line) })
@@ -188,7 +188,7 @@ func (by Judge) ask(ctx context.Context, p *script.Program, text string, answer 
 	}
 	r, err := by.Machines.Run(ctx, &script.Program{Name: p.Name, Next: p.Next, Text: text + "\nvar outcome = JSON.stringify(answer); void 0;"}, world, nil)
 	if err != nil {
-		return fmt.Errorf("look into script %q: %w", p.Name, err)
+		return fmt.Errorf("inspect script %q: %w", p.Name, err)
 	}
 	return json.Unmarshal([]byte(r.Outcome), answer)
 }

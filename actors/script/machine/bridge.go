@@ -70,7 +70,7 @@ func answers(h script.Host) Ask {
 			case "secret":
 				return h.Secret(arg[string](a, 0))
 			}
-			return nil, fmt.Errorf("a script asks its host for %q", what)
+			return nil, fmt.Errorf("the script made the unknown host call %q", what)
 		})
 	}
 }

@@ -96,7 +96,7 @@ func compute(what string, a arguments, chance io.Reader) (any, error) {
 	case "decrypt":
 		return decrypt(arg[string](a, 0), a.bytes(1)), nil
 	}
-	return nil, &script.Thrown{Class: "java.lang.UnsupportedOperationException", Message: what + " is not known here"}
+	return nil, &script.Thrown{Class: "java.lang.UnsupportedOperationException", Message: what + " is not supported"}
 }
 
 func illegal(text string) error {

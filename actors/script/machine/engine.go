@@ -55,7 +55,7 @@ func newEngine() (*engine, error) {
 	}
 	if e.context == 0 {
 		e.close()
-		return nil, errors.New("QuickJS does not start")
+		return nil, errors.New("cannot start QuickJS")
 	}
 	engines.Store(e.context, e)
 	libquickjs.XJS_SetInterruptHandler(tls, e.runtime, function(interrupted), e.context)

@@ -14,7 +14,7 @@ func (e *engine) failed(l Limits, text string, err error) error {
 	case !own:
 		return err
 	case e.late.Load():
-		return &script.Error{Text: "it was ended after " + l.Time.String() + " of computing"}
+		return &script.Error{Text: "stopped at the time limit, after " + l.Time.String() + " of computing"}
 	}
 	out := &script.Error{Text: fault.text}
 	out.Script, out.Line, out.Column = placeOf(fault.stack)
@@ -22,7 +22,7 @@ func (e *engine) failed(l Limits, text string, err error) error {
 		text = e.libraries[out.Script]
 	}
 	if out.Text == "null" || out.Text == "" { // as an error is for which no memory is left
-		out.Text = "it threw null, or is out of memory"
+		out.Text = "the script threw null or ran out of memory"
 	}
 	if name := calledAt(text, fault.stack); name != "" && strings.HasSuffix(out.Text, ": not a function") {
 		out.Text = strings.TrimSuffix(out.Text, "not a function") + name + " is not a function"

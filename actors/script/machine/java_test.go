@@ -44,7 +44,7 @@ func TestJava(t *testing.T) {
 		{"both ends of a queue", `var q = new java.util.ArrayDeque(); q.push("a"); q.offerLast("b"); var s = new java.util.Stack(); s.push("a"); s.push("b"); var r = [q.peekLast(), q.pollFirst(), q.pollLast(), q.pollLast(), s.search("a"), s.search("z")]`, `["b","a","b",null,2,-1]`},
 		{"signs in JSON", `var r = JSON.stringify(new java.lang.String("ab").toCharArray())`, `"[\"a\",\"b\"]"`},
 		{"a replacement that is none", `new java.lang.String("a").replaceAll("a", "$")`, `script "S", line 1: JavaException: java.lang.IllegalArgumentException: Illegal group reference`},
-		{"what the last match has found", `/(a)/.exec("a"); RegExp.$1`, `script "S", line 1: InternalError: RegExp.$1 is not there: exec and match return what they have found`},
+		{"what the last match has found", `/(a)/.exec("a"); RegExp.$1`, `script "S", line 1: InternalError: RegExp.$1 is not supported: use the result of exec or match`},
 		{"a pattern that splits", `var r = java.util.regex.Pattern.compile("A", java.util.regex.Pattern.CASE_INSENSITIVE).split("1a2A3").length`, `3`},
 		{"a text for bytes", `java.security.MessageDigest.getInstance("SHA-1").digest("abc")`, `script "S", line 1: InternalError: Can't find method java.security.MessageDigest.digest(string).`},
 		{"a list", `var l = sharedState.get("list"), r = [String(l), l.size(), l[1], Array.isArray(l), l.contains("a"), JSON.stringify(l)]`, `["[b, a]",2,"a",false,true,"[\"b\",\"a\"]"]`},
@@ -93,7 +93,7 @@ func TestClasses(t *testing.T) {
 		{"how long", `var D = java.time.Duration, r = [String(D.ofMinutes(90)), String(D.ofMillis(1500)), D.parse("PT15M").toMillis(), D.ofHours(2).toMinutes()]`, `["PT1H30M","PT1.5S",900000,120]`},
 		{"Java's date", `var d = new java.util.Date(0), f = new java.text.SimpleDateFormat("yyyy-MM-dd HH:mm z"); f.setTimeZone(java.util.TimeZone.getTimeZone("Europe/Berlin")); var r = [f.format(d), f.parse("1970-01-02 01:00 CET").getTime()]; d.time = 7000; r.push(d.getTime())`, `["1970-01-01 01:00 CET",86400000,7000]`},
 		{"a calendar", `var C = java.util.Calendar, c = new java.util.GregorianCalendar(2024, 0, 31); c.add(C.MONTH, 1); var r = [c.get(C.DAY_OF_MONTH), c.get(C.MONTH)]`, `[29,1]`},
-		{"a language that is not there", `new java.text.SimpleDateFormat("d MMMM", java.util.Locale.GERMANY)`, `script "S", line 1: JavaException: java.lang.UnsupportedOperationException: names of months and days are there in English, not in de_DE`},
+		{"a language that is not there", `new java.text.SimpleDateFormat("d MMMM", java.util.Locale.GERMANY)`, `script "S", line 1: JavaException: java.lang.UnsupportedOperationException: month and day names are available only in English, not in de_DE`},
 		{"a class that is not there", `new java.util.concurrent.locks.ReentrantLock()`, `script "S", line 1: TypeError: [JavaPackage java.util.concurrent.locks.ReentrantLock] is not a function, it is object.`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -37,11 +37,11 @@ func sign(algorithm jose.SignatureAlgorithm, key any, inside string, headers map
 	}
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: algorithm, Key: key}, options)
 	if err != nil {
-		return nil, illegal("the key is none for " + string(algorithm))
+		return nil, illegal("the key cannot be used with " + string(algorithm))
 	}
 	made, err := signer.Sign([]byte(inside))
 	if err != nil {
-		return nil, illegal("the key is none for " + string(algorithm))
+		return nil, illegal("the key cannot be used with " + string(algorithm))
 	}
 	return made.CompactSerialize()
 }
@@ -78,7 +78,7 @@ func encrypt(key []byte, text string, headers map[string]any, chance io.Reader) 
 	maps.Copy(all, headers)
 	raw, err := json.Marshal(all)
 	if err != nil {
-		return nil, illegal("a header of the JWT is no JSON")
+		return nil, illegal("a JWT header is not valid JSON")
 	}
 	encode := base64.RawURLEncoding.EncodeToString
 	header := encode(raw)

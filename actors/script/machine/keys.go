@@ -42,7 +42,7 @@ func bcrypted(hash, password string) (any, error) {
 		return nil, illegal("Bcrypt String of length 60 required.")
 	}
 	if cost > maxCost {
-		return nil, illegal(fmt.Sprintf("a bcrypt hash of cost %d takes too long: up to %d are checked", cost, maxCost))
+		return nil, illegal(fmt.Sprintf("bcrypt cost %d is too high: the maximum is %d", cost, maxCost))
 	}
 	return bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil, nil
 }
@@ -53,10 +53,10 @@ func deriveKey(hash string, password, salt []byte, rounds, bits int) (any, error
 		return nil, err
 	}
 	if rounds < 1 || bits < 8 || len(salt) == 0 {
-		return nil, illegal("a salt, iterations and a length in bits are needed")
+		return nil, illegal("a salt, an iteration count and a length in bits are required")
 	}
 	if blocks := bits/8/made().Size() + 1; rounds > maxRounds/blocks {
-		return nil, illegal(fmt.Sprintf("%d iterations take too long: %d are possible for a key of this length", rounds, maxRounds/blocks))
+		return nil, illegal(fmt.Sprintf("%d iterations are too many: the maximum for this key length is %d", rounds, maxRounds/blocks))
 	}
 	key, err := pbkdf2.Key(made, string(password), salt, rounds, bits/8)
 	if err != nil {
@@ -78,13 +78,13 @@ func makeKey(kind string, bits int, chance io.Reader) (any, error) {
 	case "ECDSA":
 		return makeECDSA(bits, chance)
 	}
-	return nil, refusedKey("%s has no pairs of keys", kind)
+	return nil, refusedKey("%s does not support key pairs", kind)
 }
 
 func makeECDSA(bits int, chance io.Reader) (any, error) {
 	curve, ok := map[int]elliptic.Curve{256: elliptic.P256(), 384: elliptic.P384(), 521: elliptic.P521()}[bits]
 	if !ok {
-		return nil, refusedKey("there is no curve P-%d", bits)
+		return nil, refusedKey("curve P-%d is not supported", bits)
 	}
 	raw := make([]byte, (bits+7)/8)
 	for {
@@ -128,7 +128,7 @@ func ecPair(key *ecdsa.PrivateKey, raw []byte) (any, error) {
 
 func makeRSA(bits int, chance io.Reader) (any, error) {
 	if bits < 1024 || bits > maxRSA || bits%16 != 0 {
-		return nil, refusedKey("a key for RSA has 1024 to %d bits", maxRSA)
+		return nil, refusedKey("an RSA key must have 1024 to %d bits", maxRSA)
 	}
 	p, err := prime(bits/2, chance)
 	if err != nil {
@@ -147,7 +147,7 @@ func makeRSA(bits int, chance io.Reader) (any, error) {
 	}
 	key.Precompute()
 	if err := key.Validate(); err != nil {
-		return nil, fmt.Errorf("make a key for RSA: %w", err)
+		return nil, fmt.Errorf("generate an RSA key: %w", err)
 	}
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -180,7 +180,7 @@ func privateKey[T any](raw []byte) (key T, err error) {
 	parsed, err := x509.ParsePKCS8PrivateKey(raw)
 	key, ok := parsed.(T)
 	if err != nil || !ok {
-		return key, refusedKey("the key is no private one for this")
+		return key, refusedKey("the key is not a private key for this algorithm")
 	}
 	return key, nil
 }
@@ -189,7 +189,7 @@ func publicKey[T any](raw []byte) (key T, err error) {
 	parsed, err := x509.ParsePKIXPublicKey(raw)
 	key, ok := parsed.(T)
 	if err != nil || !ok {
-		return key, refusedKey("the key is no public one for this")
+		return key, refusedKey("the key is not a public key for this algorithm")
 	}
 	return key, nil
 }

@@ -50,7 +50,7 @@ func New() (*Machine, error) {
 	m := &Machine{engine: e}
 	if err := m.prepare(); err != nil {
 		m.Close()
-		return nil, fmt.Errorf("prepare a machine for scripts: %w", err)
+		return nil, fmt.Errorf("prepare the script engine: %w", err)
 	}
 	return m, nil
 }
@@ -136,7 +136,7 @@ func (m *Machine) Do(l Limits, j Job, ask Ask) (string, error) {
 		return "", m.engine.failed(l, j.Text, err)
 	}
 	if left.Ftag != libquickjs.EJS_TAG_STRING && left.Ftag != libquickjs.EJS_TAG_STRING_ROPE {
-		return "", &script.Error{Text: "it has taken its own bindings apart"}
+		return "", &script.Error{Text: "the script damaged its built-in bindings"}
 	}
 	return m.engine.text(left), nil
 }

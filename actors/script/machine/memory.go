@@ -46,7 +46,7 @@ func allocatorAt() uintptr {
 func newMemory(tls *libc.TLS) (*memory, error) {
 	base := libc.Xmalloc(tls, addresses)
 	if base == 0 {
-		return nil, errors.New("there is no memory for scripts")
+		return nil, errors.New("cannot allocate memory for scripts")
 	}
 	*headerAt(base) = header{next: base + unsafe.Sizeof(header{})}
 	return &memory{tls: tls, base: base}, nil

@@ -44,7 +44,7 @@ func TestProfiles(t *testing.T) {
 				field("mail", normalizedProfile.email)))
 			if (normalizedProfile.phone.isNotNull()) user.put("telephoneNumber", normalizedProfile.phone)
 			return user`}, `{"sn":"Lee","mail":"a@example.com"}`},
-		"Groovy that JavaScript would read otherwise": {script.Stored{Language: "GROOVY", Text: `return json(object(field("a", "${rawProfile.sub}")))`}, "write it in JavaScript"},
+		"Groovy that JavaScript would read otherwise": {script.Stored{Language: "GROOVY", Text: `return json(object(field("a", "${rawProfile.sub}")))`}, "rewrite the script in JavaScript"},
 		"Groovy that it cannot read":                  {script.Stored{Language: "GROOVY", Text: imports + `rawProfile.each { it }`}, "line 3"},
 	} {
 		if got := profileOf(t, tt.Stored); !strings.Contains(got, tt.want) {

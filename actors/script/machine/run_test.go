@@ -213,10 +213,10 @@ func TestScripts(t *testing.T) {
 		{name: "what is awaited", text: `(async () => { var x = await 1; outcome = "after " + x })()`, want: "after 1"},
 		{name: "an error after an await", text: `(async () => { await 1; throw new Error("no") })()`, want: "error: line 1: Error: no"},
 		{name: "a promise whose error is taken", text: `Promise.reject(1).catch(() => { outcome = "taken" })`, want: "taken"},
-		{name: "promises without end", text: `(async () => { for (;;) await 1 })()`, want: "error: it was ended after 200ms"},
-		{name: "an endless loop", text: `try { for (;;) {} } catch (e) { outcome = "caught" } finally { outcome = "finally" }`, want: "error: it was ended after 200ms"},
+		{name: "promises without end", text: `(async () => { for (;;) await 1 })()`, want: "error: stopped at the time limit, after 200ms"},
+		{name: "an endless loop", text: `try { for (;;) {} } catch (e) { outcome = "caught" } finally { outcome = "finally" }`, want: "error: stopped at the time limit, after 200ms"},
 		{name: "recursion", text: `function f() { return f() + 1 } f()`, want: "error: stack"},
-		{name: "a catastrophic expression", text: `/^(a+)+$/.test("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab")`, want: "error: it was ended after 200ms"},
+		{name: "a catastrophic expression", text: `/^(a+)+$/.test("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab")`, want: "error: stopped at the time limit, after 200ms"},
 		{name: "a large text", text: `var s = "x".repeat(1e11)`, want: "error: invalid repeat count"},
 		{name: "a large list", text: `var l = []; for (;;) l.push("x".repeat(1000) + l.length)`, want: "error: out of memory"},
 	} {
@@ -226,7 +226,7 @@ func TestScripts(t *testing.T) {
 			p := script.Program{Name: "S", Text: tc.text, Next: tc.next, Libraries: map[string]string{"lib": `exports.twice = function (x) { return x + x }; exports.sees = typeof nodeState`}}
 			limits := machine.DefaultLimits()
 			limits.Memory = 4 << 20
-			if limits.Time = 10 * time.Second; strings.Contains(tc.want, "it was ended") {
+			if limits.Time = 10 * time.Second; strings.Contains(tc.want, "stopped at the time limit") {
 				limits.Time = 200 * time.Millisecond
 			}
 			r, err := limits.Run(t.Context(), &p, &w, newHost())

@@ -38,7 +38,7 @@ func encode(w *script.World, p *script.Program) (string, error) {
 		"session": w.Session, "settings": w.Settings, "resumed": w.Resumed, "journey": w.Journey, "locales": w.Locales, "resumeURI": w.ResumeURI, "now": w.Now.UnixMilli(), "configures": w.Configures, "device": w.Device, "claims": w.Claims, "profile": w.Profile,
 	})
 	if err != nil {
-		return "", &script.Error{Text: "its state is no JSON: " + err.Error()}
+		return "", &script.Error{Text: "the state cannot be encoded as JSON: " + err.Error()}
 	}
 	return string(raw), nil
 }
@@ -84,7 +84,7 @@ func decode(p *script.Program, text string) (script.Result, error) {
 		MaxSession, MaxIdle        float64
 	}
 	if err := json.Unmarshal([]byte(text), &out); err != nil {
-		return script.Result{}, &script.Error{Script: p.Name, Text: "what it has left is not understood: " + err.Error()}
+		return script.Result{}, &script.Error{Script: p.Name, Text: "cannot decode the script's result: " + err.Error()}
 	}
 	r := script.Result{
 		Shared: out.Shared, Transient: out.Transient, Secure: out.Secure,

@@ -76,10 +76,10 @@ func (s *places) wait(p *place) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
-		return &session.UnavailableError{Reason: "the member is ending", RetryAfter: time.Second}
+		return &session.UnavailableError{Reason: "this member is stopping", RetryAfter: time.Second}
 	}
 	if len(s.waiting) >= s.queue {
-		return &session.UnavailableError{Reason: "too many scripts wait", RetryAfter: time.Second}
+		return &session.UnavailableError{Reason: "too many scripts are waiting to run", RetryAfter: time.Second}
 	}
 	s.waiting = append(s.waiting, p)
 	s.match()

@@ -55,7 +55,7 @@ func serve(member *line, l machine.Limits, confine func() error) error {
 			return err
 		}
 		if next.kind != job || len(next.texts) != 3 || len(next.texts[2]) != len(machine.Job{}.Seed) {
-			return errors.New("it was told what is no script")
+			return errors.New("received a message that is not a script")
 		}
 		if err := run(m, member, l, machine.Job{Text: next.texts[0], World: next.texts[1], Seed: [32]byte([]byte(next.texts[2]))}); err != nil {
 			return err

@@ -52,7 +52,7 @@ func startWorker(command func() (*exec.Cmd, error), unconfined func(reason strin
 }
 
 func notStarted(err error) error {
-	return &lostError{text: "no process for scripts can be started: " + err.Error()}
+	return &lostError{text: "cannot start a script worker process: " + err.Error()}
 }
 
 // kill ends the process, whoever works with it.
@@ -72,7 +72,7 @@ func (e *lostError) Error() string { return e.text }
 
 func (w *worker) lost(err error) error {
 	w.end()
-	return &lostError{text: strings.TrimSpace(fmt.Sprintf("the process that ran it was lost: %v, %s %s", err, w.command.ProcessState, w.said.String()))}
+	return &lostError{text: strings.TrimSpace(fmt.Sprintf("the script worker process exited: %v, %s %s", err, w.command.ProcessState, w.said.String()))}
 }
 
 // converse runs a script, and has its questions answered by ask. With an error of ask the
@@ -103,7 +103,7 @@ func (w *worker) converse(j machine.Job, ask func(what, arguments string) (answe
 			column, _ := strconv.Atoi(m.texts[2])
 			return "", &script.Error{Script: m.texts[0], Line: line, Column: column, Text: m.texts[3]}
 		default:
-			err = errors.New("it says what is no answer")
+			err = errors.New("unexpected message from the worker")
 		}
 		return "", w.lost(err)
 	}

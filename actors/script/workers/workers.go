@@ -141,7 +141,7 @@ func (s *Workers) once(ctx context.Context, j machine.Job, ask machine.Ask) (str
 		case ctx.Err() != nil:
 			err = session.OutOfTime(context.Cause(ctx))
 		case late:
-			err = &script.Error{Text: "it was ended after " + s.config.Time.String() + " of computing"}
+			err = &script.Error{Text: "stopped at the time limit, after " + s.config.Time.String() + " of computing"}
 		}
 	}
 	return out, err

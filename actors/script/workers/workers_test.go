@@ -102,8 +102,8 @@ func TestRun(t *testing.T) {
 		{`var changed = 1; Array.prototype.mine = 2; outcome = "b"`, "b"},
 		{`outcome = typeof changed + typeof [].mine`, "undefinedundefined"},
 		{"\n\nnothing.there()", `script "S", line 3: `},
-		{`for (;;) {}`, "it was ended after 300ms of computing"},
-		{`new Array(4294967295).indexOf(1)`, "it was ended after 300ms of computing"},
+		{`for (;;) {}`, "stopped at the time limit, after 300ms of computing"},
+		{`new Array(4294967295).indexOf(1)`, "stopped at the time limit, after 300ms of computing"},
 		{`outcome = "c"`, "c"},
 	} {
 		got, err := runs(t.Context(), s, tc.text, h)
@@ -174,7 +174,7 @@ func TestLost(t *testing.T) {
 	s.places.command = func() (*exec.Cmd, error) { return exec.Command("/nothing/there"), nil }
 	s.places.idle[0].kill()
 	_, err := runs(t.Context(), s, `outcome = "a"`, nil)
-	if fault, own := errors.AsType[*script.Error](err); !own || !strings.Contains(fault.Text, "no process for scripts") {
+	if fault, own := errors.AsType[*script.Error](err); !own || !strings.Contains(fault.Text, "cannot start a script worker") {
 		t.Errorf("without a program: %v", err)
 	}
 }

@@ -43,7 +43,7 @@ folder: exports of frodo, fr-config-manager and Amster, and AM's file-based conf
 		all, _, err := reportJourneys(cmd.Context(), env, &tree.Set{}, export, nil, *asJSON)
 		for _, j := range all {
 			if !*asJSON {
-				fmt.Fprintf(env.Stdout, "tree %q %s\n", j.Journey, command.Printable(j.Support.String()))
+				fmt.Fprintf(env.Stdout, "journey %q %s\n", j.Journey, command.Printable(j.Support.String()))
 			}
 		}
 		return err
@@ -129,7 +129,7 @@ func reportJourneys(ctx context.Context, env command.Env, have *tree.Set, export
 			continue
 		}
 		if len(j.Report) == 0 {
-			fmt.Fprintf(env.Stdout, "ok      tree %q: %d nodes\n", one.Journey, one.Nodes)
+			fmt.Fprintf(env.Stdout, "ok      journey %q: %d nodes\n", one.Journey, one.Nodes)
 		}
 		fmt.Fprint(env.Stdout, j.Report.String())
 	}
@@ -139,7 +139,7 @@ func reportJourneys(ctx context.Context, env command.Env, have *tree.Set, export
 			Support: support{Reasons: []string{r.Err.Error()}},
 		})
 		if !asJSON {
-			fmt.Fprintf(env.Stdout, "%-7s tree %q: %s\n", tree.Error, r.Name, command.Printable(r.Err.Error()))
+			fmt.Fprintf(env.Stdout, "%-7s journey %q: %s\n", tree.Error, r.Name, command.Printable(r.Err.Error()))
 		}
 	}
 	for _, ignored := range export.Ignored {

@@ -51,7 +51,7 @@ func supportOf(j tree.Judged, others []judgedJourney) support {
 	names := namesOf(j.Journey)
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
 		if called := tree.InnerTree(j.Nodes[id]); slices.ContainsFunc(others, func(o judgedJourney) bool { return o.Journey == called && len(o.Support.Reasons) > 0 }) {
-			limits.add(nodeName(names[id], id), fmt.Sprintf("its inner tree %q has limits of its own", called))
+			limits.add(nodeName(names[id], id), fmt.Sprintf("the inner journey %q also has limits", called))
 		}
 		runs := j.Nodes[id].Runs()
 		_, there := j.Scripts[runs]
@@ -121,7 +121,7 @@ func advised(j tree.Journey, report tree.Report, others []string) tree.Report {
 		case slices.Contains(others, inner):
 			report[i].Text += " among those that were named, but the file has it: name it too"
 		case inner != "" && !strings.HasSuffix(p.Text, "without them"):
-			report[i].Text += ": import that tree as well"
+			report[i].Text += ": import that journey as well"
 		}
 	}
 	return report

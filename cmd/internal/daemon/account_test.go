@@ -155,7 +155,7 @@ func TestPasswordThatMustBeChanged(t *testing.T) {
 			t.Fatalf("by a tree that cannot ask: %d %s %q", a.status, a.text, a.header.Get("Sojourn-Reason"))
 		}
 	}
-	if why := s.latest().Reason; why != "the password has to be changed" {
+	if why := s.latest().Reason; why != "the password must be changed" {
 		t.Errorf("operators are told %q", why)
 	}
 	a := s.enter("Store", "asked", firstPassword)

@@ -77,7 +77,7 @@ func TestGuessesInUnfinishedLoginsAreListed(t *testing.T) {
 		who.Attributes["oathDeviceProfiles"] = []string{`{"uuid":"1","sharedSecret":"` + strings.Repeat("31", 20) + `"}`}
 	})
 	a = expect(s.begin("Guess", "X-OpenAM-Username", "demo", "X-OpenAM-Password", s.demo.Password))
-	expect(s.reply(a, "1", "0"), "demo: wrong code of an authenticator app")
+	expect(s.reply(a, "1", "0"), "demo: wrong authenticator app code")
 
 	counts := s.do(http.MethodGet, "/global-config/sojourn/logins?count=client", "", s.operator()...)
 	if !strings.Contains(counts.text, `{"name":"127.0.0.1","succeeded":0,"failed":6}`) {
@@ -85,7 +85,7 @@ func TestGuessesInUnfinishedLoginsAreListed(t *testing.T) {
 	}
 	admin := s.user(func(who *identity.Identity) { who.RealmAdmin = true; delete(who.Attributes, "oathDeviceProfiles") })
 	page := s.page("?realm="+string(admin.Realm), s.token())
-	if !strings.Contains(page.text, "6 of 7 in the last hour") || !strings.Contains(page.text, "wrong code of an authenticator app") {
+	if !strings.Contains(page.text, "6 of 7 in the last hour") || !strings.Contains(page.text, "wrong authenticator app code") {
 		t.Errorf("the operators' page: %d %s", page.status, page.text)
 	}
 }

@@ -74,7 +74,7 @@ func TestWhyLoginsFail(t *testing.T) {
 				`"behaviourWhenQuotaExhausted":"org.forgerock.openam.session.service.DenyAccessAction"}}`)
 			s.login()
 			return s.login()
-		}, "the user has as many sessions as are allowed"},
+		}, "the user has reached the session limit"},
 		"a script that throws": {func(s *site) answered {
 			const id = "5e771265-0000-4000-8000-000000000031"
 			text := base64.StdEncoding.EncodeToString([]byte("var a = 1;\nthrow new Error('out of order');"))
@@ -88,18 +88,18 @@ func TestWhyLoginsFail(t *testing.T) {
 		"a refused message": {func(s *site) answered {
 			s.namedThen("Asking", "MessageNode", "Accept the rules", `{"message":{"en":"Agreed?"},"messageYes":{"en":"Yes"},"messageNo":{"en":"No"}}`, trueFalse)
 			return s.reply(s.reply(s.begin("Asking"), "demo"), "1")
-		}, `Accept the rules came to "false"`},
+		}, `Accept the rules had the outcome "false"`},
 		"nobody identified": {func(s *site) answered {
 			s.node(greeting, "MessageNode", `{"message":{"en":"Hello"}}`)
 			s.tree("Blind", `{"entryNodeId":"`+greeting+`","nodes":{"`+greeting+`":{"nodeType":"MessageNode","displayName":"Hello","connections":{`+trueFalse+`}}}}`)
 			return s.reply(s.begin("Blind"), "0")
-		}, "the tree succeeded without a user"},
-		"no such journey": {func(s *site) answered { return s.begin("Nope") }, `/alpha has no tree "Nope"`},
+		}, "the journey reached Success without identifying a user"},
+		"no such journey": {func(s *site) answered { return s.begin("Nope") }, `/alpha has no journey "Nope"`},
 		"a journey switched off": {func(s *site) answered {
 			s.node(anyone, "UsernameCollectorNode", "{}")
 			s.tree("Off", strings.Replace(nameAsked, "{", `{"enabled":false,`, 1))
 			return s.begin("Off")
-		}, `tree "Off" is disabled`},
+		}, `journey "Off" is disabled`},
 		"a link used twice": {func(s *site) answered {
 			link, _ := s.suspend()
 			s.resume(link)

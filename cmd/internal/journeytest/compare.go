@@ -29,7 +29,7 @@ func differences(name string, got, want any) []string {
 // written is a value as JSON, or nothing for what is not there.
 func written(v any) string {
 	if v == nil {
-		return "not there"
+		return "missing"
 	}
 	raw, err := json.Marshal(v)
 	if err != nil {

@@ -67,7 +67,7 @@ func profile(device, user string) (factor.Kind, string, error) {
 		}
 		d.Credential, d.Key = made.Credential, made.Key
 	default:
-		return "", "", fmt.Errorf("users have the devices %s, %s and %s, not %q", theApp, thePasskey, thePhone, device)
+		return "", "", fmt.Errorf("the device must be %s, %s or %s, not %q", theApp, thePasskey, thePhone, device)
 	}
 	text, err := json.Marshal(d)
 	return kind, string(text), err

@@ -61,7 +61,7 @@ func (providers) Redeem(_ context.Context, r node.Redeem) (node.Vouched, error) 
 func (l *local) visit(claims any, asked []callback.Callback) (text string, err error) {
 	at := slices.IndexFunc(asked, func(c callback.Callback) bool { return c.Type == callback.Redirect })
 	if at < 0 {
-		return "nothing leads to a provider: " + reply{asked: asked}.String(), nil
+		return "expected a redirect to an identity provider, but " + reply{asked: asked}.String(), nil
 	}
 	address, _ := asked[at].Out("redirectUrl").(string)
 	to, err := url.Parse(address)
@@ -98,7 +98,7 @@ func (l *local) phone(ctx context.Context, what string, asked []callback.Callbac
 		w.now = w.now.Add(2*time.Minute + time.Second) // what messages last unless their nodes say more
 		return "", nil
 	case scanned:
-		err = errors.New("no code is shown")
+		err = errors.New("no QR code is shown")
 		for _, c := range asked {
 			if code, _ := c.Out("value").(string); strings.HasPrefix(code, "pushauth:") {
 				w.phone, post, err = phonetest.Scan(code, thePhone)

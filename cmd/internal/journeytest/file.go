@@ -119,7 +119,7 @@ func Read(text []byte) (File, error) {
 	f := File{Realm: realm.Root}
 	n, err := textfile.YAML(text)
 	if err == nil && n == nil {
-		err = errors.New("there is nothing in it")
+		err = errors.New("the file is empty")
 	}
 	if err != nil {
 		return f, err
@@ -144,7 +144,7 @@ func Read(text []byte) (File, error) {
 			c.journey = f.journey
 		}
 		if c.journey == "" {
-			return f, &textfile.YAMLError{Line: c.Line, Text: "journey is missing: name one here, or above cases for all"}
+			return f, &textfile.YAMLError{Line: c.Line, Text: "journey is missing: set it in this case, or at the top of the file for all cases"}
 		}
 	}
 	if len(f.Cases) == 0 {
@@ -196,15 +196,15 @@ func (s *step) UnmarshalYAML(n *yaml.Node) error {
 		s.resume, s.away = true, n.Value != "resume"
 		return nil
 	case n.Kind != yaml.MappingNode:
-		return textfile.Fault(n, `a step is a list of answers, "resume", or has ask and answer; it is not %s`, textfile.Shape(n))
+		return textfile.Fault(n, `a step must be a list of answers, "resume", or a mapping with ask and answer, not %s`, textfile.Shape(n))
 	}
 	var ask, answers yaml.Node
 	err := textfile.Members(n, map[string]any{"ask": &ask, "answer": &answers, "header": &s.header, "provider": &s.provider, "phone": &s.phone})
 	if _, claims := s.provider.any.(map[string]any); err == nil && !claims && s.provider.any != nil && s.provider.any != denied {
-		err = textfile.Fault(n, "provider has what it says of the user, such as {sub: 1}, or %q", denied)
+		err = textfile.Fault(n, "provider must be the user's claims, such as {sub: 1}, or %q", denied)
 	}
 	if words := []string{scanned, approved, denied, wrongNumber, ignored}; err == nil && s.phone != "" && !slices.Contains(words, s.phone) {
-		err = textfile.Fault(n, "phone is one of %s, not %q", strings.Join(words, ", "), s.phone)
+		err = textfile.Fault(n, "phone must be one of %s, not %q", strings.Join(words, ", "), s.phone)
 	}
 	if s.isElsewhere() {
 		s.answers = []answer{}
@@ -282,7 +282,7 @@ func readAnswer(n *yaml.Node) (answer, error) {
 		return a, nil
 	case yaml.DocumentNode, yaml.AliasNode, yaml.SequenceNode:
 	}
-	return a, textfile.Fault(n, "an answer is a text, {state: KEY} or {use: DEVICE}, not %s", textfile.Shape(n))
+	return a, textfile.Fault(n, "an answer must be a string, {state: KEY} or {use: DEVICE}, not %s", textfile.Shape(n))
 }
 
 // UnmarshalYAML reads how a case ends, alone or with a message.
@@ -296,7 +296,7 @@ func (e *ending) UnmarshalYAML(n *yaml.Node) error {
 		return textfile.Members(n, map[string]any{e.how: &e.message})
 	}
 	if e.how != success && e.how != failure && e.how != broken && e.how != suspended {
-		return textfile.Fault(n, "a journey ends in success, failure, error or suspended, not %s", textfile.Shape(n))
+		return textfile.Fault(n, "the expected result must be success, failure, error or suspended, not %s", textfile.Shape(n))
 	}
 	return nil
 }
@@ -310,7 +310,7 @@ func (c *call) UnmarshalYAML(n *yaml.Node) error {
 			return err
 		}
 		if len(all) != 1 {
-			return textfile.Fault(n, "a call is like: POST https://api.example.com/check: {status: 200}")
+			return textfile.Fault(n, "write a call like this: POST https://api.example.com/check: {status: 200}")
 		}
 		c.request = all[0].Name()
 		err = textfile.Members(all[0].Value, map[string]any{"status": &c.status, "headers": &c.headers, "body": &c.body, "sent": &c.sent, "down": &c.down})
@@ -319,7 +319,7 @@ func (c *call) UnmarshalYAML(n *yaml.Node) error {
 		}
 	}
 	if method, url, ok := strings.Cut(c.request, " "); !ok || method != strings.ToUpper(method) || url == "" {
-		return textfile.Fault(n, "a call is a method and an address, such as GET https://api.example.com/, not %s", textfile.Shape(n))
+		return textfile.Fault(n, "a call must be a method and a URL, such as GET https://api.example.com/, not %s", textfile.Shape(n))
 	}
 	return nil
 }

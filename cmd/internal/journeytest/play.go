@@ -76,7 +76,7 @@ func (s *step) take(ctx context.Context, p player, now reply, last bool) (next r
 	case now.ended != "":
 		return now, now.String(), nil
 	case s.resume && !now.suspended:
-		return now, "the journey is not suspended: it " + now.String(), nil
+		return now, "cannot resume, because the journey is not suspended: " + now.String(), nil
 	case s.resume:
 		next, err = p.resume(ctx, s.away)
 		return next, "", err
@@ -87,7 +87,7 @@ func (s *step) take(ctx context.Context, p player, now reply, last bool) (next r
 	case last, now.suspended && s.answers == nil:
 		return now, "", nil
 	case now.suspended:
-		return now, `the journey is suspended, and the step "resume" takes it up`, nil
+		return now, `the journey is suspended: add the step "resume" to continue`, nil
 	}
 	if s.isElsewhere() {
 		if text, err = p.meanwhile(ctx, s, now.asked); text != "" || err != nil {
@@ -101,7 +101,7 @@ func (s *step) take(ctx context.Context, p player, now reply, last bool) (next r
 	next, err = p.answer(ctx, answers)
 	value, malformed := errors.AsType[*callback.ValueError](err)
 	if malformed {
-		return now, "the answer is not taken: " + value.Error(), nil
+		return now, "the answer was rejected: " + value.Error(), nil
 	}
 	return next, "", err
 }
@@ -137,7 +137,7 @@ func (s *step) fill(p player, asked []callback.Callback) (answers []callback.Ans
 		}
 	}
 	if len(s.answers) > len(open) {
-		return nil, fmt.Sprintf("%d answers are given, and %s", len(s.answers), reply{asked: asked}), nil
+		return nil, fmt.Sprintf("the step has %d answers, but the journey %s", len(s.answers), reply{asked: asked}), nil
 	}
 	for n, a := range s.answers {
 		at := open[n]
@@ -147,7 +147,7 @@ func (s *step) fill(p player, asked []callback.Callback) (answers []callback.Ans
 			})
 		}
 		if at < 0 {
-			return nil, fmt.Sprintf("there is an answer to %q, and %s", a.to, reply{asked: asked}), nil
+			return nil, fmt.Sprintf("the step answers %q, but the journey %s", a.to, reply{asked: asked}), nil
 		}
 		if a.keep {
 			continue
@@ -216,7 +216,7 @@ func (e ending) judge(now reply) string {
 	}
 	switch {
 	case is == broken && want == failure:
-		return now.String() + ": an error has ended it, and no outcome that leads to Failure"
+		return now.String() + ": it ended with an error, not with an outcome that leads to Failure"
 	case is != want:
 		return now.String() + ", expected " + want
 	case is == broken && now.blind, e.message == "", e.message == now.message:

@@ -23,7 +23,7 @@ type player interface {
 }
 
 // errUnseen says that a case needs what a server does not tell.
-var errUnseen = errors.New("a server does not tell it")
+var errUnseen = errors.New("not available when testing against a server")
 
 // reply is what a journey has come to.
 type reply struct {

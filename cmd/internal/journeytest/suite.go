@@ -85,9 +85,9 @@ func (s *Suite) missing(name string) string {
 		unread = append(unread, r.Error())
 	}
 	if len(unread) > 0 {
-		return fmt.Sprintf("there is no journey %q; %s", name, strings.Join(unread, "; "))
+		return fmt.Sprintf("journey %q not found; %s", name, strings.Join(unread, "; "))
 	}
-	return fmt.Sprintf("there is no journey %q, only %s", name, strings.Join(sorted(s.set.Trees), ", "))
+	return fmt.Sprintf("journey %q not found; the available journeys are %s", name, strings.Join(sorted(s.set.Trees), ", "))
 }
 
 // At runs a case of a file at a server. An error is no fault of the case: the server
@@ -100,7 +100,7 @@ func At(ctx context.Context, server *client.Client, f *File, c *Case) (Result, e
 		r.Unseen = append(r.Unseen, "steps")
 	}
 	if refused, ok := errors.AsType[*client.Error](err); ok {
-		faults, err = append(faults, "the server refuses: "+refused.Error()), nil
+		faults, err = append(faults, "the server rejected the request: "+refused.Error()), nil
 	}
 	r.Faults, r.Took = faults, time.Since(begun)
 	return r, err

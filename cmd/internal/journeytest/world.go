@@ -111,8 +111,8 @@ func (w *world) Call(_ context.Context, r script.Request) (script.Response, erro
 	w.asked++
 	made := r.Method + " " + r.URL
 	if len(w.calls) == 0 {
-		w.fault("call %d: %s was made, and nothing is said of its answer", w.asked, made)
-		return script.Response{}, &script.Error{Text: "nothing is said of the answer to " + made}
+		w.fault("call %d: %s was made, but the case defines no response for it", w.asked, made)
+		return script.Response{}, &script.Error{Text: "the case defines no response for " + made}
 	}
 	c := w.calls[0]
 	if c.request != made {
@@ -130,7 +130,7 @@ func (w *world) Call(_ context.Context, r script.Request) (script.Response, erro
 		}
 	}
 	if c.down {
-		return script.Response{}, errors.New("the case has this server down")
+		return script.Response{}, errors.New("the case simulates an outage of this server")
 	}
 	headers := map[string][]string{}
 	body, text := c.body.any.(string)
@@ -196,7 +196,7 @@ func (cookies) Seal(clientside.Purpose, realm.ClientSide, clientside.Content) (s
 }
 
 func (cookies) Open(clientside.Purpose, string) (clientside.Content, error) {
-	return clientside.Content{}, errors.New("cases have no persistent cookies")
+	return clientside.Content{}, errors.New("persistent cookies are not supported in test cases")
 }
 
 // check compares what has happened with what the case says.
@@ -209,12 +209,12 @@ func (w *world) check(c *Case) []string {
 		for i := range max(len(c.mails), len(w.mails)) {
 			switch {
 			case i >= len(c.mails):
-				faults = append(faults, fmt.Sprintf("mail %d was sent, and is not expected: template %q to %s", i+1, w.mails[i].template, w.mails[i].to))
+				faults = append(faults, fmt.Sprintf("email %d was sent, but not expected: template %q to %s", i+1, w.mails[i].template, w.mails[i].to))
 			case i >= len(w.mails):
-				faults = append(faults, fmt.Sprintf("mail %d was not sent: template %q to %s", i+1, c.mails[i].template, c.mails[i].to))
+				faults = append(faults, fmt.Sprintf("email %d was not sent: template %q to %s", i+1, c.mails[i].template, c.mails[i].to))
 			default:
 				for _, text := range w.mails[i].differences(c.mails[i]) {
-					faults = append(faults, fmt.Sprintf("mail %d: %s", i+1, text))
+					faults = append(faults, fmt.Sprintf("email %d: %s", i+1, text))
 				}
 			}
 		}
@@ -245,7 +245,7 @@ func (m sent) differences(want sent) []string {
 		}
 	}
 	if !strings.Contains(m.text, want.text) {
-		faults = append(faults, fmt.Sprintf("%q is not in its text %q", want.text, m.text))
+		faults = append(faults, fmt.Sprintf("%q is not in the body %q", want.text, m.text))
 	}
 	return faults
 }

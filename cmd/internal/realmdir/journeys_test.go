@@ -99,11 +99,11 @@ func TestFileWithScriptBeside(t *testing.T) {
 	dir := write(t, map[string]string{"a/Gate.js": gateText, "Out.js": "secret"})
 	export, err := JourneyFile([]byte(journey), filepath.Join(dir, "a", "gate.json"), WantedJourneys{})
 	checkGate(t, export, err)
-	if _, err := JourneyFile([]byte(journey), "", WantedJourneys{}); err == nil || !strings.Contains(err.Error(), "did not come with it") {
+	if _, err := JourneyFile([]byte(journey), "", WantedJourneys{}); err == nil || !strings.Contains(err.Error(), "was not included") {
 		t.Errorf("without a folder: %v", err)
 	}
 	out := strings.Replace(journey, "Gate.js", "../Out.js", 1)
-	if _, err := JourneyFile([]byte(out), filepath.Join(dir, "a", "gate.json"), WantedJourneys{}); err == nil || !strings.Contains(err.Error(), "outside the folder") {
+	if _, err := JourneyFile([]byte(out), filepath.Join(dir, "a", "gate.json"), WantedJourneys{}); err == nil || !strings.Contains(err.Error(), "outside the import directory") {
 		t.Errorf("a script above the file's folder: %v", err)
 	}
 }

@@ -89,9 +89,9 @@ func TestReadRealms(t *testing.T) {
 			"a journey with errors",
 			map[string]string{"a.json": good, "b.json": folderJourney("Bad", "NoSuchNode")},
 			[]documentKey{{realm.KindTree, "/", "Login"}},
-			[]string{"b.json:2 tree \"Bad\""},
+			[]string{"b.json:2 journey \"Bad\""},
 		},
-		{"two that differ", map[string]string{"a.json": good, "b.json": folderJourney("Login", "PasswordCollectorNode")}, nil, []string{"journey \"Login\": it is defined otherwise"}},
+		{"two that differ", map[string]string{"a.json": good, "b.json": folderJourney("Login", "PasswordCollectorNode")}, nil, []string{"journey \"Login\": another file defines it differently"}},
 		{"journeys that people write", map[string]string{
 			"alpha/gate.yaml": handwritten, "alpha/gate.js": `action.goTo("in")`, "compose.yaml": "services: {}", "tests.yaml": "journeys: gate.yaml\ncases: []",
 		}, []documentKey{{realm.KindTree, "/alpha", "Gate"}}, nil},
@@ -102,7 +102,7 @@ func TestReadRealms(t *testing.T) {
 			"an inner tree that is not there",
 			map[string]string{"a.json": good, "b.yaml": "journeys:\n  Gate:\n    nodes:\n      Look:\n        type: InnerTreeEvaluatorNode\n        tree: Nowhere\n        then: {true: success, false: failure}\n"},
 			[]documentKey{{realm.KindTree, "/", "Login"}},
-			[]string{"b.yaml:4 tree \"Gate\""},
+			[]string{"b.yaml:4 journey \"Gate\""},
 		},
 		{"a setting", map[string]string{"alpha/settings.json": "{\"service\":{\"session\":\n{\"dynamic\":{\n\"maxIdleTime\":\"x\"}}}}"}, nil, []string{"alpha/settings.json:"}},
 	}

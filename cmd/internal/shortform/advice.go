@@ -14,22 +14,22 @@ import (
 // successors says what takes the place of types that need what no script can do, by how their names begin.
 func successors() [][2]string {
 	const (
-		byDevice   = "no service for risks is asked here; DeviceMatchNode and DeviceGeoFencingNode judge the device, and a ScriptedDecisionNode can ask a service over HTTP"
-		byProvider = "this is not checked here; let an identity provider do it, and ask that with SocialProviderHandlerNodeV2"
+		byDevice   = "risk services are not built in; check the device with DeviceMatchNode or DeviceGeoFencingNode, or call a service over HTTP from a ScriptedDecisionNode"
+		byProvider = "delegate this method to an identity provider, and connect to it with SocialProviderHandlerNodeV2"
 	)
 	return [][2]string{
-		{"Saml2", "SAML is not spoken here; ask the provider by OpenID Connect, with SocialProviderHandlerNodeV2"},
-		{"WriteFederationInformation", "SAML is not spoken here; PatchObjectNode links an account to a provider of OpenID Connect"},
+		{"Saml2", "SAML is not available; connect to the identity provider over OpenID Connect with SocialProviderHandlerNodeV2"},
+		{"WriteFederationInformation", "SAML is not available; use PatchObjectNode to link an account to an OpenID Connect identity provider"},
 		{"CombinedMultiFactorRegistration", "use PushRegistrationNode, then OathRegistrationNode"},
-		{"SocialOpenIdConnect", "use SocialProviderHandlerNodeV2, with a provider of the realm"},
-		{"SocialOAuthIgnoreProfile", "use ProvisionDynamicAccountNode, or a realm that needs no profiles"},
+		{"SocialOpenIdConnect", "use SocialProviderHandlerNodeV2 with one of the realm's identity providers"},
+		{"SocialOAuthIgnoreProfile", "use ProvisionDynamicAccountNode, or a realm that does not require user profiles"},
 		{"ProvisionIdmAccount", "use CreateObjectNode after a SocialProviderHandlerNodeV2"},
-		{"Oidc", "use SocialProviderHandlerNodeV2 with the clientType NATIVE, which takes an ID token"},
-		{"Backchannel", "nothing takes its place here; PushAuthenticationSenderNode asks a user's phone"},
+		{"Oidc", "use SocialProviderHandlerNodeV2 with the clientType NATIVE, which accepts an ID token"},
+		{"Backchannel", "there is no direct replacement; PushAuthenticationSenderNode can request approval on the user's phone"},
 		{"PushReg", "use PushRegistrationNode"},
 		{"PingOneProtect", byDevice},
 		{"AutonomousAccess", byDevice},
-		{"Passthrough", "there are no connectors here; LdapDecisionNode asks a directory, and a ScriptedDecisionNode any service over HTTP"},
+		{"Passthrough", "connectors are not available; use LdapDecisionNode for an LDAP directory, or a ScriptedDecisionNode for an HTTP service"},
 		{"Kerberos", byProvider},
 		{"Certificate", byProvider},
 		{"Radius", byProvider},
@@ -40,7 +40,7 @@ func successors() [][2]string {
 func Instead(typeName string) string {
 	types := nodes.Builtin()
 	if typeName == "" {
-		return ": nothing takes its place here"
+		return ": there is no replacement"
 	}
 	for _, other := range successors() {
 		if strings.HasPrefix(strings.ToLower(strings.TrimPrefix(typeName, "product-")), strings.ToLower(other[0])) {
@@ -55,9 +55,9 @@ func Instead(typeName string) string {
 		return fmt.Sprintf(": did you mean %s?", meant)
 	}
 	if d, known := types.Describe(tree.Config{Type: "ScriptedDecisionNode"}); known { // a script can do what most nodes do
-		return fmt.Sprintf(": use %q in its place", d.Title)
+		return fmt.Sprintf(": use %q instead", d.Title)
 	}
-	return ": take it out"
+	return ": remove the node"
 }
 
 // typeWords are those of a type's name, which begin with capitals.

@@ -87,7 +87,7 @@ func (w *writer) err() error {
 		all = append(all, f)
 	}
 	if more := len(w.faults) - maxFaults; more > 0 {
-		all = append(all, fmt.Errorf("and %d other mistakes", more))
+		all = append(all, fmt.Errorf("and %d more errors", more))
 	}
 	return errors.Join(all...)
 }
@@ -123,7 +123,7 @@ func (w *writer) journeys(n *yaml.Node) map[string]any {
 	all := map[string]any{}
 	for _, p := range w.pairs(n) {
 		if p.Value.Kind != yaml.MappingNode {
-			w.fault(textfile.Fault(p.Value, "journey %q has keys with values, not %s", p.Name(), textfile.Shape(p.Value)))
+			w.fault(textfile.Fault(p.Value, "journey %q must be a mapping, not %s", p.Name(), textfile.Shape(p.Value)))
 			continue
 		}
 		all[p.Name()] = w.journey(p)

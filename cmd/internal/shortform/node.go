@@ -60,7 +60,7 @@ func (j *journey) read(all []textfile.Pair) {
 	targets := ends()
 	for _, p := range all {
 		if _, taken := ends()[p.Name()]; taken {
-			j.fault(textfile.Fault(p.Key, "every journey ends in %s: call this node otherwise", p.Name()))
+			j.fault(textfile.Fault(p.Key, "the name %s is reserved for the end of a journey: rename this node", p.Name()))
 		}
 		targets[p.Name()] = j.id(p.Name())
 	}
@@ -71,7 +71,7 @@ func (j *journey) read(all []textfile.Pair) {
 		}
 		at := place{name: p.Name(), id: c.ID, typeName: c.Type}
 		if c.then == nil {
-			j.fault(textfile.Fault(p.Key, "node %q needs %q: what comes after it", p.Name(), keyThen))
+			j.fault(textfile.Fault(p.Key, "node %q needs %q to specify the next node", p.Name(), keyThen))
 		} else {
 			at.connections = j.connections(c, targets)
 		}
@@ -130,7 +130,7 @@ func (j *journey) node(n *yaml.Node, names ...string) configured {
 func (j *journey) judge(c *configured, kind *yaml.Node, attributes []textfile.Pair) {
 	d, ok := j.types.Describe(c.Config)
 	if !ok {
-		j.fault(textfile.Fault(kind, "the node type %q is not known%s", c.Type, Instead(c.Type)))
+		j.fault(textfile.Fault(kind, "the node type %q is not supported%s", c.Type, Instead(c.Type)))
 		c.Type = ""
 		return
 	}
@@ -161,7 +161,7 @@ func (j *journey) judge(c *configured, kind *yaml.Node, attributes []textfile.Pa
 // children reads the nodes of a page, whose outcomes are those of the last.
 func (j *journey) children(n *yaml.Node, page []string) (json.RawMessage, []tree.Outcome) {
 	if n.Kind != yaml.SequenceNode {
-		j.fault(textfile.Fault(n, "a page has a list of nodes, not %s", textfile.Shape(n)))
+		j.fault(textfile.Fault(n, "a page's nodes must be a list, not %s", textfile.Shape(n)))
 		return json.RawMessage("[]"), nil
 	}
 	list, count := make([]map[string]any, 0, len(n.Content)), map[string]int{}
@@ -176,7 +176,7 @@ func (j *journey) children(n *yaml.Node, page []string) (json.RawMessage, []tree
 		count[typeName]++
 		c := j.node(one, slices.Concat(page, []string{typeName, strconv.Itoa(count[typeName])})...)
 		if c.then != nil {
-			j.fault(textfile.Fault(c.then, "what comes after a page stands at the page"))
+			j.fault(textfile.Fault(c.then, "a node inside a page cannot have \"then\": set it on the page"))
 		}
 		if c.Type == "" {
 			continue
@@ -217,7 +217,7 @@ func (j *journey) script(n *yaml.Node, typeName string, names []string) json.Raw
 		}
 	}
 	if text.Kind != yaml.ScalarNode || text.Value == "" {
-		j.fault(textfile.Fault(text, "a script is a text, or file:// with the name of a file beside this one"))
+		j.fault(textfile.Fault(text, "script must be source code, or file:// followed by a path relative to this file"))
 	}
 	if made["script"] = text.Value; !strings.HasPrefix(text.Value, "file://") {
 		made["script"] = strings.Split(text.Value, "\n")
@@ -241,7 +241,7 @@ func (j *journey) connections(c configured, targets map[string]tree.NodeID) map[
 	if c.then.Kind != yaml.MappingNode {
 		to := target(c.then)
 		if len(c.outcomes) > 1 {
-			j.fault(textfile.Fault(c.then, "%s has several outcomes: say where each leads, of %s", c.Type, named(c.outcomes)))
+			j.fault(textfile.Fault(c.then, "%s has several outcomes: specify the next node for each of %s", c.Type, named(c.outcomes)))
 		}
 		for _, o := range append(c.outcomes, node.Next)[:1] {
 			led[o] = to
@@ -261,12 +261,12 @@ func (j *journey) connections(c configured, targets map[string]tree.NodeID) map[
 		case p.Name() == others:
 			rest = target(p.Value)
 		default:
-			j.fault(textfile.Fault(p.Key, "%s has no outcome %q%s; it has %s", c.Type, p.Name(), textfile.Nearest(p.Name(), known), named(c.outcomes)))
+			j.fault(textfile.Fault(p.Key, "%s has no outcome %q%s; its outcomes are %s", c.Type, p.Name(), textfile.Nearest(p.Name(), known), named(c.outcomes)))
 		}
 	}
 	for _, o := range c.outcomes {
 		if _, there := led[o]; !there && rest == "" {
-			j.fault(textfile.Fault(c.then, "outcome %q leads nowhere: say where, or where all others go by %q", o, others))
+			j.fault(textfile.Fault(c.then, "outcome %q is not connected: add it to \"then\", or use %q for all remaining outcomes", o, others))
 		} else if !there {
 			led[o] = rest
 		}

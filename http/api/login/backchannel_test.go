@@ -134,7 +134,7 @@ func TestBackChannel(t *testing.T) {
 	other, _ := r.Login("/alpha", "other")
 	r.Want("as another user", apitest.Asked{Path: begin, Cookie: other}, 401, `{"code":401,"reason":"Unauthorized","message":"the transaction is for another session"}`)
 	one.has, _ = one.has.Settle(true, map[string]string{"a": "b"}, "x")
-	r.Want("over", apitest.Asked{Path: begin, Cookie: user}, http.StatusBadRequest, `{"code":400,"reason":"Bad Request","message":"the transaction is not known, or is over"}`)
+	r.Want("over", apitest.Asked{Path: begin, Cookie: user}, http.StatusBadRequest, `{"code":400,"reason":"Bad Request","message":"the transaction is unknown or has ended"}`)
 	r.Want("info of it", ask("info", asks, admin), 200, strings.Replace(info("COMPLETED", "APPROVED"), `{}`, `{"a":"b"}`, 1))
 
 	off := apitest.New(t)

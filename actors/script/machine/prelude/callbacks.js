@@ -65,7 +65,7 @@ const callbackClass = (name, kind) => {
 const pairs = (values) => Object.entries(values);
 const saying = ({ type, says, asks = () => ({}) }, values) => ({ type, output: pairs(says(values)), input: pairs(asks(values)) });
 const wireOf = (one) => {
-  if (!(one instanceof Callback)) throw illegal(`${valueText(one)} is no callback`);
+  if (!(one instanceof Callback)) throw illegal(`${valueText(one)} is not a callback`);
   return saying(kindOfClass.get(one.constructor), valuesOf.get(one));
 };
 
@@ -289,7 +289,7 @@ const callbackKinds = {
   },
   [`${fr}ConsentMappingCallback`]: {
     make(name, displayName, icon, accessLevel = undefined, fields = undefined, message = undefined, required = undefined) {
-      if (accessLevel !== undefined && required === undefined) throw illegal('a mapping is three arguments, or seven');
+      if (accessLevel !== undefined && required === undefined) throw illegal('a consent mapping needs three or seven arguments');
       if (accessLevel === undefined) { // a mapping of IDM, a message, and whether it is required
         const config = raw(name);
         if (config === null || !isArray(config.fields)) throw javaError('java.lang.NullPointerException', 'the mapping needs a list of fields');
@@ -334,7 +334,7 @@ PollingWait.makeCallback = () => new PollingWaitBuilder();
 const filledIn = (world) => world.callbacks.map(({ type, output, values }) => {
   const says = Object.fromEntries(output);
   const C = type === 'TextOutputCallback' && says.messageType === '4' ? callbackClasses[`${am}ScriptTextOutputCallback`] : kindOfType[type];
-  if (C === undefined) throw illegal(`${type} is not known here`);
+  if (C === undefined) throw illegal(`${type} is not supported`);
   if ('messageType' in says) says.messageType = Number(says.messageType);
   const one = Object.create(C.prototype);
   valuesOf.set(one, says);

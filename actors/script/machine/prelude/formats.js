@@ -62,7 +62,7 @@ const conversion = (value, kind, flags, width, precision, part) => {
 
 // Signs between digits are those of English.
 const withPoint = (pattern, locale) => {
-  if (!isEnglish(locale)) throw javaError('java.lang.UnsupportedOperationException', `numbers are written as in English, not as in ${locale}`);
+  if (!isEnglish(locale)) throw javaError('java.lang.UnsupportedOperationException', `numbers can be formatted only for English locales, not for ${locale}`);
   return new DecimalFormat(pattern);
 };
 class DecimalFormat extends JavaObject {

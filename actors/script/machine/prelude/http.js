@@ -98,7 +98,7 @@ const parsed = (body) => {
   try {
     return JSON.parse(body);
   } catch (e) {
-    throw javaError('java.io.IOException', `the body is no JSON: ${e.message}`);
+    throw javaError('java.io.IOException', `the body is not valid JSON: ${e.message}`);
   }
 };
 class Message extends JavaObject {

@@ -5,7 +5,7 @@ const secretIn = (key) => {
   if (key instanceof Secret) return key.of.key;
   if (key !== null && typeof key === 'object' && typeof key.getEncoded === 'function') return bytesOf(key.getEncoded());
   if (isArray(key)) return bytesOf(key);
-  if (key === null || typeof key !== 'object') throw illegal('a key is needed, such as new javax.crypto.spec.SecretKeySpec(bytes, "Hmac")');
+  if (key === null || typeof key !== 'object') throw illegal('a key is required, such as new javax.crypto.spec.SecretKeySpec(bytes, "Hmac")');
   return raw(key);
 };
 class Secret extends JavaObject {

@@ -9,7 +9,7 @@ generic(Array, ['join', 'reverse', 'sort', 'push', 'pop', 'shift', 'unshift', 's
 generic(String, ['charAt', 'charCodeAt', 'indexOf', 'lastIndexOf', 'split', 'substring', 'substr', 'slice', 'toLowerCase', 'toUpperCase', 'toLocaleLowerCase', 'toLocaleUpperCase', 'concat', 'equalsIgnoreCase', 'match', 'search', 'replace', 'localeCompare']);
 
 // What the last match has found is not kept.
-for (let i = 1; i < 10; i++) Object.defineProperty(RegExp, `$${i}`, { get() { throw new InternalError(`RegExp.$${i} is not there: exec and match return what they have found`); }, configurable: true });
+for (let i = 1; i < 10; i++) Object.defineProperty(RegExp, `$${i}`, { get() { throw new InternalError(`RegExp.$${i} is not supported: use the result of exec or match`); }, configurable: true });
 
 // sourceOf writes a value down as a script has it. Only what stands by itself has brackets.
 const sourceOf = (x, inside = false) => {

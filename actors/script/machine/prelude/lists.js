@@ -91,7 +91,7 @@ const comparing = (f) => (f === null || f === undefined ? compare : working(f));
 // within are the values of whatever can be gone through.
 const within = (x) => {
   if (isArray(x)) return [...x];
-  if (x === null || typeof x !== 'object' || typeof x.iterator !== 'function') throw illegal(`${valueText(x)} is no collection`);
+  if (x === null || typeof x !== 'object' || typeof x.iterator !== 'function') throw illegal(`${valueText(x)} is not a collection`);
   const all = [];
   for (const i = x.iterator(); i.hasNext();) all.push(i.next());
   return all;

@@ -108,7 +108,7 @@ class JavaMap extends JavaObject {
   #copy(from, sized = false) {
     const map = from instanceof JavaMap ? targets.get(from) || from : null;
     const all = map ? map.#sorted() : isPlain(from) ? Object.entries(from) : null;
-    if (all === null) throw illegal(`${valueText(from)} is no map`);
+    if (all === null) throw illegal(`${valueText(from)} is not a map`);
     if (sized && all.length > 0) this.#table = tableFor(Math.trunc(all.length / 0.75 + 1));
     for (const [key, value] of all) this.#put(key, value);
   }

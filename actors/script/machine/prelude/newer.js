@@ -5,10 +5,10 @@ let ended = {};
 let world = {};
 
 // absent says by its name that a part of AM is not there.
-const absent = (what) => javaError('java.lang.UnsupportedOperationException', `${what} is not there: this server has none`);
+const absent = (what) => javaError('java.lang.UnsupportedOperationException', `${what} is not supported by this server`);
 
 const minutesFor = (name, n) => {
-  if (!(numberOf(n) >= 1)) throw illegal(`${name}: a number of minutes must be greater than 0`);
+  if (!(numberOf(n) >= 1)) throw illegal(`${name}: the number of minutes must be greater than 0`);
   return numberOf(n);
 };
 // A message with a place for the address: '' is one quote, and what stands between quotes stays.

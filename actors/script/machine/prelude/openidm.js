@@ -4,7 +4,7 @@ const refusedWith = (code, message) => {
   const e = javaError('org.forgerock.openam.scripting.wrappers.ResourceExceptionScriptAdapter', message, code);
   return Object.defineProperties(e, { javaException: { value: Object.assign(e.javaException, { getReason: () => phrases[code] || '', isServerError: () => code >= 500 }) } });
 };
-const unsupported = (what) => refusedWith(501, `${what} is not there: this server has no IDM, and stands in for it for users and mails alone`);
+const unsupported = (what) => refusedWith(501, `${what} is not supported: this server emulates IDM only for users and emails`);
 const usersPath = /^managed\/(?:\w+_)?user(?:\/(.+))?$/;
 const idIn = (path) => {
   const [, id] = usersPath.exec(valueText(path)) || [];
@@ -98,7 +98,7 @@ class Idm extends JavaObject {
     if ([filter, id, expression].filter((one) => one !== undefined).length !== 1) throw refusedWith(400, 'You must use exactly one of [_queryId, _queryExpression, _queryFilter].');
     const read = filter === undefined ? null : filterOf(String(filter));
     const users = read && read.found();
-    if (!users) throw unsupported(`the query ${filter ?? id ?? expression}, which finds nobody by "eq",`);
+    if (!users) throw unsupported(`the query ${filter ?? id ?? expression}, which does not select users with "eq",`);
     const fitting = users.filter((user, i) => read.fits(user) && users.findIndex((other) => other.name === user.name) === i);
     const result = fitting.map((user) => objectOf(user, fields || (wanted && [].concat(wanted))));
     return new JavaMap({ pagedResultsCookie: null, totalPagedResultsPolicy: 'NONE', totalPagedResults: -1, resultCount: result.length, result: listOf(result) });
@@ -129,12 +129,12 @@ class Idm extends JavaObject {
     if (String(path) !== 'external/email' || name !== 'sendTemplate') throw unsupported(`${path}?_action=${name}`);
     const mail = raw(content) || {};
     const readers = [mail.to, mail.cc, mail.bcc].flatMap((some) => [].concat(some ?? [])).flatMap((some) => String(some).split(/,(?=(?:[^"]*"[^"]*")*[^"]*$)/)).map((one) => one.trim()).filter(Boolean);
-    if (!mail.templateName || readers.length === 0) throw refusedWith(400, 'a mail needs templateName and to');
+    if (!mail.templateName || readers.length === 0) throw refusedWith(400, 'an email requires the fields templateName and to');
     // Each reader gets a mail of their own.
     for (const one of readers) ask('mail', String(mail.templateName), one, [].concat(mail.locale || []).map(String), mail.object || {});
     return new JavaMap({ status: 'OK', message: 'Email sent' });
   }
-  create(path, id, content, parameters = null, fields = null) { throw unsupported(`making ${path}`); }
+  create(path, id, content, parameters = null, fields = null) { throw unsupported(`creating ${path}`); }
   delete(path, version, parameters = null, fields = null) { throw unsupported(`deleting ${path}`); }
 }
 const openidm = new (javaClass('org.forgerock.openam.scripting.wrappers.IdmIntegrationServiceScriptWrapper', Idm))();

@@ -35,7 +35,7 @@ globalThis.__begin = (text) => {
     };
     const result = { ...set, shared: { toJSON: shared }, transient: world.transient, secure: world.secure };
     if (audit !== undefined && audit !== null) {
-      if (typeof raw(audit) !== 'string' && !isPlain(raw(audit))) throw illegal('auditEntryDetail must be a text or a map');
+      if (typeof raw(audit) !== 'string' && !isPlain(raw(audit))) throw illegal('auditEntryDetail must be a string or a map');
       ask('log', 'info', `audit: ${show(audit)}`);
     }
     if (world.claims) {

@@ -81,7 +81,7 @@ const charsetOf = (name) => {
 
 const textFrom = (bytes, charset) => {
   const kind = charsetOf(charset);
-  if (kind === 'utf16') throw javaError('java.io.UnsupportedEncodingException', 'bytes of UTF-16 are not read here');
+  if (kind === 'utf16') throw javaError('java.io.UnsupportedEncodingException', 'decoding UTF-16 is not supported');
   return kind === 'utf8' ? ask('text', bytesOf(bytes)) : String.fromCharCode(...bytesOf(bytes).map((b) => b & 255));
 };
 

@@ -84,7 +84,7 @@ const fields = (pattern, known) => [...pattern.matchAll(letters)].map(([all, pla
 const isEnglish = (locale) => locale === null || ['', 'en'].includes(String(locale.getLanguage()));
 const inEnglish = (parts, locale) => {
   if (!isEnglish(locale) && parts.some(({ letter, count }) => letter === 'E' || letter === 'a' || 'ML'.includes(letter) && count > 2)) {
-    throw javaError('java.lang.UnsupportedOperationException', `names of months and days are there in English, not in ${locale}`);
+    throw javaError('java.lang.UnsupportedOperationException', `month and day names are available only in English, not in ${locale}`);
   }
   return parts;
 };
@@ -128,7 +128,7 @@ const written = (parts, face, zone, at, older) => parts.map(({ plain, letter, co
     case 'V': needed(); return zone.is.id;
     case 'X': case 'x': case 'Z': return offsetShown(letter, count, needed()[0]);
   }
-  throw illegal(`The pattern letter ${letter} is not there`);
+  throw illegal(`The pattern letter ${letter} is not supported`);
 }).join('');
 // found reads a text by a pattern, and is null for one that does not fit.
 const found = (parts, value, older, strict) => {
@@ -577,7 +577,7 @@ class Calendar extends JavaObject {
   get(field) {
     const f = clockFace(this.is.face);
     const value = { 1: f.year, 2: f.month - 1, 5: f.day, 6: yearDay(this.is.face), 7: f.weekday + 1, 9: f.hour < 12 ? 0 : 1, 10: f.hour % 12, 11: f.hour, 12: f.minute, 13: f.second, 14: f.milli }[field];
-    if (value === undefined) throw illegal(`The field ${field} of a calendar is not there`);
+    if (value === undefined) throw illegal(`The calendar field ${field} is not supported`);
     return value;
   }
   set(field, ...values) {

@@ -15,7 +15,7 @@ const wrapOf = ({ jwtType }) => {
 };
 // A key is the base64 of its bytes, or a JWK: an object, or its text.
 const secretFrom = (key, name) => {
-  if (key === undefined) throw illegal(`${name} is missing: it is the key in base64`);
+  if (key === undefined) throw illegal(`${name} is missing: set it to the base64-encoded key`);
   if (isArray(key)) return bytesOf(key);
   if (typeof key === 'object') return key;
   return /^\s*\{/.test(key) ? parsed(key) : ask('unbase64', false, String(key));

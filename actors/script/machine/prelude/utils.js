@@ -67,7 +67,7 @@ const utils = (() => {
     randomUUID() { return ask('uuid'); }
     getRandomValues(into) {
       if (!isArray(into)) throw wrongKind;
-      if (into.length > 1 << 14) throw illegal(`${into.length} random numbers are too many: ${1 << 14} are possible at a time`);
+      if (into.length > 1 << 14) throw illegal(`${into.length} random values are too many: the maximum per call is ${1 << 14}`);
       const drawn = ask('random', 4 * into.length);
       for (let i = 0; i < into.length; i++) into[i] = drawn.slice(4 * i, 4 * i + 4).reduce((n, b) => n << 8 | b & 255, 0);
       return into;

@@ -104,7 +104,7 @@ const working = (f) => {
 const methodOf = (f) => {
   if (typeof f === 'function') return f;
   const name = ['compare', 'apply', 'accept', 'test', 'get', 'run', 'call'].find((one) => f !== null && typeof f === 'object' && typeof f[one] === 'function');
-  if (name === undefined) throw illegal('a function is needed');
+  if (name === undefined) throw illegal('a function is required');
   return f[name].bind(f);
 };
 
