@@ -66,7 +66,7 @@ func TestLogsKeepSecrets(t *testing.T) {
 	if _, err := c.members[1].Resume(t.Context(), resumeWith(second.Ref, "demo", password)); err == nil {
 		t.Error("a panic gave a reply")
 	}
-	if got := out.String(); strings.Contains(got, password) || !strings.Contains(got, "cannot decode a request") || !strings.Contains(got, "panic while handling") {
+	if got := out.String(); strings.Contains(got, password) || !strings.Contains(got, "cannot decode a request") || !strings.Contains(got, "panicked") {
 		t.Errorf("the log says\n%s", got)
 	}
 }

@@ -112,7 +112,7 @@ func TestWhyLoginsFail(t *testing.T) {
 			}
 			r.Header.Set("Origin", "http://login.example.com")
 			return s.send(r)
-		}, "header Host"},
+		}, "Host header"},
 		"an answer that does not fit": {func(s *site) answered {
 			a := s.begin("")
 			return s.do(http.MethodPost, below+"/authenticate", `{"authId":"`+a.member(s.t, "authId")+`","callbacks":[]}`)
