@@ -86,7 +86,7 @@ func (a attribute) several(raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%.200s can be read in two ways: write %.200s, or [%.200s] if it is one", raw, list, raw)
+	return fmt.Errorf("%.200s is ambiguous: write %.200s for several values, or [%.200s] for one value", raw, list, raw)
 }
 
 // group moves members with dotted names into their groups.
@@ -101,7 +101,7 @@ func (d document) group(top map[string]json.RawMessage) error {
 			return d.fault(a.group, err)
 		}
 		if _, twice := members[a.name]; twice {
-			return d.fault(a.path(), errors.New("it stands there twice"))
+			return d.fault(a.path(), errors.New("the setting is specified twice"))
 		}
 		if members == nil {
 			members = map[string]json.RawMessage{}

@@ -51,7 +51,7 @@ func TestArrange(t *testing.T) {
 		}
 	}
 	_, _, _, err := Arrange("validation", false, []byte(`{"validGotoDestinations":"https://a.example/*, https://b.example/*"}`))
-	if err == nil || !strings.Contains(err.Error(), `write ["https://a.example/*","https://b.example/*"], or ["https://a.example/*, https://b.example/*"]`) {
+	if err == nil || !strings.Contains(err.Error(), `write ["https://a.example/*","https://b.example/*"] for several values, or ["https://a.example/*, https://b.example/*"]`) {
 		t.Error(err)
 	}
 	if _, _, _, err := Arrange("none", false, []byte(`{}`)); !errors.Is(err, realm.ErrNoDocument) {

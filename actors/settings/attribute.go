@@ -60,7 +60,7 @@ func (a attribute) idle(why string) attribute {
 // none is an attribute that is kept and shown, and does nothing here.
 func none(group, name string, preset any, why string) attribute {
 	return attribute{
-		group: group, name: name, none: true, values: "kept as it is", about: why,
+		group: group, name: name, none: true, values: AnyValue, about: why,
 		read: func(json.RawMessage) error { return nil },
 		show: func() any { return preset },
 	}
@@ -69,7 +69,7 @@ func none(group, name string, preset any, why string) attribute {
 // hidden is none, and never shown.
 func hidden(group, name, why string) attribute {
 	a := none(group, name, nil, why)
-	a.secret, a.values = true, "never shown"
+	a.secret, a.values = true, "secret"
 	return a
 }
 
@@ -143,7 +143,7 @@ func choices[T comparable](group, name string, to *T, all ...choice[T]) attribut
 				return c.value, nil
 			}
 		}
-		return none, fmt.Errorf("%.80q is none of %s", text, strings.Join(names, ", "))
+		return none, fmt.Errorf("%.80q is not one of %s", text, strings.Join(names, ", "))
 	}
 	return value(group, name, "`"+strings.Join(names, "`, `")+"`", to, read, func(now T) any {
 		for _, c := range all {
@@ -157,7 +157,7 @@ func choices[T comparable](group, name string, to *T, all ...choice[T]) attribut
 
 func whole(group, name string, to *int, low int64) attribute {
 	a := between(group, name, to, low, math.MaxInt32)
-	a.values = fmt.Sprintf("a whole number from %d", low)
+	a.values = fmt.Sprintf("integer, at least %d", low)
 	return a
 }
 
@@ -166,7 +166,7 @@ func between(group, name string, to *int, low, high int64) attribute {
 		n, err := amjson.Whole(raw, low, high)
 		return int(n), err
 	}
-	return value(group, name, fmt.Sprintf("a whole number from %d to %d", low, high), to, read, nil)
+	return value(group, name, fmt.Sprintf("integer, %d to %d", low, high), to, read, nil)
 }
 
 // digits is a number that AM shows as a text.
@@ -185,7 +185,7 @@ func count(group, name string, to *time.Duration, unit time.Duration, low int64)
 		n, err := amjson.Units(raw, low)
 		return amjson.Duration(n, unit), err
 	}
-	a := value(group, name, fmt.Sprintf("%s, from %d", units, low), to, read, func(d time.Duration) any { return amjson.Count(d, unit) })
+	a := value(group, name, fmt.Sprintf("%s, at least %d", units, low), to, read, func(d time.Duration) any { return amjson.Count(d, unit) })
 	a.unit = unit
 	return a
 }
@@ -212,17 +212,17 @@ func list(raw json.RawMessage, check func(string) error) ([]string, error) {
 
 func texts(group, name string, to *[]string, check func(string) error) attribute {
 	read := func(raw json.RawMessage) ([]string, error) { return list(raw, check) }
-	a := value(group, name, "a list of texts", to, read, func(texts []string) any { return append([]string{}, texts...) })
+	a := value(group, name, "list of strings", to, read, func(texts []string) any { return append([]string{}, texts...) })
 	a.list = true
 	return a
 }
 
 func treeName(group, name string, to *string) attribute {
-	return value(group, name, "a tree's name", to, func(raw json.RawMessage) (string, error) {
+	return value(group, name, "journey name", to, func(raw json.RawMessage) (string, error) {
 		text, err := amjson.Text(raw)
 		switch {
 		case err == nil && text == "":
-			return "", errors.New("a tree's name is needed")
+			return "", errors.New("a journey name is required")
 		case text == realm.Unset:
 			return *to, nil
 		}
@@ -238,7 +238,7 @@ func oneURL(group, name string, to *string, empty string) attribute {
 		texts = slices.DeleteFunc(texts, func(text string) bool { return text == "" })
 		return append(texts, empty)[0], err
 	}
-	return value(group, name, "a list of URLs, of which the first counts", to, read, func(url string) any {
+	return value(group, name, "list of URLs (only the first is used)", to, read, func(url string) any {
 		if url == "" {
 			return []string{}
 		}
@@ -252,7 +252,7 @@ func profile(group, name string, required *bool) attribute {
 	read := func(raw json.RawMessage) (bool, error) {
 		mode, err := amjson.Text(raw)
 		if err == nil && !slices.Contains([]string{"false", "ignore", "true", "createAlias"}, mode) {
-			err = fmt.Errorf("%.40q is none of false, ignore, true, createAlias", mode)
+			err = fmt.Errorf("%.40q is not one of false, ignore, true, createAlias", mode)
 		}
 		return mode == "false", err
 	}
@@ -269,11 +269,11 @@ func replicas(group, name string, to *int) attribute {
 	read := func(raw json.RawMessage) (int, error) {
 		n, err := amjson.Whole(raw, math.MinInt32, math.MaxInt32)
 		if err == nil && !slices.Contains(realm.ReplicaCounts(), int(n)) {
-			err = fmt.Errorf("%d is none of 1, 3, 5", n)
+			err = fmt.Errorf("%d is not one of 1, 3, 5", n)
 		}
 		return int(n), err
 	}
-	return value(group, name, "`1`, `3`, `5`; null: `journeys.replicas` of the process", to, read, func(n int) any {
+	return value(group, name, "`1`, `3`, `5` or `null`", to, read, func(n int) any {
 		if n == 0 {
 			return nil
 		}

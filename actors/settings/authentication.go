@@ -16,31 +16,35 @@ func authentication(d *draft) []attribute {
 	const journeys, lockout = "trees", "accountlockout"
 	return append([]attribute{
 		count(journeys, "authenticationSessionsMaxDuration", &d.JourneyMaxDuration, time.Minute, 1).
-			does("how long a journey may take, unless its tree or an Update Journey Timeout node says otherwise"),
+			does("Login timeout: the maximum duration of a journey from start to end. A journey's own limit or an Update Journey Timeout node overrides it."),
 		choices(
 			journeys, "authenticationSessionsStateManagement", &d.JourneyStore,
 			choice[realm.JourneyStore]{"In-Memory", realm.InMemory}, choice[realm.JourneyStore]{"CTS", realm.CTS}, choice[realm.JourneyStore]{"JWT", realm.JWT},
-		).does("where a journey waits between two requests; those that have begun stay where they are. Default here In-Memory, in new installations of AM JWT"),
+		).does("Where the state of a login is stored between requests: in the members' memory, in the token store (`CTS`), or in " +
+			"the browser (`JWT`). A change applies only to new logins. New installations of AM default to `JWT`."),
 		count(journeys, "suspendedAuthenticationTimeout", &d.SuspendDuration, time.Minute, 1).
-			does("how long a suspended journey can be resumed, unless its node says otherwise; not longer than a journey may take"),
+			does("How long a suspended journey, such as one that sent an email link, can be resumed. The suspending " +
+				"node can override it. It cannot exceed `trees.authenticationSessionsMaxDuration`."),
 		flag(journeys, "authenticationSessionsWhitelist", &d.Allowlists).
-			does("each step carries AM's allowlist claims, on top of the rule that every step is answered once"),
+			does("Adds AM's allowlist claims to each step of a journey. Sojourn accepts each step only once regardless of this setting."),
 		flag(journeys, "authenticationTreeCookieHttpOnly", &d.HidesTokenID).
-			does("a login that needs no journey, as its session is there, answers an empty tokenId; where cookies are HttpOnly"),
+			does("Returns an empty `tokenId` when a login request already has a valid session. Applies only if the session cookie is HttpOnly."),
 
 		flag(lockout, "loginFailureLockoutMode", &d.Lockout.Enabled).
-			does("counts wrong passwords, and locks the account. New clusters have it on for all realms, with a duration of 5 and a multiplier of 2"),
+			does("Enables account lockout, which locks an account after repeated wrong passwords. A new cluster " +
+				"enables it globally, with `lockoutDuration` 5 and `lockoutDurationMultiplier` 2."),
 		whole(lockout, "loginFailureCount", &d.Lockout.Failures, 1).
-			does("wrong passwords that lock the account"),
+			does("The number of wrong passwords that locks an account."),
 		count(lockout, "loginFailureDuration", &d.Lockout.Window, time.Second, 0).
-			does("within which they count together"),
+			does("The time window in which wrong passwords count toward account lockout."),
 		count(lockout, "lockoutDuration", &d.Lockout.Duration, time.Minute, 0).
-			does("how long the account is locked; 0: it is made inactive until an administrator activates it. One of an administrator is locked for an hour at most"),
+			does("How long an account stays locked. With 0, the account is disabled until an administrator " +
+				"enables it. An administrator's account is locked for at most one hour."),
 		whole(lockout, "lockoutDurationMultiplier", &d.Lockout.Multiplier, 1).
-			does("applied to the duration with each further lock, to at most a day"),
+			does("Multiplies the lockout duration for each repeated lockout, up to one day."),
 		whole(lockout, "lockoutWarnUserCount", &d.Lockout.WarnAfter, 0).
-			does("wrong passwords after which the user is told how many are left; 0: never"),
-		none(lockout, "storeInvalidAttemptsInDataStore", true, "they are always kept with the user: attempts that one member alone knew could be made anew at each of the others"),
+			does("The number of wrong passwords after which the user is warned how many attempts remain. 0 disables the warning."),
+		none(lockout, "storeInvalidAttemptsInDataStore", true, "Failed attempts are always stored with the user, so that all members share one count."),
 	}, append(general(d), security(d)...)...)
 }
 
@@ -48,35 +52,37 @@ func general(d *draft) []attribute {
 	const general, core, after, profiles = "general", "core", "postauthprocess", "userprofile"
 	return []attribute{
 		whole(general, "defaultAuthLevel", &d.DefaultAuthLevel, 0).
-			does("the authentication level that a journey begins with"),
+			does("The authentication level at which a journey starts."),
 		flag(general, "statelessSessionsEnabled", &d.ClientSideSessions).
-			does("sessions are kept by their holders, in a signed and encrypted token; those of administrators never are. In-memory sessions are not supported"),
-		text(general, "externalLoginPageUrl", &d.LoginPage, "a URL; empty: this server's own", realm.CheckURL).
-			does("the page at which a suspended journey is resumed"),
-		text(general, "locale", &d.Locale, "a locale such as `en_US`", checkLocale).
-			does("the language of a journey whose client asks for none"),
-		none(general, "identityType", []string{"agent", "user"}, "only users log in here"),
-		none(general, "twoFactorRequired", false, "concerns AM's authentication modules; a tree asks for a second factor by its nodes"),
-		none(general, "userStatusCallbackPlugins", []string{}, "Java classes are not run"),
+			does("Enables client-side (stateless) sessions, which are stored in a signed and encrypted token " +
+				"instead of the token store. Administrators always get server-side sessions."),
+		text(general, "externalLoginPageUrl", &d.LoginPage, "URL", realm.CheckURL).
+			does("The URL of a custom login page. Forward auth and links that resume a journey lead there, " +
+				"but OpenID Connect logins do not. If empty, the built-in login pages are used."),
+		text(general, "locale", &d.Locale, "locale, such as `en_US`", checkLocale).
+			does("The default language of a journey, used when the request specifies none."),
+		none(general, "identityType", []string{"agent", "user"}, "Only users can run a journey."),
+		none(general, "twoFactorRequired", false, "This setting applies to AM's authentication modules. To require MFA, use `mfa.mode` or the nodes of a journey."),
+		none(general, "userStatusCallbackPlugins", []string{}, "Sojourn does not run Java classes."),
 
 		treeName(core, "orgConfig", &d.DefaultTree).
-			does("the tree that is run when a request names none"),
-		none(core, "adminAuthModule", "Login", "there is no console with a login of its own"),
+			does("The default journey, which runs when a login request names no journey."),
+		none(core, "adminAuthModule", "Login", "There is no separate administrator login. To restrict how administrators log in, use `administrators.journey`."),
 
 		oneURL(after, "loginSuccessUrl", &d.SuccessURL, d.SuccessURL).
-			does("where a successful login leads, after goto, the tree's and the user's own"),
+			does("The default redirect URL after a successful login. The `goto` parameter and the success URLs of the journey and the user take precedence."),
 		oneURL(after, "loginFailureUrl", &d.FailureURL, "").
-			does("where a failed login leads, after gotoOnFail and the tree's"),
+			does("The default redirect URL after a failed login. The `gotoOnFail` parameter and the journey's failure URL take precedence."),
 		mappings(after, "userAttributeSessionMapping", &d.SessionMapping).
-			does("attributes of the user's profile that a new session gets as properties"),
-		none(after, "loginPostProcessClass", []string{}, "Java classes are not run"),
-		none(after, "usernameGeneratorEnabled", true, "concerns AM's registration module"),
-		none(after, "usernameGeneratorClass", "com.sun.identity.authentication.spi.DefaultUserIDGenerator", "concerns AM's registration module"),
+			does("Copies attributes of the user's profile to properties of each new session."),
+		none(after, "loginPostProcessClass", []string{}, "Sojourn does not run Java classes."),
+		none(after, "usernameGeneratorEnabled", true, "This setting applies to AM's self-registration module, which Sojourn does not have."),
+		none(after, "usernameGeneratorClass", "com.sun.identity.authentication.spi.DefaultUserIDGenerator", "This setting applies to AM's self-registration module, which Sojourn does not have."),
 
 		profile(profiles, "dynamicProfileCreation", &d.ProfileRequired).
-			does("`false`: a login whose user has no profile is refused; the others let it pass, and none creates a profile"),
-		none(profiles, "defaultRole", []string{}, "users have no roles"),
-		none(profiles, "aliasAttributeName", []string{"uid"}, "users are found by their name; nodes such as Identify Existing User search by attributes"),
+			does("With `false`, a login fails if the user has no profile. The other values allow the login. No value creates a profile."),
+		none(profiles, "defaultRole", []string{}, "Sojourn does not create profiles dynamically, so there is no default role to assign. Use the `roles` settings or `sojourn users promote`."),
+		none(profiles, "aliasAttributeName", []string{"uid"}, "Users are looked up by user name. Nodes such as Identify Existing User can search by other attributes."),
 	}
 }
 
@@ -84,16 +90,18 @@ func security(d *draft) []attribute {
 	const security = "security"
 	return []attribute{
 		flag(security, "addClearSiteDataHeader", &d.ClearsSiteData).
-			does("a logout tells the browser to forget what it keeps of this site"),
-		hidden(security, "sharedSecret", "authIds are signed with keys of the cluster: `sojourn keys`"),
+			does("Adds a `Clear-Site-Data` header to logout responses, so that the browser deletes its data for this site."),
+		hidden(security, "sharedSecret", "Sojourn signs each `authId` with the cluster's keys. See `sojourn keys`."),
 		flag(security, "zeroPageLoginEnabled", &d.ZeroPage.Enabled).
-			does("told to login pages by serverinfo; the headers X-OpenAM-Username and -Password are taken in either case, as AM takes them"),
+			does("Reported to login pages by the `serverinfo` endpoint. Like AM, Sojourn accepts the " +
+				"`X-OpenAM-Username` and `X-OpenAM-Password` headers regardless of this setting."),
 		texts(security, "zeroPageLoginReferrerWhiteList", &d.ZeroPage.Referrers, nil).
-			does("a request from another page (Referer) gets its X-OpenAM headers ignored; empty: none does. Told to login pages as well"),
+			does("The `Referer` values that are allowed for zero page login. The `X-OpenAM-` credential headers of other " +
+				"requests are ignored. An empty list allows every referrer. Also reported to login pages."),
 		flag(security, "zeroPageLoginAllowedWithoutReferrer", &d.ZeroPage.WithoutReferrer).
-			does("a request without Referer may bring X-OpenAM headers. Told to login pages as well"),
-		none(security, "moduleBasedAuthEnabled", false, "there are no authentication modules"),
-		none(security, "keyAlias", "test", "keys are those of the cluster: `sojourn keys`"),
+			does("Accepts the `X-OpenAM-` credential headers from requests that have no `Referer` header. Also reported to login pages."),
+		none(security, "moduleBasedAuthEnabled", false, "Sojourn has journeys only, and no authentication modules."),
+		none(security, "keyAlias", "test", "Sojourn uses the cluster's keys. See `sojourn keys`."),
 	}
 }
 
@@ -104,18 +112,18 @@ func mappings(group, name string, to *[]realm.Mapping) attribute {
 	read := func(raw json.RawMessage) (all []realm.Mapping, err error) {
 		list, err := amjson.Texts(raw)
 		if len(list) > maxMappings {
-			return nil, fmt.Errorf("at most %d mappings are possible", maxMappings)
+			return nil, fmt.Errorf("at most %d mappings are allowed", maxMappings)
 		}
 		for _, text := range list {
 			attribute, property, ok := strings.Cut(text, "|")
 			if !ok || attribute == "" || property == "" {
-				return nil, fmt.Errorf("%.80q is not of the form attribute|property", text)
+				return nil, fmt.Errorf("%.80q must have the form attribute|property", text)
 			}
 			all = append(all, realm.Mapping{Attribute: attribute, Property: property})
 		}
 		return all, err
 	}
-	return value(group, name, "a list of `attribute|property`", to, read, func(all []realm.Mapping) any {
+	return value(group, name, "list of `attribute|property`", to, read, func(all []realm.Mapping) any {
 		list := []string{}
 		for _, m := range all {
 			list = append(list, m.Attribute+"|"+m.Property)

@@ -57,98 +57,98 @@ func newClientDraft(id string) *clientDraft {
 
 // clientAttributes are those of a client, bound to d.
 func clientAttributes(d *clientDraft) []attribute {
-	secret := value(coreClient, secretOfClient, "a text", &d.secrets, amjson.Text, func(string) any { return nil }).
-		does("the client's secret, shown to nobody; left out or null, it stays as it is")
+	secret := value(coreClient, secretOfClient, "string", &d.secrets, amjson.Text, func(string) any { return nil }).
+		does("The client secret. Sojourn stores only a hash and never returns it. If you omit the secret or send `null`, it stays unchanged.")
 	secret.secret = true
 	return slices.Concat([]attribute{
 		secret,
 		choices(coreClient, "clientType", &d.Public, choice[bool]{"Confidential", false}, choice[bool]{"Public", true}).
-			does("whether the client can keep a secret; one that is public needs PKCE instead"),
+			does("A confidential client authenticates with a secret or a key. A public client cannot keep a secret and must use PKCE."),
 		choices(coreClient, "status", &d.Disabled, choice[bool]{"Active", false}, choice[bool]{"Inactive", true}).
-			does("an inactive client is none"),
+			does("An inactive client is treated as if it did not exist."),
 		texts(coreClient, "redirectionUris", &d.Redirects, realm.CheckRedirect).
-			does("where users may be sent back to, compared to the letter"),
+			does("The allowed redirect URIs. A request must match one of them exactly."),
 		flag(coreClient, "loopbackInterfaceRedirection", &d.AnyLoopbackPort).
-			does("of an address at 127.0.0.1 or [::1] the port is not compared"),
+			does("Allows any port in redirect URIs on `127.0.0.1` or `[::1]`, for native applications."),
 		localeTexts(coreClient, "clientName", &d.Name).
-			does("what people are told of the client's name"),
+			does("The client's display name, which users see."),
 		firstParts(coreClient, "scopes", &d.Scopes).
-			does("all scopes that it may ask for"),
+			does("The scopes that the client may request."),
 		firstParts(coreClient, "defaultScopes", &d.DefaultScopes).
-			does("those that it gets when it asks for none"),
-		count(coreClient, "authorizationCodeLifetime", &d.CodeLife, time.Second, 0).does("0: the provider's"),
-		count(coreClient, "accessTokenLifetime", &d.AccessLife, time.Second, 0).does("0: the provider's"),
-		lasting(coreClient, "refreshTokenLifetime", &d.RefreshLife, 0).does("0: the provider's"),
-		none(coreClient, "agentgroup", nil, "there are no groups of clients"),
-		none(coreClient, "secretLabelIdentifier", nil, "secrets are kept with their clients"),
+			does("The scopes that the client gets when it requests none."),
+		count(coreClient, "authorizationCodeLifetime", &d.CodeLife, time.Second, 0).does("The authorization code lifetime for this client. 0 uses the OpenID provider setting."),
+		count(coreClient, "accessTokenLifetime", &d.AccessLife, time.Second, 0).does("The access token lifetime for this client. 0 uses the OpenID provider setting."),
+		lasting(coreClient, "refreshTokenLifetime", &d.RefreshLife, 0).does("The refresh token lifetime for this client. 0 uses the OpenID provider setting."),
+		none(coreClient, "agentgroup", nil, "Sojourn has no client groups."),
+		none(coreClient, "secretLabelIdentifier", nil, "A client secret is stored with its client, not in a secret store."),
 	}, advancedOfClient(d), openIDOfClient(d), keysOfClient(d), overridesOfClient(d), ownClientAttributes(d))
 }
 
 func advancedOfClient(d *clientDraft) []attribute {
 	return slices.Concat([]attribute{
-		localeTexts(advancedClient, "name", &d.shortName).does("stands in the place of clientName"),
-		localeTexts(advancedClient, "descriptions", &d.About).does("what people read of the client"),
+		localeTexts(advancedClient, "name", &d.shortName).does("A display name that overrides `clientName`."),
+		localeTexts(advancedClient, "descriptions", &d.About).does("The description of the client, which users see."),
 		texts(advancedClient, "grantTypes", &d.Grants, nil).
-			does("`authorization_code`, `refresh_token`, `client_credentials`: what it may do. Others do nothing"),
+			does("The grant types that the client may use: `authorization_code`, `refresh_token` and `client_credentials`. Other values are ignored."),
 		flag(advancedClient, "isConsentImplied", &d.ImpliedConsent).
-			does("its users are not asked, if the provider has clientsCanSkipConsent"),
+			does("Skips the consent page for this client. Requires `clientsCanSkipConsent` in the OpenID provider settings."),
 		texts(advancedClient, "javascriptOrigins", &d.Origins, nil).
-			does("the sites whose pages may ask for tokens, such as `https://app.example.com`"),
+			does("The origins, such as `https://app.example.com`, whose pages may request tokens for this client (CORS)."),
 		texts(advancedClient, "customProperties", &d.Properties, nil).
-			does("what scripts of claims find in clientProperties: `name=value`, `list[0]=value`, `map[key]=value`"),
-		count(advancedClient, "refreshTokenGracePeriod", &d.RefreshGrace, time.Second, 0).does("0: the provider's"),
-		orEmpty(advancedClient, "treeName", "the name of a journey; `"+realm.Unset+"`: the realm's", &d.Journey).
-			does("the journey that its users must complete, in addition to one that `acr_values` asks for"),
-		none(advancedClient, "tokenEndpointAuthMethod", "client_secret_basic", "a client may prove itself in each way that it can"),
-		none(advancedClient, "responseTypes", strings.Split("code,token,id_token,code token,token id_token,code id_token,code token id_token,device_code,device_code id_token", ","), "code is the one that is served"),
-		none(advancedClient, "subjectType", "public", "a user is the same to all clients"),
-		none(advancedClient, "sectorIdentifierUri", "", "a user is the same to all clients"),
-		none(advancedClient, "mixUpMitigation", false, "always so: answers name their issuer"),
-	}, unused(advancedClient, "kept for whoever reads it", map[string]any{
+			does("Values that a claims script reads from `clientProperties`. Each entry is `name=value`, `list[0]=value` or `map[key]=value`."),
+		count(advancedClient, "refreshTokenGracePeriod", &d.RefreshGrace, time.Second, 0).does("The refresh token grace period for this client. 0 uses the OpenID provider setting."),
+		orEmpty(advancedClient, "treeName", "journey name, or `"+realm.Unset+"` for the realm's default", &d.Journey).
+			does("The journey that users of this client must complete, in addition to any journey that `acr_values` selects."),
+		none(advancedClient, "tokenEndpointAuthMethod", "client_secret_basic", "A client may use any authentication method for which it has credentials."),
+		none(advancedClient, "responseTypes", strings.Split("code,token,id_token,code token,token id_token,code id_token,code token id_token,device_code,device_code id_token", ","), "Only the `code` response type is supported."),
+		none(advancedClient, "subjectType", "public", "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
+		none(advancedClient, "sectorIdentifierUri", "", "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
+		none(advancedClient, "mixUpMitigation", false, "Mix-up mitigation is always on: authorization responses include the issuer (`iss`)."),
+	}, unused(advancedClient, "This client metadata is informational. Sojourn does not use it.", map[string]any{
 		"clientUri": []string{}, "logoUri": []string{}, "policyUri": []string{}, "tosURI": []string{}, "contacts": []string{},
 		"softwareIdentity": "", "softwareVersion": "",
-	}), unused(advancedClient, "that kind of request is not served", map[string]any{
+	}), unused(advancedClient, "Request URIs, pushed authorization requests (PAR), token exchange and dynamic client registration are not supported.", map[string]any{
 		"requestUris": []string{}, "require_pushed_authorization_requests": false, "tokenExchangeAuthLevel": 0, "updateAccessToken": "",
 	}))
 }
 
 func openIDOfClient(d *clientDraft) []attribute {
 	return []attribute{
-		count(openIDClient, "jwtTokenLifetime", &d.IDTokenLife, time.Second, 0).does("how long its ID tokens are good; 0: the provider's"),
+		count(openIDClient, "jwtTokenLifetime", &d.IDTokenLife, time.Second, 0).does("The ID token lifetime for this client. 0 uses the OpenID provider setting."),
 		texts(openIDClient, "postLogoutRedirectUri", &d.LogoutRedirects, realm.CheckLogoutRedirect).
-			does("where users may be sent after a logout, compared to the letter"),
-		texts(openIDClient, "defaultAcrValues", &d.DefaultACR, nil).does("the acr_values of its requests that have none"),
-		flag(openIDClient, "defaultMaxAgeEnabled", &d.asksAge).does("its requests that have no max_age have defaultMaxAge"),
-		count(openIDClient, "defaultMaxAge", &d.maxAge, time.Second, 1).does("how long ago its users may have logged in"),
-		none(openIDClient, "claims", []string{}, "the claims of its scopes are what it gets"),
-		none(openIDClient, "clientSessionUri", nil, "sessions are not watched by a frame"),
-		none(openIDClient, "backchannel_logout_uri", nil, "clients are not told of a logout"),
-		none(openIDClient, "backchannel_logout_session_required", false, "clients are not told of a logout"),
-		none(umaClient, "claimsRedirectionUris", []string{}, "UMA is not served"),
+			does("The allowed post-logout redirect URIs. A request must match one of them exactly."),
+		texts(openIDClient, "defaultAcrValues", &d.DefaultACR, nil).does("The `acr_values` to use when a request of this client specifies none."),
+		flag(openIDClient, "defaultMaxAgeEnabled", &d.asksAge).does("Applies `defaultMaxAge` to requests that have no `max_age` parameter."),
+		count(openIDClient, "defaultMaxAge", &d.maxAge, time.Second, 1).does("The maximum time since the user's last login. After that time, the user must log in again. Requires `defaultMaxAgeEnabled`."),
+		none(openIDClient, "claims", []string{}, "A client gets the claims of its scopes."),
+		none(openIDClient, "clientSessionUri", nil, "OpenID Connect session management (the check session iframe) is not supported."),
+		none(openIDClient, "backchannel_logout_uri", nil, "Back-channel logout is not supported."),
+		none(openIDClient, "backchannel_logout_session_required", false, "Back-channel logout is not supported."),
+		none(umaClient, "claimsRedirectionUris", []string{}, "UMA is not supported."),
 	}
 }
 
 func keysOfClient(d *clientDraft) []attribute {
 	return slices.Concat([]attribute{
 		signing(signingClient, "idTokenSignedResponseAlg", &d.Signing).
-			does("how its ID tokens are signed: `RS256`, `PS256` or `ES256`, and RS256 for any other"),
+			does("The signing algorithm for the client's ID tokens: `RS256`, `PS256` or `ES256`. Any other value selects `RS256`."),
 		choices(signingClient, "publicKeyLocation", &d.keys, choice[keyLocation]{"jwks_uri", keysByURL}, choice[keyLocation]{"jwks", keysInSet}, choice[keyLocation]{"x509", keysInCertificate}).
-			does("where the keys are that it proves itself by (private_key_jwt): at jwksUri, in jwkSet or in clientJwtPublicKey"),
-		orNull(text(signingClient, "jwksUri", &d.keysURL, "a URL", realm.CheckURL), &d.keysURL).does("where the client publishes its keys"),
-		keySet(signingClient, "jwkSet", &d.keySet).does("its public keys"),
-		orNull(text(signingClient, "clientJwtPublicKey", &d.certificate, "a certificate in PEM", checkCertificate), &d.certificate).does("a certificate with its public key"),
-		none(signingClient, "tokenEndpointAuthSigningAlgorithm", "RS256", "RS256, PS256 and ES256 are taken"),
-		none(signingClient, "jwksCacheTimeout", 3600000, "keys are asked for again when one is missing"),
-		none(signingClient, "jwkStoreCacheMissCacheTime", 60000, "keys are asked for again when one is missing"),
-	}, unused(signingClient, "answers are JSON, and ID tokens are not encrypted", map[string]any{
+			does("The source of the client's public keys for `private_key_jwt` authentication: `jwksUri`, `jwkSet` or `clientJwtPublicKey`, respectively."),
+		orNull(text(signingClient, "jwksUri", &d.keysURL, "URL", realm.CheckURL), &d.keysURL).does("The URL at which the client publishes its public keys (JWKS)."),
+		keySet(signingClient, "jwkSet", &d.keySet).does("The client's public keys."),
+		orNull(text(signingClient, "clientJwtPublicKey", &d.certificate, "PEM certificate", checkCertificate), &d.certificate).does("A certificate that contains the client's public key."),
+		none(signingClient, "tokenEndpointAuthSigningAlgorithm", "RS256", "Client assertions signed with RS256, PS256 or ES256 are always accepted."),
+		none(signingClient, "jwksCacheTimeout", 3600000, "Sojourn fetches the client's keys again when it needs a key that is not cached."),
+		none(signingClient, "jwkStoreCacheMissCacheTime", 60000, "Sojourn fetches the client's keys again when it needs a key that is not cached."),
+	}, unused(signingClient, "Signed or encrypted responses and encrypted ID tokens are not supported.", map[string]any{
 		"userinfoResponseFormat": "JSON", "userinfoSignedResponseAlg": nil, "userinfoEncryptedResponseAlg": nil, "userinfoEncryptedResponseEncryptionAlgorithm": "A128CBC-HS256",
 		"tokenIntrospectionResponseFormat": "JSON", "tokenIntrospectionSignedResponseAlg": "RS256",
 		"tokenIntrospectionEncryptedResponseAlg": "RSA-OAEP-256", "tokenIntrospectionEncryptedResponseEncryptionAlgorithm": "A128CBC-HS256",
 		"authorizationResponseSigningAlgorithm": "RS256", "authorizationResponseEncryptionAlgorithm": nil, "authorizationResponseEncryptionMethod": nil,
 		"idTokenEncryptionEnabled": false, "idTokenEncryptionAlgorithm": "RSA-OAEP-256", "idTokenEncryptionMethod": "A128CBC-HS256", "idTokenPublicEncryptionKey": nil,
-	}), unused(signingClient, "request objects are not taken", map[string]any{
+	}), unused(signingClient, "Request objects (JAR) are not supported.", map[string]any{
 		"requestParameterSignedAlg": nil, "requestParameterEncryptedAlg": nil, "requestParameterEncryptedEncryptionAlgorithm": "A128CBC-HS256",
-	}), unused(signingClient, "clients do not prove themselves by certificates", map[string]any{
+	}), unused(signingClient, "Mutual TLS (mTLS) client authentication and certificate-bound tokens are not supported.", map[string]any{
 		"mTLSSubjectDN": nil, "mTLSTrustedCert": nil, "mTLSCertificateBoundAccessTokens": false,
 	}))
 }
@@ -166,13 +166,13 @@ func overridesOfClient(d *clientDraft) []attribute {
 	classes["accessTokenModificationPluginType"], scripts["accessTokenModificationScript"] = "PROVIDER", realm.Unset
 	scripts["accessTokenMayActScript"], scripts["oidcMayActScript"] = realm.Unset, realm.Unset
 	return slices.Concat([]attribute{
-		flag(overrides, "providerOverridesEnabled", &d.overridden).does("this group takes the place of the provider's settings"),
-		flag(overrides, "issueRefreshToken", &o.GivesRefresh).does("as in the provider"),
-		flag(overrides, "issueRefreshTokenOnRefreshedToken", &o.RenewsRefresh).does("as in the provider"),
-		flag(overrides, "clientsCanSkipConsent", &o.SkipsConsent).does("as in the provider"),
-		scriptID(overrides, "oidcClaimsScript", &o.ClaimsScript).does("the script that makes the claims for this client; none: the provider's"),
-	}, unused(overrides, "Java classes are not run", classes), unused(overrides, "of the scripts of a provider that for claims is run", scripts),
-		unused(overrides, "as in the provider", map[string]any{
+		flag(overrides, "providerOverridesEnabled", &d.overridden).does("Makes the settings in `overrideOAuth2ClientConfig` override the OpenID provider settings for this client."),
+		flag(overrides, "issueRefreshToken", &o.GivesRefresh).does("Issues refresh tokens to this client. Requires `providerOverridesEnabled`."),
+		flag(overrides, "issueRefreshTokenOnRefreshedToken", &o.RenewsRefresh).does("Enables refresh token rotation for this client. Requires `providerOverridesEnabled`."),
+		flag(overrides, "clientsCanSkipConsent", &o.SkipsConsent).does("Lets this client skip the consent page if it has `isConsentImplied`. Requires `providerOverridesEnabled`."),
+		scriptID(overrides, "oidcClaimsScript", &o.ClaimsScript).does("The script that produces the claims for this client. If unset, the OpenID provider's script is used. Requires `providerOverridesEnabled`."),
+	}, unused(overrides, "Sojourn does not run Java classes.", classes), unused(overrides, "Of AM's OAuth 2.0 scripts, only the OIDC claims script is supported.", scripts),
+		unused(overrides, "These overrides have no effect. See the OpenID provider settings of the same names.", map[string]any{
 			"oidcClaimsPluginType": "PROVIDER", "statelessTokensEnabled": false, "usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes",
 			"tokenEncryptionEnabled": false, "enableRemoteConsent": false, "remoteConsentServiceId": nil, "overrideableOIDCClaims": []string{},
 			"useForceAuthnForMaxAge": false, "useForceAuthnForPromptLogin": false, "customLoginUrlTemplate": nil,

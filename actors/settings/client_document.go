@@ -153,7 +153,7 @@ func clientGroups(body json.RawMessage) (map[string]map[string]json.RawMessage, 
 	groups := map[string]map[string]json.RawMessage{coreClient: {}}
 	for _, name := range slices.Sorted(maps.Keys(top)) {
 		if place, there := known[strings.ToLower(name)]; there && place != name {
-			return nil, fault(name, fmt.Errorf("its place is %s", place))
+			return nil, fault(name, fmt.Errorf("wrong position or spelling: write it as %s", place))
 		}
 		members, err := amjson.Object(top[name])
 		if err != nil {

@@ -19,13 +19,13 @@ const (
 )
 
 func ownClientAttributes(d *clientDraft) []attribute {
-	id := text(ownConfig, attributeStableID, &d.StableID, "a UUID", uuid.Validate).
-		does("identifies the client in its tokens. A new client gets this value or a random one, and it never changes")
+	id := text(ownConfig, attributeStableID, &d.StableID, "UUID", uuid.Validate).
+		does("Identifies the client in its tokens. A new client gets the value that you specify, or a random one. The value never changes afterward.")
 	created := value(ownConfig, attributeCreated, "set by the server", &d.Created, readTime, func(time.Time) any { return nil }).
-		does("when the client was added, never shown. Tokens from before that time are invalid")
+		does("The time at which the client was created. Tokens issued before that time are invalid. The API never returns this value.")
 	created.secret = true
 	return []attribute{
-		flag(ownConfig, "requireMfa", &d.RequireMFA).does("users need a login with two factors, and are led to enroll a second factor if they have none"),
+		flag(ownConfig, "requireMfa", &d.RequireMFA).does("Requires MFA for users of this client. Users who have no second factor are asked to enroll one."),
 		id, created,
 	}
 }

@@ -80,13 +80,13 @@ func TestClientFaults(t *testing.T) {
 		`{"ours":1}`:                    "ours: an object is needed",
 		`{"coreOAuth2ClientConfig":[]}`: "coreOAuth2ClientConfig: an object is needed",
 		`{"coreOAuth2ClientConfig":{"redirectionUris":["/cb"]}}`:               "not a whole address",
-		`{"coreOAuth2ClientConfig":{"scopes":["openid profile"]}}`:             "write one in each entry",
+		`{"coreOAuth2ClientConfig":{"scopes":["openid profile"]}}`:             "put each name in a separate list entry",
 		`{"coreOAuth2ClientConfig":{"userpassword":["a","b"]}}`:                "coreOAuth2ClientConfig.userpassword",
 		`{"coreOAuth2ClientConfig":{"userpassword":"a\u0000b"}}`:               "no request can bring",
 		`{"coreOAuth2ClientConfig":{"accessTokenLifetime":-2}}`:                "a whole number",
 		`{"sojournConfig":{"stableId":"app"}}`:                                 "sojournConfig.stableId",
-		`{"signEncOAuth2ClientConfig":{"jwkSet":"{}"}}`:                        "it is no JWK set",
-		`{"signEncOAuth2ClientConfig":{"clientJwtPublicKey":"MIIB"}}`:          "it is no PEM",
+		`{"signEncOAuth2ClientConfig":{"jwkSet":"{}"}}`:                        "not a valid JWK set",
+		`{"signEncOAuth2ClientConfig":{"clientJwtPublicKey":"MIIB"}}`:          "not a PEM certificate",
 		`{"coreOpenIDClientConfig":{"postLogoutRedirectUri":["javascript:"]}}`: "no address of an application",
 	} {
 		_, err := settings.StoredClient("app", []byte(body), settings.ClientWrite{})

@@ -86,8 +86,8 @@ func (d document) read() []error {
 }
 
 // errInMemory is what AM says of its stores: only journeys may be in memory.
-var errInMemory = errors.New("in-memory storage is not supported for authenticated sessions: they are kept in the token store (CTS) " +
-	"or by their holders (general.statelessSessionsEnabled); only journeys may be in memory (trees.authenticationSessionsStateManagement)")
+var errInMemory = errors.New("in-memory storage is not supported for authenticated sessions: they are stored in the token store (CTS) or client-side " +
+	"(general.statelessSessionsEnabled); only journeys can be stored in memory (trees.authenticationSessionsStateManagement)")
 
 // inMemory finds attempts to keep authenticated sessions in memory: AM's word
 // for it, in any spelling, as the value of whatever concerns sessions but of the

@@ -88,7 +88,7 @@ func (l Layers) has(id string) bool { return !Optional(id) || !amjson.Absent(l.O
 func sessionAndProperties(d *draft) []attribute {
 	older := propertyList(d)
 	for i := range older {
-		older[i].about = "the older place of this list: " + realm.DocumentProperties + " is stronger"
+		older[i].about = "The older location of the session property allowlist. The list in `" + realm.DocumentProperties + "` takes precedence."
 	}
 	return append(session(d), wide(older...)...)
 }
@@ -211,20 +211,20 @@ func (d *draft) settle(before *draft, all []place, stored map[string]json.RawMes
 	if d.SuspendDuration > d.JourneyMaxDuration {
 		if set, err := all[0].open(d, stored).contents(); err == nil && !amjson.Absent(set.groups["trees"]["suspendedAuthenticationTimeout"]) {
 			fault(realm.DocumentAuthentication, suspended, fmt.Sprintf(
-				"a journey may take %s in all (trees.authenticationSessionsMaxDuration), suspended or not", d.JourneyMaxDuration))
+				"it must not exceed the maximum duration of a journey, which is %s (trees.authenticationSessionsMaxDuration)", d.JourneyMaxDuration))
 		}
 		d.SuspendDuration = d.JourneyMaxDuration
 	}
 	const signing = "stateless.statelessSigningType"
 	switch c := d.ClientSide; {
 	case c.Signing == realm.SigningNone && c.Encryption == realm.EncryptionNone:
-		fault(realm.DocumentSession, signing, "NONE for both signing and encryption would let everybody make sessions")
+		fault(realm.DocumentSession, signing, "signing and encryption cannot both be NONE, because anyone could forge a session")
 		d.ClientSide = before.ClientSide
 	case c.Signing == realm.SigningNone && c.Encryption == realm.RSAEncryption:
-		fault(realm.DocumentSession, signing, "NONE with RSA encryption would let whoever has the public key make sessions")
+		fault(realm.DocumentSession, signing, "NONE cannot be combined with RSA encryption, because anyone with the public key could forge a session")
 		d.ClientSide = before.ClientSide
 	case c.Signing == realm.SigningNone && !d.unsigned:
-		fault(realm.DocumentSession, signing, "NONE needs org.forgerock.openam.session.stateless.signing.allownone")
+		fault(realm.DocumentSession, signing, "NONE requires org.forgerock.openam.session.stateless.signing.allownone to be true")
 		d.ClientSide = before.ClientSide
 	}
 	if err := d.Deployment.Cookies.Check(); err != nil {

@@ -201,6 +201,9 @@ func TestSamples(t *testing.T) {
 		if s.About == "" || s.Values == "" {
 			t.Errorf("%s is not explained", key)
 		}
+		if !strings.HasSuffix(s.About, ".") {
+			t.Errorf("the description of %s is not a sentence: %q", key, s.About)
+		}
 	}
 	for key := range samples {
 		if !known[key] {
@@ -375,24 +378,24 @@ func TestFaultsTogether(t *testing.T) {
 		name, want string
 		layers     settings.Layers
 	}{
-		{"suspended longer than the journey", "trees.suspendedAuthenticationTimeout: a journey may take 3m0s in all", own("authentication", `{"trees":{"authenticationSessionsMaxDuration":3,"suspendedAuthenticationTimeout":4}}`)},
-		{"neither signed nor encrypted", "NONE for both", own("session", `{"stateless":{"statelessSigningType":"NONE","statelessEncryptionType":"NONE"}}`)},
-		{"encrypted for anybody", "NONE with RSA", own("session", `{"stateless":{"statelessSigningType":"NONE","statelessEncryptionType":"RSA"}}`)},
-		{"unsigned", "NONE needs org.forgerock.openam.session.stateless.signing.allownone", own("session", `{"stateless":{"statelessSigningType":"NONE"}}`)},
+		{"suspended longer than the journey", "trees.suspendedAuthenticationTimeout: it must not exceed the maximum duration of a journey, which is 3m0s", own("authentication", `{"trees":{"authenticationSessionsMaxDuration":3,"suspendedAuthenticationTimeout":4}}`)},
+		{"neither signed nor encrypted", "cannot both be NONE", own("session", `{"stateless":{"statelessSigningType":"NONE","statelessEncryptionType":"NONE"}}`)},
+		{"encrypted for anybody", "NONE cannot be combined with RSA", own("session", `{"stateless":{"statelessSigningType":"NONE","statelessEncryptionType":"RSA"}}`)},
+		{"unsigned", "NONE requires org.forgerock.openam.session.stateless.signing.allownone", own("session", `{"stateless":{"statelessSigningType":"NONE"}}`)},
 		{"SameSite none without Secure", "SameSite none needs Secure", global("server-advanced", `{"com.sun.identity.cookie.samesite":"none"}`)},
 		{"one name for two cookies", "cannot both be called", global("server-advanced", `{"com.iplanet.am.lbcookie.name":"iPlanetDirectoryPro"}`)},
 		{"a cookie that splits", "cannot stand in a cookie", global("server-security", `{"amconfig.header.cookie":{"com.iplanet.am.cookie.name":"a\r\nb"}}`)},
 		{"a name that browsers drop", "that is not Secure", global("server-security", `{"amconfig.header.cookie":{"com.iplanet.am.cookie.name":"__Host-login"}}`)},
 		{"a balancer's name that browsers drop", "that is not Secure", global("server-advanced", `{"com.iplanet.am.lbcookie.name":"__Secure-lb"}`)},
 		{"a domain that splits", "cannot stand in a cookie", global("platform", `{"cookieDomains":["a;b"]}`)},
-		{"another encryption", `"A256GCM" is none of A128CBC-HS256`, global("server-advanced", `{"org.forgerock.openam.session.stateless.encryption.method":"A256GCM"}`)},
-		{"a class of somebody else's", "is none of org.forgerock", own("session", `{"quotas":{"behaviourWhenQuotaExhausted":"com.example.Action"}}`)},
-		{"a mapping of nothing", "not of the form attribute|property", own("authentication", `{"postauthprocess":{"userAttributeSessionMapping":["mail"]}}`)},
+		{"another encryption", `"A256GCM" is not one of A128CBC-HS256`, global("server-advanced", `{"org.forgerock.openam.session.stateless.encryption.method":"A256GCM"}`)},
+		{"a class of somebody else's", "is not one of org.forgerock", own("session", `{"quotas":{"behaviourWhenQuotaExhausted":"com.example.Action"}}`)},
+		{"a mapping of nothing", "must have the form attribute|property", own("authentication", `{"postauthprocess":{"userAttributeSessionMapping":["mail"]}}`)},
 		{"too long a goto", "from 1 to 2000", global("server-advanced", `{"org.forgerock.openam.redirecturlvalidator.maxUrlLength":"2001"}`)},
-		{"terms that no journey could keep", "en: a text of at most 64 KiB", own("sojourn", `{"terms":{"texts":{"en":"`+strings.Repeat("x", 65<<10)+`"}}}`)},
-		{"terms of no day", `"soon" is no date`, own("sojourn", `{"terms":{"date":"soon"}}`)},
-		{"a question in no language", "1: a text is needed", own("sojourn", `{"questions":{"texts":{"1":{}}}}`)},
-		{"a question in no language that there is", `"?" is not a locale`, own("sojourn", `{"questions":{"texts":{"1":{"?":"x"}}}}`)},
+		{"terms that no journey could keep", "en: the text must not be longer than 64 KiB", own("sojourn", `{"terms":{"texts":{"en":"`+strings.Repeat("x", 65<<10)+`"}}}`)},
+		{"terms of no day", `"soon" is not a valid date`, own("sojourn", `{"terms":{"date":"soon"}}`)},
+		{"a question in no language", "1: at least one translation is required", own("sojourn", `{"questions":{"texts":{"1":{}}}}`)},
+		{"a question in no language that there is", `"?" is not a valid locale`, own("sojourn", `{"questions":{"texts":{"1":{"?":"x"}}}}`)},
 		{"too many questions", "from 1 to 10", own("sojourn", `{"questions":{"minimum":11}}`)},
 		{"sessions in memory, by AM's switch", inMemory, own("authentication", `{"general":{"statelessSessionsEnabled":"In-Memory"}}`)},
 		{"sessions in memory, by a name of one's own", inMemory, own("authentication", `{"general":{"sessionsStateManagement":"in_memory"}}`)},

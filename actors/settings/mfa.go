@@ -14,14 +14,15 @@ func mfaAttributes(m *realm.MFA) []attribute {
 		choices(group, "mode", &m.Mode,
 			choice[realm.MFAMode]{"journey", realm.MFAJourney}, choice[realm.MFAMode]{"builtIn", realm.MFABuiltIn},
 			choice[realm.MFAMode]{"enrolled", realm.MFAEnrolled}, choice[realm.MFAMode]{"always", realm.MFAAlways}).
-			does("when the server requires a second factor. `journey`: each journey decides. `builtIn`: users who have one must use it in the built-in journeys. " +
-				"`enrolled`: they must use it in every journey. `always`: every user needs one, and is led to enroll"),
+			does("When the server requires MFA. `journey`: each journey decides. `builtIn`: users who have a second factor " +
+				"must use it in the built-in journeys. `enrolled`: users who have a second factor must use it in every " +
+				"journey. `always`: every user needs a second factor and is asked to enroll one."),
 		texts(group, "groups", &m.Groups, checkGroupName).
-			does("members of these groups always need MFA"),
+			does("Members of these groups always need MFA."),
 		choices(group, "role", &m.Role,
 			choice[realm.Role]{"none", realm.User}, choice[realm.Role]{realm.Reader.String(), realm.Reader},
 			choice[realm.Role]{realm.Support.String(), realm.Support}, choice[realm.Role]{realm.Administrator.String(), realm.Administrator}).
-			does("users with this role or a higher one always need MFA"),
+			does("Users with this role or a higher one always need MFA."),
 	}
 }
 

@@ -53,7 +53,7 @@ func localeTexts(group, name string, to *map[string]string) attribute {
 		}
 		return all, nil
 	}
-	return value(group, name, "a list of `text` or `locale|text`", to, read, func(all map[string]string) any { return shownTexts("", all) })
+	return value(group, name, "list of `text` or `locale|text`", to, read, func(all map[string]string) any { return shownTexts("", all) })
 }
 
 // shownTexts writes texts by locale, each behind what begins it.
@@ -66,7 +66,7 @@ func shownTexts(begin string, all map[string]string) []string {
 }
 
 // scopeValues is how AM writes scopes and claims.
-const scopeValues = "a list of `name`, `name|text` or `name|locale|text`"
+const scopeValues = "list of `name`, `name|text` or `name|locale|text`"
 
 // scopes are texts by scope and locale.
 func scopes(group, name string, to *map[string]map[string]string) attribute {
@@ -118,7 +118,7 @@ func firstParts(group, name string, to *[]string) attribute {
 		for _, entry := range list {
 			scope, _, _ := strings.Cut(entry, "|")
 			if strings.ContainsAny(scope, " \t\r\n\"\\") {
-				return fmt.Errorf("%.80q is no name: write one in each entry", scope)
+				return fmt.Errorf("%.80q is not a valid name: put each name in a separate list entry", scope)
 			}
 			if scope != "" && !slices.Contains(first, scope) {
 				first = append(first, scope)
@@ -131,7 +131,7 @@ func firstParts(group, name string, to *[]string) attribute {
 }
 
 func signing(group, name string, to *string) attribute {
-	return value(group, name, "an algorithm of JOSE", to, func(raw json.RawMessage) (string, error) {
+	return value(group, name, "JWS algorithm", to, func(raw json.RawMessage) (string, error) {
 		algorithm, err := amjson.Text(raw)
 		if err == nil && !slices.Contains([]string{"RS256", "PS256", "ES256"}, algorithm) {
 			algorithm = "RS256"
@@ -142,7 +142,7 @@ func signing(group, name string, to *string) attribute {
 
 // keySet is a JWK set, as a text or as it is.
 func keySet(group, name string, to *string) attribute {
-	return orNull(value(group, name, "a JWK set as a text, or as an object", to, func(raw json.RawMessage) (string, error) {
+	return orNull(value(group, name, "JWK set, as a string or an object", to, func(raw json.RawMessage) (string, error) {
 		if amjson.Shape(raw) == "a text" {
 			text, err := amjson.Text(raw)
 			if err != nil || strings.TrimSpace(text) == "" {
@@ -156,7 +156,7 @@ func keySet(group, name string, to *string) attribute {
 			} `json:"keys"`
 		}
 		if json.Unmarshal(raw, &set) != nil || len(set.Keys) == 0 || set.Keys[0].Kind == "" {
-			return "", errors.New(`it is no JWK set: {"keys":[{"kty":...}]}`)
+			return "", errors.New(`not a valid JWK set: expected {"keys":[{"kty":...}]}`)
 		}
 		return string(raw), nil
 	}, nil), to)
@@ -169,7 +169,7 @@ func checkCertificate(text string) error {
 	}
 	block, _ := pem.Decode([]byte(text))
 	if block == nil {
-		return errors.New("it is no PEM: -----BEGIN CERTIFICATE-----")
+		return errors.New("not a PEM certificate: expected -----BEGIN CERTIFICATE-----")
 	}
 	_, err := x509.ParseCertificate(block.Bytes)
 	return err
@@ -184,7 +184,7 @@ func lasting(group, name string, to *time.Duration, low int64) attribute {
 		n, err := amjson.Units(raw, low)
 		return amjson.Duration(n, time.Second), err
 	}
-	a := value(group, name, fmt.Sprintf("seconds, from %d; -1: no end", low), to, read, func(d time.Duration) any {
+	a := value(group, name, fmt.Sprintf("seconds, at least %d, or -1 for no expiry", low), to, read, func(d time.Duration) any {
 		if d == realm.Forever {
 			return -1
 		}
@@ -209,7 +209,7 @@ func journeys(group, name string, to *map[string]string) attribute {
 		}
 		return all, nil
 	}
-	return value(group, name, "an object of journeys by name", to, read, func(all map[string]string) any {
+	return value(group, name, "object with journey names as values", to, read, func(all map[string]string) any {
 		if all == nil {
 			return map[string]string{}
 		}
@@ -229,5 +229,5 @@ func orEmpty(group, name, values string, to *string) attribute {
 }
 
 func scriptID(group, name string, to *string) attribute {
-	return orEmpty(group, name, "the id of a script; `"+realm.Unset+"`: none", to)
+	return orEmpty(group, name, "script ID, or `"+realm.Unset+"`: none", to)
 }

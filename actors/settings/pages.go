@@ -19,16 +19,17 @@ import (
 func pages(t *realm.Theme) []attribute {
 	const group = "pages"
 	return []attribute{
-		text(group, "name", &t.Name, "a text", checkTitle).does("whose pages these are, for their titles"),
-		text(group, "logo", &t.Logo, "a data URL of a picture of at most 16 KiB, or a path on this site", realm.CheckLogo).does("the picture at the top"),
-		text(group, "accent", &t.Accent, "a colour such as `#17604f`", realm.CheckAccent).
-			does("the colour of links and of the first button; for dark screens a lighter one is made of it. Refused where its text could not be read"),
-		text(group, "stylesheet", &t.Style, "CSS of at most 16 KiB", realm.CheckStyle).does("follows the pages' own stylesheet; nothing can be loaded from another site"),
-		text(group, "forgottenPasswordUrl", &t.Forgotten, "a URL", realm.CheckLink).does("where those go who have forgotten their password, such as `?service=ResetPassword`; empty: no link"),
-		text(group, "registrationUrl", &t.Registration, "a URL", realm.CheckLink).does("where those go who have no account; empty: no link"),
-		links(group, "links", &t.Links).does("stand under the pages"),
+		text(group, "name", &t.Name, "string", checkTitle).does("The name of your organization or service, shown in page titles."),
+		text(group, "logo", &t.Logo, "image data URL of at most 16 KiB, or a path on this site", realm.CheckLogo).does("The logo at the top of the login pages."),
+		text(group, "accent", &t.Accent, "color, such as `#17604f`", realm.CheckAccent).
+			does("The color of links and of the primary button. Dark mode uses a lighter variant. A color with too little contrast is rejected."),
+		text(group, "stylesheet", &t.Style, "CSS, at most 16 KiB", realm.CheckStyle).does("Custom CSS, applied after the built-in stylesheet. It cannot load resources from other sites."),
+		text(group, "forgottenPasswordUrl", &t.Forgotten, "URL", realm.CheckLink).does("The target of the forgotten password link, such as `?service=ResetPassword`. If empty, the link is hidden."),
+		text(group, "registrationUrl", &t.Registration, "URL", realm.CheckLink).does("The target of the registration (sign-up) link. If empty, the link is hidden."),
+		links(group, "links", &t.Links).does("Links in the footer of the login pages."),
 		wording(group, "texts", &t.Texts).
-			does("texts in place of the pages' own, by language: `{\"en\":{\"signIn\":\"Log in\"}}`; names as in http/page/language/texts"),
+			does("Overrides the built-in wording by language, for example `{\"en\":{\"signIn\":\"Log " +
+				"in\"}}`. The keys are listed in the source directory `http/page/language/texts`."),
 	}
 }
 
@@ -36,7 +37,7 @@ const maxTitle = 200
 
 func checkTitle(text string) error {
 	if len(text) > maxTitle {
-		return fmt.Errorf("a text of at most %d bytes is needed", maxTitle)
+		return fmt.Errorf("the value must not be longer than %d bytes", maxTitle)
 	}
 	return nil
 }
@@ -47,7 +48,7 @@ func links(group, name string, to *[]realm.Link) attribute {
 	read := func(raw json.RawMessage) (all []realm.Link, err error) {
 		list, err := amjson.Texts(raw)
 		if len(list) > maxLinks {
-			return nil, fmt.Errorf("at most %d links are possible", maxLinks)
+			return nil, fmt.Errorf("at most %d links are allowed", maxLinks)
 		}
 		for _, text := range list {
 			link, err := realm.ParseLink(text)
@@ -58,7 +59,7 @@ func links(group, name string, to *[]realm.Link) attribute {
 		}
 		return all, err
 	}
-	a := value(group, name, "a list of `text|URL`", to, read, func(all []realm.Link) any {
+	a := value(group, name, "list of `text|URL`", to, read, func(all []realm.Link) any {
 		list := []string{}
 		for _, l := range all {
 			list = append(list, l.Text+"|"+l.URL)
@@ -86,7 +87,7 @@ func wording(group, name string, to *map[string]json.RawMessage) attribute {
 		}
 		return all, nil
 	}
-	a := value(group, name, "an object", to, read, func(all map[string]json.RawMessage) any {
+	a := value(group, name, "object", to, read, func(all map[string]json.RawMessage) any {
 		if all == nil {
 			return map[string]json.RawMessage{}
 		}
@@ -120,7 +121,7 @@ func misspelt(raw json.RawMessage) []string {
 func headers(group, name string, to *[]realm.Mapping) attribute {
 	a := mappings(group, name, to)
 	read := a.read
-	a.values = "a list of `attribute|Remote-Header`"
+	a.values = "list of `attribute|Remote-Header`"
 	a.read = func(raw json.RawMessage) error {
 		list, err := amjson.Texts(raw)
 		if err != nil {
@@ -130,7 +131,7 @@ func headers(group, name string, to *[]realm.Mapping) attribute {
 			_, header, _ := strings.Cut(text, "|")
 			rest, remote := strings.CutPrefix(strings.ToLower(header), "remote-")
 			if !remote || rest == "" || !httpguts.ValidHeaderFieldName(header) {
-				return fmt.Errorf("%.80q: a header that begins with Remote- is needed, for these are what proxies take from visitors", header)
+				return fmt.Errorf("%.80q: the header name must start with Remote-, because proxies remove only those headers from incoming requests", header)
 			}
 			if rest == "user" || rest == "realm" {
 				return errors.New("Remote-User and Remote-Realm are always sent") //nolint:staticcheck // names of headers

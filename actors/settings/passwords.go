@@ -15,11 +15,12 @@ func passwords(p *realm.Passwords) []attribute {
 	const group = "passwords"
 	return []attribute{
 		between(group, "minimumLength", &p.MinLength, 1, longestLeast).
-			does("how many characters a new password has at least"),
+			does("The minimum password length in characters. The password policy applies to new passwords only."),
 		flag(group, "refuseCommon", &p.Uncommon).
-			does("refuses the 4,000 most common passwords, and the user's own name"),
+			does("Rejects a new password that is one of the 4,000 most common passwords or the user's name."),
 		flag(group, "keepSessions", &p.KeepsSessions).
-			does("a new password leaves the user's sessions and persistent cookies, as in AM; else it ends all but the session in which it was changed"),
+			does("Keeps the user's sessions and persistent cookies valid after a password change, as AM does. If " +
+				"`false`, a password change revokes all of them except the session that made the change."),
 	}
 }
 
@@ -28,15 +29,18 @@ func accountAttributes(a *realm.Account) []attribute {
 	const group = "account"
 	return []attribute{
 		count(group, "freshLogin", &a.Fresh, time.Minute, 0).
-			does("how long after a login people may remove a device, get new recovery codes, change where codes are sent, and delete the account; 0: in any session"),
+			does("How recent a login must be for a user to remove a device, generate recovery codes, change where " +
+				"codes are sent, or delete the account. 0 allows these actions in any session."),
 		flag(group, "strongestLogin", &a.StrongestLogin).
-			does("users who have a second factor must use it before they change their password, email address, authenticators, recovery codes or linked providers, in any journey and over REST"),
+			does("Users who have a second factor must use it before they change their password, email address, authenticators, " +
+				"recovery codes or linked identity providers. Applies to every journey and to the REST API."),
 		texts(group, "attributes", &a.Attributes, realm.CheckOwnAttribute).
-			does("what they may change of their own profile; not attributes by which people log in or are administered"),
+			does("The profile attributes that users may edit themselves. Attributes that control login or administration are not allowed."),
 		flag(group, "deletion", &a.Deletable).
-			does("they may delete the account"),
+			does("Allows users to delete their own account."),
 		flag(group, "notifications", &a.Notifications).
-			does("users get an email when their password, email address, authenticators, recovery codes or linked providers change; requires `mail.host`"),
+			does("Sends users an email when their password, email address, authenticators, recovery codes or " +
+				"linked identity providers change. Requires `mail.host` in the configuration file."),
 	}
 }
 
@@ -44,19 +48,20 @@ func accountAttributes(a *realm.Account) []attribute {
 func administrators(a *realm.Administrators) []attribute {
 	const group = "administrators"
 	return []attribute{
-		text(group, "journey", &a.Journey, "the name of a journey; empty: any", checkTitle).
-			does("administrators whose account is in this realm administer in sessions that this journey has made, and so it is with the other roles"),
+		text(group, "journey", &a.Journey, "journey name", checkTitle).
+			does("The journey that users of this realm must log in with to use their role " +
+				"(administrator, support or reader). If empty, any journey is accepted."),
 		whole(group, "level", &a.Level, 0).
-			does("they do so in sessions of this authentication level at least"),
+			does("The minimum authentication level that a session needs for its user's role to apply."),
 	}
 }
 
 // roles are the attributes of the group "roles": the groups whose members have one.
 func roles(g *realm.RoleGroups) []attribute {
-	const group, names = "roles", ": groups, as isMemberOf or memberOf of the profile names them"
+	const group, names = "roles", " Specify each group as it appears in the user's `isMemberOf` or `memberOf` attribute."
 	return []attribute{
-		texts(group, "administrators", &g.Administrators, nil).does("who administers this realm" + names),
-		texts(group, "support", &g.Support, nil).does("who helps its users" + names),
-		texts(group, "readers", &g.Readers, nil).does("who sees how its logins go" + names),
+		texts(group, "administrators", &g.Administrators, nil).does("The groups whose members have the administrator role in this realm." + names),
+		texts(group, "support", &g.Support, nil).does("The groups whose members have the support (help desk) role in this realm." + names),
+		texts(group, "readers", &g.Readers, nil).does("The groups whose members have the reader role in this realm." + names),
 	}
 }

@@ -18,25 +18,26 @@ func provider(d *draft) []attribute {
 		tokens(p), issuing(p), openID(p), plugins(d),
 		[]attribute{
 			flag("consent", "clientsCanSkipConsent", &p.SkipsConsent).
-				does("users are not asked about clients with isConsentImplied"),
+				does("Skips the consent page for clients that have `isConsentImplied`."),
 			choices(ownConfig, attributeSubject, &p.StableSubject, choice[bool]{"username", false}, choice[bool]{"id", true}).
-				does("what the claim `sub` holds. `id`: the user's ID, which is never reused; ID tokens then always have `subname`. " +
-					"`sojourn clients add` sets `id` for a new provider. After a change, applications see every user as a new one"),
+				does("The value of the `sub` claim: the user name, or the user's ID, which is never reused. With `id`, ID " +
+					"tokens always include `subname`. `sojourn clients add` selects `id` when it enables OpenID Connect for " +
+					"a realm. If you change this setting, applications see every user as a new user."),
 		},
-		unused("consent", "there is no remote consent service", map[string]any{
+		unused("consent", "Remote consent services are not supported.", map[string]any{
 			"enableRemoteConsent": false, "remoteConsentServiceId": nil,
 			"supportedRcsRequestSigningAlgorithms": signings(), "supportedRcsResponseSigningAlgorithms": signings(),
 			"supportedRcsRequestEncryptionAlgorithms": keyWraps(), "supportedRcsResponseEncryptionAlgorithms": keyWraps(),
 			"supportedRcsRequestEncryptionMethods": ciphers(), "supportedRcsResponseEncryptionMethods": ciphers(),
 		}),
-		unused("deviceCodeConfig", "devices without a browser are not served", map[string]any{
+		unused("deviceCodeConfig", "The device authorization grant (device flow) is not supported.", map[string]any{
 			"deviceCodeLifetime": 300, "devicePollInterval": 5, "deviceUserCodeLength": 8,
 			"deviceUserCodeCharacterSet": "234567ACDEFGHJKLMNPQRSTWXYZabcdefhijkmnopqrstwxyz",
 		}),
-		unused("cibaConfig", "CIBA is not served", map[string]any{
+		unused("cibaConfig", "CIBA is not supported.", map[string]any{
 			"cibaAuthReqIdLifetime": 600, "cibaMinimumPollingInterval": 2, "supportedCibaSigningAlgorithms": []string{"ES256", "PS256"},
 		}),
-		unused("clientDynamicRegistrationConfig", "clients do not register themselves: `sojourn clients add`", map[string]any{
+		unused("clientDynamicRegistrationConfig", "Dynamic client registration is not supported. Use `sojourn clients add`.", map[string]any{
 			"allowDynamicRegistration": false, "dynamicClientRegistrationScope": "dynamic_client_registration",
 			"dynamicClientRegistrationSoftwareStatementRequired": false, "generateRegistrationAccessTokens": true,
 			"requiredSoftwareStatementAttestedAttributes": []string{"redirect_uris"},
@@ -64,55 +65,58 @@ func tokens(p *realm.Provider) []attribute {
 	const core = "coreOAuth2Config"
 	return slices.Concat([]attribute{
 		count(core, "codeLifetime", &p.CodeLife, time.Second, 1).
-			does("how long a code can be exchanged for tokens"),
+			does("The authorization code lifetime: how long a code can be exchanged for tokens."),
 		count(core, "accessTokenLifetime", &p.AccessLife, time.Second, 1).
-			does("how long an access token is good"),
+			does("The access token lifetime."),
 		lasting(core, "refreshTokenLifetime", &p.RefreshLife, 1).
-			does("how long a refresh token is good, which each refresh begins anew; a year at most"),
+			does("The refresh token lifetime, which restarts with each refresh. The effective maximum is one year."),
 		flag(core, "issueRefreshToken", &p.GivesRefresh).
-			does("clients with the grant type refresh_token get refresh tokens"),
+			does("Issues refresh tokens to clients that have the `refresh_token` grant type."),
 		flag(core, "issueRefreshTokenOnRefreshedToken", &p.RenewsRefresh).
-			does("each refresh gives a new one, and the old one is good no more"),
-	}, unused(core, "access tokens say nothing to who has them: ask introspect", map[string]any{
+			does("Enables refresh token rotation: each refresh issues a new refresh token and " +
+				"invalidates the old one. Refresh tokens of public clients are always rotated."),
+	}, unused(core, "Access tokens are opaque. JWT access tokens, macaroons and token exchange are not supported. Use token introspection.", map[string]any{
 		"statelessTokensEnabled": false, "macaroonTokensEnabled": false, "accessTokenMayActScript": realm.Unset, "oidcMayActScript": realm.Unset,
-	}), unused(core, "there are no policies", map[string]any{"usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes"}))
+	}), unused(core, "Sojourn has no policy engine.", map[string]any{"usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes"}))
 }
 
 func issuing(p *realm.Provider) []attribute {
 	const advanced = "advancedOAuth2Config"
 	return slices.Concat([]attribute{
 		scopes(advanced, "supportedScopes", &p.Scopes).
-			does("the scopes that discovery tells of, with what people read of them when they are asked; `openid|` is not shown to them. What a client may ask for is in the client"),
+			does("The scopes that the discovery document lists, with their descriptions for the consent page. An empty description, as in " +
+				"`openid|`, hides the scope on that page. Each client has a separate list of the scopes that it may request."),
 		texts(advanced, "defaultScopes", &p.DefaultScopes, nil).
-			does("the scopes of a request that names none, if its client has no default scopes"),
+			does("The scopes to use when neither the request nor the client's `defaultScopes` specifies any."),
 		count(advanced, "refreshTokenGracePeriod", &p.RefreshGrace, time.Second, 0).
-			does("for how long a used refresh token gives its successor again, to who has not got the answer. After that its second use ends all that came of it. Default here 10, in AM 0"),
+			does("How long a client can retry with a used refresh token and get the same new token, in case the " +
+				"response was lost. Later reuse revokes all tokens of the grant. AM's default is 0."),
 		flag(advanced, "includeSubnameInTokenClaims", &p.Subname).
-			does("tokens have the user's name in `subname`"),
+			does("Adds the user name to tokens as the `subname` claim."),
 		choices(
 			advanced, "codeVerifierEnforced", &p.PKCE,
 			choice[realm.PKCE]{"false", realm.PublicPKCE}, choice[realm.PKCE]{"true", realm.AllPKCE},
 			choice[realm.PKCE]{"public", realm.PublicPKCE}, choice[realm.PKCE]{"passwordless", realm.PublicPKCE},
-		).does("of whom PKCE is wanted: `true` of all clients, the others of public ones"),
-	}, unused(advanced, "that grant type or kind of request is not served", map[string]any{
+		).does("Which clients must use PKCE. `true` requires it of all clients. The other values require it of public clients only."),
+	}, unused(advanced, "The password grant, token exchange, pushed authorization requests (PAR) and request objects are not supported.", map[string]any{
 		"moduleMessageEnabledInPasswordGrant": false, "passwordGrantAuthService": realm.Unset, "allowedAudienceValues": []string{},
 		"parRequestUriLifetime": 90, "requirePushedAuthorizationRequests": false, "requestObjectProcessing": "OIDC",
 		"nbfClaimRequiredInRequestObject": false, "expClaimRequiredInRequestObject": false,
 		"maxAgeOfRequestObjectNbfClaim": 0, "maxDifferenceBetweenRequestObjectNbfAndExp": 0,
-	}), unused(advanced, "access tokens say nothing to who has them", map[string]any{
+	}), unused(advanced, "Access tokens are always opaque, so their format is not configurable.", map[string]any{
 		"tokenSigningAlgorithm": "HS256", "tokenCompressionEnabled": false, "tokenEncryptionEnabled": false, "macaroonTokenFormat": "V2", "persistentClaims": []string{},
-	}), unused(advanced, "clients do not prove themselves by certificates", map[string]any{
+	}), unused(advanced, "Mutual TLS (mTLS) client authentication and certificate-bound tokens are not supported.", map[string]any{
 		"tlsCertificateBoundAccessTokensEnabled": true, "tlsCertificateRevocationCheckingEnabled": false, "tlsClientCertificateHeaderFormat": "URLENCODED_PEM",
-	}), unused(advanced, "Java classes are not run", map[string]any{
+	}), unused(advanced, "Sojourn does not run Java classes.", map[string]any{
 		"responseTypeClasses": []string{}, "tokenValidatorClasses": []string{}, "tokenExchangeClasses": []string{},
 	}), []attribute{
-		none(advanced, "grantTypes", grantTypes(), "a client's own list counts"),
-		none(advanced, "supportedSubjectTypes", []string{"public", "pairwise"}, "a user is the same to all clients"),
-		none(advanced, "authenticationAttributes", []string{"uid"}, "concerns the password grant, which is not served"),
-		none(advanced, "displayNameAttribute", "cn", "people are called by their profile's full name"),
-		none(advanced, "customLoginUrlTemplate", nil, "general.externalLoginPageUrl of `authentication` is the login page of all"),
-		hidden(advanced, "hashSalt", "subjects are the same for all clients"),
-		hidden(advanced, "tokenSigningHmacSharedSecret", "keys are those of the cluster: `sojourn keys`"),
+		none(advanced, "grantTypes", grantTypes(), "Only the `grantTypes` list of each client applies."),
+		none(advanced, "supportedSubjectTypes", []string{"public", "pairwise"}, "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
+		none(advanced, "authenticationAttributes", []string{"uid"}, "This setting applies to the password grant, which is not supported."),
+		none(advanced, "displayNameAttribute", "cn", "The display name is always the full name from the user's profile."),
+		none(advanced, "customLoginUrlTemplate", nil, "OpenID Connect logins always use the built-in login pages."),
+		hidden(advanced, "hashSalt", "Pairwise subject identifiers are not supported, so no salt is needed."),
+		hidden(advanced, "tokenSigningHmacSharedSecret", "Sojourn uses the cluster's keys. See `sojourn keys`."),
 	})
 }
 
@@ -125,33 +129,33 @@ func openID(p *realm.Provider) []attribute {
 	}
 	return slices.Concat([]attribute{
 		count(core, "jwtTokenLifetime", &p.IDTokenLife, time.Second, 1).
-			does("how long an ID token is good"),
+			does("The ID token lifetime."),
 		firstParts(core, "supportedClaims", &p.Claims).
-			does("the claims that discovery lists, in addition to `amr`"),
-		none(core, "supportedIDTokenSigningAlgorithms", signings(), "RS256, PS256 and ES256 are there, and a client has one of them"),
-		none(core, "supportedIDTokenEncryptionAlgorithms", keyWraps(), "ID tokens are not encrypted"),
-		none(core, "supportedIDTokenEncryptionMethods", ciphers(), "ID tokens are not encrypted"),
-		none(core, "overrideableOIDCClaims", []string{}, "each claim is made once"),
-		none(core, "oidcDiscoveryEndpointEnabled", false, "concerns WebFinger; the discovery document is always there"),
+			does("The claims that the discovery document lists, in addition to `amr`."),
+		none(core, "supportedIDTokenSigningAlgorithms", signings(), "RS256, PS256 and ES256 are always available. Each client selects one of them."),
+		none(core, "supportedIDTokenEncryptionAlgorithms", keyWraps(), "Encrypted ID tokens are not supported."),
+		none(core, "supportedIDTokenEncryptionMethods", ciphers(), "Encrypted ID tokens are not supported."),
+		none(core, "overrideableOIDCClaims", []string{}, "Sojourn computes each claim once, so there is nothing to override."),
+		none(core, "oidcDiscoveryEndpointEnabled", false, "This setting applies to WebFinger, which is not supported. The discovery document needs no separate switch."),
 
 		journeys(advanced, "loaMapping", &p.Journeys).
-			does("the journey that a value of acr_values asks for: `{\"mfa\":\"SecondFactor\"}`"),
+			does("Maps each value of `acr_values` to the journey that it selects, for example `{\"mfa\":\"SecondFactor\"}`."),
 		texts(advanced, "defaultACR", &p.DefaultACR, nil).
-			does("the acr_values of a request that has none, if its client has none either"),
+			does("The `acr_values` to use when neither the request nor the client specifies any."),
 		flag(advanced, "alwaysAddClaimsToToken", &p.ClaimsInIDToken).
-			does("ID tokens have the claims of the scopes as well; else userinfo alone"),
-		none(advanced, "amrMappings", map[string]any{}, "`amr` lists the authentication methods that the session has recorded"),
-		none(advanced, "claimsParameterSupported", false, "the parameter claims is passed over"),
-		none(advanced, "useForceAuthnForPromptLogin", false, "always so: prompt=login is a new login"),
-		none(advanced, "useForceAuthnForMaxAge", false, "always so: a session that is too old is a new login"),
-		none(advanced, "storeOpsTokens", true, "nothing needs to be stored for a logout"),
-		none(advanced, "idTokenInfoClientAuthenticationEnabled", true, "always so"),
-		none(advanced, "includeAllKtyAlgCombinationsInJwksUri", false, "each key is told once"),
-		none(advanced, "supportedTokenEndpointAuthenticationSigningAlgorithms", signings(), "RS256, PS256 and ES256 are taken"),
-		none(advanced, "authorisedOpenIdConnectSSOClients", []string{}, "an ID token is no session"),
-		none(advanced, "authorisedIdmDelegationClients", []string{}, "there is no IDM beside this server"),
-		none(advanced, "jkwsURI", nil, "the keys are at `connect/jwk_uri`"),
-	}, unused(advanced, "answers and requests are neither signed nor encrypted", encrypted))
+			does("Adds the claims of the granted scopes to ID tokens. If `false`, only the userinfo endpoint returns these claims."),
+		none(advanced, "amrMappings", map[string]any{}, "The `amr` claim always lists the authentication methods that the session recorded."),
+		none(advanced, "claimsParameterSupported", false, "The `claims` request parameter is ignored."),
+		none(advanced, "useForceAuthnForPromptLogin", false, "`prompt=login` always forces a new login."),
+		none(advanced, "useForceAuthnForMaxAge", false, "A session older than `max_age` always forces a new login."),
+		none(advanced, "storeOpsTokens", true, "Logout does not need stored tokens."),
+		none(advanced, "idTokenInfoClientAuthenticationEnabled", true, "The `idtokeninfo` endpoint always requires client authentication."),
+		none(advanced, "includeAllKtyAlgCombinationsInJwksUri", false, "The JWKS lists each key once."),
+		none(advanced, "supportedTokenEndpointAuthenticationSigningAlgorithms", signings(), "Client assertions signed with RS256, PS256 or ES256 are always accepted."),
+		none(advanced, "authorisedOpenIdConnectSSOClients", []string{}, "An ID token cannot be used as a session token."),
+		none(advanced, "authorisedIdmDelegationClients", []string{}, "Sojourn does not integrate with PingIDM."),
+		none(advanced, "jkwsURI", nil, "The JWKS is always served at `connect/jwk_uri`."),
+	}, unused(advanced, "Signed or encrypted requests and responses are not supported.", encrypted))
 }
 
 // plugins are scripts and classes. One script has a meaning, if no class stands in its place.
@@ -170,10 +174,10 @@ func plugins(d *draft) []attribute {
 	}
 	return slices.Concat([]attribute{
 		scriptID(group, "oidcClaimsScript", &d.provider.ClaimsScript).
-			does("the id of the script that makes the claims about a user, in the realm; where there is none, the claims are AM's"),
+			does("The ID of the realm's script that produces a user's claims. If the realm has no such script, Sojourn returns AM's default claims."),
 		choices(group, "oidcClaimsPluginType", &d.claimsByClass, choice[bool]{"SCRIPTED", false}, choice[bool]{"JAVA", true}, choice[bool]{"PROVIDER", false}).
-			does("`JAVA` passes the script over, and the claims are AM's"),
-	}, unused(group, "Java classes are not run", classes), unused(group, "of the scripts of a provider that for claims is run", scripts))
+			does("With `JAVA`, Sojourn skips the claims script and returns AM's default claims."),
+	}, unused(group, "Sojourn does not run Java classes.", classes), unused(group, "Of AM's OAuth 2.0 scripts, only the OIDC claims script is supported.", scripts))
 }
 
 // unused are attributes that are kept and shown, and do nothing for the same reason.

@@ -17,17 +17,18 @@ const maxQuestions = 10
 func questions(q *realm.Questions) []attribute {
 	const group = "questions"
 	return []attribute{
-		textsByID(group, "an object of questions", &q.Texts).does("the security questions that users choose from, by an id that answers are kept under, and by language: `{\"1\":{\"en\":\"...\"}}`"),
-		between(group, "minimum", &q.Minimum, 1, maxQuestions).does("how many of them a user answers at KBA Definition, and must have answered for KBA Decision"),
-		between(group, "asked", &q.Asked, 1, maxQuestions).does("how many of the answers KBA Verification wants"),
+		textsByID(group, "object", &q.Texts).does("The security questions that users choose from, by ID and language, for example `{\"1\":{\"en\":\"...\"}}`. Answers are stored under the ID."),
+		between(group, "minimum", &q.Minimum, 1, maxQuestions).does("The number of security questions that a user must answer in the KBA Definition node, and must have answered to pass the KBA Decision node."),
+		between(group, "asked", &q.Asked, 1, maxQuestions).does("The number of security questions that the KBA Verification node asks."),
 	}
 }
 
 // consents are the attributes of the group "consents": whom users may let have their data.
 func consents(all *map[string]map[string]string) []attribute {
 	return []attribute{
-		textsByID("consents", "an object of names", all).
-			does("whom Consent Collector asks users to share their data with, by an id that their consent is kept under, and by language: `{\"shop\":{\"en\":\"...\"}}`"),
+		textsByID("consents", "object", all).
+			does("The parties that the Consent Collector node asks users to share data with, by ID and " +
+				"language, for example `{\"shop\":{\"en\":\"...\"}}`. Consent is stored under the ID."),
 	}
 }
 
@@ -44,7 +45,7 @@ func textsByID(group, wanted string, to *map[string]map[string]string) attribute
 				return nil, fmt.Errorf("%.40s: %w", id, err)
 			}
 			if len(all[id]) == 0 {
-				return nil, fmt.Errorf("%.40s: a text is needed", id)
+				return nil, fmt.Errorf("%.40s: at least one translation is required", id)
 			}
 		}
 		return all, nil

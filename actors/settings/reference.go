@@ -28,6 +28,9 @@ type Setting struct {
 	Unit time.Duration
 }
 
+// AnyValue is the Values of an ignored setting whose value is stored without validation.
+const AnyValue = "any"
+
 // Reference lists every attribute that has a name here, document by document.
 func Reference() []Setting {
 	d := newDraft(realm.DefaultDeployment())
@@ -63,7 +66,7 @@ func ClientReference() []Setting {
 func (a attribute) setting(document string, global bool) Setting {
 	preset, err := amjson.Marshal(a.show())
 	if err != nil {
-		panic("realm: the default of " + a.path() + " is no JSON: " + err.Error())
+		panic("realm: the default of " + a.path() + " is not valid JSON: " + err.Error())
 	}
 	return Setting{
 		Document: document, Path: a.path(), Global: global, Realm: !global, Wide: a.wide, Values: a.values, About: a.about,

@@ -15,10 +15,11 @@ import (
 func terms(t *realm.Terms) []attribute {
 	const group = "terms"
 	return []attribute{
-		text(group, "version", &t.Version, "a text", checkTitle).
-			does("which terms and conditions are in force, for the nodes Accept Terms and Conditions and Terms and Conditions Decision; empty: none"),
-		termsTexts(group, "texts", &t.Texts).does("the terms, by language: `{\"en\":\"...\"}`"),
-		text(group, "date", &t.Date, "a date such as `2026-03-01` or `2026-03-01T12:00:00Z`", checkDate).does("told to clients as the date of the terms"),
+		text(group, "version", &t.Version, "string", checkTitle).
+			does("The current version of the terms and conditions, used by the Accept Terms and Conditions and " +
+				"the Terms and Conditions Decision nodes. If empty, the realm has no terms."),
+		termsTexts(group, "texts", &t.Texts).does("The text of the terms and conditions by language, for example `{\"en\":\"...\"}`."),
+		text(group, "date", &t.Date, "date, such as `2026-03-01` or `2026-03-01T12:00:00Z`", checkDate).does("The date of the terms and conditions, as reported to login pages and SDKs."),
 	}
 }
 
@@ -31,7 +32,7 @@ func checkDate(text string) error {
 	if text == "" {
 		return nil
 	}
-	return fmt.Errorf("%.40q is no date such as 2026-03-01 or 2026-03-01T12:00:00Z", text)
+	return fmt.Errorf("%.40q is not a valid date: use a value such as 2026-03-01 or 2026-03-01T12:00:00Z", text)
 }
 
 // maxTerms bounds a text of the terms, in bytes: a journey keeps what it has asked, and its
@@ -43,12 +44,12 @@ func termsTexts(group, name string, to *map[string]string) attribute {
 		all, err := translations(raw)
 		for _, locale := range slices.Sorted(maps.Keys(all)) {
 			if len(all[locale]) > maxTerms {
-				return nil, fmt.Errorf("%s: a text of at most %d KiB is needed", locale, maxTerms>>10)
+				return nil, fmt.Errorf("%s: the text must not be longer than %d KiB", locale, maxTerms>>10)
 			}
 		}
 		return all, err
 	}
-	return value(group, name, "an object of texts of at most 64 KiB", to, read, func(all map[string]string) any {
+	return value(group, name, "object of strings, each at most 64 KiB", to, read, func(all map[string]string) any {
 		if all == nil {
 			return map[string]string{}
 		}

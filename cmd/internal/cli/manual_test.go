@@ -14,7 +14,8 @@ var rewrite = flag.Bool("rewrite", false, "write what is generated in docs anew"
 // What docs say of settings, commands and nodes is what the program says.
 func TestReferencesAreUpToDate(t *testing.T) {
 	for page, of := range map[string]string{
-		"reference/realm-settings.md": "settings",
+		"reference/realm-settings.md":   "settings",
+		"reference/ignored-settings.md": "ignored-settings",
 
 		"reference/commands.md": "commands",
 

@@ -11,9 +11,9 @@ import (
 
 // referenceCommand is the command "config reference". root makes the command that has all others.
 func referenceCommand(env command.Env, root func(command.Env) *cobra.Command) *cobra.Command {
-	references := []string{"settings", "nodes", "commands", "man"}
+	references := []string{"settings", "ignored-settings", "nodes", "commands", "man"}
 	cmd := &cobra.Command{
-		Use:   "reference [settings | nodes | commands | man --to DIR]",
+		Use:   "reference [settings | ignored-settings | nodes | commands | man --to DIR]",
 		Short: "Print what every setting of the API means, which nodes run, or all commands",
 		Long: `Print in Markdown what every setting of the API means, which nodes run, or all commands.
 
@@ -42,6 +42,8 @@ pages of the same names are replaced. A program always writes the same pages.`,
 			return writePages(env, root(env), *to)
 		case "settings":
 			text = settingsReference()
+		case "ignored-settings":
+			text = ignoredSettingsReference()
 		case "nodes":
 			text = nodesReference()
 		default:

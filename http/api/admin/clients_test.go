@@ -118,7 +118,7 @@ func TestClientsAreJudged(t *testing.T) {
 		{Name: "only a new one", Method: "PUT", Path: alphaClients + "/a%20b", Body: `{}`, Header: map[string]string{"If-None-Match": "*"}, Status: 412},
 		{Name: "a fragment", Method: "PUT", Path: alphaClients + "/a", Body: redirect("https://a.example/#/cb"), Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, CoreOAuth2ClientConfig.redirectionUris: ` +
 			`\"https://a.example/#/cb\" has a fragment, behind #: an answer cannot stand beside one"}`},
-		{Name: "an attribute without its group", Method: "PUT", Path: alphaClients + "/a", Body: `{"scopes":["openid"]}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Scopes: its place is coreOAuth2ClientConfig.scopes"}`},
+		{Name: "an attribute without its group", Method: "PUT", Path: alphaClients + "/a", Body: `{"scopes":["openid"]}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Scopes: wrong position or spelling: write it as coreOAuth2ClientConfig.scopes"}`},
 		{Name: "a group in other letters", Method: "PUT", Path: alphaClients + "/a", Body: `{"coreOauth2ClientConfig":{}}`, Status: 400},
 		{Name: "a type that there is not", Method: "PUT", Path: alphaClients + "/a", Body: `{"coreOAuth2ClientConfig":{"clientType":"Secret"}}`, Status: 400},
 		{Name: "no JSON", Method: "PUT", Path: alphaClients + "/a", Body: `{`, Status: 400},

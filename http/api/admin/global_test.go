@@ -108,7 +108,7 @@ func TestGlobalSettingsAreJudgedForEveryRealm(t *testing.T) {
 	const path = "/global-config/authentication"
 	r.Want("too short for /alpha", apitest.Asked{Method: http.MethodPut, Path: path, Body: `{"defaults":{"trees":{"authenticationSessionsMaxDuration":3}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
 		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Trees.suspendedAuthenticationTimeout: `+
-			`a journey may take 3m0s in all (trees.authenticationSessionsMaxDuration), suspended or not (settings of realm /alpha)"}`)
+			`it must not exceed the maximum duration of a journey, which is 3m0s (trees.authenticationSessionsMaxDuration) (settings of realm /alpha)"}`)
 	store(realm.KindSettings, "/alpha", realm.DocumentAuthentication, `{"trees":{"authenticationSessionsStateManagement":"elsewhere"}}`)
 	if w := r.Ask(apitest.Asked{Method: http.MethodPut, Path: path, Body: `{"defaults":{"core":{"orgConfig":"Main"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
@@ -120,8 +120,8 @@ func TestInMemorySessionsAreRefused(t *testing.T) {
 	r := apitest.New(t)
 	r.Want("for all realms", apitest.Asked{Method: http.MethodPut, Path: "/global-config/authentication", Body: `{"defaults":{"general":{"sessionStateManagement":"In-Memory"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
 		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, General.sessionStateManagement: `+
-			`in-memory storage is not supported for authenticated sessions: they are kept in the token store (CTS) or by their holders `+
-			`(general.statelessSessionsEnabled); only journeys may be in memory (trees.authenticationSessionsStateManagement)"}`)
+			`in-memory storage is not supported for authenticated sessions: they are stored in the token store (CTS) or client-side `+
+			`(general.statelessSessionsEnabled); only journeys can be stored in memory (trees.authenticationSessionsStateManagement)"}`)
 }
 
 func TestSettingsInForce(t *testing.T) {

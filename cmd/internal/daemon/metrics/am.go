@@ -21,35 +21,35 @@ const (
 // does not have is left out: a zero would say that all is well.
 func ofAM() []family {
 	return []family{
-		{"am_authentication", "Journeys that ended, by how.", amCount, []string{"outcome"}, authentications},
+		{"am_authentication", "Logins that finished, by outcome.", amCount, []string{"outcome"}, authentications},
 		{
-			"am_session", "Journeys (authentication-*) and sessions that began and ended, where that was; time-outs at the member that leads.",
+			"am_session", "Logins (session_type authentication-*) and sessions that were created or ended on this member. Session timeouts are counted on the leader.",
 			amEvent,
 			[]string{"session_type", "operation", "outcome"},
 			sessionCounts,
 		},
-		{"am_session_lifetime", "How long sessions lived that have ended.", amTimer, []string{"session_type"}, func(r *rows, now, _ *Sample) {
+		{"am_session_lifetime", "Lifetime of the sessions that have ended.", amTimer, []string{"session_type"}, func(r *rows, now, _ *Sample) {
 			r.spent(now.Sessions.Stored.Aged, now.Sessions.Stored.Lifetime, stored)
 			r.spent(now.Sessions.Held.Aged, now.Sessions.Held.Lifetime, held)
 		}},
 		{
-			"am_cts_task", "What this member's token store was asked for, until it was answered. A failure is what was refused in the end.",
+			"am_cts_task", "Duration of token store operations on this member. An operation counts as a failure only if it still failed after retries.",
 			amTimer,
 			[]string{"token_type", "operation", "outcome"},
 			tasks,
 		},
-		{"am_cts_task_queue", "Writes that waited for their place in the log, at the member that leads.", amTimer, nil, func(r *rows, now, was *Sample) {
+		{"am_cts_task_queue", "Time that writes waited to be appended to the raft log. Measured on the leader.", amTimer, nil, func(r *rows, now, was *Sample) {
 			r.times(&now.Work.Waited, &was.Work.Waited)
 		}},
-		{"am_cts_task_queue_size", "Writes that wait for their place in the log, at the member that leads.", gauge, nil, func(r *rows, now, _ *Sample) {
+		{"am_cts_task_queue_size", "Writes that are waiting to be appended to the raft log. Measured on the leader.", gauge, nil, func(r *rows, now, _ *Sample) {
 			r.number(float64(now.Work.Waiting))
 		}},
-		{"am_cts_reaper_search", "Looks for sessions and tokens that have expired, at the member that leads.", amTimer, []string{"outcome"}, func(r *rows, now, was *Sample) {
+		{"am_cts_reaper_search", "Duration of the scans for expired sessions and tokens. Measured on the leader.", amTimer, []string{"outcome"}, func(r *rows, now, was *Sample) {
 			r.times(&now.Work.Sweeps, &was.Work.Sweeps, success)
 			r.times(&now.Work.FailedSweeps, &was.Work.FailedSweeps, failure)
 		}},
 		{
-			"am_cts_reaper_deletion", "Sessions that were deleted since they had timed out, at the member that leads. There is no second way to find them: search stays 0.",
+			"am_cts_reaper_deletion", "Expired sessions that the leader deleted. The series with reaper_type search exists for AM's dashboards and is always 0.",
 			amCount,
 			[]string{"reaper_type", "outcome"},
 			func(r *rows, now, _ *Sample) {
@@ -57,20 +57,20 @@ func ofAM() []family {
 				r.total(0, "search", success)
 			},
 		},
-		{"am_oauth2_grant", "Codes and refresh tokens that applications exchanged for others, and tokens that they got for themselves.", amCount, []string{"grant_type"}, func(r *rows, now, _ *Sample) {
+		{"am_oauth2_grant", "OAuth 2.0 grants used at the token endpoint, by grant type.", amCount, []string{"grant_type"}, func(r *rows, now, _ *Sample) {
 			r.total(now.Grants.Used, "authorization-code")
 			r.total(now.Grants.Continued, "refresh")
 			r.total(now.Grants.Own, "client-credentials")
 		}},
-		{"am_oauth2_grant_revoke", "Grants that were taken back, and logouts that took back all that was given in a session.", amCount, []string{"grant_type"}, func(r *rows, now, _ *Sample) {
+		{"am_oauth2_grant_revoke", "OAuth 2.0 grants that were revoked. A logout that revokes all grants of a session counts once.", amCount, []string{"grant_type"}, func(r *rows, now, _ *Sample) {
 			r.total(now.Grants.Ended, "unknown")
 		}},
-		{"am_oauth2_token_issue", "Codes and tokens that were made for applications.", amCount, []string{"token_type"}, func(r *rows, now, _ *Sample) {
+		{"am_oauth2_token_issue", "OAuth 2.0 authorization codes and tokens that were issued.", amCount, []string{"token_type"}, func(r *rows, now, _ *Sample) {
 			r.total(now.Grants.Codes, "authorization-code")
 			r.total(now.Grants.Access, "access-token")
 			r.total(now.Grants.Refresh, "refresh-token")
 		}},
-		{"am_oauth2_token_revoke", "Access tokens that were taken back alone.", amCount, []string{"token_type"}, func(r *rows, now, _ *Sample) {
+		{"am_oauth2_token_revoke", "Access tokens that were revoked individually.", amCount, []string{"token_type"}, func(r *rows, now, _ *Sample) {
 			r.total(now.Grants.EndedTokens, "access-token")
 		}},
 	}

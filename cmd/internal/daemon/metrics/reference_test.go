@@ -44,7 +44,7 @@ func TestReferenceIsUpToDate(t *testing.T) {
 
 func reference() string {
 	var b strings.Builder
-	b.WriteString("| series | type | labels | |\n| --- | --- | --- | --- |\n")
+	b.WriteString("| Metric | Type | Labels | Description |\n| --- | --- | --- | --- |\n")
 	sample := fullSample(routesOf()...)
 	for _, f := range families() {
 		r := rows{labels: f.labels}

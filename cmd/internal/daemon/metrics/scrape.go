@@ -27,7 +27,7 @@ func New(sample func() Sample) (*Metrics, error) {
 	runtime := prometheus.NewRegistry()
 	for _, c := range []prometheus.Collector{collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})} {
 		if err := runtime.Register(c); err != nil {
-			return nil, fmt.Errorf("metrics of the process: %w", err)
+			return nil, fmt.Errorf("register process metrics: %w", err)
 		}
 	}
 	m := &Metrics{sample: sample, families: families(), runtime: runtime}
@@ -51,12 +51,12 @@ func (m *Metrics) scrape(sums bool) (*page, error) {
 func (m *Metrics) process(p *page) error {
 	all, err := m.runtime.Gather()
 	if err != nil {
-		return fmt.Errorf("gather the metrics of the process: %w", err)
+		return fmt.Errorf("gather process metrics: %w", err)
 	}
 	text := bytes.NewBuffer(p.text)
 	for _, one := range all {
 		if _, err := expfmt.MetricFamilyToText(text, one); err != nil {
-			return fmt.Errorf("write the metrics of the process: %w", err)
+			return fmt.Errorf("write process metrics: %w", err)
 		}
 	}
 	p.text = text.Bytes()

@@ -43,17 +43,17 @@ func (m *Metrics) handler(g Guard, sums bool) http.Handler {
 		switch {
 		case !g.admits(r):
 			w.Header().Set("WWW-Authenticate", `Basic realm="metrics"`)
-			http.Error(w, "a user and a password are needed", http.StatusUnauthorized)
+			http.Error(w, "authentication required: send the metrics user and password with HTTP Basic authentication", http.StatusUnauthorized)
 			return
 		case r.Method != http.MethodGet && r.Method != http.MethodHead:
 			w.Header().Set("Allow", "GET, HEAD")
-			http.Error(w, "metrics can only be read", http.StatusMethodNotAllowed)
+			http.Error(w, "method not allowed: use GET or HEAD", http.StatusMethodNotAllowed)
 			return
 		}
 		page, err := m.scrape(sums)
 		defer m.pages.Put(page)
 		if err != nil {
-			g.Log.Error("metrics cannot be told", "err", err)
+			g.Log.Error("cannot collect metrics", "err", err)
 			http.Error(w, http.StatusText(http.StatusInternalServerError), http.StatusInternalServerError)
 			return
 		}
