@@ -117,11 +117,11 @@ func Join(ctx context.Context, c Config) (*Membership, error) {
 	}
 	found, err := resolve(ctx, c.Lookup, c.Self.Address)
 	if err != nil {
-		return nil, fmt.Errorf("join cluster: look up own address: %w", err)
+		return nil, fmt.Errorf("join cluster: resolve this member's address: %w", err)
 	}
 	address := found[0]
 	if address.Addr().IsUnspecified() {
-		return nil, fmt.Errorf("join cluster: own address %s is not one that others can reach", c.Self.Address)
+		return nil, fmt.Errorf("join cluster: other members cannot reach the address %s: set cluster.advertise", c.Self.Address)
 	}
 	keys := make([][]byte, len(c.Keys))
 	for i, k := range c.Keys {
@@ -155,15 +155,15 @@ func (c Config) validate(self record) error {
 		fault("self: %w", err)
 	}
 	if len(c.Keys) < 1 || len(c.Keys) > MaxKeys {
-		fault("%d keys, want 1 to %d", len(c.Keys), MaxKeys)
+		fault("%d keys, expected 1 to %d", len(c.Keys), MaxKeys)
 	}
 	for i, k := range c.Keys {
 		if len(k) != KeySize {
-			fault("key %d has %d bytes, want %d", i, len(k), KeySize)
+			fault("key %d has %d bytes, expected %d", i, len(k), KeySize)
 		}
 	}
 	if len(c.Seeds) > MaxMembers {
-		fault("%d seeds, at most %d", len(c.Seeds), MaxMembers)
+		fault("%d seed addresses, the maximum is %d", len(c.Seeds), MaxMembers)
 	}
 	for _, s := range c.Seeds {
 		if err := checkAddress(s); err != nil {
@@ -174,7 +174,7 @@ func (c Config) validate(self record) error {
 		fault("Stream, DialStream, Packets and Log are required")
 	}
 	if c.Slow < 1 || c.Slow > MaxSlow {
-		fault("slow %d, want 1 to %d", c.Slow, MaxSlow)
+		fault("slow is %d, must be 1 to %d", c.Slow, MaxSlow)
 	}
 	return errors.Join(faults...)
 }

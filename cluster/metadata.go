@@ -52,7 +52,7 @@ type record struct {
 }
 
 // errRecord is wrapped by whatever is wrong with a record.
-var errRecord = errors.New("bad metadata")
+var errRecord = errors.New("invalid member metadata")
 
 // encode writes, in this order: version 1, flags (bit 0 draining, bit 1
 // leaving, bit 2 starting, bits 3 and 4 disk), oldest and newest protocol (2 bytes each, big-endian), expect (1),
@@ -114,7 +114,7 @@ func decodeRecord(id string, b []byte) (record, error) {
 	b = b[recordFixed:]
 	for _, s := range []*string{&r.member.Store, &r.member.Name, &r.member.Address, &r.member.HTTP} {
 		if len(b) == 0 || len(b)-1 < int(b[0]) {
-			return record{}, fmt.Errorf("%w: cut short", errRecord)
+			return record{}, fmt.Errorf("%w: truncated", errRecord)
 		}
 		end := 1 + int(b[0])
 		*s, b = string(b[1:end]), b[end:]
@@ -165,14 +165,14 @@ func CheckName(name string) error { return checkText(name, maxName) }
 // checkText refuses what would break a log line or the size of a record.
 func checkText(s string, limit int) error {
 	if len(s) > limit {
-		return fmt.Errorf("has %d bytes, at most %d", len(s), limit)
+		return fmt.Errorf("has %d bytes, the maximum is %d", len(s), limit)
 	}
 	if !utf8.ValidString(s) {
 		return errors.New("is not UTF-8")
 	}
 	for _, c := range s {
 		if !unicode.IsPrint(c) {
-			return fmt.Errorf("has %q in it", c)
+			return fmt.Errorf("contains the unprintable character %q", c)
 		}
 	}
 	return nil
@@ -185,7 +185,7 @@ func checkAddress(s string) error {
 		return err
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		return fmt.Errorf("%q has no port of 1 to 65535", s)
+		return fmt.Errorf("%q needs a port from 1 to 65535", s)
 	}
 	if host == "" {
 		return fmt.Errorf("%q has no host", s)

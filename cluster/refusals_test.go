@@ -79,7 +79,7 @@ func TestClustersNeverMerge(t *testing.T) {
 			t.Error("the clusters changed again")
 		}
 		for _, r := range []*run{one[0], two[0]} {
-			if r.log.count("member refused", "of another cluster") == 0 {
+			if r.log.count("member refused", "belongs to a different cluster") == 0 {
 				t.Errorf("%s does not log the refusal", r.id)
 			}
 		}
@@ -100,7 +100,7 @@ func TestIncompatibleProtocolIsRefused(t *testing.T) {
 			t.Error("a member of protocol 2 does not see just those that it can speak with")
 		}
 		for _, r := range []*run{runs[0], newer} {
-			if r.log.count("member refused", "speaks protocol") == 0 {
+			if r.log.count("member refused", "supports protocol") == 0 {
 				t.Errorf("%s does not log the refusal", r.id)
 			}
 		}
@@ -145,15 +145,15 @@ func TestJoinRefuses(t *testing.T) {
 		{"short key", func(c *cluster.Config) { c.Keys = [][]byte{{1}} }, "key 0 has 1 bytes"},
 		{"three keys", func(c *cluster.Config) { c.Keys = [][]byte{key(1), key(2), key(3)} }, "3 keys"},
 		{"seed without port", func(c *cluster.Config) { c.Seeds = []string{"a"} }, "seed"},
-		{"too many seeds", func(c *cluster.Config) { c.Seeds = slices.Repeat([]string{"a:1"}, 65) }, "65 seeds"},
+		{"too many seeds", func(c *cluster.Config) { c.Seeds = slices.Repeat([]string{"a:1"}, 65) }, "65 seed addresses"},
 		{"no stream", func(c *cluster.Config) { c.Stream = nil }, "required"},
 		{"no dialer", func(c *cluster.Config) { c.DialStream = nil }, "required"},
 		{"no packets", func(c *cluster.Config) { c.Packets = nil }, "required"},
 		{"no log", func(c *cluster.Config) { c.Log = nil }, "required"},
-		{"slow", func(c *cluster.Config) { c.Slow = 11 }, "slow 11"},
-		{"negative slow", func(c *cluster.Config) { c.Slow = -1 }, "slow -1"},
-		{"unspecified address", func(c *cluster.Config) { c.Self.Address = "0.0.0.0:1" }, "others can reach"},
-		{"unknown host", func(c *cluster.Config) { c.Self.Address = "a.test:1" }, "look up own address"},
+		{"slow", func(c *cluster.Config) { c.Slow = 11 }, "slow is 11"},
+		{"negative slow", func(c *cluster.Config) { c.Slow = -1 }, "slow is -1"},
+		{"unspecified address", func(c *cluster.Config) { c.Self.Address = "0.0.0.0:1" }, "other members cannot reach"},
+		{"unknown host", func(c *cluster.Config) { c.Self.Address = "a.test:1" }, "resolve this member's address"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			config := good()

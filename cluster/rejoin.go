@@ -71,7 +71,7 @@ func (m *Membership) Find(address string) {
 			_, err = m.list.Join([]string{found[0].String()})
 		}
 		if err != nil && m.ctx.Err() == nil {
-			m.notes.seldom(slog.LevelDebug, "it is not known yet who is at the address of a member", "find "+address, "address", address, "err", plain(err))
+			m.notes.seldom(slog.LevelDebug, "cannot identify the member at this address yet", "find "+address, "address", address, "err", plain(err))
 		}
 		m.tries.rest("find "+address, time.Now().Add(findEvery*m.slow))
 	})
@@ -83,7 +83,7 @@ func (m *Membership) meetSeed(seed string) {
 	addresses, err := resolve(ctx, m.config.Lookup, seed)
 	if err != nil {
 		if m.ctx.Err() == nil {
-			m.notes.seldom(slog.LevelWarn, "seed cannot be looked up", "lookup "+seed, "seed", seed, "err", err)
+			m.notes.seldom(slog.LevelWarn, "cannot resolve seed address: check cluster.join and DNS", "lookup "+seed, "seed", seed, "err", err)
 		}
 		return
 	}
@@ -104,7 +104,7 @@ func (m *Membership) meet(address string) {
 		}
 		failures := m.tries.count(address, err == nil, m.table.present(address), time.Now().Add(aliasEvery*m.slow))
 		if failures >= quietFailures {
-			m.notes.seldom(slog.LevelWarn, "member cannot be joined", "join "+address, "address", address, "err", plain(err))
+			m.notes.seldom(slog.LevelWarn, "cannot join member: check that it is running and that its cluster port is reachable", "join "+address, "address", address, "err", plain(err))
 		}
 	})
 }

@@ -23,7 +23,7 @@ const MaxMembers = 64
 // memory is how long the address of a dead member is rejoined.
 const memory = 72 * time.Hour
 
-var errForeign = errors.New("of another cluster")
+var errForeign = errors.New("belongs to a different cluster")
 
 // table is what gossip says of the members. Its exported methods are
 // memberlist's delegates. They are called with memberlist's locks held, so
@@ -84,7 +84,7 @@ func (t *table) NotifyAlive(n *memberlist.Node) error {
 		err = t.judge(r)
 	}
 	if err == nil && known == nil && len(t.peers) >= MaxMembers-1 {
-		err = fmt.Errorf("%d members are known already", MaxMembers)
+		err = fmt.Errorf("the limit of %d members is reached", MaxMembers)
 	}
 	if err == nil {
 		return nil
@@ -160,7 +160,7 @@ func (t *table) NotifyMerge(nodes []*memberlist.Node) error {
 func (t *table) judge(r record) error {
 	self := t.self
 	if r.oldest > self.member.Protocol || r.member.Protocol < self.oldest {
-		return fmt.Errorf("speaks protocol %d to %d, this member %d to %d", r.oldest, r.member.Protocol, self.oldest, self.member.Protocol)
+		return fmt.Errorf("supports protocol versions %d to %d, but this member supports %d to %d", r.oldest, r.member.Protocol, self.oldest, self.member.Protocol)
 	}
 	if r.member.Cluster == ([16]byte{}) {
 		return nil
@@ -245,7 +245,7 @@ func (t *table) NotifyLeave(n *memberlist.Node) {
 	case p.leaving:
 		t.notes.add(slog.LevelInfo, "member left", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
 	case p.stale:
-		t.notes.add(slog.LevelInfo, "member forgotten: a later process took its place", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
+		t.notes.add(slog.LevelInfo, "member forgotten: a newer process replaced it", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
 	default:
 		t.notes.add(slog.LevelWarn, "member dead", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
 		if !p.refused {
@@ -360,7 +360,7 @@ func (t *table) markStale() {
 			p.stale = p.stale || same && q.after(p)
 		}
 		if p.stale && !was {
-			t.notes.add(slog.LevelInfo, "member superseded by a later process", "member", p.member.ID, "name", p.member.Name, "address", p.member.Address)
+			t.notes.add(slog.LevelInfo, "member superseded by a newer process", "member", p.member.ID, "name", p.member.Name, "address", p.member.Address)
 		}
 	}
 }
@@ -381,7 +381,7 @@ func (t *table) NodeMeta(int) []byte {
 	defer t.mu.Unlock()
 	b, err := t.self.encode()
 	if err != nil {
-		panic(fmt.Sprintf("cluster: own metadata %+v: %v", t.self, err))
+		panic(fmt.Sprintf("cluster: cannot encode this member's metadata %+v: %v", t.self, err))
 	}
 	return b
 }

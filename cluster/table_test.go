@@ -41,7 +41,7 @@ func TestMembersAreBounded(t *testing.T) {
 			t.Fatal(n, err)
 		}
 	}
-	if err := join(MaxMembers); err == nil || !strings.Contains(err.Error(), "64 members are known already") {
+	if err := join(MaxMembers); err == nil || !strings.Contains(err.Error(), "the limit of 64 members is reached") {
 		t.Errorf("one too many: %v", err)
 	}
 	if err := join(0); err != nil {

@@ -61,7 +61,7 @@ func (t *transport) receive() {
 	for {
 		n, from, err := t.packets.ReadFrom(buf)
 		if err != nil {
-			if !t.again(err, "gossip packets cannot be read") {
+			if !t.again(err, "cannot read gossip packets") {
 				return
 			}
 			continue
@@ -79,7 +79,7 @@ func (t *transport) accept() {
 	for {
 		c, err := t.stream.Accept()
 		if err != nil {
-			if !t.again(err, "gossip streams cannot be accepted") {
+			if !t.again(err, "cannot accept gossip connections") {
 				return
 			}
 			continue

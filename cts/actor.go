@@ -147,7 +147,7 @@ func (a *Actor) send(d decision, all ...record.Command) (*write, error) {
 		w.end(outcome{err: record.Unavailable("closing")})
 	case a.crowd.Add(1) > maxWaiting:
 		a.crowd.Add(-1)
-		w.end(outcome{err: record.Unavailable("%d writes are waiting", maxWaiting)})
+		w.end(outcome{err: record.Unavailable("the write queue is full (%d writes)", maxWaiting)})
 	default:
 		a.tell(w)
 	}
@@ -160,7 +160,7 @@ func (a *Actor) Receive(c actor.Context) {
 	defer func() {
 		if fault := recover(); fault != nil {
 			stack := debug.Stack()
-			go panic(fmt.Sprintf("the store's actor: %v\n%s", fault, stack))
+			go panic(fmt.Sprintf("store actor: %v\n%s", fault, stack))
 		}
 	}()
 	switch m := c.Message().(type) {
@@ -267,7 +267,7 @@ func answer(all []*write, future raft.ApplyFuture, err error) {
 		case err != nil:
 			w.end(outcome{err: refusal(err)})
 		case results.Err != nil:
-			w.end(outcome{err: record.Unknown("the write could not be carried out")})
+			w.end(outcome{err: record.Unknown("the write could not be applied")})
 		case errors.Is(results.Each[at].Err, record.ErrStale):
 			w.end(outcome{err: record.Elsewhere("the leader has changed")})
 		default:

@@ -56,7 +56,7 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	case errors.Is(err, state.ErrClosed):
 		err = record.Unavailable("closing")
 	case errors.Is(err, state.ErrReplaced):
-		err = record.Unavailable("this member was given the state of another: begin again")
+		err = record.Unavailable("this member installed a snapshot during the backup: run the backup again")
 	}
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
@@ -84,7 +84,7 @@ func (w ctxWriter) Write(p []byte) (int, error) {
 // member that leads restores; the error of any other says where that is.
 func (s *Store) Restore(ctx context.Context, r io.Reader) error {
 	if !s.restore.TryLock() {
-		return fmt.Errorf("restore: %w", record.Unavailable("another one is running"))
+		return fmt.Errorf("restore: %w", record.Unavailable("another restore is running"))
 	}
 	defer s.restore.Unlock()
 	if err := s.restoreFrom(ctx, r); err != nil {
@@ -95,7 +95,7 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) error {
 
 func (s *Store) restoreFrom(ctx context.Context, r io.Reader) error {
 	if leader, id := s.raft.LeaderWithID(); leader != "" && string(id) != s.calls.Self {
-		return record.Unavailable("this member does not lead: restore at the one that does, whose address in the cluster is %s", leader)
+		return record.Unavailable("this member is not the leader: run the restore on the leader, whose cluster address is %s", leader)
 	}
 	if err := errors.Join(s.gate.Besides(coherence.Restoring), s.files.Room(true)); err != nil {
 		return err
@@ -133,14 +133,14 @@ func (s *Store) spoolBackup(ctx context.Context, r io.Reader) (*spooled, error) 
 	}
 	file, err := os.OpenFile(s.files.Path(state.RestoreFile), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("spool: %w", err)
+		return nil, fmt.Errorf("write temporary file: %w", err)
 	}
 	b := &spooled{from: file, boxes: boxes, remove: func() {
 		_ = file.Close()
 		_ = os.Remove(file.Name())
 	}}
 	if _, err = io.Copy(roomWriter{ctxWriter{ctx, file}, s}, r); err != nil {
-		err = fmt.Errorf("spool: %w", err)
+		err = fmt.Errorf("write temporary file: %w", err)
 	} else if _, err = file.Seek(0, io.SeekStart); err == nil {
 		b.note, err = readBackup(file, boxes, func(any) {})
 	}
@@ -180,7 +180,7 @@ func Reseal(to io.Writer, from io.Reader, oldKey, newKey []byte) error {
 		return err
 	}
 	if w == nil {
-		return fmt.Errorf("%w: there is nothing in it", ErrBackup)
+		return fmt.Errorf("%w: it contains no data", ErrBackup)
 	}
 	return w.Close(totals)
 }

@@ -75,7 +75,7 @@ func readBackup(from io.Reader, boxes []*disk.Box, show func(any)) (record.Note,
 		return record.Note{}, err
 	}
 	if got != want {
-		return record.Note{}, fmt.Errorf("%w: its keys do not add up", ErrBackup)
+		return record.Note{}, fmt.Errorf("%w: its keys do not match its checksum", ErrBackup)
 	}
 	return record.ReadNote(header.Config), nil
 }

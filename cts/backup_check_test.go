@@ -107,7 +107,7 @@ func TestCheckBackupJudgesAsRestore(t *testing.T) {
 			t.Errorf("%s: a check says %v, a restore %v", name, checked, restored)
 		}
 	}
-	if _, err := CheckBackup(bytes.NewReader(backup), bytes.Repeat([]byte{8}, 32)); !errors.Is(err, ErrBackup) || !strings.Contains(err.Error(), "another cluster secret") {
+	if _, err := CheckBackup(bytes.NewReader(backup), bytes.Repeat([]byte{8}, 32)); !errors.Is(err, ErrBackup) || !strings.Contains(err.Error(), "different cluster secret") {
 		t.Errorf("under another key: %v", err)
 	}
 	if _, err := CheckBackup(bytes.NewReader(backup), c.BackupKey); err != nil {

@@ -22,11 +22,11 @@ import (
 // there must be room, and which it removes. The folder stays as it is.
 func BackupFolder(ctx context.Context, c Config, temp string, w io.Writer) (err error) {
 	if c.Key != nil && !state.Opens(c.Dir, c.Key) {
-		return fmt.Errorf("%s is encrypted under another key: name the cluster secret, or the encryption.keyFile, that it was created with", c.Dir)
+		return fmt.Errorf("%s is encrypted with a different key: specify the cluster secret or the encryption.keyFile that it was created with", c.Dir)
 	}
 	dir, err := os.MkdirTemp(temp, ".sojourn-backup-")
 	if err != nil {
-		return fmt.Errorf("copy the data folder: %w", err)
+		return fmt.Errorf("copy data directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if err := state.Copy(ctx, c.Dir, dir); err != nil {
@@ -44,10 +44,10 @@ func BackupFolder(ctx context.Context, c Config, temp string, w io.Writer) (err 
 		return fmt.Errorf("open the copy of %s: %w", c.Dir, err)
 	}
 	if err := replayLog(ctx, files); err != nil {
-		return fmt.Errorf("apply the log: %w", err)
+		return fmt.Errorf("replay the raft log: %w", err)
 	}
 	if files.State.Applied() == 0 {
-		return fmt.Errorf("%s has nothing: its member was in no cluster yet", c.Dir)
+		return fmt.Errorf("%s contains no data: its member never joined a cluster", c.Dir)
 	}
 	if err := files.State.View(func(v state.View) error {
 		_, restoring, err := v.Get(record.RestoreKey())

@@ -21,7 +21,7 @@ type OpenBackup struct {
 // until then nobody else opens or restores one here.
 func (s *Store) OpenBackup(ctx context.Context, r io.Reader) (*OpenBackup, error) {
 	if !s.restore.TryLock() {
-		return nil, fmt.Errorf("restore: %w", record.Unavailable("another one is running"))
+		return nil, fmt.Errorf("restore: %w", record.Unavailable("another restore is running"))
 	}
 	spool, err := s.spoolBackup(ctx, r)
 	if err != nil {

@@ -43,7 +43,7 @@ func (s *Store) checkpoint() {
 			s.trail(work)
 			before.Commands, last = work.Commands, now
 			if err := s.takeCheckpoint(); err != nil { // another follows, if nothing else comes either
-				s.config.Log.Warn("no checkpoint", "err", err)
+				s.config.Log.Warn("cannot write checkpoint", "err", err)
 				continue
 			}
 			before = work
@@ -58,7 +58,7 @@ func (s *Store) trail(work state.Work) {
 	reload := s.raft.ReloadableConfig()
 	reload.TrailingLogs = keep
 	if err := s.raft.ReloadConfig(reload); err != nil {
-		s.config.Log.Warn("log not cut", "err", err)
+		s.config.Log.Warn("cannot truncate the raft log", "err", err)
 	}
 }
 

@@ -58,7 +58,7 @@ func TestLeaderLowOnDisk(t *testing.T) {
 		for _, at := range lean {
 			_, err := c.member(at).Create(t.Context(), session.Creation{Session: aSession(logins, time.Now())})
 			for _, err := range []error{err, c.member(at).Room()} {
-				if reason := unavailableReason(err); !strings.HasPrefix(reason, "the disk of ") || !strings.HasSuffix(reason, " is nearly full: nothing new is stored") {
+				if reason := unavailableReason(err); !strings.HasPrefix(reason, "the disk of ") || !strings.HasSuffix(reason, " is nearly full: new data is rejected") {
 					t.Errorf("at %s, while nobody has room: %v", at, err)
 				}
 			}

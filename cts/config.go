@@ -98,14 +98,14 @@ const maxSlow = 10
 func (c Config) withDefaults() (Config, error) {
 	var faults []error
 	if c.Dir == "" {
-		faults = append(faults, errors.New("no data folder"))
+		faults = append(faults, errors.New("a data directory is required"))
 	}
 	if c.Log == nil {
-		faults = append(faults, errors.New("no logger"))
+		faults = append(faults, errors.New("a logger is required"))
 	}
 	for name, key := range map[string][]byte{"key": c.Key, "backup key": c.BackupKey} {
 		if key != nil && len(key) < disk.MinSecret {
-			faults = append(faults, fmt.Errorf("%s of %d bytes, at least %d are needed", name, len(key), disk.MinSecret))
+			faults = append(faults, fmt.Errorf("%s has %d bytes, the minimum is %d", name, len(key), disk.MinSecret))
 		}
 	}
 	if c.Now == nil {
@@ -119,7 +119,7 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Network == nil {
 		if c.Join || c.Expect > 1 {
-			faults = append(faults, errors.New("other members are expected, but there is no network"))
+			faults = append(faults, errors.New("other members are expected, but no cluster network is configured"))
 		}
 		c.Network = replication.Nobody{}
 	}
@@ -128,7 +128,7 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	c.Slow = orElse(c.Slow, 1)
 	if c.Slow < 1 || c.Slow > maxSlow {
-		faults = append(faults, fmt.Errorf("timings cannot be multiplied by %d: 1 to %d", c.Slow, maxSlow))
+		faults = append(faults, fmt.Errorf("the timeout multiplier is %d, must be 1 to %d", c.Slow, maxSlow))
 	}
 	c.HotSessions = orElse(c.HotSessions, 1_000_000)
 	c.SweepInterval = orElse(c.SweepInterval, 5*time.Second)

@@ -76,12 +76,12 @@ func checkDocument(d realm.Document) error {
 		return record.TooLarge("a document", len(d.Body), realm.MaxDocument)
 	}
 	if d.ID == "" {
-		return errors.New("a document without an id")
+		return errors.New("a document ID is required")
 	}
 	return errors.Join(
-		record.CheckName("a document's id", d.ID),
-		record.CheckName("a realm's name", string(d.Realm)),
-		record.CheckName("a document's kind", string(d.Kind)))
+		record.CheckName("a document ID", d.ID),
+		record.CheckName("a realm name", string(d.Realm)),
+		record.CheckName("a document kind", string(d.Kind)))
 }
 
 // PutDocument stores a document as a whole and returns it with its new

@@ -281,7 +281,7 @@ func TestKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, other := range map[string][]byte{"configure its key": nil, "under another key": bytes.Repeat([]byte{8}, 32)} {
+	for want, other := range map[string][]byte{"set encryption.enabled": nil, "with a different key": bytes.Repeat([]byte{8}, 32)} {
 		c.Key = other
 		var damaged *DamagedError
 		if _, err := Open(t.Context(), c); !errors.As(err, &damaged) || !strings.Contains(err.Error(), want) {
@@ -309,7 +309,7 @@ func TestKeys(t *testing.T) {
 
 func TestConfigFaults(t *testing.T) {
 	_, err := Open(t.Context(), Config{BackupKey: []byte("short")})
-	for _, want := range []string{"no data folder", "no logger", "backup key"} {
+	for _, want := range []string{"a data directory is required", "a logger is required", "backup key"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("faults = %v, want %q among them", err, want)
 		}

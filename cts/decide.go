@@ -59,6 +59,6 @@ func (s *Store) respond(ctx context.Context, from string, request record.Message
 	case record.Latest:
 		return s.lastAccesses(r)
 	default:
-		return nil, errors.New("a request without an answer")
+		return nil, errors.New("the request produced no response")
 	}
 }

@@ -41,7 +41,7 @@ const (
 )
 
 // ErrEndless says that a denial would have to be remembered for ever.
-var ErrEndless = errors.New("a denial without an end")
+var ErrEndless = errors.New("a denylist entry must have an expiry time")
 
 // Deny says of sessions that their holders keep, at most record.MaxDeny at once,
 // that they are not valid any more. When it returns without an error, no member
@@ -123,7 +123,7 @@ func (s *Denials) unreplaced(all *memory.Denials) error {
 
 func (s *Denials) deny(ctx context.Context, o record.Deny) error {
 	if n := s.all.Load().Len(); n+len(o.Denials) > maxDenials {
-		return record.Unavailable("%d sessions are denied, which is as many as are kept: let client-side sessions be shorter", n)
+		return record.Unavailable("the session denylist is full (%d entries): shorten the lifetime of client-side sessions", n)
 	}
 	o.At = s.config.Now()
 	denied, err := s.actor.Do(ctx, decision{term: s.actor.Term()}, o)
@@ -138,12 +138,12 @@ func (s *Denials) deny(ctx context.Context, o record.Deny) error {
 }
 
 func (s *Denials) denyUser(ctx context.Context, o record.DenyUser) error {
-	err := errors.Join(record.CheckName("a user's name", o.Username), record.CheckName("a realm's name", string(o.Realm)))
+	err := errors.Join(record.CheckName("a user name", o.Username), record.CheckName("a realm name", string(o.Realm)))
 	if err != nil {
 		return err
 	}
 	if n := s.all.Load().Users(); n >= maxDeniedUsers {
-		return record.Unavailable("%d users, logouts and applications are denied, which is as many as are kept: let refresh tokens live shorter", n)
+		return record.Unavailable("the denylist of users, logouts and OAuth clients is full (%d entries): shorten the refresh token lifetime", n)
 	}
 	denied, err := s.actor.Do(ctx, decision{term: s.actor.Term()}, o)
 	if err != nil {
@@ -175,7 +175,7 @@ func (s *Denials) load() error {
 		})
 	})
 	if err != nil {
-		return fmt.Errorf("load the denied sessions: %w", err)
+		return fmt.Errorf("load the session denylist: %w", err)
 	}
 	s.all.Store(all)
 	return nil

@@ -75,11 +75,11 @@ func (s *Directory) DeleteIdentity(ctx context.Context, r realm.Name, name strin
 // checkIdentity refuses what would not fit into keys.
 func checkIdentity(i identity.Identity) error {
 	if i.Name == "" {
-		return errors.New("an identity without a name")
+		return errors.New("a user name is required")
 	}
 	err := errors.Join(
-		record.CheckName("a user's name", i.Name),
-		record.CheckName("a realm's name", string(i.Realm)))
+		record.CheckName("a user name", i.Name),
+		record.CheckName("a realm name", string(i.Realm)))
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func TestFailed(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-s.Failed()
-	if err := s.Failure(); err == nil || !strings.Contains(err.Error(), "the log cannot be applied: entry ") {
+	if err := s.Failure(); err == nil || !strings.Contains(err.Error(), "cannot replay the raft log: entry ") {
 		t.Errorf("Failure = %v", err)
 	}
 	if err := s.Ready(); unavailableReason(err) == "" {

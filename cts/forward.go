@@ -94,9 +94,9 @@ func (a *Actor) attempt(ctx context.Context, o record.Operation) (record.Outcome
 	answer, err := a.o.Calls.Call(ctx, leader, body)
 	switch {
 	case err != nil && a.o.Calls.NotDone(err):
-		return record.Outcome{}, record.Elsewhere("the leader cannot be reached")
+		return record.Outcome{}, record.Elsewhere("the leader is unreachable")
 	case err != nil:
-		return record.Outcome{}, record.Unknown("the leader did not answer")
+		return record.Outcome{}, record.Unknown("the leader did not respond")
 	}
 	return resultOf(answer)
 }
@@ -105,7 +105,7 @@ func (a *Actor) attempt(ctx context.Context, o record.Operation) (record.Outcome
 func resultOf(body []byte) (record.Outcome, error) {
 	answer, err := record.DecodeMessage(body)
 	if err != nil {
-		return record.Outcome{}, record.Unknown("the leader's answer was not understood")
+		return record.Outcome{}, record.Unknown("cannot decode the leader's response")
 	}
 	switch said := answer.(type) {
 	case record.Outcome:
@@ -113,7 +113,7 @@ func resultOf(body []byte) (record.Outcome, error) {
 	case *record.Failure:
 		return record.Outcome{}, record.ErrorOf(said)
 	default:
-		return record.Outcome{}, record.Unknown("the leader's answer was not understood")
+		return record.Outcome{}, record.Unknown("cannot decode the leader's response")
 	}
 }
 
@@ -155,19 +155,19 @@ func (a *Actor) awaitOffice(ctx context.Context) error {
 		case a.Term() != 0:
 			return nil
 		case !a.o.Raft.Leads():
-			return record.Elsewhere("this member does not lead")
+			return record.Elsewhere("this member is not the leader")
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return record.Elsewhere("this member leads, but cannot write yet")
+			return record.Elsewhere("this member is the leader but cannot write yet")
 		}
 	}
 }
 
 func (a *Actor) perform(ctx context.Context, o record.Operation) (record.Outcome, error) {
 	if !a.duty.begin() {
-		return record.Outcome{}, record.Elsewhere("leadership is being handed over")
+		return record.Outcome{}, record.Elsewhere("a leadership transfer is in progress")
 	}
 	defer a.duty.end()
 	return a.o.Decide(ctx, o)

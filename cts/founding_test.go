@@ -80,7 +80,7 @@ func TestFoundingWaitsForAll(t *testing.T) {
 		var founder string
 		c.until("founder", func() bool {
 			for _, name := range c.names() {
-				if strings.Contains(unavailableReason(c.member(name).Ready()), "waits for 3 members") {
+				if strings.Contains(unavailableReason(c.member(name).Ready()), "is waiting for 3 members") {
 					founder = name
 				}
 			}
@@ -96,7 +96,7 @@ func TestFoundingWaitsForAll(t *testing.T) {
 			_, err := m.Create(t.Context(), session.Creation{Session: aSession(1, time.Now())})
 			_, readErr := m.Session(t.Context(), session.ID{1}, 0)
 			for _, err := range []error{err, readErr, m.Ready()} {
-				if !strings.Contains(unavailableReason(err), "waits for 3 members") {
+				if !strings.Contains(unavailableReason(err), "is waiting for 3 members") {
 					t.Errorf("%s: %v", when, err)
 				}
 			}
@@ -129,7 +129,7 @@ func TestDifferentTimings(t *testing.T) {
 		c.change = func(config *Config) { config.Slow, config.Expect = 2, 0 }
 		other := c.start("c")
 		time.Sleep(5 * time.Second)
-		if err := other.Ready(); !strings.Contains(unavailableReason(err), "different timings") {
+		if err := other.Ready(); !strings.Contains(unavailableReason(err), "different lease durations") {
 			t.Errorf("the member with other timings = %v", err)
 		}
 		for _, name := range []string{"a", "b"} {
@@ -137,7 +137,7 @@ func TestDifferentTimings(t *testing.T) {
 			if config, _ := m.raft.Configuration(); len(replication.Voters(config)) != 2 || len(config.Servers) != 3 || m.Ready() != nil {
 				t.Errorf("%s has %d voters, %v", name, len(replication.Voters(config)), m.Ready())
 			}
-			if _, err := m.respond(t.Context(), "", record.Term{Life: time.Second}); !strings.Contains(unavailableReason(err), "different timings") {
+			if _, err := m.respond(t.Context(), "", record.Term{Life: time.Second}); !strings.Contains(unavailableReason(err), "different lease durations") {
 				t.Errorf("it answers another leader's question: %v", err)
 			}
 		}

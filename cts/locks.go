@@ -60,6 +60,6 @@ func (l *locks) take(ctx context.Context, i int) (unlock func(), err error) {
 	case slot <- struct{}{}:
 		return func() { <-slot }, nil
 	case <-ctx.Done():
-		return nil, record.Unavailable("another write to the same record takes too long")
+		return nil, record.Unavailable("timed out waiting for another write to the same record")
 	}
 }

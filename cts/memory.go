@@ -40,7 +40,7 @@ func (s *Store) watchMemory() {
 		case <-look.C:
 			garbage.pace(s.bytes())
 			if err := s.fsm.Release(); err != nil {
-				s.config.Log.Debug("tables stay in memory", "err", err)
+				s.config.Log.Debug("cannot release the memory of cached tables", "err", err)
 			}
 		case <-calm.C:
 			if writes.over(s.fsm.Work().Commands) {

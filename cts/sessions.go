@@ -254,7 +254,7 @@ func (s *Sessions) SessionsIn(ctx context.Context, r realm.Name, after session.I
 				return false, nil
 			}
 			if ctx.Err() != nil {
-				return false, record.Unavailable("the list takes too long")
+				return false, record.Unavailable("the session query timed out")
 			}
 			id, ok := record.SessionIDs(key)
 			if !ok || id == after {

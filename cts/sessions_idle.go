@@ -61,7 +61,7 @@ func (s *Sessions) usedElsewhere(ctx context.Context, x session.Session, now tim
 	}
 	// After SweepAt whatever was known elsewhere has been written.
 	if others.unasked && s.leases.Now()-others.silent < x.Policy.MaxIdle && now.Before(record.SweepAt(x)) {
-		return session.Session{}, record.Unavailable("a member that may know of a later use of the session does not answer")
+		return session.Session{}, record.Unavailable("cannot check the idle timeout: a member that may have seen the session more recently is not responding")
 	}
 	s.idle.lapse(x)
 	return session.Session{}, session.ErrNotFound

@@ -263,11 +263,11 @@ func TestLimits(t *testing.T) {
 	mail := identity.Identity{Realm: "/", Name: "x", Attributes: map[string][]string{"mail": {long}}}
 	wide := identity.Identity{Realm: "/", Name: "x", Attributes: map[string][]string{"sn": {strings.Repeat("x", record.MaxCommand)}}}
 	for says, err := range map[string]error{
-		"a user's name of 1025 bytes is larger than the store takes: at most 1024":      created,
-		"a document of 1048577 bytes is larger than the store takes: at most 1048576":   put,
-		"a document's id of 1025 bytes is larger than the store takes: at most 1024":    named,
-		"the attribute mail of 1025 bytes is larger than the store takes: at most 1024": s.PutIdentity(t.Context(), mail, true),
-		"an identity of 1114161 bytes is larger than the store takes: at most 262144":   s.PutIdentity(t.Context(), wide, true),
+		"a user name of 1025 bytes is too large for the store: the maximum is 1024":        created,
+		"a document of 1048577 bytes is too large for the store: the maximum is 1048576":   put,
+		"a document ID of 1025 bytes is too large for the store: the maximum is 1024":      named,
+		"the attribute mail of 1025 bytes is too large for the store: the maximum is 1024": s.PutIdentity(t.Context(), mail, true),
+		"an identity of 1114161 bytes is too large for the store: the maximum is 262144":   s.PutIdentity(t.Context(), wide, true),
 	} {
 		if !errors.Is(err, ErrLimit) || err.Error() != says {
 			t.Errorf("%v, want %s", err, says)

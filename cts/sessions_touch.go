@@ -101,7 +101,7 @@ func (s *Sessions) flush() {
 	for {
 		accesses, dropped := s.touches.take()
 		if dropped > 0 {
-			s.config.Log.Warn("latest accesses are lost: too many wait to be written", "lost", dropped)
+			s.config.Log.Warn("dropped updates of session access times because the write queue is full: idle sessions may expire early", "lost", dropped)
 		}
 		if len(accesses) == 0 {
 			return
@@ -115,7 +115,7 @@ func (s *Sessions) flush() {
 				s.touches.add(a.ID, a.At)
 			}
 			s.touches.written()
-			s.config.Log.Debug("latest accesses not written", "err", err)
+			s.config.Log.Debug("cannot write session access times", "err", err)
 			return
 		}
 		s.touches.written()
@@ -139,7 +139,7 @@ func (s *Sessions) sweep() bool {
 		return false
 	}
 	if _, err := s.actor.Do(s.calls.Life, decision{term: term}, record.Expire{At: now, Dues: dues}); err != nil {
-		s.config.Log.Debug("ended sessions not deleted", "err", err)
+		s.config.Log.Debug("cannot delete expired sessions", "err", err)
 		return false
 	}
 	return len(dues) == record.MaxExpire

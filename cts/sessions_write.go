@@ -11,8 +11,8 @@ import (
 
 func (s *Store) create(ctx context.Context, o record.Create) (record.Outcome, error) {
 	err := errors.Join(
-		record.CheckName("a user's name", o.Session.Principal.Username),
-		record.CheckName("a realm's name", string(o.Session.Principal.Realm)))
+		record.CheckName("a user name", o.Session.Principal.Username),
+		record.CheckName("a realm name", string(o.Session.Principal.Realm)))
 	if err != nil {
 		return record.Outcome{}, err
 	}

@@ -115,7 +115,7 @@ func (s *Tokens) PutToken(ctx context.Context, p token.Put) (now token.Token, wo
 		return token.Token{}, false, err
 	}
 	if result.Token == nil {
-		return token.Token{}, false, record.Unknown("the leader's answer was not understood")
+		return token.Token{}, false, record.Unknown("cannot decode the leader's response")
 	}
 	now = *result.Token
 	if result.Won {

@@ -47,7 +47,7 @@ func (w *write) wait(ctx context.Context) (record.Done, error) {
 	case o := <-w.done:
 		return o.Done, o.err
 	case <-ctx.Done():
-		return record.Done{}, record.Unknown("the write takes too long")
+		return record.Done{}, record.Unknown("the write timed out")
 	case <-w.ended:
 		select {
 		case o := <-w.done:

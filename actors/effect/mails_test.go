@@ -98,7 +98,7 @@ func TestSendMail(t *testing.T) {
 	}{
 		"no template":             {to("nothing", "ann@example.com"), "no email template"},
 		"switched off":            {to("off", "ann@example.com"), "is disabled"},
-		"broken":                  {to("broken", "ann@example.com"), "has no end"},
+		"broken":                  {to("broken", "ann@example.com"), "is not closed"},
 		"no address":              {to("welcome", "ann"), ""},
 		"a header in the address": {to("welcome", "ann@example.com\r\nBcc: bob@example.com"), ""},
 		"two addresses":           {to("welcome", "ann@example.com, bob@example.com"), ""},

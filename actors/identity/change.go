@@ -263,7 +263,7 @@ func (i Identity) Shown(now time.Time) Mark {
 	}
 	text, err := json.Marshal(shown)
 	if err != nil {
-		panic(fmt.Sprintf("an identity does not encode: %v", err))
+		panic(fmt.Sprintf("cannot encode identity: %v", err))
 	}
 	sum := sha256.Sum256(text)
 	return Mark(sum[:16])

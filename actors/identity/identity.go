@@ -190,9 +190,9 @@ var (
 	// ErrOverloaded says that the check was refused before any work was done.
 	ErrOverloaded = errors.New("too many password checks waiting")
 	// ErrReadOnly says that the store does not take this change.
-	ErrReadOnly = errors.New("identity store is read only")
+	ErrReadOnly = errors.New("identity store is read-only")
 	// ErrValue says that the store's rules forbid a value: it never takes it.
-	ErrValue = errors.New("the identity store's rules forbid it")
+	ErrValue = errors.New("the identity store does not allow this value")
 	// ErrTaken says that another account has the name.
 	ErrTaken = errors.New("another identity has this name")
 )
@@ -278,7 +278,7 @@ func (i Identity) Made(random io.Reader, now time.Time) (Identity, error) {
 	}
 	id, err := uuid.NewRandomFromReader(random)
 	if err != nil {
-		return i, fmt.Errorf("draw the id of an account: %w", err)
+		return i, fmt.Errorf("generate account ID: %w", err)
 	}
 	return i.with([]string{id.String()}, []string{now.UTC().Format(createdForm)}), nil
 }

@@ -17,7 +17,7 @@ import (
 const MaxName = 255
 
 // ErrName says that a text cannot be the name of a user.
-var ErrName = errors.New("not a user name")
+var ErrName = errors.New("invalid user name")
 
 // notInNames lists what would break out of the places a name is written to: a
 // distinguished name ("id=<name>,ou=user,…", where the realm's DN does not
@@ -34,20 +34,20 @@ func CheckName(name string) error {
 	case name == "":
 		return fmt.Errorf("%w: it is empty", ErrName)
 	case len(name) > MaxName:
-		return fmt.Errorf("%w: %d bytes, at most %d are taken", ErrName, len(name), MaxName)
+		return fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrName, len(name), MaxName)
 	case !utf8.ValidString(name):
 		return fmt.Errorf("%w: it is not UTF-8", ErrName)
 	case name == "." || name == "..":
-		return fmt.Errorf("%w: %q is a path", ErrName, name)
+		return fmt.Errorf("%w: %q is reserved for paths", ErrName, name)
 	case strings.TrimSpace(name) != name:
 		return fmt.Errorf("%w: %q starts or ends with a space", ErrName, name)
 	}
 	for _, r := range name {
 		if !unicode.IsPrint(r) {
-			return fmt.Errorf("%w: %q has the character %U", ErrName, name, r)
+			return fmt.Errorf("%w: %q contains the character %U", ErrName, name, r)
 		}
 		if strings.ContainsRune(notInNames, r) {
-			return fmt.Errorf("%w: %q has the character %q", ErrName, name, r)
+			return fmt.Errorf("%w: %q contains the character %q", ErrName, name, r)
 		}
 	}
 	return nil
@@ -59,13 +59,13 @@ func CheckName(name string) error {
 func CheckForeign(name string) error {
 	switch {
 	case strings.TrimSpace(name) == "":
-		return errors.New("it has no name")
+		return errors.New("the name is empty")
 	case len(name) > MaxName:
-		return fmt.Errorf("its name has %d bytes, at most %d are taken", len(name), MaxName)
+		return fmt.Errorf("the name has %d bytes, the maximum is %d", len(name), MaxName)
 	case !utf8.ValidString(name):
-		return errors.New("its name is not UTF-8")
+		return errors.New("the name is not valid UTF-8")
 	case strings.ContainsFunc(name, unicode.IsControl):
-		return errors.New("its name has a control character")
+		return errors.New("the name contains a control character")
 	}
 	return nil
 }

@@ -29,9 +29,9 @@ func CheckNew(password Secret, name string, rules realm.Passwords) error {
 	}
 	switch n := utf8.RuneCountInString(string(password)); {
 	case n < rules.MinLength:
-		return fmt.Errorf("%w: it is too short, at least %d characters are needed", ErrPassword, rules.MinLength)
+		return fmt.Errorf("%w: it is too short, use at least %d characters", ErrPassword, rules.MinLength)
 	case rules.Uncommon && IsCommon(password, name):
-		return fmt.Errorf("%w: it is one of those that are guessed first, as common passwords and the user's own name are", ErrPassword)
+		return fmt.Errorf("%w: it is a common password or the user's name, choose one that is harder to guess", ErrPassword)
 	}
 	return nil
 }

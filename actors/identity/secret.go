@@ -37,7 +37,7 @@ const MaxPassword = 1024
 
 // ErrPassword says that no hash, or not this store, can hold the password. Its texts
 // have nothing of it.
-var ErrPassword = errors.New("password cannot be taken")
+var ErrPassword = errors.New("password rejected")
 
 // CheckPassword reports whether a text can be a password at all: 1 to
 // MaxPassword bytes, none of them zero (a zero byte ends the password in other
@@ -50,9 +50,9 @@ func CheckPassword(password Secret) error {
 	case password == "":
 		return fmt.Errorf("%w: it is empty", ErrPassword)
 	case len(password) > MaxPassword:
-		return fmt.Errorf("%w: %d bytes, at most %d are taken", ErrPassword, len(password), MaxPassword)
+		return fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrPassword, len(password), MaxPassword)
 	case strings.IndexByte(string(password), 0) >= 0:
-		return fmt.Errorf("%w: it has a zero byte", ErrPassword)
+		return fmt.Errorf("%w: it contains a NUL byte", ErrPassword)
 	}
 	return nil
 }

@@ -133,23 +133,23 @@ func (c Config) check() error {
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
 
 	if len(c.Servers) == 0 {
-		fault("no servers")
+		fault("at least one server is required")
 	}
 	for _, server := range c.Servers {
 		u, err := url.Parse(server)
 		switch {
 		case err != nil || u.Hostname() == "" || u.Scheme != "ldap" && u.Scheme != "ldaps":
-			fault("server %q: want ldap://host:port or ldaps://host:port", server)
+			fault("server %q: expected ldap://host:port or ldaps://host:port", server)
 		case u.User != nil || u.Path != "" || u.RawQuery != "":
-			fault("server %q: want nothing behind the port", server)
+			fault("server %q: the URL must not have a user, a path or a query", server)
 		case u.Scheme == "ldaps" && c.StartTLS:
-			fault("server %q: ldaps is TLS already, StartTLS is for ldap", server)
+			fault("server %q: ldaps:// already uses TLS, so use startTLS only with ldap://", server)
 		case u.Scheme == "ldap" && !c.StartTLS && !c.Plaintext:
-			fault("server %q would get passwords in clear: use ldaps, StartTLS, or allow Plaintext", server)
+			fault("server %q would receive passwords unencrypted: use ldaps://, set startTLS, or allow it with plaintext", server)
 		}
 	}
 	if c.TLS.InsecureSkipVerify {
-		fault("TLS skips the verification of servers; name their CA in RootCAs instead")
+		fault("TLS certificate verification must not be disabled: add the server's CA to RootCAs instead")
 	}
 	if _, err := ldap.ParseDN(c.BaseDN); err != nil || c.BaseDN == "" {
 		fault("base DN %q is not a distinguished name", c.BaseDN)
@@ -164,22 +164,22 @@ func (c Config) check() error {
 	}
 	faults = append(faults, c.checkAttributeNames()...)
 	if contains(c.LoginAttributes, passwordAttribute) || contains(c.Attributes, passwordAttribute) {
-		fault("%s can neither be searched nor read", passwordAttribute)
+		fault("%s must not be used as a search or profile attribute", passwordAttribute)
 	}
 	if contains(c.Writable, c.NameAttribute) {
-		fault("%s is the name of users and cannot be writable", c.NameAttribute)
+		fault("%s holds the user name and cannot be writable", c.NameAttribute)
 	}
 	switch {
 	case c.BindDN == "":
 	case c.BindPassword == nil:
-		fault("the bind password of %q is needed", c.BindDN)
+		fault("the bind password for %q is required", c.BindDN)
 	default:
 		if _, err := c.BindPassword(); err != nil {
 			fault("read the bind password: %w", err)
 		}
 	}
 	if c.Connections < 0 || c.Queue < 0 || c.ConnectTimeout < 0 || c.Timeout < 0 || c.IdleTimeout < 0 || c.LockoutDuration < 0 {
-		fault("limits and timeouts cannot be below zero")
+		fault("limits and timeouts must not be negative")
 	}
 	return errors.Join(faults...)
 }
@@ -194,7 +194,7 @@ func (c Config) checkAttributeNames() (faults []error) {
 	}
 	for _, name := range names {
 		if !attributeName(name) {
-			faults = append(faults, fmt.Errorf("%q is not the name of an attribute", name))
+			faults = append(faults, fmt.Errorf("%q is not a valid attribute name", name))
 		}
 	}
 	for _, name := range c.IgnoredAttributes {
@@ -220,7 +220,7 @@ func (c Config) scope() int {
 func address(server string) (hostPort, host string, encrypted bool) {
 	u, err := url.Parse(server)
 	if err != nil {
-		panic(fmt.Sprintf("server %q passed the check: %v", server, err))
+		panic(fmt.Sprintf("server %q is invalid despite validation: %v", server, err))
 	}
 	port := u.Port()
 	encrypted = u.Scheme == "ldaps"

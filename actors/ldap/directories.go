@@ -175,9 +175,9 @@ func (d *Directories) settings(to identity.Directory) (Config, error) {
 		case err != nil:
 			return refuse("%v", err)
 		case !d.config.Others.Covers(host, port):
-			return refuse("scripts.hosts does not list %.200s", at)
+			return refuse("%.200s is not allowed: add it to scripts.hosts", at)
 		case !encrypted && !to.StartTLS && !d.config.Others.Names(host, port):
-			return refuse("%.200s would get passwords in clear: use LDAPS or START_TLS, or list it in scripts.hosts by its own name", at)
+			return refuse("%.200s would receive passwords unencrypted: use LDAPS or START_TLS, or add its exact host name to scripts.hosts", at)
 		}
 	}
 	return c, nil

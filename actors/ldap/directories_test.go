@@ -63,8 +63,8 @@ func TestDirectories(t *testing.T) {
 		"another level":       {func(d *identity.Directory) { d.BaseDN, d.Scope = "dc=example,dc=com", identity.OneLevel }, "demo", identity.Unknown, ""},
 		"the level":           {func(d *identity.Directory) { d.Scope = identity.OneLevel }, "demo", identity.Match, ""},
 		"one entry":           {func(d *identity.Directory) { d.BaseDN, d.Scope = "uid=demo,ou=people,dc=example,dc=com", identity.Base }, "demo", identity.Match, ""},
-		"a pattern, in clear": {func(d *identity.Directory) { d.Servers = "ldap://" + s.tls }, "demo", 0, "by its own name"},
-		"not listed":          {func(d *identity.Directory) { d.Servers += " ldap://127.0.0.1:1" }, "demo", 0, "scripts.hosts does not list 127.0.0.1:1"},
+		"a pattern, in clear": {func(d *identity.Directory) { d.Servers = "ldap://" + s.tls }, "demo", 0, "add its exact host name"},
+		"not listed":          {func(d *identity.Directory) { d.Servers += " ldap://127.0.0.1:1" }, "demo", 0, "127.0.0.1:1 is not allowed: add it to scripts.hosts"},
 		"no password":         {func(d *identity.Directory) { d.BindPassword = "" }, "demo", 0, "the password of cn=service,dc=example,dc=com is missing"},
 		"no DN":               {func(d *identity.Directory) { d.BaseDN = "people" }, "demo", 0, "not a distinguished name"},
 	} {

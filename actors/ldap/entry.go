@@ -32,7 +32,7 @@ func (c Config) wanted() []string {
 func (c Config) read(r realm.Name, e *ldap.Entry) (entry, error) {
 	name := e.GetEqualFoldAttributeValue(c.NameAttribute)
 	if err := identity.CheckForeign(name); err != nil {
-		return entry{}, fmt.Errorf("%s of an entry of the directory: %w", c.NameAttribute, err)
+		return entry{}, fmt.Errorf("attribute %s of an LDAP entry: %w", c.NameAttribute, err)
 	}
 	who := identity.Identity{Realm: r, Name: name, Status: c.status(e), InDirectory: true}
 	until, err := c.lockedUntil(e.GetEqualFoldAttributeValue(lockedTimeAttribute))

@@ -17,7 +17,7 @@ import (
 )
 
 // ErrTooMany says that the directory shows the service account no more users at a time.
-var ErrTooMany = errors.New("the directory shows no more entries at a time")
+var ErrTooMany = errors.New("the LDAP directory's size limit was exceeded")
 
 const pageSize = 500 // entries that the directory is asked for at a time
 

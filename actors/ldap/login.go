@@ -86,7 +86,7 @@ func (d *Repository) changePassword(ctx context.Context, c *conn, dn string, old
 		return err
 	})
 	if ldap.IsErrorWithCode(err, ldap.LDAPResultConstraintViolation) {
-		return fmt.Errorf("%w: the directory refuses it", identity.ErrPassword)
+		return fmt.Errorf("%w: the LDAP directory's password policy does not allow it", identity.ErrPassword)
 	}
 	return writeError("change a password", err)
 }

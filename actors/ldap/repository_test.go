@@ -455,25 +455,25 @@ func TestNewRefuses(t *testing.T) {
 		says  string
 	}{
 		"nothing wrong":      {func(*Config) {}, ""},
-		"no servers":         {func(c *Config) { c.Servers = nil }, "no servers"},
-		"other scheme":       {func(c *Config) { c.Servers = []string{"http://localhost"} }, "want ldap://"},
-		"path":               {func(c *Config) { c.Servers = []string{"ldaps://localhost/dc=x"} }, "behind the port"},
-		"plaintext":          {func(c *Config) { c.Servers = []string{"ldap://localhost"} }, "in clear"},
-		"StartTLS on ldaps":  {func(c *Config) { c.StartTLS = true }, "TLS already"},
+		"no servers":         {func(c *Config) { c.Servers = nil }, "at least one server is required"},
+		"other scheme":       {func(c *Config) { c.Servers = []string{"http://localhost"} }, "expected ldap://"},
+		"path":               {func(c *Config) { c.Servers = []string{"ldaps://localhost/dc=x"} }, "must not have a user, a path or a query"},
+		"plaintext":          {func(c *Config) { c.Servers = []string{"ldap://localhost"} }, "passwords unencrypted"},
+		"StartTLS on ldaps":  {func(c *Config) { c.StartTLS = true }, "already uses TLS"},
 		"no verification":    {func(c *Config) { c.TLS = &tls.Config{InsecureSkipVerify: true} }, "verification"}, //nolint:gosec // what must be refused
 		"no base":            {func(c *Config) { c.BaseDN = "" }, "base DN"},
 		"base":               {func(c *Config) { c.BaseDN = "example.com" }, "base DN"},
 		"decoy":              {func(c *Config) { c.DecoyDN = "nobody" }, "decoy DN"},
 		"filter":             {func(c *Config) { c.Filter = "(objectClass=person" }, "filter"},
-		"attribute":          {func(c *Config) { c.LoginAttributes = []string{"mail)(x"} }, "not the name of an attribute"},
-		"password read":      {func(c *Config) { c.Attributes = []string{"userpassword"} }, "neither be searched nor read"},
-		"password searched":  {func(c *Config) { c.LoginAttributes = []string{"userPassword"} }, "neither be searched nor read"},
+		"attribute":          {func(c *Config) { c.LoginAttributes = []string{"mail)(x"} }, "not a valid attribute name"},
+		"password read":      {func(c *Config) { c.Attributes = []string{"userpassword"} }, "must not be used as a search or profile attribute"},
+		"password searched":  {func(c *Config) { c.LoginAttributes = []string{"userPassword"} }, "must not be used as a search or profile attribute"},
 		"name writable":      {func(c *Config) { c.Writable = []string{"UID"} }, "cannot be writable"},
-		"attribute to read":  {func(c *Config) { c.Attributes = []string{"cn;lang-de"} }, "not the name of an attribute"},
+		"attribute to read":  {func(c *Config) { c.Attributes = []string{"cn;lang-de"} }, "not a valid attribute name"},
 		"ignored, writable":  {func(c *Config) { c.IgnoredAttributes, c.Writable = []string{"kbaInfo"}, []string{"KBAINFO"} }, "both ignored and writable"},
 		"no bind password":   {func(c *Config) { c.BindDN = "cn=service" }, "bind password"},
-		"below zero":         {func(c *Config) { c.Timeout = -1 }, "below zero"},
-		"all faults at once": {func(c *Config) { c.Servers, c.BaseDN = nil, "" }, "no servers\nbase DN"},
+		"below zero":         {func(c *Config) { c.Timeout = -1 }, "must not be negative"},
+		"all faults at once": {func(c *Config) { c.Servers, c.BaseDN = nil, "" }, "at least one server is required\nbase DN"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := good()

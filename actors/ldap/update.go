@@ -44,7 +44,7 @@ func (d *Repository) Update(ctx context.Context, r realm.Name, name string, c id
 		}
 	case identity.Matched:
 		if c.Hash != "" {
-			return identity.Identity{}, fmt.Errorf("a hash by %T in a directory: %w", c, identity.ErrReadOnly)
+			return identity.Identity{}, fmt.Errorf("cannot store a password hash (%T) in an LDAP directory: %w", c, identity.ErrReadOnly)
 		}
 		if c.Status != "" {
 			d.config.turn(e, c.Status, replace)
@@ -54,7 +54,7 @@ func (d *Repository) Update(ctx context.Context, r realm.Name, name string, c id
 			e.exchange(request, attribute, values)
 		}
 	default:
-		return identity.Identity{}, fmt.Errorf("%T in a directory: %w", c, identity.ErrReadOnly)
+		return identity.Identity{}, fmt.Errorf("cannot apply %T in an LDAP directory: %w", c, identity.ErrReadOnly)
 	}
 	for _, attribute := range written {
 		if !contains(d.config.Writable, attribute) || strings.EqualFold(attribute, passwordAttribute) {

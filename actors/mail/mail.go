@@ -72,7 +72,7 @@ const (
 )
 
 // errMailbox says no more: an address is not for the log.
-var errMailbox = errors.New("not the address of one mailbox")
+var errMailbox = errors.New("not a single valid email address")
 
 // Mailbox reads an address as people type it and returns it as mail servers take
 // it: without the space around it, and with the domain in ASCII. A name beside it
@@ -115,11 +115,11 @@ func International(address string) bool { return strings.ContainsFunc(address, b
 // Sender reads a From, "Name <a@example.com>" or an address alone.
 func Sender(text string) (name, address string, err error) {
 	if !printable(text) {
-		return "", "", errors.New("a control character")
+		return "", "", errors.New("the address contains a control character")
 	}
 	a, err := netmail.ParseAddress(text)
 	if err != nil {
-		return "", "", fmt.Errorf("not an address such as Accounts <no-reply@example.com>: %.100q", text)
+		return "", "", fmt.Errorf("expected an address such as Accounts <no-reply@example.com>, got %.100q", text)
 	}
 	address, err = Mailbox(bare(a.Address))
 	return a.Name, address, err

@@ -35,7 +35,7 @@ func (e *TemplateError) Error() string { return "email template: " + e.Member + 
 // CheckName says what a template cannot be called.
 func CheckName(name string) error {
 	if name == "" || len(name) > maxName || !printable(name) || strings.ContainsAny(name, "/\\") {
-		return &TemplateError{"_id", fmt.Sprintf("a name has 1 to %d bytes, no slash and no control character", maxName)}
+		return &TemplateError{"_id", fmt.Sprintf("the name must have 1 to %d bytes and no slashes or control characters", maxName)}
 	}
 	return nil
 }
@@ -54,7 +54,7 @@ func Decode(raw json.RawMessage) (Template, error) {
 		HTML          map[string]string `json:"html"`
 	}
 	if err := json.Unmarshal(raw, &t); err != nil {
-		return Template{}, &TemplateError{"template", "subject, message and html are objects of texts by language, enabled is true or false"}
+		return Template{}, &TemplateError{"template", "subject, message and html must be objects of strings by language, and enabled must be true or false"}
 	}
 	// message is html with the styles written into it; older templates have no
 	// html, and some new ones no message.
@@ -85,14 +85,14 @@ func (t Template) check(mimeType string) error {
 		}
 	}
 	if !t.HTML && mimeType != "text/plain" {
-		return &TemplateError{"mimeType", "it is text/html or text/plain"}
+		return &TemplateError{"mimeType", "must be text/html or text/plain"}
 	}
 	for _, m := range []struct {
 		name  string
 		texts map[string]string
 	}{{"subject", t.Subjects}, {"message", t.Bodies}} {
 		if len(m.texts) == 0 || len(m.texts) > maxTexts {
-			return &TemplateError{m.name, fmt.Sprintf("it needs 1 to %d languages", maxTexts)}
+			return &TemplateError{m.name, fmt.Sprintf("must have 1 to %d languages", maxTexts)}
 		}
 		for _, locale := range slices.Sorted(maps.Keys(m.texts)) {
 			if err := checkText(m.texts[locale]); err != nil {

@@ -34,11 +34,11 @@ func (r reader) read(text string) error {
 		}
 		switch {
 		case !more && len(open) > 0:
-			return fmt.Errorf("{{#%s}} has no end", open[len(open)-1].tag)
+			return fmt.Errorf("{{#%s}} is not closed", open[len(open)-1].tag)
 		case !more:
 			return nil
 		case count > maxVariables:
-			return fmt.Errorf("more than %d values", maxVariables)
+			return fmt.Errorf("more than %d placeholders", maxVariables)
 		}
 		tag, after, closed := cutTag(rest)
 		text = after
@@ -73,12 +73,12 @@ func cutTag(text string) (tag, after string, closed bool) {
 }
 
 func unknownTag(tag string) error {
-	return fmt.Errorf("{{%s}} is no value: only those such as {{object.givenName}} are known, and {{#if object.givenName}}", cut(tag, 50))
+	return fmt.Errorf("{{%s}} is not supported: use a placeholder such as {{object.givenName}} or a condition such as {{#if object.givenName}}", cut(tag, 50))
 }
 
 var (
-	errCondition = errors.New("a condition asks for one value")
-	errNotOpen   = errors.New("there is no condition to go on with")
+	errCondition = errors.New("a condition must test exactly one value")
+	errNotOpen   = errors.New("no matching condition is open")
 )
 
 // condition begins, goes on with or ends one.
@@ -126,7 +126,7 @@ func isPath(name string) bool {
 
 func checkText(text string) error {
 	if len(text) > maxTemplate {
-		return fmt.Errorf("more than %d bytes", maxTemplate)
+		return fmt.Errorf("longer than %d bytes", maxTemplate)
 	}
 	return reader{func(string) {}, func(string) {}, func(string) bool { return true }}.read(text)
 }

@@ -34,7 +34,7 @@ type texts struct {
 func loadTexts() (map[string]texts, error) {
 	files, err := textFiles.ReadDir("texts")
 	if err != nil {
-		return nil, fmt.Errorf("list notification texts: %w", err)
+		return nil, fmt.Errorf("list notification translations: %w", err)
 	}
 	all := map[string]texts{}
 	for _, file := range files {
@@ -44,7 +44,7 @@ func loadTexts() (map[string]texts, error) {
 			err = json.Unmarshal(raw, &t)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read notification texts %s: %w", file.Name(), err)
+			return nil, fmt.Errorf("read notification translations %s: %w", file.Name(), err)
 		}
 		all[strings.TrimSuffix(file.Name(), ".json")] = t
 	}

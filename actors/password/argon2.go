@@ -29,7 +29,7 @@ func DefaultParams() Params { return Params{Memory: 19456, Time: 2, Threads: 1} 
 // (ErrHash) and by MaxCost (ErrCost).
 func (p Params) Check() error {
 	if p.Time < 1 || p.Threads < 1 || p.Memory < 8*uint32(p.Threads) {
-		return fmt.Errorf("%w: argon2 wants a pass, a lane and 8 KiB of memory a lane at least", ErrHash)
+		return fmt.Errorf("%w: argon2 requires at least one pass, one lane and 8 KiB of memory per lane", ErrHash)
 	}
 	return p.cost().check()
 }
@@ -89,14 +89,14 @@ type argon2Hash struct {
 func parseArgon2(text string) (scheme, error) {
 	parts := strings.Split(text, "$")
 	if len(parts) != 6 || parts[0] != "" {
-		return nil, fmt.Errorf("%w: want $argon2id$v=19$m=…,t=…,p=…$salt$digest", ErrHash)
+		return nil, fmt.Errorf("%w: expected $argon2id$v=19$m=…,t=…,p=…$salt$digest", ErrHash)
 	}
 	kind := argon2Kind(parts[1])
 	if kind != argon2id && kind != argon2i {
-		return nil, fmt.Errorf("%w: want argon2id or argon2i", ErrHash)
+		return nil, fmt.Errorf("%w: expected argon2id or argon2i", ErrHash)
 	}
 	if parts[2] != "v=19" {
-		return nil, fmt.Errorf("%w: want argon2 version 19", ErrHash)
+		return nil, fmt.Errorf("%w: expected argon2 version 19", ErrHash)
 	}
 	n, err := phcParams(parts[3], "m", "t", "p")
 	if err != nil {
@@ -104,7 +104,7 @@ func parseArgon2(text string) (scheme, error) {
 	}
 	lanes := n[2]
 	if lanes > math.MaxUint8 {
-		return nil, fmt.Errorf("%w: %d lanes, at most %d", ErrHash, lanes, math.MaxUint8)
+		return nil, fmt.Errorf("%w: %d lanes, the maximum is %d", ErrHash, lanes, math.MaxUint8)
 	}
 	h := argon2Hash{kind: kind, params: Params{Memory: n[0], Time: n[1], Threads: uint8(lanes)}}
 	if err := h.params.Check(); err != nil {

@@ -35,15 +35,15 @@ const (
 
 func parseBcrypt(text string) (scheme, error) {
 	if len(text) != bcryptLength || text[:2] != "$2" || text[3] != '$' || text[6] != '$' {
-		return nil, fmt.Errorf("%w: want $2b$, two digits of cost, $ and 53 characters", ErrHash)
+		return nil, fmt.Errorf("%w: expected $2b$, a two-digit cost, $ and 53 characters", ErrHash)
 	}
 	if !strings.Contains("abxy", text[2:3]) {
-		return nil, fmt.Errorf("%w: want bcrypt as $2a, $2b, $2x or $2y", ErrHash)
+		return nil, fmt.Errorf("%w: expected the bcrypt prefix $2a, $2b, $2x or $2y", ErrHash)
 	}
 	tens, ones := text[4]-'0', text[5]-'0'
 	rounds := int(tens)*10 + int(ones)
 	if tens > 9 || ones > 9 || rounds < bcrypt.MinCost || rounds > bcryptMaxRounds {
-		return nil, fmt.Errorf("%w: want a bcrypt cost of %02d to %d", ErrHash, bcrypt.MinCost, bcryptMaxRounds)
+		return nil, fmt.Errorf("%w: expected a bcrypt cost from %02d to %d", ErrHash, bcrypt.MinCost, bcryptMaxRounds)
 	}
 	// Some makers leave rubbish in the unused bits of the salt, which do no
 	// harm. In the digest they would match no password ever.

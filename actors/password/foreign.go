@@ -72,7 +72,7 @@ func translate(text string) (string, error) {
 
 // refused names a kind of hash that is known and not verified.
 func refused(kind string) error {
-	return fmt.Errorf("%w: %s cannot be verified; give its user a new password", ErrHash, kind)
+	return fmt.Errorf("%w: %s cannot be verified; set a new password for this user", ErrHash, kind)
 }
 
 // translateDollar reads $kind$…; the base64 at its end may be of either form.
@@ -143,7 +143,7 @@ func translateBraces(kind, rest string) (string, error) {
 		}
 		return fromSpringPBKDF2(version, rest), nil
 	case "NOOP", "CLEARTEXT":
-		return "", fmt.Errorf("%w: passwords in clear are not taken", ErrHash)
+		return "", fmt.Errorf("%w: plaintext passwords are not accepted", ErrHash)
 	case "SHA-1", "SHA-256", "MD4", "LDAP", "PBKDF2_SHA256", "NS-MTA-MD5", "NT", "LANMAN":
 		return "", refused("{" + kind + "}")
 	}
@@ -304,7 +304,7 @@ func FromKeycloak(raw json.RawMessage) (identity.Hash, error) {
 		CredentialData string `json:"credentialData"`
 	}
 	if err := json.Unmarshal(raw, &all); err != nil {
-		return "", errors.New("want Keycloak's credentials, a list of objects")
+		return "", errors.New("expected Keycloak credentials as a list of objects")
 	}
 	for _, c := range all {
 		if c.Type != "password" {
@@ -317,12 +317,12 @@ func FromKeycloak(raw json.RawMessage) (identity.Hash, error) {
 			Parameters     map[string][]string `json:"additionalParameters"`
 		}
 		if json.Unmarshal([]byte(c.SecretData), &secret) != nil || json.Unmarshal([]byte(c.CredentialData), &how) != nil {
-			return "", errors.New("the password has no secretData and credentialData of Keycloak's")
+			return "", errors.New("the Keycloak password credential has no valid secretData and credentialData")
 		}
 		salt, saltErr := decodeBase64(secret.Salt)
 		digest, digestErr := decodeBase64(secret.Value)
 		if saltErr != nil || digestErr != nil {
-			return "", fmt.Errorf("%w: salt or value are not base64", ErrHash)
+			return "", fmt.Errorf("%w: the salt or the value is not base64", ErrHash)
 		}
 		switch how.Algorithm {
 		case "pbkdf2", "pbkdf2-sha1", "pbkdf2-sha256", "pbkdf2-sha512":
@@ -330,12 +330,12 @@ func FromKeycloak(raw json.RawMessage) (identity.Hash, error) {
 		case "argon2":
 			parameter := func(name string) string { return strings.Join(how.Parameters[name], ",") }
 			if parameter("version") != "1.3" {
-				return "", refused("argon2 of a version before 1.3")
+				return "", refused("argon2 before version 1.3")
 			}
 			return identity.Hash(fmt.Sprintf("$argon2%s$v=19$m=%s,t=%d,p=%s$%s$%s", parameter("type"), parameter("memory"),
 				how.HashIterations, parameter("parallelism"), plainBase64(secret.Salt), plainBase64(secret.Value))), nil
 		}
-		return "", refused("this algorithm of Keycloak's")
+		return "", refused("this Keycloak algorithm")
 	}
 	return "", nil
 }

@@ -134,14 +134,14 @@ func TestRefusedByName(t *testing.T) {
 		"md5$salt$abcdefgh":                        "Django's md5",
 		"bcrypt_sha256$$2b$04$TEHiycByEZK8boIycHIGae9UQmoWRh/BYaMkMSqybP0UIT8ZlW4Ku":         "SHA-256 digest",
 		"$bcrypt-sha256$v=2,t=2b,r=4$ltnXoNzQ8ksGmNJ/UjLiJu$CN9jSFl3T7DuKmIybxjITjI8HeBKfUu": "SHA-256 digest",
-		"{noop}abcdefgh":              "in clear",
+		"{noop}abcdefgh":              "plaintext passwords",
 		"{sha256}abcdefgh":            "{SHA256}",
 		"{SHA-256}{abcdefgh}abcdefgh": "{SHA-256}",
-		"abcdefgh":                    "in clear",
-		"$abcdefgh$1":                 "unknown kind",
-		"{abcdefgh}1":                 "unknown kind",
-		"abcdefgh$1$2":                "in clear",
-		"AQAAAAEAACcQAAAA/////wABAgMEBQYHCAkKCwwNDg8=": "in clear",
+		"abcdefgh":                    "plaintext passwords",
+		"$abcdefgh$1":                 "unknown scheme",
+		"{abcdefgh}1":                 "unknown scheme",
+		"abcdefgh$1$2":                "plaintext passwords",
+		"AQAAAAEAACcQAAAA/////wABAgMEBQYHCAkKCwwNDg8=": "plaintext passwords",
 	} {
 		err := Check(hash)
 		if !errors.Is(err, ErrHash) || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "abcdefgh") {

@@ -20,7 +20,7 @@ var (
 	ErrHash = errors.New("not a supported password hash")
 	// ErrCost says that a hash asks for more work or memory than a check may
 	// take.
-	ErrCost = errors.New("password hash costs too much")
+	ErrCost = errors.New("password hash is too expensive to verify")
 )
 
 // Cost is what one check of a hash takes.
@@ -45,9 +45,9 @@ func (c Cost) check() error {
 	limit := MaxCost()
 	switch {
 	case c.Memory > limit.Memory:
-		return fmt.Errorf("%w: %d MiB a check, at most %d MiB are allowed", ErrCost, c.Memory>>20, limit.Memory>>20)
+		return fmt.Errorf("%w: %d MiB per check, the maximum is %d MiB", ErrCost, c.Memory>>20, limit.Memory>>20)
 	case c.Time > limit.Time:
-		return fmt.Errorf("%w: about %s a check, at most %s are allowed",
+		return fmt.Errorf("%w: about %s per check, the maximum is %s",
 			ErrCost, c.Time.Round(10*time.Millisecond), limit.Time)
 	}
 	return nil
@@ -145,7 +145,7 @@ func MakeBy(ctx context.Context, a Argon2, password identity.Secret, p Params, r
 	}
 	salt := make([]byte, madeSalt)
 	if _, err := io.ReadFull(rand, salt); err != nil {
-		return "", fmt.Errorf("read a salt: %w", err)
+		return "", fmt.Errorf("generate salt: %w", err)
 	}
 	digest, err := a.IDKey(ctx, []byte(password), salt, p.Time, p.Memory, p.Threads, madeDigest)
 	if err != nil {
@@ -159,7 +159,7 @@ func MakeBy(ctx context.Context, a Argon2, password identity.Secret, p Params, r
 func Decoy(p Params, rand io.Reader) (identity.Hash, error) {
 	var random [madeSalt + madeDigest]byte
 	if _, err := io.ReadFull(rand, random[:]); err != nil {
-		return "", fmt.Errorf("read a decoy: %w", err)
+		return "", fmt.Errorf("generate decoy hash: %w", err)
 	}
 	return formatArgon2id(p, random[:madeSalt], random[madeSalt:]), nil
 }
@@ -183,11 +183,11 @@ const maxHash = 512
 // parse reads a hash, which text is in our words, and refuses one that costs too much.
 func parse(h identity.Hash) (s scheme, text string, err error) {
 	if len(h) > maxHash {
-		return nil, "", fmt.Errorf("%w: %d bytes long, at most %d are taken", ErrHash, len(h), maxHash)
+		return nil, "", fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrHash, len(h), maxHash)
 	}
 	// Go's base64 skips line ends, which no hash has.
 	if strings.ContainsFunc(string(h), func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return nil, "", fmt.Errorf("%w: it has spaces, control characters or letters beyond ASCII", ErrHash)
+		return nil, "", fmt.Errorf("%w: it contains spaces, control characters or non-ASCII characters", ErrHash)
 	}
 	s, text, err = understand(string(h))
 	if err == nil {
@@ -210,7 +210,7 @@ func parseText(text string) (scheme, error) {
 	case strings.HasPrefix(text, "$2"):
 		return parseBcrypt(text)
 	case text[0] != '$':
-		return nil, fmt.Errorf("%w: neither $kind$… nor {KIND}…; passwords in clear are not taken", ErrHash)
+		return nil, fmt.Errorf("%w: expected $scheme$… or {SCHEME}…; plaintext passwords are not accepted", ErrHash)
 	}
 	kind, _, _ := strings.Cut(text[1:], "$")
 	switch kind {
@@ -221,7 +221,7 @@ func parseText(text string) (scheme, error) {
 	case "pbkdf2", "pbkdf2-sha1", "pbkdf2-sha256", "pbkdf2-sha512":
 		return parsePasslibPBKDF2(text)
 	}
-	return nil, fmt.Errorf("%w: of an unknown kind", ErrHash)
+	return nil, fmt.Errorf("%w: unknown scheme", ErrHash)
 }
 
 // parseDirectory reads RFC 2307's {KIND} forms, whose kinds compare without
@@ -229,7 +229,7 @@ func parseText(text string) (scheme, error) {
 func parseDirectory(text string) (scheme, error) {
 	kind, rest, ok := strings.Cut(text[1:], "}")
 	if !ok {
-		return nil, fmt.Errorf("%w: the kind has no closing brace", ErrHash)
+		return nil, fmt.Errorf("%w: the scheme has no closing brace", ErrHash)
 	}
 	switch strings.ToUpper(kind) {
 	case "PBKDF2", "PBKDF2-HMAC-SHA1":
@@ -245,7 +245,7 @@ func parseDirectory(text string) (scheme, error) {
 	case "SHA", "SSHA", "SHA256", "SSHA256", "SHA384", "SSHA384", "SHA512", "SSHA512", "MD5", "SMD5":
 		return parseQuick(strings.ToUpper(kind), rest)
 	case "CRYPT", "CLEAR":
-		return nil, fmt.Errorf("%w: {%s} cannot be verified; give its user a new password", ErrHash, strings.ToUpper(kind))
+		return nil, fmt.Errorf("%w: {%s} cannot be verified; set a new password for this user", ErrHash, strings.ToUpper(kind))
 	}
-	return nil, fmt.Errorf("%w: of an unknown kind", ErrHash)
+	return nil, fmt.Errorf("%w: unknown scheme", ErrHash)
 }

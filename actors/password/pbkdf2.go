@@ -57,7 +57,7 @@ type pbkdf2Hash struct {
 func parsePasslibPBKDF2(text string) (scheme, error) {
 	parts := strings.Split(text, "$")
 	if len(parts) != 5 {
-		return nil, fmt.Errorf("%w: want $pbkdf2-sha256$iterations$salt$digest", ErrHash)
+		return nil, fmt.Errorf("%w: expected $pbkdf2-sha256$iterations$salt$digest", ErrHash)
 	}
 	kind := sha1Digest
 	switch parts[1] {
@@ -79,7 +79,7 @@ func parsePasslibPBKDF2(text string) (scheme, error) {
 func parseDirectoryPBKDF2(text string, kind digestKind) (scheme, error) {
 	iterations, encoded, ok := strings.Cut(text, ":")
 	if !ok {
-		return nil, fmt.Errorf("%w: want {PBKDF2…}iterations:base64", ErrHash)
+		return nil, fmt.Errorf("%w: expected {PBKDF2…}iterations:base64", ErrHash)
 	}
 	both, err := base64.StdEncoding.Strict().DecodeString(encoded)
 	if err != nil {
@@ -87,7 +87,7 @@ func parseDirectoryPBKDF2(text string, kind digestKind) (scheme, error) {
 	}
 	size := kind.traits().size
 	if len(both) < size+minSalt || len(both) > size+maxSalt {
-		return nil, fmt.Errorf("%w: %d bytes of digest and salt, want %d to %d",
+		return nil, fmt.Errorf("%w: digest and salt have %d bytes, expected %d to %d",
 			ErrHash, len(both), size+minSalt, size+maxSalt)
 	}
 	return newPBKDF2(kind, iterations, both[size:], both[:size])
@@ -96,10 +96,10 @@ func parseDirectoryPBKDF2(text string, kind digestKind) (scheme, error) {
 func newPBKDF2(kind digestKind, iterations string, salt, digest []byte) (scheme, error) {
 	n, err := decimal(iterations)
 	if err != nil || n == 0 {
-		return nil, fmt.Errorf("%w: the iterations are not a plain number above zero", ErrHash)
+		return nil, fmt.Errorf("%w: the iteration count must be a positive decimal number", ErrHash)
 	}
 	if len(digest) < minDigest || len(digest) > kind.traits().size {
-		return nil, fmt.Errorf("%w: a digest of %d bytes, want %d to %d", ErrHash, len(digest), minDigest, kind.traits().size)
+		return nil, fmt.Errorf("%w: the digest has %d bytes, expected %d to %d", ErrHash, len(digest), minDigest, kind.traits().size)
 	}
 	return pbkdf2Hash{kind: kind, iterations: n, salt: salt, digest: digest}, nil
 }

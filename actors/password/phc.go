@@ -26,13 +26,13 @@ const (
 func phcParams(text string, names ...string) ([]uint32, error) {
 	fields := strings.Split(text, ",")
 	if len(fields) != len(names) {
-		return nil, fmt.Errorf("%w: want the parameters %s", ErrHash, strings.Join(names, ","))
+		return nil, fmt.Errorf("%w: expected the parameters %s", ErrHash, strings.Join(names, ","))
 	}
 	values := make([]uint32, len(names))
 	for i, field := range fields {
 		name, digits, _ := strings.Cut(field, "=")
 		if name != names[i] {
-			return nil, fmt.Errorf("%w: want the parameters %s", ErrHash, strings.Join(names, ","))
+			return nil, fmt.Errorf("%w: expected the parameters %s", ErrHash, strings.Join(names, ","))
 		}
 		n, err := decimal(digits)
 		if err != nil {
@@ -46,7 +46,7 @@ func phcParams(text string, names ...string) ([]uint32, error) {
 func decimal(digits string) (uint32, error) {
 	n, err := strconv.ParseUint(digits, 10, 32)
 	if err != nil || strconv.FormatUint(n, 10) != digits {
-		return 0, fmt.Errorf("%w: not a plain number below 2^32", ErrHash)
+		return 0, fmt.Errorf("%w: expected a decimal number below 2^32", ErrHash)
 	}
 	return uint32(n), nil
 }
@@ -63,10 +63,10 @@ func saltAndDigest(salt64, digest64 string) (salt, digest []byte, err error) {
 		return nil, nil, fmt.Errorf("%w: the digest is not base64", ErrHash)
 	}
 	if len(salt) < minSalt || len(salt) > maxSalt {
-		return nil, nil, fmt.Errorf("%w: a salt of %d bytes, want %d to %d", ErrHash, len(salt), minSalt, maxSalt)
+		return nil, nil, fmt.Errorf("%w: the salt has %d bytes, expected %d to %d", ErrHash, len(salt), minSalt, maxSalt)
 	}
 	if len(digest) < minDigest || len(digest) > maxDigest {
-		return nil, nil, fmt.Errorf("%w: a digest of %d bytes, want %d to %d", ErrHash, len(digest), minDigest, maxDigest)
+		return nil, nil, fmt.Errorf("%w: the digest has %d bytes, expected %d to %d", ErrHash, len(digest), minDigest, maxDigest)
 	}
 	return salt, digest, nil
 }
@@ -89,7 +89,7 @@ const (
 func parseScrypt(text string) (scheme, error) {
 	parts := strings.Split(text, "$")
 	if len(parts) != 5 {
-		return nil, fmt.Errorf("%w: want $scrypt$ln=…,r=…,p=…$salt$digest", ErrHash)
+		return nil, fmt.Errorf("%w: expected $scrypt$ln=…,r=…,p=…$salt$digest", ErrHash)
 	}
 	n, err := phcParams(parts[2], "ln", "r", "p")
 	if err != nil {
@@ -97,7 +97,7 @@ func parseScrypt(text string) (scheme, error) {
 	}
 	h := scryptHash{ln: n[0], r: n[1], p: n[2]}
 	if h.ln < 1 || h.ln > scryptMaxLn || h.r < 1 || h.p < 1 || uint64(h.r)*uint64(h.p) > scryptMaxProduct {
-		return nil, fmt.Errorf("%w: want ln of 1 to %d, and r and p of 1 to %d together",
+		return nil, fmt.Errorf("%w: ln must be 1 to %d, and r times p must be 1 to %d",
 			ErrHash, scryptMaxLn, scryptMaxProduct)
 	}
 	h.salt, h.digest, err = saltAndDigest(parts[3], parts[4])

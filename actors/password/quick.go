@@ -66,7 +66,7 @@ func parseQuick(kind, text string) (scheme, error) {
 	both, err := decodeBase64(text)
 	size := digests()[name]().Size()
 	if err != nil || len(both) < size || len(both) > size+maxSalt {
-		return nil, fmt.Errorf("%w: {%s} wants base64 of a digest of %d bytes and its salt", ErrHash, kind, size)
+		return nil, fmt.Errorf("%w: {%s} requires base64 of a %d-byte digest followed by its salt", ErrHash, kind, size)
 	}
 	return quickHash{quick{name: name, size: uint32(size), salt: both[size:]}, both[:size]}, nil //nolint:gosec // at most 64
 }
@@ -89,7 +89,7 @@ const wrapped = "$wrapped$"
 func parseWrapped(text string) (scheme, error) {
 	parts := strings.SplitN(text, "$", 6)
 	if len(parts) != 6 {
-		return nil, fmt.Errorf("%w: want %skind$i=…,l=…$salt$argon2id$…", ErrHash, wrapped)
+		return nil, fmt.Errorf("%w: expected %skind$i=…,l=…$salt$argon2id$…", ErrHash, wrapped)
 	}
 	n, err := phcParams(parts[3], "i", "l")
 	if err != nil {
@@ -99,7 +99,7 @@ func parseWrapped(text string) (scheme, error) {
 	_, digest := digests()[parts[2]]
 	isPBKDF2 := parts[2] == "pbkdf2" || parts[2] == "pbkdf2-sha256" || parts[2] == "pbkdf2-sha512"
 	if err != nil || len(salt) > maxSalt || digest != (n[0] == 0) || isPBKDF2 == digest || n[1] < minDigest || n[1] > maxDigest {
-		return nil, fmt.Errorf("%w: the function that is wrapped is not known", ErrHash)
+		return nil, fmt.Errorf("%w: the wrapped hash function is unknown", ErrHash)
 	}
 	outer, err := parseArgon2("$" + parts[5])
 	if err != nil {
@@ -160,7 +160,7 @@ func Wrap(ctx context.Context, a Argon2, h identity.Hash, p Params, rand io.Read
 	}
 	salt := make([]byte, madeSalt)
 	if _, err := io.ReadFull(rand, salt); err != nil {
-		return "", fmt.Errorf("read a salt: %w", err)
+		return "", fmt.Errorf("generate salt: %w", err)
 	}
 	outer, err := a.IDKey(ctx, digest, salt, p.Time, p.Memory, p.Threads, madeDigest)
 	if err != nil {

@@ -65,7 +65,7 @@ func CheckOwnAttribute(attribute string) error {
 		"memberof", "ismemberof", "deviceprofiles", "agenttype", "thingtype", "thingkeys", "retrylimitnodecount",
 	}, name) || strings.HasSuffix(name, "2faenabled") || slices.ContainsFunc([]string{"_", "iplanet-am-", "pwd", "ds-", "nsrole", "sojourn"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 	if administers || Credential(name) {
-		return fmt.Errorf("%.80q is an attribute by which people log in or are administered", attribute)
+		return fmt.Errorf("%.80q controls login or administration, so users cannot be allowed to edit it", attribute)
 	}
 	return nil
 }

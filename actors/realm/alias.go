@@ -22,7 +22,7 @@ func CheckAlias(alias string) error {
 	if aliasKey(alias) == "" || len(alias) > maxAlias || strings.ContainsFunc(alias, func(r rune) bool {
 		return r == '/' || !unicode.IsPrint(r)
 	}) {
-		return fmt.Errorf("%.80q is no alias: a name such as customers, or a host such as login.example.com", alias)
+		return fmt.Errorf("%.80q is not a valid alias: use a name such as customers or a host name such as login.example.com", alias)
 	}
 	return nil
 }

@@ -43,11 +43,11 @@ const (
 func CheckClientSecret(secret string) error {
 	switch {
 	case secret == "":
-		return errors.New("a secret is needed")
+		return errors.New("a secret is required")
 	case len(secret) > maxSecret:
-		return fmt.Errorf("at most %d bytes are taken", maxSecret)
+		return fmt.Errorf("the secret must not be longer than %d bytes", maxSecret)
 	case !utf8.ValidString(secret) || strings.ContainsFunc(secret, unicode.IsControl):
-		return errors.New("it has characters that no request can bring")
+		return errors.New("the secret must be valid UTF-8 without control characters")
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func HashClientSecret(secret string, salt [16]byte) (SecretHash, error) {
 	}
 	digest, err := digestOf(secret, salt[:], rounds)
 	if err != nil {
-		return "", fmt.Errorf("hash the secret of a client: %w", err)
+		return "", fmt.Errorf("hash client secret: %w", err)
 	}
 	b64 := base64.RawStdEncoding.EncodeToString
 	return SecretHash(strconv.Itoa(rounds) + "$" + b64(salt[:]) + "$" + b64(digest)), nil

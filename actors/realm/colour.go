@@ -27,7 +27,7 @@ func ParseColour(text string) (Colour, error) {
 	}
 	raw, err := hex.DecodeString(digits)
 	if !ok || err != nil || len(raw) != len(Colour{}) {
-		return Colour{}, fmt.Errorf("%.40q is no colour of the form #17604f", text)
+		return Colour{}, fmt.Errorf("%.40q is not a valid color: use the form #17604f", text)
 	}
 	return Colour(raw), nil
 }
@@ -108,7 +108,7 @@ func CheckAccent(text string) error {
 		return err
 	}
 	if has := c.Contrast(lightGround); has < legible {
-		return fmt.Errorf("%s has a contrast of %.1f to white, and text needs %.1f: %s would do", c, has, legible, c.legibleOn(lightGround, Colour{}))
+		return fmt.Errorf("%s has a contrast ratio of %.1f against white, but text needs %.1f: try %s", c, has, legible, c.legibleOn(lightGround, Colour{}))
 	}
 	return nil
 }

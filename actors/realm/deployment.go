@@ -101,10 +101,10 @@ func (c Cookies) Check() error {
 	case SameSiteOff, SameSiteLax, SameSiteStrict:
 	case SameSiteNone:
 		if !c.Secure {
-			return errors.New("SameSite none needs Secure: browsers drop such a cookie otherwise")
+			return errors.New("SameSite none requires Secure, because browsers reject the cookie otherwise")
 		}
 	default:
-		return fmt.Errorf("SameSite %q is none of off, lax, strict, none", c.SameSite)
+		return fmt.Errorf("SameSite %q is not one of off, lax, strict, none", c.SameSite)
 	}
 	for _, text := range append([]string{c.Name, c.LBName, c.LBValue}, c.Domains...) {
 		if err := CheckToken(text); err != nil {
@@ -112,7 +112,7 @@ func (c Cookies) Check() error {
 		}
 	}
 	if strings.EqualFold(c.Name, c.LBName) {
-		return fmt.Errorf("the session cookie and the load balancer's cannot both be called %s", c.Name)
+		return fmt.Errorf("the session cookie and the load balancer cookie cannot both be named %s", c.Name)
 	}
 	return errors.Join(c.CheckName(c.Name), c.CheckName(c.LBName))
 }
@@ -123,11 +123,11 @@ func (c Cookies) CheckName(name string) error {
 	promise := PromiseOf(name)
 	switch {
 	case promise.Secure && !c.Secure:
-		return fmt.Errorf("browsers drop a cookie called %s that is not Secure", name)
+		return fmt.Errorf("browsers reject a cookie named %s unless it is Secure", name)
 	case promise.HTTPOnly && !c.HTTPOnly:
-		return fmt.Errorf("browsers drop a cookie called %s that is not HttpOnly", name)
+		return fmt.Errorf("browsers reject a cookie named %s unless it is HttpOnly", name)
 	case promise.Host && len(c.Domains) > 0:
-		return fmt.Errorf("browsers drop a cookie called %s that has a domain", name)
+		return fmt.Errorf("browsers reject a cookie named %s if it has a domain", name)
 	}
 	return nil
 }
@@ -160,10 +160,10 @@ const maxToken = 256
 // ours are made of.
 func CheckToken(text string) error {
 	if text == "" || len(text) > maxToken {
-		return fmt.Errorf("%.80q cannot stand in a cookie: 1 to %d characters are needed", text, maxToken)
+		return fmt.Errorf("%.80q is not allowed in a cookie: use 1 to %d characters", text, maxToken)
 	}
 	if !httpguts.ValidHeaderFieldName(text) {
-		return fmt.Errorf("%.80q cannot stand in a cookie", text)
+		return fmt.Errorf("%.80q contains characters that are not allowed in a cookie", text)
 	}
 	return nil
 }

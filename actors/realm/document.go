@@ -93,7 +93,7 @@ type Getter func(kind DocumentKind, r Name, id string) (Document, error)
 var (
 	ErrNoDocument = errors.New("no such document")
 	// ErrConflict says that a precondition on the revision did not hold.
-	ErrConflict = errors.New("document changed meanwhile")
+	ErrConflict = errors.New("the document was changed concurrently")
 )
 
 // Precondition of a write: the zero value asks for none.

@@ -243,7 +243,7 @@ func parsePattern(text string) (pattern, error) {
 		return pattern{}, fmt.Errorf("URL pattern %.200q: %s", text, detail)
 	}
 	if len(text) > MaxURL || !clean(text) || strings.Contains(text, "#") {
-		return fault("it is too long, or holds a space, a backslash, a fragment or a control character")
+		return fault("it is too long, or contains a space, a backslash, a fragment or a control character")
 	}
 	scheme, rest, ok := strings.Cut(text, "://")
 	p := pattern{scheme: strings.ToLower(scheme)}
@@ -264,7 +264,7 @@ func parsePattern(text string) (pattern, error) {
 	}
 	p.host = strings.Trim(p.host, "[]")
 	if !validHost(strings.ReplaceAll(p.host, "*", "x")) {
-		return fault("it needs a host: a name in ASCII, an address, or * for parts of it")
+		return fault("it needs a host: an ASCII host name or an IP address, with * as a wildcard")
 	}
 	if i := strings.IndexByte(rest, '?'); i >= 0 {
 		rest, p.query = rest[:i], rest[i:]

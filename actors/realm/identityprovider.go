@@ -159,7 +159,7 @@ const maxProviderName = 128
 func DecodeIdentityProvider(name string, raw json.RawMessage) (*IdentityProvider, error) {
 	members, err := amjson.Object(raw)
 	if err != nil {
-		return nil, &SettingError{Document: name, Detail: "an object is needed"}
+		return nil, &SettingError{Document: name, Detail: "expected an object"}
 	}
 	r := providerReader{name: name, members: members}
 	var typ struct {
@@ -181,9 +181,9 @@ func DecodeIdentityProvider(name string, raw json.RawMessage) (*IdentityProvider
 	r.read("enabled", &enabled, "true or false")
 	r.read("enableNativeNonce", &p.NativeNonce, "true or false")
 	r.read("basicAuth", &p.Basic, "true or false")
-	r.read("scopes", &p.Scopes, "a list of texts")
-	r.read("acrValues", &p.Levels, "a list of texts")
-	r.read("uiConfig", &p.Look, "an object of texts")
+	r.read("scopes", &p.Scopes, "a list of strings")
+	r.read("acrValues", &p.Levels, "a list of strings")
+	r.read("uiConfig", &p.Look, "an object of strings")
 	p.Disabled = !enabled
 	r.either("clientAuthenticationMethod", &p.Basic, "CLIENT_SECRET_BASIC", "CLIENT_SECRET_POST")
 	r.either("pkceMethod", &p.PKCE, "S256", "NONE")
@@ -235,7 +235,7 @@ func (r *providerReader) fault(attribute, format string, args ...any) {
 
 func (r *providerReader) read(attribute string, into any, needed string) {
 	if raw := r.members[attribute]; !amjson.Absent(raw) && json.Unmarshal(raw, into) != nil && !strings.Contains(string(raw), "&{") {
-		r.fault(attribute, "%s is needed", needed)
+		r.fault(attribute, "expected %s", needed)
 	}
 }
 
@@ -252,7 +252,7 @@ func (r *providerReader) text(attribute string) string {
 	}
 	text, err := amjson.Text(raw)
 	if err != nil {
-		r.fault(attribute, "a text is needed")
+		r.fault(attribute, "expected a string")
 	}
 	return text
 }
@@ -264,34 +264,34 @@ func (r *providerReader) either(attribute string, into *bool, yes, no string) {
 	case yes, no:
 		*into = text == yes
 	default:
-		r.fault(attribute, "%.40s is not there: use %s or %s", text, yes, no)
+		r.fault(attribute, "%.40s is not supported: use %s or %s", text, yes, no)
 	}
 }
 
 func (r *providerReader) only(attribute, value string) {
 	if text := r.text(attribute); text != "" && text != value {
-		r.fault(attribute, "%.40s is not there: use %s", text, value)
+		r.fault(attribute, "%.40s is not supported: use %s", text, value)
 	}
 }
 
 func (r *providerReader) judge(p *IdentityProvider) {
 	switch {
 	case p.Name == "" || p.Name == LocalLogin || len(p.Name) > maxProviderName || strings.ContainsFunc(p.Name, func(c rune) bool { return c < ' ' || c == '/' || c == 0x7f }):
-		r.fault("_id", "a name has 1 to %d bytes, none of them \"/\", and is not %s", maxProviderName, LocalLogin)
+		r.fault("_id", "the name must have 1 to %d bytes, must not contain \"/\" and must not be %s", maxProviderName, LocalLogin)
 	case !strings.HasSuffix(p.Type, "Config"):
-		r.fault("_type", "one such as %s or %s is needed", TypeOIDC, TypeGoogle)
+		r.fault("_type", "expected a type such as %s or %s", TypeOIDC, TypeGoogle)
 	case slices.Contains([]string{"twitterConfig", "weChatConfig", "vkConfig"}, p.Type):
-		r.fault("_type", "%s has a protocol of its own: use %s where the provider offers OAuth 2.0", p.Type, TypeOAuth2)
+		r.fault("_type", "%s uses a proprietary protocol: use %s if the identity provider offers OAuth 2.0", p.Type, TypeOAuth2)
 	case p.ClientID == "":
 		r.fault("clientId", "a value is required")
 	case (p.Team == "") != (p.Key == ""):
-		r.fault("keyId", "teamId and keyId go together")
+		r.fault("keyId", "teamId and keyId must be set together")
 	case p.Type == TypeOIDC && !p.OpenID():
-		r.fault("issuer", "OpenID Connect needs the scope openid, and an issuer or a wellKnownEndpoint")
+		r.fault("issuer", "OpenID Connect requires the openid scope, and either issuer or wellKnownEndpoint")
 	case p.OpenID() && p.Discovery == "" && p.Issuer == "":
-		r.fault("issuer", "a value is required with a jwksUriEndpoint")
+		r.fault("issuer", "a value is required when jwksUriEndpoint is set")
 	case (!p.OpenID() || p.Discovery == "") && (p.Authorization == "" || p.Token == ""), !p.OpenID() && p.UserInfo == "":
-		r.fault("tokenEndpoint", "without OpenID Connect's discovery authorizationEndpoint, tokenEndpoint and userInfoEndpoint are required")
+		r.fault("tokenEndpoint", "authorizationEndpoint, tokenEndpoint and userInfoEndpoint are required without OpenID Connect discovery")
 	}
 	if _, err := regexp.Compile(p.Issuer); p.Issuers && err != nil {
 		r.fault("issuer", "%v", err)
@@ -302,7 +302,7 @@ func (r *providerReader) judge(p *IdentityProvider) {
 			continue
 		}
 		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
-			r.fault(attribute, "%.200q is no address of a server", *address)
+			r.fault(attribute, "%.200q is not an http or https URL", *address)
 		}
 	}
 }

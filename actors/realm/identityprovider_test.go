@@ -15,16 +15,16 @@ func TestIdentityProviderFaults(t *testing.T) {
 		{"google", TypeGoogle, `,"enabled":true,"transform":"[Empty]","unknown":1,"redirectURI":"com.example.app:/back"`, ""},
 		{"office", TypeOIDC, `,"issuer":"&{esv.issuer}"`, ""},
 		{"office", TypeOIDC, ``, "issuer"},
-		{"office", TypeOIDC, `,"issuer":"office.example"`, "no address of a server"},
+		{"office", TypeOIDC, `,"issuer":"office.example"`, "not an http or https URL"},
 		{"office", TypeOAuth2, `,"tokenEndpoint":"https://a/t"`, "userInfoEndpoint are required"},
-		{"a/b", TypeGoogle, ``, "a name has"},
-		{LocalLogin, TypeGoogle, ``, "a name has"},
+		{"a/b", TypeGoogle, ``, "the name must have"},
+		{LocalLogin, TypeGoogle, ``, "the name must have"},
 		{"twitter", "twitterConfig", ``, "use oauth2Config"},
-		{"google", TypeGoogle, `,"scopes":"openid"`, "a list of texts"},
+		{"google", TypeGoogle, `,"scopes":"openid"`, "a list of strings"},
 		{"google", TypeGoogle, `,"clientAuthenticationMethod":"PRIVATE_KEY_JWT"`, "use CLIENT_SECRET_BASIC or CLIENT_SECRET_POST"},
 		{"google", TypeGoogle, `,"encryptedIdTokens":true`, "encryptedIdTokens"},
-		{"google", TypeGoogle, `,"authorizationEndpoint":"javascript:alert(1)"`, "no address of a server"},
-		{"apple", TypeApple, `,"teamId":"T"`, "go together"},
+		{"google", TypeGoogle, `,"authorizationEndpoint":"javascript:alert(1)"`, "not an http or https URL"},
+		{"apple", TypeApple, `,"teamId":"T"`, "must be set together"},
 	} {
 		if _, err := DecodeIdentityProvider(tt.name, providerOf(tt.typ, tt.more)); (err == nil) != (tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) {
 			t.Errorf("%s%s: %v", tt.typ, tt.more, err)

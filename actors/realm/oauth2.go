@@ -193,7 +193,7 @@ const maxClientID = 255
 // CheckClientID reports whether an application can call itself so.
 func CheckClientID(id string) error {
 	if id == "" || len(id) > maxClientID || !utf8.ValidString(id) || strings.ContainsFunc(id, unicode.IsControl) {
-		return fmt.Errorf("a client's id has 1 to %d bytes, and no control characters", maxClientID)
+		return fmt.Errorf("a client ID must have 1 to %d bytes and no control characters", maxClientID)
 	}
 	return nil
 }
@@ -201,7 +201,7 @@ func CheckClientID(id string) error {
 // CheckRedirect reports whether users can be sent back to an address with an answer for a client.
 func CheckRedirect(text string) error {
 	if strings.Contains(text, "#") {
-		return fmt.Errorf("%.200q has a fragment, behind #: an answer cannot stand beside one", text)
+		return fmt.Errorf("%.200q has a fragment (#), which a redirect URI must not have", text)
 	}
 	return CheckLogoutRedirect(text)
 }
@@ -219,9 +219,9 @@ func CheckLogoutRedirect(text string) error {
 	case err != nil || strings.ContainsAny(text, " <>\"\\^`{|}"):
 		return fmt.Errorf("%.200q is not a URL", text)
 	case u.Scheme == "", u.Opaque != "" && strings.Trim(u.Opaque[:1], "0123456789") == "": // example.com:8080
-		return fmt.Errorf("%.200q is not a whole address: it begins with https:// or with the scheme of an app", text)
+		return fmt.Errorf("%.200q is not an absolute URI: start it with https:// or the application's custom scheme", text)
 	case slices.Contains([]string{"javascript", "data", "vbscript", "file", "blob", "about"}, u.Scheme):
-		return fmt.Errorf("%.200q is no address of an application", text)
+		return fmt.Errorf("%.200q uses a scheme that is not allowed in a redirect URI", text)
 	case (u.Scheme == "https" || u.Scheme == "http") && u.Hostname() == "":
 		return fmt.Errorf("%.200q has no host", text)
 	}

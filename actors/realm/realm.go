@@ -24,7 +24,7 @@ const (
 )
 
 // ErrName says that a text is not a realm path.
-var ErrName = errors.New("not a realm name")
+var ErrName = errors.New("invalid realm name")
 
 // Parse reads a realm path as people write it: "", "/", "root" and "/root" are
 // the top level; a leading slash is optional. It returns ErrName for anything
@@ -36,7 +36,7 @@ func Parse(text string) (Name, error) {
 	}
 	parts := strings.Split(strings.TrimPrefix(trimmed, "root/"), "/")
 	if len(parts) > MaxDepth {
-		return "", fmt.Errorf("%w: %q is deeper than %d", ErrName, text, MaxDepth)
+		return "", fmt.Errorf("%w: %q is nested deeper than %d levels", ErrName, text, MaxDepth)
 	}
 	for _, part := range parts {
 		if !validPart(part) {

@@ -28,7 +28,7 @@ func ParseRole(text string) (Role, error) {
 	if i := slices.Index(roleNames[:], strings.ToLower(text)); i >= 0 {
 		return Role(i), nil
 	}
-	return User, fmt.Errorf("the role %.40q is none of %s", text, strings.Join(roleNames[:], ", "))
+	return User, fmt.Errorf("the role %.40q is not one of %s", text, strings.Join(roleNames[:], ", "))
 }
 
 // RoleGroups are the groups whose members have a role, as their profiles name them.

@@ -40,17 +40,17 @@ const (
 func CheckLogo(text string) error {
 	switch {
 	case len(text) > maxLogo:
-		return fmt.Errorf("a picture of at most %d KiB is needed, for it is a part of every page", maxLogo>>10)
+		return fmt.Errorf("the image must not be larger than %d KiB, because it is embedded in every page", maxLogo>>10)
 	case text == "", strings.HasPrefix(text, "/") && !strings.HasPrefix(text, "//") && clean(text):
 		return nil
 	}
 	kind, data, ok := strings.Cut(text, ",")
 	if !ok || !strings.HasPrefix(kind, "data:image/") {
-		return errors.New("a data URL of a picture (data:image/svg+xml;base64,...) or a path on this site is needed")
+		return errors.New("expected an image data URL (data:image/svg+xml;base64,...) or a path on this site")
 	}
 	if strings.HasSuffix(kind, ";base64") {
 		if _, err := base64.StdEncoding.DecodeString(data); err != nil {
-			return errors.New("the picture's data URL is not in base64")
+			return errors.New("the image data URL is not valid base64")
 		}
 	}
 	return nil
@@ -59,10 +59,10 @@ func CheckLogo(text string) error {
 // CheckStyle takes a stylesheet that stays one inside a page.
 func CheckStyle(text string) error {
 	if len(text) > maxStyle {
-		return fmt.Errorf("at most %d KiB are possible, for it is a part of every page", maxStyle>>10)
+		return fmt.Errorf("the stylesheet must not be larger than %d KiB, because it is embedded in every page", maxStyle>>10)
 	}
 	if strings.Contains(text, "</") || strings.Contains(text, "<!--") {
-		return errors.New(`"</" and "<!--" cannot stand in a stylesheet`)
+		return errors.New(`a stylesheet must not contain "</" or "<!--"`)
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func CheckLink(text string) error {
 	}
 	scheme, _, absolute := strings.Cut(text, ":")
 	if absolute && !strings.ContainsAny(scheme, "/?#") && !strings.EqualFold(scheme, "https") && !strings.EqualFold(scheme, "http") && !strings.EqualFold(scheme, "mailto") {
-		return fmt.Errorf("%.80q leads neither to a site nor to a mailbox", text)
+		return fmt.Errorf("%.80q must be an http, https, mailto or relative URL", text)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func CheckLink(text string) error {
 func ParseLink(text string) (Link, error) {
 	label, to, ok := strings.Cut(text, "|")
 	if !ok || strings.TrimSpace(label) == "" || to == "" {
-		return Link{}, fmt.Errorf("%.80q is not of the form text|URL", text)
+		return Link{}, fmt.Errorf("%.80q must have the form text|URL", text)
 	}
 	return Link{strings.TrimSpace(label), to}, CheckLink(to)
 }

@@ -39,7 +39,7 @@ const (
 // of theirs in one property, with "|" between them.
 func CheckWebhookName(name string) error {
 	if name == "" || len(name) > maxWebhookName || strings.ContainsFunc(name, func(c rune) bool { return c < ' ' || c == '|' || c == '/' || c == 0x7f }) {
-		return &SettingError{Attribute: "_id", Detail: fmt.Sprintf("a name has 1 to %d bytes, none of them \"|\" or \"/\"", maxWebhookName)}
+		return &SettingError{Attribute: "_id", Detail: fmt.Sprintf("the name must have 1 to %d bytes and must not contain \"|\" or \"/\"", maxWebhookName)}
 	}
 	return nil
 }
@@ -54,19 +54,19 @@ func DecodeWebhook(raw json.RawMessage) (Webhook, error) {
 		Headers map[string]string `json:"headers"`
 	}
 	if err := json.Unmarshal(raw, &w); err != nil {
-		return Webhook{}, &SettingError{Attribute: "webhook", Detail: "url, body and method are texts, headers an object of texts"}
+		return Webhook{}, &SettingError{Attribute: "webhook", Detail: "url, body and method must be strings, and headers must be an object of strings"}
 	}
 	if w.Method = cmp.Or(w.Method, "POST"); !slices.Contains([]string{"GET", "POST", "PUT"}, w.Method) {
-		return Webhook{}, &SettingError{Attribute: "method", Detail: "it is GET, POST or PUT"}
+		return Webhook{}, &SettingError{Attribute: "method", Detail: "must be GET, POST or PUT"}
 	}
 	if err := checkWebhookURL(w.URL); err != nil {
 		return Webhook{}, err
 	}
 	if len(w.Body) > maxWebhookBody {
-		return Webhook{}, &SettingError{Attribute: "body", Detail: fmt.Sprintf("more than %d bytes", maxWebhookBody)}
+		return Webhook{}, &SettingError{Attribute: "body", Detail: fmt.Sprintf("longer than %d bytes", maxWebhookBody)}
 	}
 	if len(w.Headers) > maxWebhookHeaders {
-		return Webhook{}, &SettingError{Attribute: "headers", Detail: fmt.Sprintf("more than %d", maxWebhookHeaders)}
+		return Webhook{}, &SettingError{Attribute: "headers", Detail: fmt.Sprintf("more than %d headers", maxWebhookHeaders)}
 	}
 	for name, value := range w.Headers {
 		if err := checkWebhookHeader(name, value); err != nil {
@@ -81,19 +81,19 @@ func DecodeWebhook(raw json.RawMessage) (Webhook, error) {
 func checkWebhookURL(text string) error {
 	wrong := func(detail string) error { return &SettingError{Attribute: "url", Detail: detail} }
 	if len(text) > maxWebhookURL {
-		return wrong(fmt.Sprintf("more than %d bytes", maxWebhookURL))
+		return wrong(fmt.Sprintf("longer than %d bytes", maxWebhookURL))
 	}
 	if strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c == '\\' || c == 0x7f }) {
-		return wrong("a space, a backslash or a control character")
+		return wrong("contains a space, a backslash or a control character")
 	}
 	u, err := url.Parse(text)
 	switch {
 	case err != nil:
 		return wrong("not a URL")
 	case u.Scheme != "http" && u.Scheme != "https":
-		return wrong("neither http nor https")
+		return wrong("the scheme must be http or https")
 	case u.Hostname() == "" || u.User != nil || u.Fragment != "" || strings.Contains(u.Host, "$"):
-		return wrong("it needs a host without variables, and no user or fragment")
+		return wrong("the URL needs a host without variables, and must not have a user or a fragment")
 	}
 	return nil
 }
@@ -102,13 +102,13 @@ func checkWebhookHeader(name, value string) error {
 	wrong := func(detail string) error { return &SettingError{Attribute: "headers", Detail: detail} }
 	switch lower := strings.ToLower(name); {
 	case name != "" && !httpguts.ValidHeaderFieldName(name):
-		return wrong("a name is not one of HTTP")
+		return wrong("invalid HTTP header name")
 	case name == "" || len(name)+len(value) > maxWebhookHeader:
-		return wrong(fmt.Sprintf("an empty name, or more than %d bytes", maxWebhookHeader))
+		return wrong(fmt.Sprintf("a header has an empty name or is longer than %d bytes", maxWebhookHeader))
 	case forbiddenHeader(lower):
-		return wrong(lower + " belongs to the connection")
+		return wrong(lower + " is set by the HTTP connection and cannot be configured")
 	case strings.ContainsFunc(value, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f }):
-		return wrong("a control character in the value of " + lower)
+		return wrong("control character in the value of " + lower)
 	}
 	return nil
 }

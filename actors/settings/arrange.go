@@ -74,7 +74,7 @@ func Arrange(id string, global bool, body json.RawMessage) (arranged json.RawMes
 // several refuses one text that may be several: "a, b" would be an entry that
 // nothing matches.
 func (a attribute) several(raw json.RawMessage) error {
-	if !a.list || amjson.Shape(raw) != "a text" {
+	if !a.list || amjson.Shape(raw) != "a string" {
 		return nil
 	}
 	text, err := amjson.Text(raw)

@@ -76,18 +76,18 @@ func quoted(text string) string {
 
 func TestClientFaults(t *testing.T) {
 	for body, want := range map[string]string{
-		`[]`:                            "an object is needed",
-		`{"ours":1}`:                    "ours: an object is needed",
-		`{"coreOAuth2ClientConfig":[]}`: "coreOAuth2ClientConfig: an object is needed",
-		`{"coreOAuth2ClientConfig":{"redirectionUris":["/cb"]}}`:               "not a whole address",
+		`[]`:                            "expected an object",
+		`{"ours":1}`:                    "ours: expected an object",
+		`{"coreOAuth2ClientConfig":[]}`: "coreOAuth2ClientConfig: expected an object",
+		`{"coreOAuth2ClientConfig":{"redirectionUris":["/cb"]}}`:               "not an absolute URI",
 		`{"coreOAuth2ClientConfig":{"scopes":["openid profile"]}}`:             "put each name in a separate list entry",
 		`{"coreOAuth2ClientConfig":{"userpassword":["a","b"]}}`:                "coreOAuth2ClientConfig.userpassword",
-		`{"coreOAuth2ClientConfig":{"userpassword":"a\u0000b"}}`:               "no request can bring",
-		`{"coreOAuth2ClientConfig":{"accessTokenLifetime":-2}}`:                "a whole number",
+		`{"coreOAuth2ClientConfig":{"userpassword":"a\u0000b"}}`:               "without control characters",
+		`{"coreOAuth2ClientConfig":{"accessTokenLifetime":-2}}`:                "expected an integer",
 		`{"sojournConfig":{"stableId":"app"}}`:                                 "sojournConfig.stableId",
 		`{"signEncOAuth2ClientConfig":{"jwkSet":"{}"}}`:                        "not a valid JWK set",
 		`{"signEncOAuth2ClientConfig":{"clientJwtPublicKey":"MIIB"}}`:          "not a PEM certificate",
-		`{"coreOpenIDClientConfig":{"postLogoutRedirectUri":["javascript:"]}}`: "no address of an application",
+		`{"coreOpenIDClientConfig":{"postLogoutRedirectUri":["javascript:"]}}`: "not allowed in a redirect URI",
 	} {
 		_, err := settings.StoredClient("app", []byte(body), settings.ClientWrite{})
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -143,7 +143,7 @@ func signing(group, name string, to *string) attribute {
 // keySet is a JWK set, as a text or as it is.
 func keySet(group, name string, to *string) attribute {
 	return orNull(value(group, name, "JWK set, as a string or an object", to, func(raw json.RawMessage) (string, error) {
-		if amjson.Shape(raw) == "a text" {
+		if amjson.Shape(raw) == "a string" {
 			text, err := amjson.Text(raw)
 			if err != nil || strings.TrimSpace(text) == "" {
 				return "", err

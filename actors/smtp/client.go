@@ -130,7 +130,7 @@ func (c *client) send(e envelope) error {
 		return c.refused("the recipient", err)
 	}
 	if _, _, err := c.ask(354, "DATA"); err != nil {
-		return c.refused("the mail", err)
+		return c.refused("the message", err)
 	}
 	if err := c.conn.SetDeadline(time.Now().Add(lastTime)); err != nil {
 		return err
@@ -140,7 +140,7 @@ func (c *client) send(e envelope) error {
 	if err = errors.Join(err, to.Close()); err == nil {
 		_, _, err = c.await(lastTime, 250)
 	}
-	return c.refused("the mail", err)
+	return c.refused("the message", err)
 }
 
 // quit is a courtesy: what counts has been said.
@@ -165,11 +165,11 @@ func (c *client) refused(stage string, err error) error {
 	says := func(pattern string) bool { return regexp.MustCompile(`(?i)\b(` + pattern + `)\b`).MatchString(words) }
 	switch {
 	case says(`helo|ehlo`):
-		r.stage, r.general = fmt.Sprintf("the name in EHLO, %q, which is that of http.publicURL if it has one", c.name), true
+		r.stage, r.general = fmt.Sprintf("the EHLO name %q (the host of http.publicURL, if set)", c.name), true
 	case r.code == 530, r.code == 534, r.code == 535, r.code == 538, says(`not authenticated|authenticate|authentication (is )?required|auth first|auth command first`):
 		r.stage, r.general = loginStage, true
 	case says(`relay|relaying`):
-		r.stage += ", to whom the server passes nothing on for us (mail.user)"
+		r.stage += ", because the server does not relay for this sender (check mail.user)"
 	}
 	return r
 }

@@ -15,7 +15,7 @@ const (
 	// loginPause is how long a password that was refused is not shown again in the
 	// same way: servers lock accounts after some.
 	loginPause = 15 * time.Minute
-	loginStage = "the user and its password (mail.user, mail.passwordFile, or what the journey has)"
+	loginStage = "SMTP authentication (check mail.user and mail.passwordFile, or the node's credentials)"
 )
 
 // login is what the server has said of our ways to log in. Servers list some that they
@@ -72,7 +72,7 @@ func (l *login) with(c *client, ways []way) error {
 	if i := slices.IndexFunc(ways, func(w way) bool { return w.name == l.good }); i > 0 {
 		ways[0], ways[i] = ways[i], ways[0]
 	}
-	last := fmt.Errorf("the server takes no password in a way that is known here: it offers %.100q", strings.Join(c.offers["AUTH"], " "))
+	last := fmt.Errorf("the SMTP server offers no supported authentication mechanism, only %.100q", strings.Join(c.offers["AUTH"], " "))
 	for _, w := range ways {
 		if was := l.refused[w.name]; was != nil {
 			last = was

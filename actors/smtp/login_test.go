@@ -29,7 +29,7 @@ func TestTLSIsNotOptional(t *testing.T) {
 			if err := sender.Send(message("a1")); err != nil {
 				t.Fatal(err)
 			}
-			until(t, func() bool { return strings.Contains(out.String(), "to be sent again") })
+			until(t, func() bool { return strings.Contains(out.String(), "will retry") })
 			server.mu.Lock()
 			defer server.mu.Unlock()
 			if len(server.mails) > 0 {

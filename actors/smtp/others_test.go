@@ -71,7 +71,7 @@ func TestServersOfJourneys(t *testing.T) {
 				t.Errorf("%s: a server was asked that is not listed", id)
 			}
 		}
-		if text := out.String(); !strings.Contains(text, "scripts.hosts does not list smtp.example.org:26") {
+		if text := out.String(); !strings.Contains(text, "smtp.example.org:26 is not listed in scripts.hosts") {
 			t.Errorf("the log says %s", text)
 		}
 		m.To, m.ID = "", "c1"

@@ -148,7 +148,7 @@ type taken struct {
 // obstacle to a start. Close ends it.
 func New(c Config) (*Sender, error) {
 	if c.Log == nil {
-		return nil, errors.New("smtp: a log is required")
+		return nil, errors.New("smtp: a logger is required")
 	}
 	s := &Sender{config: c, queue: make(chan letter, maxWaiting), ids: map[string]struct{}{}, people: map[string]int{}, others: map[mail.Server]*server{}}
 	if c.Host != "" || c.From != "" {
@@ -170,7 +170,7 @@ func New(c Config) (*Sender, error) {
 // many is dropped. One to nobody has the same errors, and goes nowhere.
 func (s *Sender) Send(m mail.Message) error {
 	if err := s.ctx.Err(); err != nil {
-		return &session.UnavailableError{Reason: "this member is stopping", RetryAfter: time.Second}
+		return &session.UnavailableError{Reason: "this member is shutting down", RetryAfter: time.Second}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -190,14 +190,14 @@ func (s *Sender) Send(m mail.Message) error {
 		return nil
 	}
 	if s.waiting.Load() >= maxWaiting {
-		return &session.UnavailableError{Reason: "too many mails wait to be sent", RetryAfter: 5 * time.Second}
+		return &session.UnavailableError{Reason: "the email queue is full", RetryAfter: 5 * time.Second}
 	}
 	s.waiting.Add(1)
 	s.queue <- letter{mail: m, to: through}
 	s.recent = append(s.recent, taken{m.ID, to, now})
 	s.ids[m.ID] = struct{}{}
 	if s.people[to]++; s.people[to] == s.share() {
-		s.config.Log.Warn("somebody gets no more mails for up to an hour", "mails", s.people[to])
+		s.config.Log.Warn("email rate limit reached for a recipient: further emails are blocked for up to an hour", "mails", s.people[to])
 	}
 	return nil
 }
@@ -207,7 +207,7 @@ func (s *Sender) Send(m mail.Message) error {
 func (s *Sender) serverFor(named mail.Server) (*server, error) {
 	if named.Host == "" {
 		if s.server == nil {
-			return nil, &mail.UnsentError{Text: "no mail server is configured (mail.host)"}
+			return nil, &mail.UnsentError{Text: "no SMTP server is configured: set mail.host"}
 		}
 		return s.server, nil
 	}
@@ -218,17 +218,17 @@ func (s *Sender) serverFor(named mail.Server) (*server, error) {
 		Host: named.Host, Port: named.Port, User: named.User, Password: Password(named.Password), TLS: TLS(named.TLS), From: named.From, Name: s.config.Name, Authorities: s.config.Known,
 	})
 	if err == nil && (s.config.Others == nil || !s.config.Others.Covers(named.Host, other.port())) {
-		err = fmt.Errorf("scripts.hosts does not list %.200s", other.address)
+		err = fmt.Errorf("%.200s is not listed in scripts.hosts", other.address)
 	}
 	switch {
 	case err == nil:
 		other.config.Dial = s.config.Others.DialContext
 	case s.server == nil:
-		return nil, &mail.UnsentError{Text: fmt.Sprintf("the journey's own mail server is not asked (%v), and mail.host names no other", err)}
+		return nil, &mail.UnsentError{Text: fmt.Sprintf("cannot use the SMTP server that the journey specifies (%v), and mail.host is not set", err)}
 	case strings.EqualFold(named.Host, s.config.Host):
 		other = s.server
 	default:
-		s.config.Log.Warn("mails of a journey go through mail.host, and not through the server that it names", "err", err)
+		s.config.Log.Warn("cannot use the SMTP server that a journey specifies: sending through mail.host instead", "err", err)
 		other = s.server
 	}
 	if len(s.others) == maxOthers {
@@ -283,7 +283,7 @@ func (s *Sender) Close() {
 		s.cancel()
 		s.work.Wait()
 		if n := s.waiting.Load(); n > 0 {
-			s.config.Log.Warn("mails were not sent before this member stopped", "mails", n)
+			s.config.Log.Warn("queued emails were not sent before shutdown", "mails", n)
 		}
 	})
 }
@@ -320,13 +320,13 @@ func (s *Sender) deliver(l letter) {
 		if refused && final.general && final.code >= 500 { // until somebody mends it
 			level = slog.LevelError
 		}
-		s.config.Log.Log(context.Background(), level, "a mail is to be sent again", "server", by, "in", pause, "err", err)
+		s.config.Log.Log(context.Background(), level, "cannot send email: will retry", "server", by, "in", pause, "err", err)
 		// After Close nobody takes it: it is among those that Close counts.
 		time.AfterFunc(pause, func() { s.queue <- l })
 	default:
 		s.waiting.Add(-1)
 		s.failed.Add(1)
-		s.config.Log.Error("a mail could not be sent", "server", by, "err", err)
+		s.config.Log.Error("cannot send email: giving up", "server", by, "err", err)
 	}
 }
 

@@ -241,7 +241,7 @@ func TestTry(t *testing.T) {
 		want        string
 	}{
 		"good":        {security, authorities, "", ""},
-		"no STARTTLS": {nil, authorities, "", "no STARTTLS"},
+		"no STARTTLS": {nil, authorities, "", "does not offer STARTTLS"},
 		"not vouched": {security, others, "", "unknown authority"},
 		"refused":     {security, authorities, "554 5.7.1 no", "EHLO login.example.com: refused with code 554 5.7.1"},
 	} {
@@ -270,9 +270,9 @@ func TestWordsOfRefusals(t *testing.T) {
 	for reply, want := range map[string]string{
 		"530 5.7.0 Authentication required":                       "mail.user",
 		"550 5.7.1 Client was not authenticated":                  "mail.user",
-		"554 5.7.1 <a@b.example>: Relay access denied":            "passes nothing on",
+		"554 5.7.1 <a@b.example>: Relay access denied":            "does not relay",
 		"550 5.1.1 <helo@relay.example>: no authenticate@x there": "the recipient: refused",
-		"501 <x>: EHLO needs a domain":                            "the name in EHLO",
+		"501 <x>: EHLO needs a domain":                            "the EHLO name",
 	} {
 		inBubble(t, reply, func(t *testing.T) {
 			server := newServer(t, func(s *server) {
@@ -314,7 +314,7 @@ func TestNobodyIsFlooded(t *testing.T) {
 					t.Errorf("hour %d: %d mails, want %d to ann and one to bob each hour", hour, n, most)
 				}
 			}
-			if text := out.String(); strings.Count(text, "no more mails") != 2 || strings.Contains(text, "@") {
+			if text := out.String(); strings.Count(text, "rate limit reached") != 2 || strings.Contains(text, "@") {
 				t.Errorf("the log says %s", text)
 			}
 		})
@@ -371,7 +371,7 @@ func TestSetAside(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		until(t, func() bool { return strings.Count(out.String(), "to be sent again") == 2*put })
+		until(t, func() bool { return strings.Count(out.String(), "will retry") == 2*put })
 		if m := sender.Metrics(); m != (smtp.Metrics{Waiting: put}) {
 			t.Errorf("%+v", m)
 		}
@@ -396,7 +396,7 @@ func TestCloseWithMailsAside(t *testing.T) {
 		if err := sender.Send(message("a1")); err != nil {
 			t.Fatal(err)
 		}
-		until(t, func() bool { return strings.Count(out.String(), "to be sent again") == 2 })
+		until(t, func() bool { return strings.Count(out.String(), "will retry") == 2 })
 		begun := time.Now()
 		sender.Close()
 		if took := time.Since(begun); took > 3*time.Second || !strings.Contains(out.String(), "mails=1") {

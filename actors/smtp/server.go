@@ -46,13 +46,13 @@ func newServer(c Config) (*server, error) {
 	case c.Host == "":
 		return nil, errors.New("smtp: a host is required")
 	case usual[c.TLS] == 0:
-		return nil, fmt.Errorf("smtp: %q is none of starttls, tls, none", c.TLS)
+		return nil, fmt.Errorf("smtp: %q is not one of starttls, tls, none", c.TLS)
 	case c.TLS == None && c.User != "":
-		return nil, errors.New("smtp: a password is not sent without TLS")
+		return nil, errors.New("smtp: authentication requires TLS")
 	case port == 0:
 		port = usual[c.TLS]
 	case port < 0 || port > 65535:
-		return nil, fmt.Errorf("smtp: %d is no port", port)
+		return nil, fmt.Errorf("smtp: %d is not a valid port", port)
 	}
 	if c.Dial == nil {
 		c.Dial = new(net.Dialer).DialContext
@@ -104,7 +104,7 @@ func (s *server) take(ctx context.Context, m mail.Message) error {
 		}
 	}
 	if e.international && !c.can("SMTPUTF8") {
-		return &refusal{stage: "an address has letters beyond ASCII before the @, and the server takes none (SMTPUTF8)"}
+		return &refusal{stage: "an address has non-ASCII characters before the @, but the server does not support SMTPUTF8"}
 	}
 	if err := c.send(e); err != nil {
 		return err
@@ -170,7 +170,7 @@ func (s *server) greet(c *client) error {
 		return nil
 	}
 	if !c.can("STARTTLS") {
-		return errors.New("the server offers no STARTTLS, and nothing is sent in the clear")
+		return errors.New("the SMTP server does not offer STARTTLS, so nothing was sent: check mail.tls and mail.port")
 	}
 	return c.refusedAll("STARTTLS", c.protect(s.security))
 }
@@ -214,7 +214,7 @@ func seal(m mail.Message) (envelope, error) {
 	message := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	sender, err := netmail.ParseAddress(from)
 	if err = errors.Join(err, message.To(to)); err != nil {
-		return envelope{}, &refusal{stage: "the addresses do not fit into a mail"}
+		return envelope{}, &refusal{stage: "the addresses are not valid in an email header"}
 	}
 	sender.Name = name
 	message.FromMailAddress(sender)

@@ -207,7 +207,7 @@ func decodeVertex(id string, raw json.RawMessage) (Vertex, error) {
 	}
 	members, err := amjson.Object(raw)
 	if err == nil && members == nil {
-		err = fmt.Errorf("an object is needed, not %s", amjson.Shape(raw))
+		err = fmt.Errorf("expected an object, not %s", amjson.Shape(raw))
 	}
 	if err != nil {
 		return Vertex{}, fault(err)

@@ -201,13 +201,13 @@ func TestFilesFaults(t *testing.T) {
 		{"a path of Windows", withScript(`{"file":"..\\..\\..\\secret.js"}`), `is outside the import directory`},
 		{"no such file", withScript(`{"$base64:encode":{"$inline":"none.js"}}`), `file "none.js" not found`},
 		{"a node in two ways", map[string]string{"t.json": `{"_id":"Gate",` + gateTree + `}`, "x.json": node(""), "y.json": node(`,"stage":"z"`)}, "is defined differently in x.json and in y.json"},
-		{"a node that is none", map[string]string{"t.json": `{"_id":"Gate",` + gateTree + `}`, "x.json": `{"_id":"` + string(n1) + `","_type":"x"}`}, "x.json: _type: an object is needed"},
+		{"a node that is none", map[string]string{"t.json": `{"_id":"Gate",` + gateTree + `}`, "x.json": `{"_id":"` + string(n1) + `","_type":"x"}`}, "x.json: _type: expected an object"},
 		{"a journey in two ways", map[string]string{"t.json": `{"_id":"Gate",` + gateTree + `}`, "u.json": `{"_id":"Gate","entryNodeId":"x"}`}, "another file defines it differently"},
 		{"its script in two ways", map[string]string{
 			"t.json": `{"trees":{"Gate":{"tree":{"_id":"Gate","entryNodeId":"x","nodes":{}},"scripts":{"s":{"script":"a"}}}}}`,
 			"u.json": `{"trees":{"Gate":{"tree":{"_id":"Gate","entryNodeId":"x","nodes":{}},"scripts":{"s":{"script":"b"}}}}}`,
 		}, "another file defines it differently"},
-		{"a broken journey", map[string]string{"t.json": `{"trees":{"Gate":{"tree":{"nodes":1}}}}`}, "t.json: /trees/Gate: /tree: nodes: an object is needed"},
+		{"a broken journey", map[string]string{"t.json": `{"trees":{"Gate":{"tree":{"nodes":1}}}}`}, "t.json: /trees/Gate: /tree: nodes: expected an object"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

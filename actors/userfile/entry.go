@@ -69,7 +69,7 @@ func decodeOwn(members []member) (identity.Identity, error) {
 		case "admin":
 			err = json.Unmarshal(m.value, &i.Admin)
 		default:
-			return identity.Identity{}, fmt.Errorf("member %q is not known; want name, attributes, hash, status and admin", m.name)
+			return identity.Identity{}, fmt.Errorf("unknown field %q; expected name, attributes, hash, status or admin", m.name)
 		}
 		if err != nil {
 			return identity.Identity{}, fmt.Errorf("%s: %w", m.name, err)
@@ -81,13 +81,13 @@ func decodeOwn(members []member) (identity.Identity, error) {
 func decodeAttributes(raw json.RawMessage) (map[string][]string, error) {
 	members, err := object(raw)
 	if err != nil {
-		return nil, errors.New("want an object of texts and lists of texts, each name once")
+		return nil, errors.New("expected an object of strings or lists of strings, without duplicate names")
 	}
 	attributes := make(map[string][]string, len(members))
 	for _, m := range members {
 		values, ok := texts(m.value)
 		if !ok {
-			return nil, fmt.Errorf("%q has to be a text, a number, true or false, or a list of these", m.name)
+			return nil, fmt.Errorf("%q must be a string, a number, a boolean, or a list of these", m.name)
 		}
 		attributes[m.name] = values
 	}
@@ -118,7 +118,7 @@ func texts(raw json.RawMessage) ([]string, bool) {
 func single(raw json.RawMessage) (string, error) {
 	values, ok := texts(raw)
 	if !ok || len(values) > 1 {
-		return "", errors.New("want one text")
+		return "", errors.New("expected a single string")
 	}
 	if len(values) == 0 {
 		return "", nil
@@ -130,7 +130,7 @@ func single(raw json.RawMessage) (string, error) {
 // Django write that there is no password.
 func decodeHash(raw json.RawMessage) (identity.Hash, error) {
 	if raw[0] == '{' {
-		return "", errors.New("it is encrypted or wrapped ($crypto); export its hash")
+		return "", errors.New("the password is encrypted ($crypto); export its hash instead")
 	}
 	text, err := single(raw)
 	rest := text
@@ -166,7 +166,7 @@ func decodeStatus(raw json.RawMessage) (identity.Status, error) {
 	}, word):
 		return identity.Inactive, nil
 	}
-	return "", fmt.Errorf("%.40q is neither active nor inactive: write one of these, or give what says something else another name", text)
+	return "", fmt.Errorf("%.40q is not a valid status: use active or inactive, or rename the field if it is not the account status", text)
 }
 
 func statusOf(on bool) identity.Status {

@@ -169,7 +169,7 @@ type member struct {
 func object(raw json.RawMessage) ([]member, error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	if open, err := d.Token(); err != nil || open != json.Delim('{') {
-		return nil, errors.New("want a user as a JSON object")
+		return nil, errors.New("expected a user as a JSON object")
 	}
 	var members []member
 	seen := map[string]bool{}
@@ -180,7 +180,7 @@ func object(raw json.RawMessage) ([]member, error) {
 		}
 		name, _ := key.(string) // a member's name always is one
 		if seen[name] {
-			return nil, fmt.Errorf("member %q comes twice", name)
+			return nil, fmt.Errorf("duplicate field %q", name)
 		}
 		seen[name] = true
 		var value json.RawMessage

@@ -27,8 +27,8 @@ func TestKeycloak(t *testing.T) {
 		})
 	}
 	for text, says := range map[string]string{
-		`{"username": "ann", "enabled": false, "credentials": [{"type": "otp"}, {"type": "password", "secretData": "{\"value\": \"cBg8D2DungRB9k76szThf5ehfyBz991ay6PT8Srwk4NQEC0GVAwWLSUGWbcye1xU+dO7fZFld1DsscNlAN1uxw==\", \"salt\": \"MDEyMzQ1Njc4OWFiY2RlZg==\", \"additionalParameters\": {}}", "credentialData": "{\"hashIterations\": 1, \"algorithm\": \"sha512-own\", \"additionalParameters\": {}}"}]}`: "Keycloak's cannot be verified",
-		`{"username":"ann","credentials":[{"type":"password"}]}`: "no secretData",
+		`{"username": "ann", "enabled": false, "credentials": [{"type": "otp"}, {"type": "password", "secretData": "{\"value\": \"cBg8D2DungRB9k76szThf5ehfyBz991ay6PT8Srwk4NQEC0GVAwWLSUGWbcye1xU+dO7fZFld1DsscNlAN1uxw==\", \"salt\": \"MDEyMzQ1Njc4OWFiY2RlZg==\", \"additionalParameters\": {}}", "credentialData": "{\"hashIterations\": 1, \"algorithm\": \"sha512-own\", \"additionalParameters\": {}}"}]}`: "Keycloak algorithm cannot be verified",
+		`{"username":"ann","credentials":[{"type":"password"}]}`: "no valid secretData",
 		`{"username":"ann","credentials":7}`:                     "a list of objects",
 	} {
 		if users, faults := collect(strings.NewReader(text)); len(users) != 0 || len(faults) != 1 || !strings.Contains(faults[0].Error(), says) {

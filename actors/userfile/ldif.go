@@ -84,20 +84,20 @@ func (f *file) directoryEntry(lines []string) (User, error) {
 		case line[0] == '#', line == "-":
 			continue
 		case !ok:
-			return User{}, errors.New(`a line has no colon; want "attribute: value", and a space before what continues a line`)
+			return User{}, errors.New(`a line has no colon; expected "attribute: value", or a leading space on a continuation line`)
 		case strings.HasPrefix(value, "<"):
-			return User{}, fmt.Errorf("%s: it stands in another file; put its value in here", name)
+			return User{}, fmt.Errorf("%s: references to other files are not supported; include the value itself", name)
 		case strings.HasPrefix(value, ":"):
 			raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(value[1:]))
 			if err != nil {
-				return User{}, fmt.Errorf("%s: it is not base64", name)
+				return User{}, fmt.Errorf("%s: invalid base64", name)
 			}
 			value = string(raw)
 		default:
 			value = strings.TrimSpace(value)
 		}
 		if strings.EqualFold(name, "changetype") && !strings.EqualFold(value, "add") {
-			return User{}, fmt.Errorf("it is a change (%.20s); want the entries themselves", value)
+			return User{}, fmt.Errorf("LDIF change records (%.20s) are not supported; export the entries instead", value)
 		}
 		t.add(name, value)
 	}

@@ -75,7 +75,7 @@ func decodeForeign(members []member, now time.Time) (User, error) {
 	}
 	switch {
 	case p.Name == "":
-		return User{}, errors.New("no name: want userName, username, login, uid, sAMAccountName or _id")
+		return User{}, errors.New("no user name: expected userName, username, login, uid, sAMAccountName or _id")
 	case p.off:
 		p.Status = identity.Inactive
 	case p.word != "":
@@ -187,12 +187,12 @@ func (p *person) secret(key string, value json.RawMessage) (done bool, err error
 		return true, nil
 	case "pwdreset", "mustchangepassword", "passwordchangerequired", "changepasswordatnextlogin", "changepasswordatlogon", "passwordexpired":
 		if given(value) {
-			p.miss("that the password must be changed")
+			p.miss("a forced password change")
 		}
 		return true, nil
 	case "pwdlastset":
 		if text, _ := single(value); text == "0" {
-			p.miss("that the password must be changed")
+			p.miss("a forced password change")
 		}
 		return true, nil
 	}
@@ -213,7 +213,7 @@ func (p *person) hashed(hash identity.Hash) error {
 		return nil
 	}
 	if p.Hash != "" && p.Hash != hash {
-		return errors.New("another password came before")
+		return errors.New("conflicts with another password in this entry")
 	}
 	p.Hash = hash
 	return nil
@@ -235,7 +235,7 @@ func (p *person) credentials(value json.RawMessage) error {
 		case c.Type != "password":
 			p.miss("a second factor (" + c.Type + ")")
 		case c.Temporary:
-			p.miss("that the password must be changed")
+			p.miss("a forced password change")
 		}
 	}
 	return p.hashed(hash)
@@ -298,7 +298,7 @@ func (p *person) pairs(value json.RawMessage) error {
 		Value json.RawMessage
 	}
 	if err := json.Unmarshal(value, &all); err != nil {
-		return errors.New("want names with their values")
+		return errors.New("expected an object of names and values")
 	}
 	for _, pair := range all {
 		if pair.Name != "" && pair.Value != nil {

@@ -101,7 +101,7 @@ func TestForeign(t *testing.T) {
 			"# of slapcat\nversion: 1\n\ndn: o=x\nobjectClass: organization\no: x\n\ndn: uid=ann,o=x\r\nobjectClass: inetOrgPerson\r\nuid: ann\r\nMail: a@example.com\r\nmail: b@example.com\r\ncn:: w4RubiBMZWU=\r\n" +
 				"description: one line\r\n  and another\r\nseeAlso:\r\njpegPhoto:: /9j/4A==\r\nuserPassword:: e0NSWVBUfSE=\r\npwdReset: TRUE\r\nentryUUID: 0f2c\r\n\r\nsearch: 2\nresult: 0 Success\n\ndn: cn=x\nobjectClass: person\nobjectClass: contact",
 			attributes{"uid": {"ann"}, "mail": {"a@example.com", "b@example.com"}, "cn": {"Änn Lee"}, "description": {"one line and another"}},
-			[]string{"that the password must be changed", "jpegPhoto"},
+			[]string{"a forced password change", "jpegPhoto"},
 		},
 		"a table": {
 			"\ufeffStaff of Oslo;;\r\n;;\r\nUser Name;E-Mail;First name;Last Name;Note;\r\nann; a@example.com ;Ann;\"Lee; \"\"Änn\"\"\";\"two\nlines\";x\r\n;;;;;\r\n",

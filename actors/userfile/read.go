@@ -42,7 +42,7 @@ type Error struct {
 func (e *Error) Error() string {
 	text := fmt.Sprintf("entry %d, line %d: %v", e.Entry, e.Line, e.Err)
 	if e.Last {
-		text += "; nothing behind it was read"
+		text += "; the rest of the file was not read"
 	}
 	return text
 }
@@ -51,12 +51,12 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // ErrNobody is no fault of a file: a directory's entry that is no person, such as the
 // one above them all.
-var ErrNobody = errors.New("not a person")
+var ErrNobody = errors.New("not a user entry")
 
 // What is wrong with an import file as such; reading ends there.
 var (
 	errEntryTooLong = fmt.Errorf("entry is longer than %d bytes", MaxEntry)
-	errNoUsers      = errors.New(`want users as JSON, as LDIF, or as a table (CSV) whose header has a column "userName"`)
+	errNoUsers      = errors.New(`unknown file format: expected JSON, LDIF, or CSV with a "userName" column`)
 )
 
 // Read reads users from JSON, LDIF or a table, whichever the file begins as. The realm

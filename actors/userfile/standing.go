@@ -22,7 +22,7 @@ func (p *person) standing(key string, value json.RawMessage) (done bool, err err
 		}
 		status, err := decodeStatus(value)
 		if err == nil && p.word != "" && status != "" && p.word != status {
-			err = errors.New("another status came before")
+			err = errors.New("conflicts with another status in this entry")
 		}
 		if status != "" {
 			p.word = status
@@ -60,7 +60,7 @@ func (p *person) standing(key string, value json.RawMessage) (done bool, err err
 		return true, nil
 	case "lockedout":
 		if given(value) {
-			p.miss("a lock after wrong passwords")
+			p.miss("an account lockout")
 		}
 		return true, nil
 	}
@@ -92,7 +92,7 @@ func (p *person) expiry(key string, value json.RawMessage) (done bool, err error
 	switch key {
 	case "pwdaccountlockedtime": // OpenLDAP: locked by hand, or by wrong passwords for some time
 		if p.off = p.off || text == "000001010000Z"; !p.off && text != "" {
-			p.miss("a lock after wrong passwords")
+			p.miss("an account lockout")
 		}
 		return true, nil
 	case "accountexpires": // Active Directory: tenths of microseconds since 1601; two values are never
@@ -118,7 +118,7 @@ func (p *person) expiry(key string, value json.RawMessage) (done bool, err error
 		return false, nil
 	}
 	if ends.IsZero() || p.now.Before(ends) {
-		p.miss("that the account ends some day")
+		p.miss("an account expiry date")
 	} else {
 		p.off = true
 	}

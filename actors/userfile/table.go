@@ -71,9 +71,9 @@ func (f *file) table() (offset int64, err error) {
 		case errors.Is(err, io.EOF):
 			return end, nil
 		case malformed:
-			err = errors.New("a quotation mark stands inside a value or is missing at its end; in a value write it twice, and one before and behind the value")
+			err = errors.New("misplaced or missing quotation mark; enclose the value in quotation marks and double each one inside it")
 		case errors.Is(err, errEntryTooLong):
-			return from, fmt.Errorf("%w: is a quotation mark missing at the end of a value?", err)
+			return from, fmt.Errorf("%w: check for a missing closing quotation mark", err)
 		case err != nil:
 			return from, err
 		case strings.TrimSpace(strings.Join(cells, "")) == "":
@@ -89,7 +89,7 @@ func (f *file) table() (offset int64, err error) {
 
 func (f *file) row(columns, cells []string) (User, error) {
 	if len(cells) == 1 && len(columns) > 1 {
-		return User{}, fmt.Errorf("%.40q is no row: it has no separator", cells[0])
+		return User{}, fmt.Errorf("%.40q is not a valid row: it has no separator", cells[0])
 	}
 	var t tuple
 	for i, cell := range cells {
@@ -97,14 +97,14 @@ func (f *file) row(columns, cells []string) (User, error) {
 		switch {
 		case cell == "":
 		case i >= len(columns):
-			return User{}, fmt.Errorf("%d values for %d columns: put a value with the separator in it in quotation marks", len(cells), len(columns))
+			return User{}, fmt.Errorf("%d values for %d columns: enclose values that contain the separator in quotation marks", len(cells), len(columns))
 		case columns[i] == "":
 			t.binary = append(t.binary, fmt.Sprintf("column %d, which has no name", i+1))
 		case strings.HasPrefix(cell, "X'") && strings.HasSuffix(cell, "'"): // csvde
 			t.binary = append(t.binary, columns[i])
 		default:
 			if _, names := nameRank(columns[i]); names && isRounded(cell) {
-				return User{}, fmt.Errorf("%s: %s is a number that the spreadsheet has rounded: make its column one of text", columns[i], cell)
+				return User{}, fmt.Errorf("%s: %s looks like a number that a spreadsheet has rounded: format the column as text and export again", columns[i], cell)
 			}
 			t.add(columns[i], cell)
 		}

@@ -119,14 +119,14 @@ func (g *guesses) take(ctx context.Context, r realm.Name, who identity.Identity,
 }
 
 func tooLong(ctx context.Context) error {
-	return fmt.Errorf("wait until a password may be checked: %w", context.Cause(ctx))
+	return fmt.Errorf("wait for a password check: %w", context.Cause(ctx))
 }
 
 // try asks the store once. Each attempt is a run of its own.
 func (g *guesses) try(ctx context.Context, a *checking) (identity.Permission, identity.Identity, error) {
 	var random [8]byte
 	if _, err := io.ReadFull(g.rand, random[:]); err != nil {
-		return identity.Full, identity.Identity{}, fmt.Errorf("draw the number of a password check: %w", err)
+		return identity.Full, identity.Identity{}, fmt.Errorf("generate password check ID: %w", err)
 	}
 	a.run = binary.BigEndian.Uint64(random[:]) | 1
 	at := time.Now()

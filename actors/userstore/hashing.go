@@ -117,7 +117,7 @@ func rankOf(ctx context.Context) int {
 // NewHashing makes a pool. Close refuses further work.
 func NewHashing(c HashingConfig) (*Hashing, error) {
 	if c.Workers < 0 || c.Queue < 0 {
-		return nil, fmt.Errorf("hashing: %d workers and a queue of %d: want none below zero", c.Workers, c.Queue)
+		return nil, fmt.Errorf("hashing: %d workers and a queue of %d: neither may be negative", c.Workers, c.Queue)
 	}
 	if c.Rand == nil {
 		return nil, errors.New("hashing: no random source for salts")

@@ -17,7 +17,7 @@ const (
 	maxPlaces = 1 << 16
 )
 
-var errPlace = fmt.Errorf("too many wrong passwords came from this address: %w", identity.ErrOverloaded)
+var errPlace = fmt.Errorf("too many wrong passwords from this IP address: %w", identity.ErrOverloaded)
 
 // places counts the wrong passwords that this member was given, by where they come from.
 type places struct {

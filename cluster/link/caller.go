@@ -25,7 +25,7 @@ const (
 
 var (
 	errUnwritten = errors.New("connection closed before the request was written")
-	errRetired   = errors.New("connection belongs to the time before the cluster id")
+	errRetired   = errors.New("connection was opened before the cluster ID was set")
 )
 
 // caller is one connection that carries calls to a peer.
@@ -221,7 +221,7 @@ func (c *caller) read() error {
 		case frameRefusal:
 			out.err = &DownError{c.addr, refusal(f.sub)}
 		default:
-			return fmt.Errorf("read: %w: kind %d to a caller", errFrame, f.kind)
+			return fmt.Errorf("read: %w: unexpected frame kind %d in a response", errFrame, f.kind)
 		}
 		if k := c.answered(f.id); k != nil {
 			k.settle(out)
@@ -238,7 +238,7 @@ func refusal(why byte) error {
 	case refusedClosing:
 		return ErrClosing
 	}
-	return fmt.Errorf("request refused for reason %d", why)
+	return fmt.Errorf("request refused with reason code %d", why)
 }
 
 // fail ends the connection and every call on it, at once. The first cause counts.

@@ -61,7 +61,7 @@ func newIdentity(cert tls.Certificate, authority *x509.CertPool) *identity {
 // verifyPeer runs after the certificate chain has been verified.
 func verifyPeer(s tls.ConnectionState) error {
 	if s.NegotiatedProtocol != alpn {
-		return fmt.Errorf("peer did not ask for protocol %s", alpn)
+		return fmt.Errorf("peer did not negotiate protocol %s", alpn)
 	}
 	return s.PeerCertificates[0].VerifyHostname(ServerName)
 }
@@ -74,7 +74,7 @@ func verifyPeer(s tls.ConnectionState) error {
 func Derived(seed []byte, member string, random io.Reader, others ...[]byte) (*Credentials, error) {
 	for _, s := range append([][]byte{seed}, others...) {
 		if len(s) != ed25519.SeedSize {
-			return nil, fmt.Errorf("seed of %d bytes, need %d", len(s), ed25519.SeedSize)
+			return nil, fmt.Errorf("seed has %d bytes, expected %d", len(s), ed25519.SeedSize)
 		}
 	}
 	if err := checkMember(member); err != nil {
@@ -87,7 +87,7 @@ func Derived(seed []byte, member string, random io.Reader, others ...[]byte) (*C
 	authorityKey := ed25519.NewKeyFromSeed(seed)
 	authority, err := deriveAuthority(authorityKey)
 	if err != nil {
-		return nil, fmt.Errorf("make authority: %w", err)
+		return nil, fmt.Errorf("create CA certificate: %w", err)
 	}
 	key := ed25519.NewKeyFromSeed(fresh[:ed25519.SeedSize])
 	leaf := &x509.Certificate{
@@ -102,14 +102,14 @@ func Derived(seed []byte, member string, random io.Reader, others ...[]byte) (*C
 	}
 	der, err := x509.CreateCertificate(nil, leaf, authority, key.Public(), authorityKey)
 	if err != nil {
-		return nil, fmt.Errorf("make certificate: %w", err)
+		return nil, fmt.Errorf("create member certificate: %w", err)
 	}
 	pool := x509.NewCertPool()
 	pool.AddCert(authority)
 	for _, s := range others {
 		other, err := deriveAuthority(ed25519.NewKeyFromSeed(s))
 		if err != nil {
-			return nil, fmt.Errorf("make authority: %w", err)
+			return nil, fmt.Errorf("create CA certificate: %w", err)
 		}
 		pool.AddCert(other)
 	}
@@ -120,7 +120,7 @@ func Derived(seed []byte, member string, random io.Reader, others ...[]byte) (*C
 func deriveAuthority(key ed25519.PrivateKey) (*x509.Certificate, error) {
 	public, ok := key.Public().(ed25519.PublicKey)
 	if !ok {
-		panic("ed25519 key has another public key")
+		panic("unexpected type of ed25519 public key")
 	}
 	id := sha256.Sum256(public)
 	template := &x509.Certificate{
@@ -209,7 +209,7 @@ func (f *fileCredentials) load() (*identity, error) {
 	}
 	pool, err := parseAuthorities(now[2])
 	if err != nil {
-		return nil, fmt.Errorf("member authorities %s: %w", f.paths[2], err)
+		return nil, fmt.Errorf("cluster CA certificates %s: %w", f.paths[2], err)
 	}
 	if err := checkOwn(pair, pool); err != nil {
 		return nil, fmt.Errorf("member certificate %s: %w", f.paths[0], err)
@@ -227,7 +227,7 @@ func parseAuthorities(text []byte) (*x509.CertPool, error) {
 			break
 		}
 		if block.Type != "CERTIFICATE" {
-			return nil, fmt.Errorf("holds a %s", block.Type)
+			return nil, fmt.Errorf("unexpected PEM block of type %s", block.Type)
 		}
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
@@ -237,7 +237,7 @@ func parseAuthorities(text []byte) (*x509.CertPool, error) {
 		found = true
 	}
 	if !found {
-		return nil, errors.New("no certificate in it")
+		return nil, errors.New("the file contains no certificate")
 	}
 	return pool, nil
 }

@@ -162,12 +162,12 @@ func TestFilesAreChecked(t *testing.T) {
 				t.Fatal(err)
 			}
 		}, "private key does not match"},
-		{"key as authority", nil, func(t *testing.T, dir string) { put(t, dir, "ca.crt", "PRIVATE KEY", nil) }, "holds a PRIVATE KEY"},
+		{"key as authority", nil, func(t *testing.T, dir string) { put(t, dir, "ca.crt", "PRIVATE KEY", nil) }, "PEM block of type PRIVATE KEY"},
 		{"empty authority", nil, func(t *testing.T, dir string) {
 			if err := os.WriteFile(filepath.Join(dir, "ca.crt"), nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
-		}, "no certificate in it"},
+		}, "contains no certificate"},
 		{"missing", nil, func(t *testing.T, dir string) {
 			if err := os.Remove(filepath.Join(dir, "tls.key")); err != nil {
 				t.Fatal(err)
@@ -227,7 +227,7 @@ func TestFilesAreReadAgain(t *testing.T) {
 	if err := meet(a, b); err != nil {
 		t.Errorf("with a file half written: %v", err)
 	}
-	log.await(t, "level=WARN", "the former stay in force", "tls.crt")
+	log.await(t, "level=WARN", "the previous certificates stay in use", "tls.crt")
 	next.issue(t, dir, nil)
 	if err := meet(b, a); err != nil {
 		t.Errorf("with the next authority: %v", err)

@@ -80,13 +80,13 @@ type Link struct {
 func New(c Config) (*Link, error) {
 	switch {
 	case c.Listener == nil:
-		return nil, errors.New("link: no listener")
+		return nil, errors.New("link: a listener is required")
 	case c.TLS == nil:
-		return nil, errors.New("link: no credentials")
+		return nil, errors.New("link: credentials are required")
 	case c.Log == nil:
-		return nil, errors.New("link: no log")
+		return nil, errors.New("link: a logger is required")
 	case c.Slow < 0 || c.Slow > maxSlow:
-		return nil, fmt.Errorf("link: slow is %d, need 1 to %d", c.Slow, maxSlow)
+		return nil, fmt.Errorf("link: slow is %d, must be 1 to %d", c.Slow, maxSlow)
 	}
 	if err := checkMember(c.Member); err != nil {
 		return nil, fmt.Errorf("link: %w", err)

@@ -97,7 +97,7 @@ func decodePreamble(b []byte) (preamble, error) {
 func decodeAnswer(b []byte) (answer, error) {
 	var a answer
 	if len(b) < 2+clusterLen {
-		return a, fmt.Errorf("%w: answer of %d bytes", errPreamble, len(b))
+		return a, fmt.Errorf("%w: response of %d bytes", errPreamble, len(b))
 	}
 	a.verdict, a.version = Refusal(b[0]), b[1]
 	copy(a.cluster[:], b[2:])
@@ -115,12 +115,12 @@ func decodeAnswer(b []byte) (answer, error) {
 // checkMember refuses what is no member id: it goes into logs and certificates.
 func checkMember(id string) error {
 	if id == "" || len(id) > maxMember {
-		return fmt.Errorf("member id of %d bytes, need 1 to %d", len(id), maxMember)
+		return fmt.Errorf("member ID has %d bytes, must have 1 to %d", len(id), maxMember)
 	}
 	for _, c := range []byte(id) {
 		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9'
 		if !letter && c != '-' && c != '_' && c != '.' {
-			return fmt.Errorf("member id %q has a character other than letters, digits, -_ and dot", id)
+			return fmt.Errorf("member ID %q may contain only letters, digits, hyphens, underscores and dots", id)
 		}
 	}
 	return nil
@@ -161,7 +161,7 @@ func appendText(b []byte, s string, limit int) []byte {
 
 func cutText(b []byte) (s string, rest []byte, err error) {
 	if len(b) == 0 || len(b) < 1+int(b[0]) {
-		return "", nil, fmt.Errorf("%w: ends early", errPreamble)
+		return "", nil, fmt.Errorf("%w: truncated", errPreamble)
 	}
 	n := 1 + int(b[0])
 	return string(b[1:n]), b[n:], nil

@@ -72,7 +72,7 @@ func TestStrangersAreRefused(t *testing.T) {
 			c := good.Clone()
 			c.Certificates = nil
 			return c
-		}, []string{"didn't provide a certificate", "same secret"}},
+		}, []string{"didn't provide a certificate", "same cluster secret"}},
 		{"certificate of another authority", func() *tls.Config {
 			c := good.Clone()
 			c.Certificates = derived(t, 2, "x").identity.client.Certificates
@@ -80,17 +80,17 @@ func TestStrangersAreRefused(t *testing.T) {
 			cert := c.Certificates[0]
 			c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &cert, nil }
 			return c
-		}, []string{"unknown authority", "same secret"}},
+		}, []string{"unknown authority", "same cluster secret"}},
 		{"certificate of our authority for something else", func() *tls.Config {
 			c := good.Clone()
 			c.Certificates = []tls.Certificate{issued(t, func(cert *x509.Certificate) { cert.DNSNames = []string{"laptop.example.com"} })}
 			return c
-		}, []string{"laptop.example.com", "same secret"}},
+		}, []string{"laptop.example.com", "same cluster secret"}},
 		{"certificate of our authority for servers only", func() *tls.Config {
 			c := good.Clone()
 			c.Certificates = []tls.Certificate{issued(t, func(cert *x509.Certificate) { cert.ExtKeyUsage = cert.ExtKeyUsage[:1] })}
 			return c
-		}, []string{"incompatible key usage", "same secret"}},
+		}, []string{"incompatible key usage", "same cluster secret"}},
 		{"TLS 1.2", func() *tls.Config {
 			c := good.Clone()
 			c.MinVersion, c.MaxVersion = tls.VersionTLS12, tls.VersionTLS12
@@ -106,7 +106,7 @@ func TestStrangersAreRefused(t *testing.T) {
 			c.NextProtos = nil
 			c.VerifyConnection = nil
 			return c
-		}, []string{"did not ask for protocol sojourn/1"}},
+		}, []string{"did not negotiate protocol sojourn/1"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -140,8 +140,8 @@ func TestOtherSecretIsLoggedOnBothSides(t *testing.T) {
 	wantDown(t, err)
 	_, err = a.Dial(t.Context(), b.who())
 	wantDown(t, err)
-	a.log.await(t, "level=WARN", "no mutual proof", b.addr(), "unknown authority", "same secret")
-	b.log.await(t, "level=WARN", "connection refused", "bad certificate", "same secret")
+	a.log.await(t, "level=WARN", "mutual TLS authentication failed", b.addr(), "unknown authority", "same cluster secret")
+	b.log.await(t, "level=WARN", "connection refused", "bad certificate", "same cluster secret")
 }
 
 // The client of TLS 1.3 is done before the server looks at its certificate: it
@@ -159,7 +159,7 @@ func TestDialerLearnsThatItsCertificateIsRefused(t *testing.T) {
 			t.Fatalf("got %v", err)
 		}
 	}
-	stranger.log.await(t, "level=WARN", "no mutual proof", "certificate required")
+	stranger.log.await(t, "level=WARN", "mutual TLS authentication failed", "certificate required")
 	m.log.await(t, "level=WARN", "didn't provide a certificate")
 }
 
@@ -274,8 +274,8 @@ func TestPreamblesAreJudged(t *testing.T) {
 		if !errors.As(err, &refused) || refused.Reason != RefusedCluster {
 			t.Errorf("got %v", err)
 		}
-		a.log.await(t, "level=WARN", "connection refused by member", "member=b", "other cluster")
-		b.log.await(t, "level=WARN", "connection refused", "member=a", "other cluster")
+		a.log.await(t, "level=WARN", "connection refused by member", "member=b", "different cluster")
+		b.log.await(t, "level=WARN", "connection refused", "member=a", "different cluster")
 	})
 }
 
@@ -355,7 +355,7 @@ func TestProbesAreNotWarnedOf(t *testing.T) {
 	if err := dialTCP(t, m.addr()).Close(); err != nil {
 		t.Fatal(err)
 	}
-	m.log.await(t, "level=DEBUG", "ended in its handshake")
+	m.log.await(t, "level=DEBUG", "closed during the handshake")
 	if strings.Contains(m.log.text(), "level=WARN") {
 		t.Error("a health check's connection is warned of")
 	}
@@ -378,7 +378,7 @@ func TestStreamsThatNobodyTakes(t *testing.T) {
 	if err := <-ended; !errors.Is(err, io.EOF) {
 		t.Errorf("stream over the bound: %v", err)
 	}
-	b.log.await(t, "level=WARN", "nobody takes it")
+	b.log.await(t, "level=WARN", "not accepting this kind of connection")
 	if err := ln.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -114,10 +114,10 @@ func (s *server) read(ctx context.Context) error {
 		case frameRequest:
 			s.begin(ctx, f, r.Buffered() == 0)
 		default:
-			return fmt.Errorf("%w: kind %d from a caller", errFrame, f.kind)
+			return fmt.Errorf("%w: unexpected frame kind %d in a request", errFrame, f.kind)
 		}
 		if s.out.waiting() > 2*maxCalls {
-			return fmt.Errorf("%w: pings or refused requests without end", errFrame)
+			return fmt.Errorf("%w: too many pings or refused requests", errFrame)
 		}
 	}
 }
@@ -187,7 +187,7 @@ func (s *server) handle(ctx context.Context, h Handler, f frame) {
 		defer cancel()
 	}
 	// Whatever the handler does, panic and Goexit included, its caller hears of it.
-	reply := errorFrame(f, 0, "handler ended without an answer")
+	reply := errorFrame(f, 0, "handler returned no response")
 	defer func() {
 		if v := recover(); v != nil {
 			s.logPanic(ctx, f.sub, v)

@@ -33,7 +33,7 @@ const (
 )
 
 // ErrFormat is wrapped by what is wrong with a document.
-var ErrFormat = errors.New("not a document of runs")
+var ErrFormat = errors.New("invalid process registry document")
 
 // Folder is what is known of the runs of one data folder. It is a value: its
 // methods return another.
@@ -61,14 +61,14 @@ func Decode(body []byte) (Folder, error) {
 		return Folder{}, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
 	if len(f.Current) > maxID {
-		return Folder{}, fmt.Errorf("%w: a run's id has %d bytes", ErrFormat, len(f.Current))
+		return Folder{}, fmt.Errorf("%w: process ID has %d bytes", ErrFormat, len(f.Current))
 	}
 	for _, r := range f.Retired {
 		if r.ID == "" || len(r.ID) > maxID {
-			return Folder{}, fmt.Errorf("%w: a retired run's id has %d bytes", ErrFormat, len(r.ID))
+			return Folder{}, fmt.Errorf("%w: retired process ID has %d bytes", ErrFormat, len(r.ID))
 		}
 		if r.ID == f.Current {
-			return Folder{}, fmt.Errorf("%w: run %s is current and over", ErrFormat, r.ID)
+			return Folder{}, fmt.Errorf("%w: process %s is both current and retired", ErrFormat, r.ID)
 		}
 	}
 	return f, nil
@@ -80,7 +80,7 @@ func Decode(body []byte) (Folder, error) {
 func (f Folder) Encode() []byte {
 	body, err := json.Marshal(f)
 	if err != nil {
-		panic(fmt.Sprintf("runs: texts and times do not encode: %v", err))
+		panic(fmt.Sprintf("runs: cannot encode document: %v", err))
 	}
 	return body
 }
@@ -202,14 +202,14 @@ func DecodeFounding(body []byte) (Founding, error) {
 		return Founding{}, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
 	if f.Expires = f.Expires.UTC(); f.Expires.Year() > 9999 {
-		return Founding{}, fmt.Errorf("%w: it expires in the year %d", ErrFormat, f.Expires.Year())
+		return Founding{}, fmt.Errorf("%w: expiry year %d is out of range", ErrFormat, f.Expires.Year())
 	}
 	if len(f.Set) == 0 || len(f.Set) > maxSet {
-		return Founding{}, fmt.Errorf("%w: a set of %d", ErrFormat, len(f.Set))
+		return Founding{}, fmt.Errorf("%w: replica set has %d members", ErrFormat, len(f.Set))
 	}
 	for _, id := range f.Set {
 		if id == "" || len(id) > maxID {
-			return Founding{}, fmt.Errorf("%w: a member's id has %d bytes", ErrFormat, len(id))
+			return Founding{}, fmt.Errorf("%w: member ID has %d bytes", ErrFormat, len(id))
 		}
 	}
 	return f, nil
@@ -222,7 +222,7 @@ func (f Founding) Encode() []byte {
 	f.Expires = f.Expires.UTC()
 	body, err := json.Marshal(f)
 	if err != nil {
-		panic(fmt.Sprintf("runs: texts and times do not encode: %v", err))
+		panic(fmt.Sprintf("runs: cannot encode document: %v", err))
 	}
 	return body
 }

@@ -46,17 +46,17 @@ type AMConfig struct {
 const MaxAMKeys = 4
 
 var (
-	errUntil         = errors.New("a date is needed until which tokens of AM are taken")
-	errAMUnprotected = errors.New("tokens that are neither signed nor encrypted, or encrypted with RSA alone, can be made by anybody")
-	errNoKey         = errors.New("at least one key is needed")
-	errKeys          = fmt.Errorf("at most %d keys are understood", MaxAMKeys)
-	errSpare         = errors.New("there are keys, but nothing that they are for")
-	errSecret        = errors.New("a secret of at least 16 bytes is needed, in base64 or as a text")
-	errDirect        = errors.New("a secret of 32 bytes in base64 is needed: A128CBC-HS256 has no other")
-	errWrap          = errors.New("a secret of 16, 24 or 32 bytes in base64 is needed")
-	errPEM           = errors.New("not a key in PEM")
-	errPublic        = errors.New("the key does not fit the signing algorithm")
-	errPrivate       = errors.New("an RSA private key of at least 2048 bits is needed")
+	errUntil         = errors.New("a date is required until which AM's tokens are accepted")
+	errAMUnprotected = errors.New("anyone can forge unsigned tokens that are unencrypted or encrypted with RSA")
+	errNoKey         = errors.New("at least one key is required")
+	errKeys          = fmt.Errorf("at most %d keys are allowed", MaxAMKeys)
+	errSpare         = errors.New("keys are configured, but the algorithm is NONE")
+	errSecret        = errors.New("the secret must have at least 16 bytes, in base64 or as plain text")
+	errDirect        = errors.New("the secret must have 32 bytes, in base64, as A128CBC-HS256 requires")
+	errWrap          = errors.New("the secret must have 16, 24 or 32 bytes, in base64")
+	errPEM           = errors.New("not a PEM-encoded key")
+	errPublic        = errors.New("the key does not match the signing algorithm")
+	errPrivate       = errors.New("an RSA private key of at least 2048 bits is required")
 )
 
 // AMReader opens AM's tokens. It is safe for concurrent use.
@@ -91,7 +91,7 @@ func NewAMReader(c AMConfig) (*AMReader, error) {
 	case realm.RSAEncryption:
 		r.encryption = []jose.KeyAlgorithm{jose.RSA_OAEP_256}
 	default:
-		return nil, &AMSettingError{"encryption", fmt.Errorf("%q is none of NONE, DIRECT, AES_KEYWRAP, RSA", c.Encryption)}
+		return nil, &AMSettingError{"encryption", fmt.Errorf("%q is not one of NONE, DIRECT, AES_KEYWRAP, RSA", c.Encryption)}
 	}
 	if err := keysOf(c.EncryptionKeys, len(r.encryption) > 0, &r.decrypts, func(text []byte) ([]any, error) { return decrypting(c.Encryption, text) }); err != nil {
 		return nil, &AMSettingError{"encryptionKeys", err}
@@ -153,7 +153,7 @@ func verifying(s realm.Signing, text []byte) ([]any, error) {
 		return public(s, text)
 	case realm.SigningNone:
 	}
-	return nil, fmt.Errorf("%q is none of NONE, HS256, HS384, HS512, RS256, ES256, ES384, ES512", s)
+	return nil, fmt.Errorf("%q is not one of NONE, HS256, HS384, HS512, RS256, ES256, ES384, ES512", s)
 }
 
 // padded is a secret by which HMAC gives the same: it fills keys up with zeros itself.

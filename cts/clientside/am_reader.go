@@ -32,7 +32,7 @@ const (
 )
 
 // ErrAMToken says that a text is no token of that AM, or comes too late.
-var ErrAMToken = errors.New("not a token of AM")
+var ErrAMToken = errors.New("not a valid AM token")
 
 // claims are those of AM's session, as far as they count here.
 type claims struct {

@@ -13,7 +13,7 @@ import (
 
 var (
 	errText = errors.New("subject and realm must be UTF-8")
-	errBody = errors.New("the body of a session must be a JSON object without white space in front")
+	errBody = errors.New("the session body must be a JSON object without leading white space")
 )
 
 // appendClaims writes the claims of a token. The body of a session follows as it
@@ -192,7 +192,7 @@ func pack(claims []byte) []byte {
 	return out.Bytes()
 }
 
-var errUnpacked = errors.New("too much is packed")
+var errUnpacked = errors.New("the decompressed token is too large")
 
 // unpack reads at most MaxClaims, whatever the bytes would unfold to.
 func unpack(packed []byte) ([]byte, error) {

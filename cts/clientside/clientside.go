@@ -65,7 +65,7 @@ const (
 var (
 	// ErrToken says that a text is no token of this cluster for this purpose:
 	// malformed, forged, made under a key that is gone. Nothing more is said.
-	ErrToken = errors.New("not a token of this cluster")
+	ErrToken = errors.New("not a valid token of this cluster")
 	// ErrSize says that what should be sealed is more than MaxClaims or would be
 	// more than MaxText.
 	ErrSize = errors.New("the token would be too long")
@@ -77,7 +77,7 @@ var (
 type NewerKeyError struct{ Purpose Purpose }
 
 func (e *NewerKeyError) Error() string {
-	return fmt.Sprintf("a %s token under a key that is not known yet", e.Purpose)
+	return fmt.Sprintf("the %s token uses a key that this member does not know yet", e.Purpose)
 }
 
 // MissingKeyError says that there is no key to seal with. An algorithm with a
@@ -95,8 +95,7 @@ func (e *MissingKeyError) Error() string {
 var (
 	errUnprotected = errors.New("client-side tokens must be signed or encrypted: " +
 		"with statelessSigningType NONE set statelessEncryptionType to DIRECT or AES_KEYWRAP")
-	errAnybody = errors.New("client-side tokens that are encrypted with RSA must be signed: " +
-		"whoever has the public key could make one, so set statelessSigningType")
+	errAnybody    = errors.New("client-side tokens that are encrypted with RSA must be signed, because anyone with the public key could forge one: set statelessSigningType")
 	errSigning    = errors.New("statelessSigningType must be one of NONE, HS256, HS384, HS512, RS256, ES256, ES384, ES512")
 	errEncryption = errors.New("statelessEncryptionType must be one of NONE, DIRECT, AES_KEYWRAP, RSA")
 )

@@ -190,10 +190,10 @@ func NewKeys(all []Key) (*Keys, error) {
 }
 
 var (
-	errTwice     = errors.New("it is there twice")
-	errActive    = errors.New("another one is active")
-	errPurpose   = errors.New("it has no purpose that is known")
-	errAlgorithm = errors.New("it does not fit its algorithm")
+	errTwice     = errors.New("duplicate key")
+	errActive    = errors.New("another key is already active")
+	errPurpose   = errors.New("unknown key purpose")
+	errAlgorithm = errors.New("the key does not match its algorithm")
 )
 
 // kidBegins is the beginning of every header, up to the kid.

@@ -91,9 +91,9 @@ const MaxGenerations = 8
 
 var (
 	// ErrRing is wrapped by what is wrong with a document.
-	ErrRing = errors.New("not a document of keys")
+	ErrRing = errors.New("invalid key ring document")
 	// ErrRingFull says that a ring holds MaxGenerations.
-	ErrRingFull = fmt.Errorf("%d generations are accepted already: wait until one is not any more, or end them with --keep 0s", MaxGenerations)
+	ErrRingFull = fmt.Errorf("the limit of %d accepted key generations is reached: wait until one expires, or revoke them with --keep 0s", MaxGenerations)
 )
 
 // Ring is the generations of one purpose. It is a value: its methods return
@@ -138,7 +138,7 @@ const ringVersion = 1
 func (r Ring) Encode() []byte {
 	body, err := json.Marshal(ringDocument{ringVersion, r})
 	if err != nil {
-		panic(fmt.Sprintf("clientside: numbers, times and bytes do not encode: %v", err))
+		panic(fmt.Sprintf("clientside: cannot encode key ring: %v", err))
 	}
 	return body
 }
@@ -150,7 +150,7 @@ func DecodeRing(body []byte) (Ring, error) {
 		return Ring{}, fmt.Errorf("%w: %w", ErrRing, err)
 	}
 	if d.Version != ringVersion {
-		return Ring{}, fmt.Errorf("%w: its version is %d", ErrRing, d.Version)
+		return Ring{}, fmt.Errorf("%w: unsupported version %d", ErrRing, d.Version)
 	}
 	all := d.Generations
 	if len(all) == 0 || len(all) > MaxGenerations {
@@ -165,17 +165,17 @@ func DecodeRing(body []byte) (Ring, error) {
 		last = g.Number
 		active = active || g.Number == d.Active
 		if g.Number < d.Active && g.Until.IsZero() || g.Number >= d.Active && !g.Until.IsZero() {
-			return Ring{}, fmt.Errorf("%w: generation %d ends %s, %d is active", ErrRing, g.Number, g.Until.Format(time.RFC3339), d.Active)
+			return Ring{}, fmt.Errorf("%w: generation %d has the inconsistent expiry %s while generation %d is active", ErrRing, g.Number, g.Until.Format(time.RFC3339), d.Active)
 		}
 		if g.Since.Year() > 9999 || g.Until.Year() > 9999 {
-			return Ring{}, fmt.Errorf("%w: generation %d is of no calendar", ErrRing, g.Number)
+			return Ring{}, fmt.Errorf("%w: generation %d has a date out of range", ErrRing, g.Number)
 		}
 		if g.Number > d.Active && i != len(all)-1 {
-			return Ring{}, fmt.Errorf("%w: generation %d is announced and not the last", ErrRing, g.Number)
+			return Ring{}, fmt.Errorf("%w: generation %d is announced but is not the newest", ErrRing, g.Number)
 		}
 	}
 	if !active {
-		return Ring{}, fmt.Errorf("%w: there is no generation %d, which is active", ErrRing, d.Active)
+		return Ring{}, fmt.Errorf("%w: the active generation %d is missing", ErrRing, d.Active)
 	}
 	return d.Ring, nil
 }

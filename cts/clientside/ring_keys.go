@@ -148,7 +148,7 @@ func (r Ring) MakePrivate(p RingID, a Algorithm, secret string, derive Derive, r
 		return nil, fmt.Errorf("%s has no private key", a)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make a key for %s: %w", a, err)
+		return nil, fmt.Errorf("generate a key for %s: %w", a, err)
 	}
 	return seal(derive.of(secret), p.keyID(a, r.Next()), private, random)
 }
@@ -169,7 +169,7 @@ const (
 	sealingNonce = 12
 )
 
-var errSealed = errors.New("it is not sealed by this cluster")
+var errSealed = errors.New("it was not encrypted with this cluster's secret")
 
 func sealing(derive derived) (cipher.AEAD, error) {
 	block, err := aes.NewCipher(derive(labelSealing, secretSize))

@@ -60,7 +60,7 @@ func (b *Binding) pass(f *octets.Form) {
 	fields, bound := bytes.CutPrefix(part, []byte(bindingPrefix))
 	if !bound {
 		if len(part) > 0 && part[0] == bindingPrefix[0] {
-			f.Fail("its binding has a later version than this release reads")
+			f.Fail("the token binding has a newer version than this release supports")
 		}
 		return
 	}

@@ -64,9 +64,9 @@ type Token struct {
 
 var (
 	// ErrToken says that a text is no token of its kind that is good now.
-	ErrToken = errors.New("not a token of this cluster, or expired")
+	ErrToken = errors.New("the token is invalid or expired")
 	// ErrUsed says that a code or refresh token was used before. All that came of it has ended.
-	ErrUsed = errors.New("used before")
+	ErrUsed = errors.New("already used")
 )
 
 // What is taken back is remembered as that of a user is, under a realm that there is not: names

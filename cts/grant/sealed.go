@@ -25,7 +25,7 @@ func NewKeys(s clientside.Secrets) (*Keys, error) {
 	for _, secret := range append([][]byte{s.Active}, s.Others...) {
 		one, err := chacha20poly1305.NewX(secret)
 		if err != nil {
-			return nil, fmt.Errorf("a key for tokens of applications: %w", err)
+			return nil, fmt.Errorf("derive the OAuth token key: %w", err)
 		}
 		k.all = append(k.all, one)
 	}
@@ -53,9 +53,9 @@ var b64 = base64.RawURLEncoding.Strict() //nolint:gochecknoglobals // never chan
 
 var (
 	// errForm is wrapped by the faults of a token's bytes.
-	errForm = errors.New("a token of an application")
+	errForm = errors.New("malformed OAuth token")
 	// errKey says that no key here opens what may be a token.
-	errKey = errors.New("sealed with another key")
+	errKey = errors.New("encrypted with a different key")
 )
 
 func (g *Grant) pass(f *octets.Form) {

@@ -74,7 +74,7 @@ func (s *Service) Begin(ctx context.Context, g Grant) (Grant, error) {
 	}
 	copy(g.ID[:], userPrefix(g.Realm, g.Username))
 	if _, err := io.ReadFull(s.config.Rand, g.ID[prefixLen:]); err != nil {
-		return Grant{}, fmt.Errorf("make the id of a grant: %w", err)
+		return Grant{}, fmt.Errorf("generate grant ID: %w", err)
 	}
 	if g.Username == "" {
 		s.counts.own.Add(1)
@@ -157,7 +157,7 @@ const recordVersion = 1
 func (r *record) pass(f *octets.Form) {
 	v := byte(recordVersion)
 	if f.Pass(&v); v != recordVersion {
-		f.Fail("a grant has version %d, and this release reads versions 1 to %d", v, recordVersion)
+		f.Fail("the grant has version %d, but this release reads versions 1 to %d", v, recordVersion)
 	}
 	r.Grant.pass(f)
 	f.Pass(&r.Continued)
@@ -214,7 +214,7 @@ func (s *Service) put(ctx context.Context, g Grant, turn uint64, until time.Time
 	}
 	r := record{Grant: g, Continued: now}
 	if _, err := io.ReadFull(s.config.Rand, r.Draw[:]); err != nil {
-		return stored, false, fmt.Errorf("continue a grant: %w", err)
+		return stored, false, fmt.Errorf("refresh grant: %w", err)
 	}
 	f := octets.Blank(nil, errForm)
 	r.pass(&f)

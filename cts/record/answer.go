@@ -58,7 +58,7 @@ func (a Outcome) pass(f *form) Message {
 		return a
 	case kindEnded:
 		if list(f, &a.Ended, MaxDelete, 3, f.storedSession); len(a.Ended) == 0 {
-			f.Fail("no sessions that have ended")
+			f.Fail("empty list of ended sessions")
 		}
 	}
 	f.PassUint64(&a.Index)

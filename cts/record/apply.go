@@ -68,7 +68,7 @@ var (
 	// ErrNoSession: there is no session to change.
 	ErrNoSession = errors.New("no such session")
 	// ErrStale: the entry was decided in another term; nothing was done.
-	ErrStale = errors.New("decided in another term")
+	ErrStale = errors.New("the write belongs to a different raft term")
 	// ErrRestore: another restore has begun, or the restored store is not what
 	// the backup was.
 	ErrRestore = errors.New("restore incomplete")

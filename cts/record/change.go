@@ -86,7 +86,7 @@ func (f *form) plainChange(number byte, c *identity.Change) {
 	f.PassRest(&text)
 	found := reflect.New(reflect.TypeOf(all[number]))
 	if err := json.Unmarshal(text, found.Interface()); err != nil {
-		f.Fail("a change: %T", err) // the text could quote a hash
+		f.Fail("cannot decode change: %T", err) // the text could quote a hash
 		return
 	}
 	*c, _ = reflect.TypeAssert[identity.Change](found.Elem())

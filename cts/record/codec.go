@@ -25,11 +25,11 @@ type Entry struct {
 }
 
 // ErrTooLarge says that a value is larger than the store takes.
-var ErrTooLarge = errors.New("larger than the store takes")
+var ErrTooLarge = errors.New("too large for the store")
 
 // TooLarge is an ErrTooLarge that says what it is that has too many bytes.
 func TooLarge(what string, size, most int) error {
-	return fmt.Errorf("%s of %d bytes is %w: at most %d", what, size, ErrTooLarge, most)
+	return fmt.Errorf("%s of %d bytes is %w: the maximum is %d", what, size, ErrTooLarge, most)
 }
 
 // LongestName is what CheckName takes, in bytes. Keys have room for more.

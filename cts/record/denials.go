@@ -87,7 +87,7 @@ func denialRecord(minute uint64) []byte {
 // DecodeDenial reads the value under DenialKey: the minute in which the denial is
 // forgotten.
 func DecodeDenial(value []byte) (minute uint64, err error) {
-	f, err := open("a denial", denialVersion, value)
+	f, err := open("a denylist entry", denialVersion, value)
 	if err != nil {
 		return 0, err
 	}
@@ -119,7 +119,7 @@ func DecodeUserDenial(value []byte) (before time.Time, err error) {
 }
 
 func decodeUserDenial(value []byte) (d userDenial, err error) {
-	f, err := open("a denial of a user's sessions", userDenialVersion, value)
+	f, err := open("a user's denylist entry", userDenialVersion, value)
 	if err != nil {
 		return d, err
 	}

@@ -147,9 +147,9 @@ func ErrorOf(f *Failure) error {
 		return elsewhereError{down}
 	case f.Code == CodeProtocol:
 		// It is of another release, as its peers will know in a moment.
-		return Elsewhere("the leader does not understand: " + f.Text)
+		return Elsewhere("the leader does not support this request: " + f.Text)
 	case sentinel == nil:
-		return errors.New("the leader says: " + f.Text)
+		return errors.New("error from the leader: " + f.Text)
 	case f.Text == sentinel.Error():
 		return sentinel
 	default:

@@ -22,16 +22,16 @@ type VersionError struct {
 }
 
 func (e *VersionError) Error() string {
-	reads := "does not know it"
+	reads := "does not support it"
 	if e.Newest > 0 {
 		reads = fmt.Sprintf("reads versions 1 to %d", e.Newest)
 	}
-	return fmt.Sprintf("%s has version %d, and this release %s: %s", e.What, e.Version, reads, e.Remedy())
+	return fmt.Sprintf("%s has version %d, but this release %s: %s", e.What, e.Version, reads, e.Remedy())
 }
 
 // Remedy is what to do about it.
 func (*VersionError) Remedy() string {
-	return "run the release that wrote it, or a later one; docs/compatibility.md says which release reads what"
+	return "run the release that wrote it or a later one (see docs/compatibility.md)"
 }
 
 // CheckVersion returns nil for the versions that this release reads: 1 to newest.
@@ -90,7 +90,7 @@ func (f *form) time(t *time.Time) {
 func (f *form) duration(d *time.Duration) {
 	n := uint64(max(*d, 0)) //nolint:gosec // not negative
 	if f.PassUint64(&n); n > math.MaxInt64 {
-		f.Fail("a negative duration")
+		f.Fail("negative duration")
 		n = 0
 	}
 	if !f.Writes() {
@@ -110,7 +110,7 @@ func (f *form) bytes(what string, v *[]byte, most int) {
 	switch {
 	case f.Writes():
 	case len(b) > most:
-		f.Fail("%s of %d bytes, at most %d", what, len(b), most)
+		f.Fail("%s has %d bytes, the maximum is %d", what, len(b), most)
 	case len(b) > 0:
 		*v = append([]byte(nil), b...)
 	}
@@ -119,7 +119,7 @@ func (f *form) bytes(what string, v *[]byte, most int) {
 func (f *form) reason(v *session.Reason) {
 	f.Pass((*byte)(v))
 	if v.String() == "" {
-		f.Fail("no reason %d", *v)
+		f.Fail("unknown reason %d", *v)
 	}
 }
 
@@ -127,7 +127,7 @@ func (f *form) reason(v *session.Reason) {
 func list[T any](f *form, all *[]T, most, size int, pass func(*T)) {
 	n := len(*all)
 	if n > most { // only what is written is there yet
-		f.Abort(fmt.Errorf("%d items at once, at most %d", n, most))
+		f.Abort(fmt.Errorf("%d items, the maximum is %d", n, most))
 		return
 	}
 	if f.Count(&n, most, size); n > 0 {

@@ -63,7 +63,7 @@ func (ChangeIdentity) op() Op { return OpChangeIdentity }
 func (c ChangeIdentity) pass(f *form) Command {
 	f.PassBytes(c.Key[:])
 	f.PassUint64(&c.Minute)
-	f.bytes("what is remembered of a change", &c.Kept, MaxKept)
+	f.bytes("the stored result of a change", &c.Kept, MaxKept)
 	f.identity(&c.Identity)
 	return c
 }

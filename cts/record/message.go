@@ -90,7 +90,7 @@ func AppendMessage(b []byte, m Message) ([]byte, error) {
 func DecodeMessage(data []byte) (Message, error) {
 	f, version := read(data), byte(0)
 	if f.Pass(&version, &f.Version); f.Err() == nil && version != messageVersion {
-		f.Fail("version %d, this release knows %d", version, messageVersion)
+		f.Fail("unsupported version %d, this release supports %d", version, messageVersion)
 	}
 	kind, m := f.Version, blankMessage(f.Version)
 	if m == nil {

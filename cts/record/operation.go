@@ -96,7 +96,7 @@ func inside[C Command](f *form, c C) C {
 	case err != nil:
 		f.Fail("%v", err)
 	case !ok:
-		f.Fail("a command of type %T", found)
+		f.Fail("unexpected command type %T", found)
 	}
 	return c
 }
@@ -143,7 +143,7 @@ func (o Create) order(f *form) Operation {
 	if f.Version == opCreateWithin {
 		limit := uint64(o.Quota.Limit) //nolint:gosec // positive
 		if f.Pass(&limit); f.Err() == nil && (limit == 0 || limit > math.MaxInt32) {
-			f.Fail("a quota of %d", limit)
+			f.Fail("invalid quota %d", limit)
 		}
 		o.Quota.Limit = int(limit) //nolint:gosec // checked
 		f.Pass((*byte)(&o.Quota.Action))
@@ -275,7 +275,7 @@ func (o WriteDocuments) order(f *form) Operation {
 		case DeleteDocument:
 			*w = realm.Write{Document: realm.Document{Kind: c.Kind, Realm: c.Realm, ID: c.ID}, Delete: true}
 		default:
-			f.Fail("a write by a command of type %T", c)
+			f.Fail("unexpected command type %T in a write", c)
 		}
 	})
 	return o

@@ -73,7 +73,7 @@ func (c RestoreChunk) pass(f *form) Command {
 		f.PassPart(&p.Key)
 		f.PassPart(&p.Value)
 		if len(p.Key) == 0 || Own(p.Key) {
-			f.Fail("a restored key is empty or the store's own")
+			f.Fail("a restored key is empty or reserved")
 		}
 	})
 	return c

@@ -124,7 +124,7 @@ func (c DeleteSessions) reasoned() bool { return c.Reason != 0 && c.Reason != se
 func (c DeleteSessions) pass(f *form) Command {
 	if f.Version == reasonVersion {
 		if f.reason(&c.Reason); !c.reasoned() {
-			f.Fail("a logout of version %d", f.Version)
+			f.Fail("invalid logout reason for version %d", f.Version)
 		}
 	} else if !f.Writes() {
 		c.Reason = session.Logout

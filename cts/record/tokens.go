@@ -103,9 +103,9 @@ func (c PutToken) pass(f *form) Command {
 	switch {
 	case f.Err() != nil:
 	case p.Kind == 0 || p.Kind > maxKind:
-		f.Fail("a token of kind %d", p.Kind)
+		f.Fail("unknown token kind %d", p.Kind)
 	case p.Expires.IsZero():
-		f.Fail("a token without an end")
+		f.Fail("token has no expiry time")
 	}
 	return c
 }

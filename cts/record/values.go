@@ -121,7 +121,7 @@ func (a access) record() []byte {
 }
 
 func decodeAccess(value []byte) (a access, err error) {
-	f, err := open("a latest access", accessVersion, value)
+	f, err := open("a last access time", accessVersion, value)
 	if err != nil {
 		return a, err
 	}
@@ -254,7 +254,7 @@ func DecodeKept(value []byte) ([]byte, error) {
 	}
 	kept := r.Bytes()
 	if len(kept) > MaxKept {
-		return nil, malformed("%d bytes remembered of a change", len(kept))
+		return nil, malformed("the stored result of a change has %d bytes", len(kept))
 	}
 	return append([]byte(nil), kept...), nil
 }
@@ -263,7 +263,7 @@ func (f *form) document(d *realm.Document) {
 	f.Pass((*string)(&d.Kind), (*string)(&d.Realm), &d.ID, &d.Rev)
 	f.bytes("a document", (*[]byte)(&d.Body), realm.MaxDocument)
 	if _, err := strconv.ParseUint(d.Rev, 10, 64); err != nil {
-		f.Fail("revision %q is no number", d.Rev)
+		f.Fail("revision %q is not a number", d.Rev)
 	}
 }
 

@@ -40,5 +40,5 @@ func OutOfTime(err error) error {
 	if _, known := errors.AsType[*UnavailableError](err); known {
 		return err
 	}
-	return &UnavailableError{Reason: "the request took too long", RetryAfter: time.Second}
+	return &UnavailableError{Reason: "the request timed out", RetryAfter: time.Second}
 }

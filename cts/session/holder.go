@@ -40,12 +40,11 @@ type SizeError struct {
 }
 
 func (e *SizeError) Error() string {
-	size := "far more"
+	size := "too many"
 	if e.Size > 0 {
 		size = fmt.Sprint(e.Size)
 	}
-	return fmt.Sprintf("a token of %s bytes, at most %d fit into a cookie; the largest session properties are %s: "+
-		"set fewer, or keep the realm's sessions in the token store", size, e.Limit, strings.Join(e.Largest, ", "))
+	return fmt.Sprintf("the session token needs %s bytes, but a cookie holds at most %d; the largest session properties are %s: set fewer properties, or use server-side sessions in this realm", size, e.Limit, strings.Join(e.Largest, ", "))
 }
 
 // Cause says why a session ends or changes and who wants that, for the audit.

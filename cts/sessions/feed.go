@@ -42,9 +42,9 @@ type Change struct {
 var (
 	// ErrMissed says that there were changes that the listener cannot have any
 	// more. It may go on listening from now.
-	ErrMissed = errors.New("changes of sessions were missed")
+	ErrMissed = errors.New("session events were missed")
 	// ErrClosed says that the member stops.
-	ErrClosed = errors.New("the feed is closed")
+	ErrClosed = errors.New("the session event feed is closed")
 )
 
 // Feed hands the changes of sessions, as this member learns of them, to those who listen

@@ -65,7 +65,7 @@ func (s *Service) hold(ctx context.Context, x session.Session) (session.Created,
 	case errors.As(err, &missing):
 		return session.Created{}, &session.UnavailableError{Reason: missing.Error(), RetryAfter: time.Second}
 	case err != nil:
-		return session.Created{}, fmt.Errorf("make a token: %w", err)
+		return session.Created{}, fmt.Errorf("create token: %w", err)
 	}
 	token := session.Carry(text, s.config.ServerID)
 	if len(token) > session.MaxToken {
@@ -150,7 +150,7 @@ func (s *Service) open(ctx context.Context, text string) (session.Session, error
 
 // errBody is of a token that was made by a holder of the keys and says nothing
 // that can be a session.
-var errBody = errors.New("not the body of a session")
+var errBody = errors.New("invalid session body")
 
 // read makes a session of what its token says.
 func read(c clientside.Content) (session.Session, error) {

@@ -58,7 +58,7 @@ func (s *Service) mayKeep(ctx context.Context, r realm.Name) error {
 	}
 	for tries := 0; found.Expires.Before(now.Add(keptLife - keptAgain)); tries++ {
 		if tries == keptTries {
-			return &session.UnavailableError{Reason: "a realm's note is changed by several members", RetryAfter: time.Second}
+			return &session.UnavailableError{Reason: "several members are updating the realm's session lifetime record", RetryAfter: time.Second}
 		}
 		// Who was faster has noted the same, unless its clock is far behind.
 		found, _, err = s.config.Store.PutToken(ctx, token.Put{

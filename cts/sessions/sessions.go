@@ -131,7 +131,7 @@ type Service struct {
 func New(c Config) (*Service, error) {
 	if c.Store == nil || c.Realms == nil || c.Keys == nil || c.HolderKeys == nil ||
 		c.Audit == nil || c.Now == nil || c.Rand == nil {
-		return nil, errors.New("sessions: something that is required is missing")
+		return nil, errors.New("sessions: a required dependency is missing")
 	}
 	if c.Current == nil {
 		c.Current = func(context.Context) error { return nil }

@@ -25,23 +25,23 @@ func TestCheck(t *testing.T) {
 		{"a number", ` 1 `, ""},
 		{"as deep as may be", deep(amjson.MaxDepth), ""},
 		{"too deep", deep(amjson.MaxDepth + 2), "deeper than 64 levels"},
-		{"nothing", "", "the text ends too early"},
-		{"spaces", "  \n", "the text ends too early"},
-		{"cut off", `{"a":[1`, "/a: the text ends too early"},
-		{"cut off after a key", `{"a"`, "the text ends too early"},
+		{"nothing", "", "unexpected end of JSON input"},
+		{"spaces", "  \n", "unexpected end of JSON input"},
+		{"cut off", `{"a":[1`, "/a: unexpected end of JSON input"},
+		{"cut off after a key", `{"a"`, "unexpected end of JSON input"},
 		{"not JSON", `{"a":[1,x]}`, "/a/1: not valid JSON at byte 8"},
 		{"a comma at the end", "{\n  \"ü\": 1,\n}", "(line 3, column 1)"},
 		{"a comment", "{\n  \"ü\": 1 // one\n}", "(line 2, column 10)"},
 		{"no value", "{\r\n\"a\":\r\n  x}", "(line 3, column 3)"},
 		{"wrong bracket", `{"a":[1}}`, "not valid JSON"},
-		{"trailing value", `{} {}`, "more data follows the JSON value at byte"},
+		{"trailing value", `{} {}`, "unexpected data after the JSON value at byte"},
 		{"a comment behind", "{}\n // x", "(line 2, column 2)"},
-		{"trailing bracket", `{}}`, "more data follows"},
-		{"trailing rubbish", `{} x`, "more data follows"},
-		{"twice", `{"a":1,"b":2,"a":3}`, `the key "a" stands there twice`},
-		{"twice, deep", `{"x/y":[{},{"~":{"k":1,"k":1}}]}`, `/x~1y/1/~0: the key "k" stands there twice`},
-		{"twice, once escaped", `{"k":1,"\u006b":1}`, `the key "k" stands there twice`},
-		{"empty key twice", `{"":1,"":1}`, `the key "" stands there twice`},
+		{"trailing bracket", `{}}`, "unexpected data after"},
+		{"trailing rubbish", `{} x`, "unexpected data after"},
+		{"twice", `{"a":1,"b":2,"a":3}`, `duplicate key "a"`},
+		{"twice, deep", `{"x/y":[{},{"~":{"k":1,"k":1}}]}`, `/x~1y/1/~0: duplicate key "k"`},
+		{"twice, once escaped", `{"k":1,"\u006b":1}`, `duplicate key "k"`},
+		{"empty key twice", `{"":1,"":1}`, `duplicate key ""`},
 		{"not UTF-8", "\"\xff\"", "not valid UTF-8"},
 		{"too large", `"` + strings.Repeat("a", 2000) + `"`, "larger than 1000 bytes"},
 	}
@@ -88,7 +88,7 @@ func TestCheckAgainstUnmarshal(t *testing.T) {
 		var into any
 		plain := json.Unmarshal([]byte(text), &into)
 		err := amjson.Check([]byte(text), 1<<20)
-		if plain == nil && err != nil && !strings.Contains(err.Error(), "twice") {
+		if plain == nil && err != nil && !strings.Contains(err.Error(), "duplicate key") {
 			t.Fatalf("%s is refused: %v", text, err)
 		}
 		if plain != nil && err == nil {

@@ -49,7 +49,7 @@ func Check(raw []byte, limit int) error {
 	}
 	next := c.position()
 	if _, err := c.Token(); !errors.Is(err, io.EOF) {
-		return &Error{Detail: fmt.Sprintf("more data follows the JSON value at byte %d (%s)", c.InputOffset(), next)}
+		return &Error{Detail: fmt.Sprintf("unexpected data after the JSON value at byte %d (%s)", c.InputOffset(), next)}
 	}
 	return nil
 }
@@ -67,7 +67,7 @@ func (c *checker) value() error {
 	}
 	if len(c.path) >= MaxDepth {
 		if _, ok := token.(json.Delim); ok {
-			return c.fault("deeper than %d levels", MaxDepth)
+			return c.fault("nested deeper than %d levels", MaxDepth)
 		}
 	}
 	switch token {
@@ -88,7 +88,7 @@ func (c *checker) object() error {
 		}
 		key, _ := token.(string)
 		if _, twice := seen[key]; twice {
-			return c.fault("the key %q stands there twice", key)
+			return c.fault("duplicate key %q", key)
 		}
 		seen[key] = struct{}{}
 		if err := c.within(key); err != nil {
@@ -120,7 +120,7 @@ func (c *checker) token() (json.Token, error) {
 	token, err := c.Token()
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return nil, c.fault("the text ends too early")
+		return nil, c.fault("unexpected end of JSON input")
 	case err != nil:
 		return nil, c.fault("not valid JSON at byte %d: %v (%s)", c.InputOffset(), err, c.position())
 	}

@@ -29,9 +29,9 @@ func Shape(raw json.RawMessage) string {
 	case '[':
 		return "a list"
 	case '"':
-		return "a text"
+		return "a string"
 	case 't', 'f':
-		return "a flag"
+		return "a boolean"
 	case 'n':
 		return "null"
 	}
@@ -45,7 +45,7 @@ func Object(raw json.RawMessage) (map[string]json.RawMessage, error) {
 	}
 	var members map[string]json.RawMessage
 	if json.Unmarshal(raw, &members) != nil {
-		return nil, fmt.Errorf("an object is needed, not %s", Shape(raw))
+		return nil, fmt.Errorf("expected an object, not %s", Shape(raw))
 	}
 	return members, nil
 }
@@ -54,14 +54,14 @@ func Object(raw json.RawMessage) (map[string]json.RawMessage, error) {
 func Text(raw json.RawMessage) (string, error) {
 	raw = bytes.TrimSpace(raw)
 	switch Shape(raw) {
-	case "a text":
+	case "a string":
 		var text string
 		err := json.Unmarshal(raw, &text)
 		return text, err
-	case "a flag", "a number":
+	case "a boolean", "a number":
 		return string(raw), nil
 	}
-	return "", fmt.Errorf("a text is needed, not %s", Shape(raw))
+	return "", fmt.Errorf("expected a string, not %s", Shape(raw))
 }
 
 // Flag reads true or false; the texts "true" and "false" count, in any case of
@@ -76,7 +76,7 @@ func Flag(raw json.RawMessage) (bool, error) {
 			return false, nil
 		}
 	}
-	return false, errors.New("true or false is needed")
+	return false, errors.New("expected true or false")
 }
 
 // Whole reads a whole number between low and high; a text of digits counts, and
@@ -91,7 +91,7 @@ func Whole(raw json.RawMessage, low, high int64) (int64, error) {
 			return n, nil
 		}
 	}
-	return 0, fmt.Errorf("a whole number from %d to %d is needed", low, high)
+	return 0, fmt.Errorf("expected an integer from %d to %d", low, high)
 }
 
 // Units reads a number of units of time, from low. AM's administrators write the

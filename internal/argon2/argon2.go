@@ -55,13 +55,13 @@ func newHasher(c Config, from []*kernel) *Hasher {
 			continue
 		}
 		if err := k.prove(); err != nil {
-			c.Log.Error("a kernel for password hashes is wrong on this processor and left out", "kernel", k.name, "err", err)
+			c.Log.Error("an optimized Argon2 implementation failed its self-test on this CPU and is disabled", "kernel", k.name, "err", err)
 			continue
 		}
 		h.kernel = k
 		break
 	}
-	c.Log.Debug("how passwords are hashed", "kernel", cmp.Or(h.Kernel(), "none"))
+	c.Log.Debug("selected Argon2 implementation", "kernel", cmp.Or(h.Kernel(), "none"))
 	return h
 }
 
@@ -141,11 +141,11 @@ const (
 func (p params) check(keyLen uint32) error {
 	switch {
 	case p.time < 1, p.threads < 1:
-		return fmt.Errorf("argon2: %d passes with %d threads: want one of each at least", p.time, p.threads)
+		return fmt.Errorf("argon2: %d passes with %d threads: both must be at least 1", p.time, p.threads)
 	case p.memory > maxMemory:
-		return fmt.Errorf("argon2: %d KiB of memory: at most %d are taken", p.memory, maxMemory)
+		return fmt.Errorf("argon2: %d KiB of memory, the maximum is %d", p.memory, maxMemory)
 	case keyLen < 1 || keyLen > maxKey:
-		return fmt.Errorf("argon2: a key of %d bytes: want 1 to %d", keyLen, maxKey)
+		return fmt.Errorf("argon2: key length is %d bytes, must be 1 to %d", keyLen, maxKey)
 	}
 	return nil
 }

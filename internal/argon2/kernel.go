@@ -25,7 +25,7 @@ type kernel struct {
 // collection of garbage may have to wait for it: some 8 µs.
 const burst = 64
 
-var errWrong = errors.New("its keys differ from those of golang.org/x/crypto")
+var errWrong = errors.New("its output differs from that of golang.org/x/crypto")
 
 // prove compares keys with those of golang.org/x/crypto, which takes a millisecond.
 // The parameters let all parts of a kernel work.

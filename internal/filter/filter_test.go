@@ -25,12 +25,12 @@ func TestQuoted(t *testing.T) {
 
 func TestWhatIsNoFilter(t *testing.T) {
 	for filter, want := range map[string]string{
-		``: "at byte 0: an attribute is missing", `()`: "an attribute", `(true`: "parenthesis", `true)`: "at byte 4",
-		`true false`: `"and" or "or" is missing`, `mail`: `"" is no comparison`, `mail eq`: "a value is missing", `mail eq x`: "a value",
-		`mail eq null`: "a value", `mail eq [1]`: "a value", `mail like "x"`: `"like" is no comparison`, `mail eq "x`: "a quote is missing",
-		"mail eq \"a\nb\"": "JSON", `mail eq "\ud8"x`: "is missing", "mail eq \"\xff\"": "UTF-8", `true and`: "an attribute", `!`: "an attribute",
-		strings.Repeat("(", 5000): "inside each other", strings.Repeat("!", 5000) + "true": "inside each other",
-		strings.Repeat(" ", maxFilter) + "true": "at most",
+		``: "at byte 0: expected an attribute name", `()`: "an attribute", `(true`: "parenthesis", `true)`: "at byte 4",
+		`true false`: `expected "and" or "or"`, `mail`: `"" is not a comparison operator`, `mail eq`: "expected a value", `mail eq x`: "a value",
+		`mail eq null`: "a value", `mail eq [1]`: "a value", `mail like "x"`: `"like" is not a comparison operator`, `mail eq "x`: "missing closing quote",
+		"mail eq \"a\nb\"": "JSON", `mail eq "\ud8"x`: `expected "and" or "or"`, "mail eq \"\xff\"": "UTF-8", `true and`: "an attribute", `!`: "an attribute",
+		strings.Repeat("(", 5000): "nested deeper", strings.Repeat("!", 5000) + "true": "nested deeper",
+		strings.Repeat(" ", maxFilter) + "true": "the maximum is",
 	} {
 		if _, err := Parse(filter); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40s: %v, want %s", filter, err, want)
@@ -50,7 +50,7 @@ func FuzzFilter(f *testing.F) {
 			return
 		}
 		opposite, err := Parse("!(" + text + ")")
-		if err != nil && !strings.Contains(err.Error(), "at most") && !strings.Contains(err.Error(), "inside each other") {
+		if err != nil && !strings.Contains(err.Error(), "the maximum is") && !strings.Contains(err.Error(), "nested deeper") {
 			t.Fatal(err)
 		}
 		if err == nil && opposite.Fits(who) == filter.Fits(who) {

@@ -18,15 +18,15 @@ const (
 // Parse reads a filter. An error says at which byte it stops to be one.
 func Parse(text string) (Filter, error) {
 	if len(text) > maxFilter {
-		return nil, fmt.Errorf("a filter of %d bytes, at most %d are taken", len(text), maxFilter)
+		return nil, fmt.Errorf("the filter has %d bytes, the maximum is %d", len(text), maxFilter)
 	}
 	if !utf8.ValidString(text) {
-		return nil, errors.New("it is not in UTF-8")
+		return nil, errors.New("the filter is not valid UTF-8")
 	}
 	p := parser{text: text}
 	root, err := p.alternatives(0)
 	if p.space(); err == nil && p.at < len(text) {
-		err = errors.New("\"and\" or \"or\" is missing")
+		err = errors.New("expected \"and\" or \"or\"")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("at byte %d: %w", p.at, err)
@@ -99,21 +99,21 @@ func (p *parser) conjunction(depth int) (Filter, error) {
 func (p *parser) single(depth int) (Filter, error) {
 	switch {
 	case depth > maxDepth:
-		return nil, fmt.Errorf("more than %d parts inside each other", maxDepth)
+		return nil, fmt.Errorf("nested deeper than %d levels", maxDepth)
 	case p.sign('!'):
 		inner, err := p.single(depth + 1)
 		return Not{inner}, err
 	case p.sign('('):
 		inner, err := p.alternatives(depth + 1)
 		if err == nil && !p.sign(')') {
-			err = errors.New("a closing parenthesis is missing")
+			err = errors.New("missing closing parenthesis")
 		}
 		return inner, err
 	}
 	word := p.peek()
 	switch word {
 	case "":
-		return nil, errors.New("an attribute is missing")
+		return nil, errors.New("expected an attribute name")
 	case "true", "false":
 		p.at += len(word)
 		return Constant(word == "true"), nil
@@ -129,7 +129,7 @@ func (p *parser) single(depth int) (Filter, error) {
 		p.at += len(op)
 		return p.value(&Comparison{Attribute: attribute, Op: op})
 	}
-	return nil, fmt.Errorf("%.20q is no comparison", op)
+	return nil, fmt.Errorf("%.20q is not a comparison operator", op)
 }
 
 // pointer is the path that a JSON pointer stands for; the slash at its beginning may be
@@ -149,7 +149,7 @@ func (p *parser) value(c *Comparison) (Filter, error) {
 	c.Text = word
 	c.IsNumber = word != "null" && json.Unmarshal([]byte(word), &c.Number) == nil
 	if !c.IsNumber && word != "true" && word != "false" {
-		return nil, errors.New("a value is missing: a text in quotes, a number, true or false")
+		return nil, errors.New("expected a value: a quoted string, a number, true or false")
 	}
 	p.at += len(word)
 	return c, nil
@@ -165,7 +165,7 @@ func (p *parser) quoted() (string, error) {
 		case c == quote:
 			var text string
 			if json.Unmarshal([]byte(`"`+inner.String()+`"`), &text) != nil {
-				return "", errors.New("not a text as JSON has it")
+				return "", errors.New("not a valid JSON string")
 			}
 			p.at = at + 1
 			return text, nil
@@ -181,7 +181,7 @@ func (p *parser) quoted() (string, error) {
 			inner.WriteByte(c)
 		}
 	}
-	return "", errors.New("a quote is missing")
+	return "", errors.New("missing closing quote")
 }
 
 // isUnicode reports whether a text begins as the \u00fc of JSON does behind its backslash.

@@ -113,7 +113,7 @@ func (f *Form) Pass(all ...any) {
 		case *time.Time:
 			seconds, nanos := v.Unix(), uint64(v.Nanosecond()) //nolint:gosec // never below zero
 			if f.Pass(&seconds, &nanos); nanos >= 1e9 {
-				f.Fail("not a value")
+				f.Fail("invalid value")
 			} else if !f.writes {
 				*v = time.Unix(seconds, int64(nanos)).UTC()
 			}
@@ -140,7 +140,7 @@ func (f *Form) Pass(all ...any) {
 		case *any:
 			f.value(v)
 		default:
-			panic("octets: no form for " + reflect.TypeOf(v).String())
+			panic("octets: no encoding for " + reflect.TypeOf(v).String())
 		}
 	}
 }
@@ -205,7 +205,7 @@ func (f *Form) PassPart(v *[]byte) {
 // Take reads the next n bytes, which belong to the input.
 func (f *Form) Take(n int) []byte {
 	if n < 0 || n > len(f.bytes) {
-		f.Fail("%d bytes wanted, %d left", n, len(f.bytes))
+		f.Fail("expected %d bytes, but only %d remain", n, len(f.bytes))
 		return nil
 	}
 	b := f.bytes[:n:n]
@@ -241,7 +241,7 @@ func (f *Form) number(v *uint64) {
 	}
 	n, size := binary.Uvarint(f.bytes)
 	if size <= 0 || size > 1 && f.bytes[size-1] == 0 {
-		f.Fail("not a number")
+		f.Fail("invalid number")
 		n, size = 0, 0
 	}
 	*v, f.bytes = n, f.bytes[size:]
@@ -263,7 +263,7 @@ func (f *Form) Count(n *int, most, size int) {
 		return
 	}
 	if count > uint64(most) || count > uint64(len(f.bytes)/size) { //nolint:gosec // limits are positive
-		f.Fail("%d items", count)
+		f.Fail("too many items: %d", count)
 		count = 0
 	}
 	*n = int(count) //nolint:gosec // at most most
@@ -279,7 +279,7 @@ func (f *Form) size(n int, some bool) (int, bool) {
 		return 0, false
 	}
 	if !f.writes && size-1 > uint64(len(f.bytes)) {
-		f.Fail("not a value")
+		f.Fail("invalid value")
 		return 0, false
 	}
 	return int(size - 1), true //nolint:gosec // bounded above
@@ -366,7 +366,7 @@ func table[V any](f *Form, all *map[string]V) {
 }
 
 // ErrDepth says that a value nests deeper than maxDepth, which no client's does.
-var ErrDepth = errors.New("a value is nested too deep")
+var ErrDepth = errors.New("a value is nested too deeply")
 
 const maxDepth = 1000
 
@@ -389,7 +389,7 @@ func (f *Form) value(v *any) {
 		if f.writes {
 			f.Abort(ErrDepth)
 		}
-		f.Fail("not a value")
+		f.Fail("invalid value")
 		return
 	}
 	defer func() { f.depth-- }()
@@ -418,7 +418,7 @@ func (f *Form) value(v *any) {
 	case valueJSON:
 		f.json(v)
 	default:
-		f.Fail("not a value")
+		f.Fail("invalid value")
 	}
 }
 
@@ -469,7 +469,7 @@ func (f *Form) json(v *any) {
 	}
 	var is any
 	if json.Unmarshal(body, &is) != nil {
-		f.Fail("not a value")
+		f.Fail("invalid value")
 	}
 	*v = is
 }

@@ -33,7 +33,7 @@ func Journeys(t testing.TB, folder string) (files []string, published bool) {
 	case insisted:
 		t.Fatalf("%s: no journeys in %s: %v", corpusVariable, from, err)
 	}
-	t.Logf("no published journeys in %s: the project's own are read", from)
+	t.Logf("no published journeys in %s: using only this repository's journeys", from)
 	return []string{
 		filepath.Join(root, "cmd", "internal", "e2e", "testdata", "stay.json"),
 		filepath.Join(root, "cmd", "internal", "e2e", "testdata", "steps.json"),
@@ -52,7 +52,7 @@ func moduleRoot(t testing.TB) string {
 			return dir
 		}
 		if dir == filepath.Dir(dir) {
-			t.Fatal("no go.mod above the test")
+			t.Fatal("no go.mod found in any parent directory")
 		}
 		dir = filepath.Dir(dir)
 	}

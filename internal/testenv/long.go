@@ -14,7 +14,7 @@ func Long() bool { return os.Getenv(longVariable) != "" && !testing.Short() }
 func OnlyLong(t testing.TB, why string) {
 	t.Helper()
 	if !Long() {
-		t.Skip(why + `: with LONG=1, or by ".ci/run long"`)
+		t.Skip(why + `: run with LONG=1 or ".ci/run long"`)
 	}
 }
 
@@ -32,6 +32,6 @@ func Size[N any](asked, otherwise N) N {
 func Unraced(t testing.TB, why string) {
 	t.Helper()
 	if testing.Short() && os.Getenv(longVariable) == "" {
-		t.Skip("not with -short: " + why)
+		t.Skip("skipped with -short: " + why)
 	}
 }

@@ -46,13 +46,13 @@ func (f *benchFlags) checkSubjects() error {
 		e := find(name)
 		switch {
 		case e == nil:
-			return command.Misuse("--subjects: there is no %q; there are: %s", name, names())
+			return command.Misuse("--subjects: unknown subject %q; choose from: %s", name, names())
 		case f.members == 1 && strings.HasPrefix(name, clusterPrefix):
-			return command.Misuse("--subjects: %s needs --members", name)
+			return command.Misuse("--subjects: %s requires --members", name)
 		case f.sessions == 0 && strings.HasPrefix(name, heldPrefix):
-			return command.Misuse("--subjects: %s needs --sessions", name)
+			return command.Misuse("--subjects: %s requires --sessions", name)
 		case f.server != "" && e.own:
-			return command.Misuse("--subjects: %s needs a member of bench's own, and there is --server", name)
+			return command.Misuse("--subjects: %s cannot be used with --server, because it needs a member that bench starts", name)
 		}
 	}
 	return nil
@@ -105,11 +105,11 @@ func (f *benchFlags) writers() []int {
 func (s *benchServers) subjects(ctx context.Context, f *benchFlags) ([]Subject, error) {
 	body, err := Yardstick(ctx, s.alone.server, s.alone.user)
 	if err != nil {
-		return nil, fmt.Errorf("try the member: %w", err)
+		return nil, fmt.Errorf("probe the member: %w", err)
 	}
 	hash, err := password.MakeBy(ctx, password.Crypto{}, s.alone.user.Password, password.DefaultParams(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make the bare hash: %w", err)
+		return nil, fmt.Errorf("create the baseline hash: %w", err)
 	}
 	m := subjectMaker{servers: s, body: body, hash: hash, writers: f.writers()}
 	for _, name := range f.wanted() {

@@ -96,22 +96,22 @@ func (c *conn) exchange(ctx context.Context, q request) (int, []byte, error) {
 	if status, length, ok := c.plain(); ok {
 		c.in.Reset()
 		if _, err := io.CopyN(&c.in, c.r, length); err != nil {
-			return 0, nil, fmt.Errorf("read answer: %w", err)
+			return 0, nil, fmt.Errorf("read response: %w", err)
 		}
 		return status, c.in.Bytes(), nil
 	}
 	resp, err := http.ReadResponse(c.r, nil)
 	if err != nil {
-		return 0, nil, fmt.Errorf("read answer: %w", err)
+		return 0, nil, fmt.Errorf("read response: %w", err)
 	}
 	c.in.Reset()
 	n, err := c.in.ReadFrom(io.LimitReader(resp.Body, maxAnswer+1))
 	err = errors.Join(err, resp.Body.Close())
 	switch {
 	case err != nil:
-		return 0, nil, fmt.Errorf("read answer: %w", err)
+		return 0, nil, fmt.Errorf("read response: %w", err)
 	case n > maxAnswer:
-		return 0, nil, fmt.Errorf("answer is larger than %d bytes", maxAnswer)
+		return 0, nil, fmt.Errorf("response is larger than %d bytes", maxAnswer)
 	case resp.Close:
 		c.close()
 	}
@@ -181,5 +181,5 @@ func Loopback(hostPort string) error {
 	if ip := net.ParseIP(host); host == "localhost" || ip != nil && ip.IsLoopback() {
 		return nil
 	}
-	return fmt.Errorf("%s is not a loopback address; bench loads this machine only", host)
+	return fmt.Errorf("%s is not a loopback address; bench sends load only to this machine", host)
 }

@@ -8,5 +8,5 @@ import (
 )
 
 func cpuTime(int) (time.Duration, error) {
-	return 0, errors.New("read CPU time of a process: only Linux tells")
+	return 0, errors.New("reading the CPU time of a process is supported only on Linux")
 }

@@ -24,7 +24,7 @@ const known identity.Secret = "bench knows this password"
 func CheapHash() (identity.Hash, identity.Secret, error) {
 	hash, err := bcrypt.GenerateFromPassword([]byte(known), bcrypt.MinCost)
 	if err != nil {
-		return "", "", fmt.Errorf("make the cheap hash: %w", err)
+		return "", "", fmt.Errorf("create the cheap hash: %w", err)
 	}
 	return identity.Hash(hash), known, nil
 }
@@ -35,7 +35,7 @@ func LeastHash() (identity.Hash, identity.Secret, error) {
 	salt := []byte(rand.Text())
 	digest, err := pbkdf2.Key(sha256.New, string(known), salt, 1, sha256.Size)
 	if err != nil {
-		return "", "", fmt.Errorf("make the least hash: %w", err)
+		return "", "", fmt.Errorf("create the minimal hash: %w", err)
 	}
 	return identity.Hash("{PBKDF2-HMAC-SHA256}1:" + base64.StdEncoding.EncodeToString(append(digest, salt...))), known, nil
 }
@@ -49,7 +49,7 @@ func Argon2(kernel string) (password.Argon2, error) {
 	}
 	h := argon2.New(c)
 	if kernel != "" && h.Kernel() != kernel {
-		return nil, fmt.Errorf("this processor does not run argon2 with %s", kernel)
+		return nil, fmt.Errorf("this CPU does not support the argon2 implementation %s", kernel)
 	}
 	return h, nil
 }

@@ -27,7 +27,7 @@ func startHeld(ctx context.Context, program string, sessions int, line command.P
 func (t *benchTarget) fill(ctx context.Context, c *client.Client, sessions int, line command.Progress) error {
 	const users, workers = 100, 64
 	for i := range users {
-		line.Show("a member with %d sessions: %d %%", sessions, 100*i/users)
+		line.Show("creating %d sessions: %d %%", sessions, 100*i/users)
 		user, err := importUser(ctx, c, "/", fmt.Sprintf("held-%d", i), LeastHash)
 		if err != nil {
 			return err

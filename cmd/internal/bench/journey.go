@@ -94,12 +94,12 @@ func (p *page) fill(u User) error {
 			ok = setInput(callback, 0)
 		}
 		if !ok {
-			return fmt.Errorf("the page asks for a %v; bench answers names, passwords of users that it knows, choices and confirmations", callback["type"])
+			return fmt.Errorf("unsupported callback %v; bench fills in only names, passwords of its users, choices and confirmations", callback["type"])
 		}
 		asks = true
 	}
 	if !asks {
-		return errors.New("the page asks for nothing")
+		return errors.New("the page has no input callback")
 	}
 	var err error
 	p.filled, err = json.Marshal(callbacks)
@@ -146,7 +146,7 @@ func Login(name string, s Server, u User) Subject {
 const maxPages = 50
 
 // errLoop says that a journey came back to its first page.
-var errLoop = errors.New("the journey begins again instead of ending")
+var errLoop = errors.New("the journey restarts instead of ending")
 
 // travel goes through a journey once, learns its pages, and returns the session's
 // token.
@@ -207,7 +207,7 @@ const (
 	ageOfJourney   = time.Minute
 )
 
-var errStands = errors.New("step: answered with the authId that was sent")
+var errStands = errors.New("step: the response has the same authId as the request")
 
 // Step answers pages of journeys that go on, and checks that each answer is the
 // next page. The server's Loop asks for a name, a choice and a confirmation in
@@ -217,7 +217,7 @@ func Step(name string, s Server) Subject {
 	return s.subject(name, func(ctx context.Context, r *ring) (func(context.Context) error, error) {
 		pages, _, err := travel(ctx, r, s, User{Name: "bench"})
 		if !errors.Is(err, errLoop) {
-			return nil, errors.Join(errors.New("the journey is no loop"), err)
+			return nil, errors.Join(errors.New("the journey does not loop"), err)
 		}
 		w := &walker{ring: r, pages: pages}
 		return w.step, nil

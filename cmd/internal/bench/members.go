@@ -91,7 +91,7 @@ func (f *benchFlags) alone(ctx context.Context, program string) (*benchTarget, e
 	}
 	u, err := url.Parse(f.server)
 	if err != nil || u.Scheme != "http" {
-		return nil, command.Misuse("--server: %q is not like http://127.0.0.1:8080/am", f.server)
+		return nil, command.Misuse("--server: %q must be a URL such as http://127.0.0.1:8080/am", f.server)
 	}
 	if err := Loopback(u.Host); err != nil {
 		return nil, command.Misuse("--server: %w", err)
@@ -116,7 +116,7 @@ const startTime = time.Minute
 func startMembers(ctx context.Context, program string, count int, stores bool) (_ *benchTarget, err error) {
 	folder, err := os.MkdirTemp("", "sojourn-bench-")
 	if err != nil {
-		return nil, fmt.Errorf("make a temporary folder: %w", err)
+		return nil, fmt.Errorf("create temporary directory: %w", err)
 	}
 	t := &benchTarget{folder: folder, binary: program, close: func() error { return os.RemoveAll(folder) }}
 	defer func() {
@@ -166,7 +166,7 @@ func (t *benchTarget) prepare(ctx context.Context, c *client.Client, stores bool
 	// A login is compared with what no server can do without: a hash and a session. Under a lockout
 	// it counts its tries as well, one after the other for one user.
 	if err = c.ChangeSettings(ctx, "/", "authentication", []byte(`{"accountlockout":{"loginFailureLockoutMode":false}}`)); err != nil {
-		return fmt.Errorf("have no account locked: %w", err)
+		return fmt.Errorf("disable account lockout: %w", err)
 	}
 	if t.cheap, err = importUser(ctx, c, "/", "bench", CheapHash); err != nil {
 		return err
@@ -200,7 +200,7 @@ func awaitVotes(ctx context.Context, c *client.Client, count int) error {
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return fmt.Errorf("%d of %d members vote: %w", voters, count, errors.Join(ctx.Err(), err))
+			return fmt.Errorf("only %d of %d members are voters: %w", voters, count, errors.Join(ctx.Err(), err))
 		}
 	}
 }
@@ -211,7 +211,7 @@ func importUser(ctx context.Context, c *client.Client, realm, name string, made 
 		return User{}, err
 	}
 	if err := c.CreateUser(ctx, realm, wire.User{Name: name, Hash: wire.Password(hash), Status: "Active"}); err != nil {
-		return User{}, fmt.Errorf("import the user %s of bench: %w", name, err)
+		return User{}, fmt.Errorf("import benchmark user %s: %w", name, err)
 	}
 	return User{Name: name, Password: password}, nil
 }
@@ -225,7 +225,7 @@ var loopExport []byte
 func storeJourneys(ctx context.Context, c *client.Client, realm string, from []byte) error {
 	export, err := tree.DecodeExport(from)
 	if err != nil {
-		return fmt.Errorf("the journey of bench: %w", err)
+		return fmt.Errorf("build benchmark journey: %w", err)
 	}
 	for _, j := range export.Journeys {
 		text, err := tree.EncodeExport([]tree.Journey{j}, tree.Meta{}, nodes.Builtin())
@@ -233,7 +233,7 @@ func storeJourneys(ctx context.Context, c *client.Client, realm string, from []b
 			_, err = c.PutJourney(ctx, realm, j.Tree.Name, text, false)
 		}
 		if err != nil {
-			return fmt.Errorf("store the journey of bench: %w", err)
+			return fmt.Errorf("store benchmark journey: %w", err)
 		}
 	}
 	return nil

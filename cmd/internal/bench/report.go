@@ -218,11 +218,11 @@ func (r *Report) Judge(demands []Demand) {
 			}
 			judged = true
 			if missed := row.misses(d); missed != "" {
-				r.Missed = append(r.Missed, fmt.Sprintf("%s at concurrency %d %s; %.3g is demanded", row.Subject, row.Concurrency, missed, d.Bound))
+				r.Missed = append(r.Missed, fmt.Sprintf("%s at concurrency %d %s; the limit is %.3g", row.Subject, row.Concurrency, missed, d.Bound))
 			}
 		}
 		if !judged {
-			r.Missed = append(r.Missed, fmt.Sprintf("%s has no ratio to judge; measure what it is compared with", d.Subject))
+			r.Missed = append(r.Missed, fmt.Sprintf("%s has no ratio to check; also measure the subject that it is compared with", d.Subject))
 		}
 	}
 }

@@ -113,7 +113,7 @@ func TestReport(t *testing.T) {
 
 	r.Missed = nil
 	r.Judge([]Demand{{Subject: "cluster-validate", Bound: 1.2, Least: true}, {Subject: "cluster-validate", Bound: 1.3, Least: true}})
-	if len(r.Missed) != 1 || !strings.HasPrefix(r.Missed[0], "cluster-validate at concurrency 4 is 1.25 times CPU of validate; 1.3 is demanded") {
+	if len(r.Missed) != 1 || !strings.HasPrefix(r.Missed[0], "cluster-validate at concurrency 4 is 1.25 times CPU of validate; the limit is 1.3") {
 		t.Errorf("missed: %q", r.Missed)
 	}
 

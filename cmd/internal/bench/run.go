@@ -50,7 +50,7 @@ func newHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(lowest, hi
 // answers are counted in the records.
 func Run(ctx context.Context, p Plan) ([]Record, error) {
 	if p.Rounds < 1 || p.Pace.Duration <= 0 && p.Pace.Count <= 0 {
-		return nil, errors.New("a plan needs a round and a bound for it")
+		return nil, errors.New("a plan needs at least one round, and a duration or a count")
 	}
 	var records []Record
 	for _, c := range p.everyConcurrency() {
@@ -205,7 +205,7 @@ func (c *crew) round(ctx context.Context, pace Pace) (Record, error) {
 	total := Record{Wall: time.Since(begun), latency: newHistogram()}
 	after, err := cpuOf(c.pids)
 	if err != nil {
-		return Record{}, fmt.Errorf("the process under load is gone: %w", err)
+		return Record{}, fmt.Errorf("the process under load has exited: %w", err)
 	}
 	if err := ctx.Err(); err != nil {
 		return Record{}, context.Cause(ctx)

@@ -21,7 +21,7 @@ func TestStepsThatAreNone(t *testing.T) {
 		"the next page":        {page(1, asked), true},
 		"the page that was":    {page(1, strings.ReplaceAll(pages[0], `"bench"`, `""`)), false},
 		"the page after next":  {page(1, strings.ReplaceAll(pages[2], `"value":0`, `"value":9`)), false},
-		"the authId that was":  {page(0, asked), false},
+		"the same authId":      {page(0, asked), false},
 		"no authId":            {`{"callbacks":` + asked + `}`, false},
 		"a login":              {loginBody, false},
 		"a refusal":            {`{"code":401,"reason":"Unauthorized","message":"Login failure"}`, false},

@@ -27,19 +27,19 @@ func storeSubjects() []entry {
 		}
 	}
 	all := []entry{
-		{name: "journey-memory", make: journey("/memory"), help: `a journey of four pages with a session at its end (a name, a
-choice, a question, a password whose hash costs nothing),
-kept in memory between two requests`},
-		{name: "journey-cts", cpuOf: "journey-memory", make: journey("/cts"), help: "the same, kept in the replicated store"},
-		{name: "journey-jwt", cpuOf: "journey-memory", make: journey("/jwt"), help: "the same, kept by the client, sealed inside authId"},
-		{name: "validate-stored", make: validate("/memory", sessionsOfWorker), help: `sessions of the token store, as every member has them in
-memory: 1250 for each worker, in turn`},
-		{name: "validate-client", cpuOf: "validate-stored", make: validate("/client", sessionsOfWorker), help: `as many client-side sessions, decrypted, verified and looked
-up among those that were ended; a member remembers half of
-these tokens when there are 16 workers`},
+		{name: "journey-memory", make: journey("/memory"), help: `a four-page journey (name, choice, question, password with a
+trivial hash) that creates a session, with the login state
+in memory`},
+		{name: "journey-cts", cpuOf: "journey-memory", make: journey("/cts"), help: "journey-memory with the login state in the token store"},
+		{name: "journey-jwt", cpuOf: "journey-memory", make: journey("/jwt"), help: "journey-memory with the login state encrypted in authId"},
+		{name: "validate-stored", make: validate("/memory", sessionsOfWorker), help: `validation of server-side sessions, which every member caches
+in memory; each worker cycles through 1250 sessions`},
+		{name: "validate-client", cpuOf: "validate-stored", make: validate("/client", sessionsOfWorker), help: `validation of the same number of client-side sessions: decrypt,
+verify and check the denylist. With 16 workers, half of the
+tokens fit in the member's cache`},
 		// A token that a member remembers having opened is as good as memory.
-		{name: "validate-client-again", cpuOf: "validate-stored", behind: true, make: validate("/client", 1), help: `one client-side session for each worker, again and again:
-the member remembers what its token says`},
+		{name: "validate-client-again", cpuOf: "validate-stored", behind: true, make: validate("/client", 1), help: `repeated validation of one client-side session per worker,
+which the member serves from its cache`},
 	}
 	for i := range all {
 		all[i].sets, all[i].own = stores, true
@@ -81,11 +81,11 @@ var pagesExport []byte
 func makeStores(ctx context.Context, c *client.Client) error {
 	for name, settings := range storeRealms() {
 		if err := c.CreateRealm(ctx, "/", name); err != nil {
-			return fmt.Errorf("make the realm %s of bench: %w", name, err)
+			return fmt.Errorf("create benchmark realm %s: %w", name, err)
 		}
 		realm := "/" + name
 		if err := c.PutSettings(ctx, realm, "authentication", []byte(settings)); err != nil {
-			return fmt.Errorf("choose the stores of realm %s: %w", name, err)
+			return fmt.Errorf("configure the stores of realm %s: %w", name, err)
 		}
 		if _, err := importUser(ctx, c, realm, "bench-write", LeastHash); err != nil {
 			return err

@@ -277,7 +277,7 @@ func (s Server) subject(name string, prepare func(context.Context, *ring) (func(
 // answer's beginning, unless a token or an authId may be in it.
 func wrong(what string, status int, body []byte) error {
 	if bytes.Contains(body, []byte(`"tokenId"`)) || bytes.Contains(body, []byte(`"authId"`)) {
-		return fmt.Errorf("%s: wrong answer: status %d, %d bytes with a token", what, status, len(body))
+		return fmt.Errorf("%s: wrong response: status %d, %d bytes with a token", what, status, len(body))
 	}
-	return fmt.Errorf("%s: wrong answer: status %d, body %.160q", what, status, body)
+	return fmt.Errorf("%s: wrong response: status %d, body %.160q", what, status, body)
 }

@@ -71,34 +71,34 @@ func subjects() []entry {
 	}
 	return append([]entry{
 		{
-			name: "echo", sets: usual | served | beside | stores, help: "the yardstick",
+			name: "echo", sets: usual | served | beside | stores, help: "the baseline: a request to the echo server",
 			make: func(m *subjectMaker, _ *benchTarget, name string) Subject {
 				return Echo(name, m.servers.echo[:1], m.body)
 			},
 		},
 		{
-			name: "cluster-echo", sets: beside, cpuOf: "echo", help: `echo at three echo servers in turn. Its ratio to echo is what
-this machine asks for sharing a load between three
-processes, which no cluster can do without here`,
+			name: "cluster-echo", sets: beside, cpuOf: "echo", help: `echo, sent to three echo servers in turn. Its ratio to echo is
+the cost of spreading load over three processes on this
+machine, which any cluster has to pay`,
 			make: func(m *subjectMaker, _ *benchTarget, name string) Subject { return Echo(name, m.servers.echo, m.body) },
 		},
 		{
-			name: hashed, sets: usual | served | beside, help: `the yardstick, with a bcrypt hash of cost 4 verified on the way:
-what it uses beyond an echo is that hash's own CPU`,
+			name: hashed, sets: usual | served | beside, help: `echo plus the verification of a bcrypt hash of cost 4. The
+difference from echo is the CPU time of that hash`,
 			make: func(m *subjectMaker, _ *benchTarget, name string) Subject {
 				return EchoHash(name, m.servers.echo[0], m.body)
 			},
 		},
 		{
-			name: "start", sets: usual | served, help: "a journey's first request, never answered",
+			name: "start", sets: usual | served, help: "the first request of a journey, which is then abandoned",
 			make: func(_ *subjectMaker, at *benchTarget, _ string) Subject { return Start(at.server) },
 		},
 		{name: "validate", sets: usual | served | beside, make: validate, help: "sessions?_action=validate"},
-		{name: "cluster-validate", sets: beside, cpuOf: "validate", make: validate, help: `validate: a session made once, then asked for at all members
-in turn. Its CPU is compared with that of validate`},
+		{name: "cluster-validate", sets: beside, cpuOf: "validate", make: validate, help: `validation of one session, sent to all members in turn. Its
+CPU time is compared with validate`},
 		{
-			name: "cluster-validate-one", sets: beside, cpuOf: "validate", help: `the same at one member of the cluster, the others idle, as
-if each had a machine of its own`,
+			name: "cluster-validate-one", sets: beside, cpuOf: "validate", help: `validation on one member of the cluster while the others are
+idle, as if each member had a separate machine`,
 			make: func(_ *subjectMaker, at *benchTarget, name string) Subject {
 				one := at.server
 				one.Members = one.Members[len(one.Members)-1:]
@@ -108,73 +108,73 @@ if each had a machine of its own`,
 			},
 		},
 		{
-			name: "forward-auth", help: "what a reverse proxy asks for each request of somebody signed in",
+			name: "forward-auth", help: "a forward auth request for a logged-in user",
 			make: func(_ *subjectMaker, at *benchTarget, _ string) Subject { return ForwardAuth(at.server, at.user) },
 		},
 		{
-			name: "introspect", own: true, help: "what the server of an application asks for each request with an access token",
+			name: "introspect", own: true, help: "token introspection of an access token",
 			make: func(_ *subjectMaker, at *benchTarget, name string) Subject { return introspect(name, at) },
 		},
 		{
-			name: "sign-in", own: true, help: `two requests by which an application signs in who is logged in,
-by OpenID Connect, with an ID token`,
+			name: "sign-in", own: true, help: `the two OpenID Connect requests with which an application gets
+an ID token for a user who is already logged in`,
 			make: func(_ *subjectMaker, at *benchTarget, name string) Subject { return signIn(name, at) },
 		},
 		{name: "page", help: "the login page", make: func(_ *subjectMaker, at *benchTarget, _ string) Subject { return Page(at.server) }},
-		{name: "login", sets: usual | beside, own: true, less: hashed, make: loginCheap, help: `two requests; a user with an imported bcrypt hash of cost 4,
-whose own CPU (echo-bcrypt less echo) is taken off`},
-		{name: "cluster-login", sets: beside, cpuOf: "login", less: hashed, make: loginCheap, help: `login: the two requests go to two members. Its CPU is
-compared with that of login, the hash taken off both. The
-hash is most of either, so that a few percent of it more or
-less move the ratio by tenths;`},
-		{name: "login-light", sets: beside, own: true, make: loginLight, help: `two requests; a user with a hash that costs nothing (PBKDF2 of one
-round), so that nothing has to be taken off`},
-		{name: "cluster-login-light", sets: beside, cpuOf: "login-light", make: loginLight, help: "login-light at two members compares without it"},
-		{name: "login-default", sets: usual | beside, own: true, make: loginDefault, help: `two requests in the configuration of a new cluster: account lockout
-is on, and the journey is the built-in Login. Each worker has its
-own user, with the hash of login-light`},
+		{name: "login", sets: usual | beside, own: true, less: hashed, make: loginCheap, help: `a two-request login with an imported bcrypt hash of cost 4. The
+CPU time of the hash (echo-bcrypt minus echo) is subtracted`},
+		{name: "cluster-login", sets: beside, cpuOf: "login", less: hashed, make: loginCheap, help: `login with the two requests sent to two members. Its CPU time
+is compared with login, after subtracting the hash from both.
+The hash dominates both, so a few percent of noise in it
+changes the ratio by tenths`},
+		{name: "login-light", sets: beside, own: true, make: loginLight, help: `a two-request login with a trivial hash (one round of PBKDF2),
+so that nothing has to be subtracted`},
+		{name: "cluster-login-light", sets: beside, cpuOf: "login-light", make: loginLight, help: "login-light with the two requests sent to two members"},
+		{name: "login-default", sets: usual | beside, own: true, make: loginDefault, help: `a two-request login in the configuration of a new cluster: account
+lockout is on, and the journey is the built-in Login. Each worker
+has a separate user, with the hash of login-light`},
 		{name: "cluster-login-default", sets: beside, cpuOf: "login-default", make: loginDefault, help: "login-default, with the two requests sent to two members"},
 		{
-			name: "login-zero", sets: usual, own: true, less: hashed, help: "the user of login in one request, by header lines",
+			name: "login-zero", sets: usual, own: true, less: hashed, help: "login in a single request, with credentials in headers",
 			make: func(_ *subjectMaker, at *benchTarget, name string) Subject {
 				return ZeroPage(name, at.server, at.cheap)
 			},
 		},
-		{name: "login-argon2", sets: usual | served, rateOf: bare, oneThread: true, make: login, help: `two requests; the default hash. Its rate is compared with that
-of the bare hash on the same cores (subject argon2). The clients
-share one thread, to leave the cores to the member`},
+		{name: "login-argon2", sets: usual | served, rateOf: bare, oneThread: true, make: login, help: `a two-request login with the default hash. Its rate is compared
+with the hash alone on the same cores (subject argon2). The
+workers share one thread, to leave the cores to the member`},
 		{
-			name: "echo-login", rateOf: bare, oneThread: true, help: `two echoes, the second after verifying the default hash and flushing
-512 bytes to the disk: what no server can do without whose logins
-take two requests. Its rate is compared as that of login-argon2 is`,
+			name: "echo-login", rateOf: bare, oneThread: true, help: `two echo requests; the second verifies the default hash and flushes
+512 bytes to disk. This is the minimum work of a two-request
+login. Its rate is compared with subject argon2`,
 			make: func(m *subjectMaker, _ *benchTarget, name string) Subject {
 				return EchoLogin(name, m.servers.echo[0], m.body)
 			},
 		},
 		{name: bare, make: hashBy("")},
 		{name: "argon2-avx512", rateOf: plain, make: hashBy("avx512")},
-		{name: "argon2-avx2", rateOf: plain, make: hashBy("avx2"), heading: "argon2-avx512, argon2-avx2", help: `the bare hash with one kernel, whose rate is compared with that of
-golang.org/x/crypto (subject argon2-crypto)`},
+		{name: "argon2-avx2", rateOf: plain, make: hashBy("avx2"), heading: "argon2-avx512, argon2-avx2", help: `the hash alone with one SIMD implementation. Its rate is compared
+with golang.org/x/crypto (subject argon2-crypto)`},
 		{name: plain, make: func(m *subjectMaker, _ *benchTarget, name string) Subject { return m.verify(name, password.Crypto{}) }},
-		{name: "step", sets: usual | beside, own: true, make: step, help: `one answered step of a journey that goes on: a name, a choice or a
-confirmation, and the next page`},
-		{name: "cluster-step", sets: beside, cpuOf: "step", make: step, help: `step: each answer goes to another member than the one before.
-Its CPU is compared with that of step`},
-		{name: "step-single", sets: beside, own: true, make: stepSingle, help: "the same with one worker, for its latency"},
-		{name: "cluster-step-single", sets: beside, cpuOf: "step-single", p50Of: "step-single", make: stepSingle, help: `the same with one worker; what a limit bounds are the
-milliseconds by which its p50 is above that of step-single`},
+		{name: "step", sets: usual | beside, own: true, make: step, help: `one step in the middle of a journey: submit a name, a choice or a
+confirmation, and receive the next page`},
+		{name: "cluster-step", sets: beside, cpuOf: "step", make: step, help: `step with each request sent to a different member than the
+previous one. Its CPU time is compared with step`},
+		{name: "step-single", sets: beside, own: true, make: stepSingle, help: "step with one worker, to measure latency"},
+		{name: "cluster-step-single", sets: beside, cpuOf: "step-single", p50Of: "step-single", make: stepSingle, help: `cluster-step with one worker. For this subject, --limit is the
+p50 latency in milliseconds that it may add to step-single`},
 		{
-			name: "fsync", sets: beside, own: true, help: `one writer that appends 512 bytes to a file beside the member's
-folder and flushes it, whatever the number of workers`,
+			name: "fsync", sets: beside, own: true, help: `one writer that appends 512 bytes to a file next to the data
+directory and flushes it, regardless of the number of workers`,
 			make: func(m *subjectMaker, at *benchTarget, name string) Subject {
 				s := Fsync(name, at.folder, os.Getpid())
 				s.Concurrency = m.writers
 				return s
 			},
 		},
-		{name: "write", sets: beside, own: true, rateOf: "fsync", make: write, help: `the user of login-light in one request: little more than a stored
-session. Its rate is compared with fsync's`},
-		{name: "cluster-write", sets: beside, rateOf: "fsync", make: write, help: "write at all members in turn"},
+		{name: "write", sets: beside, own: true, rateOf: "fsync", make: write, help: `login-light in a single request, which is little more than one
+session write. Its rate is compared with fsync`},
+		{name: "cluster-write", sets: beside, rateOf: "fsync", make: write, help: "write, sent to all members in turn"},
 		{name: "held-validate", sets: held, cpuOf: "validate", make: validate},
 		{name: "held-login-light", sets: held, cpuOf: "login-light", make: loginLight},
 		{name: "held-login-argon2", sets: held, cpuOf: "login-argon2", oneThread: true, make: login},

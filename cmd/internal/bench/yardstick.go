@@ -21,12 +21,12 @@ import (
 // echoServer is the yardstick's process; bench starts it.
 func echoServer(env command.Env) *cobra.Command {
 	return &cobra.Command{
-		Use: "echo-server", Short: "Serve the yardstick", Hidden: true, Args: command.Wants(),
+		Use: "echo-server", Short: "Run the echo server that bench uses as its baseline", Hidden: true, Args: command.Wants(),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			ctx := cmd.Context()
 			log, err := os.CreateTemp("", "sojourn-echo-")
 			if err != nil {
-				return fmt.Errorf("make a file to flush: %w", err)
+				return fmt.Errorf("create file to flush: %w", err)
 			}
 			defer func() { err = errors.Join(err, log.Close(), os.Remove(log.Name())) }()
 			handler, err := echoHandler(log)
@@ -42,7 +42,7 @@ func echoServer(env command.Env) *cobra.Command {
 			stop := context.AfterFunc(ctx, func() { _ = s.Close() })
 			defer stop()
 			if err := json.NewEncoder(env.Stdout).Encode(fleet.Line{Event: "ready", HTTP: l.Addr().String()}); err != nil {
-				return fmt.Errorf("say ready: %w", err)
+				return fmt.Errorf("write ready line: %w", err)
 			}
 			if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 				return fmt.Errorf("serve: %w", err)
@@ -64,7 +64,7 @@ func echoHandler(log *os.File) (http.Handler, error) {
 	}
 	usual, err := password.Make(secret, password.DefaultParams(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make the default hash: %w", err)
+		return nil, fmt.Errorf("create the default hash: %w", err)
 	}
 	argon2, err := Argon2("")
 	if err != nil {

@@ -38,7 +38,7 @@ func (r *run) find(ctx context.Context, who Who) ([]int, error) {
 	case Minority:
 		return append([]int{leader}, followers[:len(followers)/2-1]...), nil
 	default:
-		return nil, fmt.Errorf("nobody is %q", who)
+		return nil, fmt.Errorf("unknown target %q", who)
 	}
 }
 
@@ -82,7 +82,7 @@ func (r *run) act(ctx context.Context, a Act, who []int) error {
 	case Heal:
 		return r.heal(ctx)
 	}
-	return fmt.Errorf("there is no act %q", a)
+	return fmt.Errorf("unknown action %q", a)
 }
 
 // roll restarts a member in order and waits until all is well again, as a
@@ -183,7 +183,7 @@ func (r *run) settled(ctx context.Context) (leader int, err error) {
 			return leader, nil
 		}
 		if hold(ctx, look) != nil {
-			return 0, fmt.Errorf("the cluster is not whole within %v: %w", r.cfg.Patience, err)
+			return 0, fmt.Errorf("the cluster did not recover within %v: %w", r.cfg.Patience, err)
 		}
 	}
 }
@@ -193,7 +193,7 @@ func (r *run) agreed(ctx context.Context, clients []*client.Client) (leader int,
 	for i, c := range clients {
 		name := r.fleet.Name(i)
 		if !r.fleet.Running(i) {
-			return 0, fmt.Errorf("%s has ended", name)
+			return 0, fmt.Errorf("%s has exited", name)
 		}
 		if err := c.Ready(ctx); err != nil {
 			return 0, fmt.Errorf("%s is not ready: %w", name, err)
@@ -203,15 +203,15 @@ func (r *run) agreed(ctx context.Context, clients []*client.Client) (leader int,
 		}
 		members, err := c.Members(ctx)
 		if err != nil {
-			return 0, fmt.Errorf("%s does not list the members: %w", name, err)
+			return 0, fmt.Errorf("%s cannot list the members: %w", name, err)
 		}
 		led, err := whole(members, len(clients))
 		if err != nil {
-			return 0, fmt.Errorf("%s says that %w", name, err)
+			return 0, fmt.Errorf("%s reports that %w", name, err)
 		}
 		at := slices.IndexFunc(r.fleet.Everyone(), func(i int) bool { return r.fleet.Name(i) == led })
 		if at < 0 || leader >= 0 && leader != at {
-			return 0, fmt.Errorf("%s says that %s leads", name, led)
+			return 0, fmt.Errorf("%s reports that %s is the leader", name, led)
 		}
 		leader = at
 	}
@@ -236,14 +236,14 @@ func whole(members []wire.ClusterMember, want int) (leader string, err error) {
 		}
 		voters++
 		if m.State != "alive" {
-			return "", fmt.Errorf("%s has a vote and is %s", m.Name, m.State)
+			return "", fmt.Errorf("voter %s is %s", m.Name, m.State)
 		}
 	}
 	switch {
 	case leader == "":
-		return "", errors.New("nobody leads")
+		return "", errors.New("there is no leader")
 	case voters != min(want, maxVoters):
-		return "", fmt.Errorf("%d members have a vote", voters)
+		return "", fmt.Errorf("%d members are voters", voters)
 	case alive != want:
 		return "", fmt.Errorf("%d members are alive", alive)
 	}

@@ -40,13 +40,13 @@ func Attach(ctx context.Context, cfg Config, a Attached) (report *Report, err er
 	}
 	defer first.Close()
 	if err := first.CreateRealm(ctx, "/", name); err != nil {
-		return r.report, fmt.Errorf("chaos: make the realm of the load: %w", err)
+		return r.report, fmt.Errorf("chaos: create test realm: %w", err)
 	}
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.cfg.Patience)
 		defer cancel()
 		if gone := first.DeleteRealm(ctx, lc.Realm); gone != nil {
-			err = errors.Join(err, fmt.Errorf("chaos: remove the realm %s of the load: %w", lc.Realm, gone))
+			err = errors.Join(err, fmt.Errorf("chaos: delete test realm %s: %w", lc.Realm, gone))
 		}
 	}()
 	return r.report, r.underLoad(ctx, func(ctx context.Context) error { return r.wait(ctx, a) })
@@ -56,7 +56,7 @@ func Attach(ctx context.Context, cfg Config, a Attached) (report *Report, err er
 func (r *run) wait(ctx context.Context, a Attached) error {
 	for end := r.load.Now() + a.For; r.load.Now() < end; {
 		r.report.Rows = append(r.report.Rows, Row{Step: "attached", At: r.load.Now()})
-		r.progress(fmt.Sprintf("loading for another %v", (end - r.load.Now()).Round(time.Second)))
+		r.progress(fmt.Sprintf("running load for another %v", (end - r.load.Now()).Round(time.Second)))
 		if err := hold(ctx, min(a.Every, end-r.load.Now())); err != nil {
 			return err
 		}

@@ -43,29 +43,29 @@ type chaosFlags struct {
 func Command(env command.Env) *cobra.Command {
 	f := chaosFlags{member: command.Member{Env: env}}
 	cmd := &cobra.Command{
-		Use: "chaos", Short: "Break a cluster under load, and judge what its clients saw",
+		Use: "chaos", Short: "Inject faults into a cluster under load and verify its guarantees",
 		Long: chaosHelp(),
 		Args: command.Wants(),
 	}
 	fs := cmd.Flags()
-	fs.IntVar(&f.members, "members", 5, "members of the cluster, 1 to 9")
-	fs.StringSliceVar(&f.scenarios, "scenario", []string{"kill"}, "what happens to it, one after the other; kills: all that kill, all: all")
-	fs.Uint64Var(&f.seed, "seed", 0, "`number` that makes all choices; drawn when 0, and told in the report")
-	fs.DurationVar(&f.length, "for", time.Minute, "`time` for which faults go on in each scenario")
-	fs.DurationVar(&f.every, "every", 20*time.Second, "`time` from one fault to the next; longer where a fault takes longer")
-	fs.IntVar(&f.repeat, "repeat", 1, "times that all is done, each with the next seed and clusters of its own")
-	fs.IntVar(&f.replicas, "replicas", 0, "members that hold each journey, 1, 3 or 5; with 1 faults must cost journeys (default: what the scenario needs)")
-	fs.StringVar(&f.store, "store", "memory", "where journeys are kept: memory, cts or jwt")
-	fs.StringVar(&f.sessions, "sessions", "stored", "where sessions are kept: stored or client")
-	fs.IntVar(&f.journeys, "journeys", 12, "journeys under way at a time, each step without a pause to think")
-	fs.IntVar(&f.idle, "idle", 100, "journeys that rest for 10 s between their steps")
-	fs.StringVar(&f.previous, "previous", "", "`program` of another release, which every second member runs")
-	fs.StringVar(&f.against, "against", "", "`program` of another release, with which each run is done as well, by turns")
+	fs.IntVar(&f.members, "members", 5, "number of cluster members, 1 to 9")
+	fs.StringSliceVar(&f.scenarios, "scenario", []string{"kill"}, "scenarios to run in sequence; \"kills\" selects all kill scenarios, \"all\" selects every scenario")
+	fs.Uint64Var(&f.seed, "seed", 0, "random seed `number` (0 picks one, which the report shows)")
+	fs.DurationVar(&f.length, "for", time.Minute, "`time` for which each scenario injects faults")
+	fs.DurationVar(&f.every, "every", 20*time.Second, "minimum `time` between two faults")
+	fs.IntVar(&f.repeat, "repeat", 1, "number of runs, each with the next seed and new clusters")
+	fs.IntVar(&f.replicas, "replicas", 0, "members that hold each journey: 1, 3 or 5; with 1, faults are expected to lose journeys (default: what the scenario needs)")
+	fs.StringVar(&f.store, "store", "memory", "where journey state is stored: memory, cts or jwt")
+	fs.StringVar(&f.sessions, "sessions", "stored", "session type: stored (server-side) or client (client-side)")
+	fs.IntVar(&f.journeys, "journeys", 12, "number of concurrent journeys that run without pauses")
+	fs.IntVar(&f.idle, "idle", 100, "number of journeys that pause for 10 s between steps")
+	fs.StringVar(&f.previous, "previous", "", "`binary` of another release for every second member to run")
+	fs.StringVar(&f.against, "against", "", "`binary` of another release to compare with, in alternating runs")
 	fs.BoolVar(&f.asJSON, "json", false, "print JSON instead of tables")
-	fs.StringSliceVar(&f.attach, "attach", nil, "`URL`s of the members of a running cluster, in place of starting one")
-	fs.StringVar(&f.member.SecretFile, "secret", "", "with --attach: `file` with its cluster secret (or SOJOURN_SECRET_FILE)")
-	fs.BoolVar(&f.member.SecretShared, "secret-shared", false, "accept a secret file that others on this machine may read")
-	fs.StringVar(&f.member.CAFile, "ca", "", "with --attach: `file` (PEM) with authorities of your own, which are believed beside the system's (or SOJOURN_CA)")
+	fs.StringSliceVar(&f.attach, "attach", nil, "`URL`s of the members of a running cluster to use instead of starting one")
+	fs.StringVar(&f.member.SecretFile, "secret", "", "with --attach: cluster secret `file` (or SOJOURN_SECRET_FILE)")
+	fs.BoolVar(&f.member.SecretShared, "secret-shared", false, "accept a secret file that other users of this machine can read")
+	fs.StringVar(&f.member.CAFile, "ca", "", "with --attach: `file` with additional CA certificates to trust, in PEM (or SOJOURN_CA)")
 	completeFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		scenarios, err := f.check(cmd.Flags().Changed("scenario"))
@@ -100,49 +100,50 @@ func completeFlags(cmd *cobra.Command) {
 
 func chaosHelp() string {
 	var b strings.Builder
-	b.WriteString(`Break a cluster under load, and judge what its clients saw.
+	b.WriteString(`Inject faults into a cluster under load, and verify what its clients observed.
 
-It starts members of its own, processes of this program on this machine in a
-temporary folder, and loads them with logins and journeys of several steps, each
-request at another member: some of them twice with different answers, failures
-again elsewhere, idle journeys among them. An application signs in half of those
-who log in, by OpenID Connect, and its tokens have to end with their sessions. Then it injects faults. When all is
-mended it takes every journey to its end and reads every session at every
-member. The report card has a line for each kind of fault (journeys under way,
-lost, doubled, the longest and the 99th percentile of the times that a client
-waited for a step), and a verdict on each promise:
+chaos starts a cluster of local processes in a temporary directory. It runs logins
+and multi-step journeys, and sends each request to a different member. Some steps are
+submitted twice with different answers, failed requests are retried on another member,
+and some journeys stay idle. Half of the users also log in to an OpenID Connect
+application, whose tokens must be revoked when their session ends.
 
-  P1  any member: no acknowledged answer is refused elsewhere
-  P2  journeys outlive members: none is lost, rolled back or never answered
-  P3  one outcome: no question has two acknowledged answers, no journey two
-      sessions, and an order of the requests explains all answers
-  P4  sessions stay: every acknowledged session is found at every member
-  P5  gone is gone: none is valid after its acknowledged logout
-  P6  fail closed, say so: nobody in good standing is turned away; who is cut
-      off answers 503
+After the last fault is repaired, chaos completes every journey and reads every session
+on every member. The report has a line for each kind of fault, with the journeys in
+progress, lost and duplicated, and the maximum and 99th percentile wait for a step.
+It also gives a verdict on each guarantee:
 
-Scenarios, each with a cluster of its own:
+  P1  any member: every member accepts a step that another member acknowledged
+  P2  logins survive failures: no journey is lost, rolled back or left stuck
+  P3  one outcome: no step has two acknowledged answers, no journey creates two
+      sessions, and the history of each journey is linearizable
+  P4  durable sessions: every member finds every acknowledged session
+  P5  final logout: no session is valid after its acknowledged logout
+  P6  fail closed: no valid request is rejected, and a partitioned member
+      returns 503
+
+Scenarios (each starts a new cluster):
 `)
 	for _, s := range Described() {
 		fmt.Fprintf(&b, "  %-9s %s\n", s[0], s[1])
 	}
 	b.WriteString(`
-The same seed makes the same choices: what the load does, which member is hit.
+The same --seed produces the same load and targets the same members.
 
-With --previous every second member runs another release's program, as in an
-upgrade that stands still half-way: all promises hold in such a cluster too.
+With --previous, every second member runs the binary of another release, as in a
+half-finished rolling upgrade. All guarantees must hold in that cluster too.
 
-With --against each run is done with another release's program as well, by turns,
-so that the two can be compared: with --scenario leader a table tells for how long
-nobody was served. The exit code is that of this program.
+With --against, chaos repeats each run with the binary of another release, so that you
+can compare the two. With --scenario leader, a table shows the length of the outages.
+Only the runs of this binary determine the exit code.
 
-With --attach it loads members that run already and injects nothing: faults are
-yours, and must be mended when --for is over. It makes a realm for itself and
-removes it in the end.
+With --attach, chaos sends load to a running cluster and injects no faults. Inject
+faults yourself, and repair them before the --for time ends. chaos creates a
+temporary realm and deletes it afterward.
 
-Exit codes: 0 all promises were kept; 11 to 16 P1 to P6 was broken (the first of
-them); 3 all were kept, but clients waited longer than the scenario allows;
-1 the run could not be carried out; 2 misuse.`)
+Exit codes: 0 if all guarantees held; 11 to 16 for the first violated guarantee of P1
+to P6; 3 if all held but clients waited longer than the scenario allows; 1 if the run
+could not be completed; 2 for a usage error.`)
 	return b.String()
 }
 
@@ -168,14 +169,14 @@ func (f *chaosFlags) check(named bool) ([]Scenario, error) {
 	case f.every < time.Second || f.every > time.Hour:
 		return nil, command.Misuse("--every must be 1s to 1h")
 	case len(f.attach) > 0 && (named || f.replicas > 0 || f.repeat > 1 || f.previous != "" || f.against != ""):
-		return nil, command.Misuse("--attach: the cluster is as it is, and its faults are yours; it goes with --for, --every, --journeys, --idle and --seed")
+		return nil, command.Misuse("--attach uses the cluster unchanged and injects no faults, so it cannot be combined with --scenario, --replicas, --repeat, --previous or --against")
 	case len(f.attach) > 0:
 		return nil, nil
 	}
 	plan := Plan{Members: f.members, For: f.length, Every: f.every, Replicas: f.replicas}
 	scenarios, err := plan.Scenarios(f.scenarios...)
 	if err != nil {
-		return nil, command.Misuse("--scenario: %w; sojourn chaos --help lists them", err)
+		return nil, command.Misuse("--scenario: %w; see sojourn chaos --help for the list", err)
 	}
 	for flag, program := range map[string]*string{"previous": &f.previous, "against": &f.against} {
 		if *program == "" {
@@ -193,7 +194,7 @@ func (f *chaosFlags) check(named bool) ([]Scenario, error) {
 	}
 	for _, s := range scenarios {
 		if s.Root() && slices.Contains(f.scenarios, s.Name) {
-			return nil, command.Misuse("--scenario: %q needs root on Linux, for network namespaces", s.Name)
+			return nil, command.Misuse("--scenario: %q requires root on Linux, for network namespaces", s.Name)
 		}
 	}
 	return slices.DeleteFunc(scenarios, Scenario.Root), nil
@@ -245,19 +246,19 @@ func (f *chaosFlags) scenario(ctx context.Context, env command.Env, program stri
 	if program == "" {
 		own = []string{"--set", "argon2.keepImported=true"} // or each login would cost the default hash
 		if program, err = os.Executable(); err != nil {
-			return nil, fmt.Errorf("find this program: %w", err)
+			return nil, fmt.Errorf("locate this binary: %w", err)
 		}
 	}
 	folder, err := os.MkdirTemp("", "sojourn-chaos-")
 	if err != nil {
-		return nil, fmt.Errorf("make a temporary folder: %w", err)
+		return nil, fmt.Errorf("create temporary directory: %w", err)
 	}
 	defer func() {
 		if report != nil && report.OK() && err == nil || ctx.Err() != nil {
 			err = errors.Join(err, os.RemoveAll(folder))
 			return
 		}
-		fmt.Fprintf(env.Stderr, "logs and data of %s are kept in %s\n", s.Name, folder)
+		fmt.Fprintf(env.Stderr, "logs and data of %s are in %s\n", s.Name, folder)
 	}()
 	secretFile := filepath.Join(folder, "secret")
 	if err := command.WriteSecret(secretFile); err != nil {
@@ -269,7 +270,7 @@ func (f *chaosFlags) scenario(ctx context.Context, env command.Env, program stri
 	}
 	log, err := os.Create(filepath.Join(folder, "chaos.log")) //nolint:gosec // in a folder of our own
 	if err != nil {
-		return nil, fmt.Errorf("make a log: %w", err)
+		return nil, fmt.Errorf("create log file: %w", err)
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
 	line := command.NewProgress(env)
@@ -288,7 +289,7 @@ func (f *chaosFlags) attached(ctx context.Context, env command.Env) error {
 	for _, base := range f.attach {
 		u, err := url.Parse(base)
 		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return command.Misuse("--attach: %q is not like %s", base, command.DefaultServer)
+			return command.Misuse("--attach: %q must be a URL such as %s", base, command.DefaultServer)
 		}
 	}
 	operator, err := f.member.Operator()

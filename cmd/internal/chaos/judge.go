@@ -56,14 +56,14 @@ func (r *run) judge(ops []history.Op, steps []history.Step, members int, end tim
 		{"the 99th percentile of waits for steps", report.Stalls.P99, r.scenario.P99},
 	} {
 		if limit.limit > 0 && limit.got > limit.limit {
-			report.Missed = append(report.Missed, fmt.Sprintf("%s was %v, want at most %v", limit.what, brief(limit.got), limit.limit))
+			report.Missed = append(report.Missed, fmt.Sprintf("%s was %v, the limit is %v", limit.what, brief(limit.got), limit.limit))
 		}
 	}
 	if report.Verdict.Acknowledged == 0 || report.Verdict.LoggedOut == 0 {
-		report.Missed = append(report.Missed, "no session was made or none was logged out: nothing was tested")
+		report.Missed = append(report.Missed, "no session was created or none was logged out, so nothing was tested")
 	}
 	if r.cfg.Load.Journeys > 0 && report.Journeys.Ended == 0 {
-		report.Missed = append(report.Missed, "no journey came to its end: nothing was tested")
+		report.Missed = append(report.Missed, "no journey was completed, so nothing was tested")
 	}
 }
 
@@ -131,12 +131,12 @@ func (p Promise) OK() bool { return len(p.Broken) == 0 }
 func (r *Report) promises() []Promise {
 	v, j := r.Verdict, r.Journeys
 	all := []Promise{
-		{Name: "P1", Title: "any member", Seen: fmt.Sprintf("%d of %d steps answered by another member than the step before", j.Moved, j.Steps)},
-		{Name: "P2", Title: "journeys outlive members", Seen: fmt.Sprintf("%d journeys, %d ended", j.Begun, j.Ended)},
+		{Name: "P1", Title: "any member", Seen: fmt.Sprintf("%d of %d steps were handled by a different member than the previous step", j.Moved, j.Steps)},
+		{Name: "P2", Title: "logins survive failures", Seen: fmt.Sprintf("%d journeys, %d ended", j.Begun, j.Ended)},
 		{Name: "P3", Title: "one outcome", Seen: fmt.Sprintf("%d steps and %d sessions", j.Steps, v.Acknowledged)},
-		{Name: "P4", Title: "sessions stay", Seen: fmt.Sprintf("%d acknowledged sessions", v.Acknowledged)},
-		{Name: "P5", Title: "gone is gone", Seen: fmt.Sprintf("%d acknowledged logouts", v.LoggedOut)},
-		{Name: "P6", Title: "fail closed, say so", Seen: fmt.Sprintf("%d requests", r.Requests)},
+		{Name: "P4", Title: "durable sessions", Seen: fmt.Sprintf("%d acknowledged sessions", v.Acknowledged)},
+		{Name: "P5", Title: "final logout", Seen: fmt.Sprintf("%d acknowledged logouts", v.LoggedOut)},
+		{Name: "P6", Title: "fail closed", Seen: fmt.Sprintf("%d requests", r.Requests)},
 	}
 	for _, b := range slices.Concat(j.Breaches(), v.Breaches()) {
 		i := slices.IndexFunc(all, func(p Promise) bool { return p.Name == b.Promise })
@@ -144,9 +144,9 @@ func (r *Report) promises() []Promise {
 	}
 	if r.Apart != nil {
 		last := &all[len(all)-1]
-		last.Seen += fmt.Sprintf("; members that were cut off answered 503 %d times", r.Apart.Unavailable)
+		last.Seen += fmt.Sprintf("; partitioned members returned 503 %d times", r.Apart.Unavailable)
 		if r.Apart.Refused > 0 {
-			last.Broken = append(last.Broken, fmt.Sprintf("%d times a member that was cut off refused what it should have answered 503", r.Apart.Refused))
+			last.Broken = append(last.Broken, fmt.Sprintf("a partitioned member rejected a request %d times instead of returning 503", r.Apart.Refused))
 		}
 	}
 	return all

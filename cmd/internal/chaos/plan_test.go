@@ -23,8 +23,8 @@ func TestPlan(t *testing.T) {
 		"one":           {five, []string{"kill"}, []string{"kill"}, ""},
 		"some":          {five, []string{"roll", "leave"}, []string{"leave", "roll"}, ""},
 		"kills":         {five, []string{"kills"}, []string{"kill", "kill-two"}, ""},
-		"no such":       {five, []string{"kill", "flood"}, nil, `no scenario "flood"`},
-		"too few":       {Plan{Members: 3, For: time.Minute, Every: time.Second}, []string{"all"}, nil, `"kill-two" needs 5 members`},
+		"no such":       {five, []string{"kill", "flood"}, nil, `unknown scenario "flood"`},
+		"too few":       {Plan{Members: 3, For: time.Minute, Every: time.Second}, []string{"all"}, nil, `"kill-two" requires 5 members`},
 		"enough of one": {Plan{Members: 1, For: time.Minute, Every: time.Second}, []string{"join"}, []string{"join"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -118,8 +118,8 @@ func TestJudge(t *testing.T) {
 		"isolate    1      1         1      1     0        1ms            1ms   1",
 		"whole run         2         3      1     0        30ms           30ms  1",
 		"BROKEN   2 journeys, 1 ended; 1 of 2 journeys were lost, such as journey 2 lost at step 1 by member 1",
-		"answered 503 1 times; 1 times a member that was cut off refused",
-		"MISSED the longest wait for a step was 30ms, want at most 20ms",
+		"returned 503 1 times; a partitioned member rejected a request 1 times",
+		"MISSED the longest wait for a step was 30ms, the limit is 20ms",
 		"journey 2:\n  110ms to 111ms, member 0, step 0 of 1",
 	} {
 		if !strings.Contains(card.String(), want) {

@@ -94,10 +94,10 @@ func (r *Row) missed() []string {
 	var out []string
 	for _, f := range r.Figures {
 		if limit := r.limits.Gap; limit > 0 && f.Gap > limit {
-			out = append(out, fmt.Sprintf("%s: for %v no %s succeeded, want at most %v", r.label(), brief(f.Gap), f.Name, limit))
+			out = append(out, fmt.Sprintf("%s: for %v no %s succeeded, the limit is %v", r.label(), brief(f.Gap), f.Name, limit))
 		}
 		if r.limits.Quiet && f.Failed > 0 {
-			out = append(out, fmt.Sprintf("%s: of %d requests to %s %d failed beyond their connections: %s", r.label(), f.Attempts, f.Name, f.Failed, outcomes(f)))
+			out = append(out, fmt.Sprintf("%s: of %d requests to %s, %d failed with errors other than a broken connection: %s", r.label(), f.Attempts, f.Name, f.Failed, outcomes(f)))
 		}
 	}
 	return out

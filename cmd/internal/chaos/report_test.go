@@ -30,10 +30,10 @@ func TestRowMissed(t *testing.T) {
 		want []string
 	}{
 		"all is well":        {Step{Act: Kill, Gap: 50 * ms, Quiet: true}, reads(history.OK, 0, 20, 40, 60), nil},
-		"a gap":              {Step{Act: Kill, Gap: 50 * ms}, append(reads(history.OK, 0, 100), reads(history.Unavailable, 20)...), []string{"kill -9 (m1): for 90ms no validate succeeded, want at most 50ms"}},
+		"a gap":              {Step{Act: Kill, Gap: 50 * ms}, append(reads(history.OK, 0, 100), reads(history.Unavailable, 20)...), []string{"kill -9 (m1): for 90ms no validate succeeded, the limit is 50ms"}},
 		"a gap without end":  {Step{Act: Kill, Gap: 50 * ms}, append(reads(history.OK, 0), reads(history.Refused, 20, 90)...), []string{"for 80ms no validate"}},
 		"no limit":           {Step{Act: Kill}, append(reads(history.OK, 0, 100), reads(history.Unavailable, 20)...), nil},
-		"a failure":          {Step{Act: Kill, Quiet: true}, append(reads(history.OK, 0), reads(history.Timeout, 20)...), []string{"kill -9 (m1): of 2 requests to validate 1 failed beyond their connections: 1 timeout"}},
+		"a failure":          {Step{Act: Kill, Quiet: true}, append(reads(history.OK, 0), reads(history.Timeout, 20)...), []string{"kill -9 (m1): of 2 requests to validate, 1 failed with errors other than a broken connection: 1 timeout"}},
 		"severed is allowed": {Step{Act: Kill, Quiet: true}, append(reads(history.OK, 0), reads(history.Cut, 20)...), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -96,10 +96,10 @@ func TestWhole(t *testing.T) {
 		want    string // of the error; empty for none
 	}{
 		"whole":           {three(func([]wire.ClusterMember) {}), ""},
-		"no leader":       {three(func(m []wire.ClusterMember) { m[1].Leader = false }), "nobody leads"},
-		"a dead voter":    {three(func(m []wire.ClusterMember) { m[2].State = "dead" }), "m2 has a vote and is dead"},
-		"one without":     {three(func(m []wire.ClusterMember) { m[2].Voter = false }), "2 members have a vote"},
-		"one is not here": {three(func([]wire.ClusterMember) {})[:2], "2 members have a vote"},
+		"no leader":       {three(func(m []wire.ClusterMember) { m[1].Leader = false }), "there is no leader"},
+		"a dead voter":    {three(func(m []wire.ClusterMember) { m[2].State = "dead" }), "voter m2 is dead"},
+		"one without":     {three(func(m []wire.ClusterMember) { m[2].Voter = false }), "2 members are voters"},
+		"one is not here": {three(func([]wire.ClusterMember) {})[:2], "2 members are voters"},
 		"one too many":    {append(three(func([]wire.ClusterMember) {}), member("m3", "alive", false, false)), "4 members are alive"},
 		"a dead one without a vote is no matter": {
 			append(three(func([]wire.ClusterMember) {}), member("m3", "dead", false, false)), "",

@@ -71,7 +71,7 @@ type apart struct {
 
 func newRun(cfg Config, s Scenario) (*run, error) {
 	if cfg.Log == nil {
-		return nil, errors.New("chaos: a run needs a log")
+		return nil, errors.New("chaos: a logger is required")
 	}
 	cfg.Patience = cmp.Or(cfg.Patience, defaultPatience)
 	cfg.Load.Operator, cfg.Load.Seed = cfg.Operator, cfg.Seed
@@ -162,13 +162,13 @@ func (r *run) loaded(ctx context.Context, do func(context.Context) error) error 
 	if err != nil {
 		return err
 	}
-	r.progress("taking journeys to their ends")
+	r.progress("completing all journeys")
 	finish, cancel := context.WithTimeout(ctx, r.cfg.Patience)
 	defer cancel()
 	if err := r.load.FinishJourneys(finish); err != nil {
 		return err
 	}
-	r.progress("reading all sessions at all members")
+	r.progress("reading all sessions on all members")
 	return r.load.ReadAll(ctx)
 }
 
@@ -248,7 +248,7 @@ func (r *run) mend(ctx context.Context) error {
 		if r.fleet.Running(i) {
 			continue
 		}
-		r.report.Missed = append(r.report.Missed, r.fleet.Name(i)+" ended by itself:\n"+r.fleet.Tail(i))
+		r.report.Missed = append(r.report.Missed, r.fleet.Name(i)+" exited unexpectedly:\n"+r.fleet.Tail(i))
 		if err := r.fleet.Kill(i); err != nil {
 			return err
 		}

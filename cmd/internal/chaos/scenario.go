@@ -162,20 +162,20 @@ func (p Plan) all() []planned {
 	// With three copies of a journey two of them may be out of reach or gone at
 	// once when two of five members are; five bear it.
 	killTwo := scenario("kill-two", killWorst, Step{Act: Kill, Who: Minority, Hold: down}, Step{Act: Restart, Who: Same, Hold: rest})
-	minority := apart("minority", "the leader and others, less than half, are cut off, with five replicas (root)", Isolate, Minority)
+	minority := apart("minority", "partition a minority that includes the leader, with five replicas (root)", Isolate, Minority)
 	killTwo.Replicas, minority.Replicas = 5, 5
 	return []planned{
-		{kill, "kill -9 of one member, which comes back", 3, 0},
-		{killTwo, "kill -9 of the leader and an owner of journeys together, with five replicas", 5, 0},
-		{leader, "kill -9 of the leader again and again: for how long nobody logs in, logs out or validates", 3, 0},
-		{scenario("leave", faultWorst, Step{Act: Terminate, Who: Anyone, Hold: down}, Step{Act: Restart, Who: Same, Hold: rest}), "one member leaves in order and comes back", 3, 0},
-		{scenario("join", faultWorst, Step{Act: Add, Hold: down}), "two members join", 1, 2},
-		{scenario("roll", faultWorst, Step{Act: Roll, Who: Everyone, Hold: rest}), "all members are restarted, one after the other", 3, 0},
-		{scenario("freeze", faultWorst, Step{Act: Freeze, Who: Anyone, Hold: frozen}, Step{Act: Thaw, Who: Same, Hold: rest}), "SIGSTOP of one member for 30 s", 3, 0},
-		{scenario("stutter", faultWorst, Step{Act: Stutter, Who: Anyone}, Step{Act: Calm, Hold: rest}), "SIGSTOP of one member in bursts", 3, 0},
-		apart("isolate", "one member is cut off from all others (root)", Isolate, Anyone),
-		apart("mute", "one member is not heard by the others (root)", Mute, Anyone),
-		apart("deafen", "one member does not hear the others (root)", Deafen, Anyone),
+		{kill, "kill -9 one member, then restart it", 3, 0},
+		{killTwo, "kill -9 the leader and a journey owner together, with five replicas", 5, 0},
+		{leader, "kill -9 the leader repeatedly, and measure the outage of login, logout and validation", 3, 0},
+		{scenario("leave", faultWorst, Step{Act: Terminate, Who: Anyone, Hold: down}, Step{Act: Restart, Who: Same, Hold: rest}), "shut one member down gracefully, then restart it", 3, 0},
+		{scenario("join", faultWorst, Step{Act: Add, Hold: down}), "add two members", 1, 2},
+		{scenario("roll", faultWorst, Step{Act: Roll, Who: Everyone, Hold: rest}), "rolling restart of all members", 3, 0},
+		{scenario("freeze", faultWorst, Step{Act: Freeze, Who: Anyone, Hold: frozen}, Step{Act: Thaw, Who: Same, Hold: rest}), "pause one member with SIGSTOP for 30 s", 3, 0},
+		{scenario("stutter", faultWorst, Step{Act: Stutter, Who: Anyone}, Step{Act: Calm, Hold: rest}), "pause one member with SIGSTOP in short bursts", 3, 0},
+		apart("isolate", "partition one member from all others (root)", Isolate, Anyone),
+		apart("mute", "drop one member's outgoing cluster traffic (root)", Mute, Anyone),
+		apart("deafen", "drop one member's incoming cluster traffic (root)", Deafen, Anyone),
 		minority,
 	}
 }
@@ -201,13 +201,13 @@ func (p Plan) Scenarios(names ...string) ([]Scenario, error) {
 			continue
 		}
 		if p.Members < one.least {
-			return nil, fmt.Errorf("chaos: %q needs %d members", one.Name, one.least)
+			return nil, fmt.Errorf("chaos: %q requires %d members", one.Name, one.least)
 		}
 		out = append(out, p.scenario(one))
 	}
 	for _, name := range names {
 		if name != "all" && name != "kills" && !slices.ContainsFunc(all, func(one planned) bool { return one.Name == name }) {
-			return nil, fmt.Errorf("chaos: there is no scenario %q", name)
+			return nil, fmt.Errorf("chaos: unknown scenario %q", name)
 		}
 	}
 	return out, nil

@@ -25,7 +25,7 @@ This example sets the idle session timeout of the root realm to 15 minutes, and 
 <!-- with a member -->
 
 ` + "```sh" + `
-echo '{"dynamic.maxIdleTime":15}' | ./sojourn realms set / session -
+./sojourn realms set / session dynamic.maxIdleTime=15
 ./sojourn realms settings / --changed
 ` + "```" + `
 

@@ -41,7 +41,7 @@ func (a accounts) Identity(ctx context.Context, in realm.Name, name string) (ide
 	if d, elsewhere := a.directories[in.Key()]; elsewhere {
 		who, err := a.users.Lookup(ctx, in, name)
 		if errors.Is(err, identity.ErrAmbiguous) {
-			err = &api.ConflictError{Reason: d.named() + " has more than one entry of that name: none of them can log in"}
+			err = &api.ConflictError{Reason: d.named() + " has more than one entry with this user name, so none of them can log in"}
 		}
 		return who, err
 	}
@@ -60,12 +60,12 @@ func (a accounts) Candidates(ctx context.Context, in realm.Name, f filter.Filter
 		return a.Identities(ctx, in, after, limit)
 	}
 	if name := d.Unread(f); name != "" {
-		return nil, api.BadRequest(d.named() + " shows them here with uid, inetUserStatus, " + strings.Join(d.Attributes(), ", ") + " and not with " + api.Shorten(name))
+		return nil, api.BadRequest(d.named() + " can be filtered only by uid, inetUserStatus, " + strings.Join(d.Attributes(), ", ") + ", not by " + api.Shorten(name))
 	}
 	found, err := d.Users(ctx, in, f, after, limit)
 	if errors.Is(err, ldap.ErrTooMany) {
 		return nil, api.Error{Status: http.StatusForbidden, Message: d.named() +
-			" shows no more of them at a time to its account here (bindDN): raise its size limit there, or ask for fewer by a filter"}
+			" returned more entries than its size limit for bindDN allows: raise the limit, or narrow the query with a filter"}
 	}
 	return found, err
 }
@@ -77,14 +77,14 @@ func (a accounts) Search(ctx context.Context, in realm.Name, attribute, value st
 
 func (a accounts) PutIdentity(ctx context.Context, who identity.Identity, createOnly bool) (bool, error) {
 	if d, elsewhere := a.directories[who.Realm.Key()]; elsewhere {
-		return false, d.refusal("add and replace them there")
+		return false, d.refusal("add and replace users in the LDAP directory")
 	}
 	return a.audited.PutIdentity(ctx, who, createOnly)
 }
 
 func (a accounts) DeleteIdentity(ctx context.Context, in realm.Name, name string) error {
 	if d, elsewhere := a.directories[in.Key()]; elsewhere {
-		return d.refusal("delete them there")
+		return d.refusal("delete users in the LDAP directory")
 	}
 	if err := a.users.Default.UnlockCodes(ctx, in, name); err != nil { // a later user of this name must not inherit a lock
 		return err
@@ -116,11 +116,11 @@ func (a accounts) RevokeAll(ctx context.Context, in realm.Name, name string, by 
 }
 
 func (d directory) named() string {
-	return fmt.Sprintf("The users of realm %s stand in the directory %s, which", d.realm, strings.Join(d.servers, ", "))
+	return fmt.Sprintf("Realm %s stores its users in the LDAP directory %s, which", d.realm, strings.Join(d.servers, ", "))
 }
 
 func (d directory) refusal(remedy string) error {
-	return &api.ConflictError{Reason: d.named() + " takes no such change from here: " + remedy}
+	return &api.ConflictError{Reason: d.named() + " does not accept this change from Sojourn: " + remedy}
 }
 
 // explained says what would help where the directory does not take a change.
@@ -136,7 +136,7 @@ func (d directory) explained(err error, edit account.Edit) error {
 	for _, part := range parts {
 		switch part := part.(type) {
 		case identity.SetStatus:
-			wanted = append(wanted, "the one by which it closes accounts (inetUserStatus, nsAccountLock, pwdAccountLockedTime or userAccountControl)")
+			wanted = append(wanted, "the account status attribute (inetUserStatus, nsAccountLock, pwdAccountLockedTime or userAccountControl)")
 		case identity.SetPassword:
 			wanted = append(wanted, "userPassword")
 		case identity.SetAttributes:
@@ -146,6 +146,6 @@ func (d directory) explained(err error, edit account.Edit) error {
 		}
 	}
 	slices.Sort(wanted)
-	return d.refusal("make it there, or let this server write " + strings.Join(wanted, ", ") +
-		`, by "writable" of the realm's entry of "ldap" and by the rights of its account (bindDN)`)
+	return d.refusal("make the change in the LDAP directory, or allow Sojourn to write " + strings.Join(wanted, ", ") +
+		` by listing them under "writable" in the realm's "ldap" configuration and granting bindDN write access`)
 }

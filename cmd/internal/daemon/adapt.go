@@ -42,8 +42,8 @@ type resources struct {
 // Writable implements admin.Documents.
 func (r resources) Writable(kind realm.DocumentKind) error {
 	if r.folder != "" && slices.Contains(realmdir.Kinds(), kind) {
-		return &api.ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients come from the folder " + r.folder +
-			" of this server: change them there"}
+		return &api.ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, because this server loads them from the directory " + r.folder +
+			" (realmsDir): edit the files instead"}
 	}
 	return nil
 }
@@ -206,7 +206,7 @@ func (h health) Ready() error {
 // Answers is Ready for who stores nothing.
 func (h health) Answers() error {
 	if h.leaving.Load() {
-		return &session.UnavailableError{Reason: "this member is leaving", RetryAfter: time.Second}
+		return &session.UnavailableError{Reason: "this member is shutting down", RetryAfter: time.Second}
 	}
 	return h.store.Ready()
 }

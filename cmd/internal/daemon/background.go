@@ -66,7 +66,7 @@ func (d *Daemon) hear(ctx context.Context, from *sessions.Listener) {
 		change, err := from.Next(ctx)
 		switch {
 		case errors.Is(err, sessions.ErrMissed):
-			d.config.Log.Warn("sessions may have timed out that the audit does not know of")
+			d.config.Log.Warn("session events were missed: the audit log may lack some session timeouts")
 		case err != nil:
 			return
 		default:

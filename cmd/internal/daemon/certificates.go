@@ -57,7 +57,7 @@ func (d *Daemon) warnOfCertificates(ctx context.Context) {
 	for {
 		for key, end := range certificateEnds(d.config.Config) {
 			if left := time.Until(end); left < renewTime {
-				d.config.Log.Warn("a certificate runs out: renew its file; that of http and those of cluster are read while the member runs",
+				d.config.Log.Warn("certificate expires soon: replace the file (HTTP and cluster certificates reload without a restart)",
 					"certificate", key, "end", end.Format(time.DateOnly), "days", int(left.Hours()/24))
 			}
 		}

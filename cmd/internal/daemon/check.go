@@ -99,8 +99,7 @@ func Warnings(c config.Config) []config.Fault {
 	host, _, _ := net.SplitHostPort(c.HTTP.Addr)
 	ip := net.ParseIP(host)
 	if nearby := host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback(); c.Mail.Host != "" && c.HTTP.PublicURL == "" && nearby && !c.Dev {
-		all = append(all, config.Fault{Key: "http.publicURL", Message: "links in mails lead nowhere until this says where people reach the server, " +
-			"but for realms with a page of their own (general.externalLoginPageUrl)"})
+		all = append(all, config.Fault{Key: "http.publicURL", Message: "links in emails will not work until this is set to the URL at which users reach the server, except in realms with a custom login page (general.externalLoginPageUrl)"})
 	}
 	return all
 }
@@ -108,7 +107,7 @@ func Warnings(c config.Config) []config.Fault {
 func folderAt(path string) error {
 	info, err := os.Stat(path)
 	if err == nil && !info.IsDir() {
-		err = fmt.Errorf("%s is not a folder", path)
+		err = fmt.Errorf("%s is not a directory", path)
 	}
 	return err
 }

@@ -118,7 +118,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		dial = dialBy(c.Net)
 	}
 	for _, w := range Warnings(c.Config) {
-		c.Log.Warn("the configuration does not do for everybody", "setting", w.Key, "why", w.Message)
+		c.Log.Warn("configuration warning", "setting", w.Key, "why", w.Message)
 	}
 	known, err := authorities(c.CA)
 	if err != nil {
@@ -172,7 +172,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		Documents: d.store.Configuration, Reached: d.store.Current, Secret: c.Secret, Realms: catalog, Log: c.part("keys"),
 	})
 	if err != nil {
-		return nil, fmt.Errorf("make the keys: %w", err)
+		return nil, fmt.Errorf("create keys: %w", err)
 	}
 	d.grants = d.makeGrants(catalog)
 	d.webhooks, err = outbound.NewWebhooks(outbound.WebhooksConfig{
@@ -190,7 +190,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 	if d.sessions, err = sessions.New(d.sessionsConfig(catalog, foreign, sessionLines)); err != nil {
-		return nil, fmt.Errorf("make sessions: %w", err)
+		return nil, fmt.Errorf("start session service: %w", err)
 	}
 	events.to.Store(&listeners{catalog, d.registry, d.keys, d.sessions, d.webhooks})
 

@@ -52,7 +52,7 @@ func (d *Daemon) openPushes(users identity.Repository, port net.Addr) (err error
 		Base: ownSite(c.HTTP, port, hostname()) + c.HTTP.Path, Now: time.Now, Rand: rand.Reader,
 	})
 	if err != nil {
-		return fmt.Errorf("prepare messages to phones: %w", err)
+		return fmt.Errorf("set up push notifications: %w", err)
 	}
 	return nil
 }

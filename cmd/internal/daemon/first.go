@@ -45,7 +45,7 @@ func mayFound(c config.Config) error {
 		err = os.WriteFile(unfounded(c), nil, 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("make the data folder: %w", err)
+		return fmt.Errorf("create data directory: %w", err)
 	}
 	return nil
 }
@@ -68,16 +68,16 @@ func (d *Daemon) found(ctx context.Context) {
 		err = os.Remove(note)
 	}
 	if err != nil {
-		d.config.Log.Warn("the first journey is not stored; the next start tries again", "err", err)
+		d.config.Log.Warn("cannot install the default journey: the next start will try again", "err", err)
 		return
 	}
 	name := realm.DefaultSettings().DefaultTree
 	elsewhere := slices.ContainsFunc(d.config.LDAP, func(c config.LDAP) bool { return c.Realm == string(realm.Root) })
 	switch {
 	case made && elsewhere: // where no command can add anybody
-		d.config.Log.Info("this cluster is new, and has a journey to log in with", "tree", name)
+		d.config.Log.Info("new cluster: installed the default journey", "tree", name)
 	case made:
-		d.config.Log.Info("this cluster is new, and has a journey to log in with: add its first administrator", "tree", name, "command", d.addAdministrator())
+		d.config.Log.Info("new cluster: installed the default journey; add the first administrator with this command", "tree", name, "command", d.addAdministrator())
 	}
 }
 

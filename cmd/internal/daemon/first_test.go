@@ -94,7 +94,7 @@ func TestFirstJourney(t *testing.T) {
 			}
 		}
 	})
-	if strings.Contains(said, "cluster is new") {
+	if strings.Contains(said, "new cluster: installed") {
 		t.Errorf("told twice:\n%s", said)
 	}
 	founded(t, c, func(d *Daemon) {
@@ -181,7 +181,7 @@ func TestFirstJourneyOfACluster(t *testing.T) {
 	folders[2] = t.TempDir() // the member was replaced, with the configuration that it had
 	begin("")
 	together(func(d *Daemon) error { return ended(t, d) })
-	if told := strings.Count(log.String(), "cluster is new"); told != 1 {
+	if told := strings.Count(log.String(), "new cluster: installed"); told != 1 {
 		t.Errorf("%d members tell of the journey:\n%s", told, log.String())
 	}
 }

@@ -22,7 +22,7 @@ func OtherSecret(data string, s secret.Secret) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("read data folder: %w", err)
+		return false, fmt.Errorf("read data directory: %w", err)
 	}
 	return strings.TrimSpace(string(text)) != s.First().ID(), nil
 }
@@ -34,11 +34,10 @@ func noteSecret(c Config) error {
 		return err
 	}
 	if other {
-		c.Log.Warn("the cluster secret is not the one that this data folder was used with: nobody is logged in any more. " +
-			"If that is not meant, stop this member and start it with the other one")
+		c.Log.Warn("the cluster secret differs from the one last used with this data directory, so all sessions are invalid: if this is unintended, stop this member and start it with the previous secret")
 	}
 	if err := os.WriteFile(filepath.Join(c.Data, secretFile), []byte(c.Secret.First().ID()+"\n"), 0o600); err != nil {
-		return fmt.Errorf("note the secret in the data folder: %w", err)
+		return fmt.Errorf("record the secret's ID in the data directory: %w", err)
 	}
 	return nil
 }

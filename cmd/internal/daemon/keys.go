@@ -129,7 +129,7 @@ func (k *keyManager) ready(rings map[clientside.RingID]clientside.Ring, changes 
 		}
 		readable := ring.Readable(p, k.derive)
 		if len(readable.Privates()) < len(ring.Privates()) {
-			k.cfg.Log.Warn("private keys were made under another cluster secret: new ones take their place", "purpose", p)
+			k.cfg.Log.Warn("private keys were encrypted with a different cluster secret: generating new keys", "purpose", p)
 		}
 		ring = readable
 		e.rings[p] = ring
@@ -153,7 +153,7 @@ func (k *keyManager) ready(rings map[clientside.RingID]clientside.Ring, changes 
 			tokens = append(tokens, more...)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the keys for %s: %w", p, err)
+			return nil, fmt.Errorf("keys for %s: %w", p, err)
 		}
 	}
 	e.tokens, err = clientside.NewKeys(tokens)
@@ -188,7 +188,7 @@ func (k *keyManager) fresh() *edition {
 	defer cancel()
 	if err := k.renew(ctx); err != nil {
 		k.failed.Store(k.now().UnixNano())
-		k.cfg.Log.Info("the keys cannot be read, those before are used", "err", err)
+		k.cfg.Log.Info("cannot reload the keys: the previous keys stay in use", "err", err)
 	}
 	return k.current.Load()
 }
@@ -235,7 +235,7 @@ func (k *keyManager) renew(ctx context.Context) error {
 	case k.reading <- struct{}{}:
 		defer func() { <-k.reading }()
 	case <-ctx.Done():
-		return &session.UnavailableError{Reason: "the keys are being read", RetryAfter: keysPause}
+		return &session.UnavailableError{Reason: "the keys are still loading", RetryAfter: keysPause}
 	}
 	e := k.current.Load()
 	changes := k.changes.Load() // before reading: a change during it makes it stale
@@ -264,7 +264,7 @@ func (k *keyManager) read(ctx context.Context) (map[clientside.RingID]clientside
 	rings := map[clientside.RingID]clientside.Ring{}
 	for _, d := range stored {
 		if rings[clientside.RingID(d.ID)], err = clientside.DecodeRing(d.Body); err != nil {
-			return nil, fmt.Errorf("the keys for %s: %w", d.ID, err)
+			return nil, fmt.Errorf("keys for %s: %w", d.ID, err)
 		}
 	}
 	return rings, nil

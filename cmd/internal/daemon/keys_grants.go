@@ -29,7 +29,7 @@ func (k *keyManager) Sign(ctx context.Context, algorithm string, claims []byte) 
 	}
 	signer, there := e.signers[clientside.Algorithm(algorithm)]
 	if !there {
-		return "", fmt.Errorf("there is no key to sign with %s", algorithm)
+		return "", fmt.Errorf("no signing key for %s", algorithm)
 	}
 	signed, err := signer.Sign(claims)
 	if err != nil {
@@ -58,7 +58,7 @@ func (k *keyManager) signs(ctx context.Context) (*edition, error) {
 	case k.making <- struct{}{}:
 		defer func() { <-k.making }()
 	case <-ctx.Done():
-		return nil, &session.UnavailableError{Reason: "keys are being made", RetryAfter: keysPause}
+		return nil, &session.UnavailableError{Reason: "the keys are still being generated", RetryAfter: keysPause}
 	}
 	if err := k.Current(ctx); err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func signing(ring clientside.Ring, derive clientside.Derive, now time.Time) (map
 		key := jose.JSONWebKey{Key: one.Private, Algorithm: string(one.Algorithm), Use: "sig"}
 		sum, err := key.Thumbprint(crypto.SHA256)
 		if err != nil {
-			return nil, nil, fmt.Errorf("name a key: %w", err)
+			return nil, nil, fmt.Errorf("compute key ID: %w", err)
 		}
 		key.KeyID = base64.RawURLEncoding.EncodeToString(sum)
 		public.Keys = append(public.Keys, key.Public())
@@ -90,7 +90,7 @@ func signing(ring clientside.Ring, derive clientside.Derive, now time.Time) (map
 		}
 		signers[one.Algorithm], err = jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(one.Algorithm), Key: key}, new(jose.SignerOptions).WithType("JWT"))
 		if err != nil {
-			return nil, nil, fmt.Errorf("make a key ready for %s: %w", one.Algorithm, err)
+			return nil, nil, fmt.Errorf("prepare key for %s: %w", one.Algorithm, err)
 		}
 	}
 	return signers, public, nil

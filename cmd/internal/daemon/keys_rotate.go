@@ -55,7 +55,7 @@ func (k *keyManager) Rotate(ctx context.Context, purposes []string, keep *time.D
 	for _, name := range purposes {
 		p := clientside.RingID(name)
 		if !slices.Contains(clientside.RingIDs(), p) {
-			return nil, &api.ConflictError{Reason: "there is no purpose " + name + "; \"sojourn keys list\" lists them"}
+			return nil, &api.ConflictError{Reason: "unknown key purpose " + name + "; run \"sojourn keys list\" to see the purposes"}
 		}
 		all = append(all, p)
 	}
@@ -118,7 +118,7 @@ func (k *keyManager) eachRealm(ctx context.Context, do func(realm.Name, *realm.S
 			err = do(name, s)
 		}
 		if err != nil && !errors.Is(err, journey.ErrNoRealm) {
-			return fmt.Errorf("the settings of realm %s: %w", name, err)
+			return fmt.Errorf("read settings of realm %s: %w", name, err)
 		}
 	}
 	return nil
@@ -198,7 +198,7 @@ func (k *keyManager) stored(ctx context.Context, p clientside.RingID) (clientsid
 	}
 	ring, err := clientside.DecodeRing(d.Body)
 	if err != nil {
-		return clientside.Ring{}, "", fmt.Errorf("the keys for %s: %w", p, err)
+		return clientside.Ring{}, "", fmt.Errorf("keys for %s: %w", p, err)
 	}
 	return ring, d.Rev, nil
 }
@@ -249,7 +249,7 @@ func (k *keyManager) Tend(ctx context.Context, leads func() bool) {
 			continue
 		}
 		if err := k.make(ctx); err != nil {
-			k.cfg.Log.Info("keys that a realm's settings ask for are still to be made", "err", err)
+			k.cfg.Log.Info("cannot yet create the keys that a realm's settings require", "err", err)
 			continue
 		}
 		open = false

@@ -268,7 +268,7 @@ func (n *memberLinks) Announce(change func(*placement.Member)) {
 	n.mu.Unlock()
 	if m := n.membership.Load(); m != nil {
 		if err := m.Announce(change); err != nil {
-			n.config.Log.Error("the others are not told of a change of this member", "err", err)
+			n.config.Log.Error("cannot announce this member's state to the other members", "err", err)
 		}
 	}
 }
@@ -284,7 +284,7 @@ func (n *memberLinks) Leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), farewell)
 	defer cancel()
 	if err := m.Leave(ctx); err != nil { // they will notice
-		n.config.Log.Info("the others may not know that this member has left", "err", err)
+		n.config.Log.Info("cannot confirm that the other members know this member has left", "err", err)
 	}
 }
 
@@ -373,7 +373,7 @@ func (n storeNetwork) Call(ctx context.Context, store string, body []byte) ([]by
 }
 
 // errUnmet is the answer to a call to a store that this process has never seen.
-var errUnmet = &link.DownError{Err: errors.New("it is not known where the member is")}
+var errUnmet = &link.DownError{Err: errors.New("the member's address is unknown")}
 
 // user is the member that uses a store, or did when it was seen last: gossip may have
 // given it up while it is only slow, or cut off.

@@ -104,7 +104,7 @@ func TestWhyLoginsFail(t *testing.T) {
 			link, _ := s.suspend()
 			s.resume(link)
 			return s.resume(link)
-		}, "the link was used before, has expired, or was opened in another browser"},
+		}, "the link was already used, has expired, or was opened in another browser"},
 		"a form behind a proxy that changes the name": {func(s *site) answered {
 			r, err := http.NewRequestWithContext(s.context(), http.MethodPost, s.base+"/XUI/", http.NoBody)
 			if err != nil {

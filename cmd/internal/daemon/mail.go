@@ -29,7 +29,7 @@ func (d *Daemon) openMailer(others smtp.Others) (effect.Mailer, error) {
 	settings.Members = func() int { return len(d.links.View().Members()) }
 	sender, err := smtp.New(settings)
 	if err != nil {
-		return nil, fmt.Errorf("start sending mails: %w", err)
+		return nil, fmt.Errorf("start email sender: %w", err)
 	}
 	d.atEnd(surely(sender.Close))
 	d.measured.senders = append(d.measured.senders, sender)

@@ -140,7 +140,7 @@ func (m members) Remove(ctx context.Context, id string) error {
 	}
 	unknown := err != nil
 	if unknown && slices.ContainsFunc(m.links.View().Members(), func(p placement.Member) bool { return p.Store == id }) {
-		return &api.ConflictError{Reason: "the member is alive and about to be taken in: stop it first"}
+		return &api.ConflictError{Reason: "the member is alive and is about to be added to the cluster: stop it first"}
 	}
 	there, err := m.registry.Remove(ctx, id)
 	if err == nil && unknown && !there {

@@ -216,7 +216,7 @@ func (d *Daemon) openLogins(atRest []byte) error {
 	if atRest != nil {
 		var err error
 		if remembered.Key, err = hkdf.Expand(sha256.New, atRest, "sojourn/1/logins", secret.Size); err != nil {
-			return fmt.Errorf("make the key of logins: %w", err)
+			return fmt.Errorf("derive login history key: %w", err)
 		}
 	}
 	book, err := logins.Open(remembered)

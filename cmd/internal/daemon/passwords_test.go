@@ -54,7 +54,7 @@ func passwordEffects() map[string]func(*testing.T, *site) {
 	}
 	return map[string]func(*testing.T, *site){
 		"sojourn passwords.minimumLength": refuses(`{"passwords":{"minimumLength":6}}`, "7Horses", "at least 8 characters"),
-		"sojourn passwords.refuseCommon":  refuses(`{"passwords":{"refuseCommon":false}}`, "trustno1", "guessed first"),
+		"sojourn passwords.refuseCommon":  refuses(`{"passwords":{"refuseCommon":false}}`, "trustno1", "common password"),
 		"sojourn passwords.keepSessions": func(t *testing.T, s *site) {
 			s.set(realm.DocumentSojourn, `{"passwords":{"keepSessions":true}}`)
 			s.add("stays", firstPassword)

@@ -18,7 +18,7 @@ const foundingTime = time.Minute
 func (r *runRegistry) Established(ctx context.Context) (bool, error) {
 	stored, err := r.documents.Documents(ctx, realm.KindRun, realm.Root)
 	if err != nil {
-		return false, fmt.Errorf("read the registry of runs: %w", err)
+		return false, fmt.Errorf("read process registry: %w", err)
 	}
 	for _, d := range stored {
 		if d.ID == r.folder {
@@ -26,7 +26,7 @@ func (r *runRegistry) Established(ctx context.Context) (bool, error) {
 		}
 		f, err := runs.Decode(d.Body)
 		if err != nil {
-			return false, fmt.Errorf("the runs of data folder %s: %w", d.ID, err)
+			return false, fmt.Errorf("process registry entry of member %s: %w", d.ID, err)
 		}
 		if len(f.Retired) > 0 || f.Current != "" && r.now().Sub(f.Since) > foundingTime {
 			return true, nil

@@ -11,7 +11,7 @@ import (
 )
 
 // errRemoved ends a member whose run others take to be over.
-var errRemoved = errors.New("this member was removed from the cluster while it ran")
+var errRemoved = errors.New("this member was removed from the cluster while it was running")
 
 // goodbye bounds the wait for the store to note the end of this run, which is
 // worth no more: the next run of the folder notes it as well.
@@ -35,10 +35,10 @@ func (d *Daemon) run(ctx context.Context, store condition) error {
 	watch.Go(func() {
 		select {
 		case <-store.Failed():
-			d.config.Log.Error("the token store has failed: this member stops", "err", store.Failure())
+			d.config.Log.Error("token store failed: shutting down this member", "err", store.Failure())
 		case <-d.removed:
 			removed = errRemoved
-			d.config.Log.Error("this member stops", "err", removed)
+			d.config.Log.Error("shutting down this member", "err", removed)
 		case <-ctx.Done():
 		}
 		stop()
@@ -71,9 +71,9 @@ func (d *Daemon) leave(listening context.Context) {
 	begun, had := time.Now(), d.journeys.Metrics().Waiting
 	switch err := d.journeys.Drain(ctx); {
 	case err == nil:
-		d.config.Log.Info("the other members have this one's journeys", "journeys", had, "took", time.Since(begun).Round(time.Millisecond))
+		d.config.Log.Info("handed over logins in progress to other members", "journeys", had, "took", time.Since(begun).Round(time.Millisecond))
 	case had > 0:
-		d.config.Log.Warn("journeys at this member end with it", "journeys", had, "err", err)
+		d.config.Log.Warn("cannot hand over logins in progress: logins without another replica are lost", "journeys", had, "err", err)
 	}
 	select {
 	case <-notice.C:
@@ -87,7 +87,7 @@ func (d *Daemon) retire() {
 	ctx, cancel := context.WithTimeout(context.Background(), goodbye)
 	defer cancel()
 	if err := d.registry.Retire(ctx); err != nil {
-		d.config.Log.Info("the others may wait for this member's replicas", "err", err)
+		d.config.Log.Info("cannot deregister this process: other members may wait for its replicas", "err", err)
 	}
 }
 

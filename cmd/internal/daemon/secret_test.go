@@ -20,7 +20,7 @@ func TestFolderOfAnotherSecret(t *testing.T) {
 		if err := noteSecret(step.with); err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(log.String(), "the cluster secret is not the one") != step.warns {
+		if strings.Contains(log.String(), "the cluster secret differs from the one") != step.warns {
 			t.Errorf("start %d says %q", i+1, log.String())
 		}
 	}

@@ -96,11 +96,11 @@ func (d *Daemon) serverConfig(
 func (d *Daemon) pages(handler *api.Handler, catalog *catalog.Catalog) (*page.Pages, error) {
 	block, err := aes.NewCipher(d.config.Secret.First().Derive(secret.PageAnswers))
 	if err != nil {
-		return nil, fmt.Errorf("make the pages' key: %w", err)
+		return nil, fmt.Errorf("derive login page key: %w", err)
 	}
 	seal, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
-		return nil, fmt.Errorf("make the pages' key: %w", err)
+		return nil, fmt.Errorf("derive login page key: %w", err)
 	}
 	return page.New(page.Config{API: handler, Seal: seal, Site: deployment(d.config.Config).Site, TreeLinks: catalog.TreeLinks, Client: catalog.Client, Refused: func(r *api.Request, why error) {
 		told := node.Request{Headers: map[string][]string{node.TransactionHeader: {r.TransactionID()}}, ClientIP: r.ClientIP()}
@@ -225,7 +225,7 @@ func (d *Daemon) makeAPI(
 		},
 	)
 	if err != nil {
-		return nil, fmt.Errorf("make the API: %w", err)
+		return nil, fmt.Errorf("set up REST API: %w", err)
 	}
 	return handler, nil
 }

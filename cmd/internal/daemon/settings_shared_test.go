@@ -111,7 +111,7 @@ func apiEffects() map[string]func(*testing.T, *site) {
 		return func(t *testing.T, s *site) {
 			s.global(realm.DocumentServerAdvanced, `{"`+name+`":"`+value+`"}`)
 			a := s.do(http.MethodPut, document(realm.DocumentServerAdvanced, true), `{"`+name+`":"`+other+`"}`, s.operator()...)
-			if a.status != http.StatusBadRequest || !strings.Contains(a.text, "is none of "+value) {
+			if a.status != http.StatusBadRequest || !strings.Contains(a.text, "is not one of "+value) {
 				t.Errorf("%d %s", a.status, a.text)
 			}
 		}

@@ -64,7 +64,7 @@ func (v operatorValues) secret(name string) (string, bool) {
 		return "", false
 	}
 	if err != nil {
-		v.log.Error("a value for scripts cannot be read", "err", err)
+		v.log.Error("cannot read a value from scripts.values", "err", err)
 		return "", false
 	}
 	return value, true

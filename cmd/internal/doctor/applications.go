@@ -8,9 +8,9 @@ func Applications(c config.Config) Finding {
 	const check = "applications"
 	switch {
 	case c.HTTP.PublicURL != "":
-		return well(check, "they know this server as %s", c.HTTP.PublicURL)
+		return well(check, "applications reach this server at %s", c.HTTP.PublicURL)
 	case c.Cluster.Addr != "":
-		return well(check, "none can log users in by OpenID Connect, for each member has another address").but(Warning, "set http.publicURL, the same at all members")
+		return well(check, "OpenID Connect is unavailable, because a cluster needs one public URL").but(Warning, "set http.publicURL to the same value on all members")
 	}
-	return well(check, "they know this server by the address that it serves at, as http.publicURL names no other")
+	return well(check, "http.publicURL is not set, so applications use this server's listen address")
 }

@@ -24,13 +24,13 @@ func Authorities(now time.Time, c config.Config) []Finding {
 			continue
 		}
 		if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
-			all = append(all, well(check, "%s: %s has a private key in it", s.key, s.file).but(Warning, "leave only certificates there"))
+			all = append(all, well(check, "%s: %s contains a private key", s.key, s.file).but(Warning, "remove everything except certificates from the file"))
 		}
 		found, _ := textfile.Certificates(text)
 		for _, one := range found {
 			if now.After(one.NotAfter) {
-				all = append(all, well(check, "%s: the authority %s ran out on %s", s.key, one.Subject, one.NotAfter.Format(time.DateOnly)).
-					but(Warning, "put the one that has taken its place into "+s.file))
+				all = append(all, well(check, "%s: the CA certificate %s expired on %s", s.key, one.Subject, one.NotAfter.Format(time.DateOnly)).
+					but(Warning, "put its replacement into "+s.file))
 			}
 		}
 	}

@@ -17,7 +17,7 @@ func Certificate(now time.Time, key string, text []byte, host string, roots *x50
 	const check = "certificates"
 	chain, err := textfile.Certificates(text)
 	if err != nil {
-		return well(check, "%s: %v", key, err).but(Fault, "name a file with a certificate, PEM")
+		return well(check, "%s: %v", key, err).but(Fault, "specify a PEM certificate file")
 	}
 	own, between := chain[0], x509.NewCertPool()
 	for _, c := range chain[1:] {
@@ -25,19 +25,19 @@ func Certificate(now time.Time, key string, text []byte, host string, roots *x50
 	}
 	end := own.NotAfter.Format(time.DateOnly)
 	if now.After(own.NotAfter) {
-		return well(check, "%s ran out on %s", key, end).but(Fault, "renew it")
+		return well(check, "%s expired on %s", key, end).but(Fault, "renew the certificate")
 	}
 	if host != "" {
 		if err := own.VerifyHostname(host); err != nil {
-			return well(check, "%s: %v", key, err).but(Fault, "get one for "+host)
+			return well(check, "%s: %v", key, err).but(Fault, "get a certificate for "+host)
 		}
 	}
 	_, err = own.Verify(x509.VerifyOptions{Roots: roots, Intermediates: between, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	if err != nil {
-		return well(check, "%s: %v", key, err).but(Warning, "put the certificates up to its authority into the file, and give clients the authority if it is your own")
+		return well(check, "%s: %v", key, err).but(Warning, "add the intermediate certificates to the file, and install the CA certificate on clients if you use a private CA")
 	}
 	if left := own.NotAfter.Sub(now); left < renewTime {
-		return well(check, "%s runs out on %s, in %d days", key, end, int(left.Hours()/24)).but(Warning, "renew it")
+		return well(check, "%s expires on %s, in %d days", key, end, int(left.Hours()/24)).but(Warning, "renew the certificate")
 	}
-	return well(check, "%s is good until %s", key, end)
+	return well(check, "%s is valid until %s", key, end)
 }

@@ -34,18 +34,18 @@ func Clocks(ctx context.Context, now func() time.Time, do func(*http.Request) (*
 	for first, a := range all {
 		for second, b := range all {
 			if d := a.least - b.most; d > apart {
-				apart, between = d, fmt.Sprintf("that of %s is %s ahead of that of %s", first, d.Round(time.Second), second)
+				apart, between = d, fmt.Sprintf("the clock of %s is %s ahead of the clock of %s", first, d.Round(time.Second), second)
 			}
 		}
 	}
-	const remedy = "synchronize the clocks, for instance with chrony"
+	const remedy = "synchronize the clocks with NTP, for example with chrony"
 	switch {
 	case apart >= clocksMislead:
 		return well(check, "%s", between).but(Fault, remedy)
 	case apart >= clocksDiffer:
 		return well(check, "%s", between).but(Warning, remedy)
 	}
-	return well(check, "%d clocks agree to the second", len(all))
+	return well(check, "%d clocks agree to within a second", len(all))
 }
 
 // ahead asks one server for the time, which it tells in whole seconds.

@@ -5,7 +5,7 @@ package doctor
 func Directory(realm, server string, err error) Finding {
 	const check = "directory"
 	if err != nil {
-		return well(check, "%s of realm %s: %v", server, realm, err).but(Fault, "mend the realm's entry of \"ldap\" in the configuration, or the directory")
+		return well(check, "%s of realm %s: %v", server, realm, err).but(Fault, "check the realm's \"ldap\" configuration and the LDAP server")
 	}
-	return well(check, "%s of realm %s answers searches", server, realm)
+	return well(check, "%s of realm %s responds to searches", server, realm)
 }

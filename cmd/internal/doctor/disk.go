@@ -14,18 +14,18 @@ func Disk(folder string, least config.Size) []Finding {
 	at := existing(folder)
 	free, system, err := volume(at)
 	if err != nil {
-		return []Finding{well(check, "how much %s has free is not known: %v", at, err)}
+		return []Finding{well(check, "cannot determine the free space of %s: %v", at, err)}
 	}
 	found := []Finding{well(check, "%s has %s free", at, rounded(free))}
 	switch {
 	case free < least:
-		found[0] = found[0].but(Fault, "free some: with less than limits.minFreeDisk, "+least.String()+", nothing new is stored")
+		found[0] = found[0].but(Fault, "free some disk space: below limits.minFreeDisk ("+least.String()+"), new data is rejected")
 	case free < 2*least:
-		found[0] = found[0].but(Warning, "free some before it is less than limits.minFreeDisk, "+least.String())
+		found[0] = found[0].but(Warning, "free some disk space before it drops below limits.minFreeDisk, which is "+least.String())
 	}
 	if system != "" {
-		found = append(found, well(check, "%s is on a network file system, %s", at, system).
-			but(Warning, "use a disk of this machine: each login waits for it"))
+		found = append(found, well(check, "%s is on a network file system (%s)", at, system).
+			but(Warning, "use a local disk, because every login waits for a disk write"))
 	}
 	return found
 }

@@ -45,7 +45,7 @@ func (f Finding) but(v Verdict, remedy string) Finding {
 
 // Configuration is the finding that a fault of the configuration is.
 func Configuration(f config.Fault) Finding {
-	return well("configuration", "%s", f).but(Fault, "mend it first: the other checks need it")
+	return well("configuration", "%s", f).but(Fault, "fix this first, because the other checks need a valid configuration")
 }
 
 // Doubt is the finding that a warning about the configuration is.

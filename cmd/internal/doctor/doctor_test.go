@@ -37,11 +37,11 @@ func TestHTTPS(t *testing.T) {
 		verdict  Verdict
 		says     string
 	}{
-		{nil, OK, "on this machine"},
-		{map[string]string{"http.addr": ":8080"}, Warning, "set http.tlsCert, or http.publicURL"},
-		{map[string]string{"http.publicURL": "http://login.example.com"}, Warning, "come by http"},
-		{map[string]string{"http.publicURL": "http://[::1]:8080", "http.addr": ":8080"}, OK, "on this machine"},
-		{map[string]string{"http.publicURL": "https://login.example.com", "http.addr": ":8080"}, OK, "come by https"},
+		{nil, OK, "only from this machine"},
+		{map[string]string{"http.addr": ":8080"}, Warning, "set http.tlsCert, or set http.publicURL"},
+		{map[string]string{"http.publicURL": "http://login.example.com"}, Warning, "uses plain HTTP"},
+		{map[string]string{"http.publicURL": "http://[::1]:8080", "http.addr": ":8080"}, OK, "only from this machine"},
+		{map[string]string{"http.publicURL": "https://login.example.com", "http.addr": ":8080"}, OK, "uses HTTPS"},
 		{map[string]string{"http.publicURL": "https://login.example.com", "cookie.secure": "false"}, Warning, "cookie.secure is false"},
 		{map[string]string{"http.tlsCert": "c", "http.hsts": "0s"}, Warning, "http.hsts is 0s"},
 	} {
@@ -63,9 +63,9 @@ func TestApplications(t *testing.T) {
 		verdict            Verdict
 		says               string
 	}{
-		{"", "", OK, "by the address that it serves at"},
-		{"https://login.example.com", "10.0.0.1:7946", OK, "as https://login.example.com"},
-		{"", "10.0.0.1:7946", Warning, "set http.publicURL, the same at all members"},
+		{"", "", OK, "use this server's listen address"},
+		{"https://login.example.com", "10.0.0.1:7946", OK, "at https://login.example.com"},
+		{"", "10.0.0.1:7946", Warning, "set http.publicURL to the same value on all members"},
 	} {
 		expect(t, Applications(config.Config{HTTP: config.HTTP{PublicURL: tt.publicURL}, Cluster: config.Cluster{Addr: tt.cluster}}), tt.verdict, tt.says)
 	}
@@ -88,7 +88,7 @@ func TestClocks(t *testing.T) {
 		says    string
 	}{
 		{"alike", map[string]string{"m1": ahead(0), "m2": ahead(0)}, OK, "3 clocks agree"},
-		{"one is ahead", map[string]string{"m1": ahead(0), "m2": ahead(10 * time.Second)}, Warning, "that of m2 is "},
+		{"one is ahead", map[string]string{"m1": ahead(0), "m2": ahead(10 * time.Second)}, Warning, "the clock of m2 is "},
 		{"one is behind", map[string]string{"m1": ahead(-time.Hour), "m2": ahead(0)}, Fault, "of m1; synchronize"},
 		{"nobody answers", map[string]string{"m1": closed.URL}, OK, "no other clock"},
 	} {
@@ -118,21 +118,21 @@ func TestPorts(t *testing.T) {
 	}
 	dial := (&net.Dialer{}).DialContext
 	expect(t, Port(t.Context(), "http.addr", "127.0.0.1:0", true), OK, "is free")
-	expect(t, Port(t.Context(), "http.addr", taken.Addr().String(), false), Fault, "stop what has the port")
+	expect(t, Port(t.Context(), "http.addr", taken.Addr().String(), false), Fault, "stop the process that uses the port")
 	expect(t, Port(t.Context(), "cluster.addr", packets.LocalAddr().String(), true), Fault, "cluster.addr: listen udp")
 	expect(t, Port(t.Context(), "http.addr", packets.LocalAddr().String(), false), OK, "is free")
-	expect(t, Neighbour(t.Context(), dial, taken.Addr().String()), OK, "answers")
+	expect(t, Neighbour(t.Context(), dial, taken.Addr().String()), OK, "is reachable")
 	expect(t, Neighbour(t.Context(), dial, packets.LocalAddr().String()), Warning, "refused")
 }
 
 func TestSecret(t *testing.T) {
 	read := func(err error) func() (bool, error) { return func() (bool, error) { return false, err } }
-	expect(t, Secret("s", read(nil)), OK, "s can be used")
+	expect(t, Secret("s", read(nil)), OK, "s is a valid cluster secret")
 	expect(t, Secret("s", read(fs.ErrNotExist)), Fault, "sojourn keys new s")
 	expect(t, Secret("s", read(errors.New("others may read it"))), Fault, "others may read it")
-	expect(t, Secret("s", func() (bool, error) { return true, nil }), Fault, "not the secret that the data folder was used with")
+	expect(t, Secret("s", func() (bool, error) { return true, nil }), Fault, "not the secret that the data directory was last used with")
 	expect(t, SameSecret("URL", nil), OK, "URL")
-	expect(t, SameSecret("URL", &client.Error{Status: http.StatusUnauthorized}), Fault, "it is not that of the member at URL")
+	expect(t, SameSecret("URL", &client.Error{Status: http.StatusUnauthorized}), Fault, "differs from that of the member at URL")
 	expect(t, SameSecret("URL", errors.New("nobody there")), Fault, "nobody there")
 }
 
@@ -144,7 +144,7 @@ func TestMembers(t *testing.T) {
 	expect(t, found[1], Warning, "sojourn members remove 22")
 	alive.Voter, dead.Voter = true, true
 	found = Members([]wire.ClusterMember{alive, dead})
-	expect(t, found[0], Fault, "the majority is missing: 1 of the 2 members that vote are there, and 2 are needed")
+	expect(t, found[0], Fault, "no quorum: 1 of 2 voting members are reachable, and 2 are required")
 	if strings.Contains(found[2].Remedy, "remove") {
 		t.Errorf("advises what is refused: %s", found[2].Remedy)
 	}
@@ -157,8 +157,8 @@ func TestMembers(t *testing.T) {
 	older := alive
 	older.Name, older.Protocol = "m3", 1
 	alive.Version = "1.0"
-	expect(t, Versions([]wire.ClusterMember{alive, dead}), OK, "the same: Sojourn 1.0")
-	expect(t, Versions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 an earlier one")
+	expect(t, Versions([]wire.ClusterMember{alive, dead}), OK, "all members run Sojourn 1.0")
+	expect(t, Versions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 an earlier release")
 	older.Version = "0.9"
 	expect(t, Versions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 0.9")
 }
@@ -170,7 +170,7 @@ func TestSlowMember(t *testing.T) {
 		slow    string
 	}{
 		"all alike":                       {[]float64{0.04, 0.05, 0.09}, ""},
-		"one of three":                    {[]float64{0.04, 0.4, 0.05}, "m1 is slow: a login takes 0.400 s there, and 0.050 s at others"},
+		"one of three":                    {[]float64{0.04, 0.4, 0.05}, "m1 is slow: a login takes 0.400 s, compared with 0.050 s on other members"},
 		"one of two":                      {[]float64{0.4, 0.05}, "m0 is slow"},
 		"all wait for the one that leads": {[]float64{0.4, 0.41, 0.42}, ""},
 		"too quick for anybody to care":   {[]float64{0.001, 0.03, 0.001}, ""},
@@ -201,7 +201,7 @@ func TestSlowMember(t *testing.T) {
 	if found := Cluster(disks); len(found) != 1 {
 		t.Errorf("a slow disk: %v", found)
 	} else {
-		expect(t, found[0], Warning, "the disk of m1 is slow: a flush takes 0.060 s, and 0.002 s at others")
+		expect(t, found[0], Warning, "the disk of m1 is slow: a flush takes 0.060 s, compared with 0.002 s on other members")
 	}
 }
 
@@ -231,7 +231,7 @@ func TestConfiguration(t *testing.T) {
 func TestMail(t *testing.T) {
 	ask := func(err error) func(context.Context) error { return func(context.Context) error { return err } }
 	server := config.Mail{Host: "smtp.example.com", TLS: "starttls"}
-	expect(t, Mail(t.Context(), server, ask(nil)), OK, "smtp.example.com:587 answers")
+	expect(t, Mail(t.Context(), server, ask(nil)), OK, "smtp.example.com:587 is reachable")
 	expect(t, Mail(t.Context(), server, ask(errors.New("no STARTTLS"))), Fault, "no STARTTLS")
 }
 

@@ -34,9 +34,9 @@ func Files(root string, try func(path string) error) Finding {
 	const check = "files"
 	if at := existing(root); !same(at, root) {
 		if err := try(at); err != nil {
-			return well(check, "%s is not there, and cannot be made: %v", root, err).but(Fault, "make it, and give it to the member's user")
+			return well(check, "%s does not exist and cannot be created: %v", root, err).but(Fault, "create it, and make the user that runs Sojourn its owner")
 		}
-		return well(check, "%s can be made", root)
+		return well(check, "%s can be created", root)
 	}
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && (entry.Type().IsRegular() || entry.IsDir()) {
@@ -48,9 +48,9 @@ func Files(root string, try func(path string) error) Finding {
 		return err
 	})
 	if err != nil {
-		return well(check, "%v", err).but(Fault, "give all below "+root+" to the member's user")
+		return well(check, "%v", err).but(Fault, "change the owner of everything in "+root+" to the user that runs Sojourn")
 	}
-	return well(check, "all below %s can be written to", root)
+	return well(check, "everything in %s is writable", root)
 }
 
 func same(at, path string) bool {

@@ -8,7 +8,7 @@ import (
 )
 
 // What belongs to somebody else is a fault, and named: a file or folder below the member's, or
-// the folder in which that will be made.
+// the folder in which that will be created.
 func TestFiles(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "store", "LOCK")
@@ -20,7 +20,7 @@ func TestFiles(t *testing.T) {
 	}
 	expect(t, Files(dir, Writable), OK, dir)
 	expect(t, Files(file, Writable), OK, file)
-	expect(t, Files(filepath.Join(dir, "not", "there"), Writable), OK, "can be made")
+	expect(t, Files(filepath.Join(dir, "not", "there"), Writable), OK, "can be created")
 	for _, foreign := range []string{file, filepath.Dir(file), dir} {
 		refuse := func(path string) error {
 			if path == foreign {
@@ -29,7 +29,7 @@ func TestFiles(t *testing.T) {
 			return nil
 		}
 		expect(t, Files(dir, refuse), Fault, foreign)
-		expect(t, Files(filepath.Join(foreign, "not there"), refuse), Fault, "cannot be made: open "+foreign)
+		expect(t, Files(filepath.Join(foreign, "not there"), refuse), Fault, "cannot be created: open "+foreign)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
 		t.Errorf("something is left: %v, %v", left, err)

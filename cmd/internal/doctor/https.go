@@ -18,20 +18,20 @@ func HTTPS(c config.Config) []Finding {
 			host = u.Hostname()
 		}
 		if at, err := netip.ParseAddr(host); host == "localhost" || err == nil && at.IsLoopback() {
-			return []Finding{well(check, "clients are on this machine")}
+			return []Finding{well(check, "the server is reachable only from this machine")}
 		}
-		return []Finding{well(check, "clients come by http, as far as http.publicURL tells: whoever is on the way reads passwords and sessions").
-			but(Warning, "set http.tlsCert, or http.publicURL to https:// where a proxy speaks TLS")}
+		return []Finding{well(check, "the server uses plain HTTP, so passwords and session tokens can be intercepted").
+			but(Warning, "set http.tlsCert, or set http.publicURL to an https:// URL if a proxy terminates TLS")}
 	}
 	var found []Finding
 	if !c.Cookie.Secure {
-		found = append(found, well(check, "clients come by https, but cookie.secure is false: browsers send sessions by http as well").but(Warning, "leave cookie.secure out"))
+		found = append(found, well(check, "the server uses HTTPS, but cookie.secure is false, so browsers also send the session cookie over HTTP").but(Warning, "remove cookie.secure from the configuration"))
 	}
 	if c.HTTP.HSTS == 0 {
-		found = append(found, well(check, "clients come by https, but http.hsts is 0s: a link by http is followed in clear").but(Warning, "leave http.hsts out"))
+		found = append(found, well(check, "the server uses HTTPS, but http.hsts is 0s, so browsers follow http:// links unencrypted").but(Warning, "remove http.hsts from the configuration"))
 	}
 	if found == nil {
-		found = append(found, well(check, "clients come by https, and so do their cookies"))
+		found = append(found, well(check, "the server uses HTTPS and secure cookies"))
 	}
 	return found
 }

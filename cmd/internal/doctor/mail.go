@@ -16,7 +16,7 @@ func Mail(ctx context.Context, c config.Mail, ask func(context.Context) error) F
 	port := cmp.Or(c.Port, map[string]int{"tls": 465, "none": 25}[c.TLS], 587)
 	address := net.JoinHostPort(c.Host, strconv.Itoa(port))
 	if err := ask(ctx); err != nil {
-		return well(check, "%s: %v", address, err).but(Fault, "mend \"mail\" in the configuration, or the server")
+		return well(check, "%s: %v", address, err).but(Fault, "check the \"mail\" configuration and the SMTP server")
 	}
-	return well(check, "%s answers", address)
+	return well(check, "%s is reachable", address)
 }

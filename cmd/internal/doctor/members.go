@@ -17,16 +17,16 @@ func Members(all []wire.ClusterMember) []Finding {
 	for _, m := range all {
 		one := well(check, "%s at %s: %s", m.Name, m.Address, m.State)
 		if len(all) == 1 {
-			one = well(check, "%s is alone", m.Name)
+			one = well(check, "%s is the only member", m.Name)
 		}
 		switch {
 		case m.State != wire.MemberAlive && lost:
-			one = one.but(Warning, "start it again")
+			one = one.but(Warning, "restart it")
 		case m.State != wire.MemberAlive:
-			one = one.but(Warning, "start it again, or take it out of the count with \"sojourn members remove "+m.ID+"\"")
+			one = one.but(Warning, "restart it, or remove it from the cluster with \"sojourn members remove "+m.ID+"\"")
 		case m.Disk == wire.DiskLow, m.Disk == wire.DiskFull:
 			one = well(check, "the disk of %s at %s is %s", m.Name, m.Address, m.Disk).
-				but(Fault, "free some there: with less than limits.minFreeDisk it cannot lead, and if no member has more nobody can log in")
+				but(Fault, "free some disk space: below limits.minFreeDisk a member cannot be the leader, and if all members are below it, logins fail")
 		}
 		found = append(found, one)
 	}
@@ -51,13 +51,13 @@ func Cluster(all []wire.ClusterMember) []Finding {
 		}
 	}
 	if voters > 0 && 2*there <= voters {
-		found = append(found, well(check, "the majority is missing: %d of the %d members that vote are there, and %d are needed", there, voters, voters/2+1).
-			but(Fault, "start the others again; if they are lost for good, stop this one and make a new cluster of what it has, by \"sojourn backup FILE --data DIR\""))
+		found = append(found, well(check, "no quorum: %d of %d voting members are reachable, and %d are required", there, voters, voters/2+1).
+			but(Fault, "start the other members; if they are permanently lost, stop this member, run \"sojourn backup FILE --data DIR\" and restore the backup into a new cluster"))
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		if names[name] > 1 {
 			found = append(found, well(check, "%d members have the same name, %s", names[name], name).
-				but(Warning, "start each with a name of its own: --name"))
+				but(Warning, "give each member a unique name with --name"))
 		}
 	}
 	return append(found, slow(all)...)
@@ -73,12 +73,12 @@ func Versions(all []wire.ClusterMember) Finding {
 			continue
 		}
 		programs = append(programs, m.Version)
-		texts = append(texts, m.Name+" "+cmp.Or(m.Release(), "an earlier one"))
+		texts = append(texts, m.Name+" "+cmp.Or(m.Release(), "an earlier release"))
 	}
 	if slices.Sort(programs); len(slices.Compact(programs)) < 2 {
-		return well(check, "all members run the same: Sojourn %s", strings.Join(slices.Compact(programs), ""))
+		return well(check, "all members run Sojourn %s", strings.Join(slices.Compact(programs), ""))
 	}
-	return well(check, "members run different programs: %s", strings.Join(texts, ", ")).but(Warning, "bring the upgrade to its end, one member after the other")
+	return well(check, "members run different versions: %s", strings.Join(texts, ", ")).but(Warning, "finish the rolling upgrade")
 }
 
 // Something is slow if it takes so many times as long at a member as at the others, and so much
@@ -97,12 +97,12 @@ func slow(all []wire.ClusterMember) []Finding {
 		login := func(m wire.ClusterMember) *float64 { return m.Median }
 		flush := func(m wire.ClusterMember) *float64 { return m.Flush }
 		if usual, is := slower(m, others, login, slowLogin); is {
-			found = append(found, well("members", "%s is slow: a login takes %.3f s there, and %.3f s at others", m.Name, *m.Median, usual).
-				but(Warning, "look at the processor and the network of its machine"))
+			found = append(found, well("members", "%s is slow: a login takes %.3f s, compared with %.3f s on other members", m.Name, *m.Median, usual).
+				but(Warning, "check the CPU and the network of its machine"))
 		}
 		if usual, is := slower(m, others, flush, slowFlush); is {
-			found = append(found, well("members", "the disk of %s is slow: a flush takes %.3f s, and %.3f s at others", m.Name, *m.Flush, usual).
-				but(Warning, "see what else uses it; logins at all members wait for the disk of the one that leads"))
+			found = append(found, well("members", "the disk of %s is slow: a flush takes %.3f s, compared with %.3f s on other members", m.Name, *m.Flush, usual).
+				but(Warning, "check what else uses the disk; logins on all members wait for the leader's disk"))
 		}
 	}
 	return found

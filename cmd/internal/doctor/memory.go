@@ -18,18 +18,18 @@ func Memory(set int64, container memlimit.Provider) Finding {
 	const check = "memory"
 	most, err := container()
 	if errors.Is(err, memlimit.ErrNoLimit) {
-		return well(check, "no container limits it")
+		return well(check, "no container memory limit is set")
 	}
 	if err != nil {
-		return well(check, "it is not known whether a container limits it: %v", err)
+		return well(check, "cannot determine the container memory limit: %v", err)
 	}
 	size := config.Size(min(most, math.MaxInt64)) //nolint:gosec // it fits
 	switch {
 	case size < leastMemory:
-		return well(check, "the container has %s", size).but(Warning, "give it "+leastMemory.String()+" or more")
+		return well(check, "the container memory limit is %s", size).but(Warning, "raise the limit to "+leastMemory.String()+" or more")
 	case set != math.MaxInt64 && config.Size(set) >= size:
-		return well(check, "GOMEMLIMIT is %s, and the container has %s", config.Size(set), size).
-			but(Fault, "take GOMEMLIMIT away: the kernel would end the process before it saves memory")
+		return well(check, "GOMEMLIMIT is %s, but the container memory limit is %s", config.Size(set), size).
+			but(Fault, "unset GOMEMLIMIT, or the kernel may kill the process before it frees memory")
 	}
-	return well(check, "the container has %s", size)
+	return well(check, "the container memory limit is %s", size)
 }

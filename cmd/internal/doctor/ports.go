@@ -13,9 +13,9 @@ func Port(ctx context.Context, setting, address string, packets bool) Finding {
 	const check = "ports"
 	switch err := listen(ctx, address, packets); {
 	case errors.Is(err, syscall.EACCES):
-		return well(check, "%s: %v", setting, err).but(Fault, "choose a port above 1023, or give the program the right to take a lower one")
+		return well(check, "%s: %v", setting, err).but(Fault, "choose a port above 1023, or allow the binary to bind lower ports (CAP_NET_BIND_SERVICE)")
 	case err != nil:
-		return well(check, "%s: %v", setting, err).but(Fault, "stop what has the port, or choose another address of this machine; if it is this member, name it with --server")
+		return well(check, "%s: %v", setting, err).but(Fault, "stop the process that uses the port, or choose another local address; if this member is already running, pass its URL with --server")
 	}
 	return well(check, "%s: %s is free", setting, address)
 }
@@ -44,7 +44,7 @@ func Neighbour(ctx context.Context, dial Dial, address string) Finding {
 		err = c.Close()
 	}
 	if err != nil {
-		return well(check, "%v", err).but(Warning, "start the member there, or let members reach each other at this port, TCP and UDP")
+		return well(check, "%v", err).but(Warning, "start that member, or open this port between the members for TCP and UDP")
 	}
-	return well(check, "%s answers", address)
+	return well(check, "%s is reachable", address)
 }

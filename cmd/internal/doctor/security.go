@@ -20,7 +20,7 @@ func AccountSecurity(all []wire.ClusterMember) Finding {
 	if len(older) == 0 {
 		return well(check, "all members enforce the account security rules")
 	}
-	return well(check, "the account security rules are not yet in force: release 0.3.0 or earlier, which ignores MFA policies, runs on %s", strings.Join(older, ", ")).
+	return well(check, "the account security rules are not enforced yet: release 0.3.0 or earlier, which ignores MFA policies, runs on %s", strings.Join(older, ", ")).
 		but(Warning, "finish the rolling upgrade")
 }
 

@@ -12,7 +12,7 @@ import (
 func volume(folder string) (free config.Size, network string, err error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(folder, &s); err != nil {
-		return 0, "", fmt.Errorf("look at the file system: %w", err)
+		return 0, "", fmt.Errorf("inspect file system: %w", err)
 	}
 	return config.Size(s.Bavail) * config.Size(s.Bsize), networkSystem(uint32(s.Type)), nil //nolint:gosec // types have 32 bits
 }

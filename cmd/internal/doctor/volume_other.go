@@ -9,5 +9,5 @@ import (
 )
 
 func volume(string) (free config.Size, network string, err error) {
-	return 0, "", errors.New("this is only looked at on Linux")
+	return 0, "", errors.New("this check is supported only on Linux")
 }

@@ -125,7 +125,7 @@ func TestBackupRestore(t *testing.T) {
 	// Another cluster's secret does not open it.
 	third := newPlace(t)
 	m = third.start(t)
-	if _, said := third.run(t, 1, "", "restore", "--yes", "--server", m.base(), "--secret", third.secretFile, file); !strings.Contains(said, "made under another cluster secret") {
+	if _, said := third.run(t, 1, "", "restore", "--yes", "--server", m.base(), "--secret", third.secretFile, file); !strings.Contains(said, "created with a different cluster secret") {
 		t.Errorf("under another secret: refused without saying what is wrong: %s", said)
 	}
 	login(t, m.client(t), third.seed.User, third.seed.Password)

@@ -88,7 +88,7 @@ func damageAll(t *testing.T, p *place, ended, alive []wire.TokenID) {
 				if !strings.Contains(said, path) && !strings.Contains(said, filepath.Dir(path)+": ") {
 					t.Errorf("does not name %s:\n%s", path, said)
 				}
-				if !slices.ContainsFunc([]string{"move the folder aside", "configure"}, func(remedy string) bool { return strings.Contains(said, remedy) }) {
+				if !slices.ContainsFunc([]string{"move the data directory aside", "configure"}, func(remedy string) bool { return strings.Contains(said, remedy) }) {
 					t.Errorf("names no remedy:\n%s", said)
 				}
 			})

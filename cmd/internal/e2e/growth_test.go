@@ -110,8 +110,8 @@ func TestStrangers(t *testing.T) {
 		must(t, os.WriteFile(p.secretFile, []byte(text), 0o600))
 		m, _ := p.launch(t, "--name", "stranger", "--cluster", "127.0.0.1:0", "--join", inside.Cluster)
 		eventually(t, readyLimit, "both sides tell of the refusal", func() bool {
-			return strings.Contains(m.log.String(), "no mutual proof of belonging to one cluster") &&
-				strings.Contains(inside.log.String(), "does not prove that it belongs to this cluster")
+			return strings.Contains(m.log.String(), "mutual TLS authentication failed") &&
+				strings.Contains(inside.log.String(), "failed to authenticate as a member of this cluster")
 		})
 		all, err := inside.client(t).Members(t.Context())
 		if err != nil || len(all) != 1 {

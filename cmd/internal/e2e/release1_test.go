@@ -158,7 +158,7 @@ func TestFirstReleaseFolder(t *testing.T) {
 			m.terminate(t)
 			m = p.start(t)
 			l.sessions(t, m)
-			if strings.Contains(m.log.String(), "not whole") {
+			if recoveredFromCheckpoint(m.log.String()) {
 				t.Error("the folder is not taken for what was written")
 			}
 		})

@@ -65,8 +65,14 @@ func TestRaisedRecordVersions(t *testing.T) {
 		_, err = c.UpdateUser(t.Context(), "", wire.User{Name: "user2", Attributes: map[string][]string{"mail": {fmt.Sprintf("round%d@example.com", round)}}})
 		must(t, err)
 		m.terminate(t)
-		if strings.Contains(m.log.String(), "not whole") {
+		if recoveredFromCheckpoint(m.log.String()) {
 			t.Fatalf("start %d: the folder is not taken for what was written", round+1)
 		}
 	}
+}
+
+// recoveredFromCheckpoint reports whether a log shows that a member discarded its latest state.
+// Releases up to 0.3.0 use the second wording.
+func recoveredFromCheckpoint(log string) bool {
+	return strings.Contains(log, "the latest state is incomplete") || strings.Contains(log, "not whole")
 }

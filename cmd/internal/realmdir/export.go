@@ -66,7 +66,7 @@ func Export(ctx context.Context, c *client.Client, dir string, o ExportOptions) 
 			Name   string `json:"name"`
 		}
 		if err := json.Unmarshal(raw, &is); err != nil {
-			return fmt.Errorf("read a realm of the member: %w", err)
+			return fmt.Errorf("decode realm from the server: %w", err)
 		}
 		name, to := "/", filepath.Join(dir, root)
 		if is.Parent != "" {
@@ -224,14 +224,14 @@ func fileName(taken map[string]any, name, ending string) string {
 func writeFolder(dir string, files map[string]any) error {
 	old, err := os.ReadDir(dir)
 	if err != nil && !os.IsNotExist(err) {
-		return fmt.Errorf("write the folder: %w", err)
+		return fmt.Errorf("write directory: %w", err)
 	}
 	for _, entry := range old {
 		name := entry.Name()
 		ours := name == settingsName || slices.ContainsFunc([]string{journeyFile, scriptFile, templateFile, clientFile, providerFile}, func(end string) bool { return strings.HasSuffix(name, end) })
 		if _, stays := files[name]; ours && !stays && entry.Type().IsRegular() {
 			if err := os.Remove(filepath.Join(dir, name)); err != nil {
-				return fmt.Errorf("remove what is gone: %w", err)
+				return fmt.Errorf("remove obsolete file: %w", err)
 			}
 		}
 	}
@@ -239,7 +239,7 @@ func writeFolder(dir string, files map[string]any) error {
 		return nil
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // files with secrets get mode 0600
-		return fmt.Errorf("write the folder: %w", err)
+		return fmt.Errorf("write directory: %w", err)
 	}
 	for name, content := range files {
 		var text bytes.Buffer
@@ -349,7 +349,7 @@ func each(all []json.RawMessage, err error, what, one string, take func(json.Raw
 	}
 	for _, raw := range all {
 		if err := take(raw); err != nil {
-			return fmt.Errorf("read %s of the member: %w", one, err)
+			return fmt.Errorf("decode %s from the server: %w", one, err)
 		}
 	}
 	return nil

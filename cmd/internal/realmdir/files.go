@@ -47,10 +47,10 @@ type finder struct {
 func (f *finder) find(dir string, depth int) error {
 	entries, err := fs.ReadDir(f.files, dir)
 	if err != nil {
-		return fmt.Errorf("read the folder: %w", err)
+		return fmt.Errorf("read directory: %w", err)
 	}
 	if depth > maxDepth {
-		return fmt.Errorf("%s: folders are deeper than %d", dir, maxDepth)
+		return fmt.Errorf("%s: directories are nested deeper than %d levels", dir, maxDepth)
 	}
 	if f.all += len(entries); f.all > maxFiles && !f.realms {
 		return errTooMany
@@ -66,7 +66,7 @@ func (f *finder) find(dir string, depth int) error {
 				continue // it was there a moment ago
 			}
 			if err != nil {
-				return fmt.Errorf("read the folder: %w", err)
+				return fmt.Errorf("read directory: %w", err)
 			}
 			kind = info.Mode().Type()
 		}
@@ -113,7 +113,7 @@ func readFiles(folder fs.FS) ([]realmFile, error) {
 			continue // it was there a moment ago
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read the folder: %w", err)
+			return nil, fmt.Errorf("read directory: %w", err)
 		}
 		if isYAML(name) && !bytes.Contains(raw, []byte("journeys")) {
 			continue // it belongs to another program
@@ -121,15 +121,15 @@ func readFiles(folder fs.FS) ([]realmFile, error) {
 		files = append(files, realmFile{name, raw})
 	}
 	if len(files) == 0 {
-		return nil, errors.New("it holds neither a JSON file nor a YAML file with journeys: a folder of realms has at least one")
+		return nil, errors.New("the directory must contain at least one JSON file or YAML journey file")
 	}
 	return files, nil
 }
 
 // A folder is refused with these.
 var (
-	errTooMany  = fmt.Errorf("it holds more than %d files: name the folder in it that is meant", maxFiles)
-	errTooLarge = fmt.Errorf("the files are larger than %d MiB together", maxBytes>>20)
+	errTooMany  = fmt.Errorf("the directory contains more than %d files: specify the subdirectory with the configuration", maxFiles)
+	errTooLarge = fmt.Errorf("the files are larger than %d MiB in total", maxBytes>>20)
 )
 
 func sumOf(files ...[]realmFile) [32]byte {

@@ -90,7 +90,7 @@ func (f *Folder) Watch(ctx context.Context, leads func() bool) {
 		}
 		f.mu.Unlock()
 		if err != nil && ctx.Err() == nil {
-			f.log.Error("the folder of realms is not in force: what held before still does", "folder", f.dir, "err", err)
+			f.log.Error("cannot apply realmsDir: the previous configuration stays in effect", "folder", f.dir, "err", err)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func (f *Folder) Begin(ctx context.Context) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := f.look(ctx, true); err != nil {
-		f.log.Error("the folder of realms is not in force yet", "folder", f.dir, "err", err)
+		f.log.Error("cannot apply realmsDir yet", "folder", f.dir, "err", err)
 	}
 }
 
@@ -127,7 +127,7 @@ func (f *Folder) look(ctx context.Context, atOnce bool) error {
 	sum = sumOf(files, f.named)
 	if !known {
 		for _, fault := range wanted.faults {
-			f.log.Error("a part of the folder of realms is at fault: what held before still does",
+			f.log.Error("invalid file in realmsDir: its previous configuration stays in effect",
 				"folder", f.dir, "file", fault.file, "line", fault.line, "err", fault.err)
 		}
 	}
@@ -142,7 +142,7 @@ func (f *Folder) look(ctx context.Context, atOnce bool) error {
 func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 	stored, err := f.stored(ctx, wanted)
 	if err != nil {
-		return fmt.Errorf("read what is stored: %w", err)
+		return fmt.Errorf("read stored configuration: %w", err)
 	}
 	changed, removed := 0, 0
 	for _, group := range wanted.groups {
@@ -157,7 +157,7 @@ func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 			}
 		}
 		if _, err := f.store.WriteDocuments(ctx, writes); err != nil {
-			return fmt.Errorf("store it: %w", err)
+			return fmt.Errorf("store configuration: %w", err)
 		}
 		changed += len(writes)
 	}
@@ -172,13 +172,13 @@ func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 		slices.SortFunc(writes, func(a, b realm.Write) int { return strings.Compare(b.ID, a.ID) }) // realms below others first
 		for some := range slices.Chunk(writes, 500) {
 			if _, err := f.store.WriteDocuments(ctx, some); err != nil {
-				return fmt.Errorf("remove what it does not have: %w", err)
+				return fmt.Errorf("delete configuration that has no file: %w", err)
 			}
 		}
 		removed += len(writes)
 	}
 	if changed+removed > 0 {
-		f.log.Info("the folder of realms is in force", "folder", f.dir, "changed", changed, "removed", removed, "faults", len(wanted.faults))
+		f.log.Info("applied realmsDir", "folder", f.dir, "changed", changed, "removed", removed, "faults", len(wanted.faults))
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func (f *Folder) keepSecrets(d realm.Document, stored json.RawMessage) (json.Raw
 	}
 	body, dropped, err := f.types.KeepDocumentSecrets(d.Body, stored)
 	if len(dropped) > 0 {
-		f.log.Warn("a stored secret is removed", "reason", node.DroppedSecretReason, "folder", f.dir, "realm", d.Realm, "node", d.ID, "attributes", dropped)
+		f.log.Warn("removed a stored secret", "reason", node.DroppedSecretReason, "folder", f.dir, "realm", d.Realm, "node", d.ID, "attributes", dropped)
 	}
 	return body, err
 }

@@ -49,7 +49,7 @@ func JourneyFile(text []byte, path string, wanted WantedJourneys) (tree.Export, 
 	if short {
 		text = expanded
 	} else if isYAML(path) {
-		return tree.Export{}, errors.New(`there are no journeys in it: they stand under the key "journeys"`)
+		return tree.Export{}, errors.New(`the file contains no journeys: define them under the key "journeys"`)
 	}
 	if err := files.Add(tree.File{Text: text}); err != nil {
 		return tree.Export{}, fmt.Errorf("journey file: %w", err)
@@ -65,12 +65,12 @@ func JourneyFile(text []byte, path string, wanted WantedJourneys) (tree.Export, 
 func JourneyFolder(dir string, wanted WantedJourneys) (tree.Export, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return tree.Export{}, fmt.Errorf("open folder: %w", err)
+		return tree.Export{}, fmt.Errorf("open directory: %w", err)
 	}
 	defer root.Close() //nolint:errcheck // nothing was written
 	above, err := filepath.Abs(dir)
 	if err != nil {
-		return tree.Export{}, fmt.Errorf("find folder: %w", err)
+		return tree.Export{}, fmt.Errorf("resolve directory: %w", err)
 	}
 	return readFolder(root.FS(), filepath.ToSlash(above), wanted)
 }
@@ -82,7 +82,7 @@ func readFolder(from fs.FS, at string, wanted WantedJourneys) (tree.Export, erro
 		return tree.Export{}, err
 	}
 	if len(all.found) == 0 {
-		return tree.Export{}, errors.New("there is no JSON or YAML file in it")
+		return tree.Export{}, errors.New("the directory contains no JSON or YAML file")
 	}
 	files := tree.Files{Read: f.read}
 	var faults []error
@@ -147,7 +147,7 @@ func (f *journeyFolder) read(name string) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular():
-		return nil, errors.New("this is no file")
+		return nil, errors.New("not a regular file")
 	case info.Size() > tree.MaxFileSize:
 		return nil, fmt.Errorf("larger than %d MiB", tree.MaxFileSize>>20)
 	}

@@ -147,11 +147,11 @@ func TestFolderLimits(t *testing.T) {
 		folder fstest.MapFS
 		want   []string
 	}{
-		{"many files", many, []string{"it holds more than 20000 files"}},
+		{"many files", many, []string{"the directory contains more than 20000 files"}},
 		{"a large file", large, []string{"a.json: larger than 8 MiB"}},
 		{"deep folders", deep, []string{"deeper than 32"}},
-		{"broken files", broken, []string{"old.json: line 2 is not UTF-8", "half.json: /_id: the text ends too early"}},
-		{"nothing", fstest.MapFS{}, []string{"there is no JSON or YAML file in it"}},
+		{"broken files", broken, []string{"old.json: line 2 is not UTF-8", "half.json: /_id: unexpected end of JSON input"}},
+		{"nothing", fstest.MapFS{}, []string{"the directory contains no JSON or YAML file"}},
 	} {
 		_, err := readFolder(tt.folder, "/", WantedJourneys{})
 		for _, want := range tt.want {
@@ -171,7 +171,7 @@ func TestFolderLimits(t *testing.T) {
 		t.Errorf("a folder of realms with too many: %v", err)
 	}
 	all := journeyFolder{files: fstest.MapFS{"a.json": {Data: []byte("{}")}}, bytes: maxBytes}
-	if _, err := all.read("a.json"); err == nil || !strings.Contains(err.Error(), "larger than 256 MiB together") {
+	if _, err := all.read("a.json"); err == nil || !strings.Contains(err.Error(), "larger than 256 MiB in total") {
 		t.Errorf("all together: %v", err)
 	}
 }

@@ -158,7 +158,7 @@ func (r *reader) each(file string, section json.RawMessage, at place, add func(i
 	}
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(section, &members); err != nil {
-		r.fault(file, 0, errors.New("an object is needed for each section"))
+		r.fault(file, 0, errors.New("each section must be an object"))
 		r.state.closed[at.realm] = true
 		return
 	}
@@ -174,7 +174,7 @@ func (r *reader) each(file string, section json.RawMessage, at place, add func(i
 func (r *reader) add(d realm.Document, file string) error {
 	key := keyOf(d)
 	if other, twice := r.plain[key]; twice && string(other.body) != string(d.Body) {
-		return fmt.Errorf("it is defined otherwise in %s", other.file)
+		return fmt.Errorf("conflicts with a different definition in %s", other.file)
 	}
 	r.plain[key] = plainDocument{d.Body, file}
 	return nil
@@ -217,7 +217,7 @@ func (r *reader) realm(raw json.RawMessage) error {
 		Aliases []string `json:"aliases"`
 	}
 	if err := json.Unmarshal(raw, &body); err != nil {
-		return fmt.Errorf("it is no realm: %w", err)
+		return fmt.Errorf("invalid realm: %w", err)
 	}
 	name, err := realm.Parse(path.Join(body.Parent, body.Name))
 	if err != nil || name == realm.Root {

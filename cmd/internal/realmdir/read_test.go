@@ -71,7 +71,7 @@ func TestReadRealms(t *testing.T) {
 			"a client that nobody comes back to",
 			map[string]string{"alpha/a.json": "{\"application\":{\n\"a\":{\"coreOAuth2ClientConfig\":{\"redirectionUris\":[\"/cb\"]}}}}"},
 			nil,
-			[]string{`alpha/a.json:2 "a": settings OAuth2Client: coreOAuth2ClientConfig.redirectionUris: "/cb" is not a whole address`},
+			[]string{`alpha/a.json:2 "a": settings OAuth2Client: coreOAuth2ClientConfig.redirectionUris: "/cb" is not an absolute URI`},
 		},
 		{
 			"half a file",

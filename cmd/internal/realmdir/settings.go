@@ -56,7 +56,7 @@ func (f SettingsFile) Documents() (map[string]json.RawMessage, error) {
 	for id, body := range all {
 		members := without(body, "location", "nextDescendents")
 		if members == nil {
-			return nil, fmt.Errorf("%s is no object", id)
+			return nil, fmt.Errorf("%s is not an object", id)
 		}
 		var err error
 		if all[id], err = json.Marshal(members); err != nil {
@@ -90,7 +90,7 @@ func (r *reader) setting(file string, at place, id string, raw json.RawMessage) 
 	}
 	members := without(raw, "_id", "_rev", "_type", "location", "nextDescendents")
 	if members == nil {
-		return errors.New("an object is needed")
+		return errors.New("expected an object")
 	}
 	body, err := json.Marshal(members)
 	if err != nil {

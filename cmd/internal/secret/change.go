@@ -30,7 +30,7 @@ const (
 const most = 16
 
 // ErrLines says what is wrong with the lines of a secret's text.
-var ErrLines = errors.New("secret has lines that do not belong together: \"sojourn keys change\" writes them")
+var ErrLines = errors.New("secret file has inconsistent lines: change it only with \"sojourn keys change\"")
 
 type other struct {
 	word string
@@ -82,7 +82,7 @@ func Change(text []byte, random io.Reader) (changed string, step int, err error)
 		step = 3
 		others[0].word = kept
 	case len(others) == most-1:
-		return "", 0, fmt.Errorf("%d secrets are kept already: form a new cluster from a backup", most)
+		return "", 0, fmt.Errorf("the limit of %d secrets is reached: restore a backup into a new cluster", most)
 	default:
 		step = 1
 		made, err := Generate(random)

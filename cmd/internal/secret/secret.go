@@ -154,7 +154,7 @@ func weak(raw []byte) bool {
 // access lists instead of modes: there it is for the owner to see to it.
 func CheckMode(mode fs.FileMode) error {
 	if mode.Perm()&0o077 != 0 && runtime.GOOS != "windows" {
-		return fmt.Errorf("%w (mode %#o): chmod 600 it", ErrMode, mode.Perm())
+		return fmt.Errorf("%w (mode %#o): run chmod 600 on the file", ErrMode, mode.Perm())
 	}
 	return nil
 }
@@ -189,7 +189,7 @@ func (s Secret) Derive(p Purpose) []byte {
 // be up to 255 * 32. Package clientside says which labels there are.
 func (s Secret) Expand(label string, size int) []byte {
 	if len(s.root) == 0 {
-		panic("secret: derive from no secret")
+		panic("secret: cannot derive a key from an empty secret")
 	}
 	key, err := hkdf.Expand(sha256.New, s.root, label, size)
 	if err != nil {

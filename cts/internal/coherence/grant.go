@@ -140,7 +140,7 @@ func (l *Leases) answerTerm(r record.Term) (record.Message, error) {
 	}
 	a, ok := l.answer(r)
 	if !ok {
-		return nil, record.Elsewhere("a later term was answered for")
+		return nil, record.Elsewhere("this member has already responded in a later term")
 	}
 	return record.TermIs(a), nil
 }
@@ -148,7 +148,7 @@ func (l *Leases) answerTerm(r record.Term) (record.Message, error) {
 // otherTimings says that two members were given different timings. Neither may
 // rely on the other's leases.
 func otherTimings(ours, theirs time.Duration) error {
-	return record.Unavailable("members have different timings: leases of %v and %v; give all the same multiplier", ours, theirs)
+	return record.Unavailable("members use different lease durations (%v and %v): set cluster.slow to the same value on all members", ours, theirs)
 }
 
 // answer is this member's answer as a voter.
@@ -185,7 +185,7 @@ func (l *Leases) parted(p record.Parted, process string) (record.Message, error)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.granter.Parted(p.From, process, l.o.Clock(), p.Term) {
-		return nil, record.Elsewhere("this member does not lead in that term")
+		return nil, record.Elsewhere("this member is not the leader in that term")
 	}
 	return record.Ack{}, nil
 }

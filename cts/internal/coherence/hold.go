@@ -21,7 +21,7 @@ func (l *Leases) hold() {
 	for {
 		changed := l.o.Raft.Leaders.Next()
 		if clocks.jumped() {
-			l.o.Log.Warn("the clocks do not agree about the time that has passed: giving up the lease")
+			l.o.Log.Warn("clock jump detected: giving up the read lease")
 			l.drop()
 		}
 		if starting && l.Left() > 0 {
@@ -115,7 +115,7 @@ func (l *Leases) refused(err error) {
 	l.why = err.Error()
 	l.mu.Unlock()
 	if news {
-		l.o.Log.Debug("no lease", "why", err)
+		l.o.Log.Debug("cannot get a read lease", "why", err)
 	}
 	if l.Left() > 0 { // a new leader may not be ready yet: again before readers have to wait
 		replication.Signal(l.asked)

@@ -39,7 +39,7 @@ func (l *Leases) everywhere(ctx context.Context, at record.Place, by *broadcaste
 	holders, inOffice := l.granter.Holders(l.o.Clock(), at.Term, at.Index)
 	l.mu.Unlock()
 	if !inOffice {
-		return record.Unknown("the leader has changed before all members knew of the write")
+		return record.Unknown("the leader changed before all members acknowledged the write")
 	}
 	if len(holders) == 0 {
 		return nil
@@ -55,7 +55,7 @@ func (l *Leases) everywhere(ctx context.Context, at record.Place, by *broadcaste
 		select {
 		case <-one.done:
 		case <-ctx.Done():
-			return record.Unknown("the write is done, but not yet known to all members")
+			return record.Unknown("the write is committed, but not all members have acknowledged it yet")
 		case <-l.o.Calls.Life.Done():
 			return record.Unknown("closing")
 		}
@@ -91,7 +91,7 @@ func (l *Leases) confirmedOnce(ctx context.Context) {
 // obey acknowledges an invalidation when no read from here on contradicts it.
 func (l *Leases) obey(ctx context.Context, b record.Barrier) (record.Message, error) {
 	if !l.tombstones.add(b.Tombstones, l.o.State.Applied()) {
-		return nil, record.Unavailable("too many sessions have ended that are not applied here")
+		return nil, record.Unavailable("this member is too far behind in applying ended sessions")
 	}
 	if b.Applied > l.o.State.Applied() {
 		if err := l.Apply(ctx, b.Applied); err != nil {

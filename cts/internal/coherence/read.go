@@ -83,7 +83,7 @@ func (l *Leases) Why() error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return record.Unavailable("this member cannot be sure to be up to date: %s", l.why)
+	return record.Unavailable("this member cannot confirm that its data is current: %s", l.why)
 }
 
 // Next returns a channel that is closed when this member may have a lease.

@@ -16,8 +16,7 @@ type DamagedError struct {
 }
 
 // Remedy is the way out for a store whose data cannot be trusted.
-const Remedy = "move the folder aside and start with an empty one; " +
-	"then restore the last backup, or on a cluster let the member join again"
+const Remedy = "move the data directory aside and start with an empty one; then restore the latest backup, or let the member rejoin its cluster"
 
 func (e *DamagedError) Error() string {
 	remedy := e.Remedy

@@ -40,9 +40,9 @@ func (l Level) Refusal(member string) string {
 		of = " of " + member
 	}
 	if l == Full {
-		return "the disk" + of + " is full: no writes"
+		return "the disk" + of + " is full: all writes are rejected"
 	}
-	return "the disk" + of + " is nearly full: nothing new is stored"
+	return "the disk" + of + " is nearly full: new data is rejected"
 }
 
 // BallastFile is the name of a file that is only there to be given up.
@@ -83,7 +83,7 @@ func NewGuard(o GuardOptions) (*Guard, error) {
 	g := &Guard{o: o}
 	_, err := os.Stat(g.ballastPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("look for ballast: %w", err)
+		return nil, fmt.Errorf("check ballast file: %w", err)
 	}
 	g.ballast = err == nil
 	g.Look()
@@ -104,7 +104,7 @@ func (g *Guard) Look() Level {
 	if err != nil {
 		free = 0
 		if !g.blind {
-			g.o.Log.Error("free space unknown: no writes until it is", "err", err)
+			g.o.Log.Error("cannot determine free disk space: writes are rejected until the check succeeds", "err", err)
 		}
 	}
 	g.blind = err != nil
@@ -114,7 +114,7 @@ func (g *Guard) Look() Level {
 	}
 	g.free.Store(free)
 	if before := Level(g.level.Swap(int32(level))); before != level {
-		g.o.Log.Warn("free space", "level", level.String(), "was", before.String(), "free", free, "min", g.o.Min)
+		g.o.Log.Warn("disk space level changed", "level", level.String(), "was", before.String(), "free", free, "min", g.o.Min)
 	}
 	return level
 }
@@ -138,11 +138,11 @@ func (g *Guard) drop(free uint64) (uint64, Level) {
 		return free, Full
 	}
 	if err := os.Remove(g.ballastPath()); err != nil {
-		g.o.Log.Error("ballast cannot be removed", "err", err)
+		g.o.Log.Error("cannot remove the ballast file to free disk space", "err", err)
 		return free, Full
 	}
 	g.ballast = false
-	g.o.Log.Warn("removed ballast to get room", "bytes", g.o.Ballast)
+	g.o.Log.Warn("disk is full: removed the ballast file to free reserved space", "bytes", g.o.Ballast)
 	if again, err := g.o.Free(g.o.Dir); err == nil {
 		free = again
 	}
@@ -158,7 +158,7 @@ func (g *Guard) Refill() {
 		return
 	}
 	if err := fill(g.ballastPath(), g.o.Ballast); err != nil {
-		g.o.Log.Warn("no ballast", "err", err)
+		g.o.Log.Warn("cannot create the ballast file that reserves disk space", "err", err)
 		return
 	}
 	g.ballast = true
@@ -167,10 +167,10 @@ func (g *Guard) Refill() {
 func fill(path string, size uint64) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("create ballast: %w", err)
+		return fmt.Errorf("create ballast file: %w", err)
 	}
 	if err = errors.Join(allocate(f, size), f.Close()); err != nil {
-		return errors.Join(fmt.Errorf("fill ballast: %w", err), os.Remove(path))
+		return errors.Join(fmt.Errorf("allocate ballast file: %w", err), os.Remove(path))
 	}
 	return nil
 }

@@ -64,14 +64,14 @@ func TestUnknownIsToldOnce(t *testing.T) {
 	for range 10 {
 		g.Look()
 	}
-	if n := strings.Count(said.String(), "free space unknown"); n != 1 {
+	if n := strings.Count(said.String(), "cannot determine free disk space"); n != 1 {
 		t.Errorf("said %d times:\n%s", n, said.String())
 	}
 	gone = nil
 	g.Look()
 	gone = errors.New("gone again")
 	g.Look()
-	if n := strings.Count(said.String(), "free space unknown"); n != 2 {
+	if n := strings.Count(said.String(), "cannot determine free disk space"); n != 2 {
 		t.Errorf("said %d times after it was known:\n%s", n, said.String())
 	}
 }

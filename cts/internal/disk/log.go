@@ -64,16 +64,16 @@ func OpenLog(o LogOptions) (s *Log, err error) {
 	// is a fault that would end the process.
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("create log folder: %w", err)
+		return nil, fmt.Errorf("create raft log directory: %w", err)
 	}
 	segments, err := filepath.Glob(filepath.Join(o.Dir, "*.wal"))
 	if err != nil {
-		return nil, fmt.Errorf("list log: %w", err)
+		return nil, fmt.Errorf("list raft log files: %w", err)
 	}
 	meta := filepath.Join(o.Dir, metaFile)
 	if _, err := os.Stat(meta); len(segments) > 0 && errors.Is(err, fs.ErrNotExist) {
 		// raft-wal would take the log for a new one and delete its files.
-		return nil, Damaged(meta, errors.New("is missing, but the log has entries"))
+		return nil, Damaged(meta, errors.New("is missing, but the raft log has entries"))
 	}
 	size := o.SegmentSize
 	if size == 0 {
@@ -81,7 +81,7 @@ func OpenLog(o LogOptions) (s *Log, err error) {
 	}
 	w, err := openWAL(o.Dir, HCLog(o.Log), size)
 	if err != nil {
-		return nil, Damaged(o.Dir, fmt.Errorf("open log: %w", err))
+		return nil, Damaged(o.Dir, fmt.Errorf("open raft log: %w", err))
 	}
 	s = &Log{dir: o.Dir, wal: w, codec: newCodec(o.Box)}
 	if len(segments) > 0 {
@@ -97,14 +97,14 @@ func OpenLog(o LogOptions) (s *Log, err error) {
 func (s *Log) Check(from uint64) error {
 	first, err := s.wal.FirstIndex()
 	if err != nil {
-		return fmt.Errorf("first index of the log: %w", err)
+		return fmt.Errorf("read first raft log index: %w", err)
 	}
 	last, err := s.wal.LastIndex()
 	if err != nil {
-		return fmt.Errorf("last index of the log: %w", err)
+		return fmt.Errorf("read last raft log index: %w", err)
 	}
 	if first > from && last >= from {
-		return Damaged(s.dir, fmt.Errorf("the log begins at entry %d, entry %d is missing", first, from))
+		return Damaged(s.dir, fmt.Errorf("the raft log starts at entry %d, so entry %d is missing", first, from))
 	}
 	var l raft.Log
 	for index := max(from, first); index <= last && index > 0; index++ {
@@ -119,14 +119,14 @@ func (s *Log) Check(from uint64) error {
 func (s *Log) Empty() error {
 	first, err := s.wal.FirstIndex()
 	if err != nil {
-		return fmt.Errorf("first index of the log: %w", err)
+		return fmt.Errorf("read first raft log index: %w", err)
 	}
 	last, err := s.wal.LastIndex()
 	if err == nil && last > 0 {
 		err = s.wal.DeleteRange(first, last)
 	}
 	if err != nil {
-		return fmt.Errorf("empty the log: %w", err)
+		return fmt.Errorf("clear raft log: %w", err)
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func (s *Log) GetLog(index uint64, l *raft.Log) (err error) {
 		return Damaged(s.dir, fmt.Errorf("read entry %d: %w", index, err))
 	}
 	if l.Index != index {
-		return Damaged(s.dir, fmt.Errorf("entry %d stands in the place of %d", l.Index, index))
+		return Damaged(s.dir, fmt.Errorf("found entry %d where entry %d was expected", l.Index, index))
 	}
 	if _, err := s.codec.open(l); err != nil {
 		return Damaged(s.dir, fmt.Errorf("entry %d: %w", index, err))

@@ -27,7 +27,7 @@ const (
 	crcLen        = 4
 )
 
-var errRecord = errors.New("not the entry that was written")
+var errRecord = errors.New("the log entry is corrupt")
 
 type codec struct {
 	box   *Box
@@ -74,7 +74,7 @@ func (c codec) open(l *raft.Log) (int, error) {
 	if len(raw) < headerLen || raw[0] != recordMagic {
 		return 0, errRecord
 	}
-	if err := record.CheckVersion("the record of a log entry", raw[1], recordVersion); err != nil {
+	if err := record.CheckVersion("a log entry record", raw[1], recordVersion); err != nil {
 		return 0, err
 	}
 	header, body := raw[:headerLen], raw[headerLen:]
@@ -83,7 +83,7 @@ func (c codec) open(l *raft.Log) (int, error) {
 	switch raw[2] {
 	case modeSealed:
 		if c.box == nil {
-			return 0, errors.New("encrypted, and no key is configured")
+			return 0, errors.New("encrypted, but no key is configured")
 		}
 		plain, err := c.box.Open(nil, body, bound)
 		if err != nil {
@@ -92,7 +92,7 @@ func (c codec) open(l *raft.Log) (int, error) {
 		l.Data = plain
 	case modePlain:
 		if c.box != nil {
-			return 0, errors.New("not encrypted, though a key is configured")
+			return 0, errors.New("not encrypted, but a key is configured")
 		}
 		n := len(body) - crcLen
 		if n < 0 || c.sum(bound, body[:n]) != binary.BigEndian.Uint32(body[n:]) {

@@ -26,12 +26,12 @@ const (
 
 // ErrOpen says that a record was not sealed under this secret, for this place,
 // or has been changed.
-var ErrOpen = errors.New("wrong key, or changed since it was written")
+var ErrOpen = errors.New("cannot decrypt: the key is wrong or the data is corrupt")
 
 // DeriveKey returns the key of one purpose.
 func DeriveKey(secret []byte, purpose string, length int) ([]byte, error) {
 	if len(secret) < MinSecret {
-		return nil, fmt.Errorf("a key of %d bytes is shorter than %d", len(secret), MinSecret)
+		return nil, fmt.Errorf("the key has %d bytes, the minimum is %d", len(secret), MinSecret)
 	}
 	key, err := hkdf.Key(sha256.New, secret, nil, "sojourn cts "+purpose, length)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 func Free(dir string) (uint64, error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(dir, &s); err != nil {
-		return 0, fmt.Errorf("free space of %s: %w", dir, err)
+		return 0, fmt.Errorf("get free disk space of %s: %w", dir, err)
 	}
 	return s.Bavail * uint64(s.Bsize), nil //nolint:gosec // block sizes are positive
 }

@@ -14,7 +14,7 @@ func Free(dir string) (uint64, error) {
 		err = windows.GetDiskFreeSpaceEx(name, &free, nil, nil)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("free space of %s: %w", dir, err)
+		return 0, fmt.Errorf("get free disk space of %s: %w", dir, err)
 	}
 	return free, nil
 }

@@ -33,7 +33,7 @@ func Stray(name string) bool {
 func Sweep(dir string, log *slog.Logger) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("list data folder: %w", err)
+		return fmt.Errorf("list data directory: %w", err)
 	}
 	for _, e := range entries {
 		if e.IsDir() || !strings.HasPrefix(e.Name(), "._") {
@@ -41,9 +41,9 @@ func Sweep(dir string, log *slog.Logger) error {
 		}
 		path := filepath.Join(dir, e.Name())
 		if err := os.Remove(path); err != nil {
-			return fmt.Errorf("remove what a system has left: %w", err)
+			return fmt.Errorf("remove stray operating system file: %w", err)
 		}
-		log.Info("removed what a system has left", "file", path)
+		log.Info("removed a stray operating system file from the data directory", "file", path)
 	}
 	return nil
 }

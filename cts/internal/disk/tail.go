@@ -27,7 +27,7 @@ const (
 func (s *Log) checkTail(path string) error {
 	last, err := s.wal.LastIndex()
 	if err != nil {
-		return fmt.Errorf("last index of the log: %w", err)
+		return fmt.Errorf("read last raft log index: %w", err)
 	}
 	data, err := os.ReadFile(path) //nolint:gosec // a file of our own folder
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *Log) checkTail(path string) error {
 		}
 		batch, err := s.codec.open(l)
 		if err == nil && l.Index-uint64(batch) > last+1 { //nolint:gosec // an offset in a batch
-			return Damaged(path, fmt.Errorf("entry %d is readable, but what lies between it and entry %d is not",
+			return Damaged(path, fmt.Errorf("entry %d is readable, but the entries between it and entry %d are not",
 				l.Index, last))
 		}
 	}

@@ -95,11 +95,11 @@ func (c *Cluster) replace(leader led, timing roster.Failover) {
 		case step.GiveUp || !c.still(leader):
 			return
 		case step.Stand:
-			c.o.Log.Info("the leader is gone: asks for votes", "leader", leader.store, "term", leader.term)
+			c.o.Log.Info("leader is down: starting an election", "member", leader.store, "leader", leader.store, "term", leader.term)
 			c.stood.Store(leader.term)
 			if err := c.o.Raft.Stand(); err != nil {
 				c.stood.Store(0)
-				c.o.Log.Info("no election now", "err", err)
+				c.o.Log.Info("cannot start an election now", "err", err)
 			}
 			step.Wait = timing.Turn
 		}

@@ -60,7 +60,7 @@ func (c *Cluster) Recover() error {
 	if err := json.Unmarshal(data, &file); err != nil {
 		return disk.Damaged(path, fmt.Errorf("read: %w", err))
 	}
-	if err := record.CheckVersion("the promise", file.Version, voteVersion); err != nil {
+	if err := record.CheckVersion("the bootstrap vote", file.Version, voteVersion); err != nil {
 		return disk.Damaged(path, err)
 	}
 	c.vote.promise = file.Promise
@@ -78,7 +78,7 @@ func (v *vote) give(self roster.Newcomer, r roster.Request) error {
 		return fmt.Errorf("encode %s: %w", v.path, err)
 	}
 	if err := state.WriteFile(v.path, data); err != nil {
-		return fmt.Errorf("keep a promise: %w", err)
+		return fmt.Errorf("save bootstrap vote: %w", err)
 	}
 	v.promise = next
 	return nil
@@ -90,7 +90,7 @@ func (v *vote) forget() error {
 	defer v.mu.Unlock()
 	v.promise = roster.Promise{}
 	if err := os.Remove(v.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("remove a promise: %w", err)
+		return fmt.Errorf("remove bootstrap vote: %w", err)
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (c *Cluster) tryToFound() string {
 	for _, id := range slices.DeleteFunc(ballot.Ask, func(id string) bool { return id == c.o.Calls.Self }) {
 		r := record.Promise{Candidate: c.o.Calls.Self, Expect: uint64(c.o.Expect), Have: have} //nolint:gosec // positive
 		if _, err := c.o.Calls.Ask(c.o.Calls.Life, id, r, c.o.Calls.Slow(voteTimeout)); err != nil {
-			why = fmt.Sprintf("member %s does not promise: %v", id, err)
+			why = fmt.Sprintf("member %s did not vote for the bootstrap: %v", id, err)
 			continue
 		}
 		have = append(have, id)
@@ -169,10 +169,10 @@ func (c *Cluster) tryToFound() string {
 		return err.Error()
 	}
 	if !won && why == "" {
-		why = "another member may found the cluster"
+		why = "another member may bootstrap the cluster"
 	}
 	if won {
-		c.o.Log.Info("founds a cluster", "with", have)
+		c.o.Log.Info("bootstrapping a new cluster", "with", have)
 		return ""
 	}
 	return why
@@ -202,13 +202,13 @@ func (c *Cluster) formed(applied raft.Configuration) {
 		return
 	}
 	if err := c.vote.forget(); err != nil {
-		c.o.Log.Warn("promise not removed", "err", err)
+		c.o.Log.Warn("cannot remove the bootstrap vote file", "err", err)
 		return
 	}
 	c.forming.Store(false)
 	c.o.Gate.Set(coherence.Forming, "")
 	c.open()
-	c.o.Log.Info("the cluster is formed", "voters", voters)
+	c.o.Log.Info("cluster formed", "voters", voters)
 }
 
 // votersFor is how many of so many members vote.
@@ -232,5 +232,5 @@ func (c *Cluster) Resume() error {
 // forms keeps the store from answering until enough members have joined.
 func (c *Cluster) forms() {
 	c.forming.Store(true)
-	c.o.Gate.Set(coherence.Forming, fmt.Sprintf("the cluster waits for %d members", c.o.Expect))
+	c.o.Gate.Set(coherence.Forming, fmt.Sprintf("the cluster is waiting for %d members", c.o.Expect))
 }

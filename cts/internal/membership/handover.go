@@ -34,7 +34,7 @@ func (c *Cluster) HandOver(ctx context.Context) {
 	}
 	successors := c.successors(disk.Full)
 	if len(successors) == 0 {
-		c.o.Log.Info("leadership is not handed over: no other member could take it")
+		c.o.Log.Info("leadership not transferred: no other member is eligible")
 		return
 	}
 	c.handOver(ctx, successors)
@@ -58,7 +58,7 @@ func (c *Cluster) handOver(ctx context.Context, successors []raft.Server) {
 		successor := successors[try%len(successors)]
 		err := c.o.Raft.Transfer(ctx, successor)
 		if err == nil {
-			c.o.Log.Info("leadership is handed over", "member", successor.ID, "took", time.Since(begun).Round(time.Millisecond))
+			c.o.Log.Info("leadership transferred", "member", successor.ID, "took", time.Since(begun).Round(time.Millisecond))
 			return
 		}
 		select { // a connection of raft's may have been an old one
@@ -66,7 +66,7 @@ func (c *Cluster) handOver(ctx context.Context, successors []raft.Server) {
 		case <-ctx.Done():
 		}
 		if ctx.Err() != nil || !c.o.Raft.Leads() {
-			c.o.Log.Info("leadership is not handed over", "err", err)
+			c.o.Log.Info("leadership transfer failed", "err", err)
 			return
 		}
 	}

@@ -26,7 +26,7 @@ func (c *Cluster) lead() {
 		again = nil
 		if err := c.becomeLeader(term); err != nil {
 			if first {
-				c.o.Log.Warn("leads, but cannot write yet", "err", err)
+				c.o.Log.Warn("this member is the leader but cannot write yet", "err", err)
 			}
 			again = time.After(c.o.Calls.Slow(retryPause))
 		}
@@ -116,7 +116,7 @@ func (c *Cluster) name() {
 			c.o.Calls.Joined(id)
 			if !c.forming.Load() {
 				if err := c.vote.forget(); err != nil {
-					c.o.Log.Warn("promise not removed", "err", err)
+					c.o.Log.Warn("cannot remove the bootstrap vote file", "err", err)
 				}
 			}
 		}

@@ -36,7 +36,7 @@ func (c *Cluster) reconcile() {
 			seen[p.Store] = now
 		}
 		if err := c.reconcileOnce(seen); err != nil {
-			c.o.Log.Warn("the members of the cluster were not changed", "err", err)
+			c.o.Log.Warn("cannot change the cluster membership", "err", err)
 		}
 	}
 }
@@ -90,14 +90,14 @@ func (c *Cluster) change(to roster.Change, index uint64) error {
 	var future raft.IndexFuture
 	switch to := to.(type) {
 	case roster.AddNonvoter:
-		c.o.Log.Info("takes in a member", "member", to.ID, "address", to.Address)
+		c.o.Log.Info("adding member", "member", to.ID, "address", to.Address)
 		future = c.o.Raft.AddNonvoter(raft.ServerID(to.ID), raft.ServerAddress(to.Address), index, 0)
 	case roster.AddVoter:
 		c.o.Leases.NotAlone()
-		c.o.Log.Info("a member gets a vote", "member", to.ID)
+		c.o.Log.Info("promoting member to voter", "member", to.ID)
 		future = c.o.Raft.AddVoter(raft.ServerID(to.ID), raft.ServerAddress(to.Address), index, 0)
 	case roster.ChangeAddress:
-		c.o.Log.Info("a member has another address", "member", to.ID, "address", to.Address)
+		c.o.Log.Info("updating member address", "member", to.ID, "address", to.Address)
 		if to.Voter {
 			future = c.o.Raft.AddVoter(raft.ServerID(to.ID), raft.ServerAddress(to.Address), index, 0)
 		} else {
@@ -107,7 +107,7 @@ func (c *Cluster) change(to roster.Change, index uint64) error {
 		if c.evict(to.ID) > c.o.Clock() {
 			return nil
 		}
-		c.o.Log.Info("removes a member", "member", to.ID, "why", to.Why)
+		c.o.Log.Info("removing member", "member", to.ID, "why", to.Why)
 		future = c.o.Raft.RemoveServer(raft.ServerID(to.ID), index, 0)
 	default:
 		panic(fmt.Sprintf("membership: change of type %T", to))
@@ -116,7 +116,7 @@ func (c *Cluster) change(to roster.Change, index uint64) error {
 	c.keep()
 	c.open()
 	if err != nil {
-		return fmt.Errorf("change the members: %w", err)
+		return fmt.Errorf("change cluster membership: %w", err)
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (c *Cluster) operate(ctx context.Context, decide func(roster.State) (roster
 		case <-lapsed.C:
 		case <-ctx.Done():
 			lapsed.Stop()
-			return record.Unavailable("the member may still answer reads for %v", wait.Round(time.Millisecond))
+			return record.Unavailable("the member's read lease is valid for another %v", wait.Round(time.Millisecond))
 		}
 	}
 }

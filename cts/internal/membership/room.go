@@ -22,7 +22,7 @@ func (c *Cluster) Relieve(ctx context.Context) {
 	c.handing.Lock()
 	defer c.handing.Unlock()
 	if successors := c.successors(level - 1); len(successors) > 0 && c.o.Raft.Leads() {
-		c.o.Log.Warn("another member leads: this one is low on disk", "level", level.String())
+		c.o.Log.Warn("transferring leadership because this member is low on disk space", "level", level.String())
 		c.handOver(ctx, successors)
 	}
 }

@@ -102,7 +102,7 @@ func (m *Sessions) Get(id session.ID) (session.Session, bool) {
 	var room [usual]byte
 	found, err := record.ReadSession(m.texts.unpack(room[:0], packed))
 	if err != nil {
-		panic(fmt.Sprintf("model: session %v in memory is not what was put there: %v", id, err))
+		panic(fmt.Sprintf("model: cached session %v was modified: %v", id, err))
 	}
 	found.LastAccess = time.Unix(0, last).UTC()
 	return found, true

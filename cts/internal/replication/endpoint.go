@@ -11,7 +11,7 @@ import (
 )
 
 // ErrAnswer says that another member's answer was not understood.
-var ErrAnswer = errors.New("the answer was not understood")
+var ErrAnswer = errors.New("cannot decode the response")
 
 // Endpoint is one store's end of all calls. Its Network may be used directly.
 type Endpoint struct {

@@ -18,7 +18,6 @@ func (n *Node) Lacking() string {
 	if alive = max(alive, 1); len(voters) < 2 || 2*alive > len(voters) {
 		return ""
 	}
-	return fmt.Sprintf("the majority is missing: %d of the %d members that vote are there, and %d are needed. Start the others; "+
-		"if they are lost for good, stop this one and make a new cluster of what it has, by \"sojourn backup FILE --data DIR\"",
+	return fmt.Sprintf("no quorum: %d of %d voting members are reachable, and %d are required. Start the other members. If they are permanently lost, stop this member, run \"sojourn backup FILE --data DIR\" and restore the backup into a new cluster",
 		alive, len(voters), len(voters)/2+1)
 }

@@ -93,7 +93,7 @@ func (n *Node) Start(alone bool, beating func(store string)) (err error) {
 	config := n.config()
 	exists, err := raft.HasExistingState(files.Log, files.Log, files.Checkpoints)
 	if err != nil {
-		return fmt.Errorf("look for raft state: %w", err)
+		return fmt.Errorf("check for raft state: %w", err)
 	}
 	cache, err := raft.NewLogCache(logCache, files.Log)
 	if err != nil {
@@ -108,7 +108,7 @@ func (n *Node) Start(alone bool, beating func(store string)) (err error) {
 	}()
 	if !exists && alone {
 		if err := raft.BootstrapCluster(config, files.Log, files.Log, files.Checkpoints, n.transport, n.onlyThis()); err != nil {
-			return fmt.Errorf("begin a cluster: %w", err)
+			return fmt.Errorf("bootstrap cluster: %w", err)
 		}
 	}
 	n.Raft, err = raft.NewRaft(config, files.State, log, files.Log, files.Checkpoints, n.transport)
@@ -122,7 +122,7 @@ func (n *Node) Start(alone bool, beating func(store string)) (err error) {
 // Found begins a cluster of this member alone.
 func (n *Node) Found() error {
 	if err := n.BootstrapCluster(n.onlyThis()).Error(); err != nil {
-		return fmt.Errorf("found a cluster: %w", err)
+		return fmt.Errorf("bootstrap cluster: %w", err)
 	}
 	return n.electNow()
 }
@@ -140,7 +140,7 @@ func (n *Node) onlyThis() raft.Configuration {
 func (n *Node) electNow() error {
 	future := n.GetConfiguration()
 	if err := future.Error(); err != nil {
-		return fmt.Errorf("read the configuration: %w", err)
+		return fmt.Errorf("read raft configuration: %w", err)
 	}
 	if !n.soleVoter(future.Configuration()) {
 		return nil
@@ -148,7 +148,7 @@ func (n *Node) electNow() error {
 	reload := n.ReloadableConfig()
 	reload.HeartbeatTimeout -= time.Microsecond
 	if err := n.ReloadConfig(reload); err != nil {
-		return fmt.Errorf("elect: %w", err)
+		return fmt.Errorf("start election: %w", err)
 	}
 	return nil
 }

@@ -78,4 +78,6 @@ func (e *Endpoint) SeenAt(store string) time.Duration {
 func (e *Endpoint) AllSpeak(protocol int) bool { return e.known.oldest.Load() >= int64(protocol) }
 
 // ErrOlder says that what is asked for is not known to all members.
-func ErrOlder() error { return record.Unavailable("a member of an older release is in the cluster") }
+func ErrOlder() error {
+	return record.Unavailable("a member of the cluster runs an older release: finish the rolling upgrade first")
+}

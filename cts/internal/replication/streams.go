@@ -85,7 +85,7 @@ func (s *streams) Dial(store raft.ServerAddress, timeout time.Duration) (net.Con
 	if string(store) != s.address {
 		c, err := s.network.Dial(ctx, string(store))
 		if err != nil {
-			return nil, fmt.Errorf("raft's stream: %w", err)
+			return nil, fmt.Errorf("open raft connection: %w", err)
 		}
 		return s.keep(c, false)
 	}

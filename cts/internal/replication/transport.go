@@ -76,7 +76,7 @@ const (
 )
 
 // errHangs is why no heartbeat is sent.
-var errHangs = errors.New("this member's disk hangs: another one may lead")
+var errHangs = errors.New("this member's disk is not responding: heartbeats are paused so that another member can become leader")
 
 // AppendEntries implements raft.Transport.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
@@ -104,7 +104,7 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 			again = time.After(pause)
 		}
 		if !t.await(id, args.Term, answered, again) {
-			return fmt.Errorf("entries for %s: %w", id, err)
+			return fmt.Errorf("send log entries to %s: %w", id, err)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
 	if err != nil {
 		t.await(id, args.Term, answered, nil)
-		return fmt.Errorf("snapshot for %s: %w", id, err)
+		return fmt.Errorf("send snapshot to %s: %w", id, err)
 	}
 	return nil
 }

@@ -29,15 +29,15 @@ type Ballot struct {
 // not. The error is a WaitingError.
 func Bootstrap(self Newcomer, join bool, alive []Newcomer) (Ballot, error) {
 	if self.InCluster {
-		return Ballot{}, WaitingError("this member is in a cluster")
+		return Ballot{}, WaitingError("this member already belongs to a cluster")
 	}
 	alive = slices.DeleteFunc(slices.Clone(alive), func(p Newcomer) bool { return p.Store == self.Store })
 	if i := slices.IndexFunc(alive, func(p Newcomer) bool { return p.InCluster }); i >= 0 {
-		return Ballot{}, WaitingError("there is a cluster: waiting to be added to it; member " + alive[i].Store + " belongs to it")
+		return Ballot{}, WaitingError("waiting to be added to an existing cluster: member " + alive[i].Store + " already belongs to it")
 	}
 	if self.Expect < 2 {
 		if join {
-			return Ballot{}, WaitingError("waiting for a cluster to join; to begin one, start all of its first members with the same --expect")
+			return Ballot{}, WaitingError("waiting for a cluster to join; to bootstrap a new cluster, start all initial members with the same --expect")
 		}
 		return Ballot{Ask: []string{self.Store}, Need: 1}, nil
 	}
@@ -46,7 +46,7 @@ func Bootstrap(self Newcomer, join bool, alive []Newcomer) (Ballot, error) {
 		switch {
 		case p.Expect < 2:
 		case p.Expect != self.Expect:
-			return Ballot{}, WaitingError(fmt.Sprintf("member %s expects %d members, this one %d: they must be told the same", p.Store, p.Expect, self.Expect))
+			return Ballot{}, WaitingError(fmt.Sprintf("member %s expects %d members, but this member expects %d: use the same --expect on all members", p.Store, p.Expect, self.Expect))
 		default:
 			ask = append(ask, p.Store)
 		}
@@ -54,10 +54,10 @@ func Bootstrap(self Newcomer, join bool, alive []Newcomer) (Ballot, error) {
 	slices.Sort(ask)
 	ask = slices.Compact(ask)
 	if len(ask) < self.Expect {
-		return Ballot{}, WaitingError(fmt.Sprintf("%d of the %d expected members are here", len(ask), self.Expect))
+		return Ballot{}, WaitingError(fmt.Sprintf("only %d of the %d expected members have been found", len(ask), self.Expect))
 	}
 	if ask[0] != self.Store {
-		return Ballot{}, WaitingError("member " + ask[0] + " is to begin the cluster")
+		return Ballot{}, WaitingError("member " + ask[0] + " will bootstrap the cluster")
 	}
 	return Ballot{Ask: ask, Need: self.Expect}, nil
 }
@@ -86,19 +86,19 @@ func (e *HeldError) Error() string { return e.Reason }
 func (p Promise) Give(self Newcomer, r Request) (Promise, error) {
 	switch {
 	case r.Candidate == "":
-		return p, &HeldError{"a candidate without a name"}
+		return p, &HeldError{"the bootstrap candidate has no ID"}
 	case self.InCluster:
-		return p, &HeldError{"member " + self.Store + " is in a cluster"}
+		return p, &HeldError{"member " + self.Store + " already belongs to a cluster"}
 	case max(r.Expect, 1) != max(self.Expect, 1):
-		return p, &HeldError{fmt.Sprintf("member %s expects %d members, the candidate %d: they must be told the same", self.Store, self.Expect, r.Expect)}
+		return p, &HeldError{fmt.Sprintf("member %s expects %d members, but the candidate expects %d: use the same --expect on all members", self.Store, self.Expect, r.Expect)}
 	case r.Expect < 2 && r.Candidate != self.Store:
-		return p, &HeldError{"member " + self.Store + " takes no part in beginning a cluster: it was not told how many members to expect"}
+		return p, &HeldError{"member " + self.Store + " cannot take part in a bootstrap, because it was started without --expect"}
 	case p.To == "" || p.To == r.Candidate:
 		return Promise{To: r.Candidate}, nil
 	case r.Candidate < p.To && (p.To == self.Store || slices.Contains(r.Have, p.To)):
 		return Promise{To: r.Candidate}, nil // p.To cannot win: it has promised to this candidate
 	default:
-		return p, &HeldError{fmt.Sprintf("member %s has promised to let %s begin the cluster; if that one is gone for good, empty the data folder of %s, which holds nothing yet", self.Store, p.To, self.Store)}
+		return p, &HeldError{fmt.Sprintf("member %s has already voted for %s to bootstrap the cluster; if that member is permanently gone, empty the data directory of %s, which holds no data yet", self.Store, p.To, self.Store)}
 	}
 }
 

@@ -29,7 +29,7 @@ func (p Policy) Removal(s State, id string) (Change, error) {
 	case !known:
 		return nil, fmt.Errorf("remove %s: %w", id, ErrUnknown)
 	case id == s.Self:
-		return nil, refused("member %s leads the cluster: stop it first, then ask another member to remove it", id)
+		return nil, refused("member %s is the leader: stop it first, then run the removal on another member", id)
 	case v.lives(id):
 		return nil, refused("member %s is alive and would be added again: stop it first, then remove it", id)
 	case !s.Committed:
@@ -38,7 +38,7 @@ func (p Policy) Removal(s State, id string) (Change, error) {
 	if why := v.refuse(e); why != "" {
 		return nil, refused("member %s cannot be removed: %s", id, why)
 	}
-	return Remove{ID: id, Why: "an operator asked for it"}, nil
+	return Remove{ID: id, Why: "requested by an operator"}, nil
 }
 
 // Promotion returns the change by which an operator's wish to make a member a
@@ -52,30 +52,30 @@ func (p Policy) Promotion(s State, id string) (Change, error) {
 	case !known:
 		return nil, fmt.Errorf("promote %s: %w", id, ErrUnknown)
 	case e.Voter:
-		return nil, refused("member %s is a voter already", id)
+		return nil, refused("member %s is already a voter", id)
 	case !v.lives(id):
-		return nil, refused("member %s is not alive: a voter that is away weakens the cluster", id)
+		return nil, refused("member %s is not alive: start it first, because an unreachable voter makes quorum harder to reach", id)
 	case !s.Committed:
 		return nil, errUnderWay()
 	case !told:
-		return nil, refused("member %s has not yet told how far it is: try again", id)
+		return nil, refused("member %s has not reported its replication progress yet: try again", id)
 	case lag > p.PromoteLag:
-		return nil, refused("member %s is %d log entries behind and may be %d: try again when it has caught up", id, lag, p.PromoteLag)
+		return nil, refused("member %s is %d log entries behind, and the limit is %d: try again when it has caught up", id, lag, p.PromoteLag)
 	case v.voters() >= p.Voters:
-		return nil, refused("there are %d voters and may be %d: remove one first", v.voters(), p.Voters)
+		return nil, refused("the cluster has %d voters, and the limit is %d: remove one first", v.voters(), p.Voters)
 	}
 	return AddVoter{ID: id, Address: e.Address}, nil
 }
 
 func errUnderWay() error {
-	return refused("another change of the members is under way: try again")
+	return refused("another membership change is in progress: try again")
 }
 
 // refuse says why a server must not be removed, or nothing. The cluster must go
 // on without it: a majority of the voters that stay is alive, and two copies are.
 func (v view) refuse(gone Server) string {
 	if gone.ID == v.Self {
-		return "it leads the cluster"
+		return "it is the leader"
 	}
 	if !gone.Voter {
 		return ""
@@ -92,9 +92,9 @@ func (v view) refuse(gone Server) string {
 	}
 	switch {
 	case alive < 2:
-		return fmt.Sprintf("%d living voter(s) would stay, and two copies are the least", alive)
+		return fmt.Sprintf("only %d live voter(s) would remain, and at least two are required", alive)
 	case alive <= voters/2:
-		return fmt.Sprintf("%d of the %d voters that stay are alive, which is no majority", alive, voters)
+		return fmt.Sprintf("only %d of the %d remaining voters are alive, which is not a quorum", alive, voters)
 	}
 	return ""
 }

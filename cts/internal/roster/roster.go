@@ -133,7 +133,7 @@ func (v view) replace(Policy) (Change, bool) {
 		if _, known := v.servers[n.Store]; known || !taken || v.lives(old.ID) || v.refuse(old) != "" {
 			continue
 		}
-		return Remove{ID: old.ID, Why: "member " + n.Store + " is at its address " + old.Address}, true
+		return Remove{ID: old.ID, Why: "member " + n.Store + " has taken over its address " + old.Address}, true
 	}
 	return nil, false
 }

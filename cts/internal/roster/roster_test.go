@@ -84,9 +84,9 @@ func TestReconcile(t *testing.T) {
 		"a non-voter is away for an hour":      {cluster("a+ b+ c+ d-", "a b c").after(time.Hour), gone("d", "1h0m0s")},
 		"the last copy but one is a non-voter": {cluster("a+ b-", "a").after(time.Hour), gone("b", "1h0m0s")},
 
-		"a replaced disk":                         {cluster("a+ b+ c+", "a b x@at-c"), Remove{"c", "member x is at its address at-c"}},
+		"a replaced disk":                         {cluster("a+ b+ c+", "a b x@at-c"), Remove{"c", "member x has taken over its address at-c"}},
 		"a replaced disk, the old is removed":     {cluster("a+ b+", "a b x@at-c"), AddNonvoter{"x", "at-c"}},
-		"a replaced disk of a non-voter":          {cluster("a+ b+ c+ d-", "a b c x@at-d"), Remove{"d", "member x is at its address at-d"}},
+		"a replaced disk of a non-voter":          {cluster("a+ b+ c+ d-", "a b c x@at-d"), Remove{"d", "member x has taken over its address at-d"}},
 		"a replaced disk, too few voters stay":    {cluster("a+ b+", "a x@at-b"), nil},
 		"a replaced disk, no majority stays":      {cluster("a+ b+ c+ d+ e+", "a b x@at-c"), nil},
 		"a stranger at a living member's address": {cluster("a+ b+ c+", "a b c x@at-c"), nil},
@@ -142,25 +142,25 @@ func TestOperator(t *testing.T) {
 		want   Change
 		refuse string
 	}{
-		"remove a dead voter":             {p.Removal, cluster("a+ b+ c+", "a b"), "c", Remove{"c", "an operator asked for it"}, ""},
-		"remove a dead non-voter":         {p.Removal, cluster("a+ b-", "a"), "b", Remove{"b", "an operator asked for it"}, ""},
+		"remove a dead voter":             {p.Removal, cluster("a+ b+ c+", "a b"), "c", Remove{"c", "requested by an operator"}, ""},
+		"remove a dead non-voter":         {p.Removal, cluster("a+ b-", "a"), "b", Remove{"b", "requested by an operator"}, ""},
 		"remove nobody":                   {p.Removal, cluster("a+ b+ c+", "a b c"), "x", nil, "remove x: no such member"},
 		"remove a peer that is no member": {p.Removal, cluster("a+", "a x").uncommitted(), "x", nil, "no such member"},
-		"remove the leader":               {p.Removal, cluster("a+ b+ c+", "b c"), "a", nil, "leads the cluster"},
+		"remove the leader":               {p.Removal, cluster("a+ b+ c+", "b c"), "a", nil, "is the leader"},
 		"remove a living one":             {p.Removal, cluster("a+ b+ c+", "a b c"), "c", nil, "stop it first"},
-		"remove one of two":               {p.Removal, cluster("a+ b+", "a"), "b", nil, "1 living voter(s) would stay, and two copies"},
-		"remove, no majority":             {p.Removal, cluster("a+ b+ c+ d+ e+", "a b"), "c", nil, "2 of the 4 voters that stay are alive"},
-		"remove during a change":          {p.Removal, cluster("a+ b+ c+", "a b").uncommitted(), "c", nil, "under way"},
+		"remove one of two":               {p.Removal, cluster("a+ b+", "a"), "b", nil, "1 live voter(s) would remain, and at least two"},
+		"remove, no majority":             {p.Removal, cluster("a+ b+ c+ d+ e+", "a b"), "c", nil, "2 of the 4 remaining voters are alive"},
+		"remove during a change":          {p.Removal, cluster("a+ b+ c+", "a b").uncommitted(), "c", nil, "in progress"},
 
 		"promote":                    {p.Promotion, cluster("a+ b+ c-", "a b c"), "c", AddVoter{"c", "at-c"}, ""},
 		"promote to an even number":  {p.Promotion, cluster("a+ b+ c+ d-", "a b c d"), "d", AddVoter{"d", "at-d"}, ""},
 		"promote nobody":             {p.Promotion, cluster("a+", "a x"), "x", nil, "promote x: no such member"},
-		"promote a voter":            {p.Promotion, cluster("a+ b+", "a b"), "b", nil, "a voter already"},
+		"promote a voter":            {p.Promotion, cluster("a+ b+", "a b"), "b", nil, "already a voter"},
 		"promote a dead one":         {p.Promotion, cluster("a+ b-", "a"), "b", nil, "not alive"},
-		"promote one behind":         {p.Promotion, cluster("a+ b-", "a b").behind("b", 777), "b", nil, "777 log entries behind and may be 500"},
-		"promote one that is silent": {p.Promotion, cluster("a+ b-", "a b").silent("b"), "b", nil, "not yet told"},
-		"promote beyond the cap":     {p.Promotion, cluster("a+ b+ c+ d+ e+ f-", "a b c d e f"), "f", nil, "there are 5 voters and may be 5"},
-		"promote during a change":    {p.Promotion, cluster("a+ b-", "a b").uncommitted(), "b", nil, "under way"},
+		"promote one behind":         {p.Promotion, cluster("a+ b-", "a b").behind("b", 777), "b", nil, "777 log entries behind, and the limit is 500"},
+		"promote one that is silent": {p.Promotion, cluster("a+ b-", "a b").silent("b"), "b", nil, "not reported its replication progress"},
+		"promote beyond the cap":     {p.Promotion, cluster("a+ b+ c+ d+ e+ f-", "a b c d e f"), "f", nil, "the cluster has 5 voters, and the limit is 5"},
+		"promote during a change":    {p.Promotion, cluster("a+ b-", "a b").uncommitted(), "b", nil, "in progress"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := c.wish(c.s, c.id)

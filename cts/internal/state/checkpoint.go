@@ -89,7 +89,7 @@ func decodeCheckpoint(data []byte) (Checkpoint, error) {
 	}
 	sum, err := strconv.ParseUint(string(data[at+min(1, len(data)):]), 10, 32)
 	if err != nil || uint32(sum) != crc32.Checksum(data[:at], crc32.MakeTable(crc32.Castagnoli)) { //nolint:gosec // parsed as 32 bits
-		return Checkpoint{}, errors.New("is not what was written")
+		return Checkpoint{}, errors.New("is corrupt (checksum mismatch)")
 	}
 	var file checkpointJSON
 	if err := json.Unmarshal(data[:at], &file); err != nil {
@@ -178,7 +178,7 @@ func (f *Machine) Sync() error {
 		}
 	}
 	if err := syncPath(f.o.Dir); err != nil {
-		return fmt.Errorf("flush data folder: %w", err)
+		return fmt.Errorf("flush data directory: %w", err)
 	}
 	return nil
 }
@@ -189,11 +189,11 @@ func (f *Machine) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, err
 	}
 	if !f.Proven() {
-		return nil, errors.New("not all of the store has been read yet")
+		return nil, errors.New("the store's integrity check has not finished yet")
 	}
 	if f.meta.Applied > f.seen {
 		// raft would file this state under an older index.
-		return nil, fmt.Errorf("entries up to %d are applied, raft is at %d", f.meta.Applied, f.seen)
+		return nil, fmt.Errorf("entries up to %d are applied, but raft is at %d", f.meta.Applied, f.seen)
 	}
 	return &reference{fsm: f, state: Contents{Applied: f.meta.Applied, Totals: f.meta.Totals}}, nil
 }
@@ -208,7 +208,7 @@ type reference struct {
 func (r *reference) Persist(to raft.SnapshotSink) error {
 	s, ok := to.(*sink)
 	if !ok {
-		return fmt.Errorf("snapshot store is a %T", to)
+		return fmt.Errorf("unexpected snapshot store type %T", to)
 	}
 	if err := r.fsm.Sync(); err != nil {
 		return errors.Join(err, to.Cancel())
@@ -245,7 +245,7 @@ func (s *sink) Write(p []byte) (int, error) {
 		var err error
 		s.file, err = os.OpenFile(s.to.spoolPath(s.ID()), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
 		if err != nil {
-			return 0, fmt.Errorf("spool snapshot: %w", err)
+			return 0, fmt.Errorf("write snapshot file: %w", err)
 		}
 		if s.spool, err = newSpool(s.file, s.to.key); err != nil {
 			return 0, err

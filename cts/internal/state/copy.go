@@ -22,13 +22,13 @@ func Copy(ctx context.Context, from, to string) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist): // it is a copy already
 	case err != nil:
-		return fmt.Errorf("lock data folder: %w", err)
+		return fmt.Errorf("lock data directory: %w", err)
 	default:
 		defer lock.Close() //nolint:errcheck // nothing was written
 		if err := hold(lock); errors.Is(err, errHeld) {
-			return fmt.Errorf("data folder %s is in use by another process", from)
+			return fmt.Errorf("data directory %s is in use by another process", from)
 		} else if err != nil {
-			return fmt.Errorf("lock data folder: %w", err)
+			return fmt.Errorf("lock data directory: %w", err)
 		}
 	}
 	err = filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
@@ -55,7 +55,7 @@ func Copy(ctx context.Context, from, to string) error {
 		return copyFile(path, filepath.Join(to, name))
 	})
 	if err != nil {
-		return fmt.Errorf("copy data folder: %w", err)
+		return fmt.Errorf("copy data directory: %w", err)
 	}
 	return nil
 }

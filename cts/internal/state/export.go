@@ -12,7 +12,7 @@ import (
 
 // ErrReplaced says that a snapshot of another member took the store's place while
 // somebody read it.
-var ErrReplaced = errors.New("the store was replaced meanwhile")
+var ErrReplaced = errors.New("the store was replaced by a snapshot during the read")
 
 // pageBytes is how much is read from the store at a time, or one pair more.
 const pageBytes = 1 << 20

@@ -70,7 +70,7 @@ func Open(o Options) (_ *Files, err error) {
 		return nil, err
 	}
 	if free := s.Guard.FreeBytes(); free < Reserve {
-		return nil, fmt.Errorf("%d bytes free in %s, at least %d are needed to open it: make room", free, o.Dir, Reserve)
+		return nil, fmt.Errorf("only %d bytes are free in %s, and opening the store requires %d: free some disk space", free, o.Dir, Reserve)
 	}
 	if err = s.openState(); err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func (s *Files) openState() (err error) {
 	}
 	s.half, err = s.Checkpoints.Clean()
 	if err == nil && s.half {
-		log.Warn("a snapshot was being installed when the last process ended: installing it again")
+		log.Warn("the previous process stopped while installing a snapshot: installing it again")
 		err = os.RemoveAll(s.Path(StateDir))
 	}
 	if err != nil {
@@ -122,7 +122,7 @@ func (s *Files) failed(err error) error {
 	if _, damaged := errors.AsType[*disk.DamagedError](err); damaged {
 		return errors.Join(err, s.folder.doubt())
 	}
-	return fmt.Errorf("the log cannot be applied: %w", err)
+	return fmt.Errorf("cannot replay the raft log: %w", err)
 }
 
 // Recover makes the state readable, opens the log, and checks that they belong together.
@@ -130,14 +130,14 @@ func (s *Files) Recover() error {
 	path := s.Path(LogDir)
 	hadLog, err := disk.HasEntries(path)
 	if err != nil {
-		return fmt.Errorf("look for log: %w", err)
+		return fmt.Errorf("check for raft log: %w", err)
 	}
 	newest, err := s.recoverState()
 	if err != nil {
 		return err
 	}
 	if !hadLog && newest > 0 {
-		return &disk.DamagedError{Path: path, Err: errors.New("is empty, but the state is not")}
+		return &disk.DamagedError{Path: path, Err: errors.New("is empty, but the store has data")}
 	}
 	var box *disk.Box
 	if s.o.Key != nil {
@@ -151,7 +151,7 @@ func (s *Files) Recover() error {
 	}
 	end, err := s.Log.LastIndex()
 	if err != nil {
-		return fmt.Errorf("last index of the log: %w", err)
+		return fmt.Errorf("read last raft log index: %w", err)
 	}
 	point := s.Checkpoints.Last().Index
 	if 0 < end && end < point && s.Checkpoints.Last().Installed {
@@ -189,7 +189,7 @@ func (s *Files) recoverState() (newest uint64, err error) {
 	return newest, s.State.Rewrite(s.doubted, func() error {
 		s.Guard.Look()
 		if free := s.Guard.FreeBytes(); free < 2*Reserve {
-			return fmt.Errorf("%d bytes are free", free)
+			return fmt.Errorf("only %d bytes are free", free)
 		}
 		return nil
 	})

@@ -75,17 +75,17 @@ type folder struct {
 	doubted bool
 }
 
-var errHeld = errors.New("another process has it")
+var errHeld = errors.New("locked by another process")
 
 // openFolder creates or checks a data folder and locks it.
 func openFolder(dir string, key []byte) (_ *folder, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("create data folder: %w", err)
+		return nil, fmt.Errorf("create data directory: %w", err)
 	}
 	f := &folder{dir: dir}
 	f.lock, err = os.OpenFile(filepath.Join(dir, lockFile), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("lock data folder: %w", err)
+		return nil, fmt.Errorf("lock data directory: %w", err)
 	}
 	defer func() {
 		if err != nil {
@@ -94,9 +94,9 @@ func openFolder(dir string, key []byte) (_ *folder, err error) {
 	}()
 	if err := hold(f.lock); err != nil {
 		if errors.Is(err, errHeld) {
-			return nil, fmt.Errorf("data folder %s is in use by another process", dir)
+			return nil, fmt.Errorf("data directory %s is in use by another process", dir)
 		}
-		return nil, fmt.Errorf("lock data folder: %w", err)
+		return nil, fmt.Errorf("lock data directory: %w", err)
 	}
 	names, err := f.names()
 	if err != nil {
@@ -136,7 +136,7 @@ func Opens(dir string, key []byte) bool {
 func checkOf(dir string) (string, error) {
 	data, err := os.ReadFile(filepath.Join(dir, formatFile)) //nolint:gosec // the operator names it
 	if err != nil {
-		return "", fmt.Errorf("read data folder: %w", err)
+		return "", fmt.Errorf("read data directory: %w", err)
 	}
 	var is format
 	if err := json.Unmarshal(data, &is); err != nil {
@@ -148,7 +148,7 @@ func checkOf(dir string) (string, error) {
 func (f *folder) names() ([]string, error) {
 	entries, err := os.ReadDir(f.dir)
 	if err != nil {
-		return nil, fmt.Errorf("list data folder: %w", err)
+		return nil, fmt.Errorf("list data directory: %w", err)
 	}
 	ours := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == formatFile })
 	var names []string
@@ -158,8 +158,8 @@ func (f *folder) names() ([]string, error) {
 		}
 		if !knownFile(entry.Name()) {
 			return nil, &disk.DamagedError{
-				Path: f.path(entry.Name()), Err: errors.New("is no file of a data folder"),
-				Remedy: "give the store a folder of its own, or move the file away",
+				Path: f.path(entry.Name()), Err: errors.New("does not belong in a data directory"),
+				Remedy: "move the file away, or use a dedicated data directory",
 			}
 		}
 		names = append(names, entry.Name())
@@ -178,20 +178,20 @@ func (f *folder) read(names []string, check string) error {
 	if err := json.Unmarshal(data, &f.format); err != nil {
 		return disk.Damaged(path, fmt.Errorf("read: %w", err))
 	}
-	if err := record.CheckVersion("the folder", f.format.Version, formatVersion); err != nil {
+	if err := record.CheckVersion("the data directory", f.format.Version, formatVersion); err != nil {
 		return disk.Damaged(path, err)
 	}
 	switch {
 	case f.format.Member == "" || f.format.Sum != f.format.sum():
-		return disk.Damaged(path, errors.New("is not what was written"))
+		return disk.Damaged(path, errors.New("is corrupt (checksum mismatch)"))
 	case f.format.KeyCheck == check:
 	case f.format.KeyCheck == "":
-		return f.wrongKey("the folder is not encrypted, but a key is configured",
-			"start without the key; to encrypt, take a backup and restore it into an empty folder")
+		return f.wrongKey("the data directory is not encrypted, but a key is configured",
+			"start without the key; to enable encryption, take a backup and restore it into an empty data directory")
 	case check == "":
-		return f.wrongKey("the folder is encrypted, but no key is configured", "configure its key")
+		return f.wrongKey("the data directory is encrypted, but no key is configured", "set encryption.enabled, and encryption.keyFile if one was used")
 	default:
-		return f.wrongKey("the folder is encrypted under another key", "start with the cluster secret, or the encryption.keyFile, that it was created with")
+		return f.wrongKey("the data directory is encrypted with a different key", "start with the cluster secret or the encryption.keyFile that it was created with")
 	}
 	for _, name := range []string{LogDir, StateDir} {
 		if !slices.Contains(names, name) && slices.Contains(names, runFile) {
@@ -208,7 +208,7 @@ func (f *folder) wrongKey(fault, remedy string) error {
 func (f *folder) create(names []string, check string) error {
 	for _, name := range names {
 		if name == LogDir || name == StateDir || name == runFile || name == "CHECKPOINT" {
-			return disk.Damaged(f.path(formatFile), fmt.Errorf("is missing, but there is %s", name))
+			return disk.Damaged(f.path(formatFile), fmt.Errorf("is missing, but %s exists", name))
 		}
 	}
 	f.format = format{Version: formatVersion, Member: rand.Text(), KeyCheck: check}
@@ -218,7 +218,7 @@ func (f *folder) create(names []string, check string) error {
 		return fmt.Errorf("encode %s: %w", formatFile, err)
 	}
 	if err := WriteFile(f.path(formatFile), data); err != nil {
-		return fmt.Errorf("create data folder: %w", err)
+		return fmt.Errorf("create data directory: %w", err)
 	}
 	return nil
 }
@@ -281,7 +281,7 @@ func (f *folder) mark(boot string, clean bool) error {
 		return fmt.Errorf("encode %s: %w", runFile, err)
 	}
 	if err := WriteFile(f.path(runFile), data); err != nil {
-		return fmt.Errorf("mark data folder: %w", err)
+		return fmt.Errorf("mark data directory as in use: %w", err)
 	}
 	return nil
 }
@@ -295,7 +295,7 @@ func BootID() (string, error) {
 		return "", nil // no such kernel: never the same
 	}
 	if err != nil {
-		return "", fmt.Errorf("boot id: %w", err)
+		return "", fmt.Errorf("read boot ID: %w", err)
 	}
 	return string(bytes.TrimSpace(id)), nil
 }

@@ -38,7 +38,7 @@ func (c *Checkpoints) Clean() (half bool, err error) {
 	}
 	keep := c.spoolPath(string(id))
 	if _, err := os.Stat(keep); half && (len(id) == 0 || err != nil) {
-		return false, disk.Damaged(path, errors.New("a snapshot was being installed when the process ended, and it is not there"))
+		return false, disk.Damaged(path, errors.New("the previous process stopped while installing a snapshot, and the snapshot is missing"))
 	}
 	spools, err := filepath.Glob(c.spoolPath("*"))
 	if err != nil {
@@ -61,11 +61,11 @@ func (f *Machine) Resume() error {
 	c := f.o.Checkpoints
 	id, err := os.ReadFile(filepath.Join(c.dir, marker))
 	if err != nil {
-		return fmt.Errorf("resume: %w", err)
+		return fmt.Errorf("resume snapshot installation: %w", err)
 	}
 	file, err := os.Open(c.spoolPath(string(id)))
 	if err != nil {
-		return fmt.Errorf("resume: %w", err)
+		return fmt.Errorf("resume snapshot installation: %w", err)
 	}
 	from, _, err := readSpool(file, c.key)
 	if err == nil {
@@ -99,7 +99,7 @@ func (c *Checkpoints) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error)
 	}
 	file, err = os.CreateTemp(c.dir, spoolPrefix)
 	if err != nil {
-		return nil, nil, fmt.Errorf("spool snapshot: %w", err)
+		return nil, nil, fmt.Errorf("write snapshot file: %w", err)
 	}
 	is, from, err := c.spoolNow(file)
 	if err != nil {
@@ -150,11 +150,11 @@ func (f *Machine) restore(from io.Reader) error {
 	id := snapshotID(c.received)
 	c.mu.Unlock()
 	if err := WriteFile(filepath.Join(c.dir, marker), []byte(id)); err != nil {
-		return fmt.Errorf("mark: %w", err)
+		return fmt.Errorf("write installation marker: %w", err)
 	}
 	f.installs++
 	if err := f.db.DropAll(); err != nil {
-		return fmt.Errorf("empty the store: %w", err)
+		return fmt.Errorf("clear the store: %w", err)
 	}
 	return f.install(from)
 }
@@ -167,7 +167,7 @@ func (f *Machine) install(from io.Reader) error {
 		return err
 	}
 	if l.totals != want {
-		return errors.New("it is not what was sent")
+		return errors.New("the installed snapshot does not match its checksum")
 	}
 	next := Meta{
 		Applied: header.Index, Term: header.Term, Totals: want, ConfigIndex: header.ConfigIndex, Config: header.Config,
@@ -187,7 +187,7 @@ func (f *Machine) install(from io.Reader) error {
 		return err
 	}
 	if err := os.Remove(filepath.Join(f.o.Checkpoints.dir, marker)); err != nil {
-		return fmt.Errorf("unmark: %w", err)
+		return fmt.Errorf("remove installation marker: %w", err)
 	}
 	f.seen = next.Applied
 	f.saved.Lock()

@@ -67,7 +67,7 @@ func valueOf(txn *badger.Txn, item *badger.Item) ([]byte, error) {
 	}
 	rest, err := txn.Get(restKey(item.Key()))
 	if err != nil {
-		return nil, fmt.Errorf("second part: %w", err)
+		return nil, fmt.Errorf("read second part of the value: %w", err)
 	}
 	err = rest.Value(func(more []byte) error {
 		value = append(value, more...)

@@ -100,7 +100,7 @@ type Machine struct {
 // can be read before Recover.
 func OpenMachine(o MachineOptions) (*Machine, error) {
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("create data folder: %w", err)
+		return nil, fmt.Errorf("create data directory: %w", err)
 	}
 	unbroken, err := CheckTables(o.Dir, o.Key)
 	if err != nil {
@@ -173,11 +173,11 @@ func (f *Machine) Close() error {
 	select {
 	case err := <-flushed:
 		if err != nil {
-			return fmt.Errorf("close data folder: %w", err)
+			return fmt.Errorf("close data directory: %w", err)
 		}
 		return nil
 	case <-patience.C:
-		return fmt.Errorf("close data folder: %s cannot be written", f.o.Dir)
+		return fmt.Errorf("close data directory: timed out writing to %s", f.o.Dir)
 	}
 }
 
@@ -191,7 +191,7 @@ func (f *Machine) Err() error {
 
 func (f *Machine) fail(err error) {
 	if f.err.CompareAndSwap(nil, &err) {
-		f.o.Log.Error("this member stops serving", "err", err)
+		f.o.Log.Error("storage failure: this member stops serving requests", "err", err)
 		f.o.Failed(err)
 	}
 }
@@ -351,11 +351,11 @@ func readMeta(txn *badger.Txn) (Meta, error) {
 		return Meta{}, nil
 	}
 	if err != nil {
-		return Meta{}, fmt.Errorf("read the store's own record: %w", err)
+		return Meta{}, fmt.Errorf("read store metadata: %w", err)
 	}
 	value, err := item.ValueCopy(nil)
 	if err != nil {
-		return Meta{}, fmt.Errorf("read the store's own record: %w", err)
+		return Meta{}, fmt.Errorf("read store metadata: %w", err)
 	}
 	return decodeMeta(value)
 }

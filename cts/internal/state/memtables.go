@@ -14,7 +14,7 @@ import (
 func tableSize(dir string) (int64, error) {
 	found, err := filepath.Glob(filepath.Join(dir, "*.mem"))
 	if err != nil {
-		return 0, fmt.Errorf("list data folder: %w", err)
+		return 0, fmt.Errorf("list data directory: %w", err)
 	}
 	for _, path := range found {
 		info, err := os.Stat(path)

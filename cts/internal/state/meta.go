@@ -42,9 +42,9 @@ func (m Meta) encode() []byte {
 
 func decodeMeta(b []byte) (Meta, error) {
 	if len(b) < metaLen {
-		return Meta{}, errors.New("the store's own record is cut short")
+		return Meta{}, errors.New("the store metadata is truncated")
 	}
-	if err := record.CheckVersion("the store's own record", b[0], metaVersion); err != nil {
+	if err := record.CheckVersion("the store metadata", b[0], metaVersion); err != nil {
 		return Meta{}, err
 	}
 	return Meta{

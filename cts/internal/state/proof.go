@@ -76,7 +76,7 @@ func (f *Machine) prove(want Meta) {
 		}
 		switch {
 		case err == nil:
-			f.o.Log.Debug("the store has all that it should", "keys", want.Totals.Count, "took", time.Since(began).Round(time.Millisecond))
+			f.o.Log.Debug("store integrity check passed", "keys", want.Totals.Count, "took", time.Since(began).Round(time.Millisecond))
 			f.proof.end()
 		case errors.Is(err, ErrReplaced): // by what was proven when it was installed
 			f.proof.end()
@@ -113,7 +113,7 @@ func (s *standing) prove(want Meta) (err error) {
 			})
 		})
 		if err != nil {
-			return fmt.Errorf("check: %w", err)
+			return fmt.Errorf("integrity check: %w", err)
 		}
 	}
 	return compare(t, want)

@@ -49,14 +49,14 @@ func (f *Machine) Recover(trust bool) (err error) {
 		if _, ok := errors.AsType[*record.VersionError](err); ok {
 			return disk.Damaged(f.o.Dir, err)
 		}
-		f.o.Log.Warn("the newest state is not whole: going back to the last checkpoint", "err", err)
+		f.o.Log.Warn("the latest state is incomplete: recovering from the last checkpoint", "err", err)
 	}
 	found, err := f.metaAt(from.Index)
 	if err != nil {
 		return disk.Damaged(f.o.Dir, err)
 	}
 	if found.Applied != from.State.Applied || found.Totals != from.State.Totals {
-		return disk.Damaged(f.o.Dir, fmt.Errorf("the checkpoint was taken at %v, the store has %v", from.State, found))
+		return disk.Damaged(f.o.Dir, fmt.Errorf("the checkpoint was taken at %v, but the store has %v", from.State, found))
 	}
 	if err := f.verify(from.Index, found); err != nil {
 		return disk.Damaged(f.o.Dir, err)
@@ -96,7 +96,7 @@ func (f *Machine) verify(index uint64, want Meta) error {
 	defer txn.Discard()
 	got, err := totals(txn)
 	if err != nil {
-		return fmt.Errorf("check: %w", err)
+		return fmt.Errorf("integrity check: %w", err)
 	}
 	return compare(got, want)
 }
@@ -105,7 +105,7 @@ func compare(got record.Totals, want Meta) error {
 	if got == want.Totals {
 		return nil
 	}
-	return fmt.Errorf("check failed: %d keys with sum %016x are there, and there should be %v", got.Count, got.Sum, want)
+	return fmt.Errorf("integrity check failed: found %d keys with sum %016x, expected %v", got.Count, got.Sum, want)
 }
 
 func totals(txn *badger.Txn) (record.Totals, error) {

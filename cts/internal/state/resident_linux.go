@@ -35,7 +35,7 @@ func (f *Machine) releaseTables() error {
 		dir, err = filepath.EvalSymlinks(dir)
 	}
 	if err != nil {
-		return fmt.Errorf("data folder: %w", err)
+		return fmt.Errorf("resolve data directory: %w", err)
 	}
 	f.mu.RLock()
 	defer f.mu.RUnlock()

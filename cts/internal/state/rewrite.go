@@ -16,12 +16,12 @@ const maxLogged = 64 << 20
 func valueLog(dir string) (total int64, err error) {
 	found, err := filepath.Glob(filepath.Join(dir, "*.vlog"))
 	if err != nil {
-		return 0, fmt.Errorf("list data folder: %w", err)
+		return 0, fmt.Errorf("list data directory: %w", err)
 	}
 	for _, path := range found {
 		info, err := os.Stat(path)
 		if err != nil {
-			return 0, fmt.Errorf("look at the value log: %w", err)
+			return 0, fmt.Errorf("inspect value log: %w", err)
 		}
 		total += info.Size()
 	}
@@ -44,9 +44,9 @@ func (f *Machine) Rewrite(doubted bool, room func() error) error {
 	to := &sink{to: c, next: Checkpoint{Index: f.meta.Applied, Term: f.meta.Term, Config: f.meta.Config, ConfigIndex: f.meta.ConfigIndex}}
 	if _, err := f.Stream(&roomy{to, room}); err != nil {
 		if doubted {
-			return errors.Join(fmt.Errorf("write the store anew: %w", err), to.Cancel())
+			return errors.Join(fmt.Errorf("rewrite the store: %w", err), to.Cancel())
 		}
-		f.o.Log.Warn("the room of documents that were replaced is not given back", "bytes", f.logged, "err", err)
+		f.o.Log.Warn("cannot reclaim the disk space of replaced documents", "bytes", f.logged, "err", err)
 		return to.Cancel()
 	}
 	if err := to.Close(); err != nil {
@@ -57,9 +57,9 @@ func (f *Machine) Rewrite(doubted bool, room func() error) error {
 		return err
 	}
 	if err := errors.Join(f.Restore(from), from.Close()); err != nil {
-		return fmt.Errorf("write the store anew: %w", err)
+		return fmt.Errorf("rewrite the store: %w", err)
 	}
-	f.o.Log.Info("the store is written anew", "valueLog", f.logged, "took", time.Since(began).Round(time.Millisecond))
+	f.o.Log.Info("store rewritten to reclaim disk space", "valueLog", f.logged, "took", time.Since(began).Round(time.Millisecond))
 	return nil
 }
 

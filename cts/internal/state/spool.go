@@ -41,7 +41,7 @@ func newSpool(file *os.File, key []byte) (*spool, error) {
 		return nil, err
 	}
 	if _, err := file.Write(iv); err != nil {
-		return nil, fmt.Errorf("spool snapshot: %w", err)
+		return nil, fmt.Errorf("write snapshot file: %w", err)
 	}
 	s.to = cipher.StreamWriter{S: stream, W: file}
 	return s, nil
@@ -51,7 +51,7 @@ func newSpool(file *os.File, key []byte) (*spool, error) {
 func (s *spool) Write(p []byte) (int, error) {
 	n, err := s.to.Write(p)
 	if err != nil {
-		err = fmt.Errorf("spool snapshot: %w", err)
+		err = fmt.Errorf("write snapshot file: %w", err)
 	}
 	return n, err
 }

@@ -25,7 +25,7 @@ const (
 
 // ErrFormat says that a stream is not what was written: cut short, changed,
 // sealed under another key, or something else altogether.
-var ErrFormat = errors.New("not a whole backup")
+var ErrFormat = errors.New("invalid or incomplete backup")
 
 // ErrKey is the ErrFormat of a stream that its key does not open.
 var ErrKey error = keyError{}
@@ -33,7 +33,7 @@ var ErrKey error = keyError{}
 type keyError struct{}
 
 func (keyError) Error() string {
-	return "it was made under another cluster secret, which restore is told by --old-secret FILE; or its beginning is damaged"
+	return "it was created with a different cluster secret (pass that secret with --old-secret FILE), or its header is damaged"
 }
 func (keyError) Unwrap() error { return ErrFormat }
 
@@ -209,7 +209,7 @@ func (r *reader) header() (StreamHeader, error) {
 		return StreamHeader{}, err
 	}
 	if string(b[:len(magic)]) != magic {
-		return StreamHeader{}, malformed("it does not begin as one")
+		return StreamHeader{}, malformed("it does not start with a backup header")
 	}
 	rest := b[len(magic):]
 	if err := record.CheckVersion("the backup", rest[0], version); err != nil {
@@ -217,9 +217,9 @@ func (r *reader) header() (StreamHeader, error) {
 	}
 	switch sealed := rest[1]; {
 	case sealed == 1 && len(r.boxes) == 0:
-		return StreamHeader{}, malformed("it is encrypted, and no backup key is configured")
+		return StreamHeader{}, malformed("it is encrypted, but no backup key is configured")
 	case sealed == 0 && len(r.boxes) > 0:
-		return StreamHeader{}, malformed("it is not encrypted, though a backup key is configured")
+		return StreamHeader{}, malformed("it is not encrypted, but a backup key is configured")
 	case sealed > 1:
 		return StreamHeader{}, malformed("its header is damaged")
 	}
@@ -299,7 +299,7 @@ func (r *reader) end() error {
 		return malformed("its checksum is wrong")
 	}
 	if _, err := r.from.ReadByte(); !errors.Is(err, io.EOF) {
-		return malformed("something follows its end")
+		return malformed("unexpected data follows its end")
 	}
 	return nil
 }
@@ -310,10 +310,10 @@ func decodePairs(b []byte) ([]record.Pair, error) {
 		var p record.Pair
 		var ok bool
 		if p.Key, b, ok = cutBytes(b); !ok {
-			return nil, malformed("a key is cut short")
+			return nil, malformed("a key is truncated")
 		}
 		if p.Value, b, ok = cutBytes(b); !ok {
-			return nil, malformed("a value is cut short")
+			return nil, malformed("a value is truncated")
 		}
 		if len(p.Key) == 0 {
 			return nil, malformed("a key is empty")

@@ -101,7 +101,7 @@ func (c *checker) close() error {
 func removeEmpty(dir string) (tables int, err error) {
 	found, err := filepath.Glob(filepath.Join(dir, "*.mem"))
 	if err != nil {
-		return 0, fmt.Errorf("list data folder: %w", err)
+		return 0, fmt.Errorf("list data directory: %w", err)
 	}
 	for _, path := range found {
 		info, err := os.Stat(path)
@@ -120,10 +120,10 @@ func checkEmpty(dir string) error {
 	for _, pattern := range []string{"*.sst", "*.mem"} {
 		found, err := filepath.Glob(filepath.Join(dir, pattern))
 		if err != nil {
-			return fmt.Errorf("list data folder: %w", err)
+			return fmt.Errorf("list data directory: %w", err)
 		}
 		if len(found) > 0 {
-			return fmt.Errorf("is missing, but there is %s", filepath.Base(found[0]))
+			return fmt.Errorf("is missing, but %s exists", filepath.Base(found[0]))
 		}
 	}
 	return nil

@@ -131,7 +131,7 @@ func (t *tx) RemoveAll() {
 		return true, w.write(change{key: append([]byte(nil), key...), gone: true})
 	})
 	if err = errors.Join(err, w.end()); err != nil {
-		t.fail(fmt.Errorf("empty the store: %w", err))
+		t.fail(fmt.Errorf("clear the store: %w", err))
 	}
 	t.changes = slices.DeleteFunc(t.changes, func(c change) bool { return !record.Own(c.key) })
 	t.outgrow()

@@ -55,7 +55,7 @@ func (w *writer) end() error {
 	txn := w.txn
 	w.txn = nil
 	if err := txn.CommitAt(w.version, nil); err != nil {
-		return fmt.Errorf("commit a part: %w", err)
+		return fmt.Errorf("commit partial batch: %w", err)
 	}
 	return nil
 }

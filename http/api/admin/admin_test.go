@@ -208,7 +208,7 @@ func TestSettings(t *testing.T) {
 		{Name: "session, old revision", Method: "PUT", Path: path + "services/session", Body: `{}`, Header: map[string]string{"If-Match": "0"}, Status: 412},
 		{
 			Name: "sojourn, even replicas", Method: "PUT", Path: path + "services/sojourn", Body: `{"journeys":{"replicas":4}}`, Status: 400,
-			Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Journeys.replicas: 4 is none of 1, 3, 5"}`,
+			Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Journeys.replicas: 4 is not one of 1, 3, 5"}`,
 		},
 		{Name: "sojourn", Method: "PUT", Path: path + "services/sojourn", Body: `{"journeys":{"replicas":5}}`, Status: 200},
 		{Name: "authentication", Method: "PUT", Path: path + "authentication", Body: `{"core":{"orgConfig":"Mine"}}`, Status: 200},

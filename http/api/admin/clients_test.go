@@ -114,10 +114,10 @@ func TestClientsAreJudged(t *testing.T) {
 		{Name: "none", Method: "GET", Path: alphaClients + "/a", Status: 404, Want: apitest.Missing},
 		{Name: "create", Method: "POST", Path: alphaClients + "?_action=create", Body: `{"_id":"a b"}`, Status: 201, Location: "/am/json" + alphaClients + "/a%20b"},
 		{Name: "create again", Method: "POST", Path: alphaClients + "?_action=create", Body: `{"_id":"a b"}`, Status: 409},
-		{Name: "without an id", Method: "POST", Path: alphaClients + "?_action=create", Body: `{}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, _id: a client's id has 1 to 255 bytes, and no control characters"}`},
+		{Name: "without an id", Method: "POST", Path: alphaClients + "?_action=create", Body: `{}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, _id: a client ID must have 1 to 255 bytes and no control characters"}`},
 		{Name: "only a new one", Method: "PUT", Path: alphaClients + "/a%20b", Body: `{}`, Header: map[string]string{"If-None-Match": "*"}, Status: 412},
 		{Name: "a fragment", Method: "PUT", Path: alphaClients + "/a", Body: redirect("https://a.example/#/cb"), Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, CoreOAuth2ClientConfig.redirectionUris: ` +
-			`\"https://a.example/#/cb\" has a fragment, behind #: an answer cannot stand beside one"}`},
+			`\"https://a.example/#/cb\" has a fragment (#), which a redirect URI must not have"}`},
 		{Name: "an attribute without its group", Method: "PUT", Path: alphaClients + "/a", Body: `{"scopes":["openid"]}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Scopes: wrong position or spelling: write it as coreOAuth2ClientConfig.scopes"}`},
 		{Name: "a group in other letters", Method: "PUT", Path: alphaClients + "/a", Body: `{"coreOauth2ClientConfig":{}}`, Status: 400},
 		{Name: "a type that there is not", Method: "PUT", Path: alphaClients + "/a", Body: `{"coreOAuth2ClientConfig":{"clientType":"Secret"}}`, Status: 400},

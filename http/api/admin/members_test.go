@@ -31,7 +31,7 @@ func TestMembers(t *testing.T) {
 	}
 	r.Want("all, by name", as("GET", path), 200, `{"result":[`+one+","+three+","+two+`],"resultCount":3`+tail)
 	r.Want("filtered", as("GET", path+"?_queryFilter=state+eq+%22dead%22"), 200, `{"result":[`+three+`],"resultCount":1`+tail)
-	r.Want("bad filter", as("GET", path+"?_queryFilter=x"), 400, `{"code":400,"reason":"Bad Request","message":"The _queryFilter is invalid: x (at byte 1: \"\" is no comparison)"}`)
+	r.Want("bad filter", as("GET", path+"?_queryFilter=x"), 400, `{"code":400,"reason":"Bad Request","message":"The _queryFilter is invalid: x (at byte 1: \"\" is not a comparison operator)"}`)
 	r.Want("one alone", as("GET", path+"/a1"), 405, `{"code":405,"reason":"Method Not Allowed","message":"Method Not Allowed"}`)
 	r.Want("no action", as("POST", path+"/a1"), 400, `{"code":400,"reason":"Bad Request","message":"The _action parameter is missing"}`)
 	r.Want("another action", as("POST", path+"/a1?_action=demote"), 501, `{"code":501,"reason":"Not Implemented","message":"Action demote not implemented for this resource"}`)

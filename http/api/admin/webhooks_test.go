@@ -32,11 +32,11 @@ func TestWebhooks(t *testing.T) {
 		`{"result":[`+shown+`],"resultCount":1,"pagedResultsCookie":null,"totalPagedResultsPolicy":"NONE","totalPagedResults":-1,"remainingPagedResults":-1}`)
 	r.Want("write again what was read", ask(http.MethodPut, "/End%20of%20it", shown), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
 	r.Want("a URL that is none", ask(http.MethodPut, "/w", `{"url":"${x}"}`), 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Url: neither http nor https"}`)
+		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Url: the scheme must be http or https"}`)
 	r.Want("one that is not called", ask(http.MethodPut, "/w", `{"url":"http://h/"}`), 400,
 		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Url: this host needs TLS"}`)
 	r.Want("a name that cannot be kept", ask(http.MethodPut, "/a%7Cb", body), 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, _id: a name has 1 to 128 bytes, none of them \"|\" or \"/\""}`)
+		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, _id: the name must have 1 to 128 bytes and must not contain \"|\" or \"/\""}`)
 	r.Want("remove", ask(http.MethodDelete, "/End%20of%20it", ""), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
 	r.Want("gone", ask(http.MethodDelete, "/End%20of%20it", ""), 404, `{"code":404,"reason":"Not Found","message":"Not Found"}`)
 }

@@ -55,7 +55,7 @@ func TestQuerySessions(t *testing.T) {
 		{"a page of no size", `_queryFilter=true&_pageSize=0`, admin, 400, bad("The _pageSize must be a positive integer")},
 		{"a page of another's cookie", `_queryFilter=true&_pagedResultsCookie=AAAA`, admin, 400, bad("The _pagedResultsCookie is invalid: use the pagedResultsCookie of the previous response")},
 		{"no filter", ``, admin, 400, bad("The _queryFilter parameter is missing: use _queryFilter=true to list everything")},
-		{"nonsense", `_queryFilter=username+eq`, admin, 400, bad("The _queryFilter is invalid: username eq (at byte 11: a value is missing: a text in quotes, a number, true or false)")},
+		{"nonsense", `_queryFilter=username+eq`, admin, 400, bad("The _queryFilter is invalid: username eq (at byte 11: expected a value: a quoted string, a number, true or false)")},
 		{"a user asks", `_queryFilter=username+eq+"bjensen"+and+realm+eq+"/alpha"`, user, 200, `{"result":[` + one + `],"resultCount":1` + envelope},
 		{"a user asks for the namesake", `_queryFilter=username+eq+"bjensen"`, user, 403, apitest.Lacks("reader", "in the top-level realm")},
 		{"a user asks for somebody else", `_queryFilter=username+eq+"amadmin"`, user, 403, apitest.Lacks("reader", "in the top-level realm")},

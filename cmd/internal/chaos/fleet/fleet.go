@@ -66,7 +66,7 @@ type member struct {
 func Start(ctx context.Context, cfg Config) (*Fleet, error) {
 	cfg.Patience = cmp.Or(cfg.Patience, defaultPatience)
 	if cfg.Members < 1 || cfg.Alone && cfg.Members > 1 {
-		return nil, fmt.Errorf("fleet: %d members is no number to start", cfg.Members)
+		return nil, fmt.Errorf("fleet: cannot start %d members", cfg.Members)
 	}
 	f := &Fleet{cfg: cfg, net: loopback{}}
 	if err := f.start(ctx); err != nil {
@@ -130,7 +130,7 @@ func (f *Fleet) add(ctx context.Context, expect int) error {
 func (f *Fleet) launch(ctx context.Context, i, expect int) error {
 	m := f.members[i]
 	if m.process != nil {
-		return fmt.Errorf("fleet: %s runs already", m.name)
+		return fmt.Errorf("fleet: %s is already running", m.name)
 	}
 	args := []string{"serve", "--name", m.name, "--data", m.data(), "--secret", f.cfg.SecretFile, "--http", m.http}
 	if !f.cfg.Alone {
@@ -155,7 +155,7 @@ func (f *Fleet) launch(ctx context.Context, i, expect int) error {
 		if p.ended() {
 			m.process = nil
 		}
-		return fmt.Errorf("fleet: %s does not listen: %w\n%s", m.name, err, f.Tail(i))
+		return fmt.Errorf("fleet: %s is not listening: %w\n%s", m.name, err, f.Tail(i))
 	}
 	m.http, m.cluster = p.ports.HTTP, p.ports.Cluster
 	return nil
@@ -209,7 +209,7 @@ func (f *Fleet) Ready(ctx context.Context, members ...int) error {
 	for _, i := range members {
 		m := f.members[i]
 		if m.process == nil {
-			return fmt.Errorf("fleet: %s does not run", m.name)
+			return fmt.Errorf("fleet: %s is not running", m.name)
 		}
 		if err := m.process.await(ctx, m.process.ready, f.cfg.Patience); err != nil {
 			return fmt.Errorf("fleet: %s is not ready: %w\n%s", m.name, err, f.Tail(i))
@@ -236,7 +236,7 @@ func (f *Fleet) Kill(i int) error {
 func (f *Fleet) Terminate(i int) error {
 	m := f.members[i]
 	if m.process == nil {
-		return fmt.Errorf("fleet: %s does not run", m.name)
+		return fmt.Errorf("fleet: %s is not running", m.name)
 	}
 	if err := m.process.terminate(f.cfg.Patience); err != nil {
 		return fmt.Errorf("fleet: terminate %s: %w\n%s", m.name, err, f.Tail(i))
@@ -268,7 +268,7 @@ func (f *Fleet) Thaw(i int) error {
 func (f *Fleet) signal(i int, frozen bool) error {
 	m := f.members[i]
 	if m.process == nil {
-		return fmt.Errorf("fleet: %s does not run", m.name)
+		return fmt.Errorf("fleet: %s is not running", m.name)
 	}
 	if err := m.process.stand(frozen); err != nil {
 		return fmt.Errorf("fleet: signal %s: %w", m.name, err)
@@ -296,7 +296,7 @@ func (f *Fleet) Move(ctx context.Context, i int) error {
 func (f *Fleet) Replace(ctx context.Context, i int) error {
 	m := f.members[i]
 	if m.process != nil {
-		return fmt.Errorf("fleet: %s runs", m.name)
+		return fmt.Errorf("fleet: %s is still running", m.name)
 	}
 	if err := os.RemoveAll(m.data()); err != nil {
 		return fmt.Errorf("fleet: %w", err)

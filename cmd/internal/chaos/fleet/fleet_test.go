@@ -139,7 +139,7 @@ func TestSpawn(t *testing.T) {
 	if !p.ended() || p.err != nil {
 		t.Errorf("ended with %v", p.err)
 	}
-	if _, err := Spawn(t.Context(), t.Output(), "/bin/true", "x"); err == nil || !strings.Contains(err.Error(), "start /bin/true x: it ended") {
+	if _, err := Spawn(t.Context(), t.Output(), "/bin/true", "x"); err == nil || !strings.Contains(err.Error(), "start /bin/true x: the process exited") {
 		t.Errorf("a program that ends: %v", err)
 	}
 }
@@ -153,7 +153,7 @@ func TestStartRefused(t *testing.T) {
 		"no members":               {func(c *Config) { c.Members = 0 }, "0 members"},
 		"more than one alone":      {func(c *Config) { c.Alone = true }, "3 members"},
 		"no such program":          {func(c *Config) { c.Binary = filepath.Join(c.Dir, "none") }, "start m0"},
-		"a program that ends":      {func(c *Config) { c.Binary = "/bin/true" }, "m0 does not listen: it ended"},
+		"a program that ends":      {func(c *Config) { c.Binary = "/bin/true" }, "m0 is not listening: the process exited"},
 		"a member that never says": {func(c *Config) { c.Args, c.Patience = []string{"--ready", "never"}, 2*time.Second }, "m0 is not ready"},
 	} {
 		t.Run(name, func(t *testing.T) {

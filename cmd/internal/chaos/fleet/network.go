@@ -33,7 +33,7 @@ func (loopback) command(_ int, program string, args []string) *exec.Cmd {
 	return exec.Command(program, args...) //nolint:gosec,noctx // the operator's program, ended by its Fleet
 }
 
-var errLoopback = errors.New("fleet: members on loopback cannot be cut apart; give them namespaces")
+var errLoopback = errors.New("fleet: members on loopback cannot be partitioned; use network namespaces")
 
 func (loopback) cut(context.Context, int, int) error { return errLoopback }
 func (loopback) heal(context.Context) error          { return nil }
@@ -64,7 +64,7 @@ func newNamespaces(ctx context.Context) (*namespaces, error) {
 	_, _ = rand.Read(random[:]) // never fails
 	n := &namespaces{run: hex.EncodeToString(random[:])}
 	if os.Geteuid() != 0 {
-		return n, errors.New("fleet: network namespaces need root")
+		return n, errors.New("fleet: network namespaces require root")
 	}
 	var err error
 	if n.subnet, err = freeSubnet(); err != nil {

@@ -115,7 +115,7 @@ func environment() []string {
 }
 
 func (p *Process) await(ctx context.Context, sign <-chan struct{}, patience time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("it took longer than %v", patience))
+	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("timed out after %v", patience))
 	defer cancel()
 	select {
 	case <-sign:
@@ -123,7 +123,7 @@ func (p *Process) await(ctx context.Context, sign <-chan struct{}, patience time
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	case <-p.gone:
-		return fmt.Errorf("it ended: %w", p.exit())
+		return fmt.Errorf("the process exited: %w", p.exit())
 	}
 }
 
@@ -167,6 +167,6 @@ func (p *Process) end(patience time.Duration) error {
 	case <-p.gone:
 		return nil
 	case <-limit.C:
-		return fmt.Errorf("process %d did not end within %v", p.cmd.Process.Pid, patience)
+		return fmt.Errorf("process %d did not exit within %v", p.cmd.Process.Pid, patience)
 	}
 }

@@ -40,7 +40,7 @@ func (p *Process) stopped(patience time.Duration) error {
 		select {
 		case <-look.C:
 		case <-limit.C:
-			return fmt.Errorf("process %d runs on after %v", p.cmd.Process.Pid, patience)
+			return fmt.Errorf("process %d is still running after %v", p.cmd.Process.Pid, patience)
 		}
 	}
 }

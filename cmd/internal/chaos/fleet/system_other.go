@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-var errSystem = errors.New("only Linux can do that")
+var errSystem = errors.New("supported only on Linux")
 
 // attributes leave members in our group: an interrupt ends all together.
 func attributes() *syscall.SysProcAttr { return nil }

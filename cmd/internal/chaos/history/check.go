@@ -154,13 +154,13 @@ func (v Verdict) Breaches() []Breach {
 	var b breaches
 	b.add("P4", len(v.Lost), "of %d acknowledged sessions are lost, such as %v", v.Acknowledged, some(v.Lost))
 	b.add("P5", len(v.Undead), "of %d sessions were valid after their acknowledged logout, such as %v", v.LoggedOut, some(v.Undead))
-	b.add("P3", len(v.Doubled), "journeys gave two tokens, such as %v", some(v.Doubled))
-	b.add("P5", len(v.Split), "sessions are valid at some members and not at others, such as %v", some(v.Split))
-	b.add("P6", len(v.Denied), "requests in good standing were turned away, such as %+v", some(v.Denied))
-	b.add("P6", v.Broken, "answers are none that a member should give")
-	b.add("P4", v.Unread, "final reads got no answer")
+	b.add("P3", len(v.Doubled), "journeys issued two session tokens, such as %v", some(v.Doubled))
+	b.add("P5", len(v.Split), "sessions are valid on some members but not on others, such as %v", some(v.Split))
+	b.add("P6", len(v.Denied), "valid requests were rejected, such as %+v", some(v.Denied))
+	b.add("P6", v.Broken, "responses were invalid")
+	b.add("P4", v.Unread, "final reads got no response")
 	b.add("P4", len(v.Illegal), "sessions have a history that is not linearizable, such as %v", some(v.Illegal))
-	b.add("P4", len(v.Undecided), "sessions have a history too entangled to decide, such as %v", some(v.Undecided))
+	b.add("P4", len(v.Undecided), "sessions have a history too complex to check, such as %v", some(v.Undecided))
 	return b
 }
 

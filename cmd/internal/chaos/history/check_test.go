@@ -47,7 +47,7 @@ func TestCheck(t *testing.T) {
 		},
 		"lost at one member": {
 			ops:  []Op{at(Login, OK, 2, 10), final(0, OK), final(1, Unauthorized)},
-			want: []string{"1 of 1 acknowledged sessions are lost", "valid at some members", "not linearizable"},
+			want: []string{"1 of 1 acknowledged sessions are lost", "valid on some members", "not linearizable"},
 		},
 		"a login without answer may be lost": {
 			ops: []Op{at(Login, Timeout, 2, 10)},
@@ -67,7 +67,7 @@ func TestCheck(t *testing.T) {
 		},
 		"members that do not agree in the end": {
 			ops:  []Op{at(Login, OK, 2, 10), at(Logout, Timeout, 20, 30), final(1, OK), final(0, Gone)},
-			want: []string{"valid at some members"},
+			want: []string{"valid on some members"},
 		},
 		"a stale read after the logout": {
 			ops:  []Op{at(Login, OK, 2, 10), at(Logout, OK, 20, 30), at(Validate, OK, 31, 32), final(0, Gone), final(1, Gone)},
@@ -92,19 +92,19 @@ func TestCheck(t *testing.T) {
 		},
 		"a wrong 401": {
 			ops:  []Op{at(Login, OK, 2, 10), at(Validate, Unauthorized, 20, 30), final(0, OK), final(1, OK)},
-			want: []string{"1 requests in good standing were turned away", "not linearizable"},
+			want: []string{"1 valid requests were rejected", "not linearizable"},
 		},
 		"a wrong invalid": {
 			ops:  []Op{at(Login, OK, 2, 10), at(Validate, Gone, 20, 30), final(0, OK), final(1, OK)},
-			want: []string{"1 requests in good standing were turned away", "not linearizable"},
+			want: []string{"1 valid requests were rejected", "not linearizable"},
 		},
 		"a page that was not given": {
 			ops:  []Op{at(Begin, Unauthorized, 0, 1)},
-			want: []string{"1 requests in good standing were turned away"},
+			want: []string{"1 valid requests were rejected"},
 		},
 		"a login that was turned away": {
 			ops:  []Op{at(Login, Cut, 0, 1), at(Login, Unauthorized, 2, 3)},
-			want: []string{"1 requests in good standing were turned away"},
+			want: []string{"1 valid requests were rejected"},
 		},
 		"a logout of a session that was there": {
 			ops:  []Op{at(Login, OK, 2, 10), at(Logout, Gone, 20, 30), final(0, OK), final(1, OK)},
@@ -115,11 +115,11 @@ func TestCheck(t *testing.T) {
 		},
 		"a step that made two sessions": {
 			ops:  []Op{at(Login, OK, 2, 10), other, final(0, OK), final(1, OK)},
-			want: []string{"1 journeys gave two tokens"},
+			want: []string{"1 journeys issued two session tokens"},
 		},
 		"an answer that is none": {
 			ops:  []Op{at(Login, OK, 2, 10), at(Validate, Wrong, 20, 30), final(0, OK), final(1, OK)},
-			want: []string{"1 answers are none that a member should give"},
+			want: []string{"1 responses were invalid"},
 		},
 		"failures that may be": {
 			ops: []Op{
@@ -129,11 +129,11 @@ func TestCheck(t *testing.T) {
 		},
 		"a member that was not asked in the end": {
 			ops:  []Op{at(Login, OK, 2, 10), final(0, OK)},
-			want: []string{"1 final reads got no answer"},
+			want: []string{"1 final reads got no response"},
 		},
 		"a member that did not answer in the end": {
 			ops:  []Op{at(Login, OK, 2, 10), final(0, OK), final(1, Unavailable)},
-			want: []string{"1 final reads got no answer"},
+			want: []string{"1 final reads got no response"},
 		},
 	}
 	for name, tc := range tests {

@@ -241,14 +241,14 @@ func (v JourneyVerdict) Breaches() []Breach {
 			b.add(kind.promise, v.Count(kind.kind), "of %d journeys were %s, such as %v", v.Begun, kind.kind, v.Faults[i])
 		}
 	}
-	b.add("P2", len(v.Stuck), "journeys were never answered to their end, such as %v", some(v.Stuck))
-	b.add("P6", v.Broken, "answers to journeys are none that a member should give")
+	b.add("P2", len(v.Stuck), "journeys could not be completed, such as %v", some(v.Stuck))
+	b.add("P6", v.Broken, "journey responses were invalid")
 	// What is lost or doubled has such a history too, and was named above.
 	unexplained := slices.DeleteFunc(slices.Clone(v.Illegal), func(n int) bool {
 		return slices.ContainsFunc(v.Faults, func(f Fault) bool { return f.Journey == n })
 	})
-	b.add("P3", len(unexplained), "journeys have a history that nothing explains, such as %v", some(unexplained))
-	b.add("P3", len(v.Undecided), "journeys have a history too entangled to decide, such as %v", some(v.Undecided))
+	b.add("P3", len(unexplained), "journeys have a history that is not linearizable, such as %v", some(unexplained))
+	b.add("P3", len(v.Undecided), "journeys have a history too complex to check, such as %v", some(v.Undecided))
 	return b
 }
 

@@ -42,8 +42,8 @@ func TestCheckJourneys(t *testing.T) {
 		"a journey to its end":   {steps: with(rest...)},
 		"it never begins":        {steps: []Step{answer(0, 0, Unavailable, 0, 1)}},
 		"it must not begin":      {steps: []Step{answer(0, 0, Unauthorized, 0, 1)}, want: []string{"were refused"}},
-		"nobody answers":         {steps: with(answer(2, 12, Unavailable, 20, 21)), want: []string{"never answered"}},
-		"nobody asks any more":   {steps: with(), want: []string{"never answered"}},
+		"nobody answers":         {steps: with(answer(2, 12, Unavailable, 20, 21)), want: []string{"could not be completed"}},
+		"nobody asks any more":   {steps: with(), want: []string{"could not be completed"}},
 		"lost":                   {steps: with(answer(2, 12, Unauthorized, 20, 21)), want: []string{"were lost"}},
 		"lost without a word":    {steps: with(answer(2, 12, Gone, 20, 21)), want: []string{"were lost"}},
 		"lost after a 503":       {steps: with(answer(2, 12, Unavailable, 15, 16), answer(2, 12, Unauthorized, 20, 21)), want: []string{"were lost"}},
@@ -75,9 +75,9 @@ func TestCheckJourneys(t *testing.T) {
 		"a session too early":       {steps: with(two.shows(Session, 99)), want: []string{"were rolled back"}},
 		"another page sent again":   {steps: with(append(rest, answer(2, 12, OK, 22, 23).shows(More, 12))...), want: []string{"were rolled back"}},
 		"sent again after the next": {steps: with(append(rest, answer(1, 11, OK, 40, 41), answer(2, 12, OK, 42, 43), answer(1, 11, Unauthorized, 44, 45))...)},
-		"an answer that is none":    {steps: with(append(rest, answer(2, 12, Wrong, 20, 21))...), want: []string{"1 answers to journeys are none"}},
+		"an answer that is none":    {steps: with(append(rest, answer(2, 12, Wrong, 20, 21))...), want: []string{"1 journey responses were invalid"}},
 		"failures that may be":      {steps: with(append(rest, answer(2, 12, Unavailable, 12, 13), answer(2, 22, Refused, 13, 14), answer(2, 12, Timeout, 14, 90))...)},
-		"what had no answer is not": {steps: with(answer(2, 12, OK, 20, 21), answer(2, 22, Timeout, 15, 16), answer(3, 13, Timeout, 30, 31)), want: []string{"never answered"}},
+		"what had no answer is not": {steps: with(answer(2, 12, OK, 20, 21), answer(2, 22, Timeout, 15, 16), answer(3, 13, Timeout, 30, 31)), want: []string{"could not be completed"}},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -62,7 +62,7 @@ func next(p phase, in input) (phase, bool) {
 		}
 		return p, p == dead || p == absent && !in.known
 	}
-	panic("history: no such move")
+	panic("history: unknown move")
 }
 
 type legality uint8

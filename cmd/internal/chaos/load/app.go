@@ -94,7 +94,7 @@ func (a *App) Code(ctx context.Context, base string, session wire.TokenID) (stri
 	case fault == "temporarily_unavailable": // what a 503 is to who can be shown no page
 		return "", &client.Error{Status: http.StatusServiceUnavailable, Failure: wire.Failure{Message: said.Get("error_description")}, RetryAfter: time.Second}
 	default:
-		return "", fmt.Errorf("no code but %q: %w", fault, ErrGrant)
+		return "", fmt.Errorf("expected an authorization code, got %q: %w", fault, ErrGrant)
 	}
 }
 
@@ -129,7 +129,7 @@ func (a *App) Active(ctx context.Context, base, access string) (bool, error) {
 		return false, err
 	}
 	if said.Active == nil {
-		return false, fmt.Errorf("introspection said %.100q", body)
+		return false, fmt.Errorf("unexpected introspection response %.100q", body)
 	}
 	return *said.Active, nil
 }
@@ -209,7 +209,7 @@ func (w *worker) signIn(ctx context.Context, s session) string {
 	return ""
 }
 
-var errTwice = errors.New("one code was exchanged at two members")
+var errTwice = errors.New("one authorization code was accepted by two members")
 
 // judge notes an answer that no application should get who did nothing wrong.
 func (w *worker) judge(err error, what string) {

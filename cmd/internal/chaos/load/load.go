@@ -132,7 +132,7 @@ var (
 func New(cfg Config) (*Load, error) {
 	cfg.setDefaults()
 	if len(cfg.Bases) == 0 {
-		return nil, errors.New("chaos: a load needs members")
+		return nil, errors.New("chaos: the load needs at least one member")
 	}
 	l := &Load{cfg: cfg, begun: time.Now(), seed: maphash.MakeSeed(), password: wire.Password(rand.Text())}
 	if cfg.Apps {
@@ -205,7 +205,7 @@ func (l *Load) offered(ctx context.Context, base string) error {
 				break
 			}
 			if ctx.Err() != nil {
-				return fmt.Errorf("chaos: %s does not begin the journey %s: %w", base, tree, err)
+				return fmt.Errorf("chaos: %s cannot start the journey %s: %w", base, tree, err)
 			}
 			pause(ctx, l.cfg.Pause)
 		}
@@ -328,7 +328,7 @@ func (l *Load) fingerprint(text string) uint64 {
 func (l *Load) client(base string) *client.Client {
 	c, err := client.New(client.Config{Base: base, Timeout: l.cfg.Timeout, Transport: l.transport()})
 	if err != nil {
-		panic(fmt.Sprintf("chaos: a base that Add took: %v", err))
+		panic(fmt.Sprintf("chaos: invalid base URL despite validation: %v", err))
 	}
 	return c
 }

@@ -36,11 +36,11 @@ func (l *Load) prepare(ctx context.Context, c *client.Client) error {
 		} `json:"nodes"`
 	}
 	if err := json.Unmarshal(journeysExport, &export); err != nil {
-		return fmt.Errorf("chaos: the journeys: %w", err)
+		return fmt.Errorf("chaos: decode test journeys: %w", err)
 	}
 	for _, n := range export.Nodes {
 		if _, err := c.PutNode(ctx, l.cfg.Realm, n.Kind, n.ID, n.Node); err != nil {
-			return fmt.Errorf("chaos: store a node of the journeys: %w", err)
+			return fmt.Errorf("chaos: store a node of the test journeys: %w", err)
 		}
 	}
 	for _, tree := range export.Trees {
@@ -48,7 +48,7 @@ func (l *Load) prepare(ctx context.Context, c *client.Client) error {
 			ID string `json:"_id"`
 		}
 		if err := json.Unmarshal(tree, &named); err != nil {
-			return fmt.Errorf("chaos: the journeys: %w", err)
+			return fmt.Errorf("chaos: decode test journeys: %w", err)
 		}
 		if _, err := c.PutTree(ctx, l.cfg.Realm, named.ID, tree); err != nil {
 			return fmt.Errorf("chaos: store a journey: %w", err)
@@ -60,7 +60,7 @@ func (l *Load) prepare(ctx context.Context, c *client.Client) error {
 			cmp.Or(l.cfg.Store, "In-Memory"), l.cfg.ClientSide)
 	}
 	if err := c.PutSettings(ctx, l.cfg.Realm, "authentication", []byte(settings+"}")); err != nil {
-		return fmt.Errorf("chaos: have no account locked, and choose the stores: %w", err)
+		return fmt.Errorf("chaos: disable account lockout and configure the stores: %w", err)
 	}
 	hash, err := l.cheapHash()
 	if err != nil {
@@ -80,7 +80,7 @@ func (l *Load) prepare(ctx context.Context, c *client.Client) error {
 		return fmt.Errorf("chaos: import users: %w", err)
 	}
 	if got := report.Created + report.Replaced; got != l.cfg.Users {
-		return fmt.Errorf("chaos: %d of %d users were imported", got, l.cfg.Users)
+		return fmt.Errorf("chaos: only %d of %d users were imported", got, l.cfg.Users)
 	}
 	return nil
 }

@@ -228,7 +228,7 @@ func (l *Load) FinishJourneys(ctx context.Context) error {
 }
 
 // errPage says that a reply is none that the trees of trips give.
-var errPage = errors.New("the reply is neither a page of the journey nor a session")
+var errPage = errors.New("the response is neither a page of the journey nor a session")
 
 type route struct {
 	tree string

@@ -63,7 +63,7 @@ func TestTripsAndVerdict(t *testing.T) {
 		"a step counted twice":       {fakeFaults{trips: tripFaults{count: true}}, []string{"were rolled back"}},
 		"old answers shown":          {fakeFaults{trips: tripFaults{stale: true}}, []string{"were rolled back"}},
 		"two sessions":               {fakeFaults{trips: tripFaults{redo: true, token: true, late: true}}, []string{"were doubled"}},
-		"503 without a time":         {fakeFaults{rude: true}, []string{"none that a member should give"}},
+		"503 without a time":         {fakeFaults{rude: true}, []string{"responses were invalid"}},
 		"503 is no broken promise":   {faults: fakeFaults{refuse: true}},
 		"neither is a connection":    {faults: fakeFaults{cut: true}},
 		"neither is a lost answer":   {faults: fakeFaults{trips: tripFaults{late: true}}},

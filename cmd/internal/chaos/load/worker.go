@@ -21,9 +21,9 @@ import (
 
 // Answers that the journey of the load never gives.
 var (
-	errNoStep  = errors.New("the journey began with something else than its page")
-	errNoToken = errors.New("the last step gave no token")
-	errOther   = errors.New("the session is another user's")
+	errNoStep  = errors.New("the journey started with an unexpected page")
+	errNoToken = errors.New("the last step returned no token")
+	errOther   = errors.New("the session belongs to a different user")
 )
 
 // worker is one client: it does one thing after the other.

@@ -23,7 +23,7 @@ func OpenSessions(file string, t *Trail, log *slog.Logger) (Sessions, error) {
 	if file != "" {
 		var err error
 		if s.file, err = os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600); err != nil {
-			return s, fmt.Errorf("open the audit: %w", err)
+			return s, fmt.Errorf("open audit log: %w", err)
 		}
 		to = append(to, slog.NewJSONHandler(s.file, &slog.HandlerOptions{ReplaceAttr: amNames}))
 	}

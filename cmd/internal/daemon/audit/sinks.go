@@ -16,7 +16,7 @@ type files map[Topic]*rotated
 
 func openFiles(w Where, now func() time.Time) (files, error) {
 	if err := os.MkdirAll(w.Folder, 0o700); err != nil {
-		return nil, fmt.Errorf("make the folder of the audit: %w", err)
+		return nil, fmt.Errorf("create audit log directory: %w", err)
 	}
 	f := files{}
 	for _, t := range [...]Topic{Access, Activity, Authentication, Config} {
@@ -53,7 +53,7 @@ type rotated struct {
 func (r *rotated) open() error {
 	file, err := os.OpenFile(r.name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("open the audit: %w", err)
+		return fmt.Errorf("open audit log: %w", err)
 	}
 	about, err := file.Stat()
 	if err != nil {

@@ -40,7 +40,7 @@ func openSyslog(where string, now func() time.Time, lost func(int64, error)) (*s
 	}
 	at, err := url.Parse(where)
 	if err != nil || at.Host == "" || at.Scheme != "udp" && at.Scheme != "tcp" {
-		return nil, fmt.Errorf("audit.syslog is %q, and must be local, udp://HOST:PORT or tcp://HOST:PORT", where)
+		return nil, fmt.Errorf("audit.syslog is %q, but must be local, udp://HOST:PORT or tcp://HOST:PORT", where)
 	}
 	s.network, s.address = at.Scheme, at.Host
 	s.host, _ = os.Hostname()
@@ -52,7 +52,7 @@ func (s *system) connect() error {
 	select {
 	case err := <-s.ended:
 		if err != nil && s.now().Sub(s.since) < patience {
-			s.lost(s.recent, fmt.Errorf("the system log went away: %w", err))
+			s.lost(s.recent, fmt.Errorf("lost the connection to syslog: %w", err))
 		}
 		s.drop()
 	default:
@@ -62,7 +62,7 @@ func (s *system) connect() error {
 	}
 	conn, err := s.dial()
 	if err != nil {
-		return fmt.Errorf("reach the system log: %w", err)
+		return fmt.Errorf("connect to syslog: %w", err)
 	}
 	ended := make(chan error, 1)
 	s.conn, s.ended, s.recent = conn, ended, 0
@@ -112,7 +112,7 @@ func (s *system) write(_ Topic, line []byte) error {
 	}
 	if err != nil {
 		s.drop() // a part of the line may have gone
-		return fmt.Errorf("write to the system log: %w", err)
+		return fmt.Errorf("write to syslog: %w", err)
 	}
 	if now.Sub(s.since) >= patience {
 		s.recent = 0

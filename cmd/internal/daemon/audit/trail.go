@@ -133,7 +133,7 @@ func (t *Trail) tell(e Event) {
 		select {
 		case o.lines <- line{e.Topic, text}:
 		default:
-			t.lost(1, errors.New("too many lines wait to be written"))
+			t.lost(1, errors.New("the audit queue is full"))
 		}
 	}
 }
@@ -141,7 +141,7 @@ func (t *Trail) tell(e Event) {
 func (t *Trail) lost(lines int64, err error) {
 	lost := t.Lost.Add(lines)
 	if t.seldom.Due("lost") {
-		t.log.Error("lines of the audit are lost", "lost", lost, "err", err)
+		t.log.Error("audit events were dropped", "lost", lost, "err", err)
 	}
 }
 
@@ -173,7 +173,7 @@ func (t *Trail) put(o *outlet, l line) bool {
 		case err == nil:
 			return true
 		case o.again == 0:
-			t.lost(1, fmt.Errorf("write the audit: %w", err))
+			t.lost(1, fmt.Errorf("write audit log: %w", err))
 			return true
 		}
 		t.late(err)
@@ -188,6 +188,6 @@ func (t *Trail) put(o *outlet, l line) bool {
 
 func (t *Trail) late(err error) {
 	if t.seldom.Due("late") {
-		t.log.Warn("lines of the audit wait for the system log", "err", err)
+		t.log.Warn("syslog is unavailable: audit events are queued", "err", err)
 	}
 }

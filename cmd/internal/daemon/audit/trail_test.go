@@ -139,7 +139,7 @@ func TestLogServerAway(t *testing.T) {
 	folder := t.TempDir()
 	away := make(chan struct{}, 1)
 	log := slog.New(slog.NewTextHandler(writer(func(p []byte) {
-		if strings.Contains(string(p), "wait for the system log") {
+		if strings.Contains(string(p), "audit events are queued") {
 			away <- struct{}{}
 		}
 	}), nil))

@@ -156,7 +156,7 @@ func (c Cluster) Figures(ctx context.Context, within string) (logbook.Figures, e
 }
 
 // errBusy says that this member has not found an answer in time, which is no answer that there is none.
-var errBusy = &session.UnavailableError{Reason: "others ask for logins as well", RetryAfter: patienceToRead}
+var errBusy = &session.UnavailableError{Reason: "too many concurrent queries of the login history", RetryAfter: patienceToRead}
 
 // ask has every member answer, this one among them. Another one that does not in time is left out.
 func (c Cluster) ask(ctx context.Context, q question) ([]answer, error) {
@@ -168,7 +168,7 @@ func (c Cluster) ask(ctx context.Context, q question) ([]answer, error) {
 	defer cancel()
 	raw, err := json.Marshal(q)
 	if err != nil {
-		return nil, fmt.Errorf("ask for logins: %w", err)
+		return nil, fmt.Errorf("query login history: %w", err)
 	}
 	members := c.Others.Members()
 	answers := make([]answer, len(members)+1)
@@ -183,7 +183,7 @@ func (c Cluster) ask(ctx context.Context, q question) ([]answer, error) {
 				err = json.Unmarshal(said, &answers[i])
 			}
 			if err != nil { // it is away, or of a release that keeps no logins
-				c.Log.Debug("a member does not tell of its logins", "member", m.Name, "err", err)
+				c.Log.Debug("cannot get the login history of a member", "member", m.Name, "err", err)
 			}
 		})
 	}
@@ -212,7 +212,7 @@ func (c Cluster) answer(ctx context.Context, q question) (a answer, err error) {
 		return a, errBusy
 	}
 	if err != nil {
-		c.Log.Warn("some logins cannot be read", "err", err)
+		c.Log.Warn("cannot read part of the login history", "err", err)
 	}
 	return a, nil
 }
@@ -221,7 +221,7 @@ func (c Cluster) answer(ctx context.Context, q question) (a answer, err error) {
 func (c Cluster) Answer(ctx context.Context, _ string, asked []byte) ([]byte, error) {
 	var q question
 	if err := json.Unmarshal(asked, &q); err != nil {
-		return nil, fmt.Errorf("a question for logins cannot be read: %w", err)
+		return nil, fmt.Errorf("decode login history query: %w", err)
 	}
 	a, err := c.answer(ctx, q)
 	if err != nil {

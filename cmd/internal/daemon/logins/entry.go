@@ -22,7 +22,7 @@ type entry struct {
 // maxSteps bounds the steps that are kept of one login: of more the first and the last.
 const maxSteps = 64
 
-var errPacked = errors.New("not a step that was packed here")
+var errPacked = errors.New("invalid login history step")
 
 // add keeps a further step.
 func (e *entry) add(s logbook.Step) {

@@ -32,16 +32,16 @@ func Open(c Config) (*Book, error) {
 	if c.Key != nil {
 		block, err := aes.NewCipher(c.Key)
 		if err != nil {
-			return nil, fmt.Errorf("make the key of logins: %w", err)
+			return nil, fmt.Errorf("derive login history key: %w", err)
 		}
 		if b.folder.seal, err = cipher.NewGCMWithRandomNonce(block); err != nil {
-			return nil, fmt.Errorf("make the key of logins: %w", err)
+			return nil, fmt.Errorf("derive login history key: %w", err)
 		}
 	}
 	if err := b.recover(); b.folder.Root == nil && err != nil {
 		b.fault(err)
 	} else if err != nil {
-		c.Log.Warn("some logins of earlier cannot be read", "err", err)
+		c.Log.Warn("cannot read part of the stored login history", "err", err)
 	}
 	b.stopped.Go(b.run)
 	return b, nil
@@ -91,7 +91,7 @@ func (b *Book) recover() error {
 		}
 	}
 	if foreign > 0 {
-		b.config.Log.Warn("the logins of earlier are forgotten: they were written under another key", "files", foreign)
+		b.config.Log.Warn("discarded stored login history that was encrypted with a different key", "files", foreign)
 	}
 	for _, s := range b.archives() {
 		slices.SortFunc(s.files, byNumber)

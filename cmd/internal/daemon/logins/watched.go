@@ -65,11 +65,11 @@ func (w Watched) ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedR
 func plain(err error) string {
 	switch {
 	case errors.Is(err, journey.ErrGone):
-		return "the answer came too late, or the question had been answered before"
+		return "the step expired or was already submitted"
 	case errors.Is(err, journey.ErrSuspended):
-		return "the link was used before, has expired, or was opened in another browser"
+		return "the link was already used, has expired, or was opened in another browser"
 	case errors.Is(err, journey.ErrOtherUser):
-		return "somebody else is signed in"
+		return "a different user is already logged in"
 	case errors.Is(err, journey.ErrNoTree):
 		return strings.TrimPrefix(err.Error(), journey.ErrNoTree.Error()+": ")
 	}

@@ -93,7 +93,7 @@ func (b *Book) write() {
 	b.lost = 0
 	b.mu.Unlock()
 	if b.faulty || lost > 0 {
-		b.config.Log.Info("logins are written to the disk again", "lost", lost)
+		b.config.Log.Info("login history is being written to disk again", "lost", lost)
 	}
 	b.faulty = false
 }
@@ -101,7 +101,7 @@ func (b *Book) write() {
 // fault says that the files do not work, once until they do again.
 func (b *Book) fault(err error) {
 	if !b.faulty {
-		b.config.Log.Warn("logins cannot be written to the disk: the latest are remembered until this member stops", "err", err)
+		b.config.Log.Warn("cannot write login history to disk: recent logins are held in memory until this member stops", "err", err)
 	}
 	b.faulty = true
 }
@@ -156,7 +156,7 @@ func (b *Book) givesWay() bool {
 	}
 	b.mu.Unlock()
 	if name != "" {
-		b.config.Log.Info("the oldest logins are forgotten: the disk has hardly any room", "file", name)
+		b.config.Log.Info("disk is nearly full: deleted the oldest login history", "file", name)
 		if err := b.folder.remove(name); err != nil {
 			b.fault(err)
 		}

@@ -106,7 +106,7 @@ func (e *exporter) ExportSpans(ctx context.Context, all []sdk.ReadOnlySpan) erro
 	}
 	err := e.send(ctx, export{[]resourceSpans{{described{values(all[0].Resource().Attributes())}, []scopeSpans{{spans}}}}})
 	if err != nil && e.seldom.Due("traces") {
-		e.log.Warn("the collector of traces does not take them", "err", err)
+		e.log.Warn("cannot export traces to the collector", "err", err)
 	}
 	return nil // the library would tell its own log
 }
@@ -128,7 +128,7 @@ func (e *exporter) send(ctx context.Context, all export) error {
 	defer answer.Body.Close() //nolint:errcheck // it is only read
 	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, 64<<10))
 	if answer.StatusCode/100 != 2 {
-		return fmt.Errorf("it answers %s", answer.Status)
+		return fmt.Errorf("the collector responded with %s", answer.Status)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ var mutants = flag.Int("mutants", 0, "check that broken builds are caught, withi
 // that began two journeys.
 const (
 	undead = "were valid after their acknowledged logout"
-	torn   = "journeys (were (lost|doubled|rolled back|refused)|have a history that nothing explains)"
+	torn   = "journeys (were (lost|doubled|rolled back|refused)|have a history that is not linearizable)"
 	begun  = "a page was answered with .*, and then with"
 )
 
