@@ -141,6 +141,8 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 	d.atEnd(d.links.Close)
+	c.Log = d.links.config.Log // logs members by name
+	d.config.Log = c.Log
 
 	// What is kept, and what follows from it.
 	events := &dispatcher{changes: d.changes}

@@ -85,6 +85,8 @@ type memberLinks struct {
 	alone      atomic.Pointer[placement.View]
 	membership atomic.Pointer[cluster.Membership]
 
+	names memberNames // for the log
+
 	// watching ends with the membership.
 	watching sync.WaitGroup
 
@@ -106,6 +108,7 @@ var errAlone = &link.DownError{Err: errors.New("this member has no cluster addre
 // openLinks opens the cluster's port, if there is to be one, and takes nobody in yet.
 func openLinks(c linksConfig) (_ *memberLinks, err error) {
 	n := &memberLinks{config: c, known: map[string]acquaintance{}}
+	n.config.Log = slog.New(memberLogHandler{c.Log.Handler(), n.findMemberName})
 	id := make([]byte, 16)
 	_, _ = rand.Read(id) // never fails
 	n.self = placement.Member{
@@ -235,6 +238,7 @@ func (n *memberLinks) Join(ctx context.Context, http net.Addr, store string, for
 
 // remember notes who is in a view, or was until now.
 func (n *memberLinks) remember(v placement.View) {
+	n.names.addView(v)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, m := range v.Members() {
