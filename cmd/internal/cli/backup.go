@@ -18,23 +18,24 @@ import (
 
 func backupCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "backup FILE", Short: "Write everything a member keeps into FILE, while it runs",
-		Long: `Write everything a member keeps into FILE ("-" for the standard output): users,
-journeys, settings and sessions, encrypted under the cluster secret, without which
-it cannot be restored. FILE appears when the backup is complete.
+		Use: "backup FILE", Short: "Back up the cluster while it is running",
+		Long: `Back up the cluster's users, journeys, settings and sessions to FILE ("-" for standard
+output). FILE appears only when the backup is complete. The backup is encrypted with the
+cluster secret and cannot be restored without it.
 
-With --data it reads the data folder of a member that does not run, and asks nobody: for
-a cluster whose majority is lost for good. The folder stays as it is, and beside FILE there
-must be room for a copy of it. Restore the backup into a new cluster.`,
+With --data, the command reads the data directory of a stopped member instead of contacting
+a server. Use this for disaster recovery after a permanent loss of quorum, and restore the
+backup into a new cluster. The data directory is not changed. The directory that contains
+FILE needs enough free space for a copy of the data directory.`,
 		Args: command.Wants("FILE"),
 	}
 	member := command.AddMember(env, cmd)
-	data := cmd.PersistentFlags().String("data", "", "`folder` of a member that does not run, to read in place of asking one")
-	keyFile := cmd.PersistentFlags().String("encryption-key", "", "with --data: the `file` of its encryption.keyFile, if it has one")
+	data := cmd.PersistentFlags().String("data", "", "back up the data `directory` of a stopped member")
+	keyFile := cmd.PersistentFlags().String("encryption-key", "", "with --data: the member's encryption.keyFile `file`, if it uses one")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *data == "" {
 			if *keyFile != "" {
-				return command.Misuse("--encryption-key is for --data")
+				return command.Misuse("--encryption-key requires --data")
 			}
 			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				return backup(ctx, env, args[0], c.Backup)
@@ -68,7 +69,7 @@ func backup(ctx context.Context, env Env, file string, take func(context.Context
 	if err != nil {
 		return fmt.Errorf("back up: %w", err)
 	}
-	fmt.Fprintf(env.Stderr, "%s has the backup, %d bytes\n", file, n)
+	fmt.Fprintf(env.Stderr, "wrote the backup to %s (%d bytes)\n", file, n)
 	return nil
 }
 

@@ -16,28 +16,28 @@ import (
 // which take writes a backup.
 func backupCheck(env Env, member *command.Member, take func(*cobra.Command, []string) error) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "check FILE", Short: "Tell whether a backup is whole, and what is in it",
-		Long: `Read FILE ("-" for the standard input) and tell whether a restore would take it: whether
-it is whole, opens with the cluster secret, and was made by a release that this one knows. No
-member is asked. The exit code is 0 for a good backup and 1 for any other, and then
-the standard error says why.
+		Use: "check FILE", Short: "Verify a backup and summarize its contents",
+		Long: `Verify that the backup in FILE ("-" for standard input) can be restored. It must be
+complete, decrypt with the cluster secret, and come from a compatible release. No server is
+contacted. The exit code is 0 for a valid backup. Otherwise it is 1, and the reason is
+printed on standard error.
 
-OTHERS are nodes, scripts, settings, email templates, webhooks and identity providers.
+The column OTHERS counts nodes, scripts, settings, email templates, webhooks and identity
+providers.
 
-"sojourn backup check" without FILE writes a backup into a file of the name "check", as
-"sojourn backup ./check" does.`,
+Without FILE, "sojourn backup check" writes a backup to a file named "check".`,
 		Args: command.Wants("FILE..."),
 	}
 	asJSON := command.JSONFlag(cmd)
-	maxAge := cmd.Flags().Duration("max-age", 0, "fail if it was made longer ago than this `time`, such as 26h")
+	maxAge := cmd.Flags().Duration("max-age", 0, "fail if the backup is older than this `duration`, such as 26h or 7d")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) == 0 && !*asJSON && *maxAge == 0:
 			return take(cmd, []string{"check"})
 		case len(args) != 1:
-			return command.Misuse("%s: want one FILE", cmd.CommandPath())
+			return command.Misuse("%s: pass exactly one FILE", cmd.CommandPath())
 		case cmd.Flags().Changed("data") || cmd.Flags().Changed("encryption-key"):
-			return command.Misuse("--data and --encryption-key are for making a backup")
+			return command.Misuse("--data and --encryption-key apply only to creating a backup: omit them")
 		}
 		found, err := checkBackup(env, member, args[0])
 		if err != nil {
@@ -47,7 +47,7 @@ OTHERS are nodes, scripts, settings, email templates, webhooks and identity prov
 			return err
 		}
 		if at := found.notBefore(); *maxAge > 0 && time.Since(at) > *maxAge {
-			return fmt.Errorf("check %s: it is whole, and of %s: more than %s ago", command.InputName(args[0]), at.Format(time.DateTime+" MST"), *maxAge)
+			return fmt.Errorf("check %s: the backup is valid but dates from %s, more than %s ago; check your backup schedule", command.InputName(args[0]), at.Format(time.DateTime+" MST"), *maxAge)
 		}
 		return nil
 	}
@@ -134,10 +134,10 @@ func (b checkedBackup) tell(env Env, asJSON bool) error {
 	}); err != nil {
 		return err
 	}
-	made := "made by an earlier release, which does not say when; the latest in it is of " + b.Latest.Format(time.DateTime+" MST")
+	made := "made by an earlier release that recorded no time; its newest entry is from " + b.Latest.Format(time.DateTime+" MST")
 	if b.Made != nil {
 		made = fmt.Sprintf("made %s by release %s", b.Made.Format(time.DateTime+" MST"), command.Printable(b.Release))
 	}
-	_, err := fmt.Fprintf(env.Stdout, "%s is whole: %d bytes, %s\n", command.InputName(b.File), b.Bytes, made)
+	_, err := fmt.Fprintf(env.Stdout, "%s is valid: %d bytes, %s\n", command.InputName(b.File), b.Bytes, made)
 	return err
 }

@@ -15,7 +15,7 @@ func TestRestoreNamesTheLeader(t *testing.T) {
 		t.Errorf("without a leader: %v", err)
 	}
 	two.Leader = true
-	if err := leaderElsewhere([]wire.ClusterMember{one, two}, asked); err == nil || !strings.Contains(err.Error(), "two (bb): --server https://10.0.0.2:8080/am") {
+	if err := leaderElsewhere([]wire.ClusterMember{one, two}, asked); err == nil || !strings.Contains(err.Error(), "two (bb): run the command on its machine, or pass --server https://10.0.0.2:8080/am") {
 		t.Errorf("another leads: %v", err)
 	}
 	one.Leader, two.Leader = true, false

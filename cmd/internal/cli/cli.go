@@ -25,7 +25,10 @@ func Main(ctx context.Context, env Env, args []string) int {
 	}
 	root := rootCommand(env)
 	root.SetArgs(args)
-	cmd, err := root.ExecuteContextC(ctx)
+	cmd, err := command.CheckSubcommand(root, args)
+	if err == nil {
+		cmd, err = root.ExecuteContextC(ctx)
+	}
 	code := command.ExitCode(err)
 	if err != nil {
 		fmt.Fprintf(env.Stderr, "sojourn: %s\n", printable(err))
@@ -48,7 +51,14 @@ func printable(err error) string {
 func rootCommand(env Env) *cobra.Command {
 	root := command.Group(&cobra.Command{
 		Use:   "sojourn",
-		Short: "Login journeys and sessions for clients of PingAM, in one binary",
+		Short: "An identity provider for single sign-on, in one binary",
+		Long: `Sojourn is an identity provider for single sign-on. It supports OpenID Connect, forward
+auth, and the journeys and REST API of PingAM. It needs no external database.
+
+To try it, run "sojourn serve --dev". To set up a real server, run "sojourn init".
+
+Administrative commands connect to a running server. On the server's machine, pass its
+configuration file with --config. Elsewhere, run "sojourn login --server URL" first.`,
 	},
 		initCommand(env), serveCommand(env), doctorCommand(env), loginCommand(env), logoutCommand(env), usersCommand(env), clientsCommand(env), mfaCommand(env), providersCommand(env), journeysCommand(env), scriptsCommand(env), sessionsCommand(env), realmsCommand(env), membersCommand(env), loginsCommand(env),
 		backupCommand(env), restoreCommand(env), keysCommand(env), configCommand(env, referenceCommand(env, rootCommand)), bench.Command(env), chaos.Command(env), completionCommand(env), versionCommand(env),
@@ -63,6 +73,9 @@ func rootCommand(env Env) *cobra.Command {
 	root.SetVersionTemplate(versionLine())
 	root.SetHelpCommand(helpCommand())
 	root.SetFlagErrorFunc(command.FlagError)
+	command.AddHint(root, `groups are values of a user attribute: see "sojourn users set --help"`, "group", "groups")
+	command.AddHint(root, `to check a running server, use "sojourn members"`, "status")
+	command.ApplyConventions(root)
 	addExamples(root)
 	completeValues(root)
 	return root
@@ -71,13 +84,13 @@ func rootCommand(env Env) *cobra.Command {
 // helpCommand lets "sojourn help users add" be "sojourn users add --help".
 func helpCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "help [COMMAND...]", Short: "Explain a command", Hidden: true,
+		Use: "help [COMMAND...]", Short: "Show the help of a command", Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			of, rest, err := cmd.Root().Find(args)
 			if err != nil {
 				return err
 			}
-			if isGroup(of) && len(rest) > 0 {
+			if command.IsGroup(of) && len(rest) > 0 {
 				return of.RunE(of, rest)
 			}
 			of.InitDefaultHelpFlag()
@@ -85,6 +98,3 @@ func helpCommand() *cobra.Command {
 		},
 	}
 }
-
-// isGroup reports whether a command has others below it and takes no arguments of its own.
-func isGroup(cmd *cobra.Command) bool { return cmd.HasSubCommands() && cmd.Use == cmd.Name() }

@@ -23,7 +23,7 @@ import (
 )
 
 func clientsCommand(env Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "clients", Short: "Add and change the applications that log users in by OpenID Connect"}
+	cmd := &cobra.Command{Use: "clients", Short: "Manage OAuth 2.0 and OpenID Connect clients (applications)"}
 	member := command.AddRealm(env, cmd)
 	return command.Group(cmd, clientsAdd(env, member), clientsList(env, member), clientsShow(env, member), clientsSet(env, member),
 		clientsRotate(env, member), clientsRemove(env, member))
@@ -74,7 +74,7 @@ func shownClient(in string, raw json.RawMessage) (oauthClient, error) {
 }
 
 func clientsList(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the applications of a realm", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "list", Short: "List the OAuth clients of a realm", Args: command.Wants()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
@@ -109,7 +109,7 @@ func listClients(ctx context.Context, c *client.Client, in string) ([]oauthClien
 }
 
 func clientsShow(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "show ID", Short: "Print what an application wants to know, but for its secret", Args: command.Wants("ID")}
+	cmd := &cobra.Command{Use: "show ID", Short: "Show a client's settings and endpoint URLs, without its secret", Args: command.Wants("ID")}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
@@ -147,12 +147,12 @@ func clientFault(do, in, id string, err error) error {
 // apart: nobody can print it again.
 func describeClient(ctx context.Context, env Env, c *client.Client, one oauthClient, asJSON bool) error {
 	if urls, err := c.Discovery(ctx, one.Realm); err != nil {
-		fmt.Fprintf(env.Stderr, "warning: the member does not tell its issuer: %v\n", err)
+		fmt.Fprintf(env.Stderr, "warning: cannot read the issuer and endpoint URLs from the discovery document: %v\n", err)
 	} else {
 		one.Issuer, one.AuthorizeURL, one.TokenURL, one.UserInfoURL, one.LogoutURL = urls.Issuer, urls.Authorization, urls.Token, urls.UserInfo, urls.EndSession
 	}
 	if one.Secret != "" {
-		fmt.Fprintln(env.Stderr, "the secret is shown this once")
+		fmt.Fprintln(env.Stderr, "copy the client secret now: it cannot be shown again")
 	}
 	if asJSON {
 		return command.WriteJSON(env.Stdout, one)
@@ -197,10 +197,10 @@ func addWishes(cmd *cobra.Command) wishes {
 	required := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
 	return wishes{
 		mfa:       func() (bool, bool) { return *required, fs.Changed("require-mfa") },
-		redirects: fs.StringArray("redirect", nil, "`URL` to which the application has its users sent back (its redirect or callback URL); may be repeated. Of http://127.0.0.1 without a port any is taken"),
-		logout:    fs.StringArray("logout-redirect", nil, "`URL` to which it has them sent after a logout; may be repeated"),
-		scopes:    fs.StringSlice("scope", nil, "`scope` that it may ask for; may be repeated"),
-		journey:   fs.String("journey", "", "`name` of the journey that its users log in by, in place of the realm's"),
+		redirects: fs.StringArray("redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port"),
+		logout:    fs.StringArray("logout-redirect", nil, "post-logout redirect `URL`; repeatable"),
+		scopes:    fs.StringSlice("scope", nil, "`scope` that the client may request; repeatable"),
+		journey:   fs.String("journey", "", "`name` of the journey for logins to this client (default: the realm's default journey)"),
 	}
 }
 
@@ -220,9 +220,9 @@ func (w wishes) patch() (clientBody, error) {
 			err := one.check(text)
 			switch {
 			case text == "":
-				err = errors.New("it is empty")
+				err = errors.New("the value is empty: pass a value, or omit the flag")
 			case err == nil && strings.Contains(text, "*") && one.flag != "--scope":
-				err = fmt.Errorf("%q: addresses are compared to the letter, so each has to be named", text)
+				err = fmt.Errorf("%q: wildcards are not supported, because redirect URIs must match exactly: pass each URI separately", text)
 			}
 			if err != nil {
 				return nil, command.Misuse("%s: %w", one.flag, err)
@@ -277,13 +277,13 @@ const (
 
 func clientsSet(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set ID", Short: "Change the redirect URIs, scopes, journey or MFA requirement of an application", Args: command.Wants("ID"),
-		Long: "Change the redirect URIs, scopes, journey or MFA requirement of an application. Each flag\nreplaces all earlier values of its kind.",
+		Use: "set ID", Short: "Change a client's redirect URIs, scopes, journey or MFA requirement", Args: command.Wants("ID"),
+		Long: "Change a client's redirect URIs, scopes, journey or MFA requirement. Each flag replaces\nall stored values of that setting.",
 	}
 	w := addWishes(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if _, mfa := w.mfa(); len(*w.redirects)+len(*w.logout)+len(*w.scopes)+len(*w.journey) == 0 && !mfa {
-			return command.Misuse("--redirect, --logout-redirect, --scope, --journey or --require-mfa says what is to be changed")
+			return command.Misuse("nothing to change: pass --redirect, --logout-redirect, --scope, --journey or --require-mfa")
 		}
 		patch, err := w.patch()
 		if err != nil {
@@ -316,15 +316,17 @@ func clientsSet(env Env, member *command.Member) *cobra.Command {
 
 func clientsRotate(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rotate-secret ID", Short: "Give an application another secret, and print it", Args: command.Wants("ID"),
-		Long: `Give an application another secret, and print it, this once. The old one is good for
-another day, until the application knows the new one; --keep-old 0 ends it at once.`,
+		Use: "rotate-secret ID", Short: "Create a new client secret and print it", Args: command.Wants("ID"),
+		Long: `Create a new client secret and print it. The secret cannot be shown again.
+
+The old secret stays valid for one day, which gives you time to update the application.
+To revoke it immediately, pass --keep-old 0.`,
 	}
-	keep := cmd.Flags().Duration("keep-old", 24*time.Hour, "how long the old secret is good")
+	keep := cmd.Flags().Duration("keep-old", 24*time.Hour, "`duration` for which the old secret stays valid, such as 1h or 7d")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *keep < 0 {
-			return command.Misuse("--keep-old: %s is over", *keep)
+			return command.Misuse("--keep-old: %s is negative: pass 0 to revoke the old secret immediately", *keep)
 		}
 		secret := rand.Text()
 		raw, err := json.Marshal(clientBody{coreClient: {"userpassword": secret}})
@@ -337,15 +339,15 @@ another day, until the application knows the new one; --keep-old 0 ends it at on
 				return err
 			}
 			if found.Public {
-				return fmt.Errorf("client %s is public, and has no secret", args[0])
+				return fmt.Errorf("client %s is public and has no secret; to get one, remove the client and add it without --public", args[0])
 			}
 			if err := clientFault("change", in, args[0], c.ChangeOAuthClient(ctx, in, args[0], raw, *keep)); err != nil {
 				return err
 			}
 			if *keep >= time.Second {
-				fmt.Fprintf(env.Stderr, "the old secret is good for another %s\n", keep.Truncate(time.Second))
+				fmt.Fprintf(env.Stderr, "the old secret stays valid for %s\n", keep.Truncate(time.Second))
 			} else {
-				fmt.Fprintln(env.Stderr, "the old secret is good no more")
+				fmt.Fprintln(env.Stderr, "the old secret is revoked")
 			}
 			found.Secret = secret
 			return describeClient(ctx, env, c, found, *asJSON)
@@ -356,7 +358,7 @@ another day, until the application knows the new one; --keep-old 0 ends it at on
 
 func clientsRemove(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove ID", Short: "Remove an application", Args: command.Wants("ID"),
+		Use: "remove ID", Short: "Remove an OAuth client", Args: command.Wants("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
 				if err := clientFault("remove", in, args[0], c.DeleteOAuthClient(ctx, in, args[0])); err != nil {

@@ -20,21 +20,21 @@ import (
 
 func clientsAdd(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "add ID (--redirect URL | --service)", Short: "Let an application log users in, and print what it wants to know", Args: command.Wants("ID"),
-		Long: `Let an application log users in by OpenID Connect, and print what it wants to know: the
-issuer, by which most find all else, its client ID, its secret, which is shown this once,
-and addresses for those that want each by itself. A realm that gives no tokens yet does so
-from then on, with user IDs as the claim "sub".
+		Use: "add ID (--redirect URL | --service)", Short: "Register an OAuth client and print its credentials", Args: command.Wants("ID"),
+		Long: `Register an application as an OpenID Connect client. The command prints the values to enter
+in the application: issuer, client ID, client secret and endpoint URLs. The secret cannot be
+shown again.
 
-The application may ask for the scopes openid, profile, email, groups and offline_access,
-or for those of --scope. Its users are not asked whether it may know who they are, unless
---consent is given.`,
+Adding the first client enables OpenID Connect for the realm, with user IDs as the "sub" claim.
+
+By default, the client may request the scopes openid, profile, email, groups and
+offline_access. Users see no consent page unless you pass --consent.`,
 	}
 	w := addWishes(cmd)
 	fs := cmd.Flags()
-	public := fs.Bool("public", false, "it can keep no secret, as it runs in browsers or on phones")
-	service := fs.Bool("service", false, "it logs nobody in, and acts for itself (client credentials)")
-	consent := fs.Bool("consent", false, "its users are asked first")
+	public := fs.Bool("public", false, "create a public client without a secret, for single-page and mobile apps")
+	service := fs.Bool("service", false, "create a machine-to-machine client that uses the client credentials grant")
+	consent := fs.Bool("consent", false, "show users a consent page")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		mfa, _ := w.mfa()
@@ -42,9 +42,9 @@ or for those of --scope. Its users are not asked whether it may know who they ar
 		case err != nil:
 			return command.Misuse("%w", err)
 		case *service == (len(*w.redirects) > 0):
-			return command.Misuse("one of --redirect and --service is needed: the application's documentation names its redirect or callback URL")
+			return command.Misuse("pass either --redirect URL or --service; the application's documentation gives its redirect URI (callback URL)")
 		case *service && (*public || *consent || mfa):
-			return command.Misuse("a service has a secret, and no users")
+			return command.Misuse("a --service client has a secret and no users: omit --public, --consent and --require-mfa")
 		}
 		grants := []string{"authorization_code", "refresh_token"}
 		if *service {
@@ -115,7 +115,7 @@ func createClient(ctx context.Context, c *client.Client, in, id string, body cli
 	}
 	err = c.CreateOAuthClient(ctx, in, raw)
 	if client.IsStatus(err, http.StatusConflict) {
-		return fmt.Errorf("realm %s has a client %q already: \"sojourn clients set\" and \"rotate-secret\" change it", in, id)
+		return fmt.Errorf("realm %s already has a client %q: change it with \"sojourn clients set\" or \"sojourn clients rotate-secret\"", in, id)
 	}
 	if err != nil {
 		return fmt.Errorf("add client %s to realm %s: %w", id, in, err)
@@ -128,11 +128,11 @@ func createClient(ctx context.Context, c *client.Client, in, id string, body cli
 func provide(ctx context.Context, env Env, c *client.Client, in string, asks bool) error {
 	err := createProvider(ctx, env, c, in)
 	if err == nil {
-		fmt.Fprintf(env.Stderr, "realm %s gives tokens from now on, as its settings %s say\n", in, realm.DocumentProvider)
+		fmt.Fprintf(env.Stderr, "enabled OpenID Connect for realm %s (see: sojourn realms get %[1]s %s)\n", in, realm.DocumentProvider)
 		return nil
 	}
 	if !client.IsStatus(err, http.StatusConflict) {
-		return fmt.Errorf("let realm %s give tokens: %w", in, err)
+		return fmt.Errorf("enable OpenID Connect for realm %s: %w", in, err)
 	}
 	if asks {
 		return nil
@@ -143,7 +143,7 @@ func provide(ctx context.Context, env Env, c *client.Client, in string, asks boo
 	}
 	now, err := settings.Layers{Process: realm.DefaultDeployment(), Own: map[string]json.RawMessage{realm.DocumentProvider: raw}}.Settings()
 	if err == nil && !now.Provider.SkipsConsent {
-		fmt.Fprintf(env.Stderr, "users will be asked first, as realm %s wants it; this changes that:\n  echo '{\"consent.clientsCanSkipConsent\":true}' | sojourn realms set %s %s -\n",
+		fmt.Fprintf(env.Stderr, "users will see a consent page, because realm %s requires it. To let clients skip it, run:\n  sojourn realms set %s %s consent.clientsCanSkipConsent=true\n",
 			in, in, realm.DocumentProvider)
 	}
 	return nil
@@ -172,7 +172,7 @@ func createProvider(ctx context.Context, env Env, c *client.Client, in string) e
 	}
 	if err = create("username"); err == nil {
 		fmt.Fprintf(env.Stderr, "warning: the claim sub will be the user's name, because not all members run release 0.4.0. To use IDs, finish the upgrade and run this before the first login:\n"+
-			"  echo '{\"sojournConfig.subject\":\"id\"}' | sojourn realms set %s %s -\n", in, realm.DocumentProvider)
+			"  sojourn realms set %s %s sojournConfig.subject=id\n", in, realm.DocumentProvider)
 	}
 	return err
 }

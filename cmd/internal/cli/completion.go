@@ -20,29 +20,29 @@ func completionCommand(env Env) *cobra.Command {
 		"powershell": func(root *cobra.Command) error { return root.GenPowerShellCompletionWithDesc(env.Stdout) },
 	}
 	return &cobra.Command{
-		Use: "completion (bash | zsh | fish | powershell)", Short: "Print what a shell needs to complete commands",
-		Long: `Print a script with which a shell completes commands, flags and some of their values.
-For this terminal alone:
+		Use: "completion (bash | zsh | fish | powershell)", Short: "Print a shell completion script",
+		Long: `Print a script that completes commands, flags and some flag values in your shell.
+To enable completion in the current shell:
 
   source <(sojourn completion bash)
   source <(sojourn completion zsh)
   sojourn completion fish | source
   sojourn completion powershell | Out-String | Invoke-Expression
 
-For every new one, write it where the shell looks for such scripts:
+To enable it in every new shell, save the script in the shell's completion directory:
 
   sojourn completion bash > /etc/bash_completion.d/sojourn
   sojourn completion zsh > "${fpath[1]}/_sojourn"
   sojourn completion fish > ~/.config/fish/completions/sojourn.fish
 
-Bash needs its package bash-completion, and zsh a line "autoload -U compinit; compinit"
-in ~/.zshrc.`,
+Bash requires the bash-completion package. Zsh requires the line
+"autoload -U compinit; compinit" in ~/.zshrc.`,
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
 		Args:      command.Wants("SHELL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			write, known := writers[args[0]]
 			if !known {
-				return command.Misuse("there is nothing for the shell %q, only for bash, zsh, fish and powershell", args[0])
+				return command.Misuse("unsupported shell %q: use bash, zsh, fish or powershell", args[0])
 			}
 			return write(cmd.Root())
 		},
@@ -50,7 +50,7 @@ in ~/.zshrc.`,
 }
 
 // completeValues says of cmd and all below it what arguments and flags can be. What a
-// value is follows from its name in the help text: a FILE, a DIR, a DOCUMENT of settings.
+// value is follows from its name in the help text: a FILE, a DIR, a SERVICE of settings.
 func completeValues(cmd *cobra.Command) {
 	if cmd.ValidArgs == nil && cmd.ValidArgsFunction == nil {
 		names := argumentNames(cmd.Use)
@@ -80,7 +80,7 @@ func completeValues(cmd *cobra.Command) {
 func argumentNames(use string) []string {
 	var names []string
 	for _, word := range strings.Fields(use)[1:] {
-		if strings.ContainsAny(word, "|(") || strings.HasPrefix(strings.Trim(word, "["), "-") {
+		if strings.ContainsAny(word, "|({") || strings.HasPrefix(strings.Trim(word, "["), "-") {
 			break
 		}
 		name, repeated := strings.CutSuffix(strings.Trim(word, "[]"), "...")
@@ -99,11 +99,11 @@ func valuesOf(name string) cobra.CompletionFunc {
 		return func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 			return nil, cobra.ShellCompDirectiveDefault
 		}
-	case "DIR", "folder":
+	case "DIR", "directory", "folder":
 		return func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 			return nil, cobra.ShellCompDirectiveFilterDirs
 		}
-	case "DOCUMENT":
+	case "SERVICE":
 		return cobra.FixedCompletions(settings.GlobalDocuments(), cobra.ShellCompDirectiveNoFileComp)
 	case "PURPOSE":
 		return cobra.FixedCompletions(purposes(), cobra.ShellCompDirectiveNoFileComp)

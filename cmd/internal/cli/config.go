@@ -34,27 +34,37 @@ type configFlags struct {
 // that people and tests give most.
 func addConfigFlags(cmd *cobra.Command) *configFlags {
 	f := &configFlags{fs: cmd.Flags(), keys: map[string]string{}}
-	f.fs.StringVar(&f.file, "config", "", "YAML `file` to read (or "+command.EnvConfig+"); see: sojourn config sample")
-	f.fs.BoolVar(&f.dev, "dev", false, "try it out: loopback only, a temporary folder, a demo user, sample journeys")
-	f.fs.StringToStringVar(&f.set, "set", nil, "set any value, as in http.path=/am; may be repeated")
-	for _, x := range []struct{ name, key, usage string }{
-		{"name", "name", "this member's `name`"},
-		{"data", "data", "`folder` for everything the member keeps"},
-		{"secret", "secretFile", "`file` with the cluster secret"},
-		{"http", "http.addr", "`address` for clients; port 0 lets the kernel choose"},
-		{"http-path", "http.path", "deployment `path` before /json"},
-		{"cluster", "cluster.addr", "`address` for other members"},
-		{"join", "cluster.join", "`addresses` of members to meet, separated by commas"},
-		{"expect", "cluster.expect", "`number` of members that found a new cluster"},
-		{"realms", "realmsDir", "`folder` of realms that takes the place of the stored ones"},
-		{"ca", "ca", "`file` (PEM) with authorities of your own, which are believed beside the system's"},
-	} {
-		f.fs.String(x.name, "", x.usage)
+	f.fs.StringVar(&f.file, "config", "", "YAML configuration `file` (or "+command.EnvConfig+"); see: sojourn config sample")
+	f.fs.BoolVar(&f.dev, "dev", false, "development mode: loopback only, with a temporary data directory, a demo user and sample journeys")
+	f.fs.StringToStringVar(&f.set, "set", nil, "set any configuration key, as `key=value`; repeatable")
+	for _, x := range shortcutFlags() {
+		if x.key == "secretShared" {
+			f.fs.Bool(x.name, false, x.usage)
+		} else {
+			f.fs.String(x.name, "", x.usage)
+		}
 		f.keys[x.name] = x.key
 	}
-	f.fs.Bool("secret-shared", false, "accept a secret file that others on this machine may read")
-	f.keys["secret-shared"] = "secretShared"
 	return f
+}
+
+// shortcutFlag is a flag that sets one configuration key.
+type shortcutFlag struct{ name, key, usage string }
+
+func shortcutFlags() []shortcutFlag {
+	return []shortcutFlag{
+		{"name", "name", "`name` of this member in listings and logs (default: the host name)"},
+		{"data", "data", "data `directory`"},
+		{"secret", "secretFile", "cluster secret `file`"},
+		{"secret-shared", "secretShared", "accept a secret file that other users of this machine can read"},
+		{"http", "http.addr", "HTTP listen `address`, as HOST:PORT; port 0 selects a free port"},
+		{"http-path", "http.path", "deployment `path`, the prefix of all URLs, such as /am"},
+		{"cluster", "cluster.addr", "listen `address` for traffic between members, as HOST:PORT"},
+		{"join", "cluster.join", "comma-separated cluster `addresses` of the members to join"},
+		{"expect", "cluster.expect", "`number` of members required to bootstrap a new cluster"},
+		{"realms", "realmsDir", "`directory` to serve realms from, instead of the stored realms"},
+		{"ca", "ca", "PEM `file` with additional CA certificates to trust"},
+	}
 }
 
 func (f *configFlags) load(env command.Env) (config.Loaded, error) {
@@ -126,17 +136,20 @@ func judgeSecret(c config.Config) []config.Fault {
 // configCommand is the command "config"; reference is one of its commands, which tells of all
 // others as well.
 func configCommand(env command.Env, reference *cobra.Command) *cobra.Command {
-	return command.Group(&cobra.Command{Use: "config", Short: "Check, show and explain the configuration"},
+	return command.Group(&cobra.Command{Use: "config", Short: "Validate and inspect the server's configuration"},
 		configCheck(env), configShow(env), configSample(env), reference)
 }
 
 func configCheck(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "check [FILE]", Short: "Report everything that is wrong with the configuration",
-		Long: `Report everything that is wrong with the configuration that "serve" would use
-with the same flags, environment and file: it opens the keys, certificates and
-passwords that are named. A secret that is not here yet is told, and no fault. So is
-what lets passwords and sessions travel in clear.`,
+		Use: "check [FILE]", Short: "Validate the configuration and report all errors",
+		Long: `Validate the configuration that "serve" would use with the same flags, environment and
+file, and report all errors at once. The command also opens the keys, certificates and
+password files that the configuration names.
+
+A missing secret file is reported but is not an error, so you can validate a configuration
+on a machine without the secret. Settings that send passwords or sessions unencrypted
+cause a warning.`,
 	}
 	flags := addConfigFlags(cmd)
 	cmd.Args = fileArgument(flags)
@@ -146,14 +159,14 @@ what lets passwords and sessions travel in clear.`,
 			return err
 		}
 		if _, err := os.Stat(loaded.Config.SecretFile); loaded.Config.SecretFile != "" && err != nil {
-			fmt.Fprintf(env.Stderr, "not looked at: secretFile: %v\n", err)
+			fmt.Fprintf(env.Stderr, "not checked: secretFile: %v\n", err)
 		}
 		for _, f := range doubts(loaded.Config) {
 			if f.Verdict != doctor.OK {
 				fmt.Fprintf(env.Stderr, "%s: %s; %s\n", f.Verdict, f.Text, f.Remedy)
 			}
 		}
-		fmt.Fprintln(env.Stdout, "the configuration is good")
+		fmt.Fprintln(env.Stdout, "the configuration is valid")
 		return nil
 	}
 	return cmd
@@ -181,11 +194,11 @@ func fileArgument(flags *configFlags) cobra.PositionalArgs {
 
 // faulty puts the faults of a configuration on lines of their own.
 func faulty(err error) error {
-	return fmt.Errorf("the configuration is not usable:\n  %s", strings.ReplaceAll(err.Error(), "\n", "\n  "))
+	return fmt.Errorf("the configuration is invalid:\n  %s", strings.ReplaceAll(err.Error(), "\n", "\n  "))
 }
 
 func configShow(env command.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "show [FILE]", Short: "List every value with the place it comes from"}
+	cmd := &cobra.Command{Use: "show [FILE]", Short: "List all configuration values and their sources"}
 	flags := addConfigFlags(cmd)
 	cmd.Args = fileArgument(flags)
 	asJSON := command.JSONFlag(cmd)
@@ -203,7 +216,7 @@ func configShow(env command.Env) *cobra.Command {
 
 func configSample(env command.Env) *cobra.Command {
 	return &cobra.Command{
-		Use: "sample", Short: "Print a commented file with every value at its default", Args: command.Wants(),
+		Use: "sample", Short: "Print a commented configuration file with all defaults", Args: command.Wants(),
 		RunE: func(*cobra.Command, []string) error {
 			_, err := io.WriteString(env.Stdout, config.Sample())
 			return err

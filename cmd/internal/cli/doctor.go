@@ -34,20 +34,21 @@ const doctorPatience = 5 * time.Second
 // doctorCommand is the command "doctor".
 func doctorCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "doctor", Short: "Look for what keeps a member from working",
-		Long: `Look for what keeps a member from working, or soon will, with the configuration that
-"serve" would use with the same flags, environment and file: its secret, disk, memory,
-ports, certificates and the members, mail server and directories that it needs. Where a
-member runs, --server names it: then the clocks and programs of all members are compared,
-and outdated built-in journeys are reported.
+		Use: "doctor", Short: "Diagnose problems with a server's setup",
+		Long: `Diagnose current and upcoming problems with a server's setup. The command uses the same
+flags, environment and configuration file as "serve". It checks the secret, disk, memory,
+ports and certificates, and connects to the other members, the SMTP server and the LDAP servers.
 
-Nothing is changed, no mail is sent and no user logs in. Each line is ok, a warning or a
-fault, with what would help. A fault makes the exit code 1.`,
+If the server is running, pass its URL with --server. The command then also compares the
+clocks and releases of all members, and reports outdated built-in journeys.
+
+The command changes nothing, sends no email and logs no user in. Each line starts with ok,
+warning or fault, and problems come with a remedy. The exit code is 1 if there is a fault.`,
 		Args: command.Wants(),
 	}
 	flags := addConfigFlags(cmd)
 	member := command.Member{Env: env}
-	cmd.Flags().StringVar(&member.Server, "server", "", "`URL` of the member, if it runs")
+	cmd.Flags().StringVar(&member.Server, "server", "", "`URL` of the server, if it is running")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		found, err := examine(cmd.Context(), env, flags, member)
@@ -66,7 +67,7 @@ fault, with what would help. A fault makes the exit code 1.`,
 			}
 		}
 		if err == nil && faults > 0 {
-			err = fmt.Errorf("faults: %d", faults)
+			err = fmt.Errorf("faults: %d; see the lines marked \"fault\" for what to do", faults)
 		}
 		return err
 	}
@@ -112,7 +113,7 @@ func examine(ctx context.Context, env command.Env, flags *configFlags, member co
 			func(ctx context.Context) []doctor.Finding { return checkBuiltInJourneys(ctx, forJourneys, c.RealmsDir) },
 			func(ctx context.Context) []doctor.Finding { return checkSubjects(ctx, forSubjects) })
 	} else {
-		fmt.Fprintln(env.Stderr, "no running member was asked: --server names one")
+		fmt.Fprintln(env.Stderr, "skipped the checks of a running server: pass --server URL to include them")
 	}
 	found := make([][]doctor.Finding, len(checks))
 	var all sync.WaitGroup

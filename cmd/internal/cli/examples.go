@@ -11,7 +11,8 @@ func examples() map[string]string {
 	return map[string]string{
 		"": `sojourn serve --dev
 sojourn init
-sojourn users list --server https://login.example.com/am --secret secret`,
+sojourn users list --config sojourn.yaml
+sojourn login --server https://login.example.com/am`,
 
 		"backup": `sojourn backup sojourn.backup
 sojourn backup rescue.backup --data data --secret secret`,
@@ -97,6 +98,7 @@ sojourn login --status`,
 		"keys rotate": `sojourn keys rotate session-signing session-encryption`,
 
 		"members":         `sojourn members --server http://10.0.0.1:8080/am`,
+		"members list":    `sojourn members list --wait --timeout 10m`,
 		"members promote": `sojourn members promote m4`,
 		"members remove":  `sojourn members remove 5f2c91aa`,
 
@@ -132,7 +134,7 @@ sojourn users add amadmin --admin --password-stdin`,
 sojourn users passwd alice --password-stdin --must-change`,
 		"users show": `sojourn users show alice --json`,
 		"users set": `sojourn users set alice mail=alice@example.com sn=
-sojourn users set alice telephoneNumber+=5550100`,
+sojourn users set alice memberOf+=staff`,
 		"users remove-device": `sojourn users remove-device alice oath`,
 		"users delete":        `sojourn users delete alice`,
 		"users export": `sojourn users export people.jsonl --realm /alpha

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"sojourn/cmd/internal/cli/command"
 )
 
 // Every command has an example, which is a command line that it takes.
@@ -48,7 +50,7 @@ func checkExample(t *testing.T, of *cobra.Command, line string) {
 	if err != nil {
 		t.Errorf("%s: %q: %v", of.CommandPath(), line, err)
 	}
-	if !strings.HasPrefix(cmd.CommandPath(), of.CommandPath()) || isGroup(cmd) && cmd.Flags().NArg() > 0 {
+	if !strings.HasPrefix(cmd.CommandPath(), of.CommandPath()) || command.IsGroup(cmd) && cmd.Flags().NArg() > 0 {
 		t.Errorf("%s: %q calls %s", of.CommandPath(), line, cmd.CommandPath())
 	}
 }

@@ -42,33 +42,33 @@ func questions() []question {
 	fixed := func(text string) func(*setup) string { return func(*setup) string { return text } }
 	alone := func(s *setup) bool { return s.values["cluster.join"] == "" }
 	return []question{
-		{key: "name", flag: "name", usage: "this member's `name`", text: "Name of this member", preset: func(*setup) string {
+		{key: "name", flag: "name", usage: "`name` of this member in listings and logs", text: "Name of this member", preset: func(*setup) string {
 			host, _ := os.Hostname() // without one it is asked for
 			return host
 		}},
-		{key: "data", flag: "data", usage: "`folder` for everything the member keeps", text: "Folder for its data", preset: fixed("data")},
-		{key: "http.addr", flag: "http", usage: "`address` for clients", text: "Address for clients, HOST:PORT", preset: fixed(config.Default().HTTP.Addr)},
+		{key: "data", flag: "data", usage: "data `directory`", text: "Data directory", preset: fixed("data")},
+		{key: "http.addr", flag: "http", usage: "HTTP listen `address`, as HOST:PORT", text: "HTTP listen address, as HOST:PORT", preset: fixed(config.Default().HTTP.Addr)},
 		{
-			key: "http.publicURL", flag: "public-url", usage: "`URL` at which clients reach the server, as in https://login.example.com",
-			text: "URL at which clients reach it, as in https://login.example.com (empty: the address)", preset: fixed(""),
+			key: "http.publicURL", flag: "public-url", usage: "public `URL` of the server, such as https://login.example.com",
+			text: "Public URL, such as https://login.example.com (leave empty to use the listen address)", preset: fixed(""),
 		},
 		{
-			key: "cluster.join", flag: "join", usage: "`addresses` of all members of a cluster, separated by commas",
-			text: "Members of its cluster, as in 10.0.0.1:7946,10.0.0.2:7946,10.0.0.3:7946 (empty: it is alone)", preset: fixed(""),
+			key: "cluster.join", flag: "join", usage: "comma-separated cluster `addresses` of all members",
+			text: "Cluster members, such as 10.0.0.1:7946,10.0.0.2:7946,10.0.0.3:7946 (leave empty for a single server)", preset: fixed(""),
 		},
 		{
-			key: "cluster.addr", flag: "cluster", usage: "`address` for other members", text: "Address of this one for the others, HOST:PORT",
+			key: "cluster.addr", flag: "cluster", usage: "listen `address` for traffic between members", text: "Cluster address of this member, as HOST:PORT",
 			preset: func(s *setup) string { return ownAddress(strings.Split(s.values["cluster.join"], ",")) }, idle: alone,
 		},
 		{
-			key: "cluster.expect", flag: "expect", usage: "`number` of members that found a new cluster; 1 where there is one to join",
-			text: "How many of them found the cluster together (1: it is there already)",
+			key: "cluster.expect", flag: "expect", usage: "`number` of members required to bootstrap a new cluster; 1 to join an existing cluster",
+			text: "Members required to bootstrap the cluster (1 to join an existing cluster)",
 			preset: func(s *setup) string {
 				return strconv.Itoa(len(strings.Split(s.values["cluster.join"], ","))/2 + 1)
 			}, idle: alone,
 		},
 		{
-			key: "ca", flag: "ca", usage: "`file` (PEM) with authorities of your own, which are believed beside the system's",
+			key: "ca", flag: "ca", usage: "PEM `file` with additional CA certificates to trust",
 			idle: func(*setup) bool { return true }, // few have one
 		},
 	}
@@ -77,20 +77,24 @@ func questions() []question {
 // initCommand is the command "init".
 func initCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "init", Short: "Write the configuration and the secret of a new member",
-		Long: `Write a configuration and a cluster secret for a new member, and say how to start it.
-It asks on the terminal what no flag says; with --yes it takes the defaults instead.
+		Use: "init", Short: "Create the configuration file and cluster secret for a new server",
+		Long: `Create a configuration file and a cluster secret for a new server, and print the command
+that starts it. The command prompts for each value that you do not pass as a flag. With
+--yes, it uses the defaults instead.
 
-No file that is there is changed: a secret is used as it is, which is how a member gets
-that of the cluster it belongs to, and a configuration is an error. The member's data
-folder is encrypted under the secret, unless it is there already and is not.`,
+Existing files are never changed. If the configuration file exists, the command fails. If
+the secret file exists, it is used: to add a member to a cluster, copy the cluster's secret
+to the new machine first.
+
+The configuration enables encryption at rest, unless the data directory already exists
+and is unencrypted.`,
 		Args: command.Wants(),
 	}
 	s := setup{env: env, values: map[string]string{}}
 	fs := cmd.Flags()
-	fs.StringVar(&s.file, "config", "sojourn.yaml", "`file` to write")
-	secretFile := fs.String("secret", "secret", "`file` with the cluster secret, made if it is not there")
-	yes := fs.Bool("yes", false, "ask nothing")
+	fs.StringVar(&s.file, "config", "sojourn.yaml", "configuration `file` to create")
+	secretFile := fs.String("secret", "secret", "cluster secret `file`; created if it does not exist")
+	yes := fs.Bool("yes", false, "do not prompt; use the defaults")
 	for _, q := range questions() {
 		fs.String(q.flag, "", q.usage)
 	}
@@ -101,7 +105,7 @@ folder is encrypted under the secret, unless it is there already and is not.`,
 		case ok && term.IsTerminal(int(terminal.Fd())):
 			s.ask = bufio.NewReader(terminal)
 		default:
-			return command.Misuse("nobody can be asked here: say with flags what differs from the defaults, and --yes")
+			return command.Misuse("cannot prompt without a terminal: pass --yes, and use flags for values that differ from the defaults")
 		}
 		for _, q := range questions() {
 			if cmd.Flags().Changed(q.flag) {
@@ -115,7 +119,7 @@ folder is encrypted under the secret, unless it is there already and is not.`,
 
 func (s *setup) run(secretFile string) error {
 	if _, err := os.Stat(s.file); err == nil {
-		return fmt.Errorf("%s is there already: start its member with \"sojourn serve --config %s\", or name another file with --config", s.file, s.file)
+		return fmt.Errorf("%s already exists: start the server with \"sojourn serve --config %s\", or choose another file with --config", s.file, s.file)
 	}
 	for _, q := range questions() {
 		if _, said := s.values[q.key]; said || q.idle != nil && q.idle(s) {
@@ -205,9 +209,9 @@ func (s *setup) load() config.Loaded {
 // write makes the files, and says what to do with them.
 func (s *setup) write(c config.Loaded) error {
 	secretFile := s.values["secretFile"]
-	made := "made " + secretFile + ": keep a copy, for no backup can be restored without it"
+	made := "created " + secretFile + ": keep a copy, because backups cannot be restored without it"
 	if err := command.WriteSecret(secretFile); errors.Is(err, fs.ErrExist) {
-		made = "used " + secretFile + ", which was there"
+		made = "using the existing secret " + secretFile
 	} else if err != nil {
 		return err
 	}
@@ -219,18 +223,18 @@ func (s *setup) write(c config.Loaded) error {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("write the configuration: %w", err)
 	}
-	fmt.Fprintf(s.env.Stderr, "made %s\n%s\n", s.file, made)
+	fmt.Fprintf(s.env.Stderr, "created %s\n%s\n", s.file, made)
 	if len(c.Config.Cluster.Join) > 0 {
-		fmt.Fprintln(s.env.Stderr, "the other members need the same secret: copy the file to them before you run \"sojourn init\" there")
+		fmt.Fprintln(s.env.Stderr, "the other members need the same secret: copy the secret file to each machine before you run \"sojourn init\" there")
 	}
-	fmt.Fprintf(s.env.Stderr, "\nStart the member with:\n\n  sojourn serve --config %s\n", s.file)
+	fmt.Fprintf(s.env.Stderr, "\nStart the server with:\n\n  sojourn serve --config %s\n", s.file)
 	return nil
 }
 
 // yaml is the file: what was said, in the order of the sample.
 func (s *setup) yaml(c config.Loaded) string {
 	var b strings.Builder
-	b.WriteString("# The configuration of a member. \"sojourn config sample\" has all other settings,\n# \"sojourn config check\" looks for faults.\n")
+	b.WriteString("# Sojourn server configuration. \"sojourn config sample\" lists all keys, and\n# \"sojourn config check FILE\" validates this file.\n")
 	section := ""
 	for _, v := range c.Values() {
 		if s.values[v.Key] == "" {

@@ -23,12 +23,12 @@ func TestInitAsks(t *testing.T) {
 		{
 			"alone", "m1\n\n127.0.0.1\n127.0.0.1:9000\n\n\n",
 			map[string]string{"name": "m1", "http.addr": "127.0.0.1:9000", "cookie.secure": "false", "cluster.addr": ""},
-			[]string{"Folder for its data [data]: ", `"127.0.0.1" is not HOST:PORT`},
+			[]string{"Data directory [data]: ", `"127.0.0.1" is not HOST:PORT`},
 		},
 		{
 			"in a cluster", "m1\n\n\nhttps://login.example.com\n127.0.0.1:1,127.0.0.1:2,127.0.0.1:3\n127.0.0.1:2\n1\n",
 			map[string]string{"cookie.secure": "true", "cluster.addr": "127.0.0.1:2", "cluster.expect": "1"},
-			[]string{"Address of this one for the others, HOST:PORT [127.0.0.1:1]: ", "found the cluster together (1: it is there already) [2]: "},
+			[]string{"Cluster address of this member, as HOST:PORT [127.0.0.1:1]: ", "bootstrap the cluster (1 to join an existing cluster) [2]: "},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

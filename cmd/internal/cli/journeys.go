@@ -16,22 +16,24 @@ import (
 
 // journeysCommand is the command "journeys".
 func journeysCommand(env command.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "journeys", Short: "Check, list, add, update, import and export journeys"}
+	cmd := &cobra.Command{Use: "journeys", Short: "Manage journeys (authentication flows)"}
 	member := command.AddRealm(env, cmd)
 	return command.Group(cmd, journeysCheck(env), journeysTest(env, member), journeysAdd(env, member), journeysUpdate(env, member), journeysList(env, member), journeysImport(env, member), journeysExport(env, member), journeysDelete(env, member))
 }
 
 func journeysCheck(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "check FILE [NAME...]", Short: "Judge the journeys of a file without a server",
-		Long: `Judge the journeys of FILE ("-" for the standard input) without a server: unknown
-node types, dangling connections, unreachable nodes, missing inner trees, attributes that
-cannot be used, and scripts that cannot run. "import" stores what has no errors. Errors make the
-exit code 1; warnings do not. With names, only these journeys are looked at. At the end
-stands for each journey whether it runs here, and what keeps it from that.
+		Use: "check FILE [NAME...]", Short: "Validate journeys without a server",
+		Long: `Validate the journeys in FILE ("-" for standard input) without a server. With NAME
+arguments, only those journeys are checked.
 
-FILE has journeys as people write them, in YAML, or as frodo exports them. It may be a
-folder: exports of frodo, fr-config-manager and Amster, and AM's file-based configuration. Where it has journeys of several realms, --realm says which.`,
+The command finds unknown node types, dangling connections, unreachable nodes, missing inner
+journeys, invalid attributes and scripts that cannot run. It ends with one line per journey
+that says whether Sojourn can run it. Errors make the exit code 1; warnings do not.
+
+FILE is a journey file in YAML, or a frodo export. It can also be a directory with an export
+from frodo, fr-config-manager or Amster, or with AM's file-based configuration. If the
+directory contains several realms, select one with --realm.`,
 		Args: command.Wants("FILE", "NAME..."),
 	}
 	asJSON := command.JSONFlag(cmd)
@@ -64,7 +66,7 @@ func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...str
 	}
 	export, err := readFrom(env, path, wanted)
 	if _, several := errors.AsType[*tree.RealmsError](err); several {
-		return tree.Export{}, fmt.Errorf("%w; --realm names the one to take", err)
+		return tree.Export{}, fmt.Errorf("%w; select one with --realm", err)
 	}
 	return export, err
 }
@@ -143,7 +145,7 @@ func reportJourneys(ctx context.Context, env command.Env, have *tree.Set, export
 		}
 	}
 	for _, ignored := range export.Ignored {
-		fmt.Fprintf(env.Stderr, "not looked at: %s\n", command.Printable(ignored))
+		fmt.Fprintf(env.Stderr, "not checked: %s\n", command.Printable(ignored))
 	}
 	good = tree.Good(reports)
 	if len(good) < len(all) {

@@ -17,16 +17,17 @@ import (
 
 func journeysAdd(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "add [NAME...]", Short: "Put ready journeys into a realm",
-		Long: `Put ready journeys into a realm, with the inner trees, scripts and email templates
-that they need. What the realm has already stays. Without a name, list them:
+		Use: "add [NAME...]", Short: "Add built-in journeys to a realm",
+		Long: `Add built-in journeys to a realm, with the inner journeys, scripts and email templates that
+they need. Existing journeys and templates are not changed. Without NAME, the command lists
+the built-in journeys:
 
 ` + readyTable() + `
-With --show the file of one is written out, to be changed and brought by "journeys import", or
-into a folder of realms.`,
+To customize a journey, print its YAML file with --show and edit it. Then load it with
+"sojourn journeys import", or put it in the directory of "sojourn serve --realms".`,
 		Args: command.Wants("NAME..."),
 	}
-	show := cmd.Flags().Bool("show", false, "write the file of a journey, and store nothing")
+	show := cmd.Flags().Bool("show", false, "print the journey's YAML file instead of adding it")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
 		export, err := ready.Journeys(names...)
 		switch {
@@ -36,7 +37,7 @@ into a folder of realms.`,
 			_, err = fmt.Fprint(env.Stdout, readyTable())
 			return err
 		case *show && len(names) > 1:
-			return command.Misuse("--show writes one file at a time")
+			return command.Misuse("--show prints one file at a time: pass a single name")
 		case *show:
 			return showReady(env, names[0])
 		}
@@ -72,7 +73,7 @@ func showReady(env command.Env, name string) error {
 		others = append(others, f.Name)
 	}
 	if len(others) > 0 {
-		fmt.Fprintf(env.Stderr, "it calls the journeys of %s: --show writes these as well\n", strings.Join(others, ", "))
+		fmt.Fprintf(env.Stderr, "this journey calls the journeys of %s: print each of them with --show too\n", strings.Join(others, ", "))
 	}
 	return nil
 }
@@ -93,12 +94,12 @@ func addJourneys(ctx context.Context, env command.Env, c *client.Client, name st
 			mails = append(mails, j.Tree.Name)
 		}
 		if _, there := have.Trees[j.Tree.Name]; there {
-			fmt.Fprintf(env.Stderr, "journey %s is there already, and stays\n", j.Tree.Name)
+			fmt.Fprintf(env.Stderr, "journey %s already exists and was not changed\n", j.Tree.Name)
 			continue
 		}
 		for template := range j.EmailTemplates {
 			if has != nil && has.templates[template] {
-				fmt.Fprintf(env.Stderr, "email template %s is there already, and stays\n", template)
+				fmt.Fprintf(env.Stderr, "email template %s already exists and was not changed\n", template)
 				delete(j.EmailTemplates, template)
 			}
 		}
@@ -120,11 +121,11 @@ func mailNeeded(ctx context.Context, env command.Env, c *client.Client, journeys
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("ask whether the member can send mails: %w", err)
+		return fmt.Errorf("check whether the server can send email: %w", err)
 	}
 	for _, m := range members {
 		if m.Self && m.Mail != nil && !*m.Mail {
-			fmt.Fprintf(env.Stderr, "%s: no mails are sent before the server knows a mail server: set mail.host and mail.from, see docs/guides/email.md\n", strings.Join(journeys, ", "))
+			fmt.Fprintf(env.Stderr, "%s: emails cannot be sent, because no SMTP server is configured: set mail.host and mail.from (see docs/guides/email.md)\n", strings.Join(journeys, ", "))
 		}
 	}
 	return nil

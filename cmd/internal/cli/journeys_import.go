@@ -20,24 +20,24 @@ import (
 
 func journeysImport(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import FILE [NAME...]", Short: "Store the journeys of a file, with their nodes, scripts and email templates",
-		Long: `Store the journeys of FILE ("-" for the standard input) with their nodes,
-scripts and email templates, replacing those of the same name or id; with names, only
-these journeys. The file is judged first, as "journeys check" does, with the member's
-own journeys as possible inner trees. Each journey is stored as a whole or not at all:
-one with errors keeps no other out, and makes the exit code 1. With --force it is
-stored in spite of them, but for one that cannot be read. Journeys that run go on with
-the version they began with. Of the identity providers that come with a journey, the
-realm gets those that it lacks.
+		Use: "import FILE [NAME...]", Short: "Import journeys with their nodes, scripts and email templates",
+		Long: `Import the journeys in FILE ("-" for standard input) with their nodes, scripts and email
+templates. Stored objects with the same name or ID are replaced. With NAME arguments, only
+those journeys are imported. Identity providers in FILE are added if the realm lacks them.
+
+The journeys are first validated as by "sojourn journeys check", and they may call inner
+journeys that are already in the realm. Each journey is imported completely or not at all.
+A journey with errors is skipped and makes the exit code 1. With --force it is imported
+anyway, unless it cannot be parsed. Logins in progress finish on the version they started with.
 
 If FILE omits a secret of a node, the stored secret stays, unless the node now names
 another server.
 
-FILE may be a folder, as for "journeys check". Where it has journeys of several realms,
-those of --realm are taken.`,
+FILE can be a directory, as for "sojourn journeys check". If it contains several realms, the
+journeys of --realm are imported.`,
 		Args: command.Wants("FILE", "NAME..."),
 	}
-	force := cmd.Flags().Bool("force", false, "store journeys in spite of errors")
+	force := cmd.Flags().Bool("force", false, "import journeys even if they have errors")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		export, err := readJourneys(cmd, env, args[0], args[1:]...)
 		if err != nil {
@@ -90,7 +90,7 @@ func fetchInner(ctx context.Context, c *client.Client, name string, export tree.
 			return nil, fmt.Errorf("look for journey %q: %w", inner, err)
 		}
 		if have.Trees[inner], err = tree.DecodeTree(inner, raw); err != nil {
-			return nil, fmt.Errorf("read a journey of the member: %w", err)
+			return nil, fmt.Errorf("parse a stored journey: %w", err)
 		}
 	}
 	return have, nil
@@ -99,9 +99,9 @@ func fetchInner(ctx context.Context, c *client.Client, name string, export tree.
 // storeJourneys stores the good journeys of an export, with force all that can be read, and
 // says which are not stored.
 func storeJourneys(ctx context.Context, env command.Env, c *client.Client, name string, export tree.Export, good []tree.Journey, force bool) error {
-	total, advice := len(export.Journeys)+len(export.Refused), "mend them, or say --force"
+	total, advice := len(export.Journeys)+len(export.Refused), "fix them, or pass --force"
 	if force {
-		good, advice = export.Journeys, "mend them"
+		good, advice = export.Journeys, "fix them"
 	}
 	if len(good) == 0 && total > 0 {
 		return fmt.Errorf("nothing was stored: %w; %s", errJudged, advice)
@@ -125,7 +125,7 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, name 
 			continue
 		}
 		if !isRefusal(err) {
-			return fmt.Errorf("store journey %q: %w; the %d journeys before it are stored", journey.Tree.Name, err, stored)
+			return fmt.Errorf("store journey %q: %w; the %d journeys before it were stored, and it is safe to run the import again", journey.Tree.Name, err, stored)
 		}
 		refused = append(refused, fmt.Sprintf("not stored: journey %q: %s", journey.Tree.Name, command.Printable(err.Error())))
 	}
@@ -135,7 +135,7 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, name 
 	}
 	fmt.Fprintf(env.Stderr, "stored %d journeys in realm %s\n", stored, name)
 	if stored < total {
-		return fmt.Errorf("%d of %d journeys are not stored: %w; %s", total-stored, total, errJudged, advice)
+		return fmt.Errorf("%d of %d journeys were not stored: %w; %s", total-stored, total, errJudged, advice)
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func isRefusal(err error) bool {
 func storeJourney(ctx context.Context, c *client.Client, name string, j tree.Journey, force bool) error {
 	text, err := tree.EncodeExport([]tree.Journey{j}, tree.Meta{}, nodes.Builtin())
 	if err != nil {
-		return fmt.Errorf("write it for the member: %w", err)
+		return fmt.Errorf("encode the journey: %w", err)
 	}
 	if _, err = c.PutJourney(ctx, name, j.Tree.Name, text, force); client.IsStatus(err, http.StatusNotFound) {
 		err = storeParts(ctx, c, name, j)

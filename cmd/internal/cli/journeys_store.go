@@ -59,17 +59,17 @@ func yesNo(b bool) string {
 
 func journeysExport(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "export [NAME...]", Short: "Write journeys as a file of frodo, with the inner trees they call",
-		Long: `Write journeys as a file of frodo, with the inner trees they call. The same journeys are
-the same text, and with --indent one that git can compare. "sojourn realms export --to"
-writes a file for each.
+		Use: "export [NAME...]", Short: "Export journeys in frodo's JSON format",
+		Long: `Export the named journeys, or all journeys, with the inner journeys that they call. The
+format is that of frodo, a command-line tool for PingAM. The output is deterministic, and
+--indent makes it suitable for git. For one file per journey, use "sojourn realms export --to".
 
 Secrets of nodes, such as an LDAP bind password, are written as null unless you pass
 --include-secrets.`,
 		Args: command.Wants("NAME..."),
 	}
-	file := cmd.Flags().String("file", "-", "`file` to write; \"-\" is the standard output")
-	indent := cmd.Flags().Bool("indent", false, "give each value a line of its own")
+	file := cmd.Flags().String("file", "-", "output `file`; - for standard output")
+	indent := cmd.Flags().Bool("indent", false, "indent the JSON")
 	includeSecrets := addIncludeSecretsFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
@@ -161,7 +161,7 @@ func reachedJourneys(have realmdir.Content, names []string) ([]tree.Journey, err
 
 func journeysDelete(env command.Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "delete NAME", Short: "Delete a journey and the nodes that no other journey has", Args: command.Wants("NAME"),
+		Use: "delete NAME", Short: "Delete a journey and the nodes that no other journey uses", Args: command.Wants("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
 				have, err := realmdir.Fetch(ctx, c, name)
@@ -178,7 +178,7 @@ func deleteJourney(ctx context.Context, env command.Env, c *client.Client, have 
 	name := string(have.Realm)
 	gone, ok := have.Journey(journey)
 	if !ok {
-		return fmt.Errorf("there is no journey %q in realm %s", journey, name)
+		return fmt.Errorf("there is no journey %q in realm %s; \"sojourn journeys list\" shows the journeys", journey, name)
 	}
 	delete(have.Trees, journey)
 	for other := range have.Trees {

@@ -34,7 +34,7 @@ func (s support) String() string {
 func supportOf(j tree.Judged, others []judgedJourney) support {
 	var limits, faults unsupportedNodes
 	if !j.Tree.Enabled {
-		limits.add("", "it is disabled: nobody can begin it")
+		limits.add("", "the journey is disabled, so no login can start it")
 	}
 	for _, p := range j.Report {
 		name := ""

@@ -41,7 +41,7 @@ func fetchBeside(ctx context.Context, c *client.Client, name string) (*beside, e
 	for _, raw := range scripts {
 		s, err := tree.DecodeScript(raw)
 		if err != nil {
-			return nil, fmt.Errorf("read a script of the member: %w", err)
+			return nil, fmt.Errorf("parse a stored script: %w", err)
 		}
 		has.scripts[s.ID] = s
 	}
@@ -57,7 +57,7 @@ func fetchBeside(ctx context.Context, c *client.Client, name string) (*beside, e
 			ID string `json:"_id"`
 		}
 		if err := json.Unmarshal(raw, &t); err != nil {
-			return nil, fmt.Errorf("read an email template of the member: %w", err)
+			return nil, fmt.Errorf("parse a stored email template: %w", err)
 		}
 		has.templates[t.ID] = true
 	}
@@ -105,20 +105,20 @@ func judgeNamed(j tree.Journey, faults map[string][]*script.Error, has *beside) 
 		s, there := came[name]
 		switch _, stock := script.Stock(name); {
 		case there && strings.EqualFold(s.Language, "GROOVY") && len(faults[name]) > 0:
-			problem(id, kindScript, "journeys fail here, for its script %q is Groovy: write it in JavaScript", s.Name)
+			problem(id, kindScript, "logins fail at this node, because its script %q is in Groovy: rewrite it in JavaScript", s.Name)
 		case there && len(faults[name]) > 0:
 			problem(id, kindScript, "its script %q cannot run as written: %s", s.Name, strings.Join(faultsOf(s, faults[name]), "; "))
 		case there, stock, has == nil, tree.IsDesigned(name): // without its definition such a node is refused
 		default:
 			if _, there := has.scripts[name]; !there {
-				problem(id, kindMissing, "journeys fail here, for its script %s is neither in the file nor in the realm", name)
+				problem(id, kindMissing, "logins fail at this node, because its script %s is neither in the file nor in the realm: import the script", name)
 			}
 		}
 	}
 	if has != nil {
 		for _, name := range j.EmailTemplateNames() {
 			if _, came := j.EmailTemplates[name]; !came && !has.templates[name] {
-				problem("", kindMissing, "the email template %q is neither in the file nor in the realm", name)
+				problem("", kindMissing, "the email template %q is neither in the file nor in the realm: import the template", name)
 			}
 		}
 	}

@@ -25,13 +25,15 @@ const maxCases = 8 << 20
 
 func journeysTest(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "test FILE...", Short: "Run the cases that files have for journeys, without a server",
-		Long: `Run the cases that each FILE has for journeys: what a client answers, what it should
-be asked, and how it should end. docs/guides/testing-journeys.md says how to write them.
+		Use: "test FILE...", Short: "Run test cases for journeys",
+		Long: `Run the journey test cases in each FILE. A case specifies the user's input, the expected
+prompts and the expected result. docs/guides/testing-journeys.md describes the format.
 
-They run in this process, scripts included, with users, calls and mails that are not
-real. With --server they run at any server that speaks AM's REST API, and what it does
-not tell is not looked at. A case that fails makes the exit code 1.`,
+By default, the cases run in this process without a server. Scripts run for real, while
+users, HTTP calls and emails are simulated. With --server, the cases run against any server
+that implements AM's REST API, and checks of internal state are skipped.
+
+The exit code is 1 if a case fails.`,
 		Args: command.Wants("FILE", "..."),
 	}
 	only := cmd.Flags().String("case", "", "run only cases with this `text` in their names")
@@ -173,7 +175,7 @@ func (t *trials) tell(r journeytest.Result) {
 	fmt.Fprintf(t.env.Stdout, "failed  %s (%s:%d)\n", command.Printable(r.Name), t.path, r.Line)
 	writeLines(t.env.Stdout, "", r.Faults)
 	if len(r.Way) > 0 {
-		writeLines(t.env.Stdout, "way: ", []string{strings.Join(r.Way, ", ")})
+		writeLines(t.env.Stdout, "path: ", []string{strings.Join(r.Way, ", ")})
 	}
 	writeLines(t.env.Stdout, "log: ", r.Log)
 }
@@ -190,7 +192,7 @@ func (t *trials) sum() {
 	fmt.Fprintf(out, "\n%s: %s passed, %d failed, in %s\n", command.InputName(t.path), counted(t.passed, "case"), t.failed, t.took.Round(time.Millisecond))
 	if len(t.unseen) > 0 {
 		slices.Sort(t.unseen)
-		fmt.Fprintf(out, "not looked at, for a server does not tell: %s\n", strings.Join(t.unseen, ", "))
+		fmt.Fprintf(out, "not checked, because a server does not expose them: %s\n", strings.Join(t.unseen, ", "))
 	}
 	if t.suite == nil || t.passedOver > 0 {
 		return
@@ -203,7 +205,7 @@ func (t *trials) sum() {
 			fmt.Fprintf(out, "  %s: no case takes %s\n", where, command.Printable(strings.Join(gap.Outcomes, ", ")))
 		}
 		if gap.DeadEnd {
-			fmt.Fprintf(out, "  %s: a dead end, neither Success nor Failure can be reached\n", where)
+			fmt.Fprintf(out, "  %s: dead end: neither Success nor Failure can be reached\n", where)
 		}
 	}
 }

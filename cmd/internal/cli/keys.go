@@ -18,32 +18,32 @@ import (
 
 func keysCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "keys", Short: "Make the cluster secret; list and rotate the keys that sign and encrypt",
-		Long: `Make the cluster secret, from which every key is derived; list and rotate the
-keys that a running cluster signs and encrypts with.
+		Use: "keys", Short: "Manage the cluster secret and the signing and encryption keys",
+		Long: `Create or change the cluster secret, and list or rotate the signing and encryption keys.
+All keys are derived from the cluster secret.
 
-Each purpose has generations of keys. The active one makes what is new; those
-before it are accepted until what they protect is over, so that a rotation logs
-nobody out.`,
+Each purpose, such as session signing, has its own generations of keys. The active
+generation signs or encrypts new tokens. Older generations are accepted until their tokens
+expire, so a rotation logs no user out.`,
 	}
 	return command.Group(cmd, keysNew(env), keysChange(env), keysList(env), keysRotate(env))
 }
 
 func keysChange(env Env) *cobra.Command {
 	return &cobra.Command{
-		Use: "change FILE", Short: "Take the next of three steps to another cluster secret",
-		Long: `Take the next of three steps to another cluster secret, in the FILE that has it. After
-each, copy FILE to all members and restart them, one after the other:
+		Use: "change FILE", Short: "Rotate the cluster secret, one step at a time",
+		Long: `Rotate the cluster secret in FILE. A rotation has three steps, and each run of this command
+performs the next one. After each step, copy FILE to all members and do a rolling restart.
 
-1. all accept a new secret, and use the old one
-2. all use the new one, and accept the old one
-3. the old one lets nobody in any more
+1. Members accept the new secret and still use the old one.
+2. Members use the new secret and still accept the old one.
+3. The old secret stops granting access.
 
-Nobody is logged out, and no member is refused by another as long as all have taken the step
-before. A member alone needs one restart, after the third step.
+No user is logged out. Members keep working together as long as all of them have completed
+the previous step. A single server needs only one restart, after the third step.
 
-FILE keeps the old secret: keys, data folders and backups that were made under it need it.
-Begin new keys with "sojourn keys rotate" afterwards.`,
+FILE retains the old secret, because existing keys, data directories and backups depend on
+it. After the third step, create new keys with "sojourn keys rotate".`,
 		Args: command.Wants("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			step, err := command.ChangeSecret(args[0])
@@ -52,9 +52,9 @@ Begin new keys with "sojourn keys rotate" afterwards.`,
 			}
 			next := "run this command again"
 			if step == 3 {
-				next = "begin new keys with \"sojourn keys rotate\""
+				next = "create new keys with \"sojourn keys rotate\""
 			}
-			fmt.Fprintf(env.Stderr, "%s has taken step %d of 3: copy it to all members, restart them one after the other, then %s\n", args[0], step, next)
+			fmt.Fprintf(env.Stderr, "%s is at step %d of 3: copy it to all members, restart them one at a time, then %s\n", args[0], step, next)
 			return nil
 		},
 	}
@@ -77,20 +77,24 @@ func keysList(env Env) *cobra.Command {
 
 func keysRotate(env Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rotate [PURPOSE...]", Short: "Begin a new generation of keys, for all purposes or for some",
-		Long: `Begin a new generation of keys for the purposes that are named, or for all.
+		Use: "rotate [PURPOSE...]", Short: "Rotate the signing and encryption keys",
+		Long: `Create a new generation of keys for the given purposes, or for all purposes.
+"sojourn keys list" shows the purposes. If a rotation fails, repeat it to resume.
 
-Every member accepts the new generation before any uses it. The ones before it
-are accepted for as long as what they protect may live by the settings of the
-realms, and for a day (authId, journeys), 30 days (sessions, cookies, tokens of
-applications) or a year (ID tokens) at least. Keys that sign ID tokens are public for
-an hour before they do, so that applications know them.
---keep says otherwise: with --keep 0s all that older generations have made is
-worthless at once, which is for keys that have become known to others.
+All members accept the new generation before any member uses it. A new ID token key is
+published for an hour before it is used, so that applications can fetch it.
 
-Repeating a rotation that has failed takes it up again.`,
+Older generations are accepted for the longest token lifetime in the realms' settings, and
+at least for:
+
+  1 day     authId and journey state
+  30 days   sessions, cookies and OAuth tokens
+  1 year    ID tokens
+
+--keep overrides this period. If keys are compromised, pass --keep 0s to invalidate
+everything that older generations signed or encrypted.`,
 	}
-	keep := cmd.Flags().Duration("keep", 0, "how long the generations before are accepted")
+	keep := cmd.Flags().Duration("keep", 0, "`duration` for which older generations are still accepted, such as 12h or 7d")
 	asJSON, member := command.JSONFlag(cmd), command.AddMember(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		in := wire.KeyRotation{Purposes: args}
@@ -137,22 +141,22 @@ func listKeys(env Env, asJSON bool, all []wire.KeyRing) error {
 
 func keysNew(env Env) *cobra.Command {
 	return &cobra.Command{
-		Use: "new FILE", Short: "Write a new cluster secret into FILE, which must not exist",
-		Long: `Write a new cluster secret into FILE, readable by its owner alone.
+		Use: "new FILE", Short: "Create a new cluster secret",
+		Long: `Create a new cluster secret in FILE, readable only by its owner. FILE must not exist.
 
-All members of a cluster share one secret; every key is derived from it, and
-whoever has it administers the cluster. Keep a copy: without it the sessions,
-and data that is encrypted with it, are lost.`,
+All members of a cluster share one secret, and all keys are derived from it. Anyone who has
+the secret can administer the cluster. Keep a copy: without it, you lose all sessions,
+backups and encrypted data.`,
 		Args: command.Wants("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			err := command.WriteSecret(args[0])
 			if errors.Is(err, fs.ErrExist) {
-				return fmt.Errorf("%w; a secret in use must not be overwritten, choose another name", err)
+				return fmt.Errorf("%w; secrets are never overwritten: choose another file name", err)
 			}
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(env.Stderr, "%s has a new secret; start a member with: sojourn serve --secret %s --data DIR\n", args[0], args[0])
+			fmt.Fprintf(env.Stderr, "created a new secret in %s; start a server with: sojourn serve --secret %s --data DIR\n", args[0], args[0])
 			return nil
 		},
 	}

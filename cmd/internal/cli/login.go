@@ -18,24 +18,25 @@ import (
 // loginCommand is the command "login".
 func loginCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "login", Short: "Log in, so that commands are done in your name",
-		Long: `Log in at a member, by the journey of a realm as on its login page. Commands are then done
-in your name, with the rights that your role gives you, until the session ends or
-"sojourn logout" ends it.
+		Use: "login", Short: "Log in to run commands with your own account",
+		Long: `Log in to a server with the same journey as the realm's login page. Later commands run
+with your account and your role, until the session expires or you run "sojourn logout".
 
-The session is kept in a file that nobody else can read. Without flags you log in where you
-did last, and commands ask that server. The cluster secret goes first where a command
-finds one.`,
+The session is saved in a file that only you can read. The server and realm of your last
+login are the defaults for later commands, including this one.
+
+A cluster secret from --secret, --config, SOJOURN_SECRET or SOJOURN_SECRET_FILE takes
+precedence over your session. Your session takes precedence over SOJOURN_CONFIG.`,
 		Args: command.Wants(),
 	}
 	member := command.AddServer(env, cmd)
 	flags := cmd.Flags()
 	var wanted command.Login
-	flags.StringVar(&wanted.Realm, "realm", "", "realm of your account, a slash `path` such as /alpha")
-	flags.StringVar(&wanted.Journey, "journey", "", "`name` of the journey; default: the realm's own")
-	flags.StringVar(&wanted.User, "user", "", "your `name`")
+	flags.StringVar(&wanted.Realm, "realm", "", "realm `path` of your account, such as /alpha")
+	flags.StringVar(&wanted.Journey, "journey", "", "`name` of the journey to log in with (default: the realm's default journey)")
+	flags.StringVar(&wanted.User, "user", "", "your user `name`")
 	stdin := passwordFlag(cmd)
-	status := flags.Bool("status", false, "only tell who is logged in")
+	status := flags.Bool("status", false, "show the current login instead of logging in")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *status {
 			return loginStatus(cmd.Context(), env, member)
@@ -57,7 +58,7 @@ finds one.`,
 				return err
 			}
 		} else if asked.terminal == nil {
-			return command.Misuse("there is no terminal to ask at: --password-stdin reads the password from the standard input")
+			return command.Misuse("cannot prompt without a terminal: pass --user NAME and --password-stdin")
 		}
 		return logIn(cmd.Context(), member, wanted, earlier, &asked)
 	}
@@ -66,7 +67,7 @@ finds one.`,
 
 // logIn logs somebody in, and keeps that in the place of an earlier login.
 func logIn(ctx context.Context, member *command.Member, wanted, earlier command.Login, who *visitor) error {
-	c, err := member.Client(client.Config{}, "what you type")
+	c, err := member.Client(client.Config{}, "your password")
 	if err != nil {
 		return err
 	}
@@ -85,13 +86,13 @@ func logIn(ctx context.Context, member *command.Member, wanted, earlier command.
 	case client.IsStatus(err, http.StatusUnauthorized):
 		return fmt.Errorf("log in: %w", err)
 	case client.IsStatus(err, http.StatusBadRequest) && wanted.Journey != "":
-		return fmt.Errorf("log in: %w; has realm %s a journey %s?", err, wanted.Realm, wanted.Journey)
+		return fmt.Errorf("log in: %w; check that realm %s has a journey named %s", err, wanted.Realm, wanted.Journey)
 	case errors.Is(err, command.ErrGivenUp), errors.As(err, new(*lackError)):
 		return err
 	case err != nil:
 		return member.Explain(ctx, fmt.Errorf("log in: %w", err))
 	case done.TokenID == "":
-		return errors.New("log in: the journey has ended well, and without a session")
+		return errors.New("log in: the journey succeeded but created no session: choose another one with --journey")
 	}
 	session, err := c.Info(ctx, done.TokenID)
 	if err != nil {
@@ -108,9 +109,9 @@ func logIn(ctx context.Context, member *command.Member, wanted, earlier command.
 	if earlier.Session != "" {
 		_, _ = c.Logout(ctx, earlier.Session) // most often it has ended
 	}
-	fmt.Fprintf(who.env.Stderr, "You are %s%s\n", is.Who(), until(session))
+	fmt.Fprintf(who.env.Stderr, "Logged in as %s%s\n", is.Who(), until(session))
 	if name := who.env.SecretVariable(); name != "" {
-		fmt.Fprintf(who.env.Stderr, "warning: %s is set, and goes first: commands ask with the cluster secret, not as you\n", name)
+		fmt.Fprintf(who.env.Stderr, "warning: %s is set, so commands use the cluster secret; unset it to use your session\n", name)
 	}
 	return nil
 }
@@ -130,7 +131,7 @@ func loginStatus(ctx context.Context, env command.Env, member *command.Member) e
 		return err
 	}
 	if is.Session == "" {
-		return fmt.Errorf("nobody is logged in at %s: sojourn login", member.URL())
+		return fmt.Errorf("you are not logged in at %s: run \"sojourn login\"", member.URL())
 	}
 	c, err := member.Client(client.Config{Cookie: is.Cookie}, "your session")
 	if err != nil {
@@ -151,8 +152,8 @@ func loginStatus(ctx context.Context, env command.Env, member *command.Member) e
 // logoutCommand is the command "logout".
 func logoutCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "logout", Short: "End your login", Args: command.Wants(),
-		Long: `End the session that "sojourn login" has begun, at the server and on this machine.`,
+		Use: "logout", Short: "Log out and end your session", Args: command.Wants(),
+		Long: `End the session from "sojourn login" on the server, and delete its token from this machine.`,
 	}
 	member := command.AddServer(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -161,7 +162,7 @@ func logoutCommand(env command.Env) *cobra.Command {
 			return err
 		}
 		if is.Session == "" {
-			fmt.Fprintf(env.Stderr, "nobody was logged in at %s\n", member.URL())
+			fmt.Fprintf(env.Stderr, "you were not logged in at %s\n", member.URL())
 			return nil
 		}
 		was := is.Session
@@ -175,7 +176,7 @@ func logoutCommand(env command.Env) *cobra.Command {
 		}
 		defer c.Close()
 		if _, err := c.Logout(cmd.Context(), was); err != nil && !client.IsStatus(err, http.StatusUnauthorized) {
-			return member.Explain(cmd.Context(), fmt.Errorf("you are logged out on this machine, but the server was not told: %w", err))
+			return member.Explain(cmd.Context(), fmt.Errorf("you are logged out on this machine, but the session could not be ended on the server: %w", err))
 		}
 		fmt.Fprintf(env.Stderr, "logged out from %s\n", is.Server)
 		return nil

@@ -102,7 +102,7 @@ func (v *visitor) cannot(f form.Form) error {
 		v.lacks = "a passkey"
 		return nil
 	case f.Native:
-		v.lacks = "an application on a phone"
+		v.lacks = "a mobile app"
 		return nil
 	case f.Redirect != nil:
 		v.lacks = "the page " + command.Printable(f.Redirect.URL)
@@ -115,7 +115,7 @@ func (v *visitor) cannot(f form.Form) error {
 		for _, field := range f.Fields {
 			v.say(form.Plain(field.Text))
 		}
-		return errors.New("log in: this journey goes on elsewhere, and ends here")
+		return errors.New("log in: this journey continues outside the terminal: choose another one with --journey")
 	default:
 		return nil
 	}
@@ -126,7 +126,7 @@ func (v *visitor) cannot(f form.Form) error {
 type lackError struct{ what string }
 
 func (e *lackError) Error() string {
-	return "the journey wants " + e.what + ", which no terminal has: --journey names another one"
+	return "the journey requires " + e.what + ", which a terminal cannot provide: choose another journey with --journey"
 }
 
 // fill answers one field.
@@ -163,7 +163,7 @@ func (v *visitor) fill(ctx context.Context, f form.Form, field form.Field, value
 		return nil
 	case form.AsCode:
 		if field.Value == "" { // a phone for push needs more than a key
-			v.say("Open this address on your phone: " + string(field.App))
+			v.say("Open this URL on your phone: " + string(field.App))
 		} else {
 			v.say("Type this key into your authenticator app: " + strings.ReplaceAll(field.Value, "\n", " "))
 		}
@@ -190,7 +190,7 @@ func (v *visitor) fill(ctx context.Context, f form.Form, field form.Field, value
 func (v *visitor) ask(ctx context.Context, prompt string) (string, error) {
 	prompt = command.Printable(prompt)
 	if v.terminal == nil {
-		return "", fmt.Errorf("log in: the journey asks for %q, and there is no terminal to answer at", prompt)
+		return "", fmt.Errorf("log in: the journey asks for %q, but there is no terminal: run the command interactively, or choose another journey with --journey", prompt)
 	}
 	v.said = nil
 	return v.terminal.Line(ctx, prompt+": ")
@@ -236,11 +236,11 @@ func (v *visitor) secret(ctx context.Context, f form.Form, field form.Field) (st
 		if err != nil || !f.Chooses || secrets(f) > 1 {
 			return text, err
 		}
-		again, err := v.terminal.Hidden(ctx, "The same once more: ")
+		again, err := v.terminal.Hidden(ctx, "Type it again: ")
 		if err != nil || text == again {
 			return text, err
 		}
-		v.say("They differ.")
+		v.say("The entries do not match.")
 	}
 }
 

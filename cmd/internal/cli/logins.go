@@ -18,19 +18,9 @@ import (
 // loginsCommand is the command "logins".
 func loginsCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "logins", Short: "Tell how the latest logins went, and why they failed",
-		Long: `Tell how the latest logins went, at all members, the latest first.
-
-The members remember them for 30 days, unless logins.keep and logins.most say otherwise. A login
-is listed from its first answer on, not when its page is opened.
-
-With --count they are not listed but counted: for each journey, say, how many succeeded and failed,
-those of which most failed first; minutes from the latest on. An abandoned login is neither.
-
-If a journey asks again after a wrong password or code, that attempt is listed and counted at once
-as a separate failed login, whatever happens to the login afterwards.
-
-TIME is how long ago, such as 18h, 3d or 2w, or when: 22:00, 2026-12-21 or "2026-12-21 22:00".`,
+		Use: "logins", Short: "Show the login history, with the reasons for failures",
+		Long: `Show the login history of the cluster, with the reasons for failures.
+Without a subcommand, this is the same as "sojourn logins list".`,
 		Example: `  sojourn logins --failed --since 1h
   sojourn logins --user alice --follow
   sojourn logins --from 10.1.0.0/16 --since 22:00 --until 06:00
@@ -38,32 +28,52 @@ TIME is how long ago, such as 18h, 3d or 2w, or when: 22:00, 2026-12-21 or "2026
   sojourn logins show 5be20c`,
 	}
 	member := command.AddMember(env, cmd)
-	command.Group(cmd, loginsShow(env, member))
-	unknown := cmd.RunE
+	list := &cobra.Command{
+		Use: "list", Short: "List or count recent logins", Args: command.Wants(),
+		Long: `List recent logins from all members, newest first. A login appears once the user submits
+its first step, not when the login page is opened. Members retain logins for 30 days by
+default; see the configuration keys logins.keep and logins.most.
+
+With --count, the command counts failed and successful logins, for example per journey. The
+groups with the most failures come first; minutes are sorted newest first. An abandoned
+login counts as neither failed nor successful.
+
+If a journey asks again after a wrong password or code, that attempt is listed and counted
+at once as a separate failed login, whatever happens to the login afterwards.
+
+--since and --until accept a duration before now (18h, 3d, 2w), a time of day (22:00), a
+date (2026-12-21), or a date and time ("2026-12-21 22:00").`,
+		Example: "  sojourn logins list --failed --since 7d",
+	}
+	command.Group(cmd, list, loginsShow(env, member))
+	setUpLoginsList(env, member, cmd)
+	setUpLoginsList(env, member, list)
+	return cmd
+}
+
+// setUpLoginsList makes cmd list or count logins.
+func setUpLoginsList(env command.Env, member *command.Member, cmd *cobra.Command) {
 	asJSON := command.JSONFlag(cmd)
 	var q logbook.Query
 	flags := cmd.Flags()
-	flags.StringVar(&q.User, "user", "", "logins of this `name`, as it was typed")
-	flags.StringVar(&q.Tree, "tree", "", "logins by this `journey`")
-	flags.StringVar(&q.Realm, "realm", "", "logins in this `realm`")
-	flags.StringVar(&q.Text, "find", "", "`text`: part of a name, a request's id, or a client's address")
-	flags.BoolVar(&q.Failed, "failed", false, "only what failed, ran out of time or was refused")
-	flags.IntVar(&q.Limit, "limit", logbook.DefaultLimit, "the latest `number` of them")
-	from := flags.String("from", "", "those that came from an `address` or a network such as 10.1.0.0/16")
+	flags.StringVar(&q.User, "user", "", "only logins with this user `name`, as it was typed")
+	flags.StringVar(&q.Tree, "tree", "", "only logins through this `journey`")
+	flags.StringVar(&q.Realm, "realm", "", "only logins in this `realm`")
+	flags.StringVar(&q.Text, "find", "", "search for `text`: part of a user name, a request ID or a client IP address")
+	flags.BoolVar(&q.Failed, "failed", false, "only logins that failed, timed out or were refused")
+	flags.IntVar(&q.Limit, "limit", logbook.DefaultLimit, "maximum `number` of logins to list")
+	from := flags.String("from", "", "only logins from this IP `address` or network, such as 10.1.0.0/16")
 	since, until := &moment{now: time.Now}, &moment{now: time.Now}
-	flags.Var(since, "since", "those that were heard of since a `time`")
-	flags.Var(until, "until", "those that were heard of last before a `time`")
-	by := flags.String("count", "", "count them by `what`: "+strings.Join(logbook.Kinds(), ", "))
-	follow := flags.Bool("follow", false, "go on with those that come, until it is interrupted")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return unknown(cmd, args)
-		}
+	flags.Var(since, "since", "only logins that were active since this `time`")
+	flags.Var(until, "until", "only logins that were last active before this `time`")
+	by := flags.String("count", "", "count logins by this `field`: "+strings.Join(logbook.Kinds(), ", "))
+	follow := flags.Bool("follow", false, "keep printing new logins until interrupted")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if q.Limit < 1 || q.Limit > logbook.MaxLimit {
-			return command.Exit(command.ExitMisuse, fmt.Errorf("--limit is from 1 to %d", logbook.MaxLimit))
+			return command.Exit(command.ExitMisuse, fmt.Errorf("--limit must be between 1 and %d", logbook.MaxLimit))
 		}
 		if *follow && (*by != "" || !until.IsZero()) {
-			return command.Misuse("--follow goes on: it does not go with --count and --until")
+			return command.Misuse("--follow cannot be combined with --count or --until: omit one of them")
 		}
 		if *from != "" {
 			var err error
@@ -90,7 +100,6 @@ TIME is how long ago, such as 18h, 3d or 2w, or when: 22:00, 2026-12-21 or "2026
 			return command.List(env, *asJSON, all, []string{"TIME", "USER", "OUTCOME", "REASON", "JOURNEY", "REALM", "CLIENT", "ID"}, loginRow)
 		})
 	}
-	return cmd
 }
 
 func countLogins(ctx context.Context, env command.Env, member *command.Member, q logbook.Query, what string, asJSON bool) error {

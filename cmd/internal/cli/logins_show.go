@@ -17,9 +17,9 @@ import (
 
 func loginsShow(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "show ID", Short: "Walk through one login, also one in progress", Args: command.Wants("ID"),
-		Long: `Walk through one login request by request, with the nodes that each has left.
-ID is what "sojourn logins" shows, or the beginning of it.`,
+		Use: "show ID", Short: "Show the steps of one login", Args: command.Wants("ID"),
+		Long: `Show each request of one login, with the nodes that ran and their outcomes. The login may
+still be in progress. ID is an ID from "sojourn logins", or a prefix of one.`,
 		Example: "  sojourn logins show 5be20c",
 	}
 	asJSON := command.JSONFlag(cmd)
@@ -34,9 +34,9 @@ ID is what "sojourn logins" shows, or the beginning of it.`,
 			case err != nil:
 				return fmt.Errorf("find the login: %w", err)
 			case len(all) == 0:
-				return fmt.Errorf("no member remembers a login %q: they keep the latest ones, for 30 days", args[0])
+				return fmt.Errorf("no login has the ID %q; \"sojourn logins\" lists the logins that are still retained", args[0])
 			case len(all) > 1:
-				return fmt.Errorf("several logins begin with %q: give more of the id", args[0])
+				return fmt.Errorf("%q matches more than one login: pass a longer ID prefix", args[0])
 			case *asJSON:
 				return command.WriteJSON(env.Stdout, all[0])
 			}
@@ -49,7 +49,7 @@ ID is what "sojourn logins" shows, or the beginning of it.`,
 // tell writes a login for people: what came of it first, then how it went.
 func tell(w io.Writer, l logbook.Login) error {
 	told := func(text string) string { return command.Printable(text) }
-	fmt.Fprintf(w, "%s: %s", told(cmp.Or(l.User, "somebody")), l.Outcome)
+	fmt.Fprintf(w, "%s: %s", told(cmp.Or(l.User, "unknown user")), l.Outcome)
 	if l.Reason != "" {
 		fmt.Fprintf(w, ", %s", told(l.Reason))
 	}

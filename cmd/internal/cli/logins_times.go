@@ -1,11 +1,10 @@
 package cli
 
 import (
-	"fmt"
-	"regexp"
-	"strconv"
-	"strings"
+	"errors"
 	"time"
+
+	"sojourn/cmd/internal/textfile"
 )
 
 // moment is a flag for a time: how long ago, or when.
@@ -29,8 +28,6 @@ func (m *moment) String() string { return m.text }
 // Type is part of a flag.
 func (m *moment) Type() string { return "time" }
 
-var longAgo = regexp.MustCompile(`^(?:(\d{1,4})w)?(?:(\d{1,5})d)?(.*)$`)
-
 // moments reads "18h", "3d" or "2w" as so long before now, "22:00" as when it was that late, and a
 // date with or without a time of day. Nothing is no time.
 func moments(text string, now time.Time) (time.Time, error) {
@@ -46,18 +43,12 @@ func moments(text string, now time.Time) (time.Time, error) {
 		}
 		return at, nil
 	}
-	parts := longAgo.FindStringSubmatch(text)
-	weeks, _ := strconv.Atoi(parts[1])
-	days, _ := strconv.Atoi(parts[2])
-	rest, err := time.ParseDuration(strings.TrimSpace(parts[3]))
-	if parts[3] == "" && text != "" {
-		rest, err = 0, nil
+	ago, err := textfile.ParseDuration(text)
+	if err != nil || ago < 0 {
+		return time.Time{}, errors.New(`use a duration such as 18h, 3d or 2w, or a time such as 22:00, 2026-12-21 or "2026-12-21 22:00"`)
 	}
-	if err != nil || rest < 0 {
-		return time.Time{}, fmt.Errorf("want how long ago, such as 18h, 3d or 2w, or a time such as 22:00, 2026-12-21 or \"2026-12-21 22:00\"")
-	}
-	if weeks == 0 && days == 0 && rest == 0 {
+	if ago == 0 {
 		return time.Time{}, nil
 	}
-	return now.AddDate(0, 0, -7*weeks-days).Add(-rest), nil
+	return now.Add(-ago), nil
 }

@@ -17,7 +17,8 @@ func TestReferencesAreUpToDate(t *testing.T) {
 		"reference/realm-settings.md":   "settings",
 		"reference/ignored-settings.md": "ignored-settings",
 
-		"reference/commands.md": "commands",
+		"reference/commands.md":      "commands",
+		"reference/configuration.md": "configuration",
 
 		"reference/nodes.md": "nodes",
 	} {

@@ -19,33 +19,45 @@ import (
 
 func membersCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "members", Short: "List, remove and promote the members of the cluster",
-		Long: `List the members of the cluster as the member that is asked knows them; it need
-not be the leader.
-
-LEASE is for how long the leader lets a member answer session reads, LAG how many
-entries of the log it is behind the leader, WAITING how many journeys it holds,
-as replicas too, REPAIRS how many of them it has still to give the replicas they
-ought to have, SEES whom it calls alive, DISK whether it has plenty of room, is low, so that nothing new
-is stored where it leads, or full, RELEASE which program it runs, and MEDIAN how long a
-login takes there: half of the passwords that were checked in the last minutes and half of
-the sessions that were stored took no longer. A slow processor, a slow network and people
-who queue show in it; hashes that another system made do not. FLUSH is the same for its
-disk: if that of the leader is slow, logins are so at all members. "-" is not known.
-
-To restart members one after the other, wait each time until the one before is
-alive again and REPAIRS is 0 at all of them: --wait does, and then lists them.`,
+		Use: "members", Short: "List, remove and promote cluster members",
+		Long: `List, remove and promote the members of the cluster. A member is one server process.
+Without a subcommand, this is the same as "sojourn members list".`,
 	}
 	member := command.AddMember(env, cmd)
-	command.Group(cmd, membersRemove(env, member), membersPromote(env, member))
-	unknown := cmd.RunE
+	list := &cobra.Command{
+		Use: "list", Short: "List the cluster's members and their health", Args: command.Wants(),
+		Long: `List the cluster's members, as seen by the member that you connect to. That member does
+not have to be the leader. "-" means that a value is unknown.
+
+  LEASE     remaining time for which the leader lets the member serve session reads
+  LAG       number of raft log entries by which the member is behind the leader
+  WAITING   logins in progress that the member holds, including replicas
+  REPAIRS   logins in progress that the member still has to replicate
+  SEES      members that this member considers alive
+  DISK      free space: plenty, low or full; a leader that is low stores nothing new
+  RELEASE   the release that the member runs
+  MEDIAN    median login time in the last minutes: password check plus session write
+  FLUSH     median time of a disk flush
+
+A slow processor, a slow network and queued logins all raise MEDIAN. Imported password
+hashes are not counted. A slow disk on the leader slows down logins on all members.
+
+During a rolling restart, wait after each member until it is alive and REPAIRS is 0 on all
+members. --wait does this for you, and then prints the list.`,
+	}
+	command.Group(cmd, list, membersRemove(env, member), membersPromote(env, member))
+	command.AddHint(cmd, `to add a member, start it with "sojourn serve --join ADDRESS"`, "add", "create", "join")
+	setUpMembersList(env, member, cmd)
+	setUpMembersList(env, member, list)
+	return cmd
+}
+
+// setUpMembersList makes cmd list the members.
+func setUpMembersList(env Env, member *command.Member, cmd *cobra.Command) {
 	asJSON := command.JSONFlag(cmd)
-	wait := cmd.Flags().Bool("wait", false, "wait until all members are alive and have what they ought to have")
-	patience := cmd.Flags().Duration("timeout", 5*time.Minute, "with --wait: `time` after which it fails")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return unknown(cmd, args)
-		}
+	wait := cmd.Flags().Bool("wait", false, "wait until all members are alive and replication is complete")
+	patience := cmd.Flags().Duration("timeout", 5*time.Minute, "with --wait: fail after this `duration`")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *wait {
 			return waitForMembers(cmd.Context(), env, member, *patience, *asJSON)
 		}
@@ -57,7 +69,6 @@ alive again and REPAIRS is 0 at all of them: --wait does, and then lists them.`,
 			return listMembers(env, *asJSON, all)
 		})
 	}
-	return cmd
 }
 
 type memberRow struct {
@@ -152,16 +163,16 @@ func shortID(all []wire.ClusterMember) int {
 
 func membersRemove(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove ID", Short: "Remove a member that will not come back",
-		Long: `Remove a member that will not come back. It is named by its id, the start of it,
-or its name. What would leave no quorum is refused.`,
+		Use: "remove ID", Short: "Permanently remove a member from the cluster",
+		Long: `Permanently remove a member from the cluster. ID is the member's name, its ID or a prefix
+of its ID. The command fails if the removal would leave the cluster without a quorum.`,
 		Args: command.Wants("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {
 				if err := c.RemoveMember(ctx, m.ID); err != nil {
 					return fmt.Errorf("remove member %s: %w", called(m), err)
 				}
-				fmt.Fprintf(env.Stderr, "removed %s, which was a %s and %s\n", called(m), role(m), command.Printable(m.State))
+				fmt.Fprintf(env.Stderr, "removed %s (role: %s, state: %s)\n", called(m), role(m), command.Printable(m.State))
 				return nil
 			})
 		},
@@ -170,20 +181,21 @@ or its name. What would leave no quorum is refused.`,
 
 func membersPromote(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "promote ID", Short: "Give a member a vote now",
-		Long: `Give a member a vote now, which else it gets when it has caught up and a vote is
-free. It is named by its id, the start of it, or its name.`,
+		Use: "promote ID", Short: "Make a member a voter immediately",
+		Long: `Make a member a raft voter immediately. Otherwise, a member becomes a voter when it has
+caught up and the cluster needs another voter. ID is the member's name, its ID or a prefix
+of its ID.`,
 		Args: command.Wants("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {
 				if m.Voter {
-					fmt.Fprintf(env.Stderr, "%s has a vote already\n", called(m))
+					fmt.Fprintf(env.Stderr, "%s is already a voter\n", called(m))
 					return nil
 				}
 				if err := c.PromoteMember(ctx, m.ID); err != nil {
 					return fmt.Errorf("promote member %s: %w", called(m), err)
 				}
-				fmt.Fprintf(env.Stderr, "%s has a vote now\n", called(m))
+				fmt.Fprintf(env.Stderr, "%s is now a voter\n", called(m))
 				return nil
 			})
 		},
@@ -194,7 +206,7 @@ free. It is named by its id, the start of it, or its name.`,
 // it, or its name.
 func withMember(ctx context.Context, member *command.Member, text string, do func(context.Context, *client.Client, wire.ClusterMember) error) error {
 	if text == "" {
-		return command.Misuse("an id or a name is needed; \"sojourn members\" lists them")
+		return command.Misuse("a member's ID or name is required; \"sojourn members\" lists them")
 	}
 	return member.With(ctx, func(ctx context.Context, c *client.Client) error {
 		all, err := c.Members(ctx)
@@ -225,11 +237,11 @@ func pick(all []wire.ClusterMember, text string) (wire.ClusterMember, error) {
 	}
 	switch len(meant) {
 	case 0:
-		return wire.ClusterMember{}, fmt.Errorf("no member has the name %q or an id that begins so; \"sojourn members\" lists them", text)
+		return wire.ClusterMember{}, fmt.Errorf("no member has the name or ID prefix %q; \"sojourn members\" lists them", text)
 	case 1:
 		return meant[0], nil
 	}
-	return wire.ClusterMember{}, fmt.Errorf("%q means more than one member: %s; give more of the id", text, strings.Join(names, ", "))
+	return wire.ClusterMember{}, fmt.Errorf("%q matches more than one member: %s; pass a longer ID prefix", text, strings.Join(names, ", "))
 }
 
 // called names a member for people: by name and whole id.

@@ -49,7 +49,7 @@ func untilWhole(
 	defer cancel()
 	look := time.NewTicker(memberLook)
 	defer look.Stop()
-	lacks, failed := "nobody has answered", error(nil)
+	lacks, failed := "no response from the server", error(nil)
 	for well := 0; ; {
 		now, err := ask(ctx)
 		refused, isRefusal := errors.AsType[*client.Error](err)
@@ -76,12 +76,12 @@ func untilWhole(
 		case <-look.C:
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.Canceled) {
-				return all, fmt.Errorf("no longer waiting: %w", ctx.Err())
+				return all, fmt.Errorf("stopped waiting: %w", ctx.Err())
 			}
 			if failed != nil {
-				return all, fmt.Errorf("after %s: %w", patience, failed)
+				return all, fmt.Errorf("timed out after %s: %w", patience, failed)
 			}
-			return all, fmt.Errorf("after %s: %s", patience, lacks)
+			return all, fmt.Errorf("timed out after %s: %s; check the logs of these members, or raise --timeout", patience, lacks)
 		}
 	}
 }
@@ -96,9 +96,9 @@ func lacking(all []wire.ClusterMember) string {
 		case m.Disk == wire.DiskLow || m.Disk == wire.DiskFull:
 			texts = append(texts, "the disk of "+called(m)+" is "+m.Disk)
 		case m.Lag == nil || m.Outstanding == nil:
-			texts = append(texts, called(m)+" does not say how it is")
+			texts = append(texts, called(m)+" has not reported its status")
 		case *m.Outstanding > 0:
-			texts = append(texts, fmt.Sprintf("%s has to give %d journeys to others", called(m), *m.Outstanding))
+			texts = append(texts, fmt.Sprintf("%s still has to replicate %d logins", called(m), *m.Outstanding))
 		}
 	}
 	return strings.Join(texts, ", ")

@@ -61,7 +61,7 @@ func readMFAPolicy(ctx context.Context, c *client.Client, in string) (mfaPolicy,
 }
 
 func mfaShow(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "show", Short: "Show which users of a realm need MFA", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "show", Aliases: []string{"list"}, Short: "Show which users of a realm need MFA", Args: command.Wants()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {

@@ -33,14 +33,14 @@ func mfaTargetCommand(member *command.Member, cmd *cobra.Command, change func(co
 				continue
 			}
 			if given++; strings.TrimSpace(value) == "" { // an unset shell variable must not select the whole realm
-				return command.Misuse("--%s is empty", name)
+				return command.Misuse("--%s is empty: pass a value, or omit the flag to select the whole realm", name)
 			}
 		}
 		if given > 1 {
 			return command.Misuse("use only one of --group, --role and --client in each command")
 		}
 		if t.role = strings.ToLower(t.role); t.role != "" && roleRank(t.role) == realm.User {
-			return command.Misuse("--role: %q is not reader, support or administrator", t.role)
+			return command.Misuse("--role: %q is not a role: use reader, support or administrator", t.role)
 		}
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
 			p, err := readMFAPolicy(ctx, c, in)
@@ -107,7 +107,8 @@ func setClientMFA(ctx context.Context, c *client.Client, in, id string, required
 
 func mfaRequire(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "require [--group NAME | --role ROLE | --client ID]", Short: "Require MFA for a realm, a group, a role or an OAuth client",
+		Use: "require [--group NAME | --role ROLE | --client ID]", Aliases: []string{"add", "create"},
+		Short: "Require MFA for a realm, a group, a role or an OAuth client",
 		Long: `Require a login with two factors. Without a flag, the requirement applies to all users
 of the realm, but not to its sub-realms. The server enforces it in every journey, and leads
 users without a second factor to enroll one.

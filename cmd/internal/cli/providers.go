@@ -18,7 +18,7 @@ import (
 )
 
 func providersCommand(env Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "providers", Short: "Add and change the identity providers at which users may sign in"}
+	cmd := &cobra.Command{Use: "providers", Short: "Manage external identity providers (social login)"}
 	member := command.AddRealm(env, cmd)
 	return command.Group(cmd, providersAdd(env, member), providersList(env, member), providersSet(env, member), providersRemove(env, member))
 }
@@ -76,7 +76,7 @@ func providersList(env Env, member *command.Member) *cobra.Command {
 			}
 			usual, err := c.ProviderRedirect(ctx, in)
 			if err != nil {
-				return fmt.Errorf("ask where people come back to: %w", err)
+				return fmt.Errorf("read the server's redirect URI: %w", err)
 			}
 			all := make([]shown, len(found))
 			for i, p := range found {
@@ -96,7 +96,7 @@ func providersList(env Env, member *command.Member) *cobra.Command {
 func providersRemove(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Remove an identity provider", Args: command.Wants("NAME"),
-		Long: "Remove an identity provider. Accounts keep their links, which hold again for whichever\nprovider gets this name.",
+		Long: "Remove an identity provider. Accounts keep their links to it. If you later add an identity\nprovider with the same name, those links apply to the new one.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
 				p, err := findProvider(ctx, c, in, args[0])
@@ -129,17 +129,17 @@ func tellProviders(ctx context.Context, env Env, c *client.Client, in string, jo
 	}
 	for _, name := range slices.Sorted(maps.Keys(came)) {
 		p, err := realm.DecodeIdentityProvider(name, came[name])
-		text := "is new here"
+		text := "is new"
 		switch {
 		case err != nil: // which the report has said
 			continue
 		case slices.ContainsFunc(has, func(own provider) bool { return own.Name == name }):
-			text, p.ReturnTo = "is there already, and stays", ""
+			text, p.ReturnTo = "already exists and is not changed", ""
 		case p.Secret == "":
-			text += `, and has no secret: "sojourn providers set" gives it one`
+			text += ` and has no client secret: set one with "sojourn providers set"`
 		}
 		if p.ReturnTo != "" {
-			text += "; it sends people back to " + p.ReturnTo
+			text += "; its redirect URI is " + p.ReturnTo
 		}
 		fmt.Fprintln(env.Stderr, command.Printable("identity provider "+name+" "+text))
 	}

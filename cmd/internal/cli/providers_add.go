@@ -27,16 +27,16 @@ func providerTypes() []string {
 func addProviderFlags(env Env, cmd *cobra.Command) (apply func(document map[string]any) error) {
 	fs := cmd.Flags()
 	texts := map[string]string{"client-id": "clientId", "issuer": "issuer", "team-id": "teamId", "key-id": "keyId", "redirect": "redirectURI"}
-	fs.String("client-id", "", "`id` that the provider has given this server")
-	secret := fs.String("client-secret-file", "", "`file` with the secret that it has given, or Apple's key; - is the standard input")
-	fs.String("issuer", "", "`URL` of a provider of OpenID Connect, as its tokens have it")
-	tenant := fs.String("tenant", "", "`id` of the tenant at Microsoft whose people sign in; without it anybody's do, and their addresses do not count")
-	fs.String("team-id", "", "`id` of the team at Apple")
-	fs.String("key-id", "", "`id` of the key at Apple")
-	title := fs.String("title", "", "`name` that people read")
-	scopes := fs.StringSlice("scope", nil, "`scope` to ask for, in place of the usual ones; may be repeated")
-	fs.String("redirect", "", "`URL` to which it sends people back, for applications with pages of their own; empty for this server's")
-	trustEmail := fs.Bool("trust-email", false, "treat email addresses as verified if the provider sends no email_verified claim; the templates do, except microsoft without --tenant")
+	fs.String("client-id", "", "client `ID` issued by the identity provider")
+	secret := fs.String("client-secret-file", "", "`file` with the client secret, or with the private key for Apple; - for standard input")
+	fs.String("issuer", "", "issuer `URL` of an OpenID Connect provider, exactly as in its tokens")
+	tenant := fs.String("tenant", "", "Microsoft tenant `ID`; without it, any Microsoft account can sign in, and email addresses count as unverified")
+	fs.String("team-id", "", "Apple team `ID`")
+	fs.String("key-id", "", "Apple key `ID`")
+	title := fs.String("title", "", "display `name` on the login page")
+	scopes := fs.StringSlice("scope", nil, "`scope` to request instead of the defaults; repeatable")
+	fs.String("redirect", "", "redirect `URL` for applications with their own login pages; empty for this server's")
+	trustEmail := fs.Bool("trust-email", false, "treat email addresses as verified if the provider sends no email_verified claim; on by default for the built-in types, except microsoft without --tenant")
 	return func(document map[string]any) error {
 		if fs.Changed("trust-email") {
 			document["trustEmail"] = *trustEmail
@@ -82,7 +82,7 @@ func readProviderSecret(ctx context.Context, env Env, file string) (text string,
 		text = string(raw)
 	}
 	if text = strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")); err == nil && text == "" {
-		err = fmt.Errorf("%s has none", command.InputName(file))
+		err = fmt.Errorf("%s is empty: put the secret there", command.InputName(file))
 	}
 	if err != nil {
 		return "", fmt.Errorf("read the client secret: %w", err)
@@ -94,7 +94,7 @@ func readProviderSecret(ctx context.Context, env Env, file string) (text string,
 func judgeProviderFlags(cmd *cobra.Command, typ string) error {
 	for _, only := range [][2]string{{"tenant", realm.TypeMicrosoft}, {"team-id", realm.TypeApple}, {"key-id", realm.TypeApple}, {"issuer", realm.TypeOIDC}} {
 		if cmd.Flags().Changed(only[0]) && typ != only[1] {
-			return command.Misuse("--%s is for a provider of the type %s", only[0], strings.TrimSuffix(only[1], "Config"))
+			return command.Misuse("--%s applies only to identity providers of type %s: omit it", only[0], strings.TrimSuffix(only[1], "Config"))
 		}
 	}
 	return nil
@@ -102,15 +102,17 @@ func judgeProviderFlags(cmd *cobra.Command, typ string) error {
 
 func providersAdd(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "add NAME --client-id ID", Short: "Add an identity provider, and print where it is to send people back to", Args: command.Wants("NAME"),
-		Long: `Add an identity provider, and print the address that it must know as this server's
-redirect URL. NAME stands in the links of accounts, and should not change. With --issuer it
-is any provider of OpenID Connect. Else its type is NAME, or --type: google, microsoft, apple,
-github or facebook.
+		Use: "add NAME --client-id ID", Short: "Add an identity provider and print the redirect URI to register there", Args: command.Wants("NAME"),
+		Long: `Add an external identity provider, and print the redirect URI that you must register with
+it. Linked accounts refer to NAME, so choose a name that you will not change.
 
-Journeys offer it: "sojourn journeys add providers" brings some.`,
+For any OpenID Connect provider, pass --issuer. Otherwise, NAME or --type selects a built-in
+type: google, microsoft, apple, github or facebook.
+
+Users can sign in with the identity provider once a journey offers it. To add such a
+journey, run "sojourn journeys add providers".`,
 	}
-	typ := cmd.Flags().String("type", "", "`name` of the template: "+strings.Join(providerTypes(), ", "))
+	typ := cmd.Flags().String("type", "", "`type` of the identity provider: "+strings.Join(providerTypes(), ", "))
 	apply := addProviderFlags(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmd.Flags().Changed("issuer") {
@@ -122,16 +124,16 @@ Journeys offer it: "sojourn journeys add providers" brings some.`,
 			for _, name := range providerTypes() {
 				known[name] = true
 			}
-			return command.Misuse("--issuer or --type is needed: there is no template %q%s", kind, textfile.Nearest(kind, known))
+			return command.Misuse("pass --issuer or --type, because there is no built-in type %q%s", kind, textfile.Nearest(kind, known))
 		}
 		kind += "Config"
 		switch err := judgeProviderFlags(cmd, kind); {
 		case err != nil:
 			return err
 		case !cmd.Flags().Changed("client-id"):
-			return command.Misuse("--client-id is needed")
+			return command.Misuse("--client-id is required: pass the client ID that the identity provider issued")
 		case kind != realm.TypeOIDC && !cmd.Flags().Changed("client-secret-file"):
-			return command.Misuse("--client-secret-file is needed")
+			return command.Misuse("--client-secret-file is required: pass a file with the client secret, or - for standard input")
 		}
 		document := map[string]any{"_type": map[string]string{"_id": kind}}
 		if err := apply(document); err != nil {
@@ -143,13 +145,13 @@ Journeys offer it: "sojourn journeys add providers" brings some.`,
 				return err
 			}
 			if slices.ContainsFunc(all, func(p provider) bool { return p.Name == args[0] }) {
-				return fmt.Errorf("realm %s has the identity provider %s already; \"sojourn providers set\" changes it", in, args[0])
+				return fmt.Errorf("realm %s already has the identity provider %s: change it with \"sojourn providers set\"", in, args[0])
 			}
 			p, err := storeProvider(ctx, env, c, in, args[0], document)
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(env.Stderr, "added identity provider %s to realm %s; it must know this redirect URL:\n", command.Printable(p.Name), in)
+			fmt.Fprintf(env.Stderr, "added identity provider %s to realm %s; register this redirect URI with it:\n", command.Printable(p.Name), in)
 			fmt.Fprintln(env.Stdout, command.Printable(p.ReturnTo))
 			return nil
 		})
@@ -159,11 +161,14 @@ Journeys offer it: "sojourn journeys add providers" brings some.`,
 
 func providersSet(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set NAME", Short: "Change an identity provider, or give it its secret", Args: command.Wants("NAME"),
-		Long: "Change an identity provider, or give it its secret, which no export has. What is not given\nstays, but a secret does not go along to another issuer's host.",
+		Use: "set NAME", Short: "Change an identity provider or its client secret", Args: command.Wants("NAME"),
+		Long: `Change an identity provider. Values that you do not pass stay the same. If you change the
+issuer to another host, you must pass the client secret again.
+
+Exports never contain the client secret, so use this command to set it after an import.`,
 	}
 	apply := addProviderFlags(env, cmd)
-	enabled := cmd.Flags().Bool("enabled", true, "people may sign in at it; --enabled=false ends that")
+	enabled := cmd.Flags().Bool("enabled", true, "allow sign-in with this identity provider; --enabled=false disables it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
 			p, err := findProvider(ctx, c, in, args[0])
@@ -206,7 +211,7 @@ func storeProvider(ctx context.Context, env Env, c *client.Client, in, name stri
 	}
 	if at, err := url.Parse(cmp.Or(p.Token, p.Discovery)); err == nil && !slices.Contains(realm.ProviderHosts(), at.Host+":443") &&
 		!strings.HasPrefix(usual, at.Scheme+"://"+strings.Replace(at.Host, "127.0.0.1:", "localhost:", 1)+"/") { // or it is this server
-		fmt.Fprintf(env.Stderr, "members ask it only if scripts.hosts lists %s\n", command.Printable(at.Host))
+		fmt.Fprintf(env.Stderr, "the server can contact this identity provider only if scripts.hosts in its configuration lists %s\n", command.Printable(at.Host))
 	}
 	p.ReturnTo = cmp.Or(p.ReturnTo, usual)
 	return p, nil

@@ -9,11 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/cmd/internal/cli/command"
+	"sojourn/cmd/internal/ready"
 	"sojourn/http/client"
 )
 
 func realmsCommand(env Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "realms", Short: "List, create and delete realms, and change their settings"}
+	cmd := &cobra.Command{Use: "realms", Short: "Manage realms and their settings"}
 	member := command.AddMember(env, cmd)
 	return command.Group(cmd, realmsList(env, member), realmsCreate(env, member), realmsDelete(env, member),
 		realmsSettings(env, member), realmsGet(env, member), realmsSet(env, member), realmsReset(env, member),
@@ -44,34 +45,69 @@ func realmsList(env Env, member *command.Member) *cobra.Command {
 }
 
 func realmsCreate(env Env, member *command.Member) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "create PATH", Short: "Create a realm, such as /alpha or /alpha/eu", Args: command.Wants("PATH"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			name, err := subrealm(args[0])
-			if err != nil {
-				return err
+		Long: `Create a realm. A realm has its own users, journeys, clients and settings. Its parent
+realm must exist.
+
+The new realm gets the built-in journey Login, so its login page works at once. Importing
+a journey named Login replaces the built-in one. If users must log in only through your
+own journeys, pass --empty. Realms that are created through the REST API start empty.`,
+	}
+	empty := cmd.Flags().Bool("empty", false, "do not add the built-in journey Login")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		name, err := subrealm(args[0])
+		if err != nil {
+			return err
+		}
+		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+			if err := c.CreateRealm(ctx, path.Dir(name), path.Base(name)); err != nil {
+				return fmt.Errorf("create realm %s: %w", name, adviseOnRealm(name, err))
 			}
-			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				if err := c.CreateRealm(ctx, path.Dir(name), path.Base(name)); err != nil {
-					return fmt.Errorf("create realm %s: %w", name, err)
-				}
-				fmt.Fprintf(env.Stderr, "created realm %s\n", name)
-				return nil
-			})
-		},
+			fmt.Fprintf(env.Stderr, "created realm %s\n", name)
+			if !*empty {
+				addLoginJourney(ctx, env, c, name)
+			}
+			warnOfMissingJourney(ctx, env, c, name)
+			return nil
+		})
+	}
+	return cmd
+}
+
+// adviseOnRealm adds the next step to the server's refusal to create a realm.
+func adviseOnRealm(name string, err error) error {
+	switch {
+	case client.IsStatus(err, http.StatusConflict):
+		return fmt.Errorf("%w; \"sojourn realms list\" shows the existing realms", err)
+	case path.Dir(name) != "/" && (client.IsStatus(err, http.StatusBadRequest) || client.IsStatus(err, http.StatusNotFound)):
+		return fmt.Errorf("%w; check that its parent realm %s exists", err, path.Dir(name))
+	}
+	return err
+}
+
+// addLoginJourney stores the built-in journey Login in a new realm. A failure is only a
+// warning: the realm exists, and a server of an earlier release may reject the journey.
+func addLoginJourney(ctx context.Context, env Env, c *client.Client, name string) {
+	export, err := ready.Journeys("login")
+	if err == nil {
+		err = addJourneys(ctx, env, c, name, export)
+	}
+	if err != nil {
+		fmt.Fprintf(env.Stderr, "warning: could not add the built-in journey Login: %s\n", printable(err))
 	}
 }
 
 func realmsDelete(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete PATH --yes", Short: "Delete a realm with all that is in it", Args: command.Wants("PATH")}
-	yes := cmd.Flags().Bool("yes", false, "really delete it")
+	cmd := &cobra.Command{Use: "delete PATH --yes", Short: "Delete a realm with its users, journeys and settings", Args: command.Wants("PATH")}
+	yes := cmd.Flags().Bool("yes", false, "confirm the deletion")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := subrealm(args[0])
 		if err != nil {
 			return err
 		}
 		if !*yes {
-			return command.Misuse("this deletes the users, journeys and settings of %s for good: say --yes", name)
+			return command.Misuse("this permanently deletes the users, journeys and settings of %s: pass --yes to confirm", name)
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			err := c.DeleteRealm(ctx, name)
@@ -92,7 +128,7 @@ func realmsDelete(env Env, member *command.Member) *cobra.Command {
 func subrealm(text string) (string, error) {
 	name, err := command.Realm(text)
 	if err == nil && name == "/" {
-		err = command.Misuse("the top level realm is always there")
+		err = command.Misuse("the top-level realm / cannot be created or deleted: pass a path such as /alpha")
 	}
 	return name, err
 }

@@ -20,19 +20,21 @@ import (
 
 const aboutFolder = `
 
-With --to, write all realms into DIR as "serve --realms DIR" reads them: a folder for
-each realm, "root" for the top level, with one file for each journey, script, email
-template and client, and one for the settings that the realm has set. Nothing in them
-changes when the realm does not, so that git can compare them. Files of earlier exports
-are removed with what they were of; users and secrets are not exported. --include-secrets
-adds the secrets of nodes, but never those of OAuth clients and identity providers.`
+With --to, write all realms to DIR in the layout that "serve --realms DIR" reads. Each realm
+gets a subdirectory, and the top-level realm is named "root". Each journey, script, email
+template and client gets a file, and one more file holds the realm's own settings. The output
+is deterministic, so you can track it in git. Files of deleted objects are removed.
+
+Users and secrets are not exported. --include-secrets adds the secrets of nodes, but never
+those of OAuth clients and identity providers.
+`
 
 func realmsExport(env Env, member *command.Member) *cobra.Command {
 	to := ""
 	var includeSecrets *bool
 	cmd := &cobra.Command{
-		Use: "export REALM | --to DIR", Short: "Print all settings of a realm, or write realms into a folder",
-		Long: "Print all settings documents of a realm as one, in the form of frodo's exports of\nservices and authentication settings." +
+		Use: "export REALM | --to DIR", Short: "Export a realm's settings, or all realms to a directory",
+		Long: "Print all settings of a realm as one JSON document. The format is the one that frodo, a\ncommand-line tool for PingAM, uses to export services and authentication settings." +
 			aboutFolder + aboutWhose,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if to != "" {
@@ -71,17 +73,20 @@ func realmsExport(env Env, member *command.Member) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&to, "to", "", "`folder` to write all realms into")
+	cmd.Flags().StringVar(&to, "to", "", "`directory` to export all realms to")
 	includeSecrets = addIncludeSecretsFlag(cmd)
 	return cmd
 }
 
 func realmsImport(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "import REALM FILE", Short: "Replace settings documents by those that frodo exported", Args: command.Wants("REALM", "FILE"),
-		Long: `Replace settings documents by those of FILE ("-" for the standard input): what
-"export" prints, or what frodo exports of services and authentication settings.
-Services that are none of this server's are left out, and named.` + aboutWhose,
+		Use: "import REALM FILE", Short: "Import a realm's settings from an export", Args: command.Wants("REALM", "FILE"),
+		Long: `Import settings into an existing realm from FILE ("-" for standard input). FILE is the output
+of "sojourn realms export", or a frodo export of services and authentication settings.
+
+Each service in FILE replaces the stored settings of that service. Services that Sojourn
+does not have are skipped and listed. To import journeys, use "sojourn journeys import".
+` + aboutWhose,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, documents, err := whose(args[0])
 			if err != nil {
@@ -104,7 +109,10 @@ Services that are none of this server's are left out, and named.` + aboutWhose,
 					fmt.Fprintf(env.Stderr, "set %s\n", id)
 				}
 				for _, id := range slices.Sorted(maps.Keys(found)) {
-					fmt.Fprintf(env.Stderr, "left out %s: no settings of this server\n", id)
+					fmt.Fprintf(env.Stderr, "skipped %s: Sojourn has no such service\n", id)
+				}
+				if name != client.Global {
+					warnOfMissingJourney(ctx, env, c, name)
 				}
 				return nil
 			})
@@ -131,14 +139,14 @@ func readSettings(env Env, path string) (map[string]json.RawMessage, error) {
 	}
 	var file realmdir.SettingsFile
 	if err := json.Unmarshal(text, &file); err != nil {
-		return nil, fmt.Errorf("%s is no export of settings: %w", path, err)
+		return nil, fmt.Errorf("%s is not a settings export: %w; pass the JSON that \"sojourn realms export\" prints", path, err)
 	}
 	all, err := file.Documents()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf(`%s is no export of settings: it has neither "authentication" nor "service"`, path)
+		return nil, fmt.Errorf(`%s is not a settings export: it has no "authentication" or "service" field; for single settings, use "sojourn realms set"`, path)
 	}
 	return all, nil
 }

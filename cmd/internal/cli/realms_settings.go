@@ -21,7 +21,7 @@ import (
 )
 
 const aboutWhose = `
-REALM is a realm's path, or ` + realmdir.Global + ` for the settings of all realms.`
+REALM is a realm path such as / or /alpha, or ` + realmdir.Global + ` for the settings that all realms inherit.`
 
 func whose(text string) (realmPath string, documents []string, err error) {
 	if text == realmdir.Global {
@@ -34,20 +34,22 @@ func whose(text string) (realmPath string, documents []string, err error) {
 func oneDocument(args []string) (realmPath, id string, err error) {
 	realmPath, documents, err := whose(args[0])
 	if err == nil && !slices.Contains(documents, args[1]) {
-		err = command.Misuse("%s has no settings document %q; there are: %s", args[0], args[1], strings.Join(documents, ", "))
+		err = command.Misuse("%s has no service %q; its services are: %s", args[0], args[1], strings.Join(documents, ", "))
 	}
 	return realmPath, args[1], err
 }
 
 func realmsSettings(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "settings REALM", Short: "List the settings in force in a realm, and where each comes from", Args: command.Wants("REALM"),
-		Long: `List the settings in force in a realm, and where each comes from: the realm's own
-documents, those of all realms, the process that answers, or the default.
-"sojourn config reference" says what each means.`,
+		Use: "settings REALM", Aliases: []string{"show"}, Short: "List a realm's effective settings and their sources", Args: command.Wants("REALM"),
+		Long: `List the effective settings of a realm. DOCUMENT is the service that a setting belongs to.
+FROM is the source of its value: realm, global, process (the server's configuration file)
+or default.
+
+"sojourn config reference settings" describes each setting.`,
 	}
 	asJSON := command.JSONFlag(cmd)
-	changed := cmd.Flags().Bool("changed", false, "only those that are not the default")
+	changed := cmd.Flags().Bool("changed", false, "list only settings that do not come from the default")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := command.Realm(args[0])
 		if err != nil {
@@ -71,8 +73,8 @@ documents, those of all realms, the process that answers, or the default.
 
 func realmsGet(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "get REALM DOCUMENT", Short: "Print a settings document, with every value as it is in force", Args: command.Wants("REALM", "DOCUMENT"),
-		Long: "Print a settings document as the API shows it, with every value as it is in force." + aboutWhose,
+		Use: "get REALM SERVICE", Short: "Print the settings of one service as JSON", Args: command.Wants("REALM", "SERVICE"),
+		Long: "Print the effective settings of one service, such as session or authentication, as JSON.\nThe REST API returns the same document.\n" + aboutWhose,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, id, err := oneDocument(args)
 			if err != nil {
@@ -92,7 +94,7 @@ func realmsGet(env Env, member *command.Member) *cobra.Command {
 // doesWithout adds to an error of a settings document how a realm comes by it that has none.
 func doesWithout(id string, err error) error {
 	if settings.Optional(id) && client.IsStatus(err, http.StatusNotFound) {
-		return fmt.Errorf("%w: the realm has none; \"sojourn clients add\" makes one, and so does \"realms set --replace\"", err)
+		return fmt.Errorf("%w: OpenID Connect is not enabled in this realm; enable it with \"sojourn clients add\", or with \"sojourn realms set --replace\"", err)
 	}
 	return err
 }
@@ -133,10 +135,10 @@ has the form that "sojourn realms get" prints, or dotted keys: {"dynamic.maxIdle
 			return fmt.Errorf("set %s of %s: %w", id, args[0], err)
 		}
 		for _, unnamed := range unknown {
-			fmt.Fprintf(env.Stderr, "warning: there is no setting %s\n", command.Printable(unnamed+proposal(id, unnamed)))
+			fmt.Fprintf(env.Stderr, "warning: unknown setting %s\n", command.Printable(unnamed+proposal(id, unnamed)))
 		}
 		if len(found) == 0 && !*replace {
-			return fmt.Errorf("%s names no setting of %s: nothing was changed", command.InputName(args[2]), id)
+			return fmt.Errorf("%s contains no setting of %s, so nothing was changed; \"sojourn config reference settings\" lists all settings", command.InputName(args[2]), id)
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			write := c.ChangeSettings
@@ -145,14 +147,14 @@ has the form that "sojourn realms get" prints, or dotted keys: {"dynamic.maxIdle
 			}
 			err := write(ctx, name, id, body)
 			if client.IsStatus(err, http.StatusMethodNotAllowed) {
-				return fmt.Errorf("set %s of %s: the member at %s is of an older release, which can only --replace the whole document", id, args[0], member.URL())
+				return fmt.Errorf("set %s of %s: the server at %s runs an older release that cannot change single settings: upgrade it, or pass all settings with --replace", id, args[0], member.URL())
 			}
 			if err != nil {
 				return doesWithout(id, fmt.Errorf("set %s of %s: %w", id, args[0], err))
 			}
-			fmt.Fprintf(env.Stderr, "set %s of %s: %s\n", id, args[0], cmp.Or(strings.Join(found, ", "), "nothing, so that all is as for all realms or by default"))
+			fmt.Fprintf(env.Stderr, "set %s of %s: %s\n", id, args[0], cmp.Or(strings.Join(found, ", "), "all settings were reset"))
 			if name != client.Global && slices.Contains(found, "core.orgConfig") {
-				return warnOfTree(ctx, env, c, name)
+				warnOfMissingJourney(ctx, env, c, name)
 			}
 			return nil
 		})
@@ -174,7 +176,7 @@ func proposal(id, unnamed string) string {
 		case s.Document == id:
 			known[s.Path] = true
 		case same != "" && elsewhere == "":
-			elsewhere = "; did you mean " + same + " of the document " + s.Document + "?"
+			elsewhere = "; did you mean " + same + " of the service " + s.Document + "?"
 		}
 	}
 	return cmp.Or(elsewhere, textfile.Nearest(name, known))
@@ -194,31 +196,34 @@ func sameSetting(path, name string) string {
 	return ""
 }
 
-// warnOfTree tells when the tree that a realm runs by default is not there: it may
-// come later, and until then nobody logs in who names none.
-func warnOfTree(ctx context.Context, env Env, c *client.Client, realmPath string) error {
-	body, err := c.Settings(ctx, realmPath, realm.DocumentAuthentication)
-	if err != nil {
-		return fmt.Errorf("read the default journey of %s: %w", realmPath, err)
-	}
+// warnOfMissingJourney warns if a realm's default journey does not exist, which breaks its
+// login page. It is silent if it cannot find out.
+func warnOfMissingJourney(ctx context.Context, env Env, c *client.Client, realmPath string) {
 	var settings struct {
 		Core struct {
 			OrgConfig string `json:"orgConfig"`
 		} `json:"core"`
 	}
-	if err := json.Unmarshal(body, &settings); err != nil {
-		return fmt.Errorf("read the default journey of %s: %w", realmPath, err)
+	body, err := c.Settings(ctx, realmPath, realm.DocumentAuthentication)
+	if err != nil || json.Unmarshal(body, &settings) != nil {
+		return
 	}
-	if _, err := c.Tree(ctx, realmPath, settings.Core.OrgConfig); client.IsStatus(err, http.StatusNotFound) {
-		fmt.Fprintf(env.Stderr, "warning: %s has no journey %q: until it has, nobody can log in without naming another\n", realmPath, settings.Core.OrgConfig)
+	journey := settings.Core.OrgConfig
+	if _, err := c.Tree(ctx, realmPath, journey); !client.IsStatus(err, http.StatusNotFound) {
+		return
 	}
-	return nil
+	remedy := "sojourn journeys import FILE"
+	if journey == realm.DefaultSettings().DefaultTree {
+		remedy = "sojourn journeys add login"
+	}
+	fmt.Fprintf(env.Stderr, "warning: %s has no journey %q, its default journey, so its login page does not work yet; add it with: %s --realm %s\n",
+		realmPath, journey, remedy, realmPath)
 }
 
 func realmsReset(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "reset REALM DOCUMENT", Short: "Remove a settings document: what is weaker holds again", Args: command.Wants("REALM", "DOCUMENT"),
-		Long: "Remove a settings document: what holds for all realms, or by default, holds again." + aboutWhose,
+		Use: "reset REALM SERVICE", Short: "Reset all settings of one service", Args: command.Wants("REALM", "SERVICE"),
+		Long: "Reset all settings of one service. The global values or the defaults then apply.\nTo reset a single setting, use \"sojourn realms set REALM SERVICE KEY=null\".\n" + aboutWhose,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, id, err := oneDocument(args)
 			if err != nil {
@@ -227,7 +232,7 @@ func realmsReset(env Env, member *command.Member) *cobra.Command {
 			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				switch err := c.ResetSettings(ctx, name, id); {
 				case client.IsStatus(err, http.StatusNotFound):
-					fmt.Fprintf(env.Stderr, "%s has no %s of its own: there was nothing to reset\n", args[0], id)
+					fmt.Fprintf(env.Stderr, "%s has no %s settings of its own: there was nothing to reset\n", args[0], id)
 				case err != nil:
 					return fmt.Errorf("reset %s of %s: %w", id, args[0], err)
 				default:

@@ -3,6 +3,7 @@ package cli
 import (
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -11,30 +12,36 @@ import (
 
 // referenceCommand is the command "config reference". root makes the command that has all others.
 func referenceCommand(env command.Env, root func(command.Env) *cobra.Command) *cobra.Command {
-	references := []string{"settings", "ignored-settings", "nodes", "commands", "man"}
+	references := []string{"settings", "ignored-settings", "configuration", "nodes", "commands", "man"}
 	cmd := &cobra.Command{
-		Use:   "reference [settings | ignored-settings | nodes | commands | man --to DIR]",
-		Short: "Print what every setting of the API means, which nodes run, or all commands",
-		Long: `Print in Markdown what every setting of the API means, which nodes run, or all commands.
+		Use:   "reference [settings | ignored-settings | configuration | nodes | commands | man --to DIR]",
+		Short: "Print reference documentation, or write man pages",
+		Long: `Print reference documentation in Markdown.
 
-With "man --to DIR" it writes a manual page for each command into the folder DIR, where
-pages of the same names are replaced. A program always writes the same pages.`,
+  settings           realm settings (the default)
+  ignored-settings   AM settings that Sojourn accepts but ignores
+  configuration      keys of the configuration file, with their environment variables
+  nodes              node types for journeys
+  commands           all commands and flags
+
+"man --to DIR" writes a man page for each command to DIR, and overwrites pages of the same
+name. The output is reproducible.`,
 		ValidArgs: references,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || len(args) == 1 && !slices.Contains(references, args[0]) {
-				return command.Misuse("there are references of settings, nodes and commands, and man for manual pages")
+				return command.Misuse("unknown reference %q: use one of %s", strings.Join(args, " "), strings.Join(references, ", "))
 			}
 			return nil
 		},
 	}
-	to := cmd.Flags().String("to", "", "with man: `folder` for the manual pages")
+	to := cmd.Flags().String("to", "", "with man: `directory` for the man pages")
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		which := "settings"
 		if len(args) > 0 {
 			which = args[0]
 		}
 		if (which == "man") != (*to != "") {
-			return command.Misuse("manual pages need a folder, and nothing else does: sojourn config reference man --to DIR")
+			return command.Misuse("man and --to must be used together: sojourn config reference man --to DIR")
 		}
 		text := ""
 		switch which {
@@ -44,6 +51,8 @@ pages of the same names are replaced. A program always writes the same pages.`,
 			text = settingsReference()
 		case "ignored-settings":
 			text = ignoredSettingsReference()
+		case "configuration":
+			text = configurationReference()
 		case "nodes":
 			text = nodesReference()
 		default:

@@ -16,7 +16,7 @@ import (
 // not there. The same program writes the same pages, whenever and wherever it runs.
 func writePages(env command.Env, root *cobra.Command, folder string) error {
 	if err := os.MkdirAll(folder, 0o755); err != nil { //nolint:gosec // manual pages are for everybody
-		return fmt.Errorf("make a folder for the pages: %w", err)
+		return fmt.Errorf("create the directory for the man pages: %w", err)
 	}
 	pages := 0
 	var write func(cmd *cobra.Command) error
@@ -26,7 +26,7 @@ func writePages(env command.Env, root *cobra.Command, folder string) error {
 		}
 		path := filepath.Join(folder, pageName(cmd)+".1")
 		if err := os.WriteFile(path, []byte(page(cmd)), 0o644); err != nil { //nolint:gosec // as above
-			return fmt.Errorf("write a page: %w", err)
+			return fmt.Errorf("write a man page: %w", err)
 		}
 		pages++
 		for _, sub := range cmd.Commands() {
@@ -65,6 +65,10 @@ func page(cmd *cobra.Command) string {
 	} else {
 		writeText(&b, cmd.Short+".")
 	}
+	if len(cmd.Aliases) > 0 {
+		section("ALIASES")
+		writeText(&b, strings.Join(cmd.Aliases, ", "))
+	}
 	seeAlso := []string{}
 	if cmd.HasParent() {
 		seeAlso = append(seeAlso, pageName(cmd.Parent()))
@@ -84,7 +88,7 @@ func page(cmd *cobra.Command) string {
 		writeText(&b, cmd.Example)
 	}
 	section("EXIT STATUS")
-	b.WriteString("0 when it is done, 1 when it failed, and 2 when the command line makes no sense and nothing was tried.\n")
+	b.WriteString("0 on success, 1 on failure, and 2 if the command line is invalid and nothing was attempted.\n")
 	if len(seeAlso) > 0 {
 		section("SEE ALSO")
 		for i, name := range seeAlso {

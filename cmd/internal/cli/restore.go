@@ -19,39 +19,41 @@ import (
 
 func restoreCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "restore FILE --yes", Short: "Replace everything a member keeps by a backup, or one realm", Args: command.Wants("FILE"),
-		Long: `Replace users, journeys, settings and sessions of the cluster by those of a backup.
-The member that leads restores it; any other says which that is. A file that is not
-whole, or of another cluster secret, changes nothing. A restore that was interrupted
-leaves the cluster unavailable until it is repeated.
+		Use: "restore FILE --yes", Short: "Restore the cluster, a realm or a user from a backup", Args: command.Wants("FILE"),
+		Long: `Replace all users, journeys, settings and sessions of the cluster with those in a backup.
+Run the command against the leader; any other member reports which member that is. If the
+file is incomplete or was encrypted with another secret, nothing is changed. If a restore
+is interrupted, the cluster is unavailable until you repeat it.
 
-A backup opens with the secret that it was made under, which --old-secret names if it is not
-that of the cluster. Then nobody is logged in afterwards, and passwords stay as they are.
+To restore a backup that was made with a different cluster secret, pass that secret with
+--old-secret. All users must then log in again, and their passwords still work.
 
-With --realm one realm and all below it become what they were: settings, journeys, scripts,
-templates, applications, and users with passwords and devices. What came into them since is
-removed. All other realms stay as they are, and members go on. Without --yes it says what would
-be done. Sessions end of users who go, or get another password by it. Any member does it; if it is
-interrupted, repeat it. --user takes one user out of the backup, and nothing else.`,
+With --realm, only that realm and its sub-realms are restored: their settings, journeys,
+scripts, email templates, clients, and users with passwords and devices. Anything added to
+them since the backup is deleted. Users who are deleted or whose password changes lose their
+sessions. Add --user to restore only one user.
+
+A realm restore works on any member, and the cluster stays available. Without --yes, it is
+a dry run that shows what would change. If it is interrupted, repeat it.`,
 	}
 	member := command.AddMember(env, cmd)
-	yes := cmd.Flags().Bool("yes", false, "really replace users, journeys, settings and sessions")
-	oldFile := cmd.Flags().String("old-secret", "", "`file` with the cluster secret that the backup was made under")
-	realm := cmd.Flags().String("realm", "", "restore this realm alone, a slash `path` such as /alpha, and all below it")
-	user := cmd.Flags().String("user", "", "with --realm: restore this user alone, by `name`")
+	yes := cmd.Flags().Bool("yes", false, "confirm the restore")
+	oldFile := cmd.Flags().String("old-secret", "", "`file` with the cluster secret that the backup was made with")
+	realm := cmd.Flags().String("realm", "", "restore only the realm with this `path`, such as /alpha, and its sub-realms")
+	user := cmd.Flags().String("user", "", "with --realm: restore only the user with this `name`")
 	asJSON := cmd.Flags().Bool("json", false, "with --realm: print JSON")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmd.Flags().Changed("realm") {
 			if *realm == "" || cmd.Flags().Changed("user") && *user == "" {
-				return command.Misuse("--realm and --user need a name")
+				return command.Misuse("--realm and --user must not be empty: pass a name")
 			}
 			return restoreRealm(cmd.Context(), env, member, args[0], *oldFile, *realm, *user, *yes, *asJSON)
 		}
 		if *user != "" || *asJSON {
-			return command.Misuse("--user and --json are for --realm")
+			return command.Misuse("--user and --json require --realm")
 		}
 		if !*yes {
-			return command.Misuse("this replaces everything that the member keeps: say --yes")
+			return command.Misuse("this replaces all data in the cluster: pass --yes to confirm")
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			if all, err := c.Members(ctx); err == nil { // else the restore says what is wrong
@@ -107,7 +109,7 @@ func restoreRealm(ctx context.Context, env Env, member *command.Member, file, ol
 		})
 		switch {
 		case client.IsStatus(err, http.StatusNotImplemented):
-			return fmt.Errorf("%w: the member runs an earlier release: ask one that runs this one", err)
+			return fmt.Errorf("%w: this member's release cannot restore a single realm: upgrade it, or select an upgraded member with --server", err)
 		case err != nil:
 			return err
 		case asJSON:
@@ -122,7 +124,7 @@ func restoreRealm(ctx context.Context, env Env, member *command.Member, file, ol
 		if found.Done {
 			fmt.Fprintf(env.Stderr, "restored from %s\n", file)
 		} else {
-			fmt.Fprintln(env.Stderr, "nothing was done yet: --yes does it")
+			fmt.Fprintln(env.Stderr, "dry run, nothing was changed: pass --yes to restore")
 		}
 		return nil
 	})
@@ -160,5 +162,5 @@ func leaderElsewhere(all []wire.ClusterMember, asked string) error {
 		return command.Misuse("--server: %w", err)
 	}
 	u.Host = all[i].HTTP
-	return fmt.Errorf("restore: only the member that leads can do it, which is %s: --server %s", called(all[i]), u)
+	return fmt.Errorf("restore: only the leader can restore a backup, and the leader is %s: run the command on its machine, or pass --server %s", called(all[i]), u)
 }

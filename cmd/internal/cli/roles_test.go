@@ -128,6 +128,7 @@ func tried(o *office) [][]string {
 		{"sessions watch", in},
 		{"sessions end", "--user=anna", in},
 		{"logins", "--realm=/alpha"},
+		{"logins list", "--realm=/alpha"},
 		{"logins show", "nothing"},
 		{"journeys list", in},
 		{"journeys export", in},
@@ -160,6 +161,7 @@ func tried(o *office) [][]string {
 		{"realms create", "/alpha/new"},
 		{"realms delete", "/alpha/new", "--yes"},
 		{"members"},
+		{"members list"},
 		{"members remove", "m1"},
 		{"keys list"},
 		{"keys rotate"},
@@ -252,7 +254,7 @@ func TestCommandsByRole(t *testing.T) {
 			}
 			code, _, said := o.until(patience, who.name, "another-password", append(strings.Fields(name), args[1:]...)...)
 			refused := strings.Contains(said, "403 Forbidden")
-			done := code == 0 || slices.ContainsFunc([]string{"there is no", "has no session", "already", "no member", "409 Conflict"}, func(text string) bool { return strings.Contains(said, text) })
+			done := code == 0 || slices.ContainsFunc([]string{"there is no", "has no session", "already", "no member", "no login has", "409 Conflict"}, func(text string) bool { return strings.Contains(said, text) })
 			if code == command.ExitMisuse || !refused && !done {
 				t.Errorf("%s: sojourn %q shows nothing of roles: %s", who.name, args, said)
 			}

@@ -24,9 +24,17 @@ import (
 
 // scriptsCommand is the command "scripts".
 func scriptsCommand(env command.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "scripts", Short: "List, check and run the scripts of journeys"}
+	cmd := &cobra.Command{Use: "scripts", Short: "List, validate and run journey scripts"}
 	member := command.AddRealm(env, cmd)
 	return command.Group(cmd, scriptsList(env, member), scriptsCheck(env, member), scriptsRun(env))
+}
+
+// wantsOptionalFile accepts at most one argument.
+func wantsOptionalFile(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	return command.Wants("FILE")(cmd, args)
 }
 
 // scriptsOf reads the scripts of a file of journeys, or without one those of a member, in order of their
@@ -40,10 +48,10 @@ func scriptsOf(cmd *cobra.Command, env command.Env, member *command.Member, args
 		}
 		refused = len(export.Refused)
 		for _, r := range export.Refused {
-			fmt.Fprintf(env.Stderr, "not looked at: %s\n", command.Printable(r.Error()))
+			fmt.Fprintf(env.Stderr, "not checked: %s\n", command.Printable(r.Error()))
 		}
 		for _, ignored := range export.Ignored {
-			fmt.Fprintf(env.Stderr, "not looked at: %s\n", command.Printable(ignored))
+			fmt.Fprintf(env.Stderr, "not checked: %s\n", command.Printable(ignored))
 		}
 		for _, j := range export.Journeys {
 			maps.Copy(byID, j.Runnable())
@@ -69,7 +77,7 @@ func scriptsAt(ctx context.Context, c *client.Client, name string) (map[string]t
 	for _, raw := range scripts {
 		s, err := tree.DecodeScript(raw)
 		if err != nil {
-			return nil, fmt.Errorf("read a script of the member: %w", err)
+			return nil, fmt.Errorf("parse a stored script: %w", err)
 		}
 		all.Scripts[s.ID] = s
 	}
@@ -80,7 +88,7 @@ func scriptsAt(ctx context.Context, c *client.Client, name string) (map[string]t
 	for _, raw := range nodes {
 		n, err := tree.DecodeNode(raw)
 		if err != nil {
-			return nil, fmt.Errorf("read a node of the member: %w", err)
+			return nil, fmt.Errorf("parse a stored node: %w", err)
 		}
 		all.Nodes[n.ID] = n
 	}
@@ -103,8 +111,8 @@ type listedScript struct {
 
 func scriptsList(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "list [FILE]", Short: "List the scripts of a file of journeys, or of a member's realm",
-		Args: cobra.MaximumNArgs(1),
+		Use: "list [FILE]", Short: "List the scripts in a journey file or in a realm",
+		Args: wantsOptionalFile,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -134,11 +142,13 @@ func scriptsList(env command.Env, member *command.Member) *cobra.Command {
 
 func scriptsCheck(env command.Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "check [FILE]", Short: "Judge the scripts of a file of journeys, or of a member's realm",
-		Long: `Judge the scripts of FILE, or without one those of a member's realm: do they parse, and
-are the libraries, Java classes and bindings there that they name? Errors make the exit
-code 1. FILE has journeys, or is itself a script, whose name ends in ".js".`,
-		Args: cobra.MaximumNArgs(1),
+		Use: "check [FILE]", Short: "Validate the scripts in a file or in a realm",
+		Long: `Validate the scripts in FILE, or without FILE the scripts of a realm on the server. FILE is
+a journey file, or a single script whose name ends in ".js".
+
+The command checks the syntax, and that the libraries, Java classes and bindings that a
+script uses are available. Errors make the exit code 1.`,
+		Args: wantsOptionalFile,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			judge := judge.Here()
 			read, judged := scriptsOf, judge.Script
@@ -166,10 +176,10 @@ code 1. FILE has journeys, or is itself a script, whose name ends in ".js".`,
 				}
 			}
 			if bad > 0 {
-				return fmt.Errorf("%s of %d cannot run as written", counted(bad, "script"), len(scripts))
+				return fmt.Errorf("%s of %d cannot run as written: fix the errors listed above", counted(bad, "script"), len(scripts))
 			}
 			if refused > 0 {
-				return errors.New("some scripts were not judged")
+				return errors.New("some scripts were not checked, because their journeys could not be read: run \"sojourn journeys check\"")
 			}
 			return nil
 		},
@@ -178,20 +188,22 @@ code 1. FILE has journeys, or is itself a script, whose name ends in ".js".`,
 
 func scriptsRun(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "run FILE SCRIPT", Short: "Run one script of a file of journeys, by name or id",
-		Long: `Run one script of FILE, by its name or id, and print its outcome or what it asks, and the
-state that it leaves. What it logs goes to the standard error. Calls to other servers are
-not made: a case of "journeys test" can answer them.`,
+		Use: "run FILE SCRIPT", Short: "Run one script from a journey file",
+		Long: `Run one script from the journey file FILE. SCRIPT is the script's name or ID. The command
+prints the script's outcome or callbacks, and the resulting state. The script's log goes to
+standard error.
+
+HTTP calls are not made. To simulate their responses, use "sojourn journeys test".`,
 		Args: command.Wants("FILE", "SCRIPT"),
 	}
 	state := cmd.Flags().String("state", "{}", "shared state of the journey, as `JSON`")
-	attributes := cmd.Flags().StringArray("attribute", nil, "`NAME=VALUE` of the user whom the state calls username; may be repeated")
-	variables := cmd.Flags().StringArray("variable", nil, "`NAME=VALUE` that systemEnv has; may be repeated")
-	answers := cmd.Flags().StringArray("answer", nil, "`text` that answers the next thing asked; may be repeated")
+	attributes := cmd.Flags().StringArray("attribute", nil, "attribute of the user named by username in the state, as `NAME=VALUE`; repeatable")
+	variables := cmd.Flags().StringArray("variable", nil, "variable for systemEnv, as `NAME=VALUE`; repeatable")
+	answers := cmd.Flags().StringArray("answer", nil, "`text` to enter in the next callback; repeatable")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		in := journeytest.Visit{Answers: *answers, Attributes: map[string][]string{}, Variables: map[string]string{}}
 		if err := json.Unmarshal([]byte(*state), &in.State); err != nil {
-			return command.Misuse("--state: an object is needed, such as {\"username\":\"bjensen\"}: %w", err)
+			return command.Misuse("--state: pass a JSON object, such as {\"username\":\"bjensen\"}: %w", err)
 		}
 		err := errors.Join(
 			eachNamed("--attribute", *attributes, func(name, value string) { in.Attributes[name] = append(in.Attributes[name], value) }),
@@ -207,7 +219,7 @@ not made: a case of "journeys test" can answer them.`,
 		scripts := journeytest.Scripts(all)
 		at := slices.IndexFunc(scripts, func(s journeytest.Script) bool { return s.Name == args[1] || s.ID == args[1] })
 		if at < 0 {
-			return fmt.Errorf("there is no script %q in %s", args[1], args[0])
+			return fmt.Errorf("there is no script %q in %s; \"sojourn scripts list %[2]s\" shows its scripts", args[1], args[0])
 		}
 		return runScript(cmd.Context(), env, scripts[at], in)
 	}

@@ -52,15 +52,23 @@ const devSecret = "secret"
 // serveCommand is the command "serve".
 func serveCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "serve", Short: "Run a member",
-		Long: `Run a member until it gets SIGTERM or SIGINT, which lets running requests end;
-a second signal ends it at once. It prints two lines of JSON on stdout:
-{"event":"listening","name":...,"http":"127.0.0.1:8080","cluster":...} when its
-ports are bound, and the same with "event":"ready" when it answers requests. In
-between, a member of a cluster looks for the others, and answers 503.
+		Use: "serve", Short: "Run the server",
+		Long: `Run the server, either alone or as one member of a cluster.
 
-A cluster founds itself when --expect members, more than half of those that are
-planned, have met through --join. A member that comes later has --join alone.`,
+SIGTERM or SIGINT starts a graceful shutdown, which lets running requests finish. A second
+signal stops the server immediately.
+
+The server prints two JSON lines on standard output. The first means that its ports are
+bound, and the second that it serves requests:
+
+  {"event":"listening","name":"m1","http":"127.0.0.1:8080"}
+  {"event":"ready","name":"m1","http":"127.0.0.1:8080"}
+
+For a cluster member, both lines also have the field "cluster". Between the two lines, the
+member looks for the other members and responds to requests with 503.
+
+To bootstrap a cluster, start its members with --join and --expect. The value of --expect
+must be more than half of the planned members. To add a member later, pass only --join.`,
 		Args: command.Wants(),
 	}
 	flags := addConfigFlags(cmd)
@@ -77,13 +85,13 @@ planned, have met through --join. A member that comes later has --join alone.`,
 func serve(ctx context.Context, env command.Env, c config.Config) (err error) {
 	if c.Name == "" {
 		if c.Name, err = os.Hostname(); err != nil {
-			return fmt.Errorf("find a name for the member: %w; give it one with --name", err)
+			return fmt.Errorf("read the host name: %w; set the member's name with --name", err)
 		}
 	}
 	temporary := c.Dev && c.Data == ""
 	if temporary {
 		if c.Data, err = os.MkdirTemp("", "sojourn-dev-"); err != nil {
-			return fmt.Errorf("make a temporary folder: %w", err)
+			return fmt.Errorf("create a temporary directory: %w", err)
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(c.Data)) }()
 	}
@@ -134,7 +142,7 @@ func notifier(env command.Env, log *slog.Logger) func(state string) {
 	socket := env.Getenv(systemdVariable)
 	return func(state string) {
 		if err := notifySystemd(context.Background(), socket, state); err != nil {
-			log.Warn("systemd does not learn how this member does", "err", err)
+			log.Warn("cannot report the service status to systemd: check NOTIFY_SOCKET", "err", err)
 		}
 	}
 }
@@ -178,7 +186,7 @@ func servingSecret(c *config.Config) (secret.Secret, error) {
 		return command.ParseSecret("SOJOURN_SECRET", []byte(c.Secret))
 	case c.SecretFile == "" && c.Dev:
 		if err := os.MkdirAll(c.Data, 0o700); err != nil {
-			return secret.Secret{}, fmt.Errorf("make data folder: %w", err)
+			return secret.Secret{}, fmt.Errorf("create the data directory: %w", err)
 		}
 		c.SecretFile = filepath.Join(c.Data, devSecret)
 		if err := command.WriteSecret(c.SecretFile); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -204,11 +212,11 @@ func newLog(w io.Writer, c config.Log) *slog.Logger {
 func welcome(w io.Writer, c config.Config, temporary bool, r serveEvent) {
 	base := "http://" + r.HTTP + c.HTTP.Path
 	_, port, _ := net.SplitHostPort(r.HTTP) // to browsers localhost and 127.0.0.1 are two sites, and passkeys need a name
-	kept := "kept in " + c.Data
+	kept := "stored in " + c.Data
 	if temporary {
-		kept = "in " + c.Data + ", removed at the end"
+		kept = "in " + c.Data + " and deleted on exit"
 	}
-	fmt.Fprintf(w, `Sojourn serves %s for trying it out; data %s.
+	fmt.Fprintf(w, `Sojourn is running in development mode at %s. Data is %s.
 User %s with password %s, journey %s in realm %s. Log in at http://localhost:%s%s/XUI/, or:
 
   curl -X POST -H 'X-OpenAM-Username: %s' -H 'X-OpenAM-Password: %s' %s/json/authenticate
@@ -224,19 +232,19 @@ Stop with Ctrl-C.
 func limitMemory(env command.Env, limit memlimit.Provider, log *slog.Logger) {
 	const variable = "GOMEMLIMIT"
 	if set := env.Getenv(variable); set != "" {
-		log.Info("memory is limited by the environment", "limit", set)
+		log.Info("using the memory limit from GOMEMLIMIT", "limit", set)
 		return
 	}
 	most, err := limit()
 	if err != nil {
 		if !errors.Is(err, memlimit.ErrNoLimit) {
-			log.Info("it is not known how much memory there is: set "+variable+" if it is limited", "err", err)
+			log.Info("cannot detect the memory limit: set "+variable+" if memory is limited", "err", err)
 		}
 		return
 	}
 	goal := int64(most - memoryRoom(most)) //nolint:gosec // no machine has as much
 	debug.SetMemoryLimit(goal)
-	log.Info("memory is limited by the container", "container", most, "limit", goal)
+	log.Info("using the container's memory limit", "container", most, "limit", goal)
 }
 
 // memoryRoom is left to what the collector does not count, such as files in memory:

@@ -20,7 +20,7 @@ import (
 )
 
 func sessionsCommand(env Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "sessions", Short: "List and end sessions"}
+	cmd := &cobra.Command{Use: "sessions", Short: "List, end and watch sessions"}
 	member := command.AddRealm(env, cmd)
 	return command.Group(cmd, sessionsList(env, member), sessionsEnd(env, member), sessionsWatch(env, member))
 }
@@ -36,17 +36,17 @@ type sessionRow struct {
 
 func sessionsList(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "list [--user NAME] [--handle HANDLE]", Short: "List the sessions of a realm that the token store keeps",
-		Long: "List the sessions of a realm that the token store keeps: all of them, a user's, or the one of a handle.\n" +
-			"Client-side sessions are in no list; the audit has their handles.",
+		Use: "list [--user NAME] [--handle HANDLE]", Short: "List the server-side sessions of a realm",
+		Long: "List the server-side sessions of a realm. A handle identifies a session without revealing\n" +
+			"its token. Client-side sessions cannot be listed; their handles are in the audit log.",
 		Args: command.Wants(),
 	}
 	var q client.SessionQuery
 	fs := cmd.Flags()
-	fs.StringVar(&q.Username, "user", "", "whose sessions; everybody's by default")
-	fs.StringVar(&q.Handle, "handle", "", "the session with this handle")
-	fs.IntVar(&q.PageSize, "page-size", 0, "how many sessions to ask the server for at once; its limit by default")
-	limit := fs.Int("limit", 0, "how many sessions to list; 0 lists all")
+	fs.StringVar(&q.Username, "user", "", "only sessions of the user with this `name`")
+	fs.StringVar(&q.Handle, "handle", "", "only the session with this `handle`")
+	fs.IntVar(&q.PageSize, "page-size", 0, "`number` of sessions to fetch per request (default: the server's limit)")
+	limit := fs.Int("limit", 0, "maximum `number` of sessions to list; 0 lists all")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if q.PageSize < 0 || *limit < 0 {
@@ -75,16 +75,19 @@ func sessionsList(env Env, member *command.Member) *cobra.Command {
 func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
 func sessionsEnd(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "end (--user NAME | HANDLE...)", Short: "End all sessions of a user, or those with these handles", Args: command.Wants("HANDLE...")}
-	name := cmd.Flags().String("user", "", "whose sessions; also those that clients keep, and remembered logins")
-	asJSON := cmd.Flags().Bool("json", false, "print what became of each handle as JSON")
+	cmd := &cobra.Command{
+		Use: "end (--user NAME | HANDLE...)", Aliases: []string{"revoke", "delete", "remove"},
+		Short: "End (revoke) sessions by user or by handle", Args: command.Wants("HANDLE..."),
+	}
+	name := cmd.Flags().String("user", "", "end all sessions of the user with this `name`, including client-side sessions and remembered logins")
+	asJSON := cmd.Flags().Bool("json", false, "print the result for each handle as JSON")
 	cmd.RunE = func(cmd *cobra.Command, handles []string) error {
 		if (*name == "") == (len(handles) == 0) {
-			return command.Misuse("either --user NAME or handles are needed; \"sojourn sessions list\" shows handles")
+			return command.Misuse("pass either --user NAME or session handles; \"sojourn sessions list\" shows handles")
 		}
 		for _, handle := range handles {
 			if _, err := session.Handle(handle).ID(); err != nil {
-				return command.Misuse("%q is no handle of a session; \"sojourn sessions end --user %s\" ends those of a user", handle, handle)
+				return command.Misuse("%q is not a session handle; to end a user's sessions, run \"sojourn sessions end --user %s\"", handle, handle)
 			}
 		}
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
@@ -118,11 +121,11 @@ func endSessionsOf(ctx context.Context, env Env, c *client.Client, realm, name s
 	}
 	for _, s := range append(settings, wire.SettingInForce{}) {
 		if hidden || s.Setting == "general.statelessSessionsEnabled" && string(s.Value) == "true" {
-			fmt.Fprintf(env.Stderr, "ended sessions of %s: those that are client-side, if there were any\n", command.Printable(name))
+			fmt.Fprintf(env.Stderr, "ended sessions of %s: all client-side sessions, if there were any\n", command.Printable(name))
 			return nil
 		}
 	}
-	return fmt.Errorf("%q has no session in realm %s: none was ended, but for what a browser remembers", name, realm)
+	return fmt.Errorf("%q has no session in realm %s, so only remembered logins were revoked; check the name and --realm", name, realm)
 }
 
 // endHandles ends the sessions that handles name. That they name none is an
@@ -161,9 +164,9 @@ func endHandles(ctx context.Context, env Env, c *client.Client, realm string, ha
 	switch {
 	case len(left) > 0:
 		slices.Sort(left)
-		return fmt.Errorf("%d of %d sessions may go on, try again: %s", len(left), len(gone), strings.Join(left, ", "))
+		return fmt.Errorf("%d of %d sessions may still be valid; try again with these handles: %s", len(left), len(gone), strings.Join(left, ", "))
 	case there == 0:
-		return errors.New("no session has such a handle, or all had ended before: none was ended")
+		return errors.New("no active session has any of these handles; \"sojourn sessions list\" shows the active sessions")
 	}
 	fmt.Fprintf(env.Stderr, "ended %d sessions\n", there)
 	return nil
@@ -189,13 +192,14 @@ const watchPause = time.Second
 func sessionsWatch(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "watch", Short: "Show sessions as they end", Args: command.Wants(),
-		Long: `Show the sessions of a realm as they end at whatever member, until interrupted:
-why, whose, and by what handle. Changes of session properties are shown where the
-realm's settings notifications.* say so. When the member stops or cannot be
-reached any more, it is asked again from where it was left.`,
+		Long: `Print a line whenever a session of the realm ends on any member, until you interrupt the
+command. Each line has the time, reason, user, realm and handle. Changes to session
+properties are also shown if the realm's notifications.* settings enable them.
+
+If the connection is lost, the command reconnects and resumes where it stopped.`,
 	}
 	asJSON := cmd.Flags().Bool("json", false, "print JSON, one object on each line")
-	count := cmd.Flags().Int("count", 0, "end after so many `changes`; 0: do not")
+	count := cmd.Flags().Int("count", 0, "exit after this `number` of events; 0 means no limit")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *count < 0 {
 			return command.Misuse("--count must not be negative")
@@ -214,7 +218,7 @@ type watcher struct {
 	heard  bool   // the member has been heard once
 }
 
-var errWatched = errors.New("all that was asked for was shown")
+var errWatched = errors.New("reached --count")
 
 func (w *watcher) watch(ctx context.Context, c *client.Client, realm string) error {
 	for {
@@ -228,7 +232,7 @@ func (w *watcher) watch(ctx context.Context, c *client.Client, realm string) err
 		case !w.heard, errors.As(err, &refused) && refused.Status < 500:
 			return fmt.Errorf("watch sessions: %w", err)
 		case !errors.Is(err, io.EOF):
-			fmt.Fprintf(w.env.Stderr, "lost the member: %v; trying again\n", err)
+			fmt.Fprintf(w.env.Stderr, "lost the connection: %v; reconnecting\n", err)
 		}
 		select {
 		case <-time.After(watchPause):
@@ -248,10 +252,10 @@ func (w *watcher) stream(ctx context.Context, c *client.Client, realm string) er
 		case wire.ChangeOpen:
 			continue
 		case wire.ChangeMissed:
-			fmt.Fprintln(w.env.Stderr, "some changes were missed: \"sojourn sessions list\" shows what is there")
+			fmt.Fprintln(w.env.Stderr, "some events were missed: \"sojourn sessions list\" shows the current sessions")
 			continue
 		case wire.ChangeOver:
-			fmt.Fprintf(w.env.Stderr, "the member ended the stream: %s\n", command.Printable(change.Reason))
+			fmt.Fprintf(w.env.Stderr, "the server closed the stream: %s\n", command.Printable(change.Reason))
 			continue
 		}
 		if change.Place != "" {

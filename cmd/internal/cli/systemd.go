@@ -11,9 +11,9 @@ const systemdVariable = "NOTIFY_SOCKET"
 
 // What a member has to say. The protocol is described in sd_notify(3).
 const (
-	systemdWaiting = "STATUS=Not ready yet; a member of a cluster waits for the others"
-	systemdReady   = "READY=1\nSTATUS=Answering requests"
-	systemdLeaving = "STOPPING=1\nSTATUS=Giving its work to the other members"
+	systemdWaiting = "STATUS=Starting; in a cluster, waiting for the other members"
+	systemdReady   = "READY=1\nSTATUS=Serving requests"
+	systemdLeaving = "STOPPING=1\nSTATUS=Shutting down; handing over to the other members"
 )
 
 // notifySystemd sends state to the socket, the value of systemdVariable: a path, or "@" and the

@@ -27,7 +27,7 @@ const (
 )
 
 func usersCommand(env Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "users", Short: "Add, list, change, import and export users"}
+	cmd := &cobra.Command{Use: "users", Short: "Manage users"}
 	member := command.AddRealm(env, cmd)
 	return command.Group(
 		cmd, usersAdd(env, member), usersList(env, member), usersStatus(env, member, "enable", active), usersStatus(env, member, "disable", inactive),
@@ -40,19 +40,19 @@ func usersAdd(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "add NAME (--password-stdin | --no-password)", Short: "Add a user", Args: command.Wants("NAME")}
 	fs := cmd.Flags()
 	stdin := passwordFlag(cmd)
-	none := fs.Bool("no-password", false, "the user cannot log in with a password")
-	admin := fs.Bool("admin", false, "the user may administer the realm and all below it, as with --role administrator")
+	none := fs.Bool("no-password", false, "create the user without a password")
+	admin := fs.Bool("admin", false, "make the user an administrator of the realm and its sub-realms; same as --role administrator")
 	role := roleFlag(cmd, "")
-	attributes := fs.StringArray("attribute", nil, "`name=value`, as in mail=bob@example.com; may be repeated")
+	attributes := fs.StringArray("attribute", nil, "profile attribute as `name=value`, such as mail=bob@example.com; repeatable")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		who := wire.User{Name: args[0], Status: active, Attributes: map[string][]string{}}
 		if *stdin == *none {
-			return command.Misuse("one of --password-stdin and --no-password is needed")
+			return command.Misuse("pass either --password-stdin or --no-password")
 		}
 		for _, text := range *attributes {
 			name, value, ok := strings.Cut(text, "=")
 			if !ok || name == "" {
-				return command.Misuse("--attribute: %q is not name=value", text)
+				return command.Misuse("--attribute: %q is not name=value: use the form mail=bob@example.com", text)
 			}
 			who.Attributes[name] = append(who.Attributes[name], value)
 		}
@@ -60,7 +60,7 @@ func usersAdd(env Env, member *command.Member) *cobra.Command {
 			*role = cmp.Or(*role, administrator)
 		}
 		if *admin && *role != administrator {
-			return command.Misuse("--admin and --role %s exclude each other", *role)
+			return command.Misuse("--admin conflicts with --role %s: pass only one of them", *role)
 		}
 		if err := give(&who, *role); err != nil {
 			return err
@@ -72,7 +72,11 @@ func usersAdd(env Env, member *command.Member) *cobra.Command {
 			}
 		}
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			if err := c.CreateUser(ctx, realm, who); err != nil {
+			err := c.CreateUser(ctx, realm, who)
+			if client.IsStatus(err, http.StatusConflict) {
+				err = fmt.Errorf("%w; to change an existing user, use \"sojourn users set\" or \"sojourn users passwd\"", err)
+			}
+			if err != nil {
 				return fmt.Errorf("add %s to realm %s: %w", who.Name, realm, err)
 			}
 			fmt.Fprintf(env.Stderr, "added %s to realm %s\n", command.Printable(who.Name), realm)
@@ -83,7 +87,7 @@ func usersAdd(env Env, member *command.Member) *cobra.Command {
 }
 
 func passwordFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("password-stdin", false, "read the password from the standard input, or ask for it on a terminal")
+	return cmd.Flags().Bool("password-stdin", false, "read the password from standard input, or prompt for it on a terminal")
 }
 
 // readPassword reads one line: from the standard input, or unseen from a
@@ -103,9 +107,9 @@ func readPassword(ctx context.Context, env Env) (wire.Password, error) {
 	line = strings.TrimRight(line, "\r\n")
 	switch {
 	case line == "":
-		return "", errors.New("the standard input has no password on its first line")
+		return "", errors.New("the first line of standard input is empty: put the password there")
 	case strings.ContainsRune(line, utf8.RuneError):
-		return "", errors.New("the password has lost a letter on its way here (U+FFFD stands in its place): nobody could type it")
+		return "", errors.New("the password contains the replacement character U+FFFD, so it was damaged by an encoding conversion: pass it as UTF-8")
 	}
 	return wire.Password(line), nil
 }
@@ -159,34 +163,35 @@ func usersList(env Env, member *command.Member) *cobra.Command {
 }
 
 func usersStatus(env Env, member *command.Member, verb, status string) *cobra.Command {
-	short := "Enable a user, and unlock the password and one-time codes"
+	short, alias := "Enable a user, and unlock the password and one-time codes", "unlock"
 	if status == inactive {
-		short = "Keep a user from logging in"
+		short, alias = "Disable a user, which blocks all logins", "lock"
 	}
 	return &cobra.Command{
-		Use: verb + " NAME", Short: short, Args: command.Wants("NAME"),
+		Use: verb + " NAME", Aliases: []string{alias}, Short: short, Args: command.Wants("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return changeUser(cmd.Context(), env, member, verb, wire.User{Name: args[0], Status: status}, "is "+strings.ToLower(status)+" now")
+			return changeUser(cmd.Context(), env, member, verb, wire.User{Name: args[0], Status: status}, "account is "+strings.ToLower(status))
 		},
 	}
 }
 
 func usersPasswd(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "passwd NAME --password-stdin", Short: "Give a user another password and end the user's sessions", Args: command.Wants("NAME"),
-		Long: `Give a user another password. It ends the user's sessions, and browsers that remember
-the login ask for the password again.
+		Use: "passwd NAME --password-stdin", Aliases: []string{"password", "set-password", "reset-password"},
+		Short: "Set a user's password and end the user's sessions", Args: command.Wants("NAME"),
+		Long: `Set a user's password. This ends the user's sessions and remembered logins, unless you
+pass --keep-sessions.
 
-With --must-change it is good for one login, at which the user chooses another one. The
-journey asks for that if it checks passwords by the node Identity Store Decision; others
-refuse the user.`,
+With --must-change, the password is temporary: the user must choose a new one at the next
+login. This requires a journey that checks passwords with the Identity Store Decision node.
+Other journeys reject the user.`,
 	}
 	stdin := passwordFlag(cmd)
-	keep := cmd.Flags().Bool("keep-sessions", false, "leave the user's sessions and remembered logins as they are")
-	change := cmd.Flags().Bool("must-change", false, "the user has to choose another one at the next login")
+	keep := cmd.Flags().Bool("keep-sessions", false, "do not end the user's sessions and remembered logins")
+	change := cmd.Flags().Bool("must-change", false, "require the user to change the password at the next login")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !*stdin {
-			return command.Misuse("--password-stdin is needed; passwords are never arguments")
+			return command.Misuse("pass --password-stdin: passwords are not accepted as arguments, which other users can see")
 		}
 		password, err := readPassword(cmd.Context(), env)
 		if err != nil {
@@ -194,9 +199,9 @@ refuse the user.`,
 		}
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			if *change {
-				return changed(env, realm, "change", args[0], "has a new password, and must change it", c.SetTemporaryPassword(ctx, realm, args[0], password, *keep))
+				return changed(env, realm, "change", args[0], "temporary password set; the user must change it at the next login", c.SetTemporaryPassword(ctx, realm, args[0], password, *keep))
 			}
-			return changed(env, realm, "change", args[0], "has a new password", c.SetPassword(ctx, realm, args[0], password, *keep))
+			return changed(env, realm, "change", args[0], "password changed", c.SetPassword(ctx, realm, args[0], password, *keep))
 		})
 	}
 	return cmd
@@ -206,7 +211,7 @@ refuse the user.`,
 func changeUser(ctx context.Context, env Env, member *command.Member, verb string, who wire.User, became string) error {
 	return member.In(ctx, func(ctx context.Context, c *client.Client, realm string) error {
 		if was, err := c.User(ctx, realm, who.Name); err == nil && was.Status == who.Status && was.LockedUntil == "" && len(was.CodeLocks) == 0 {
-			became += ", as before"
+			became += " (unchanged)"
 		}
 		_, err := c.UpdateUser(ctx, realm, who)
 		return changed(env, realm, verb, who.Name, became, err)
@@ -216,23 +221,23 @@ func changeUser(ctx context.Context, env Env, member *command.Member, verb strin
 // changed says what became of a user who was to be changed.
 func changed(env Env, realm, verb, name, became string, err error) error {
 	if client.IsStatus(err, http.StatusNotFound) {
-		return fmt.Errorf("there is no user %q in realm %s; \"sojourn users add\" makes one", name, realm)
+		return fmt.Errorf("there is no user %q in realm %s; check --realm, or list the users with \"sojourn users list\"", name, realm)
 	}
 	if err != nil {
 		return fmt.Errorf("%s %s in realm %s: %w", verb, name, realm, err)
 	}
-	fmt.Fprintf(env.Stderr, "%s: done, %s\n", command.Printable(name), became)
+	fmt.Fprintf(env.Stderr, "%s: %s\n", command.Printable(name), became)
 	return nil
 }
 
 func usersDelete(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "delete NAME", Short: "Remove a user and end the user's sessions", Args: command.Wants("NAME"),
+		Use: "delete NAME", Short: "Delete a user and end the user's sessions", Args: command.Wants("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 				err := c.DeleteUser(ctx, realm, args[0])
 				if client.IsStatus(err, http.StatusNotFound) {
-					return fmt.Errorf("delete %s in realm %s: %w: there is no such user", args[0], realm, err)
+					return fmt.Errorf("delete %s in realm %s: %w: there is no such user; check --realm, or list the users with \"sojourn users list\"", args[0], realm, err)
 				}
 				if err != nil {
 					return fmt.Errorf("delete %s in realm %s: %w", args[0], realm, err)

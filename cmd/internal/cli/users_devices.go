@@ -61,11 +61,11 @@ func removeDevices(ctx context.Context, env Env, c *client.Client, in, name, sel
 	case len(wanted) == 0:
 		return 0, fmt.Errorf("%s has no device %q; \"sojourn users show\" lists them", name, selector)
 	case len(wanted) > 1 && !slices.Contains(wire.DeviceKinds(), kind):
-		return 0, fmt.Errorf("%d devices of %s begin with %q: give more of it", len(wanted), name, selector)
+		return 0, fmt.Errorf("%d devices of %s match %q: pass a longer ID prefix", len(wanted), name, selector)
 	}
 	for removed, d := range wanted {
 		err := c.RemoveDevice(ctx, in, name, d.Kind, d.ID)
-		if err := changed(env, in, "change", name, "has the device "+command.Printable(cmp.Or(d.Name, d.ID))+" no more", err); err != nil {
+		if err := changed(env, in, "change", name, "removed the device "+command.Printable(cmp.Or(d.Name, d.ID)), err); err != nil {
 			return removed, err
 		}
 	}

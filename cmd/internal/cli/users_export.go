@@ -20,22 +20,23 @@ import (
 
 func usersExport(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "export [FILE]", Short: "Write users into a file that import takes, with their password hashes",
-		Long: `Write the users of a realm into FILE, or to the standard output: one JSON object a line,
-in order of names, with all that "users import" takes. That is IDs, attributes, password hashes,
-statuses, roles, and devices with their secrets. So keep FILE as you keep a backup; only its owner
-may read it. It can be imported into a cluster with another secret, where the same passwords
-match. Running locks and counters are left out.
+		Use: "export [FILE]", Short: "Export users with their password hashes",
+		Long: `Export the users of a realm to FILE, or to standard output, in the format that
+"sojourn users import" reads: one JSON object per line, sorted by name. The export contains
+IDs, attributes, password hashes, statuses, roles, and devices with their secrets. It does
+not contain temporary lockouts or failure counters.
 
---without-secrets leaves out hashes, devices and answers to questions. --csv writes a table for a
-spreadsheet, with these attributes and no secrets, several values with ";" between them. userName,
-inetUserStatus and entryUUID (the user's ID) may be among them.
+Protect FILE like a backup. It is created readable only by its owner. You can import it into
+a cluster with a different secret, and the passwords still work.
 
-Of a realm whose users stand in a directory it writes what that shows: no hashes.`,
+--csv writes a table with the given attributes and no secrets. Multiple values are separated
+by ";". The columns can include userName, inetUserStatus and entryUUID (the user's ID).
+
+If the realm's users are in an LDAP directory, the export contains no password hashes.`,
 		Args: command.Wants("[FILE]..."),
 	}
-	plain := cmd.Flags().Bool("without-secrets", false, "leave out password hashes, devices and answers to questions")
-	columns := cmd.Flags().StringSlice("csv", nil, "write a table (CSV) with these `attributes`, separated by commas")
+	plain := cmd.Flags().Bool("without-secrets", false, "omit password hashes, devices and answers to security questions")
+	columns := cmd.Flags().StringSlice("csv", nil, "write CSV with these comma-separated `attributes`")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 1 {
 			return command.Misuse("%s: too many arguments: %q", cmd.CommandPath(), args[1])
@@ -156,6 +157,6 @@ func (e *exporting) tell(to io.Writer) {
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		fmt.Fprintf(to, "left out: %s, of %d users: no import takes an attribute of this name\n", command.Printable(name), e.left[name])
+		fmt.Fprintf(to, "omitted the attribute %s of %d users, because an import would reject its name\n", command.Printable(name), e.left[name])
 	}
 }

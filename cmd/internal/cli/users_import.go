@@ -22,60 +22,63 @@ import (
 
 func usersImport(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import FILE", Short: "Import users, with the password hashes they have",
-		Long: `Import users from FILE ("-" for the standard input) into a realm. Users that
-exist stay as they are. FILE is
+		Use: "import FILE", Short: "Import users with their password hashes",
+		Long: `Import users from FILE ("-" for standard input) into a realm. Existing users are skipped
+unless you pass --overwrite. The format is detected automatically:
 
-  JSON   objects one after the other, a list of them, or an answer or export that has
-         one: {"result":[...]} of AM and IDM, {"users":[...]} of Keycloak, SCIM's
-  LDIF   as slapcat, ldapsearch and ldifde write it
-  CSV    as spreadsheets save it, with a column userName, username, login, uid or
-         sAMAccountName; titles may stand above the header, whose usual words are
-         known in German, French, Spanish and Italian as well
+  JSON   a sequence or array of objects, an AM or IDM response ({"result":[...]}),
+         a Keycloak export ({"users":[...]}), or a SCIM response
+  LDIF   the output of slapcat, ldapsearch or ldifde
+  CSV    a table with a column userName, username, login, uid or sAMAccountName;
+         title rows may precede the header, and common column names are also
+         recognized in German, French, Spanish and Italian
 
-An object with "name" and no other name is Sojourn's own form, as "users export" writes it. It has
-these members only:
+An object whose only name field is "name" is in Sojourn's own format, which
+"sojourn users export" writes:
 
   {"name":"bob","attributes":{"mail":["bob@example.com"]},"hash":"$2b$10$...","status":"active"}
 
-and "admin":true for who may administer the realm and all below it. No other form gives a role.
+The only other field of this format is "admin":true, which makes the user an administrator
+of the realm and its sub-realms. Other formats cannot assign a role.
 
-Any other user is as AM, IDM, Keycloak, Django, Auth0, Okta, SCIM or a directory shows it:
+Other objects are read as users from AM, IDM, Keycloak, Django, Auth0, Okta, SCIM or LDAP:
 
   {"userName":"bob","mail":"bob@example.com","password":"{BCRYPT}$2b$10$...","accountStatus":"active"}
   {"username":"bob","email":"bob@example.com","firstName":"Bob","enabled":false}
 
-  name      userName, username, login, uid, sAMAccountName or _id, the first that is there
-  hash      password, passwordHash, userPassword or _hash, or Keycloak's credentials
-  inactive  who cannot log in there: enabled, active or is_active is false; disabled,
-            blocked, suspended or nsAccountLock is true; accountStatus or status says so;
-            userAccountControl has that bit; the account has run out
-  mail, givenName, sn, cn
-            also email, firstName, lastName, surname, fullName and the like
-  left out  what belongs to the other store, and other members that begin with "_"
+Their fields are mapped as follows:
 
-All else becomes attributes. What is no text, second factors, and actions that are asked
-for at the next login are not taken over; the command names them.
+  name       the first of userName, username, login, uid, sAMAccountName and _id
+  hash       password, passwordHash, userPassword, _hash, or Keycloak's credentials
+  inactive   if enabled, active or is_active is false; if disabled, blocked, suspended or
+             nsAccountLock is true; if accountStatus, status or userAccountControl marks
+             the account as disabled; or if the account has expired
+  profile    email, firstName, lastName, surname, fullName and similar fields become
+             mail, givenName, sn and cn
+  ignored    the source system's internal fields, and other fields that start with "_"
 
-A hash is argon2, bcrypt, scrypt or PBKDF2 in its usual text, {SSHA} or one of its
-family, or as ForgeRock's directories, OpenLDAP, Django, Spring, ASP.NET, Atlassian's
-products, passlib or Werkzeug write it. Weak ones are hashed again. Passwords in clear or
-encrypted are refused ("sojourn users passwd" sets one).
+All remaining fields become attributes. Values that are not text, second factors, and
+actions required at the next login are not imported. The command reports them.
 
-With --overwrite users that exist get what FILE names, and keep the rest: who has no hash
-in it keeps the password. An empty value names nothing, nor does a hash that was imported before: a password that was
-changed here stays. A new hash ends the user's sessions, remember-me cookies and tokens.
+Supported hashes are argon2, bcrypt, scrypt, PBKDF2 and the {SSHA} family, in their standard
+encodings or those of ForgeRock DS, OpenLDAP, Django, Spring, ASP.NET, Atlassian products,
+passlib and Werkzeug. Weak hashes are hashed again. Plaintext and encrypted passwords are
+rejected; set those with "sojourn users passwd".
+
+With --overwrite, existing users get the values in FILE and keep all others. Empty values
+are ignored. A user keeps the current password if FILE has no hash for the user, or a hash
+that was imported before. A new hash ends the user's sessions, remember-me cookies and tokens.
 
 The attribute entryUUID is the user's ID, which applications may know as "sub". Without it,
 a new user gets a random ID. An entry with the ID of another user fails. With --overwrite,
 an entry whose ID differs from that of the existing user is another account: the existing
 one is deleted with its password and devices. LDIF sets the ID of new users only.
 
-An entry that cannot be taken is named, and does not keep the others out; the exit
-code is then 1. Of entries with the same name the first is taken.`,
+Invalid entries are reported and make the exit code 1, but the other entries are still
+imported. If several entries have the same name, the first one is imported.`,
 		Args: command.Wants("FILE"),
 	}
-	overwrite := cmd.Flags().Bool("overwrite", false, "give users that exist what FILE names")
+	overwrite := cmd.Flags().Bool("overwrite", false, "update existing users with the values in FILE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			from, size, err := command.OpenInput(env, args[0])
@@ -119,9 +122,9 @@ func importUsers(ctx context.Context, env Env, c *client.Client, realm string, f
 	entries.tell(env.Stderr)
 	switch {
 	case err != nil:
-		return fmt.Errorf("import users: %w; it may be repeated as a whole", err)
+		return fmt.Errorf("import users: %w; it is safe to run the same import again", err)
 	case failed > 0:
-		return errors.New("some users were not imported")
+		return errors.New("some users were not imported: fix the entries listed above and run the import again")
 	}
 	return nil
 }
@@ -186,13 +189,13 @@ func (l *importLines) Read(p []byte) (int, error) {
 // tell says what was left out of the file.
 func (l *importLines) tell(to io.Writer) {
 	for _, m := range l.missed {
-		fmt.Fprintf(to, "not taken over: %s, of %d users, such as %s\n", command.Printable(m.what), m.users, command.Printable(m.first))
+		fmt.Fprintf(to, "not imported: %s (%d users, such as %s)\n", command.Printable(m.what), m.users, command.Printable(m.first))
 	}
 	if n := len(l.admins); n > 0 {
-		fmt.Fprintf(to, "%d of the file's users may administer the realm, such as %s\n", n, command.Printable(l.admins[0]))
+		fmt.Fprintf(to, "%d users in the file are administrators of the realm, such as %s\n", n, command.Printable(l.admins[0]))
 	}
 	if l.nobody > 0 {
-		fmt.Fprintf(to, "%d entries of the directory are no people\n", l.nobody)
+		fmt.Fprintf(to, "skipped %d LDAP entries that are not users\n", l.nobody)
 	}
 }
 
@@ -212,7 +215,7 @@ func (l *importLines) miss(who userfile.User) {
 func (l *importLines) put(who userfile.User) error {
 	key := identity.Key(identity.Unmarked(who.Name))
 	if first, ok := l.seen[key]; ok {
-		return fmt.Errorf("entry %d: user %s stands in entry %d already", l.entry, who.Name, first)
+		return fmt.Errorf("entry %d: user %s is a duplicate of entry %d", l.entry, who.Name, first)
 	}
 	user := wire.User{Name: who.Name, StableID: who.DirectoryID, Attributes: who.Attributes, Hash: wire.Password(who.Hash), Status: string(who.Status)}
 	if who.Administers() {
@@ -224,7 +227,7 @@ func (l *importLines) put(who userfile.User) error {
 	case err != nil:
 		return fmt.Errorf("entry %d: %w", l.entry, err)
 	case len(text) >= client.MaxImportLine:
-		return fmt.Errorf("entry %d: it has more than %d bytes", l.entry, client.MaxImportLine)
+		return fmt.Errorf("entry %d: the entry exceeds the limit of %d bytes", l.entry, client.MaxImportLine)
 	}
 	l.seen[key] = l.entry
 	l.miss(who)

@@ -18,7 +18,7 @@ import (
 var administrator = realm.Administrator.String() //nolint:gochecknoglobals // a constant that Go cannot spell
 
 func roleFlag(cmd *cobra.Command, byDefault string) *string {
-	return cmd.Flags().String("role", byDefault, "what the user may do in the realm and all below it: `reader`, support or administrator")
+	return cmd.Flags().String("role", byDefault, "the user's `role` in the realm and its sub-realms: reader, support or administrator")
 }
 
 // give has a user get a role, none for an empty one.
@@ -27,7 +27,7 @@ func give(who *wire.User, role string) error {
 	switch {
 	case role == "":
 	case err != nil || held == realm.User:
-		return command.Misuse("--role: %q is none of reader, support and administrator", role)
+		return command.Misuse("--role: %q is not a role: use reader, support or administrator", role)
 	case held == realm.Administrator:
 		who.Admin = new(true)
 	default:
@@ -55,10 +55,15 @@ func roleOf(who wire.User) string {
 
 func usersPromote(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "promote NAME", Short: "Give a user a role in the realm and all below it", Args: command.Wants("NAME"),
-		Long: `Give a user a role, in place of one that there is. It holds in the realm and all below it:
-readers see logins, sessions and users, support helps people who cannot log in, and
-administrators do everything. Groups get roles by the realm's settings roles.*.`,
+		Use: "promote NAME", Short: "Assign an administrative role to a user", Args: command.Wants("NAME"),
+		Long: `Assign a role to a user, replacing any previous role. The role applies to the realm and its
+sub-realms.
+
+  reader          can view logins, sessions and users
+  support         can also help users who cannot log in
+  administrator   can do everything
+
+To assign a role to a group, use the realm settings roles.*.`,
 	}
 	role := roleFlag(cmd, administrator)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -66,9 +71,9 @@ administrators do everything. Groups get roles by the realm's settings roles.*.`
 		if err := give(&who, *role); err != nil {
 			return err
 		}
-		became := "has the role " + strings.ToLower(*role) + " now"
+		became := "now has the role " + strings.ToLower(*role)
 		if who.Admin != nil {
-			became = "administers the realm and all below it now"
+			became = "is now an administrator of the realm and its sub-realms"
 		}
 		return changeRole(cmd.Context(), env, member, "promote", who, became)
 	}
@@ -77,10 +82,10 @@ administrators do everything. Groups get roles by the realm's settings roles.*.`
 
 func usersDemote(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "demote NAME", Short: "Take a user's role away, and end the user's sessions", Args: command.Wants("NAME"),
+		Use: "demote NAME", Short: "Remove a user's role and end the user's sessions", Args: command.Wants("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			who := wire.User{Name: args[0], Admin: new(false), Attributes: map[string][]string{identity.AttributeRole: {}}}
-			return changeRole(cmd.Context(), env, member, "demote", who, "is no administrator now")
+			return changeRole(cmd.Context(), env, member, "demote", who, "is no longer an administrator")
 		},
 	}
 }
@@ -96,14 +101,14 @@ func changeRole(ctx context.Context, env Env, member *command.Member, verb strin
 			who.Admin = new(false)
 		}
 		if verb == "demote" && roleOf(was) != administrator {
-			became = "has no role now"
+			became = "now has no role"
 		}
 		now, err := c.UpdateUser(ctx, in, who)
 		if err != nil {
 			return changed(env, in, verb, who.Name, "", err)
 		}
 		if held := roleOf(now); held != roleOf(who) {
-			return fmt.Errorf("%s still has the role %s, as a member of a group: the settings roles.* of realm %s name it", who.Name, held, in)
+			return fmt.Errorf("%s still has the role %s through a group: remove the user from the group, or change the settings roles.* of realm %s", who.Name, held, in)
 		}
 		return changed(env, in, verb, who.Name, became, nil)
 	})

@@ -14,9 +14,12 @@ import (
 
 func usersSet(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "set NAME ATTRIBUTE=VALUE...", Short: "Change attributes of a user", Args: command.Wants("NAME", "ATTRIBUTE=VALUE", "..."),
-		Long: `Change attributes of a user. An attribute that is named several times gets all these
-values, an empty value removes it, and ATTRIBUTE+=VALUE adds one to those that are there.`,
+		Use: "set NAME ATTRIBUTE=VALUE...", Short: "Change a user's attributes", Args: command.Wants("NAME", "ATTRIBUTE=VALUE", "..."),
+		Long: `Change a user's attributes, such as the email address (mail) or the groups (memberOf).
+
+  ATTRIBUTE=VALUE    replaces the attribute; repeat it to set several values
+  ATTRIBUTE+=VALUE   adds a value
+  ATTRIBUTE=         removes the attribute`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			patch, err := assignments(args[1:])
 			if err != nil {
@@ -24,7 +27,7 @@ values, an empty value removes it, and ATTRIBUTE+=VALUE adds one to those that a
 			}
 			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
 				_, err := c.PatchUser(ctx, in, args[0], patch...)
-				return changed(env, in, "change", args[0], "is as you say now", err)
+				return changed(env, in, "change", args[0], "attributes updated", err)
 			})
 		},
 	}
@@ -38,9 +41,9 @@ func assignments(args []string) ([]wire.PatchOperation, error) {
 		name, adds := strings.CutSuffix(name, "+")
 		switch {
 		case !ok || name == "":
-			return nil, command.Misuse("%q is not ATTRIBUTE=VALUE", text)
+			return nil, command.Misuse("%q is not ATTRIBUTE=VALUE: use the form mail=bob@example.com", text)
 		case strings.EqualFold(name, "userpassword") || strings.EqualFold(name, "password"):
-			return nil, command.Misuse("passwords are never arguments; \"sojourn users passwd\" sets one")
+			return nil, command.Misuse("passwords are not accepted as arguments: use \"sojourn users passwd\"")
 		}
 		field := "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(name)
 		before := slices.IndexFunc(patch, func(p wire.PatchOperation) bool { return p.Field == field })

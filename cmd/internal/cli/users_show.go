@@ -40,8 +40,8 @@ type userDevice struct {
 func usersShow(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show NAME", Short: "Show a user's ID, profile, status, devices and number of sessions", Args: command.Wants("NAME"),
-		Long: `Show a user: the ID, the profile, whether the account can log in, the devices, and how many
-sessions there are. Sessions that are kept by their holders are not counted.
+		Long: `Show a user's ID, profile, account status, devices and number of sessions. Client-side
+sessions are not counted.
 
 A line such as "totp locked until" means that this authenticator is locked after too many
 wrong codes. "sojourn users enable" unlocks it.`,
@@ -51,7 +51,7 @@ wrong codes. "sojourn users enable" unlocks it.`,
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
 			found, err := detailsOf(ctx, c, in, args[0])
 			if client.IsStatus(err, http.StatusNotFound) {
-				return fmt.Errorf("there is no user %q in realm %s", args[0], in)
+				return fmt.Errorf("there is no user %q in realm %s; check --realm, or list the users with \"sojourn users list\"", args[0], in)
 			}
 			if err != nil {
 				return fmt.Errorf("show %s in realm %s: %w", args[0], in, err)

@@ -52,7 +52,7 @@ func TestSupportSeesAndEndsCodeLock(t *testing.T) {
 	if shown := o.must("desk", "", "users", "show", "anna", "--json"); !regexp.MustCompile(`"codeLocks": \{\s+"totp": "`).MatchString(shown) {
 		t.Errorf("the lock is not shown:\n%s", shown)
 	}
-	if code, _, said := o.as("desk", "", "users", "enable", "anna"); code != 0 || strings.Contains(said, "as before") {
+	if code, _, said := o.as("desk", "", "users", "enable", "anna"); code != 0 || strings.Contains(said, "(unchanged)") {
 		t.Errorf("users enable: %d %s", code, said)
 	}
 	if shown := o.must("desk", "", "users", "show", "anna"); strings.Contains(shown, "locked") {

@@ -32,19 +32,19 @@ func (c Config) validateCluster(v *verdict) {
 	some, all := x.TLSCert+x.TLSKey+x.TLSCA != "", x.TLSCert != "" && x.TLSKey != "" && x.TLSCA != ""
 	switch {
 	case some && !all:
-		v.add("cluster.tlsCert", "a certificate, a key and the authorities (tlsCert, tlsKey, tlsCA) are needed together")
+		v.add("cluster.tlsCert", "set all of tlsCert, tlsKey and tlsCA, or none of them")
 	case all && x.Addr == "":
-		v.add("cluster.tlsCert", "names a certificate, but without cluster.addr there are no other members")
+		v.add("cluster.tlsCert", "has no effect on a single server: set cluster.addr, or remove the certificate")
 	}
 	if x.Addr == "" {
 		if len(x.Join) > 0 || x.Expect > 1 || x.Advertise != "" {
-			v.add("cluster.addr", "an address is needed to meet other members (--cluster HOST:PORT)")
+			v.add("cluster.addr", "is required to connect to other members: set it, or pass --cluster HOST:PORT")
 		}
 		return
 	}
 	c.validateAddresses(v)
 	if planned := x.planned(); x.Expect > 1 && 2*x.Expect <= planned {
-		v.add("cluster.expect", "%d is not more than half of the %d members that are planned: two groups of them could found a cluster each; give %d",
+		v.add("cluster.expect", "%d is not more than half of the %d planned members, so two groups could each bootstrap a cluster: use %d",
 			x.Expect, planned, planned/2+1)
 	}
 }
@@ -56,30 +56,30 @@ func (c Config) validateAddresses(v *verdict) {
 	}
 	host, port, _ := net.SplitHostPort(x.Addr)
 	if c.Dev && !loopback(x.Addr) {
-		v.add("cluster.addr", "--dev listens on a loopback address only, not on %q", x.Addr)
+		v.add("cluster.addr", "--dev listens only on loopback, not on %q: use 127.0.0.1, or omit --dev", x.Addr)
 	}
 	if c.Dev && c.SecretFile == "" && c.Secret == "" {
-		v.add("secretFile", "members of a cluster share one secret, and --dev makes one for each: give it (--secret FILE)")
+		v.add("secretFile", "all members must share one secret, but --dev creates one per member: pass --secret FILE")
 	}
 	if clash(x.Addr, c.HTTP.Addr) {
-		v.add("cluster.addr", "has the port of http.addr; other members need an address of their own")
+		v.add("cluster.addr", "uses the same port as http.addr: choose another port")
 	}
 	switch {
 	case x.Advertise != "":
 		v.reachable("cluster.advertise", x.Advertise)
 	case everyAddress(host):
-		v.add("cluster.addr", "%q is every address of this machine: say in cluster.advertise under which one others reach it", x.Addr)
+		v.add("cluster.addr", "%q is a wildcard address: set cluster.advertise to the address at which other members reach this one", x.Addr)
 	}
 	for _, j := range x.Join {
 		v.reachable("cluster.join", j)
 		if _, port, _ := net.SplitHostPort(j); port == "0" {
-			v.add("cluster.join", "%q needs the port of another member", j)
+			v.add("cluster.join", "%q has port 0: use the other member's cluster port", j)
 		}
 	}
 	if self := x.Advertised(port); loopback(self) {
 		for _, j := range x.Join {
 			if host, _, _ := net.SplitHostPort(j); isIP(host) && !loopback(j) {
-				v.add("cluster.advertise", "%q means this machine alone, and %s is another: say under which address others reach this member", self, j)
+				v.add("cluster.advertise", "%q is a loopback address, but %s is on another machine: set an address that other members can reach", self, j)
 				break
 			}
 		}
@@ -122,9 +122,9 @@ func (v *verdict) reachable(key, value string) {
 	}
 	switch host, _, _ := net.SplitHostPort(value); {
 	case everyAddress(host):
-		v.add(key, "%q is no address that others could reach", value)
+		v.add(key, "%q is a wildcard address: use an address that other members can reach", value)
 	case !isIP(host) && !hostName(host):
-		v.add(key, "%q is neither an IP address nor a host's name", host)
+		v.add(key, "%q is not an IP address or a host name", host)
 	}
 }
 

@@ -113,19 +113,19 @@ func TestLoadRefuses(t *testing.T) {
 		{"key twice", Sources{File: []byte("name: a\nname: b\n")}, []string{`f.yaml:2: mapping key "name" already defined at line 1`}},
 		{"wrong type", Sources{File: []byte("cluster:\n  expect: many\n")}, []string{`f.yaml:2: cluster.expect: "many" is not a whole number`}},
 		{"duration without unit", Sources{File: []byte("limits:\n  readTime: 5\n")}, []string{`f.yaml:2: limits.readTime: "5" has no unit: write 5s for seconds, 5m for minutes, 5h for hours or 5d for days`}},
-		{"size with another unit", Sources{File: []byte("limits:\n  body: 1MB\n")}, []string{`f.yaml:2: limits.body: "1MB" is not a size: a whole number of bytes, KiB, MiB or GiB is needed`}},
-		{"value where keys belong", Sources{File: []byte("http: yes\n")}, []string{"f.yaml:1: http: keys with values are needed here"}},
+		{"size with another unit", Sources{File: []byte("limits:\n  body: 1MB\n")}, []string{`f.yaml:2: limits.body: "1MB" is not a size: use a whole number of bytes, KiB, MiB or GiB`}},
+		{"value where keys belong", Sources{File: []byte("http: yes\n")}, []string{"f.yaml:1: http: expected a mapping (key: value): \"sojourn config sample\" shows the keys of this section"}},
 		{"alias", Sources{File: []byte("http: &h {addr: x}\ncookie: *h\n")}, []string{`f.yaml:1: unknown key "addr"` + listsAllKeys}},
-		{"two documents", Sources{File: []byte("name: a\n---\nname: b\n")}, []string{"f.yaml: only one YAML document is read"}},
+		{"two documents", Sources{File: []byte("name: a\n---\nname: b\n")}, []string{"f.yaml: the file contains more than one YAML document: remove the --- separator"}},
 		{"not YAML", Sources{File: []byte("a: [")}, []string{"f.yaml:1: did not find expected node content"}},
 		{"the secret in the file", Sources{File: []byte("secret: hush\n")}, []string{`f.yaml:1: unknown key "secret"` + listsAllKeys}},
 		{"dev in the file", Sources{File: []byte("dev: true\n")}, []string{`f.yaml:1: unknown key "dev"` + listsAllKeys}},
-		{"unknown variable", Sources{Env: []string{"SOJOURN_HTTP_ADR=x"}}, []string{"SOJOURN_HTTP_ADR: no such setting; did you mean SOJOURN_HTTP_ADDR?"}},
-		{"bad variable", Sources{Env: []string{"SOJOURN_COOKIE_SECURE=perhaps"}}, []string{`SOJOURN_COOKIE_SECURE: cookie.secure: "perhaps" is not true or false`}},
-		{"dev by variable", Sources{Env: []string{"SOJOURN_DEV=true"}}, []string{"SOJOURN_DEV: no such setting" + listsAllKeys}},
-		{"unknown flag key", Sources{Flags: map[string]string{"http.pth": "x"}}, []string{"--set http.pth: no such setting; did you mean http.path?"}},
+		{"unknown variable", Sources{Env: []string{"SOJOURN_HTTP_ADR=x"}}, []string{"SOJOURN_HTTP_ADR: unknown environment variable; did you mean SOJOURN_HTTP_ADDR?"}},
+		{"bad variable", Sources{Env: []string{"SOJOURN_COOKIE_SECURE=perhaps"}}, []string{`SOJOURN_COOKIE_SECURE: cookie.secure: "perhaps" is not a boolean: use true or false`}},
+		{"dev by variable", Sources{Env: []string{"SOJOURN_DEV=true"}}, []string{"SOJOURN_DEV: unknown environment variable" + listsAllKeys}},
+		{"unknown flag key", Sources{Flags: map[string]string{"http.pth": "x"}}, []string{"--set http.pth: unknown key; did you mean http.path?"}},
 		{"bad flag", Sources{Flags: map[string]string{"cluster.expect": "x"}}, []string{`--set cluster.expect: "x" is not a whole number`}},
-		{"secret by flag", Sources{Flags: map[string]string{"secret": "hush"}}, []string{"--set secret: no such setting" + listsAllKeys}},
+		{"secret by flag", Sources{Flags: map[string]string{"secret": "hush"}}, []string{"--set secret: unknown key" + listsAllKeys}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			tc.s.FileName = "f.yaml"
@@ -292,9 +292,9 @@ func TestCheckNamesOrigins(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := strings.Join([]string{
-		`SOJOURN_LOG_LEVEL: log.level: "loud" is none of debug, info, warn, error`,
+		`SOJOURN_LOG_LEVEL: log.level: "loud" is not allowed: use one of debug, info, warn, error`,
 		`f.yaml:4: ldap[0].realm: "alpha" is not a realm such as / or /alpha`,
-		`f.yaml:4: ldap[0].servers: at least one is needed, such as ldaps://ldap.example.com:636`,
+		`f.yaml:4: ldap[0].servers: at least one server is required, such as ldaps://ldap.example.com:636`,
 	}, "\n")
 	if err := l.Check(); err == nil || err.Error() != want {
 		t.Errorf("got\n%v\nwant\n%s", err, want)
@@ -413,7 +413,7 @@ func TestValuesOfEnvFiles(t *testing.T) {
 		t.Errorf("%+v, %v, %v", l.Config.Cookie, err, l.Check())
 	}
 	for _, line := range []string{`SOJOURN_DATA="/srv/data"`, `SOJOURN_HTTP_PATH='/am'`, `SOJOURN_LIMITS_BODY="64KiB"`} {
-		if _, err := Load(Sources{Dev: true, Env: []string{line}}); err == nil || !strings.Contains(err.Error(), "came with its quotes") {
+		if _, err := Load(Sources{Dev: true, Env: []string{line}}); err == nil || !strings.Contains(err.Error(), "includes quotes") {
 			t.Errorf("%s: %v", line, err)
 		}
 	}

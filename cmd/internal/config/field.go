@@ -66,8 +66,11 @@ func (f field) env() string {
 }
 
 func (f field) text(c *Config) string {
-	return textOf(reflect.ValueOf(c).Elem().FieldByIndex(f.index))
+	return textOf(f.valueIn(c))
 }
+
+// valueIn returns the field of the struct that c points to.
+func (f field) valueIn(c any) reflect.Value { return reflect.ValueOf(c).Elem().FieldByIndex(f.index) }
 
 func textOf(v reflect.Value) string {
 	if list, ok := reflect.TypeAssert[[]string](v); ok {
@@ -78,7 +81,7 @@ func textOf(v reflect.Value) string {
 
 // in is where the field stands in c: a pointer, as assign wants it.
 func (f field) in(c any) any {
-	return reflect.ValueOf(c).Elem().FieldByIndex(f.index).Addr().Interface()
+	return f.valueIn(c).Addr().Interface()
 }
 
 // assign reads text into what target points at, whatever layer the text is from.
@@ -124,7 +127,7 @@ func readBool(to *bool, text string) error {
 	case "false", "f", "no", "n", "off", "0":
 		*to = false
 	default:
-		return fmt.Errorf("%q is not true or false", text)
+		return fmt.Errorf("%q is not a boolean: use true or false", text)
 	}
 	return nil
 }

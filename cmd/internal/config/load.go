@@ -163,11 +163,11 @@ func (l *Loaded) applyEnv(s Sources, all []field) []Fault {
 		}
 		f, known := byName[name]
 		if !known {
-			faults = append(faults, Fault{Origin: name, Message: "no such setting" + suggestVariable(name, byName)})
+			faults = append(faults, Fault{Origin: name, Message: "unknown environment variable" + suggestVariable(name, byName)})
 			continue
 		}
 		if _, hidden := f.in(&l.Config).(*secret.Text); !hidden && quoted(text) {
-			faults = append(faults, Fault{Key: f.key, Origin: name, Message: text + " came with its quotes, which not every reader of env files takes off: leave them out"})
+			faults = append(faults, Fault{Key: f.key, Origin: name, Message: text + " includes quotes, which some env file readers do not strip: remove them"})
 			continue
 		}
 		if err := assign(f.in(&l.Config), text); err != nil {
@@ -215,7 +215,7 @@ func (l *Loaded) applyFlags(s Sources, all []field) []Fault {
 		}
 		f, known := byKey[key]
 		if !known {
-			faults = append(faults, Fault{Origin: origin, Message: "no such setting" + suggestKey(key, byKey)})
+			faults = append(faults, Fault{Origin: origin, Message: "unknown key" + suggestKey(key, byKey)})
 			continue
 		}
 		if err := assign(f.in(&l.Config), s.Flags[key]); err != nil {
@@ -232,7 +232,7 @@ func (l *Loaded) applyFile(s Sources, all []field) []Fault {
 	}
 	if len(s.File) > MaxFile {
 		l.unread = true
-		return []Fault{{Origin: s.FileName, Message: fmt.Sprintf("larger than %s", Size(MaxFile))}}
+		return []Fault{{Origin: s.FileName, Message: fmt.Sprintf("the file is larger than %s: check that it is the configuration file", Size(MaxFile))}}
 	}
 	doc, err := textfile.YAML(s.File)
 	if unread, ok := errors.AsType[*textfile.YAMLError](err); ok {

@@ -17,7 +17,7 @@ func whole(text string) (int64, error) {
 	switch {
 	case grouped(text):
 		plain := strings.NewReplacer(".", "", ",", "").Replace(text)
-		return 0, fmt.Errorf("%q can be read in two ways: write %s, or the number that you mean without a point", text, plain)
+		return 0, fmt.Errorf("%q is ambiguous: write %s, or the number that you mean without separators", text, plain)
 	case scientific(text):
 		if n, ok := new(big.Rat).SetString(text); ok && n.IsInt() && n.Num().IsInt64() {
 			return n.Num().Int64(), nil
@@ -86,7 +86,7 @@ func (s *Size) UnmarshalText(text []byte) error {
 		return err
 	}
 	if err != nil || n < 0 || n > math.MaxInt64/unit {
-		return fmt.Errorf("%q is not a size: a whole number of bytes, KiB, MiB or GiB is needed", text)
+		return fmt.Errorf("%q is not a size: use a whole number of bytes, KiB, MiB or GiB", text)
 	}
 	*s = Size(n * unit)
 	return nil

@@ -37,7 +37,7 @@ func TestYAMLSurprises(t *testing.T) {
 		file string
 		want string // of the setting or of the error
 	}{
-		"octal":                      {"limits: {journeys: 0250}", "in older YAML"},
+		"octal":                      {"limits: {journeys: 0250}", "octal in YAML 1.1"},
 		"yes":                        {"cookie: {secure: yes}", "true"},
 		"Off":                        {"cookie: {httpOnly: Off}", "false"},
 		"a text that is no boolean":  {"name: no", "no"},
@@ -48,12 +48,12 @@ func TestYAMLSurprises(t *testing.T) {
 		"an alias of a value":        {"data: &d /x\nname: *d", "/x"},
 		"one of a list":              {"http: {origins: https://a}", "https://a"},
 		"texts of a list":            {"http: {origins: [https://a, ~, https://b]}", "https://a,https://b"},
-		"a list for one":             {"name: [a, b]", "name: one value is needed here"},
-		"keys for one":               {"name: {a: b}", "name: a value is needed here"},
-		"keys in a list":             {"http: {origins: [a: b]}", "a list of texts"},
+		"a list for one":             {"name: [a, b]", "name: expected a single value"},
+		"keys for one":               {"name: {a: b}", "name: expected a value, not a mapping"},
+		"keys in a list":             {"http: {origins: [a: b]}", "a list of strings"},
 		"a duration without unit":    {"limits: {readTime: 30}", "write 30s for seconds"},
 		"a duration with a space":    {"limits: {readTime: 1m 30s}", "1m30s"},
-		"tabs":                       {"limits:\n\tjourneys: 1", "indented with spaces"},
+		"tabs":                       {"limits:\n\tjourneys: 1", "indent YAML with spaces"},
 		"Windows' line ends":         {"name: a\r\ndata: b\r\n", "a"},
 		"a merge":                    {"http: &a {addr: x}\ncookie:\n  <<: *a", `unknown key "<<"`},
 	} {
@@ -94,10 +94,10 @@ func TestOneReport(t *testing.T) {
 	}
 	want := []string{
 		`f.yaml:3: unknown key "adr"; did you mean http.addr?`,
-		`f.yaml:4: limits.journeys: "1.000" can be read in two ways: write 1000, or the number that you mean without a point`,
-		`f.yaml:4: limits.requests: 1 is less than 2`,
-		`default: limits.reserved: 512 of 1 requests leave no place to begin a journey`,
-		`SOJOURN_LOG_LEVEL: log.level: "loud" is none of debug, info, warn, error`,
+		`f.yaml:4: limits.journeys: "1.000" is ambiguous: write 1000, or the number that you mean without separators`,
+		`f.yaml:4: limits.requests: 1 is less than the minimum, 2`,
+		`default: limits.reserved: reserving 512 of 1 requests leaves none for new logins: use less than limits.requests`,
+		`SOJOURN_LOG_LEVEL: log.level: "loud" is not allowed: use one of debug, info, warn, error`,
 		`f.yaml:5: ldap[0].realm: "x" is not a realm such as / or /alpha`,
 		`default: http.tlsCert: no such file`,
 	}

@@ -1,260 +1,353 @@
-# The configuration of one Sojourn process. Every key stands here with its
-# default; a key that is not known is an error. "sojourn config check FILE"
-# reports all faults at once, "sojourn config show" tells where each value
-# comes from. Each key has an environment variable: http.path is
-# SOJOURN_HTTP_PATH. Flags win over the environment, which wins over this file.
+# Sojourn server configuration, with every key at its default value.
+#
+# Unknown keys are errors. "sojourn config check FILE" validates the file, and
+# "sojourn config show FILE" lists each value with its source.
+#
+# Each key outside ldap has an environment variable: http.path is SOJOURN_HTTP_PATH.
+# Flags override environment variables, which override this file.
+# Durations accept the units ms, s, m, h, d and w. Sizes accept KiB, MiB and GiB.
 
-# How the member calls itself in listings and logs; empty: the host's name.
+# Name of this member (server process) in listings and logs. If empty, the host
+# name is used.
 name: ""
 
-# The folder that holds everything the member keeps. Required.
+# Data directory, where the server stores everything. Required, except with --dev.
 data: ""
 
-# The file with the cluster secret, as "sojourn keys new FILE" writes it.
-# Required. Platforms that hand secrets over in the environment use
-# SOJOURN_SECRET instead.
+# File with the cluster secret, as created by "sojourn keys new FILE". Required,
+# unless you pass the secret itself in the environment variable SOJOURN_SECRET.
 secretFile: ""
 
-# Accept a secret file that others on this machine may read.
+# Accept a secret file that other users of this machine can read. Some container
+# platforms mount secrets that way.
 secretShared: false
 
-# A folder of realms in frodo's JSON that takes the place of the stored ones.
+# Directory to serve realms from, instead of the stored realms (configuration as
+# code). "sojourn realms export --to DIR" writes such a directory. Changes to its
+# files apply within seconds, and the REST API cannot change these realms. Users
+# stay in the data directory.
 realmsDir: ""
 
-# PEM file of your own authorities, which are believed beside the system's wherever this
-# program calls others over TLS. Between members cluster.tlsCA counts.
+# PEM file with custom CA certificates, trusted in addition to the system's. The
+# server uses them for all outgoing TLS connections, such as LDAP, SMTP, webhooks
+# and scripts. Connections between members use cluster.tlsCA instead. The file is
+# read at startup.
 ca: ""
 
-# Where AM's universal ids stand: id=demo,ou=user,<userSuffix>.
+# Suffix of the universal IDs in the AM REST API, as in id=demo,ou=user,ou=am-config.
 userSuffix: ou=am-config
 
+# HTTP listener, HTTPS and reverse proxies.
 http:
-  # Port 0 lets the kernel choose; the ready line on stdout tells.
+  # Listen address and port, as HOST:PORT. Use 0.0.0.0 to listen on all interfaces.
+  # Port 0 selects a free port, which the server prints on standard output.
   addr: 127.0.0.1:8080
-  # The deployment path before /json.
+  # Deployment path (context path), the prefix of all URLs.
   path: /am
-  # PEM files. Both or neither.
+  # PEM file with the TLS certificate chain. Set both http.tlsCert and http.tlsKey
+  # to serve HTTPS. The server reloads a renewed certificate without a restart.
   tlsCert: ""
+  # PEM file with the private key for http.tlsCert.
   tlsKey: ""
-  # How clients reach the cluster, such as https://login.example.com. Links that
-  # leave the server start with it, and mail servers are greeted with its host.
-  # Empty: made from addr.
+  # Public base URL without a path, such as https://login.example.com. Links in
+  # emails and other absolute URLs start with it, and its host name is used in the
+  # SMTP greeting. If empty, the URL is derived from http.addr.
   publicURL: ""
-  # For how long browsers that came by https come by nothing else to this host
-  # (Strict-Transport-Security); 0s: that is not said.
+  # max-age of the Strict-Transport-Security (HSTS) header. The default is one year,
+  # and 0s omits the header.
   hsts: 8760h
-  # Web origins whose pages may call with credentials, such as
+  # CORS: web origins that may call the API with credentials, such as
   # https://app.example.com, or capacitor://localhost for an app in a web view.
   origins: []
-  # Addresses or networks of reverse proxies whose X-Forwarded-For is believed,
-  # or Forwarded where that is absent.
+  # IP addresses or CIDR networks of trusted reverse proxies. For their requests,
+  # the client IP is read from X-Forwarded-For, or from Forwarded if that is absent.
+  # A proxy that sets only Forwarded must remove X-Forwarded-For from requests.
   proxies: []
-  # Take X-ForgeRock-TransactionId of a request for audit and logs.
+  # Use the request header X-ForgeRock-TransactionId as the transaction ID in logs
+  # and audit events.
   trustTransactionID: false
 
+# Session cookie and load balancer cookie.
 cookie:
+  # Name of the session cookie.
   name: iPlanetDirectoryPro
-  # true or false; empty: true where clients come by https, by http.publicURL or
-  # http.tlsCert.
+  # Set the Secure attribute: true or false. If empty, it is true when
+  # http.publicURL is an https URL, or when there is no public URL and http.tlsCert is set.
   secure:
+  # Set the HttpOnly attribute.
   httpOnly: true
-  # off, lax, strict or none; none needs secure.
+  # SameSite attribute: off (omit it), lax, strict or none. The value none requires
+  # a secure cookie.
   sameSite: "off"
-  # One cookie for each domain; none: the host alone.
+  # Cookie domains. The server sets one cookie for each domain. If the list is
+  # empty, it sets a host-only cookie.
   domains: []
+  # Name of the load balancer cookie. Sojourn does not need sticky sessions, but AM
+  # clients expect this cookie.
   lbName: amlbcookie
+  # Value of the load balancer cookie.
   lbValue: "01"
 
-# A cluster: every member has the same secret, and one port, TCP and UDP, for
-# the others.
+# Clustering for high availability. All members share the cluster secret. Each
+# member uses one port, with both TCP and UDP, for traffic between members.
 cluster:
-  # HOST:PORT to listen on for other members; empty: a member alone.
+  # Listen address for traffic between members, as HOST:PORT. If empty, the server
+  # runs alone.
   addr: ""
-  # HOST:PORT under which the others reach this member; empty: addr. Needed
-  # when addr is 0.0.0.0 or [::].
+  # Address at which other members reach this one, as HOST:PORT. If empty,
+  # cluster.addr is used. Required if cluster.addr is 0.0.0.0 or [::].
   advertise: ""
-  # Members to meet, HOST:PORT each; the same list will do for all members.
+  # Cluster addresses of the members to join, each as HOST:PORT. The list may include
+  # this member, so all members can use the same list. Unreachable members are retried.
   join: []
-  # How many members found a new cluster together: more than half of those that
-  # are planned, at most 9. 1 without join founds a cluster at once, 1 with join
-  # waits for one that is there.
+  # Number of members required to bootstrap a new cluster, from 1 to 9. It must be
+  # more than half of the planned members. With 1 and an empty cluster.join, the
+  # member bootstraps a cluster immediately. With 1 and a cluster.join list, it waits
+  # to join an existing cluster. A member that already belongs to a cluster never
+  # bootstraps a new one.
   expect: 1
-  # Multiplies all timings between members, 1 to 10, where hosts or networks
-  # stall. The same for all members.
+  # Multiplier for all timeouts between members, from 1 to 10. Raise it for slow
+  # hosts or networks; failures are then detected later. Use the same value on all members.
   slow: 1
-  # PEM files of your own PKI: this member's certificate and key, and the
-  # authorities of the others'. All or none; empty: derived from the secret.
+  # PEM file with this member's certificate, for mutual TLS with your own PKI. Set
+  # all of cluster.tlsCert, cluster.tlsKey and cluster.tlsCA, or none. By default,
+  # certificates are derived from the cluster secret.
   tlsCert: ""
+  # PEM file with the private key for cluster.tlsCert.
   tlsKey: ""
+  # PEM file with the CA certificates that sign the members' certificates.
   tlsCA: ""
 
+# Replication of logins in progress.
 journeys:
-  # How many members hold a journey in memory: 1, 3 or 5, and never more than
-  # there are. With 1 it is lost with its member, as with AM. The same for all
-  # members; a realm's service "sojourn" can say otherwise.
+  # Number of members that hold each login in progress in memory: 1, 3 or 5, limited
+  # by the size of the cluster. With 3, a login survives the failure of one member,
+  # and with 5 of two. With 1, the user must start again, as in AM. Use the same
+  # value on all members. The realm setting journeys.replicas overrides it.
   replicas: 3
 
+# Encryption at rest.
 encryption:
-  # Encrypt the data folder. Cannot be changed once the folder exists.
+  # Encrypt the data directory. You cannot change this for an existing data directory.
   enabled: false
-  # 32 random bytes in base64; empty: a key derived from the cluster secret.
+  # File with the encryption key: 32 random bytes in base64. If empty, the key is
+  # derived from the cluster secret.
   keyFile: ""
 
+# Outgoing requests of logout webhooks.
 webhooks:
-  # Hosts (name or name:port) that logout webhooks may call without TLS, and at
-  # addresses of this machine and of its link.
+  # Hosts, as NAME or NAME:PORT, that webhooks may call without TLS or at loopback
+  # and link-local addresses. All other hosts require HTTPS and cannot have such an
+  # address, which protects against server-side request forgery (SSRF).
   hosts: []
 
+# Outgoing requests and variables of scripts and nodes.
 scripts:
-  # Servers that scripts of journeys may call, and identity providers that have no
-  # template: name, name:port, *.example.com, or * for all. This machine and its link
-  # need an entry without a star.
+  # Allowlist of hosts that scripts, nodes and custom identity providers may call.
+  # An entry is NAME, NAME:PORT, *.example.com, or * for all hosts. Loopback,
+  # link-local and cloud metadata addresses need an entry without a wildcard.
   hosts: []
-  # A folder with a file for each variable (esv.mail.host) and secret that scripts
-  # ask for, and each placeholder of a node. Variables may stand in the environment
-  # instead: ESV_MAIL_HOST.
+  # Directory with one file for each variable or secret that scripts and node
+  # placeholders use, such as esv.mail.host. Names that start with esv. or am. can
+  # also be environment variables, such as ESV_MAIL_HOST.
   values: ""
 
-# Sessions that an AM keeps with its clients go on here: its tokens are taken
-# until a date. The same for all members.
+# Accept client-side session tokens from PingAM during a migration, so that users
+# stay logged in. Use the same values on all members.
 migration:
-  # A day such as 2027-01-31, or an instant in RFC 3339; empty: none is taken.
+  # Last day on which AM's tokens are accepted, such as 2027-01-31 (UTC), or an
+  # RFC 3339 timestamp. If empty, AM's tokens are not accepted.
   until: ""
-  # AM's statelessSigningType and statelessEncryptionType.
+  # AM's statelessSigningType: NONE, HS256, HS384, HS512, RS256, ES256, ES384 or ES512.
   signing: HS256
+  # AM's statelessEncryptionType: NONE, DIRECT, AES_KEYWRAP or RSA.
   encryption: DIRECT
-  # Files, at most four each. To verify: the HMAC secret as AM exports it, or
-  # the public key (PEM). To decrypt: the AES secret in base64, or the RSA
-  # private key (PEM).
+  # Up to four key files for verifying AM's tokens. Each contains the HMAC secret as
+  # AM exports it, or a public key or certificate in PEM.
   signingKeys: []
+  # Up to four key files for decrypting AM's tokens. Each contains the AES secret in
+  # base64, or an RSA private key in PEM.
   encryptionKeys: []
-  # AM's realms that have another name here, such as /customers=/alpha.
+  # AM realms that have another path in Sojourn, each in the form /customers=/alpha.
   realms: []
 
+# SMTP server for outgoing email.
 mail:
-  # The server that mails of journeys are sent through; empty: none, and trees
-  # that send mail fail.
+  # Host name of the SMTP server. If empty, journeys that send email fail.
   host: ""
-  # 0: 587, with tls "tls" 465, with "none" 25.
+  # Port of the SMTP server. With 0, the port depends on mail.tls: 587 for starttls,
+  # 465 for tls and 25 for none.
   port: 0
-  # starttls, tls (from the first byte on) or none. Nothing is sent over less.
+  # Encryption of the SMTP connection: starttls, tls (implicit TLS) or none. The
+  # server never falls back to an unencrypted connection.
   tls: starttls
-  # PEM file of the authorities of its certificate; empty: the system's.
+  # PEM file with the CA certificates for the SMTP server. If set, it replaces both
+  # the system's certificates and the top-level key ca.
   caFile: ""
-  # The account that sends; empty: the server asks for none.
+  # User name for SMTP authentication. If empty, the server does not authenticate.
   user: ""
+  # File with the password for mail.user.
   passwordFile: ""
-  # The sender, unless a template names one: Accounts <no-reply@example.com>
+  # Sender address, such as Accounts <no-reply@example.com>. An email template can
+  # override it. Required if mail.host is set.
   from: ""
 
+# Password hashing.
 argon2:
-  # Code for the processor's vector instructions that password hashes are not computed
-  # with, avx512 or avx2. The hashes are the same without it, and take longer.
+  # CPU instruction sets not to use for hashing: avx512, avx2 or both. The hashes
+  # stay the same but take longer to compute.
   without: []
-  # Leave imported hashes as they are, for who may go back to the system that made them.
-  # Else those without a work factor are hashed again as they are imported, and each that
-  # is weaker than a new one is replaced when its user logs in.
+  # Leave imported password hashes unchanged, so that you can return to the previous
+  # system. By default, hashes with little or no work factor are hashed again on
+  # import, and weaker hashes are upgraded at the user's next login. Use the same
+  # value on all members.
   keepImported: false
 
+# Size limits, timeouts and overload protection. Each limit applies to one member.
 limits:
-  # Bytes of a request's body, of one to the configuration API, and of all
-  # header lines together.
+  # Maximum size of a request body. Larger requests get 413.
   body: 256KiB
+  # Maximum size of a request body for the configuration API and for user imports.
   adminBody: 8MiB
+  # Maximum total size of a request's headers. Larger requests get 431.
   header: 32KiB
-  # Time for the header lines, the body, the whole exchange, waiting for the
-  # next request (longer than a load balancer waits, mostly 60s), and the work
-  # for one request.
+  # Timeout for reading a request's headers.
   headerTime: 5s
+  # Timeout for reading a request's body.
   readTime: 15s
+  # Timeout for the whole exchange, until the client has received the response.
   writeTime: 30s
+  # Keep-alive timeout for idle connections. Keep it longer than your load
+  # balancer's idle timeout (often 60s), or the load balancer may return 502.
   idleTime: 2m
+  # Timeout for processing one request. Slower requests get 503.
   requestTime: 10s
-  # How long a stopping member lets running requests end.
+  # During a graceful shutdown, the time that running requests get to finish.
   drainTime: 15s
-  # How long it may take before that to give its journeys to other members.
+  # During a graceful shutdown, the time for handing logins in progress over to
+  # other members. This comes before limits.drainTime, so your process manager must
+  # wait longer than the sum of both before it kills the server.
   handoverTime: 30s
-  # How long it answers requests at least when health/ready has turned 503: as
-  # long as your load balancer may take to see that.
+  # During a graceful shutdown, the minimum time that the member keeps serving after
+  # its readiness check starts returning 503. Set it to the time that your load
+  # balancer needs to notice. It cannot exceed limits.handoverTime.
   noticeTime: 0s
-  # Open connections; one more takes the place of the one idle longest.
+  # Maximum number of open connections. At the limit, a new connection replaces the
+  # one that has been idle longest, or gets 503 if none is idle.
   connections: 20000
-  # Requests worked on at one time, and how many of these places are kept from
-  # requests that begin a journey, so that journeys and sessions go on.
+  # Maximum number of concurrent requests. Further requests get 503.
   requests: 2048
+  # Part of limits.requests that new logins cannot use. Under overload, logins in
+  # progress and existing sessions therefore keep working.
   reserved: 512
-  # Streams of notifications that are open; a quarter is for administrators and the operator.
+  # Maximum number of open notification streams. A quarter of them is reserved for
+  # administrators and for holders of the cluster secret.
   streams: 1000
-  # Password checks at one time (0: one for each processor), and waiting.
+  # Number of concurrent password checks. 0 means one per CPU.
   hashWorkers: 0
+  # Maximum number of queued password checks. Further logins get 503.
   hashQueue: 256
-  # Journeys and sessions held in memory.
+  # Maximum number of logins in progress in memory. Further logins get 503.
   journeys: 250000
+  # Maximum number of sessions cached in memory. Other sessions are read from disk.
+  # If memory is limited, the cache uses at most a quarter of it.
   sessions: 1000000
-  # Free space on the disk under which nothing new is stored.
+  # Minimum free disk space. Below it, the server stores nothing new. Below half of
+  # it, the server rejects all writes. Both cases return 503.
   minFreeDisk: 512MiB
 
+# Server log, written to standard error.
 log:
-  # debug, info, warn or error.
+  # Log level: debug, info, warn or error.
   level: info
-  # text or json.
+  # Log format: text or json.
   format: text
-  # Add a line for each request.
+  # Access log: write one line for each request.
   access: false
 
+# Audit log.
 audit:
-  # Takes one JSON line for each session that is made, ended or changed at this
-  # member. Without a file the lines are in the log at level debug.
+  # File that gets one JSON line for each session that this member creates, changes
+  # or ends. If empty, these lines go to the server log at level debug.
   file: ""
-  # Gets AM's four files: access.audit.json, activity.audit.json,
-  # authentication.audit.json and config.audit.json.
+  # Directory for the four audit files in AM's format: access.audit.json,
+  # activity.audit.json, authentication.audit.json and config.audit.json.
   folder: ""
-  # MiB at which a file of the folder is put aside, and how many of these are kept.
+  # Size in MiB at which a file in audit.folder is rotated.
   size: 100
+  # Number of rotated audit files to retain.
   keep: 10
-  # Write the same lines to the standard output.
+  # Write the audit events in AM's format to standard output.
   output: false
-  # Send them to the system's log: local, udp://HOST:PORT or tcp://HOST:PORT.
+  # Send the audit events in AM's format to syslog: local, udp://HOST:PORT or
+  # tcp://HOST:PORT.
   syslog: ""
 
-# What monitoring reads, at /am/metrics and at AM's paths.
+# Prometheus metrics, served at /am/metrics and at AM's metrics paths.
 metrics:
-  # What a request must bring. Without a file there are no metrics beside the API.
+  # User name for HTTP basic authentication of metrics requests.
   user: prometheus
+  # File with the password for metrics.user. If empty, http.addr serves no metrics,
+  # except to local requests with --dev.
   passwordFile: ""
-  # HOST:PORT that answers requests for metrics and nothing else.
+  # Separate listen address that serves only metrics, as HOST:PORT.
   addr: ""
-  # Whoever reaches that address may read them.
+  # Serve metrics at metrics.addr without authentication.
   withoutPassword: false
 
+# Login history, as shown by "sojourn logins".
 logins:
-  # For how long a member remembers a login, and how many of each: those that
-  # succeeded, that failed, and that came to no end or could not begin. Each takes
-  # about 100 bytes of the data folder.
+  # Retention period of the login history. The default is 30 days.
   keep: 720h
+  # Maximum number of retained records of each kind: successful logins, other
+  # logins, and requests that could not start a login. A record takes about 100
+  # bytes in the data directory.
   most: 2000000
 
+# OpenTelemetry tracing.
 traces:
-  # Takes spans by OTLP over HTTP, such as http://collector:4318.
+  # URL of a collector that accepts OTLP over HTTP, such as http://collector:4318.
   collector: ""
-  # How many of 100 requests begin a trace, of those that belong to none.
+  # Sampling rate in percent, for requests that are not already part of a trace.
   share: 100
 
-# Directories that hold a realm's identities in place of the embedded store:
-#
-#   - realm: /alpha
-#     servers: [ldaps://ldap1.example.com:636, ldaps://ldap2.example.com:636]
-#     startTLS: false
-#     plaintext: false
-#     caFile: /etc/sojourn/ldap-ca.pem
-#     bindDN: cn=sojourn,dc=example,dc=com
-#     passwordFile: /etc/sojourn/ldap-password
-#     baseDN: ou=people,dc=example,dc=com
-#     userAttribute: uid
-#     filter: (objectClass=person)
-#     attributes: [employeeType]
-#     ignoredAttributes: []
-#     writable: [inetUserStatus]
-#     connections: 8
-#     timeout: 5s
+# LDAP directories, such as OpenLDAP or Active Directory. Each entry of the list
+# replaces the built-in user store of one realm. You can set these keys only in the
+# configuration file.
 ldap: []
+#  - # Path of the realm, such as / or /alpha. Required. A realm can have one entry.
+#    realm: /alpha
+#    # Server URLs, tried in order, such as ldaps://ldap.example.com:636. Required.
+#    servers: [ldaps://ldap1.example.com:636, ldaps://ldap2.example.com:636]
+#    # Encrypt ldap:// connections with StartTLS.
+#    startTLS: false
+#    # Allow ldap:// without StartTLS. Passwords are then sent unencrypted.
+#    plaintext: false
+#    # PEM file with the CA certificates for the LDAP servers. If set, it replaces
+#    # both the system's certificates and the top-level key ca.
+#    caFile: /etc/sojourn/ldap-ca.pem
+#    # DN of the service account that searches for users. If empty, searches are anonymous.
+#    bindDN: cn=sojourn,dc=example,dc=com
+#    # File with the password for bindDN.
+#    passwordFile: /etc/sojourn/ldap-password
+#    # Base DN of the search for users. Required.
+#    baseDN: ou=people,dc=example,dc=com
+#    # Attribute that contains the user name.
+#    userAttribute: uid
+#    # LDAP filter that a user's entry must also match.
+#    filter: (objectClass=person)
+#    # Additional attributes to read. The server always reads names, email address,
+#    # phone number, groups, authenticators, identity provider links and the
+#    # attributes in writable.
+#    attributes: [employeeType]
+#    # Attributes that are never read and count as absent. Users whose authenticators
+#    # are stored in such an attribute log in without them.
+#    ignoredAttributes: []
+#    # Attributes that the server may change. To lock accounts, list the directory's
+#    # lock attribute: inetUserStatus, nsAccountLock, pwdAccountLockedTime or
+#    # userAccountControl. To let users renew an expired password, list userPassword.
+#    writable: [inetUserStatus]
+#    # Maximum number of open connections.
+#    connections: 8
+#    # Timeout for connecting and for each operation.
+#    timeout: 5s

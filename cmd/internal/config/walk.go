@@ -66,7 +66,7 @@ func (w *walker) mapping(n *yaml.Node, prefix string) {
 func (w *walker) directories(list *yaml.Node) {
 	if list.Kind != yaml.SequenceNode {
 		if list.ShortTag() != nullTag {
-			w.fault(list.Line, ldapKey, "a list is needed here")
+			w.fault(list.Line, ldapKey, "expected a list: start each LDAP directory with \"- \"")
 		}
 		return
 	}
@@ -103,14 +103,14 @@ func decode(target any, n *yaml.Node) error {
 	list, several := target.(*[]string)
 	switch {
 	case n.Kind == yaml.MappingNode:
-		return errors.New("a value is needed here, not keys with values")
+		return errors.New("expected a value, not a mapping: check the indentation")
 	case n.Kind == yaml.SequenceNode && !several:
-		return errors.New("one value is needed here, not a list")
+		return errors.New("expected a single value, not a list")
 	case n.Kind == yaml.SequenceNode:
 		*list = nil
 		for _, one := range n.Content {
 			if one.Kind != yaml.ScalarNode {
-				return errors.New("a list of texts is needed here")
+				return errors.New("expected a list of strings")
 			}
 			if one.ShortTag() != nullTag {
 				*list = append(*list, one.Value)
@@ -121,7 +121,7 @@ func decode(target any, n *yaml.Node) error {
 		return nil
 	}
 	if _, number := target.(*int); number && octal(n.Value) {
-		return fmt.Errorf("%q is another number in older YAML than in newer: write it without the zero in front", n.Value)
+		return fmt.Errorf("%q is octal in YAML 1.1 but decimal in YAML 1.2: remove the leading zero", n.Value)
 	}
 	return assign(target, n.Value)
 }
@@ -130,7 +130,7 @@ func decode(target any, n *yaml.Node) error {
 func (w *walker) each(n *yaml.Node, prefix string, visit func(name string, at, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
 		if n.ShortTag() != nullTag {
-			w.fault(n.Line, strings.TrimSuffix(prefix, "."), "keys with values are needed here")
+			w.fault(n.Line, strings.TrimSuffix(prefix, "."), "expected a mapping (key: value): \"sojourn config sample\" shows the keys of this section")
 		}
 		return
 	}

@@ -82,8 +82,8 @@ func TestRead(t *testing.T) {
 		"journey: a":               "line 1: cases are missing",
 		"":                         "the file is empty",
 		"a: b: c":                  "mapping values are not allowed in this context",
-		login + "  realm: 1":       `line 7: unknown key "realm"; there are calls, end, headers, journey, mails, name, parameters, readOnly, session, signedIn, state, steps, stored`,
-		strings.Replace(login, "- name: n\n", "- 5", 1): `line 6: keys with values are needed here, not "5"`,
+		login + "  realm: 1":       `line 7: unknown key "realm"; valid keys are calls, end, headers, journey, mails, name, parameters, readOnly, session, signedIn, state, steps, stored`,
+		strings.Replace(login, "- name: n\n", "- 5", 1): `line 6: expected a mapping (key: value), not "5"`,
 	} {
 		if _, err := Read([]byte(text)); err == nil || err.Error() != want {
 			t.Errorf("%q: got %v\nwant %s", text, err, want)

@@ -125,10 +125,10 @@ func TestMistakes(t *testing.T) {
 		{"      Tell:", "      success:", "line 21: the name success is reserved"},
 		{"outcomes: [low, high, higher]", "outcomes: {low: 1}", "line 17: outcomes: "},
 		{"emailTemplates:", "emailTemplate:", `line 25: unknown key "emailTemplate"; did you mean emailTemplates?`},
-		{"    nodes:\n      Sign", "    nodes: []\n    x:\n      Sign", "keys with values are needed here, not a list"},
-		{"[yes, no]", "[yes, no", "did not find expected ',' or ']': within braces"},
+		{"    nodes:\n      Sign", "    nodes: []\n    x:\n      Sign", "expected a mapping (key: value), not a list"},
+		{"[yes, no]", "[yes, no", "did not find expected ',' or ']': inside braces"},
 		{gate[strings.Index(gate, "    nodes:"):strings.Index(gate, "emailTemplates:")], "", `line 2: journey "Gate" has no nodes`},
-		{"[yes, no]", "&a [yes, *a]", "line 10: this is nested deeper than 50, or an alias stands for"},
+		{"[yes, no]", "&a [yes, *a]", "line 10: nesting is deeper than 50 levels, or an alias refers to itself"},
 	} {
 		t.Run(tt.is, func(t *testing.T) {
 			if !strings.Contains(gate, tt.was) {

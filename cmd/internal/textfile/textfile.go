@@ -28,9 +28,9 @@ import (
 
 // What an Error tells.
 var (
-	ErrEncoding = errors.New("is not UTF-8 but in an older encoding, such as Latin-1 or Windows-1252: save it as UTF-8")
-	ErrUTF16    = errors.New("is damaged UTF-16: save it as UTF-8")
-	ErrBinary   = errors.New("has a zero byte: this is no text")
+	ErrEncoding = errors.New("is not UTF-8, and may be Latin-1 or Windows-1252: save the file as UTF-8")
+	ErrUTF16    = errors.New("is invalid UTF-16: save the file as UTF-8")
+	ErrBinary   = errors.New("contains a zero byte: pass a text file, not a binary file")
 )
 
 // Error says which line, counted from one, keeps a text from being read.
@@ -125,7 +125,7 @@ func addAuthorities(pool *x509.CertPool, path string) (*x509.CertPool, error) {
 		return pool, nil
 	}
 	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s holds no certificate", path)
+		return nil, fmt.Errorf("%s contains no certificate: use a PEM or DER certificate file", path)
 	}
 	return pool, nil
 }
@@ -151,7 +151,7 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 		all = append(all, c)
 	}
 	if len(all) == 0 {
-		return nil, errors.New("there is no certificate in it")
+		return nil, errors.New("no certificate found: use a PEM or DER certificate file")
 	}
 	return all, nil
 }
@@ -169,7 +169,7 @@ func ReadPassword(path string) (string, error) {
 	}
 	password := strings.TrimRight(string(text), "\r\n")
 	if password == "" {
-		return "", fmt.Errorf("%s is empty", path)
+		return "", fmt.Errorf("%s is empty: write the password to it", path)
 	}
 	return password, nil
 }

@@ -66,7 +66,7 @@ func YAML(text []byte) (*yaml.Node, error) {
 		return nil, syntaxError(err)
 	}
 	if err := from.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, &YAMLError{Text: "only one YAML document is read"}
+		return nil, &YAMLError{Text: "the file contains more than one YAML document: remove the --- separator"}
 	}
 	left := maxNodes
 	return document.Content[0], resolve(document.Content[0], 0, &left)
@@ -81,10 +81,10 @@ func syntaxError(err error) *YAMLError {
 		text = strings.TrimPrefix(text, found[0])
 	}
 	if strings.HasPrefix(text, "found character that cannot start any token") {
-		text = "a tab or another character stands where none may: YAML is indented with spaces"
+		text = "a tab or another character is not allowed here: indent YAML with spaces"
 	}
 	if strings.HasPrefix(text, "did not find expected ',' or") {
-		text += ": within braces and brackets, a text with a comma or a question mark needs quotes"
+		text += ": inside braces and brackets, quote any string that contains a comma or a question mark"
 	}
 	return &YAMLError{line, text}
 }
@@ -92,10 +92,10 @@ func syntaxError(err error) *YAMLError {
 // resolve puts in the place of aliases what they name.
 func resolve(n *yaml.Node, depth int, left *int) error {
 	if *left--; *left < 0 {
-		return Fault(n, "with what aliases stand for, the text has more than %d values", maxNodes)
+		return Fault(n, "the file has more than %d values after expanding its aliases: split it", maxNodes)
 	}
 	if depth > maxDepth {
-		return Fault(n, "this is nested deeper than %d, or an alias stands for something that it is part of", maxDepth)
+		return Fault(n, "nesting is deeper than %d levels, or an alias refers to itself: simplify the structure", maxDepth)
 	}
 	for i, one := range n.Content {
 		if one.Kind == yaml.AliasNode {
@@ -119,7 +119,7 @@ func (p Pair) Name() string { return p.Key.Value }
 // again.
 func Pairs(n *yaml.Node) ([]Pair, error) {
 	if n.Kind != yaml.MappingNode {
-		return nil, Fault(n, "keys with values are needed here, not %s", Shape(n))
+		return nil, Fault(n, "expected a mapping (key: value), not %s", Shape(n))
 	}
 	all, lines := make([]Pair, 0, len(n.Content)/2), map[string]int{}
 	var faults []error
@@ -127,7 +127,7 @@ func Pairs(n *yaml.Node) ([]Pair, error) {
 		p := Pair{n.Content[i], n.Content[i+1]}
 		switch line, twice := lines[p.Name()]; {
 		case p.Key.Kind != yaml.ScalarNode:
-			faults = append(faults, Fault(p.Key, "a key is a text, not %s", Shape(p.Key)))
+			faults = append(faults, Fault(p.Key, "a key must be a string, not %s", Shape(p.Key)))
 		case twice:
 			faults = append(faults, Fault(p.Key, "mapping key %q already defined at line %d", p.Name(), line))
 		default:
@@ -160,7 +160,7 @@ func Members(n *yaml.Node, fields map[string]any) error {
 func Unknown[V any](p Pair, known map[string]V) error {
 	hint := Nearest(p.Name(), known)
 	if hint == "" {
-		hint = "; there are " + strings.Join(slices.Sorted(maps.Keys(known)), ", ")
+		hint = "; valid keys are " + strings.Join(slices.Sorted(maps.Keys(known)), ", ")
 	}
 	return Fault(p.Key, "unknown key %q%s", p.Name(), hint)
 }
@@ -178,7 +178,7 @@ func (p Pair) Read(target any) error {
 func Shape(n *yaml.Node) string {
 	switch n.Kind {
 	case yaml.MappingNode:
-		return "keys with values"
+		return "a mapping"
 	case yaml.SequenceNode:
 		return "a list"
 	case yaml.DocumentNode, yaml.AliasNode, yaml.ScalarNode:
@@ -197,7 +197,7 @@ func (t *Texts) UnmarshalYAML(n *yaml.Node) error {
 	}
 	for _, one := range list {
 		if one.Kind != yaml.ScalarNode {
-			return Fault(one, "a text is needed here, not %s", Shape(one))
+			return Fault(one, "expected a string, not %s", Shape(one))
 		}
 		*t = append(*t, one.Value)
 	}
@@ -238,7 +238,7 @@ func Plain(n *yaml.Node) (any, error) {
 		}
 		var number float64
 		if err := n.Decode(&number); err != nil || math.IsInf(number, 0) || math.IsNaN(number) || regexp.MustCompile(`^[-+]?0\d`).MatchString(n.Value) {
-			return nil, Fault(n, "%s is not the same number everywhere: write it without the zero in front, or in quotes if it is a text", n.Value)
+			return nil, Fault(n, "%s is an ambiguous number: remove the leading zero, or quote it if it is a string", n.Value)
 		}
 		return json.Number(strconv.FormatFloat(number, 'f', -1, 64)), nil
 	}

@@ -14,9 +14,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-
-	"sojourn/cmd/internal/textfile"
 )
 
 // Exit codes; a command may have more of its own.
@@ -77,32 +74,8 @@ func ExitCode(err error) int {
 func Group(cmd *cobra.Command, subcommands ...*cobra.Command) *cobra.Command {
 	cmd.AddCommand(subcommands...)
 	cmd.Args = cobra.ArbitraryArgs
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		var names []string
-		known := map[string]bool{}
-		for _, c := range cmd.Commands() {
-			if !c.Hidden {
-				names = append(names, c.Name())
-				known[c.Name()] = true
-			}
-		}
-		if len(args) > 0 {
-			return Misuse("%s has no command %q; there are: %s%s", cmd.CommandPath(), args[0], strings.Join(names, ", "), textfile.Nearest(args[0], known))
-		}
-		return Misuse("a command is needed: %s", strings.Join(names, ", "))
-	}
+	cmd.RunE = missingSubcommand
 	return cmd
-}
-
-// FlagError is the misuse that an error of a command's flags is. Of a flag that is not there
-// it proposes one that is spelt much like it.
-func FlagError(cmd *cobra.Command, err error) error {
-	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
-		known := map[string]bool{}
-		cmd.Flags().VisitAll(func(f *pflag.Flag) { known["--"+f.Name] = !f.Hidden })
-		return Misuse("%w%s", err, textfile.Nearest("--"+unknown.GetSpecifiedName(), known))
-	}
-	return Exit(ExitMisuse, err)
 }
 
 // Wants checks the number of arguments against their names, as in the usage

@@ -27,13 +27,13 @@ func (m *Member) Explain(ctx context.Context, err error) error {
 	case (isUnknown || isAnother) && m.localServer().certificateErr != nil:
 		advice = fmt.Sprintf("http.tlsCert could not be read (%v): run the command as the server's user, or pass --server and --ca", m.localServer().certificateErr)
 	case isUnknown:
-		advice = "name the file with the authority that has signed the member's certificate: --ca FILE, or " + envCA
+		advice = "pass the CA certificate that signed the server's certificate with --ca FILE or " + envCA
 	case isAnother:
-		advice = "name the member in --server as its certificate does"
+		advice = "in --server, use a host name from the certificate; on the server's own machine, you can pass --config FILE instead"
 	case errors.Is(err, http.ErrSchemeMismatch):
-		advice = "the member speaks no TLS: --server " + m.with("http", "")
+		advice = "the server does not use HTTPS: pass --server " + m.with("http", "")
 	case isDial && dial.Op == "dial":
-		advice = fmt.Sprintf("does a member run at %s? \"sojourn serve\" starts one, and --server names another", m.URL())
+		advice = fmt.Sprintf("check that a server is running at %s: start one with \"sojourn serve\", or select another with --server or --config", m.URL())
 	default:
 		return err
 	}
@@ -49,33 +49,36 @@ func (m *Member) explainRefusal(ctx context.Context, refused *client.Error, err 
 		if !m.hasSecret() { // who is about to log in
 			return err
 		}
-		return fmt.Errorf("%w; is the secret that of the member at %s?", err, m.URL())
+		return fmt.Errorf("%w; check that the cluster secret is the one that the server at %s uses", err, m.URL())
 	case http.StatusServiceUnavailable:
 		if refused.Message != "" && refused.Message != http.StatusText(refused.Status) {
-			return fmt.Errorf("%w; nothing is wrong with the request: try again when that is over", err)
+			return fmt.Errorf("%w; the request is valid: try again once this is resolved", err)
 		}
-		return fmt.Errorf("%w; the member cannot do this now, and nothing is wrong with the request: try again", err)
+		return fmt.Errorf("%w; the server is temporarily unavailable: try again, or check the cluster with \"sojourn members\"", err)
 	case http.StatusBadRequest:
 		if strings.Contains(refused.Message, "HTTP request to an HTTPS server") {
-			return fmt.Errorf("%w; the member speaks TLS: --server %s", err, m.with("https", ""))
+			return fmt.Errorf("%w; the server uses HTTPS: pass --server %s", err, m.with("https", ""))
+		}
+		if strings.HasPrefix(refused.Message, "Invalid realm") {
+			return fmt.Errorf("%w; list the realms with \"sojourn realms list\", or create one with \"sojourn realms create\"", err)
 		}
 	case http.StatusNotFound:
 		if path := m.deploymentPath(ctx); path != "" {
-			return fmt.Errorf("%w; the member serves at a path: --server %s", err, m.with("", path))
+			return fmt.Errorf("%w; the URL lacks the deployment path: pass --server %s", err, m.with("", path))
 		}
 	}
 	return err
 }
 
 // ErrEnded says that the session of who asks has ended.
-var ErrEnded = errors.New("your login has ended: sojourn login")
+var ErrEnded = errors.New(`your session has expired or was ended: run "sojourn login"`)
 
 // explainPerson says whom a member has refused, who says which role it takes.
 func explainPerson(who Login, refused *client.Error, err error) error {
 	if refused.Status == http.StatusUnauthorized {
 		return ErrEnded
 	}
-	return fmt.Errorf("%w; you are %s", err, who.Who())
+	return fmt.Errorf("%w; you are logged in as %s: ask an administrator for the required role, or use the cluster secret", err, who.Who())
 }
 
 // with is the member's URL with another scheme or path.

@@ -31,7 +31,7 @@ func ReadInput(env Env, path string, limit int64) ([]byte, error) {
 // InputName is how messages call a file, or the standard input.
 func InputName(path string) string {
 	if path == "-" {
-		return "the standard input"
+		return "standard input"
 	}
 	return path
 }
@@ -45,7 +45,7 @@ func readAll(r io.Reader, name string, limit int64) ([]byte, error) {
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	case int64(len(text)) > limit:
-		return nil, fmt.Errorf("%s is larger than %s", name, config.Size(limit))
+		return nil, fmt.Errorf("%s exceeds the size limit of %s: use a smaller file", name, config.Size(limit))
 	}
 	return text, nil
 }

@@ -48,9 +48,9 @@ func (e Env) Logins() Logins {
 }
 
 // ErrExposed says that others may know a login, which is returned with it.
-var ErrExposed = errors.New("others on this machine can read your login")
+var ErrExposed = errors.New("other users of this machine can read your saved session")
 
-var errNoFolder = errors.New("there is no place to keep a login: set HOME or XDG_CONFIG_HOME, or give a service the cluster secret by " + EnvSecretFile)
+var errNoFolder = errors.New("cannot save the session without a home directory: set HOME or XDG_CONFIG_HOME, or use the cluster secret with " + EnvSecretFile)
 
 const loginFile = ".json"
 
@@ -83,19 +83,19 @@ func readLogin(path string) (Login, error) {
 		return Login{}, nil
 	}
 	if err != nil {
-		return Login{}, fmt.Errorf("open the login: %w", err)
+		return Login{}, fmt.Errorf("open the saved session: %w", err)
 	}
 	defer f.Close() //nolint:errcheck // nothing was written
 	info, err := f.Stat()
 	if err != nil {
-		return Login{}, fmt.Errorf("open the login: %w", err)
+		return Login{}, fmt.Errorf("open the saved session: %w", err)
 	}
 	var l Login
 	if json.NewDecoder(f).Decode(&l) != nil { // whose error could quote it
-		return Login{}, fmt.Errorf("%s is no login: remove it, and log in again: sojourn login", path)
+		return Login{}, fmt.Errorf("%s is not a valid session file: delete it and run \"sojourn login\"", path)
 	}
 	if l.Session != "" && secret.CheckMode(info.Mode()) != nil {
-		return l, fmt.Errorf("%w: %s; end it: sojourn logout --server %s", ErrExposed, path, l.Server)
+		return l, fmt.Errorf("%w: %s; revoke it with: sojourn logout --server %s", ErrExposed, path, l.Server)
 	}
 	return l, nil
 }
@@ -108,21 +108,21 @@ func (l Logins) Keep(one Login) error {
 	one.Server = sameServer(one.Server)
 	text, err := json.Marshal(one)
 	if err != nil {
-		return fmt.Errorf("keep the login: %w", err)
+		return fmt.Errorf("save the session: %w", err)
 	}
 	if err := os.MkdirAll(l.folder, 0o700); err != nil {
-		return fmt.Errorf("keep the login: %w", err)
+		return fmt.Errorf("save the session: %w", err)
 	}
 	f, err := os.CreateTemp(l.folder, "new-") // which nobody else can read
 	if err != nil {
-		return fmt.Errorf("keep the login: %w", err)
+		return fmt.Errorf("save the session: %w", err)
 	}
 	_, err = f.Write(text)
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
 		err = os.Rename(f.Name(), l.file(one.Server))
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("keep the login: %w", err), os.Remove(f.Name()))
+		return errors.Join(fmt.Errorf("save the session: %w", err), os.Remove(f.Name()))
 	}
 	return nil
 }

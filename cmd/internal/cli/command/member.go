@@ -74,7 +74,7 @@ func AddMember(env Env, cmd *cobra.Command) *Member {
 // AddRealm is AddMember with a flag for the realm that With is told.
 func AddRealm(env Env, cmd *cobra.Command) *Member {
 	m := AddMember(env, cmd)
-	cmd.PersistentFlags().StringVar(&m.realm, "realm", "", "realm, a slash `path` such as /alpha; default: your own, or /")
+	cmd.PersistentFlags().StringVar(&m.realm, "realm", "", "realm `path`, such as /alpha (default: the realm that you logged in to, else /)")
 	return m
 }
 
@@ -219,10 +219,10 @@ func (m *Member) Client(c client.Config, sends string) (*client.Client, error) {
 	}
 	u, err := url.Parse(m.URL())
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, Misuse("--server: %q is not like %s", m.URL(), DefaultServer)
+		return nil, Misuse("--server: %q is not an HTTP or HTTPS URL: use the form %s", m.URL(), DefaultServer)
 	}
 	if m.InClear() {
-		fmt.Fprintf(m.Env.Stderr, "warning: %s travels to %s in clear; use https\n", sends, u.Host)
+		fmt.Fprintf(m.Env.Stderr, "warning: %s is sent to %s unencrypted; use an https URL\n", sends, u.Host)
 	}
 	if c.TLS, err = m.TLS(); err != nil {
 		return nil, err

@@ -68,7 +68,7 @@ func WriteJSON(w io.Writer, v any) error {
 // TellReplaced says that a file which is there is about to be replaced.
 func TellReplaced(env Env, path string) {
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-		fmt.Fprintf(env.Stderr, "replaces %s, which is there\n", path)
+		fmt.Fprintf(env.Stderr, "overwriting %s\n", path)
 	}
 }
 

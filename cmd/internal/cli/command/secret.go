@@ -15,6 +15,9 @@ import (
 // or from any file when shared.
 func ReadSecret(path string, shared bool) (secret.Secret, error) {
 	f, err := os.Open(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return secret.Secret{}, fmt.Errorf("open secret: %w; check the path, or create a secret for a new cluster with \"sojourn keys new FILE\"", err)
+	}
 	if err != nil {
 		return secret.Secret{}, fmt.Errorf("open secret: %w", err)
 	}
@@ -24,7 +27,7 @@ func ReadSecret(path string, shared bool) (secret.Secret, error) {
 		return secret.Secret{}, fmt.Errorf("open secret: %w", err)
 	}
 	if err := secret.CheckMode(info.Mode()); err != nil && !shared && info.Mode().IsRegular() {
-		return secret.Secret{}, fmt.Errorf("%s: %w, or say --secret-shared", path, err)
+		return secret.Secret{}, fmt.Errorf("%s: %w, or pass --secret-shared", path, err)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, 4*secret.MaxSize))
 	if err != nil {
@@ -38,7 +41,7 @@ func ReadSecret(path string, shared bool) (secret.Secret, error) {
 func ParseSecret(from string, text []byte) (secret.Secret, error) {
 	s, err := secret.Parse(textfile.Armour(text))
 	if err != nil {
-		return secret.Secret{}, fmt.Errorf("%s: %w; \"sojourn keys new FILE\" makes a good one", from, err)
+		return secret.Secret{}, fmt.Errorf("%s: %w; create a valid secret with \"sojourn keys new FILE\"", from, err)
 	}
 	return s, nil
 }

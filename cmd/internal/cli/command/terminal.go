@@ -25,9 +25,9 @@ type Terminal struct {
 type keys struct{ cancelreader.CancelReader }
 
 // ErrGivenUp says that somebody would not answer a question.
-var ErrGivenUp = errors.New("given up")
+var ErrGivenUp = errors.New("canceled")
 
-var errWaited = errors.New("the time is over")
+var errWaited = errors.New("timed out")
 
 // NewTerminal is the terminal that a command was begun at, nil for none.
 func NewTerminal(env Env) *Terminal {
@@ -86,7 +86,7 @@ func (t *Terminal) ask(ctx context.Context, read func() (string, error)) (string
 		_, _ = io.WriteString(t.term, "\n")
 		return "", ErrGivenUp
 	case err != nil && !errors.Is(err, term.ErrPasteIndicator):
-		return "", fmt.Errorf("read the answer: %w", err)
+		return "", fmt.Errorf("read from the terminal: %w", err)
 	}
 	decoded, err := textfile.Decode([]byte(text))
 	return string(decoded), err

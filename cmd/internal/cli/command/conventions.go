@@ -1,0 +1,159 @@
+package command
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"sojourn/cmd/internal/textfile"
+)
+
+// verbAliases maps a command's name to the other names that it accepts.
+func verbAliases() map[string][]string {
+	return map[string][]string{
+		"add": {"create"}, "create": {"add"}, "new": {"create", "add"},
+		"remove": {"delete", "rm"}, "delete": {"remove", "rm"}, "remove-device": {"delete-device"},
+		"list": {"ls"}, "show": {"get"}, "get": {"show"}, "set": {"update"}, "check": {"validate"},
+	}
+}
+
+// ApplyConventions applies the rules that all commands share to cmd and its subcommands:
+// verbs get their aliases, and duration flags accept days. An alias is left out if another
+// command of the group already has that name.
+func ApplyConventions(cmd *cobra.Command) {
+	acceptDays := func(f *pflag.Flag) {
+		if _, done := f.Value.(durationValue); !done && f.Value.Type() == "duration" {
+			f.Value = durationValue{f.Value}
+			f.DefValue = f.Value.String()
+		}
+	}
+	cmd.Flags().VisitAll(acceptDays)
+	cmd.PersistentFlags().VisitAll(acceptDays)
+	for _, sub := range cmd.Commands() {
+		for _, alias := range verbAliases()[sub.Name()] {
+			if subcommandsByName(cmd)[alias] == nil {
+				sub.Aliases = append(sub.Aliases, alias)
+			}
+		}
+		ApplyConventions(sub)
+	}
+}
+
+// durationValue wraps the value of a duration flag to parse it with textfile.ParseDuration.
+type durationValue struct{ pflag.Value }
+
+// Set implements pflag.Value.
+func (v durationValue) Set(text string) error {
+	d, err := textfile.ParseDuration(text)
+	if err != nil {
+		return err
+	}
+	return v.Value.Set(d.String())
+}
+
+// String implements pflag.Value. Zero is "0", which pflag does not print as a default.
+func (v durationValue) String() string {
+	if text := v.Value.String(); text != "0s" {
+		return text
+	}
+	return "0"
+}
+
+// subcommandsByName returns the visible subcommands by their names and aliases.
+func subcommandsByName(cmd *cobra.Command) map[string]*cobra.Command {
+	all := map[string]*cobra.Command{}
+	for _, sub := range cmd.Commands() {
+		for _, name := range append([]string{sub.Name()}, sub.Aliases...) {
+			if !sub.Hidden {
+				all[name] = sub
+			}
+		}
+	}
+	return all
+}
+
+// IsGroup reports whether a command has subcommands and no arguments of its own.
+func IsGroup(cmd *cobra.Command) bool { return cmd.HasSubCommands() && cmd.Use == cmd.Name() }
+
+// CheckSubcommand returns an error if args name a subcommand that does not exist, and the
+// group that lacks it. Run it before parsing flags, which belong to the intended command.
+func CheckSubcommand(root *cobra.Command, args []string) (*cobra.Command, error) {
+	root.InitDefaultHelpCmd()
+	group, rest, err := root.Find(args)
+	if err != nil || !IsGroup(group) {
+		return group, err
+	}
+	known := subcommandsByName(group)
+	group.InitDefaultHelpFlag()
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.ParseErrorsAllowlist.UnknownFlags = true
+	flags.AddFlagSet(group.Flags())
+	_ = flags.ParseAll(rest, func(*pflag.Flag, string) error { return nil }) // cobra reports flag errors
+	name := flags.Arg(0)
+	afterUnknownFlag := len(rest) > 0 && rest[0] != name && slices.ContainsFunc(rest, func(arg string) bool { return known[arg] != nil })
+	if name == "" || afterUnknownFlag || strings.HasPrefix(name, cobra.ShellCompRequestCmd) {
+		return group, nil
+	}
+	return group, missingSubcommand(group, flags.Args())
+}
+
+// missingSubcommand is the error for a group that was called without a known subcommand.
+func missingSubcommand(group *cobra.Command, args []string) error {
+	var names []string
+	for _, sub := range group.Commands() {
+		if !sub.Hidden {
+			names = append(names, sub.Name())
+		}
+	}
+	list := strings.Join(names, ", ")
+	if len(args) == 0 {
+		return Misuse("a command is required: %s", list)
+	}
+	known, advice := subcommandsByName(group), ""
+	if meant := known[textfile.Closest(args[0], known)]; meant != nil {
+		advice = "; did you mean " + meant.Name() + "?"
+	}
+	if hint := group.Annotations[args[0]]; hint != "" {
+		advice = "; " + hint
+	}
+	return Misuse("%s has no command %q; its commands are: %s%s", group.CommandPath(), args[0], list, advice)
+}
+
+// AddHint sets the advice for subcommands that users expect in a group but that do not exist.
+func AddHint(group *cobra.Command, hint string, names ...string) {
+	if group.Annotations == nil {
+		group.Annotations = map[string]string{}
+	}
+	for _, name := range names {
+		group.Annotations[name] = hint
+	}
+}
+
+// usualFlags maps flags that other tools have to ours.
+func usualFlags() map[string]string {
+	return map[string]string{
+		"password": "password-stdin", "client-secret": "client-secret-file", "secret-file": "secret", "config-file": "config",
+		"redirect-uri": "redirect", "redirect-url": "redirect", "username": "user", "data-dir": "data", "port": "http",
+		"listen": "http", "cacert": "ca", "ca-file": "ca", "journey": "tree", "tree": "journey",
+	}
+}
+
+// FlagError converts a flag parsing error to a usage error. For an unknown flag, it suggests
+// the one that was meant if that is clear.
+func FlagError(cmd *cobra.Command, err error) error {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok || unknown.GetSpecifiedShortnames() != "" {
+		return Exit(ExitMisuse, err)
+	}
+	known := map[string]*pflag.Flag{}
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { known["--"+f.Name] = f })
+	maps.DeleteFunc(known, func(_ string, f *pflag.Flag) bool { return f.Hidden })
+	if meant := "--" + usualFlags()[unknown.GetSpecifiedName()]; known[meant] != nil {
+		return Misuse("%w; did you mean %s?", err, meant)
+	}
+	return Misuse("%w%s", err, textfile.Nearest("--"+unknown.GetSpecifiedName(), known))
+}
