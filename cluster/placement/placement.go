@@ -92,7 +92,7 @@ func (v View) Owner(key [16]byte) (Member, bool) {
 // each other, what the release before does not know.
 const Protocol = AccountSecurity
 
-// Oldest is the protocol of the oldest release whose members this one works with: 46cf014.
+// Oldest is the protocol of the oldest release whose members this one works with: 0.2.0.
 const Oldest = 5
 
 // FifthRelease is the first protocol that releases before the fifth do not speak. What they
