@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
@@ -52,18 +53,22 @@ func (b *behind) without(t *testing.T, do func()) {
 	b.members = append(b.members[1:], m)
 }
 
-// hanging is a provider that tells where it is, and never gives a token.
+// hanging starts an identity provider whose token endpoint never responds. waiting counts the logins
+// that have reached that endpoint. A login whose step is retried counts once.
 func hanging(t *testing.T) (issuer string, waiting *atomic.Int32) {
 	t.Helper()
 	waiting = new(atomic.Int32)
+	var codes sync.Map
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		at := "http://" + r.Host
 		switch r.URL.Path {
 		case "/auth":
-			http.Redirect(w, r, r.FormValue("redirect_uri")+"?code=c&state="+r.FormValue("state"), http.StatusFound)
+			http.Redirect(w, r, r.FormValue("redirect_uri")+"?code="+rand.Text()+"&state="+r.FormValue("state"), http.StatusFound)
 		case "/token":
-			_ = r.ParseForm() // then it learns when its client has gone
-			waiting.Add(1)
+			// Reading the form also lets the server notice when the client disconnects.
+			if _, retried := codes.LoadOrStore(r.FormValue("code"), true); !retried {
+				waiting.Add(1)
+			}
 			<-r.Context().Done()
 		default:
 			_ = json.NewEncoder(w).Encode(map[string]string{"issuer": at, "authorization_endpoint": at + "/auth", "token_endpoint": at + "/token", "jwks_uri": at + "/keys"})
