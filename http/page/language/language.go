@@ -296,7 +296,7 @@ func (l *Language) With(texts json.RawMessage) (*Language, error) {
 	own := *l
 	own.Rules, own.Scopes, own.Prompts = nil, nil, nil
 	if err := json.Unmarshal(texts, &own); err != nil {
-		return l, fmt.Errorf("texts of language %s: %w", l.Tag, err)
+		return l, fmt.Errorf("custom text for language %s: %w", l.Tag, err)
 	}
 	own.Rules, own.Scopes, own.Prompts = over(l.Rules, own.Rules), over(l.Scopes, own.Scopes), over(l.Prompts, own.Prompts)
 	return &own, nil
