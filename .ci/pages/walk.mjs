@@ -182,7 +182,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await opens(asks);
   await press('Forgot your password?');
   await types(`new-${name}`);
-  await page.waitForSelector('text=a link is on its way');
+  await page.waitForSelector('text=we have sent a link to its email address');
   await page.goto((await mailTo(`new-${name}`)).link);
   await sees('Choose a new password');
   await types(third);
