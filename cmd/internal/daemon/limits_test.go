@@ -166,7 +166,7 @@ var limitTests = map[string]struct {
 		func(l *config.Limits) { l.DrainTime = 50 * time.Millisecond },
 		func(t *testing.T, m *member) {
 			m.awaited(t)
-			if err := m.stop(); err == nil || !strings.Contains(err.Error(), "after 50ms were cut") {
+			if err := m.stop(); err == nil || !strings.Contains(err.Error(), "after 50ms were aborted") {
 				t.Errorf("Run = %v", err)
 			}
 		},
@@ -305,7 +305,7 @@ func TestLimits(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tc.act(t, start(t, testConfig(t, func(c *config.Config) { tc.set(&c.Limits) }), func(d *Daemon, ctx context.Context) error {
 				err := d.Run(ctx)
-				if name == "drainTime" || err == nil || !strings.Contains(err.Error(), "were cut") {
+				if name == "drainTime" || err == nil || !strings.Contains(err.Error(), "were aborted") {
 					return err
 				}
 				return nil // connections of the test that are still open
