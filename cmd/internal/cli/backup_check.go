@@ -35,7 +35,7 @@ Without FILE, "sojourn backup check" writes a backup to a file named "check".`,
 		case len(args) == 0 && !*asJSON && *maxAge == 0:
 			return take(cmd, []string{"check"})
 		case len(args) != 1:
-			return command.Misuse("%s: pass exactly one FILE", cmd.CommandPath())
+			return command.Misuse("pass exactly one FILE; usage: %s", cmd.UseLine())
 		case cmd.Flags().Changed("data") || cmd.Flags().Changed("encryption-key"):
 			return command.Misuse("--data and --encryption-key apply only to creating a backup: omit them")
 		}

@@ -168,7 +168,11 @@ func journeysDelete(env command.Env, member *command.Member) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return deleteJourney(ctx, env, c, have.Set, args[0])
+				if err := deleteJourney(ctx, env, c, have.Set, args[0]); err != nil {
+					return err
+				}
+				warnOfMissingJourney(ctx, env, c, name)
+				return nil
 			})
 		},
 	}

@@ -23,7 +23,7 @@ func readSettingsArguments(env Env, service string, global bool, args []string) 
 	if _, err := os.Stat(args[0]); len(args) == 1 && (err == nil || !strings.Contains(args[0], "=")) {
 		text, err := command.ReadInput(env, args[0], realm.MaxDocument)
 		if errors.Is(err, os.ErrNotExist) {
-			return nil, fmt.Errorf("%w; pass KEY=VALUE, a JSON file, or - for standard input", err)
+			return nil, fmt.Errorf("%q is not KEY=VALUE or an existing file: pass KEY=VALUE, a JSON file, or - for standard input", args[0])
 		}
 		return text, err
 	}

@@ -216,7 +216,7 @@ func warnOfMissingJourney(ctx context.Context, env Env, c *client.Client, realmP
 	if journey == realm.DefaultSettings().DefaultTree {
 		remedy = "sojourn journeys add login"
 	}
-	fmt.Fprintf(env.Stderr, "warning: %s has no journey %q, its default journey, so its login page does not work yet; add it with: %s --realm %s\n",
+	fmt.Fprintf(env.Stderr, "warning: %s has no journey %q, its default journey, so its login page does not work; add it with: %s --realm %s\n",
 		realmPath, journey, remedy, realmPath)
 }
 

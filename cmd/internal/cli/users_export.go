@@ -33,14 +33,11 @@ a cluster with a different secret, and the passwords still work.
 by ";". The columns can include userName, inetUserStatus and entryUUID (the user's ID).
 
 If the realm's users are in an LDAP directory, the export contains no password hashes.`,
-		Args: command.Wants("[FILE]..."),
+		Args: wantsOptionalFile,
 	}
 	plain := cmd.Flags().Bool("without-secrets", false, "omit password hashes, devices and answers to security questions")
 	columns := cmd.Flags().StringSlice("csv", nil, "write CSV with these comma-separated `attributes`")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) > 1 {
-			return command.Misuse("%s: too many arguments: %q", cmd.CommandPath(), args[1])
-		}
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			e := &exporting{left: map[string]int{}}
 			write := e.lines

@@ -88,9 +88,9 @@ func Wants(names ...string) cobra.PositionalArgs {
 		}
 		switch {
 		case len(args) < least:
-			return Misuse("%s: %s is missing", cmd.CommandPath(), names[len(args)])
+			return Misuse("%s is missing; usage: %s", names[len(args)], cmd.UseLine())
 		case len(args) > least && !open:
-			return Misuse("%s: too many arguments: %q", cmd.CommandPath(), args[least])
+			return Misuse("too many arguments: %q; usage: %s", args[least], cmd.UseLine())
 		}
 		return nil
 	}

@@ -44,7 +44,7 @@ type localServer struct {
 func loadLocalServer(env Env, file string) *localServer {
 	text, err := ReadFile(file, config.MaxFile)
 	if err != nil {
-		return &localServer{err: fmt.Errorf("read the server's configuration: %w; check --config or %s", err, EnvConfig)}
+		return &localServer{err: fmt.Errorf("read the server's configuration (--config or %s): %w", EnvConfig, err)}
 	}
 	if _, err := config.Load(config.Sources{File: text, FileName: file}); err != nil {
 		return &localServer{err: fmt.Errorf("read the server's configuration: %w; see: sojourn config check %s", err, file)}

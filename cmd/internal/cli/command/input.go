@@ -14,7 +14,7 @@ import (
 func ReadFile(path string, limit int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("open file: %w", err)
+		return nil, fmt.Errorf("%w; check the file's path and permissions", err)
 	}
 	defer f.Close() //nolint:errcheck // nothing was written
 	return readAll(f, path, limit)
@@ -58,7 +58,7 @@ func OpenInput(env Env, path string) (r io.ReadCloser, size int64, err error) {
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, 0, fmt.Errorf("open file: %w", err)
+		return nil, 0, fmt.Errorf("%w; check the file's path and permissions", err)
 	}
 	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
 		size = info.Size()

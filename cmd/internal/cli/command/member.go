@@ -256,6 +256,8 @@ func (m *Member) Secret() (secret.Secret, error) {
 		return ReadSecret(file, m.SecretShared || local.secretShared)
 	case local.err != nil:
 		return secret.Secret{}, local.err
+	case local.secretFile == "" && !m.hasConfigFlag:
+		return secret.Secret{}, Misuse("the cluster secret is required: pass --secret FILE or set %s", EnvSecretFile)
 	case local.secretFile == "":
 		return secret.Secret{}, Exit(ExitMisuse, errNoSecret)
 	}
