@@ -204,7 +204,7 @@ func rights(t *testing.T) map[string]string {
 
 // With a role people can use the commands that the documentation gives it, and no others.
 func TestCommandsByRole(t *testing.T) {
-	const none, reader, support, administrator, top = "none", "reader", "support", "administrator", " at the top level"
+	const none, reader, support, administrator, top = "none", "reader", "support", "administrator", " in the top-level realm"
 	people := []struct {
 		name, realm string
 		may         []string
