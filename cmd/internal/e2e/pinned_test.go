@@ -80,6 +80,8 @@ func TestPinned(t *testing.T) {
 	members := votersOf(t, "", 3)
 	importUsers(t, members[0].client(t), "user", 1)
 	publishPinned(t, members[0].client(t))
+	// Every login on the second version fails on purpose, which would lock the user.
+	must(t, members[0].client(t).PutSettings(t.Context(), "/", "authentication", []byte(`{"accountlockout":{"loginFailureLockoutMode":false}}`)))
 	lb := balance(t, members)
 
 	var begun, middle []wire.Step
