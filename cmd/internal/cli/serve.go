@@ -222,6 +222,7 @@ User %s with password %s, journey %s in realm %s. Log in at http://localhost:%s%
   curl -X POST -H 'X-OpenAM-Username: %s' -H 'X-OpenAM-Password: %s' %s/json/authenticate
 
 Administer: sojourn users list --server %s --secret %s
+The login URL has the name localhost because passkeys do not work with an IP address.
 Stop with Ctrl-C.
 `, base, kept, r.User, r.Password, r.Journey, r.Realm, port, c.HTTP.Path, r.User, r.Password, base, base, c.SecretFile)
 }

@@ -45,7 +45,7 @@ func Clocks(ctx context.Context, now func() time.Time, do func(*http.Request) (*
 	case apart >= clocksDiffer:
 		return well(check, "%s", between).but(Warning, remedy)
 	}
-	return well(check, "%d clocks agree to within a second", len(all))
+	return well(check, "%d clocks agree to within a second, including that of this machine", len(all))
 }
 
 // ahead asks one server for the time, which it tells in whole seconds.

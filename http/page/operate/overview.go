@@ -85,7 +85,7 @@ func (o *overview) count(members []wire.ClusterMember) {
 		}
 	}
 	if voters > 1 {
-		o.Enough = fmt.Sprintf("Quorum: %d of %d voters", voters/2+1, voters)
+		o.Enough = fmt.Sprintf("%d voting members, quorum is %d", voters, voters/2+1)
 	}
 	all := o.Figures.Total()
 	o.Share = "None in the last hour"
