@@ -65,8 +65,8 @@ func describeLdapDecision() node.Help {
 		Category: node.CategoryAccounts,
 		Purpose: "Verifies the collected username and password against an LDAP directory that is configured in the node. " +
 			"If the password must be changed, the node prompts for a new one. " +
-			"The user also needs a profile in the realm, named as in `userProfileAttribute`. " +
-			"The server setting `scripts.hosts` must list the LDAP servers.",
+			"The LDAP user also needs a profile in the realm, whose username is the value of the LDAP attribute that `userProfileAttribute` names. " +
+			"Add the node's LDAP servers to the allowlist `scripts.hosts` in the server's configuration file.",
 		Attributes: map[string]string{
 			"primaryServers":      "The LDAP servers to try first, each as `host:port`.",
 			"secondaryServers":    "The LDAP servers to try if no primary server is reachable, each as `host:port`.",

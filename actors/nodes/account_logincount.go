@@ -25,8 +25,8 @@ func incrementLoginCountType() node.Type {
 func describeIncrementLoginCount() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
-		Purpose: "Adds one to the user's stored login count, which Login Count Decision reads. " +
-			"The login continues even if the user is not found or the user store rejects the change.",
+		Purpose: "Adds one to the user's stored login count, which the Login Count Decision node reads. " +
+			"The login continues even if the user is not found or the new login count cannot be stored.",
 		Attributes: map[string]string{
 			"identityAttribute": identifiedAttributeHelp,
 		},

@@ -46,7 +46,7 @@ func describeRetryLimitDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Limits the number of retries, for example after a wrong password or code. " +
-			"The node counts how often the login reaches it.",
+			"Retry Limit Decision counts how many times the login has passed through the node.",
 		Attributes: map[string]string{
 			"retryLimit": "The number of retries allowed.",
 			"incrementUserAttributeOnFailure": "Stores the count in the user's profile, so that a new login does not reset it. " +

@@ -27,7 +27,7 @@ func describeAccountActiveDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Checks whether the user's account is active: neither disabled nor locked out. " +
-			"The login ends with an error if the user is not found.",
+			"If the user's account is not found, the login stops with an error.",
 	}
 }
 
@@ -65,7 +65,7 @@ func accountLockoutType() node.Type {
 func describeAccountLockout() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
-		Purpose:  "Locks or unlocks the user's account by setting its status. The login ends with an error if the user is not found.",
+		Purpose:  "Locks or unlocks the user's account by setting its status. If the user's account is not found, the login stops with an error.",
 		Attributes: map[string]string{
 			"lockAction": "`LOCK` disables the account until it is unlocked. `UNLOCK` makes the account active again.",
 		},

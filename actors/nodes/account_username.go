@@ -62,7 +62,7 @@ func describeDisplayUserName() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Shows the user's username, for example in a forgotten-username journey. " +
-			"The node shows the collected username, or else looks up the user.",
+			"If no earlier node has collected a username, Display Username looks up the user's account to find it.",
 		Attributes: map[string]string{
 			"userName":          "The attribute that contains the name to show.",
 			"identityAttribute": "The attribute used to find the user if no username has been collected.",

@@ -37,7 +37,7 @@ func describeDeviceProfileCollector() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Asks the browser or app for a device profile (device fingerprint), and stores it in shared state as `forgeRock.device.profile`. " +
-			"The client supplies the profile, so its contents are not verified.",
+			"The device profile comes from the browser or app, and Sojourn cannot verify its contents.",
 		Attributes: map[string]string{
 			"maximumSize":    "The maximum size of the profile, in KiB, capped at 64. A larger profile is rejected.",
 			"deviceMetadata": "Requests device metadata, such as the platform and browser.",

@@ -26,7 +26,7 @@ func describePasswordCollector() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
 		Purpose: "Prompts for a password and stores it in transient state as `password`. " +
-			"A later node, such as Data Store Decision, verifies it.",
+			"A later node, such as Data Store Decision, verifies the password.",
 	}
 }
 
@@ -62,7 +62,7 @@ func describeCreatePassword() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
 		Purpose: "Prompts for a new password twice, and checks it against the realm's password policy. " +
-			"A later node, such as Create Object or Patch Object, stores it.",
+			"A later node, such as Create Object or Patch Object, stores the new password.",
 		Attributes: map[string]string{
 			"minPasswordLength": "The minimum password length, in characters. The realm setting `passwords.minimumLength` applies if it is higher.",
 		},
@@ -132,7 +132,7 @@ func validatedPasswordType() node.Type {
 func describeValidatedPassword() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
-		Purpose:  "Prompts for a password, either to log in or as a new password for Create Object or Patch Object.",
+		Purpose:  "Prompts for a password, either for a login or as a new password that a Create Object or Patch Object node stores.",
 		Attributes: map[string]string{
 			"validateInput": "Prompts again until the password meets the realm's password policy and has at least 8 characters. " +
 				"Enable it for new passwords only.",

@@ -79,7 +79,7 @@ func validatedUsernameType() node.Type {
 func describeValidatedUsername() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
-		Purpose:  "Prompts for a username, either to log in or as the name of a new account for Create Object.",
+		Purpose:  "Prompts for a username, either for a login or for a new account that a Create Object node creates.",
 		Attributes: map[string]string{
 			"validateInput": "Prompts again until the username is not in use, has 1 to 255 characters and contains no `/`. " +
 				"Enable it for registration only.",

@@ -58,8 +58,8 @@ func describeGeofence() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Checks whether the device is near a trusted location. " +
-			"Requires an earlier Device Profile Collector with `deviceLocation`. " +
-			"The device reports its own location, so the result is not proof. " +
+			"The journey must first run a Device Profile Collector node with `deviceLocation` enabled. " +
+			"The device reports its own location, so an attacker can fake the location. " +
 			"A device that reports no location gives the outcome `false`.",
 		Attributes: map[string]string{
 			"locations": "The trusted locations, each as `latitude,longitude`.",
@@ -97,8 +97,8 @@ func describeLocationMatch() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Checks whether the device is near the location in its saved profile. " +
-			"Requires an earlier Device Profile Collector with `deviceLocation`. " +
-			"The device reports its own location, so the result is not proof.",
+			"The journey must first run a Device Profile Collector node with `deviceLocation` enabled. " +
+			"The device reports its own location, so an attacker can fake the location.",
 		Attributes: map[string]string{
 			"distance": "The maximum distance from the saved location, in kilometers. Decimals are allowed.",
 		},
@@ -146,7 +146,7 @@ func describeTampering() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Checks the device's jailbreak or root detection score. Requires an earlier Device Profile Collector. " +
-			"The app reports the score itself, so the result is not proof.",
+			"The app reports its own jailbreak score, so an attacker can fake the score.",
 		Attributes: map[string]string{
 			"score": "The highest accepted score, from 0 (no sign of tampering) to 1.",
 		},

@@ -86,7 +86,7 @@ func describeDeviceMatch() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Compares the collected device profile with the user's saved profiles, to recognize a known device. " +
-			"Requires an earlier Device Profile Collector with `deviceMetadata`.",
+			"The journey must first run a Device Profile Collector node with `deviceMetadata` enabled.",
 		Attributes: map[string]string{
 			"acceptableVariance": "The number of metadata values that may differ from the saved profile.",
 			"expiration":         "The number of days after its last use for which a saved profile can match.",

@@ -64,8 +64,8 @@ func deviceSigningType() node.Type {
 func describeDeviceSigning() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
-		Purpose: "Authenticates the user with a signature from a device that Device Binding has bound. " +
-			"If no username has been collected, the signed token identifies the user.",
+		Purpose: "Authenticates the user with a signature from a device that was registered by the Device Binding node. " +
+			"If no username has been collected, the token that the device has signed identifies the user.",
 		Attributes: node.Merged(describeAppKeyAttributes(), map[string]string{
 			"challenge":            "Has the app sign a random, single-use challenge. If false, the app signs the value of `sharedStateAttribute`.",
 			"sharedStateAttribute": "The state key of the value to sign. Required if `challenge` is false.",

@@ -76,7 +76,7 @@ func describeSetPersistentCookie() node.Help {
 	return node.Help{
 		Category: node.CategoryResults,
 		Purpose: "Sets a persistent \"remember me\" cookie if the login succeeds. " +
-			"Persistent Cookie Decision accepts the cookie in later logins.",
+			"In later logins, the Persistent Cookie Decision node authenticates the user with that cookie.",
 		Attributes: node.Merged(describePersistentCookieAttributes(), map[string]string{
 			"maxLife": "The cookie's maximum lifetime, in hours, however often it is used.",
 		}),
@@ -150,7 +150,7 @@ func persistentCookieDecisionType() node.Type {
 func describePersistentCookieDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryResults,
-		Purpose: "Authenticates the user with a \"remember me\" cookie that Set Persistent Cookie has set in the same realm. " +
+		Purpose: "Authenticates the user with a \"remember me\" cookie that a Set Persistent Cookie node has set in the same realm. " +
 			"The outcome is `true` if the request has a valid cookie. A successful login renews the cookie's idle timeout.",
 		Attributes: node.Merged(describePersistentCookieAttributes(), map[string]string{
 			"enforceClientIp": "Accepts the cookie only from the IP address that it was issued to.",

@@ -89,7 +89,7 @@ func setSuccessDetails() node.Type {
 func describeSetSuccessDetails() node.Help {
 	return node.Help{
 		Category: node.CategoryResults,
-		Purpose:  "Adds fields to the JSON response of a successful login. The names `tokenId`, `successUrl` and `realm` are reserved.",
+		Purpose:  "Adds fields to the JSON response of a successful login. You cannot add response fields named `tokenId`, `successUrl` or `realm`.",
 		Attributes: map[string]string{
 			"successDetails":    "The fields to add, with fixed values.",
 			"sessionProperties": "The fields to add from the session. Each key is a field name, and each value is the name of a session property.",

@@ -24,7 +24,7 @@ func describeAuthLevelDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryFlow,
 		Purpose: "Checks whether the login's authentication level is at least a given value. " +
-			"The outcome is `false` if the login has no level.",
+			"The outcome is `false` if no authentication level has been set for the login.",
 		Attributes: map[string]string{
 			"authLevelRequirement": "The minimum authentication level.",
 		},

@@ -27,7 +27,7 @@ func describeMeter() node.Help {
 	return node.Help{
 		Category: node.CategoryFlow,
 		Purpose: "Increments a counter in the member's metrics each time a login reaches the node. " +
-			"The count is approximate: a step that is retried is counted again, and a restart resets the count.",
+			"The Meter node's counter is approximate: a retried login step is counted again, and a server restart resets the counter.",
 		Attributes: map[string]string{
 			"metricKey": "The value of the label `metric` in the Prometheus counter `sojourn_node_events_total`.",
 		},
@@ -89,8 +89,8 @@ func timerStopType() node.Type {
 func describeTimerStop() node.Help {
 	return node.Help{
 		Category: node.CategoryFlow,
-		Purpose: "Records the time since Timer Start in the member's metrics. " +
-			"Without an earlier Timer Start, the node records nothing.",
+		Purpose: "Measures the time since the Timer Start node ran, and records it in the server's metrics. " +
+			"If no Timer Start node has run, Timer Stop records nothing.",
 		Attributes: map[string]string{
 			"startTimeProperty": "The shared state key that Timer Start has used.",
 			"metricKey":         "The value of the label `metric` in the Prometheus counters `sojourn_node_seconds_total` and `sojourn_node_events_total`.",

@@ -58,8 +58,8 @@ func describeSessionData() node.Help {
 	return node.Help{
 		Category: node.CategoryFlow,
 		Purpose: "Copies a property of the request's existing session into shared state. " +
-			"If the session or the property does not exist, nothing is copied. " +
-			"If no username has been collected, later nodes act on the session's user.",
+			"If the request has no session, or the session lacks the property, Get Session Data copies nothing. " +
+			"If no username has been collected, later nodes use the user of the existing session.",
 		Attributes: map[string]string{
 			"sessionDataKey": "The session property to read. " +
 				"All of PingAM's standard properties are available, such as `UserToken` for the username.",

@@ -119,8 +119,8 @@ func describeAppRegistration() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Enrolls an authenticator app (TOTP or HOTP) by showing a QR code. " +
-			"The node does not check that the user has scanned the code. " +
-			"To check it, set `postponeDeviceProfileStorage`, and continue with OATH Token Verifier and then OATH Device Storage Node. " + deviceStorageHelp,
+			"OATH Registration does not check that the user has scanned the QR code. " +
+			"To save the app only after a valid code, set `postponeDeviceProfileStorage` and add two nodes: OATH Token Verifier, then OATH Device Storage Node. " + deviceStorageHelp,
 		Attributes: node.Merged(describeAppLookAttributes(), map[string]string{
 			"minSharedSecretLength":        "The length of the shared secret, in hexadecimal digits. Values outside 32 to 256 are adjusted to that range.",
 			"algorithm":                    oathAlgorithmHelp,

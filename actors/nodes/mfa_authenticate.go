@@ -56,7 +56,7 @@ func describeAuthentication() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Authenticates the user with a passkey or security key (WebAuthn, FIDO2). " +
-			"Requires a collected username, unless `requiresResidentKey` is true.",
+			"An earlier node must collect the username, unless `requiresResidentKey` is true.",
 		Attributes: node.Merged(describeCeremonyAttributes(), map[string]string{
 			"isRecoveryCodeAllowed":   "Offers to use a recovery code instead, and adds the outcome `recoveryCode`.",
 			"detectSignCountMismatch": "Adds the outcome `successSignCountMismatch`, to detect cloned authenticators.",

@@ -68,9 +68,9 @@ func describeRegistrationOptions() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Asks a user without a second factor whether to register a device, get the app, skip or opt out. " +
-			"Place the node after the \"not registered\" outcome of OATH Token Verifier or Push Sender. " +
-			"As in PingAM, users who have opted out are asked again. " +
-			"To avoid that, check first with Attribute Value Decision whether `oath2faEnabled` is `1`.",
+			"Place MFA Registration Options after the \"not registered\" outcome of OATH Token Verifier or Push Sender. " +
+			"As in PingAM, users who have opted out of MFA are asked to register again at their next login. " +
+			"To skip users who have opted out, first check with an Attribute Value Decision node whether `oath2faEnabled` is `1`.",
 		Attributes: map[string]string{
 			"mandatory":           "Removes the options to skip and to opt out.",
 			"getApp":              "Offers the option to get an authenticator app.",
@@ -134,7 +134,7 @@ func describeOptOut() node.Help {
 		Category: node.CategoryMFA,
 		Purpose: "Records in the user's profile that the user has opted out of a second factor. " +
 			"For authenticator apps, `oath2faEnabled` becomes `1`. Place the node after MFA Registration Options. " +
-			"As in PingAM, nothing is recorded for a user who once registered a device and has none left.",
+			"As in PingAM, the MFA opt-out is not recorded for a user whose registered devices have all been removed.",
 	}
 }
 

@@ -45,7 +45,7 @@ func describeOneTimePasswordGenerator() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Generates a random numeric one-time password (OTP) and stores it in transient state as `oneTimePassword`. " +
-			"Send it with OTP Email Sender or OTP SMS Sender, and verify it with OTP Collector Decision.",
+			"Send the one-time password with an OTP Email Sender or OTP SMS Sender node, and verify it with an OTP Collector Decision node.",
 		Attributes: map[string]string{
 			"length": "The number of digits, at most 64.",
 		},
@@ -89,9 +89,9 @@ func oneTimePasswordCollectorType() node.Type {
 func describeOneTimePasswordCollector() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
-		Purpose: "Prompts for the one-time password from HOTP Generator and verifies it. " +
+		Purpose: "Prompts for the one-time password from the HOTP Generator node and verifies it. " +
 			"Each code can be used once, and the number of wrong codes is limited. " +
-			"The code counts as an authentication factor only if it was sent to the address or phone number stored in the user's profile.",
+			"A one-time password counts as an authentication factor only if it was sent to the email address or phone number stored in the user's profile.",
 		Attributes: map[string]string{
 			"passwordExpiryTime": "How long the code is valid after it was generated, in minutes.",
 		},

@@ -54,9 +54,9 @@ func oneTimePasswordMailType() node.Type {
 func describeOneTimePasswordMail() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
-		Purpose: "Sends the one-time password from HOTP Generator by email. " +
+		Purpose: "Sends the one-time password from the HOTP Generator node by email. " +
 			"The node uses the email address that the journey has collected, or else the address in the user's profile. " +
-			"If there is no address, the login continues as if the code had been sent.",
+			"If the user has no email address, the login continues as if the code had been sent.",
 		Attributes: node.Merged(describeOTPSenderAttributes(), map[string]string{
 			"passwordPurpose": "A label for reading the SMTP password from `scripts.values`. " +
 				"With the label `LABEL`, the value is named `am.authentication.nodes.otp.mail.LABEL.password`.",
@@ -92,7 +92,7 @@ func oneTimePasswordTextType() node.Type {
 func describeOneTimePasswordText() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
-		Purpose: "Sends the one-time password from HOTP Generator by SMS, through a webhook or as an email to `number@carrier`. " +
+		Purpose: "Sends the one-time password from the HOTP Generator node by SMS, through a webhook or as an email to `number@carrier`. " +
 			"If the user has no phone number, the login continues as if the code had been sent.",
 		Attributes: node.Merged(describeOTPSenderAttributes(), map[string]string{
 			"passwordPurpose": "A label for reading the SMTP password from `scripts.values`. " +

@@ -34,8 +34,8 @@ func describeRecoveryDisplay() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Shows the recovery codes that an earlier registration node has generated. " +
-			"The codes have 16 characters and are stored as hashes, so they can be shown only once. " +
-			"If there are no new codes, the node shows nothing.",
+			"Recovery codes have 16 characters and are stored as hashes, so they can be shown only once. " +
+			"If this login has generated no recovery codes, the node shows nothing.",
 	}
 }
 
@@ -113,7 +113,7 @@ func describeRecoveryCollector() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Prompts for a recovery code and verifies it. Each code can be used once. " +
-			"Codes imported from PingAM work if PingAM stored them unencrypted.",
+			"Recovery codes imported from PingAM work if PingAM stored them unencrypted.",
 		Attributes: map[string]string{
 			"recoveryCodeType": node.NoEffect + " The node accepts any recovery code of the account.",
 		},

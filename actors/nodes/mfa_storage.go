@@ -47,7 +47,8 @@ func passkeyStorageType() node.Type {
 func describePasskeyStorage() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
-		Purpose:  "Stores the passkey from an earlier WebAuthn Registration Node that has `postponeDeviceProfileStorage` set. " + deviceStorageHelp,
+		Purpose: "Saves a newly registered passkey in the user's profile. " +
+			"Use this node after a WebAuthn Registration Node that has `postponeDeviceProfileStorage` set. " + deviceStorageHelp,
 		Attributes: map[string]string{
 			"generateRecoveryCodes": recoveryCodesHelp,
 			"maxSavedDevices":       "The maximum number of passkeys per user. 0 means no limit.",
@@ -99,7 +100,8 @@ func appStorageType() node.Type {
 func describeAppStorage() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
-		Purpose:  "Stores the authenticator app from an earlier OATH Registration that has `postponeDeviceProfileStorage` set. " + deviceStorageHelp,
+		Purpose: "Saves a newly enrolled authenticator app in the user's profile. " +
+			"Use this node after an OATH Registration node that has `postponeDeviceProfileStorage` set. " + deviceStorageHelp,
 		Outcomes: map[string]string{
 			"successOutcome": "The authenticator app was stored.",
 			"failureOutcome": "There is no new authenticator app, or it could not be stored.",
@@ -135,7 +137,8 @@ func deviceBindingStorageType() node.Type {
 func describeDeviceBindingStorage() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
-		Purpose: "Stores the device from an earlier Device Binding that has `postponeDeviceProfileStorage` set. " +
+		Purpose: "Saves a newly bound device in the user's profile. " +
+			"Use this node after a Device Binding node that has `postponeDeviceProfileStorage` set. " +
 			"The outcome is `true` if the device was stored. " + deviceStorageHelp,
 	}
 }

@@ -105,7 +105,7 @@ func twilioSenderType() node.Type {
 func describeTwilioSender() node.Help {
 	return node.Help{
 		Category: node.CategoryExternal,
-		Purpose: "Has Twilio Verify send a one-time code by SMS, voice call, email or WhatsApp. " +
+		Purpose: "Uses the Twilio Verify service to send a one-time code by SMS, voice call, email or WhatsApp. " +
 			"The server setting `scripts.hosts` must list `verify.twilio.com`.",
 		Attributes: map[string]string{
 			"accountSID": "The SID of your Twilio account.",

@@ -44,8 +44,8 @@ func attributeCollectorType() node.Type {
 func describeAttributeCollector() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
-		Purpose: "Prompts for profile attributes, for Create Object or Patch Object to store. " +
-			"If a node has identified the user, the fields are prefilled from the profile.",
+		Purpose: "Prompts for profile attributes, which a later Create Object or Patch Object node stores. " +
+			"If an earlier node has identified the user, the form is prefilled from the user's profile.",
 		Attributes: map[string]string{
 			"attributesToCollect": "The attributes to prompt for. Write nested attributes as a path, such as `preferences/updates`. " +
 				"`preferences/updates` and `preferences/marketing` are checkboxes, and all other attributes are strings. " +

@@ -33,8 +33,8 @@ func describeConsentCollector() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Asks the user for consent to share data with each party in the realm setting `consents.texts`. " +
-			"If the setting is empty, the node asks nothing. " +
-			"Create Object or Patch Object stores the consents in `consentedMappings`.",
+			"If `consents.texts` is empty, the user is not asked for consent. " +
+			"A later Create Object or Patch Object node stores the user's consents in the attribute `consentedMappings`.",
 		Attributes: map[string]string{
 			"allRequired": "Prompts again until the user consents to all parties.",
 			"message":     "The message shown with each consent request, by locale.",

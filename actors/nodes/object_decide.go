@@ -35,7 +35,7 @@ func describeQueryFilterDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Checks whether the user's stored profile matches a query filter. " +
-			"The login ends with an error if the user is not found.",
+			"If the user's account is not found, the login stops with an error.",
 		Attributes: map[string]string{
 			"queryFilter":       "A filter in the syntax of the REST API's `_queryFilter`, such as `/country eq \"DE\" and /mail pr`.",
 			"identityAttribute": identifiedAttributeHelp,
@@ -73,7 +73,7 @@ func requiredAttributesDecisionType() node.Type {
 func describeRequiredAttributesDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
-		Purpose:  "Checks whether the journey has collected all attributes that Create Object requires: `userName`, `givenName`, `sn` and `mail`.",
+		Purpose:  "Checks whether the journey has collected all attributes that the Create Object node requires: `userName`, `givenName`, `sn` and `mail`.",
 		Attributes: map[string]string{
 			"identityResource": identityResourceHelp,
 		},

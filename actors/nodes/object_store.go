@@ -106,7 +106,7 @@ func describeCreateObject() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Creates a user account from the data that the journey has collected, for self-registration. " +
-			"The attributes `userName`, `givenName`, `sn` and `mail` are required.",
+			"A new account requires the attributes `userName`, `givenName`, `sn` and `mail`.",
 		Attributes: map[string]string{
 			"identityResource": identityResourceHelp,
 		},

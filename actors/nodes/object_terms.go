@@ -33,7 +33,8 @@ func describeAcceptTerms() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Shows the terms and conditions from the realm settings `terms.version` and `terms.texts`, and continues when the user accepts them. " +
-			"Create Object or Patch Object stores the acceptance. The login ends with an error if the realm has no terms.",
+			"A later Create Object or Patch Object node records that the user accepted the terms. " +
+			"If the realm has no terms and conditions configured, the login stops with an error.",
 	}
 }
 
@@ -83,7 +84,7 @@ func describeTermsDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Checks whether the user has accepted the current terms and conditions (the realm setting `terms.version`). " +
-			"The outcome is `true` if the realm has no terms.",
+			"If the realm has no terms and conditions configured, the outcome is `true`.",
 		Attributes: map[string]string{
 			"identityAttribute": identifiedAttributeHelp,
 		},

@@ -53,9 +53,10 @@ func describeRest() node.Help {
 	return node.Help{
 		Category: node.CategoryExternal,
 		Purpose: "Sends an HTTP request to an external REST API, and chooses an outcome from the response. " +
-			"In the URL, query, headers and body, `${name}` inserts a state value and `${name.$.items[0]}` inserts part of one. " +
+			"In the URL, query, headers and body, `${name}` inserts the value `name` from the login's state. " +
+			"To insert part of a JSON value, add a path, as in `${name.$.items[0]}`. " +
 			"Inserted values are escaped for their position. " +
-			"If a member fails during the request, only a request that is safe to repeat, such as GET, is sent again.",
+			"If a cluster member fails during the HTTP call, Sojourn resends the request only if it is safe to repeat, such as a GET.",
 		Attributes: map[string]string{
 			"restURL":            "The URL to call. The server setting `scripts.hosts` must list its host.",
 			"requestMode":        "The HTTP method.",

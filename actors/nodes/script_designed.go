@@ -90,8 +90,9 @@ func describeDesigned() node.Help {
 	return node.Help{
 		Category: node.CategoryScripts,
 		Purpose: "Runs a custom node type that was created with PingAM's Node Designer. The type's name starts with `designer-`. " +
-			"Its definition contains the script, attributes and outcomes, and must be imported with the journey, in a file with `nodeTypes`. " +
-			"If the definition enables `errorOutcome`, a failing script gives the outcome `Script Error`.",
+			"A custom node type's definition contains its script, attributes and outcomes. " +
+			"Import the definition together with the journey, under `nodeTypes` in the same file. " +
+			"If a custom node type enables `errorOutcome`, a failing script gives the outcome `Script Error`.",
 	}
 }
 

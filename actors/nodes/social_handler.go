@@ -64,7 +64,7 @@ func providerHandlerType(name, title string, newer bool) node.Type {
 func describeProviderHandler(newer bool) node.Help {
 	help := describeLegacyProviderHandler()
 	if newer {
-		help.Purpose = "Logs the user in at the identity provider chosen in Select Identity Provider (social login), and finds the linked account."
+		help.Purpose = "Logs the user in at the identity provider chosen in a Select Identity Provider node (social login), and finds the linked Sojourn account."
 		help.Attributes["detectConnectionTimeOut"] = node.NoEffect
 		help.Attributes["subjectAttribute"] = "The claim that identifies the user in account links. If empty, the identity provider's `authenticationIdKey` is used."
 		help.Outcomes[string(interrupted)] = "The login at the identity provider failed or was cancelled."
@@ -75,9 +75,9 @@ func describeProviderHandler(newer bool) node.Help {
 func describeLegacyProviderHandler() node.Help {
 	return node.Help{
 		Category: node.CategoryProviders,
-		Purpose: "Logs the user in at the identity provider chosen in Select Identity Provider (social login), and finds the linked account. " +
-			"A failed or cancelled login at the identity provider ends the login. " +
-			"To handle that case in the journey, use Social Provider Handler Node.",
+		Purpose: "Logs the user in at the identity provider chosen in a Select Identity Provider node (social login), and finds the linked Sojourn account. " +
+			"If authentication at the identity provider fails or is cancelled, the journey stops. " +
+			"To handle a failure at the identity provider within the journey, use Social Provider Handler Node.",
 		Attributes: map[string]string{
 			"script": "The script that maps the identity provider's normalized profile to user attributes. " +
 				"If empty, a built-in mapping is used. " + scriptReferenceHelp,

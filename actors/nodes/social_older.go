@@ -84,7 +84,7 @@ func describeOlderProvider(typ string) node.Help {
 	help := node.Help{
 		Category: node.CategoryProviders,
 		Purpose: "Logs the user in with " + provider + ", using settings in the node instead of the realm's identity providers. " +
-			"The node exists for journeys imported from PingAM. In new journeys, use Social Provider Handler Node.",
+			"This node type exists only so that journeys imported from PingAM keep working. For social login in new journeys, use the Social Provider Handler Node.",
 		Attributes: map[string]string{
 			"clientId": "The client ID that the identity provider has issued.",
 			"clientSecret": "The client secret. " +
@@ -247,8 +247,9 @@ func describeProvision() node.Help {
 		Category: node.CategoryProviders,
 		Purpose: "Creates an account from the profile that an identity provider has returned, and links it to that identity provider. " +
 			"Place the node after the outcome `NO_ACCOUNT`. " +
-			"If the profile has no username, the email address is used, or else the link. " +
-			"The login fails if the username is in use.",
+			"If the identity provider returns no username, the new account is named after the email address. " +
+			"Without an email address either, the account is named after the identifier that links it to the identity provider. " +
+			"The login fails if another account already has the new account's username.",
 		Attributes: map[string]string{
 			"accountProviderClass": accountProviderHelp,
 		},

@@ -56,8 +56,8 @@ func describeProviderChoice() node.Help {
 	return node.Help{
 		Category: node.CategoryProviders,
 		Purpose: "Lets the user choose one of the realm's identity providers, or a local login. " +
-			"If there is only one option, the node selects it without asking. " +
-			"As the last node of a page, its buttons skip the page's other fields.",
+			"If the user has only one option to choose from, the node selects that option without prompting. " +
+			"If Select Identity Provider is the last node of a page, users can choose an identity provider without filling in the page's other fields.",
 		Attributes: map[string]string{
 			"includeLocalAuthentication": "Offers a local login as well, and adds the outcome `localAuthentication`.",
 			"offerOnlyExisting":          "Offers only the identity providers that the user's account is linked to.",

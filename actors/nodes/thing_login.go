@@ -62,7 +62,8 @@ func describeThingLogin() node.Help {
 	return node.Help{
 		Category: node.CategoryThings,
 		Purpose: "Authenticates an IoT device (a thing) with a JWT that it has signed. " +
-			"A thing is a user with the attributes `thingType` and `thingKeys`, a JSON Web Key Set. " +
+			"An IoT device is stored as a user with the attributes `thingType` and `thingKeys`. " +
+			"The attribute `thingKeys` holds the device's JSON Web Key Set. " +
 			"To block a thing, disable its account. PingAM's `/json/things` endpoint is not implemented.",
 		Attributes: map[string]string{
 			"jwtAuthenticationMethod": "With `PROOF_OF_POSSESSION`, the thing signs a challenge. " +

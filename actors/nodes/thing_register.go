@@ -59,8 +59,8 @@ func describeThingRegistration() node.Help {
 	return node.Help{
 		Category: node.CategoryThings,
 		Purpose: "Registers the public key of an IoT device (a thing). " +
-			"The trusted CA certificates for all realms are read, in PEM format, from the value `am.services.iot.cert.verification` in `scripts.values`. " +
-			"A thing's certificate is verified only at registration, and revocation lists are not checked.",
+			"To trust a CA for IoT devices in all realms, set `am.services.iot.cert.verification` under `scripts.values` to its PEM certificate. " +
+			"An IoT device's certificate is verified only at registration, and revocation lists are not checked.",
 		Attributes: map[string]string{
 			"jwtRegistrationMethod": "With `POP_WITH_CERTIFICATE`, the thing's key must have a trusted certificate in `x5c`. " +
 				"With `POP_WITHOUT_TRUST`, any client can register. Software statements are not supported.",

@@ -32,36 +32,41 @@ func Command(env command.Env) *cobra.Command {
 	var f benchFlags
 	cmd := &cobra.Command{
 		Use: "bench", Short: "Benchmark a member or a cluster against an echo server",
-		Long: `Benchmark a member with closed-loop load on this machine, and verify every response.
+		Long: `Benchmark a Sojourn server on this machine, and verify every response. Each worker waits for
+a response before it sends its next request.
 
-Without --server, bench starts a member and an echo server on loopback, in a
-temporary directory (set TMPDIR to choose where). The main result is the server's
-CPU time per 1000 operations, and its ratio to that of the echo server. The echo
-server decodes and encodes a JSON body of the same size with net/http. The rounds
-of all subjects are interleaved. A wrong response counts as an error, and any
-error sets the exit code to 1.
+Without --server, "sojourn bench" starts a Sojourn server and a minimal echo server as a
+baseline. Both servers listen on loopback and use a temporary directory under TMPDIR. The
+benchmark reports Sojourn's CPU time per 1000 operations, also as a multiple of the echo
+server's CPU time. The baseline echo server uses Go's net/http, and only decodes and encodes
+a JSON body of the same size as Sojourn's. The benchmark's workloads, called subjects, take
+turns in each round. A wrong response counts as an error, and any error sets the exit code
+to 1.
 
 Subjects:
 ` + explained(14, func(e entry) bool {
 			return e.sets&stores == 0 && !strings.HasPrefix(e.name, clusterPrefix) || e.name == yardstickName
 		}) + `
 
-With --members 3, bench also starts a three-member cluster on the same disk, waits
-until all members are voters, and measures it in the same rounds as the single
-member. The cluster's CPU time is the sum of all processes, including background
-work, which matters at low request rates but not at 16 workers. Each worker sends
-its requests to the members in turn.
+With --members 3, the benchmark also measures a three-member cluster, in the same rounds and
+on the same disk as the single server. Measuring starts when all three members are raft
+voters. The CPU time reported for a cluster is the sum over all members, including their
+background work. Background work affects the benchmark's result at low request rates, but is
+negligible with 16 concurrent workers. Each benchmark worker sends its requests to the
+cluster's members in round-robin order.
 ` + explained(18, func(e entry) bool { return strings.HasPrefix(e.name, clusterPrefix) }) + `
 
-The idle CPU usage of the member and the cluster is measured before the load starts.
+Before the load starts, the benchmark measures the idle CPU usage of the single server and
+of the cluster.
 
-With --stores, bench compares the stores for journeys and sessions (with --members,
-in the cluster too). It fails if any store uses less CPU than memory.
+With --stores, bench compares the stores for journeys and sessions (with --members, in the
+cluster too). The in-memory store is expected to use the least CPU time, and the benchmark
+fails if another store uses less.
 ` + explained(18, func(e entry) bool { return e.sets == stores }) + `
   cluster-...       each of these subjects, sent to the cluster's members in turn
 
-With --sessions 1000000, bench starts another member and logs users in until it holds
-that many sessions. It then compares that member with the first in these subjects:
+With --sessions 1000000, the benchmark starts a second server and fills it with one million
+sessions. These subjects compare the filled server with the first server:
   held-validate, held-login-light, held-login-argon2`,
 		Args: command.Wants(),
 	}

@@ -100,18 +100,20 @@ func completeFlags(cmd *cobra.Command) {
 
 func chaosHelp() string {
 	var b strings.Builder
-	b.WriteString(`Inject faults into a cluster under load, and verify what its clients observed.
+	b.WriteString(`Test fault tolerance: inject faults into a cluster under load, and verify the responses that
+clients received.
 
-chaos starts a cluster of local processes in a temporary directory. It runs logins
-and multi-step journeys, and sends each request to a different member. Some steps are
-submitted twice with different answers, failed requests are retried on another member,
-and some journeys stay idle. Half of the users also log in to an OpenID Connect
-application, whose tokens must be revoked when their session ends.
+The chaos test starts a cluster of local processes in a temporary directory. The test runs
+logins and multi-step journeys, and sends each request to a different member. The simulated
+users submit some login steps twice with different answers, and leave some logins idle.
+Failed requests are retried on another member. Half of the simulated users also log in to an
+OpenID Connect application. The test verifies that the application's tokens are revoked when
+the user's session ends.
 
-After the last fault is repaired, chaos completes every journey and reads every session
-on every member. The report has a line for each kind of fault, with the journeys in
-progress, lost and duplicated, and the maximum and 99th percentile wait for a step.
-It also gives a verdict on each guarantee:
+After the last fault is repaired, the chaos test completes every login in progress and reads
+every session on every member. For each kind of fault, the test report shows how many logins
+were in progress, lost and duplicated. The report also shows how long clients waited for a
+login step (maximum and 99th percentile). The test checks six guarantees, P1 to P6:
 
   P1  any member: every member accepts a step that another member acknowledged
   P2  logins survive failures: no journey is lost, rolled back or left stuck
@@ -128,22 +130,26 @@ Scenarios (each starts a new cluster):
 		fmt.Fprintf(&b, "  %-9s %s\n", s[0], s[1])
 	}
 	b.WriteString(`
-The same --seed produces the same load and targets the same members.
+Two test runs with the same --seed generate the same load and inject faults into the same
+members.
 
 With --previous, every second member runs the binary of another release, as in a
-half-finished rolling upgrade. All guarantees must hold in that cluster too.
+half-finished rolling upgrade. A cluster with mixed releases must pass the same checks as
+any other cluster.
 
-With --against, chaos repeats each run with the binary of another release, so that you
-can compare the two. With --scenario leader, a table shows the length of the outages.
-Only the runs of this binary determine the exit code.
+With --against, each test run is repeated with the binary of another release, so that you
+can compare the two releases. With --scenario leader, a table shows how long the service was
+unavailable after the leader was killed. Results of the release given with --against do not
+affect the exit code.
 
-With --attach, chaos sends load to a running cluster and injects no faults. Inject
-faults yourself, and repair them before the --for time ends. chaos creates a
-temporary realm and deletes it afterward.
+With --attach, "sojourn chaos" sends load to a running cluster and injects no faults. You
+inject the faults yourself, and must repair them within the test duration that --for sets.
+The test creates a temporary realm in your cluster and deletes the realm afterward.
 
-Exit codes: 0 if all guarantees held; 11 to 16 for the first violated guarantee of P1
-to P6; 3 if all held but clients waited longer than the scenario allows; 1 if the run
-could not be completed; 2 for a usage error.`)
+The exit code is 0 if the cluster passed all checks. Exit codes 11 to 16 identify the first
+guarantee that was violated, from P1 (11) to P6 (16). Exit code 3 means that the cluster
+behaved correctly, but clients waited longer than the test scenario allows. Exit code 1
+means that the test could not be completed, and 2 means a usage error.`)
 	return b.String()
 }
 

@@ -20,13 +20,13 @@ func backupCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Back up the cluster while it is running",
 		Long: `Back up the cluster's users, journeys, settings and sessions to FILE ("-" for standard
-output). FILE appears only when the backup is complete. The backup is encrypted with the
-cluster secret and cannot be restored without it.
+output). FILE is created only after the whole backup has been written. The backup is
+encrypted with the cluster secret and cannot be restored without it.
 
 With --data, the command reads the data directory of a stopped member instead of contacting
-a server. Use this for disaster recovery after a permanent loss of quorum, and restore the
-backup into a new cluster. The data directory is not changed. The directory that contains
-FILE needs enough free space for a copy of the data directory.`,
+a server. Use --data for disaster recovery after a permanent loss of quorum, and restore the
+backup into a new cluster. The data directory is not changed. With --data, the directory
+that contains FILE needs enough free space for a copy of the data directory.`,
 		Args: command.Wants("FILE"),
 	}
 	member := command.AddMember(env, cmd)

@@ -278,7 +278,8 @@ const (
 func clientsSet(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set ID", Short: "Change a client's redirect URIs, scopes, journey or MFA requirement", Args: command.Wants("ID"),
-		Long: "Change a client's redirect URIs, scopes, journey or MFA requirement. Each flag replaces\nall stored values of that setting.",
+		Long: "Change a client's redirect URIs, scopes, journey or MFA requirement. A flag such as\n" +
+			"--redirect replaces the client's whole stored list instead of adding to it.",
 	}
 	w := addWishes(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -319,8 +320,8 @@ func clientsRotate(env Env, member *command.Member) *cobra.Command {
 		Use: "rotate-secret ID", Short: "Create a new client secret and print it", Args: command.Wants("ID"),
 		Long: `Create a new client secret and print it. The secret cannot be shown again.
 
-The old secret stays valid for one day, which gives you time to update the application.
-To revoke it immediately, pass --keep-old 0.`,
+The old client secret stays valid for one day, which gives you time to update the
+application. To revoke the old client secret immediately, pass --keep-old 0.`,
 	}
 	keep := cmd.Flags().Duration("keep-old", 24*time.Hour, "`duration` for which the old secret stays valid, such as 1h or 7d")
 	asJSON := command.JSONFlag(cmd)

@@ -29,14 +29,15 @@ To enable completion in the current shell:
   sojourn completion fish | source
   sojourn completion powershell | Out-String | Invoke-Expression
 
-To enable it in every new shell, save the script in the shell's completion directory:
+To enable completion in every new shell, save the script in the shell's completion
+directory:
 
   sojourn completion bash > /etc/bash_completion.d/sojourn
   sojourn completion zsh > "${fpath[1]}/_sojourn"
   sojourn completion fish > ~/.config/fish/completions/sojourn.fish
 
-Bash requires the bash-completion package. Zsh requires the line
-"autoload -U compinit; compinit" in ~/.zshrc.`,
+Bash requires the bash-completion package. For completion, Zsh requires the line "autoload
+-U compinit; compinit" in ~/.zshrc.`,
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
 		Args:      command.Wants("SHELL"),
 		RunE: func(cmd *cobra.Command, args []string) error {

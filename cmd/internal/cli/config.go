@@ -147,9 +147,9 @@ func configCheck(env command.Env) *cobra.Command {
 file, and report all errors at once. The command also opens the keys, certificates and
 password files that the configuration names.
 
-A missing secret file is reported but is not an error, so you can validate a configuration
-on a machine without the secret. Settings that send passwords or sessions unencrypted
-cause a warning.`,
+A missing cluster secret file is reported but is not an error, so you can validate a
+configuration on a machine without the secret. The command warns about settings that would
+send passwords or session tokens unencrypted.`,
 	}
 	flags := addConfigFlags(cmd)
 	cmd.Args = fileArgument(flags)

@@ -35,15 +35,17 @@ const doctorPatience = 5 * time.Second
 func doctorCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Diagnose problems with a server's setup",
-		Long: `Diagnose current and upcoming problems with a server's setup. The command uses the same
-flags, environment and configuration file as "serve". It checks the secret, disk, memory,
-ports and certificates, and connects to the other members, the SMTP server and the LDAP servers.
+		Long: `Diagnose current and upcoming problems with a server's setup. The doctor command reads the
+same flags, environment variables and configuration file as "sojourn serve". The command
+checks the cluster secret, disk, memory, ports and certificates. The command also tests the
+connections to the other members, the SMTP server and the LDAP servers.
 
-If the server is running, pass its URL with --server. The command then also compares the
-clocks and releases of all members, and reports outdated built-in journeys.
+If the server is running, pass its URL with --server. With --server, the doctor command also
+compares the clocks and releases of all members, and reports outdated built-in journeys.
 
-The command changes nothing, sends no email and logs no user in. Each line starts with ok,
-warning or fault, and problems come with a remedy. The exit code is 1 if there is a fault.`,
+The command changes nothing, sends no email and logs no user in. Each line of the report
+starts with "ok", "warning" or "fault", and each problem comes with a suggested fix. The
+exit code is 1 if any check reports "fault".`,
 		Args: command.Wants(),
 	}
 	flags := addConfigFlags(cmd)

@@ -82,12 +82,12 @@ func initCommand(env command.Env) *cobra.Command {
 that starts it. The command prompts for each value that you do not pass as a flag. With
 --yes, it uses the defaults instead.
 
-Existing files are never changed. If the configuration file exists, the command fails. If
-the secret file exists, it is used: to add a member to a cluster, copy the cluster's secret
-to the new machine first.
+Existing files are never changed. If the configuration file already exists, "sojourn init"
+fails. If the cluster secret file already exists, "sojourn init" reuses it. To add a member
+to a cluster, copy the cluster secret to the new machine first.
 
-The configuration enables encryption at rest, unless the data directory already exists
-and is unencrypted.`,
+The generated configuration enables encryption at rest, unless the data directory already
+exists and is unencrypted.`,
 		Args: command.Wants(),
 	}
 	s := setup{env: env, values: map[string]string{}}

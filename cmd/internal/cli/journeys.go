@@ -24,15 +24,17 @@ func journeysCommand(env command.Env) *cobra.Command {
 func journeysCheck(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check FILE [NAME...]", Short: "Validate journeys without a server",
-		Long: `Validate the journeys in FILE ("-" for standard input) without a server. With NAME
-arguments, only those journeys are checked.
+		Long: `Validate the journeys in FILE ("-" for standard input) without a server. If you pass journey
+names, only those journeys are checked.
 
 The command finds unknown node types, dangling connections, unreachable nodes, missing inner
-journeys, invalid attributes and scripts that cannot run. It ends with one line per journey
-that says whether Sojourn can run it. Errors make the exit code 1; warnings do not.
+journeys, invalid attributes and scripts that cannot run. The output ends with one line per
+journey that says whether Sojourn can run that journey. Errors make the exit code 1;
+warnings do not.
 
-FILE is a journey file in YAML, or a frodo export. It can also be a directory with an export
-from frodo, fr-config-manager or Amster, or with AM's file-based configuration. If the
+FILE is a journey file in YAML, or an export from frodo, a command-line tool for PingAM.
+FILE can also be a directory exported by one of the PingAM tools frodo, fr-config-manager
+and Amster. A directory with PingAM's file-based configuration works too. If an exported
 directory contains several realms, select one with --realm.`,
 		Args: command.Wants("FILE", "NAME..."),
 	}

@@ -22,19 +22,22 @@ func journeysImport(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "import FILE [NAME...]", Short: "Import journeys with their nodes, scripts and email templates",
 		Long: `Import the journeys in FILE ("-" for standard input) with their nodes, scripts and email
-templates. Stored objects with the same name or ID are replaced. With NAME arguments, only
-those journeys are imported. Identity providers in FILE are added if the realm lacks them.
+templates. The import replaces stored journeys, nodes, scripts and templates that have the
+same name or ID. If you pass journey names, only those journeys are imported. Identity
+providers in FILE are added if the realm lacks them.
 
-The journeys are first validated as by "sojourn journeys check", and they may call inner
-journeys that are already in the realm. Each journey is imported completely or not at all.
-A journey with errors is skipped and makes the exit code 1. With --force it is imported
-anyway, unless it cannot be parsed. Logins in progress finish on the version they started with.
+The import first runs the same validation as "sojourn journeys check". An imported journey
+may call other journeys that are already in the realm. Each journey is imported completely
+or not at all. A journey with errors is skipped and makes the exit code 1. With --force, a
+journey with errors is imported anyway, unless it cannot be parsed. Logins in progress
+continue with the version of the journey that they started with.
 
-If FILE omits a secret of a node, the stored secret stays, unless the node now names
-another server.
+If FILE omits a node's secret, such as an LDAP bind password, the import keeps the stored
+secret. The stored secret is dropped if the imported node connects to a different server.
 
-FILE can be a directory, as for "sojourn journeys check". If it contains several realms, the
-journeys of --realm are imported.`,
+FILE can also be an exported directory, in any format that "sojourn journeys check" accepts.
+If the directory contains several realms, only the journeys of the realm given with --realm
+are imported.`,
 		Args: command.Wants("FILE", "NAME..."),
 	}
 	force := cmd.Flags().Bool("force", false, "import journeys even if they have errors")

@@ -60,12 +60,13 @@ func yesNo(b bool) string {
 func journeysExport(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export [NAME...]", Short: "Export journeys in frodo's JSON format",
-		Long: `Export the named journeys, or all journeys, with the inner journeys that they call. The
-format is that of frodo, a command-line tool for PingAM. The output is deterministic, and
---indent makes it suitable for git. For one file per journey, use "sojourn realms export --to".
+		Long: `Export the named journeys, or all journeys, with the inner journeys that they call. Journeys
+are exported in the JSON format of frodo, a command-line tool for PingAM. The same journeys
+always produce the same output, and --indent makes the output easy to compare in git. To
+export each journey to a separate file, use "sojourn realms export --to".
 
-Secrets of nodes, such as an LDAP bind password, are written as null unless you pass
---include-secrets.`,
+Secrets in journey nodes, such as an LDAP bind password, are exported as null unless you
+pass --include-secrets.`,
 		Args: command.Wants("NAME..."),
 	}
 	file := cmd.Flags().String("file", "-", "output `file`; - for standard output")

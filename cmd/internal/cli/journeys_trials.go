@@ -26,14 +26,16 @@ const maxCases = 8 << 20
 func journeysTest(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "test FILE...", Short: "Run test cases for journeys",
-		Long: `Run the journey test cases in each FILE. A case specifies the user's input, the expected
-prompts and the expected result. docs/guides/testing-journeys.md describes the format.
+		Long: `Run the journey test cases in each FILE. A test case specifies the user's input, the
+expected prompts and the expected result. See docs/guides/testing-journeys.md for the
+format.
 
-By default, the cases run in this process without a server. Scripts run for real, while
-users, HTTP calls and emails are simulated. With --server, the cases run against any server
-that implements AM's REST API, and checks of internal state are skipped.
+By default, the command runs the test cases itself and needs no server. Without a server, a
+test executes the journey's scripts, but simulates users, HTTP calls and emails. With
+--server, the test cases run against any server that implements PingAM's REST API. Tests
+against a server skip assertions about a login's internal state.
 
-The exit code is 1 if a case fails.`,
+The exit code is 1 if a test case fails.`,
 		Args: command.Wants("FILE", "..."),
 	}
 	only := cmd.Flags().String("case", "", "run only cases with this `text` in their names")

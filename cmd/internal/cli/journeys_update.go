@@ -33,19 +33,22 @@ const replaceByHand = `  sojourn journeys add FILE --realm REALM
 func journeysUpdate(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "update", Short: "Show and apply updates to built-in journeys",
-		Long: `Compare the built-in journeys and email templates that are stored in all realms, or in
---realm, with those of this binary. Nothing is changed without --yes.
+		Long: `Update the stored copies of built-in journeys and email templates to the versions in this
+release. The command examines all realms unless you pass --realm. Nothing is changed without
+--yes.
 
   current   the version of this release
   outdated  an earlier version that was not edited; --yes replaces it
   missing   an inner journey or email template that an update needs; --yes adds it
   edited    changed by you, or your own under the same name; never replaced
 
-A journey counts as edited if its settings, nodes or scripts were changed. Moving nodes
-in an editor does not count. Logins in progress finish on the version they started with.
+A journey counts as edited if its settings, nodes or scripts were changed. Moving a
+journey's nodes in a visual editor does not mark the journey as edited. Logins in progress
+continue with the version of the journey that they started with.
 
-To replace an edited journey and its email templates, save it with "journeys export",
-and then run these commands with the values from the listing:
+To replace an edited journey and its email templates, first save your version with "sojourn
+journeys export". Then run these commands, with FILE, REALM and NAME from the output of
+"sojourn journeys update":
 
 ` + replaceByHand,
 		Args: command.Wants(),

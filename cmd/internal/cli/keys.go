@@ -22,9 +22,10 @@ func keysCommand(env Env) *cobra.Command {
 		Long: `Create or change the cluster secret, and list or rotate the signing and encryption keys.
 All keys are derived from the cluster secret.
 
-Each purpose, such as session signing, has its own generations of keys. The active
-generation signs or encrypts new tokens. Older generations are accepted until their tokens
-expire, so a rotation logs no user out.`,
+Sojourn uses a separate key for each purpose, such as signing sessions. Each rotation
+creates a new version of a key, called a generation. New tokens are signed or encrypted with
+the active generation of a key. Older keys are accepted until their tokens expire, so a key
+rotation does not log users out.`,
 	}
 	return command.Group(cmd, keysNew(env), keysChange(env), keysList(env), keysRotate(env))
 }
@@ -32,18 +33,21 @@ expire, so a rotation logs no user out.`,
 func keysChange(env Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "change FILE", Short: "Rotate the cluster secret, one step at a time",
-		Long: `Rotate the cluster secret in FILE. A rotation has three steps, and each run of this command
-performs the next one. After each step, copy FILE to all members and do a rolling restart.
+		Long: `Rotate the cluster secret in FILE. Rotating the cluster secret takes three steps, and each
+run of "sojourn keys change" performs the next step. After each step, copy the secret file
+to all members and do a rolling restart.
 
 1. Members accept the new secret and still use the old one.
 2. Members use the new secret and still accept the old one.
 3. The old secret stops granting access.
 
-No user is logged out. Members keep working together as long as all of them have completed
-the previous step. A single server needs only one restart, after the third step.
+No user is logged out. The cluster stays available during the rotation if every member
+completes each step before you start the next. On a single server, you can run all three
+rotation steps and then restart once.
 
-FILE retains the old secret, because existing keys, data directories and backups depend on
-it. After the third step, create new keys with "sojourn keys rotate".`,
+The secret file retains the old cluster secret, because existing keys, data directories and
+backups depend on that secret. After you have rotated the cluster secret, create new signing
+and encryption keys with "sojourn keys rotate".`,
 		Args: command.Wants("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			step, err := command.ChangeSecret(args[0])
@@ -61,7 +65,7 @@ it. After the third step, create new keys with "sojourn keys rotate".`,
 }
 
 func keysList(env Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the generations of keys for each purpose", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "list", Short: "List the versions (generations) of each signing and encryption key", Args: command.Wants()}
 	asJSON, member := command.JSONFlag(cmd), command.AddMember(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
@@ -78,21 +82,22 @@ func keysList(env Env) *cobra.Command {
 func keysRotate(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate [PURPOSE...]", Short: "Rotate the signing and encryption keys",
-		Long: `Create a new generation of keys for the given purposes, or for all purposes.
-"sojourn keys list" shows the purposes. If a rotation fails, repeat it to resume.
+		Long: `Rotate the signing and encryption keys. To rotate only some keys, pass their purposes, such
+as session-signing, from "sojourn keys list". If a key rotation fails, run the command again
+to resume the rotation.
 
-All members accept the new generation before any member uses it. A new ID token key is
-published for an hour before it is used, so that applications can fetch it.
+No member uses a new key until all members accept that key. A new ID token key is published
+for an hour before it is used, so that applications can fetch it.
 
-Older generations are accepted for the longest token lifetime in the realms' settings, and
-at least for:
+After a rotation, old keys stay valid for as long as the longest token lifetime that any
+realm configures. The minimum periods are:
 
   1 day     authId and journey state
   30 days   sessions, cookies and OAuth tokens
   1 year    ID tokens
 
---keep overrides this period. If keys are compromised, pass --keep 0s to invalidate
-everything that older generations signed or encrypted.`,
+Pass --keep to choose how long old keys stay valid. If keys are compromised, pass --keep 0s
+to invalidate everything that the old keys signed or encrypted.`,
 	}
 	keep := cmd.Flags().Duration("keep", 0, "`duration` for which older generations are still accepted, such as 12h or 7d")
 	asJSON, member := command.JSONFlag(cmd), command.AddMember(env, cmd)
@@ -145,8 +150,8 @@ func keysNew(env Env) *cobra.Command {
 		Long: `Create a new cluster secret in FILE, readable only by its owner. FILE must not exist.
 
 All members of a cluster share one secret, and all keys are derived from it. Anyone who has
-the secret can administer the cluster. Keep a copy: without it, you lose all sessions,
-backups and encrypted data.`,
+the cluster secret can administer the cluster. Keep a copy of the cluster secret: without
+it, you lose all sessions, backups and encrypted data.`,
 		Args: command.Wants("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			err := command.WriteSecret(args[0])

@@ -22,8 +22,8 @@ func loginCommand(env command.Env) *cobra.Command {
 		Long: `Log in to a server with the same journey as the realm's login page. Later commands run
 with your account and your role, until the session expires or you run "sojourn logout".
 
-The session is saved in a file that only you can read. The server and realm of your last
-login are the defaults for later commands, including this one.
+Your session token is saved in a file that only you can read. The server and realm of your
+last login become the defaults for later commands, including "sojourn login".
 
 A cluster secret from --secret, --config, SOJOURN_SECRET or SOJOURN_SECRET_FILE takes
 precedence over your session. Your session takes precedence over SOJOURN_CONFIG.`,
@@ -153,7 +153,8 @@ func loginStatus(ctx context.Context, env command.Env, member *command.Member) e
 func logoutCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "logout", Short: "Log out and end your session", Args: command.Wants(),
-		Long: `End the session from "sojourn login" on the server, and delete its token from this machine.`,
+		Long: `End the session that "sojourn login" created, and delete the session token from this
+machine.`,
 	}
 	member := command.AddServer(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

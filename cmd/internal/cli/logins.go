@@ -30,19 +30,19 @@ Without a subcommand, this is the same as "sojourn logins list".`,
 	member := command.AddMember(env, cmd)
 	list := &cobra.Command{
 		Use: "list", Short: "List or count recent logins", Args: command.Wants(),
-		Long: `List recent logins from all members, newest first. A login appears once the user submits
-its first step, not when the login page is opened. Members retain logins for 30 days by
-default; see the configuration keys logins.keep and logins.most.
+		Long: `List recent logins from all members, newest first. A login appears in the list when the user
+submits the first form, not when the login page is opened. Members retain the login history
+for 30 days by default; see the configuration keys logins.keep and logins.most.
 
 With --count, the command counts failed and successful logins, for example per journey. The
-groups with the most failures come first; minutes are sorted newest first. An abandoned
-login counts as neither failed nor successful.
+rows with the most failed logins come first, except that counts per minute are sorted newest
+first. An abandoned login counts as neither failed nor successful.
 
-If a journey asks again after a wrong password or code, that attempt is listed and counted
-at once as a separate failed login, whatever happens to the login afterwards.
+Each wrong password or code is immediately recorded as a separate failed login, even if the
+user then retries and succeeds.
 
---since and --until accept a duration before now (18h, 3d, 2w), a time of day (22:00), a
-date (2026-12-21), or a date and time ("2026-12-21 22:00").`,
+The flags --since and --until accept a duration before now (18h, 3d, 2w), a time of day
+(22:00), a date (2026-12-21), or a date and time ("2026-12-21 22:00").`,
 		Example: "  sojourn logins list --failed --since 7d",
 	}
 	command.Group(cmd, list, loginsShow(env, member))

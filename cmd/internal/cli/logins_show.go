@@ -19,7 +19,8 @@ func loginsShow(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show the steps of one login", Args: command.Wants("ID"),
 		Long: `Show each request of one login, with the nodes that ran and their outcomes. The login may
-still be in progress. ID is an ID from "sojourn logins", or a prefix of one.`,
+still be in progress. ID is a login's ID as listed by "sojourn logins", or the first
+characters of that ID.`,
 		Example: "  sojourn logins show 5be20c",
 	}
 	asJSON := command.JSONFlag(cmd)

@@ -26,8 +26,8 @@ Without a subcommand, this is the same as "sojourn members list".`,
 	member := command.AddMember(env, cmd)
 	list := &cobra.Command{
 		Use: "list", Short: "List the cluster's members and their health", Args: command.Wants(),
-		Long: `List the cluster's members, as seen by the member that you connect to. That member does
-not have to be the leader. "-" means that a value is unknown.
+		Long: `List the cluster's members, as seen by the member that you connect to. You can connect to
+any member, not only the leader. A dash marks an unknown value.
 
   LEASE     remaining time for which the leader lets the member serve session reads
   LAG       number of raft log entries by which the member is behind the leader
@@ -39,11 +39,13 @@ not have to be the leader. "-" means that a value is unknown.
   MEDIAN    median login time in the last minutes: password check plus session write
   FLUSH     median time of a disk flush
 
-A slow processor, a slow network and queued logins all raise MEDIAN. Imported password
-hashes are not counted. A slow disk on the leader slows down logins on all members.
+A slow processor, a slow network and queued logins all raise the median login time (column
+MEDIAN). The median excludes logins that verify an imported password hash. A slow disk on
+the leader slows down logins on all members.
 
-During a rolling restart, wait after each member until it is alive and REPAIRS is 0 on all
-members. --wait does this for you, and then prints the list.`,
+During a rolling restart, restart the next member only when the previous member is alive and
+the column REPAIRS shows 0 for all members. With --wait, the command waits until the next
+member can be restarted, and then prints the member list.`,
 	}
 	command.Group(cmd, list, membersRemove(env, member), membersPromote(env, member))
 	command.AddHint(cmd, `to add a member, start it with "sojourn serve --join ADDRESS"`, "add", "create", "join")
@@ -164,8 +166,9 @@ func shortID(all []wire.ClusterMember) int {
 func membersRemove(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove ID", Short: "Permanently remove a member from the cluster",
-		Long: `Permanently remove a member from the cluster. ID is the member's name, its ID or a prefix
-of its ID. The command fails if the removal would leave the cluster without a quorum.`,
+		Long: `Permanently remove a member from the cluster. Specify the member by its name, its ID or the
+first characters of its ID. The command fails if the removal would leave the cluster without
+a quorum.`,
 		Args: command.Wants("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {
@@ -182,9 +185,9 @@ of its ID. The command fails if the removal would leave the cluster without a qu
 func membersPromote(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "promote ID", Short: "Make a member a voter immediately",
-		Long: `Make a member a raft voter immediately. Otherwise, a member becomes a voter when it has
-caught up and the cluster needs another voter. ID is the member's name, its ID or a prefix
-of its ID.`,
+		Long: `Make a member a raft voter immediately. Without this command, a member becomes a voter when
+it has caught up with the raft log and the cluster needs another voter. Specify the member
+by its name, its ID or the first characters of its ID.`,
 		Args: command.Wants("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {

@@ -96,7 +96,9 @@ func providersList(env Env, member *command.Member) *cobra.Command {
 func providersRemove(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Remove an identity provider", Args: command.Wants("NAME"),
-		Long: "Remove an identity provider. Accounts keep their links to it. If you later add an identity\nprovider with the same name, those links apply to the new one.",
+		Long: "Remove an identity provider. Users' accounts stay linked to the name of the removed\n" +
+			"identity provider. If you later add an identity provider with the same name, accounts that\n" +
+			"were linked to the removed provider can log in through the new provider.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
 				p, err := findProvider(ctx, c, in, args[0])

@@ -104,13 +104,14 @@ func providersAdd(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add NAME --client-id ID", Short: "Add an identity provider and print the redirect URI to register there", Args: command.Wants("NAME"),
 		Long: `Add an external identity provider, and print the redirect URI that you must register with
-it. Linked accounts refer to NAME, so choose a name that you will not change.
+it. Choose a NAME that you will not change, because users' accounts are linked to the
+identity provider by that name.
 
-For any OpenID Connect provider, pass --issuer. Otherwise, NAME or --type selects a built-in
-type: google, microsoft, apple, github or facebook.
+For any OpenID Connect provider, pass --issuer. Without --issuer, NAME or --type selects a
+built-in identity provider: google, microsoft, apple, github or facebook.
 
-Users can sign in with the identity provider once a journey offers it. To add such a
-journey, run "sojourn journeys add providers".`,
+Users can sign in with the identity provider once a journey offers it. To add a journey that
+offers the realm's identity providers, run "sojourn journeys add providers".`,
 	}
 	typ := cmd.Flags().String("type", "", "`type` of the identity provider: "+strings.Join(providerTypes(), ", "))
 	apply := addProviderFlags(env, cmd)
@@ -162,10 +163,12 @@ journey, run "sojourn journeys add providers".`,
 func providersSet(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set NAME", Short: "Change an identity provider or its client secret", Args: command.Wants("NAME"),
-		Long: `Change an identity provider. Values that you do not pass stay the same. If you change the
-issuer to another host, you must pass the client secret again.
+		Long: `Change an identity provider. Only the settings that you pass as flags are changed. If you
+change an identity provider's issuer URL to another host, you must pass the client secret
+again.
 
-Exports never contain the client secret, so use this command to set it after an import.`,
+Exports never contain an identity provider's client secret, so set the secret with "sojourn
+providers set" after an import.`,
 	}
 	apply := addProviderFlags(env, cmd)
 	enabled := cmd.Flags().Bool("enabled", true, "allow sign-in with this identity provider; --enabled=false disables it")

@@ -50,9 +50,10 @@ func realmsCreate(env Env, member *command.Member) *cobra.Command {
 		Long: `Create a realm. A realm has its own users, journeys, clients and settings. Its parent
 realm must exist.
 
-The new realm gets the built-in journey Login, so its login page works at once. Importing
-a journey named Login replaces the built-in one. If users must log in only through your
-own journeys, pass --empty. Realms that are created through the REST API start empty.`,
+The new realm gets the built-in journey Login, so its login page works at once. Importing a
+journey named Login replaces the built-in Login journey. To create a realm without the
+built-in Login journey, pass --empty. Realms that are created through the REST API start
+without any journey.`,
 	}
 	empty := cmd.Flags().Bool("empty", false, "do not add the built-in journey Login")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -21,12 +21,14 @@ import (
 const aboutFolder = `
 
 With --to, write all realms to DIR in the layout that "serve --realms DIR" reads. Each realm
-gets a subdirectory, and the top-level realm is named "root". Each journey, script, email
-template and client gets a file, and one more file holds the realm's own settings. The output
-is deterministic, so you can track it in git. Files of deleted objects are removed.
+is exported to its own subdirectory, and the subdirectory of the top-level realm is named
+"root". The export has one file for each journey, script, email template and client, and one
+for each realm's settings. The output is deterministic, so you can track it in git. Files of
+deleted objects are removed.
 
-Users and secrets are not exported. --include-secrets adds the secrets of nodes, but never
-those of OAuth clients and identity providers.
+Users and secrets are not exported. With --include-secrets, the export contains the secrets
+in journey nodes, such as LDAP bind passwords. The secrets of OAuth clients and identity
+providers are never exported.
 `
 
 func realmsExport(env Env, member *command.Member) *cobra.Command {
@@ -34,7 +36,7 @@ func realmsExport(env Env, member *command.Member) *cobra.Command {
 	var includeSecrets *bool
 	cmd := &cobra.Command{
 		Use: "export REALM | --to DIR", Short: "Export a realm's settings, or all realms to a directory",
-		Long: "Print all settings of a realm as one JSON document. The format is the one that frodo, a\ncommand-line tool for PingAM, uses to export services and authentication settings." +
+		Long: "Print all settings of a realm as one JSON document. The JSON has the same format as a\nsettings export from frodo, a command-line tool for PingAM." +
 			aboutFolder + aboutWhose,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if to != "" {
@@ -81,11 +83,13 @@ func realmsExport(env Env, member *command.Member) *cobra.Command {
 func realmsImport(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "import REALM FILE", Short: "Import a realm's settings from an export", Args: command.Wants("REALM", "FILE"),
-		Long: `Import settings into an existing realm from FILE ("-" for standard input). FILE is the output
-of "sojourn realms export", or a frodo export of services and authentication settings.
+		Long: `Import settings into an existing realm from FILE ("-" for standard input). FILE is the
+output of "sojourn realms export", or a settings export from frodo, a command-line tool for
+PingAM.
 
-Each service in FILE replaces the stored settings of that service. Services that Sojourn
-does not have are skipped and listed. To import journeys, use "sojourn journeys import".
+For each service (group of settings) in FILE, the import replaces all stored settings. The
+import skips and lists PingAM services that Sojourn does not implement. To import journeys,
+use "sojourn journeys import".
 ` + aboutWhose,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, documents, err := whose(args[0])

@@ -42,11 +42,11 @@ func oneDocument(args []string) (realmPath, id string, err error) {
 func realmsSettings(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "settings REALM", Aliases: []string{"show"}, Short: "List a realm's effective settings and their sources", Args: command.Wants("REALM"),
-		Long: `List the effective settings of a realm. DOCUMENT is the service that a setting belongs to.
-FROM is the source of its value: realm, global, process (the server's configuration file)
-or default.
+		Long: `List the effective settings of a realm. The column DOCUMENT shows each setting's service
+(group of settings), such as session. The column FROM shows where each value comes from:
+realm, global, process (the server's configuration file) or default.
 
-"sojourn config reference settings" describes each setting.`,
+For a description of each setting, run "sojourn config reference settings".`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	changed := cmd.Flags().Bool("changed", false, "list only settings that do not come from the default")
@@ -102,10 +102,11 @@ func doesWithout(id string, err error) error {
 func realmsSet(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set REALM SERVICE {KEY=VALUE... | FILE}", Short: "Change the settings of a realm", Args: command.Wants("REALM", "SERVICE", "KEY=VALUE or FILE", "..."),
-		Long: `Change settings of one service, such as session or authentication. Other settings keep
-their values unless you pass --replace.
+		Long: `Change settings of one service, such as session or authentication. Settings that you do not
+name keep their values, unless you pass --replace.
 
-KEY is a name that "sojourn realms settings" lists. The form of VALUE depends on the setting:
+KEY is the name of a setting, as listed by "sojourn realms settings". The form of VALUE
+depends on the setting:
 
   number, boolean, string   15, true, Login
   duration                  a number in the setting's own unit, or 90m, 12h, 30d
@@ -113,11 +114,12 @@ KEY is a name that "sojourn realms settings" lists. The form of VALUE depends on
   object                    '{"name":"value"}'
   null                      resets the setting to its global value or its default
 
-A list replaces the stored list. If an item contains a comma, use the JSON form. An LDAP
-distinguished name counts as one item.
+A new list replaces the whole stored list. If a list item contains a comma, write the list
+as a JSON array. An LDAP distinguished name counts as one list item, despite its commas.
 
-Instead of KEY=VALUE pairs, you can pass a JSON file, or "-" for standard input. The file
-has the form that "sojourn realms get" prints, or dotted keys: {"dynamic.maxIdleTime":15}.
+Instead of KEY=VALUE pairs, you can pass a JSON file, or "-" for standard input. The JSON
+can be nested, as "sojourn realms get" prints it, or use dotted keys such as
+{"dynamic.maxIdleTime":15}.
 ` + aboutWhose,
 	}
 	replace := cmd.Flags().Bool("replace", false, "reset all other settings of the service")
@@ -223,7 +225,8 @@ func warnOfMissingJourney(ctx context.Context, env Env, c *client.Client, realmP
 func realmsReset(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "reset REALM SERVICE", Short: "Reset all settings of one service", Args: command.Wants("REALM", "SERVICE"),
-		Long: "Reset all settings of one service. The global values or the defaults then apply.\nTo reset a single setting, use \"sojourn realms set REALM SERVICE KEY=null\".\n" + aboutWhose,
+		Long: "Reset all settings of one service. After a reset, each setting has its global value,\nor its default if no global value is set.\n" +
+			"To reset a single setting, use \"sojourn realms set REALM SERVICE KEY=null\".\n" + aboutWhose,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, id, err := oneDocument(args)
 			if err != nil {

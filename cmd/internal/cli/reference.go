@@ -24,8 +24,8 @@ func referenceCommand(env command.Env, root func(command.Env) *cobra.Command) *c
   nodes              node types for journeys
   commands           all commands and flags
 
-"man --to DIR" writes a man page for each command to DIR, and overwrites pages of the same
-name. The output is reproducible.`,
+With the arguments "man --to DIR", the command writes one man page per command to DIR, and
+overwrites existing pages. The output is reproducible.`,
 		ValidArgs: references,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || len(args) == 1 && !slices.Contains(references, args[0]) {

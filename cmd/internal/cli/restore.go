@@ -21,20 +21,23 @@ func restoreCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "restore FILE --yes", Short: "Restore the cluster, a realm or a user from a backup", Args: command.Wants("FILE"),
 		Long: `Replace all users, journeys, settings and sessions of the cluster with those in a backup.
-Run the command against the leader; any other member reports which member that is. If the
-file is incomplete or was encrypted with another secret, nothing is changed. If a restore
-is interrupted, the cluster is unavailable until you repeat it.
+Run a full restore against the raft leader; any other member responds by naming the leader.
+If the backup is incomplete or was encrypted with another cluster secret, the restore
+changes nothing. If a full restore is interrupted, the cluster is unavailable until you run
+the restore again.
 
 To restore a backup that was made with a different cluster secret, pass that secret with
---old-secret. All users must then log in again, and their passwords still work.
+--old-secret. After a restore with --old-secret, all users must log in again, with their
+existing passwords.
 
 With --realm, only that realm and its sub-realms are restored: their settings, journeys,
-scripts, email templates, clients, and users with passwords and devices. Anything added to
-them since the backup is deleted. Users who are deleted or whose password changes lose their
-sessions. Add --user to restore only one user.
+scripts, email templates, clients, and users with passwords and devices. Anything that was
+added to the restored realms after the backup is deleted. If the restore deletes a user or
+changes a user's password, that user's sessions end. Add --user to restore only one user.
 
-A realm restore works on any member, and the cluster stays available. Without --yes, it is
-a dry run that shows what would change. If it is interrupted, repeat it.`,
+You can restore a single realm through any member, and the cluster stays available
+meanwhile. Without --yes, a realm restore is a dry run that shows what would change. If a
+realm restore is interrupted, run it again.`,
 	}
 	member := command.AddMember(env, cmd)
 	yes := cmd.Flags().Bool("yes", false, "confirm the restore")

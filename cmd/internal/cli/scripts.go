@@ -143,8 +143,9 @@ func scriptsList(env command.Env, member *command.Member) *cobra.Command {
 func scriptsCheck(env command.Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "check [FILE]", Short: "Validate the scripts in a file or in a realm",
-		Long: `Validate the scripts in FILE, or without FILE the scripts of a realm on the server. FILE is
-a journey file, or a single script whose name ends in ".js".
+		Long: `Validate the scripts in FILE. If you omit FILE, the command validates the scripts that a
+realm stores on the server. FILE is a journey file, or a single script whose name ends in
+".js".
 
 The command checks the syntax, and that the libraries, Java classes and bindings that a
 script uses are available. Errors make the exit code 1.`,

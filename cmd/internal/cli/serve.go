@@ -58,17 +58,19 @@ func serveCommand(env command.Env) *cobra.Command {
 SIGTERM or SIGINT starts a graceful shutdown, which lets running requests finish. A second
 signal stops the server immediately.
 
-The server prints two JSON lines on standard output. The first means that its ports are
-bound, and the second that it serves requests:
+The server prints two JSON lines on standard output. The "listening" line means that the
+server's ports are bound, and the "ready" line means that the server accepts requests:
 
   {"event":"listening","name":"m1","http":"127.0.0.1:8080"}
   {"event":"ready","name":"m1","http":"127.0.0.1:8080"}
 
-For a cluster member, both lines also have the field "cluster". Between the two lines, the
-member looks for the other members and responds to requests with 503.
+On a cluster member, the "listening" and "ready" lines also have the field "cluster". Until
+a starting member prints "ready", the member looks for the other members and responds to
+requests with 503.
 
 To bootstrap a cluster, start its members with --join and --expect. The value of --expect
-must be more than half of the planned members. To add a member later, pass only --join.`,
+must be the same on all initial members, and more than half of the planned cluster size. To
+add a member to an existing cluster, pass --join without --expect.`,
 		Args: command.Wants(),
 	}
 	flags := addConfigFlags(cmd)

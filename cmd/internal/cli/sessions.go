@@ -37,8 +37,9 @@ type sessionRow struct {
 func sessionsList(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list [--user NAME] [--handle HANDLE]", Short: "List the server-side sessions of a realm",
-		Long: "List the server-side sessions of a realm. A handle identifies a session without revealing\n" +
-			"its token. Client-side sessions cannot be listed; their handles are in the audit log.",
+		Long: "List the server-side sessions of a realm. Each session has a handle, an identifier that\n" +
+			"does not reveal the session token. Client-side sessions are not stored on the server and\n" +
+			"cannot be listed, but the audit log records their handles.",
 		Args: command.Wants(),
 	}
 	var q client.SessionQuery
@@ -193,8 +194,9 @@ func sessionsWatch(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "watch", Short: "Show sessions as they end", Args: command.Wants(),
 		Long: `Print a line whenever a session of the realm ends on any member, until you interrupt the
-command. Each line has the time, reason, user, realm and handle. Changes to session
-properties are also shown if the realm's notifications.* settings enable them.
+command. Each line shows when and why a session ended, and the session's user, realm and
+handle (identifier). Changes to session properties are also shown if the realm's
+notifications.* settings enable them.
 
 If the connection is lost, the command reconnects and resumes where it stopped.`,
 	}

@@ -163,7 +163,7 @@ func usersList(env Env, member *command.Member) *cobra.Command {
 }
 
 func usersStatus(env Env, member *command.Member, verb, status string) *cobra.Command {
-	short, alias := "Enable a user, and unlock the password and one-time codes", "unlock"
+	short, alias := "Enable a user, and clear lockouts caused by wrong passwords or one-time codes", "unlock"
 	if status == inactive {
 		short, alias = "Disable a user, which blocks all logins", "lock"
 	}
@@ -179,12 +179,12 @@ func usersPasswd(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "passwd NAME --password-stdin", Aliases: []string{"password", "set-password", "reset-password"},
 		Short: "Set a user's password and end the user's sessions", Args: command.Wants("NAME"),
-		Long: `Set a user's password. This ends the user's sessions and remembered logins, unless you
-pass --keep-sessions.
+		Long: `Set a user's password. Setting a password revokes the user's sessions and remember-me
+cookies, unless you pass --keep-sessions.
 
 With --must-change, the password is temporary: the user must choose a new one at the next
-login. This requires a journey that checks passwords with the Identity Store Decision node.
-Other journeys reject the user.`,
+login. A temporary password works only in a journey that checks passwords with the Identity
+Store Decision node. Other journeys reject the user.`,
 	}
 	stdin := passwordFlag(cmd)
 	keep := cmd.Flags().Bool("keep-sessions", false, "do not end the user's sessions and remembered logins")

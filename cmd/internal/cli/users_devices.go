@@ -18,12 +18,13 @@ import (
 func usersRemoveDevice(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "remove-device NAME DEVICE|KIND", Short: "Remove a user's lost device and end the user's sessions", Args: command.Wants("NAME", "DEVICE"),
-		Long: `Remove a lost device from a user, with the recovery codes stored on it. DEVICE is an ID from
-"sojourn users show", or a prefix of one. KIND removes all devices of a kind: webauthn
-(passkeys), oath (authenticator apps), push, binding or profile (remembered devices).
+		Long: `Remove a lost device and its recovery codes from a user's account. DEVICE is a device ID
+from "sojourn users show", or the first characters of that ID. To remove all of a user's
+devices of one kind, pass the kind: webauthn (passkeys), oath (authenticator apps), push,
+binding or profile (remembered devices).
 
-The lost device may still be signed in, so the command also ends all of the user's sessions
-and remembered logins, as "sojourn sessions end --user" does. Use --keep-sessions to skip that.`,
+The lost device may still be signed in, so the command also revokes all of the user's
+sessions and remember-me cookies. To keep them, pass --keep-sessions.`,
 	}
 	keep := cmd.Flags().Bool("keep-sessions", false, "do not end the user's sessions and remembered logins")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

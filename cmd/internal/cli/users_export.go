@@ -21,16 +21,18 @@ import (
 func usersExport(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export [FILE]", Short: "Export users with their password hashes",
-		Long: `Export the users of a realm to FILE, or to standard output, in the format that
-"sojourn users import" reads: one JSON object per line, sorted by name. The export contains
-IDs, attributes, password hashes, statuses, roles, and devices with their secrets. It does
-not contain temporary lockouts or failure counters.
+		Long: `Export the users of a realm to FILE, or to standard output, in the format that "sojourn
+users import" reads: one JSON object per line, sorted by name. The export contains IDs,
+attributes, password hashes, statuses, roles, and devices with their secrets. The export
+does not contain temporary lockouts or failure counters.
 
-Protect FILE like a backup. It is created readable only by its owner. You can import it into
-a cluster with a different secret, and the passwords still work.
+Protect FILE like a backup. The export file is readable only by its owner. You can import
+the exported users into a cluster with a different cluster secret, and the passwords still
+work.
 
---csv writes a table with the given attributes and no secrets. Multiple values are separated
-by ";". The columns can include userName, inetUserStatus and entryUUID (the user's ID).
+With --csv, the command writes a CSV table of the attributes that you list, without secrets.
+Multiple values are separated by ";". The CSV columns can include userName, inetUserStatus
+and entryUUID (the user's ID).
 
 If the realm's users are in an LDAP directory, the export contains no password hashes.`,
 		Args: wantsOptionalFile,

@@ -33,20 +33,21 @@ unless you pass --overwrite. The format is detected automatically:
          title rows may precede the header, and common column names are also
          recognized in German, French, Spanish and Italian
 
-An object whose only name field is "name" is in Sojourn's own format, which
-"sojourn users export" writes:
+Sojourn's own import format is the one that "sojourn users export" writes. A JSON object is
+read in Sojourn's format if it has "name" and no other username field.
 
   {"name":"bob","attributes":{"mail":["bob@example.com"]},"hash":"$2b$10$...","status":"active"}
 
-The only other field of this format is "admin":true, which makes the user an administrator
-of the realm and its sub-realms. Other formats cannot assign a role.
+In Sojourn's own import format, the optional field "admin":true makes the user an
+administrator of the realm and its sub-realms. Other formats cannot assign a role.
 
-Other objects are read as users from AM, IDM, Keycloak, Django, Auth0, Okta, SCIM or LDAP:
+The import also reads user records from PingAM, PingIDM, Keycloak, Django, Auth0, Okta, SCIM
+and LDAP.
 
   {"userName":"bob","mail":"bob@example.com","password":"{BCRYPT}$2b$10$...","accountStatus":"active"}
   {"username":"bob","email":"bob@example.com","firstName":"Bob","enabled":false}
 
-Their fields are mapped as follows:
+Fields from other systems are mapped to Sojourn's fields.
 
   name       the first of userName, username, login, uid, sAMAccountName and _id
   hash       password, passwordHash, userPassword, _hash, or Keycloak's credentials
@@ -57,25 +58,30 @@ Their fields are mapped as follows:
              mail, givenName, sn and cn
   ignored    the source system's internal fields, and other fields that start with "_"
 
-All remaining fields become attributes. Values that are not text, second factors, and
-actions required at the next login are not imported. The command reports them.
+Fields without a mapping become user attributes. The import skips and reports second
+factors, actions required at the next login, and values that are not text.
 
-Supported hashes are argon2, bcrypt, scrypt, PBKDF2 and the {SSHA} family, in their standard
-encodings or those of ForgeRock DS, OpenLDAP, Django, Spring, ASP.NET, Atlassian products,
-passlib and Werkzeug. Weak hashes are hashed again. Plaintext and encrypted passwords are
-rejected; set those with "sojourn users passwd".
+You can import argon2, bcrypt, scrypt, PBKDF2 and {SSHA}-family password hashes. Password
+hashes can be in their standard encoding, or in the encoding of ForgeRock DS, OpenLDAP,
+Django, Spring, ASP.NET, Atlassian products, passlib and Werkzeug. Weak hashes are hashed
+again. Plaintext and encrypted passwords are rejected; set such passwords with "sojourn
+users passwd".
 
-With --overwrite, existing users get the values in FILE and keep all others. Empty values
-are ignored. A user keeps the current password if FILE has no hash for the user, or a hash
-that was imported before. A new hash ends the user's sessions, remember-me cookies and tokens.
+With --overwrite, the values in FILE replace those of existing users, and attributes that
+FILE omits stay unchanged. Empty values are ignored. If FILE has no password hash for a
+user, the user keeps the current password. Importing the same password hash a second time
+also leaves the current password unchanged. Importing a new password hash revokes the user's
+sessions, remember-me cookies and tokens.
 
-The attribute entryUUID is the user's ID, which applications may know as "sub". Without it,
-a new user gets a random ID. An entry with the ID of another user fails. With --overwrite,
-an entry whose ID differs from that of the existing user is another account: the existing
-one is deleted with its password and devices. LDIF sets the ID of new users only.
+The attribute entryUUID is the user's ID, which applications may receive as the "sub" claim.
+A new user who is imported without entryUUID gets a random ID. The import rejects an entry
+whose entryUUID already belongs to another user. With --overwrite, an entry with an existing
+username but a different ID replaces that account, and the old password and devices are
+deleted. An LDIF import never changes the ID of an existing user.
 
 Invalid entries are reported and make the exit code 1, but the other entries are still
-imported. If several entries have the same name, the first one is imported.`,
+imported. If several entries in FILE have the same username, only the first entry is
+imported.`,
 		Args: command.Wants("FILE"),
 	}
 	overwrite := cmd.Flags().Bool("overwrite", false, "update existing users with the values in FILE")

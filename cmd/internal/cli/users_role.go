@@ -56,8 +56,8 @@ func roleOf(who wire.User) string {
 func usersPromote(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "promote NAME", Short: "Assign an administrative role to a user", Args: command.Wants("NAME"),
-		Long: `Assign a role to a user, replacing any previous role. The role applies to the realm and its
-sub-realms.
+		Long: `Assign a role to a user, replacing any previous role. A user's role applies to the user's
+realm and its sub-realms.
 
   reader          can view logins, sessions and users
   support         can also help users who cannot log in

@@ -43,8 +43,8 @@ func usersShow(env Env, member *command.Member) *cobra.Command {
 		Long: `Show a user's ID, profile, account status, devices and number of sessions. Client-side
 sessions are not counted.
 
-A line such as "totp locked until" means that this authenticator is locked after too many
-wrong codes. "sojourn users enable" unlocks it.`,
+An output line such as "totp locked until" means that repeated wrong codes have locked the
+user's second factor. To unlock the second factor, run "sojourn users enable".`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -100,11 +100,11 @@ cluster:
   # Cluster addresses of the members to join, each as HOST:PORT. The list may include
   # this member, so all members can use the same list. Unreachable members are retried.
   join: []
-  # Number of members required to bootstrap a new cluster, from 1 to 9. It must be
-  # more than half of the planned members. With 1 and an empty cluster.join, the
-  # member bootstraps a cluster immediately. With 1 and a cluster.join list, it waits
-  # to join an existing cluster. A member that already belongs to a cluster never
-  # bootstraps a new one.
+  # Number of members required to bootstrap a new cluster, from 1 to 9. All initial
+  # members need the same value, which must be more than half of the planned members.
+  # With 1 and an empty cluster.join, the member bootstraps a cluster immediately.
+  # With 1 and a cluster.join list, it waits to join an existing cluster. A member
+  # that already belongs to a cluster never bootstraps a new one.
   expect: 1
   # Multiplier for all timeouts between members, from 1 to 10. Raise it for slow
   # hosts or networks; failures are then detected later. Use the same value on all members.
@@ -141,7 +141,8 @@ webhooks:
   # address, which protects against server-side request forgery (SSRF).
   hosts: []
 
-# Outgoing requests and variables of scripts and nodes.
+# This section sets which hosts journey scripts and nodes may call, and which
+# variables they can read.
 scripts:
   # Allowlist of hosts that scripts, nodes and custom identity providers may call.
   # An entry is NAME, NAME:PORT, *.example.com, or * for all hosts. Loopback,
@@ -225,8 +226,9 @@ limits:
   # During a graceful shutdown, the time that running requests get to finish.
   drainTime: 15s
   # During a graceful shutdown, the time for handing logins in progress over to
-  # other members. This comes before limits.drainTime, so your process manager must
-  # wait longer than the sum of both before it kills the server.
+  # other members. Your process manager must wait longer than limits.handoverTime plus
+  # limits.drainTime before it kills the server. limits.noticeTime runs during the
+  # handover and adds nothing to that sum.
   handoverTime: 30s
   # During a graceful shutdown, the minimum time that the member keeps serving after
   # its readiness check starts returning 503. Set it to the time that your load
@@ -283,7 +285,8 @@ audit:
   # tcp://HOST:PORT.
   syslog: ""
 
-# Prometheus metrics, served at /am/metrics and at AM's metrics paths.
+# Sojourn serves Prometheus metrics at /am/metrics and at the paths that PingAM uses
+# for metrics.
 metrics:
   # User name for HTTP basic authentication of metrics requests.
   user: prometheus
@@ -311,9 +314,9 @@ traces:
   # Sampling rate in percent, for requests that are not already part of a trace.
   share: 100
 
-# LDAP directories, such as OpenLDAP or Active Directory. Each entry of the list
-# replaces the built-in user store of one realm. You can set these keys only in the
-# configuration file.
+# This section lists LDAP directories, such as OpenLDAP or Active Directory. Each
+# listed LDAP directory replaces the built-in user store of one realm. You can set the
+# LDAP keys only in the configuration file.
 ldap: []
 #  - # Path of the realm, such as / or /alpha. Required. A realm can have one entry.
 #    realm: /alpha
