@@ -10,12 +10,16 @@ import (
 	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
+	"sojourn/http/api/login"
 )
 
 // Every route with its access policy. A route that is not in this list fails the test:
 // who may use it has to be decided here, where it is read.
 const policies = `
 anyone	* authenticate
+anyone	POST authenticate
+admin	POST authenticate/backchannel/info
+admin	POST authenticate/backchannel/initialize
 anyone	POST push/sns/message?register
 anyone	POST push/sns/message?authenticate
 anyone	POST push/sns/message?refresh
@@ -259,6 +263,8 @@ func route(name string, o api.Operation) string {
 func mounted(t *testing.T) (r *apitest.Rig, all []api.Endpoint) {
 	t.Helper()
 	r = apitest.New(t, func(c *apitest.Config) {
+		// The back channel requires transactions, but rejects an empty body before it uses them.
+		c.Login.Transactions = struct{ login.Transactions }{}
 		for _, room := range c.Rooms() {
 			table, err := room.Mount()
 			if err != nil {

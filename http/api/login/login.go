@@ -79,9 +79,9 @@ func (c Config) Mount() (api.Table, error) {
 		return api.Table{}, errors.New("login: Journeys, Phones, AuthIDs, Current and Begins are required")
 	}
 	h := &handler{Config: c}
-	routes := []api.Operation{{Method: http.MethodPost}}
+	routes := []api.Operation{{Method: http.MethodPost, Access: api.Anyone}}
 	for name := range h.listBackChannelCalls() {
-		routes = append(routes, api.Operation{Method: http.MethodPost, Path: "backchannel/" + name})
+		routes = append(routes, api.Operation{Method: http.MethodPost, Path: "backchannel/" + name, Access: api.Admin})
 	}
 	return api.Table{
 		Endpoints: []api.Endpoint{
