@@ -55,7 +55,7 @@ func general(d *draft) []attribute {
 			does("The authentication level at which a journey starts."),
 		flag(general, "statelessSessionsEnabled", &d.ClientSideSessions).
 			does("Enables client-side (stateless) sessions, which are stored in a signed and encrypted token " +
-				"instead of the token store. Administrators always get server-side sessions."),
+				"instead of the token store. Administrators of the top-level realm always get server-side sessions."),
 		text(general, "externalLoginPageUrl", &d.LoginPage, "URL", realm.CheckURL).
 			does("The URL of a custom login page. Forward auth and links that resume a journey lead there, " +
 				"but OpenID Connect logins do not. If empty, the built-in login pages are used."),

@@ -98,7 +98,7 @@ func writeCommand(b *strings.Builder, heading string, cmd *cobra.Command, shared
 		fmt.Fprintf(b, "\nAliases: `%s`.\n", strings.Join(cmd.Aliases, "`, `"))
 	}
 	if cmd.Example != "" {
-		fmt.Fprintf(b, "\nTypical usage is shown below.\n\n```text\n%s\n```\n", strings.TrimPrefix(strings.ReplaceAll(cmd.Example, "\n  ", "\n"), "  "))
+		fmt.Fprintf(b, "\n#### Example\n\n```text\n%s\n```\n", strings.TrimPrefix(strings.ReplaceAll(cmd.Example, "\n  ", "\n"), "  "))
 	}
 	own, elsewhere := ownFlags(cmd, shared)
 	if own.HasFlags() {
