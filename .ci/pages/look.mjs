@@ -193,7 +193,7 @@ for (const javaScriptEnabled of [true, false]) {
     }
     for (let times = 0; times < 2; times += 1) { // the second time so soon looks as if the first had led back
       await page.goto(at('post'));
-      if (times || !javaScriptEnabled) await page.click('text=Continue');
+      if (times || !javaScriptEnabled) await page.click('button:text-is("Continue")');
       await page.waitForURL('http://elsewhere.test/back?a=1');
       must('post', (await page.innerText('p')).includes('state=post'), 'the application gets nothing');
     }

@@ -41,7 +41,7 @@ for (const tree of ['Register', 'RegisterByScript']) {
     await page.fill('#IDToken1', codes[1]);
     await page.keyboard.press('Enter');
   }
-  await page.waitForSelector('text=they are not shown again');
+  await page.waitForSelector('text=They will not be shown again');
   codes = (await page.innerText('.codes')).trim().split('\n');
   if (codes.length !== 10) throw new Error(`${codes.length} recovery codes`);
   await page.click('button.first');
