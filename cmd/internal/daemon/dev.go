@@ -4,15 +4,18 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
+	"time"
 
 	"sojourn/actors/identity"
 	"sojourn/actors/nodes"
 	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/ready"
+	"sojourn/cts/session"
 )
 
 // Demo is how to log in to a member that Seed has filled.
@@ -38,7 +41,7 @@ func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
 	if d.folder == nil {
 		const alpha = realm.Name("/alpha")
 		users = append(users, identity.Identity{Realm: alpha, Name: demoUser})
-		if err := d.seedJourneys(ctx, alpha); err != nil {
+		if err := retryUnavailable(ctx, func() error { return d.seedJourneys(ctx, alpha) }); err != nil {
 			return Demo{}, fmt.Errorf("store the demo journeys: %w", err)
 		}
 	}
@@ -46,11 +49,33 @@ func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
 		if who.Hash = hash; !who.Admin {
 			who.Attributes = map[string][]string{"mail": {"demo@example.com"}, "givenName": {"Demo"}, "sn": {"User"}}
 		}
-		if _, err := (resources{people: people{d.store}, hashing: d.hashing}).PutIdentity(ctx, who, false); err != nil {
+		if err := retryUnavailable(ctx, func() error {
+			_, err := resources{people: people{d.store}, hashing: d.hashing}.PutIdentity(ctx, who, false)
+			return err
+		}); err != nil {
 			return Demo{}, fmt.Errorf("store the user %s of realm %s: %w", who.Name, who.Realm, err)
 		}
 	}
 	return demo, nil
+}
+
+// seedAttempts is how often Seed tries each write. The leader may change while a member joins.
+const seedAttempts = 3
+
+// retryUnavailable repeats an idempotent write while the cluster is unavailable.
+func retryUnavailable(ctx context.Context, write func() error) error {
+	for attempt := 1; ; attempt++ {
+		err := write()
+		unavailable, ok := errors.AsType[*session.UnavailableError](err)
+		if !ok || attempt == seedAttempts {
+			return err
+		}
+		select {
+		case <-time.After(unavailable.RetryAfter):
+		case <-ctx.Done():
+			return err
+		}
+	}
 }
 
 // devTargets lets a login lead to any program on this machine: to try forward auth out.

@@ -1,0 +1,31 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"testing"
+
+	"sojourn/cts/session"
+)
+
+func TestRetryUnavailable(t *testing.T) {
+	unavailable := fmt.Errorf("store: %w", &session.UnavailableError{Reason: "the leader changed"})
+	for name, tc := range map[string]struct {
+		results []error
+		calls   int
+	}{
+		"leader change": {[]error{unavailable, nil, nil}, 2},
+		"other error":   {[]error{io.EOF, nil}, 1},
+		"lasting":       {[]error{unavailable, unavailable, unavailable, nil}, seedAttempts},
+	} {
+		calls := 0
+		err := retryUnavailable(t.Context(), func() error {
+			calls++
+			return tc.results[calls-1]
+		})
+		if calls != tc.calls || !errors.Is(err, tc.results[tc.calls-1]) {
+			t.Errorf("%s: %v after %d calls, want %v after %d", name, err, calls, tc.results[tc.calls-1], tc.calls)
+		}
+	}
+}
