@@ -50,10 +50,15 @@ func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64, dir s
 	if testing.Short() {
 		count = min(count, short)
 	}
+	// The testing package applies -failfast only to tests that have not started, and all seeds start at once.
+	parent, failFast := t, flag.Lookup("test.failfast").Value.String() == "true"
 	for i := range count {
 		seed := *first + uint64(i) //nolint:gosec // a count
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
+			if failFast && parent.Failed() {
+				return
+			}
 			run(t, seed, t.TempDir())
 		})
 	}
