@@ -14,15 +14,20 @@ import (
 )
 
 var (
-	onlySeed  = flag.Int("seed", -1, "run only the sequence of this seed, and print its requests")
-	sequences = flag.Int("sequences", 0, "run this many sequences instead of the default")
+	onlySeed = flag.Int("seed", -1, "run only the sequence of this seed, and print its requests")
+	rounds   = flag.Int("rounds", 0, "run this many sequences for each realm and mix of authenticators; 3 cover all expected events")
 )
+
+// longRounds is the number of rounds with LONG=1.
+const longRounds = 20
 
 // TestAttacker runs the sequences. Realms run in parallel. The sequences of a realm run one after the
 // other, because they change its MFA policy.
 func TestAttacker(t *testing.T) {
-	testenv.Unraced(t, "its requests to a realm are sequential")
-	first, end := 0, cmp.Or(*sequences, testenv.Size(20, 3)*len(realms)*deviceMixes)
+	if *onlySeed < 0 && *rounds == 0 {
+		testenv.OnlyLong(t, `takes half a minute with -rounds 3, as in ".ci/run faults"`)
+	}
+	first, end := 0, cmp.Or(*rounds, longRounds)*len(realms)*deviceMixes
 	if *onlySeed >= 0 {
 		first, end = *onlySeed, *onlySeed+1
 	}

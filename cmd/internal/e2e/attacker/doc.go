@@ -22,6 +22,6 @@
 // prints its seed and its requests:
 //
 //	go test ./cmd/internal/e2e/attacker -run TestAttacker -seed 123 -v  # repeat one sequence
-//	go test ./cmd/internal/e2e/attacker -run TestAttacker -sequences 5000
+//	go test ./cmd/internal/e2e/attacker -run TestAttacker -rounds 3     # 168 sequences, as in CI
 //	go test ./cmd/internal/e2e/attacker -run TestMutants -mutants -timeout 2h
 package attacker

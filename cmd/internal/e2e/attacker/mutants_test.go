@@ -143,8 +143,7 @@ func TestMutants(t *testing.T) {
 			if !*runMutants {
 				t.Skip("builds and runs a server of its own: use -mutants")
 			}
-			cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-count", "1", "-timeout", "15m", "-run", "^TestAttacker$", ".")
-			cmd.Env = append(os.Environ(), "LONG=")
+			cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-count", "1", "-timeout", "15m", "-run", "^TestAttacker$", ".", "-rounds", "3")
 			output, err := cmd.CombinedOutput()
 			if err == nil {
 				t.Fatal("TestAttacker passed")
