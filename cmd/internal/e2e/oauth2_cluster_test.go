@@ -31,7 +31,6 @@ type signers struct {
 	*testing.T
 
 	operator client.OperatorToken
-	demo     fleet.Line
 	program  string // a link to what the second member runs
 }
 
@@ -55,7 +54,6 @@ func newSigners(t *testing.T, second string) *signers {
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close()) })
-	s.demo = s.Process(0).Said()
 	over := &http.Transport{MaxIdleConnsPerHost: 32}
 	t.Cleanup(over.CloseIdleConnections)
 	s.App = load.NewApp("", over, 10*time.Second)
@@ -63,6 +61,8 @@ func newSigners(t *testing.T, second string) *signers {
 		all, err := s.client(0).Members(t.Context())
 		return err == nil && len(all) == 3 && !slices.ContainsFunc(all, func(m wire.ClusterMember) bool { return !m.Voter })
 	})
+	// The demo user is unsuitable: each restart with --dev changes its password, which revokes its grants.
+	importUsers(t, s.client(0), "user", 1)
 	must(t, s.Register(t.Context(), s.client(0)))
 	return s
 }
@@ -90,7 +90,7 @@ func (s *signers) client(i int) *client.Client {
 }
 
 func (s *signers) login(c *client.Client) (wire.TokenID, error) {
-	reply, err := c.Start(s.Context(), client.Journey{Username: s.demo.User, Password: wire.Password(s.demo.Password)})
+	reply, err := c.Start(s.Context(), client.Journey{Username: "user0", Password: wire.Password(cheapPassword)})
 	if err != nil {
 		return "", err
 	}
