@@ -82,7 +82,7 @@ func TestMutantsAreCaught(t *testing.T) {
 			if *mutants == 0 {
 				t.Skip("builds and runs everything anew; -mutants 200 does it")
 			}
-			out, err := runMutant(t, overlay)
+			out, err := runMutant(t, overlay, m.says)
 			t.Logf("%s", tail(out))
 			if err == nil {
 				t.Fatalf("not caught in %d seeds", *mutants)
@@ -115,11 +115,16 @@ func mutate(t *testing.T, file, text, instead string) (overlay string) {
 	return overlay
 }
 
-// runMutant runs the simulation as an overlay changes it.
-func runMutant(t *testing.T, overlay string) ([]byte, error) {
+// runMutant runs the simulation that can report a symptom, with the overlay applied.
+func runMutant(t *testing.T, overlay, symptom string) ([]byte, error) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-failfast", "-count", "1", "-timeout", "30m", //nolint:gosec // this module's own test
-		"-run", "TestSimulatedFaults|TestPagesOfTheRestarted", ".", "-seeds", strconv.Itoa(*mutants), "-store", "In-Memory")
+	test, passes := "TestSimulatedFaults", "1"
+	if symptom == begun {
+		// This race also depends on goroutine scheduling, which the seed does not control.
+		test, passes = "TestPagesOfTheRestarted", "10"
+	}
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-failfast", "-count", passes, "-timeout", "30m", //nolint:gosec // this module's own test
+		"-run", test, ".", "-seeds", strconv.Itoa(*mutants), "-store", "In-Memory")
 	return cmd.CombinedOutput()
 }
 
