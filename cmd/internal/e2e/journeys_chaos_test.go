@@ -70,6 +70,7 @@ func TestJourneysOutliveFaults(t *testing.T) {
 	scenarios, err := chaos.Plan{Members: 5, For: time.Minute, Every: 20 * time.Second}.Scenarios("all")
 	must(t, err)
 	for _, s := range scenarios {
+		s.Outage = false // an outage measurement runs no journeys, and TestClusterLeaderKills has one
 		t.Run(s.Name, func(t *testing.T) { judge(t, runTrips(t, s)) })
 	}
 }
