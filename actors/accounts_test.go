@@ -9,11 +9,11 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/effect"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/transaction"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // accounts are testUsers whose accounts are deleted and made anew.

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/unavailable"
 )
 
 // admission bounds the journeys that this member has begun to keep in the store, by
@@ -56,7 +56,7 @@ func (l *admission) move(from, to time.Time) {
 // settle takes back what was counted of a token that is not there by this call. If
 // it may be there, it counts.
 func (l *admission) settle(p token.Put, won bool, err error) {
-	away, ok := errors.AsType[*session.UnavailableError](err)
+	away, ok := errors.AsType[*unavailable.Error](err)
 	undone := err == nil || ok && !away.Unknown || errors.Is(err, token.ErrNotFound)
 	if p.Seq == 0 && !won && undone {
 		l.remove(p.Expires)

@@ -12,8 +12,8 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/internal/shutdown"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 )
 

@@ -15,8 +15,8 @@ import (
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // script is a journey and what a client does in it.

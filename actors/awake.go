@@ -10,8 +10,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"sojourn/actors/journey"
-	"sojourn/cts/session"
 	"sojourn/internal/actorsystem"
+	"sojourn/internal/unavailable"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 )
 
 // errCrowded is the answer to whoever comes beyond maxWaiting.
-var errCrowded = &session.UnavailableError{Reason: "too many concurrent requests for one login", RetryAfter: time.Second}
+var errCrowded = &unavailable.Error{Reason: "too many concurrent requests for one login", RetryAfter: time.Second}
 
 // awake has the actors of the journeys that somebody is at. A journey is addressed by its id:
 // the first to come wakes it, and it falls asleep with the last.

@@ -7,12 +7,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // blindness says of each member whether its store answers reads; late, that no store has
@@ -31,7 +31,7 @@ type waitingUsers struct {
 func (u waitingUsers) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	for end := time.Now().Add(storePatience); u.blind.Load(); time.Sleep(time.Millisecond) {
 		if !time.Now().Before(end) {
-			return 0, identity.Identity{}, &session.UnavailableError{Reason: "no lease", RetryAfter: time.Second}
+			return 0, identity.Identity{}, &unavailable.Error{Reason: "no lease", RetryAfter: time.Second}
 		}
 	}
 	return u.Repository.Authenticate(ctx, r, name, password, g)

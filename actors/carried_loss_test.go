@@ -15,6 +15,7 @@ import (
 	"sojourn/actors/replica"
 	"sojourn/cluster/placement"
 	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // TestSurvivorOfThree: two of the three that guard a journey are gone. What the
@@ -192,7 +193,7 @@ func TestChosenAfterLoss(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.replace(runs, c.ids()...)
-		c.sessions.err.Store(&session.UnavailableError{Reason: "full", RetryAfter: time.Second})
+		c.sessions.err.Store(&unavailable.Error{Reason: "full", RetryAfter: time.Second})
 		_, err = c.members[3].answer(t, third.Ref, "yes")
 		wantUnavailable(t, err)
 		c.sessions.err.Store(nil)

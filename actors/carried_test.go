@@ -10,10 +10,10 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/replica"
 	"sojourn/cluster/placement"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // registered is a cluster whose members know who has certainly ended, with
@@ -238,7 +238,7 @@ func TestNothingCarried(t *testing.T) {
 	_, err := m.answer(t, journey.Ref{
 		Journey: journey.ID{1}, Step: 2, Realm: "/", Store: realm.JWT, State: journey.Carried{9}, Expires: time.Now().Add(time.Minute),
 	}, "demo")
-	if _, away := err.(*session.UnavailableError); err == nil || away { //nolint:errorlint // not wrapped
+	if _, away := err.(*unavailable.Error); err == nil || away { //nolint:errorlint // not wrapped
 		t.Errorf("what is no journey: %v", err)
 	}
 }

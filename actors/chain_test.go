@@ -17,10 +17,11 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
+	"sojourn/internal/unavailable"
 )
 
 // chainNode shows a value, and hashes what it is answered into it, chainSteps
@@ -136,7 +137,7 @@ func (x *chain) persist(ctx context.Context, f func(ctx context.Context) error) 
 		limited, cancel := context.WithTimeout(ctx, 10*time.Second)
 		err := f(limited)
 		cancel()
-		if _, away := errors.AsType[*session.UnavailableError](err); !away || try == 100 {
+		if _, away := errors.AsType[*unavailable.Error](err); !away || try == 100 {
 			return err
 		}
 		time.Sleep(time.Duration(x.random.IntN(100)+1) * time.Millisecond)
@@ -171,7 +172,7 @@ func (x *chain) step(ctx context.Context) (journey.Reply, string, error) {
 		gone := 0
 		for range n {
 			r := <-results
-			_, away := errors.AsType[*session.UnavailableError](r.err)
+			_, away := errors.AsType[*unavailable.Error](r.err)
 			switch {
 			case r.err == nil && got != nil && got.nonce != r.nonce && (r.reply.Token == "" || r.reply.Token != got.reply.Token):
 				return r.reply, "", fmt.Errorf("answered twice: to %s and to %s", got.nonce, r.nonce)

@@ -6,10 +6,10 @@ import (
 
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/replica"
-	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // A journey in the JWT store waits with its client: the reference holds its
@@ -109,7 +109,7 @@ func (k clientStore) allows(ctx context.Context, j *Journey) error {
 	case errors.Is(err, token.ErrNotFound): // as after a restore
 		return journey.ErrGone
 	case err != nil:
-		return session.OutOfTime(err)
+		return unavailable.OutOfTime(err)
 	}
 	return journey.ErrGone
 }

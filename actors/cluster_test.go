@@ -15,9 +15,10 @@ import (
 	"sojourn/actors/internal/record"
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // testCluster is a cluster of members in one process, which share their
@@ -33,7 +34,7 @@ type testCluster struct {
 	users    *testUsers
 	sessions *memorySessions
 	tokens   *memoryTokens
-	quorum   atomic.Pointer[session.UnavailableError] // what Quorum says; nil: there is one
+	quorum   atomic.Pointer[unavailable.Error] // what Quorum says; nil: there is one
 	version  atomic.Uint64
 	change   func(*Config) // of every member; may be nil
 

@@ -10,12 +10,13 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // Of a thousand codes that are given at all members at once one is judged, and then as many more
@@ -41,7 +42,7 @@ func TestGuessesAtAMailedCode(t *testing.T) {
 		for n := range guesses {
 			all.Go(func() {
 				reply, err := c.members[n%3].Resume(t.Context(), resumeWith(reply.Ref, fmt.Sprint("guess ", n)))
-				_, busy := errors.AsType[*session.UnavailableError](err)
+				_, busy := errors.AsType[*unavailable.Error](err)
 				switch {
 				case err == nil:
 					judged.Add(1)

@@ -12,8 +12,8 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
+	"sojourn/internal/realm"
 )
 
 // testCookies are the keys of a cluster.

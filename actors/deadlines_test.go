@@ -13,7 +13,7 @@ import (
 	"sojourn/actors/catalog/catalogtest"
 	"sojourn/actors/internal/shutdown"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // stuckDocuments keep each reader waiting for a while, and then have nothing to say,

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // deniesAccess has quotas deny sessions.
@@ -82,7 +83,7 @@ func TestStrangerAfterChoice(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.sessions.err.Store(&session.UnavailableError{Reason: "away", RetryAfter: time.Second, Unknown: true})
+		c.sessions.err.Store(&unavailable.Error{Reason: "away", RetryAfter: time.Second, Unknown: true})
 		_, err = c.members[0].answer(t, third.Ref, "yes")
 		wantUnavailable(t, err)
 		c.sessions.err.Store(nil)

@@ -7,10 +7,11 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
-	"sojourn/actors/userstore"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userstore"
 )
 
 // testUsers knows everybody, by one password. A gate makes each check wait
@@ -90,7 +91,7 @@ type memorySessions struct {
 	mu        sync.Mutex
 	byJourney map[[16]byte]session.Session
 	calls     atomic.Int32
-	err       atomic.Pointer[session.UnavailableError]
+	err       atomic.Pointer[unavailable.Error]
 	replaced  atomic.Pointer[session.ID]
 	ended     atomic.Bool // the journey's session was there and is gone
 	refuse    atomic.Pointer[error]
@@ -112,7 +113,7 @@ func (s *memorySessions) End(ctx context.Context, why session.Cause, all ...sess
 
 func (s *memorySessions) EndByHandle(_ context.Context, why session.Cause, handles ...session.Handle) ([]bool, error) {
 	if s.stuck.Load() {
-		return nil, &session.UnavailableError{Reason: "stuck"}
+		return nil, &unavailable.Error{Reason: "stuck"}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,12 +11,12 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/effect"
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // drive takes the journey's step, and creates the session of a journey that succeeded.

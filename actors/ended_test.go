@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // TestSuccessDetails: the properties that follow from a session are shown like

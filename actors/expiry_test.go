@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/replica"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 )
 
 func TestMaxDuration(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
+	"sojourn/internal/unavailable"
 )
 
 // TestFaults: whatever becomes of messages, no journey is lost and none has two
@@ -118,7 +118,7 @@ func runOne(ctx context.Context, c *testCluster, i int) error {
 			limited, cancel := context.WithTimeout(ctx, 5*time.Second)
 			reply, err = c.members[at%len(c.members)].Resume(limited, request)
 			cancel()
-			if _, away := errors.AsType[*session.UnavailableError](err); !away {
+			if _, away := errors.AsType[*unavailable.Error](err); !away {
 				break
 			}
 			if try == 50 {

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // set changes the realm's settings.
@@ -70,7 +71,7 @@ func TestUpgradeToHolderSession(t *testing.T) {
 
 			m.sessions.stuck.Store(true)
 			request, reply, err := m.upgrade(t, &old)
-			if _, away := errors.AsType[*session.UnavailableError](err); !away {
+			if _, away := errors.AsType[*unavailable.Error](err); !away {
 				t.Fatalf("while the old one cannot be ended: %+v %v", reply, err)
 			}
 			m.sessions.stuck.Store(false)

@@ -7,14 +7,15 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"sojourn/actors/catalog"
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/replica"
-	"sojourn/actors/userstore"
 	"sojourn/cluster/placement"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userstore"
 )
 
 // Journey is the virtual actor of one login in progress. Nobody makes it and nobody ends it:
@@ -206,7 +207,7 @@ func (all *Journeys) do(ctx context.Context, r request) record.Answer {
 
 // errBegun is the answer to a start that arrived twice. The first gives the
 // journey to its client.
-var errBegun = &session.UnavailableError{Reason: "the login has already started", RetryAfter: time.Second}
+var errBegun = &unavailable.Error{Reason: "the login has already started", RetryAfter: time.Second}
 
 func (m *beginning) put(j *Journey) {
 	j.asked = asked{id: m.ID, start: m, caller: m.Request.Session, settings: m.Settings}
@@ -232,7 +233,7 @@ func (m *answering) put(j *Journey) {
 	j.asked = asked{id: ref.Journey, answer: m, step: ref.Step, digest: m.Digest, caller: m.Request.Session, settings: m.Settings}
 	j.ref = *ref
 	if time.Until(m.Until) <= 0 {
-		j.err = session.OutOfTime(context.DeadlineExceeded)
+		j.err = unavailable.OutOfTime(context.DeadlineExceeded)
 		return
 	}
 	if len(ref.Trace) > 0 {

@@ -13,12 +13,13 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/actors/catalog/catalogtest"
 	"sojourn/actors/effect"
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // testMember is a member with stores in memory.
@@ -462,7 +463,7 @@ func TestLimitOnWaitingJourneys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var away *session.UnavailableError
+	var away *unavailable.Error
 	if _, err := m.answer(t, b.Ref, "demo"); !errors.As(err, &away) {
 		t.Errorf("beyond the limit: %v, want unavailable", err)
 	}
@@ -485,7 +486,7 @@ func testCloseAnswersThoseWhoWait(t *testing.T, in where) {
 	}()
 	<-m.users.entered
 	m.Close()
-	var away *session.UnavailableError
+	var away *unavailable.Error
 	if err := <-result; !errors.As(err, &away) {
 		t.Errorf("a request during Close: %v", err)
 	}

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // TestDraining: the journeys of a member that leaves go on at others, and it

@@ -10,8 +10,8 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
-	"sojourn/actors/mail"
-	"sojourn/actors/realm"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
 )
 
 const suspendID = "00000000-0000-4000-8000-00000000000a"

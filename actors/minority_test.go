@@ -8,7 +8,7 @@ import (
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
 	"sojourn/cluster/placement"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // TestNothingBeginsInAMinority: a journey that a member begins while it is cut
@@ -24,7 +24,7 @@ func TestNothingBeginsInAMinority(t *testing.T) {
 			own.CutOff = func() bool { return c != nil && 2*view().Len() <= len(runs.Known()) }
 		})
 		defer c.close()
-		c.quorum.Store(&session.UnavailableError{Reason: "no quorum", RetryAfter: time.Second})
+		c.quorum.Store(&unavailable.Error{Reason: "no quorum", RetryAfter: time.Second})
 		starts := func() (errs []error) {
 			for _, tree := range []string{"Login", "Steps"} {
 				_, err := c.members[1].Start(t.Context(), journey.StartRequest{Realm: "/", Tree: tree})

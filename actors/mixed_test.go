@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/replica"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 )
 
 // rewritten makes the newest record of a journey one that a later release has

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // registering is a journey that makes an account.

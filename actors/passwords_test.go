@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
-	"sojourn/actors/password"
-	"sojourn/actors/realm"
-	"sojourn/actors/userstore"
 	"sojourn/cts"
 	"sojourn/cts/ctstest"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
+	"sojourn/internal/users/userstore"
 )
 
 // newUserstore has the user demo, with the password that it returns.

@@ -12,6 +12,7 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/cluster/placement"
 	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -217,7 +218,7 @@ func TestNoSessionFromAnotherAnswer(t *testing.T) {
 		wantGone(t, err)
 
 		ref = c.wrongPassword()
-		c.sessions.err.Store(&session.UnavailableError{Reason: "away", RetryAfter: time.Second})
+		c.sessions.err.Store(&unavailable.Error{Reason: "away", RetryAfter: time.Second})
 		_, err = c.members[0].answer(t, ref, "secret")
 		wantUnavailable(t, err)
 		c.sessions.err.Store(nil)

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // A step runs on though its client has gone: the retry finds its result.
@@ -43,7 +43,7 @@ func TestStepEndsAtTheDeadline(t *testing.T) {
 	first := m.start(t, "Login")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
-	var away *session.UnavailableError
+	var away *unavailable.Error
 	if _, err := m.Resume(ctx, resumeWith(first.Ref, "demo", "secret")); !errors.As(err, &away) {
 		t.Errorf("a step beyond its deadline: %v", err)
 	}

@@ -10,9 +10,9 @@ import (
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // run takes a request to its end, asking other members and running effects.
@@ -43,7 +43,7 @@ func (j *Journey) run(ctx context.Context, r request) {
 	}
 	j.act(ctx)
 	for j.answer != nil && errors.Is(j.err, errOvertaken) {
-		if j.err = session.OutOfTime(mayWait(ctx)); j.err != nil {
+		if j.err = unavailable.OutOfTime(mayWait(ctx)); j.err != nil {
 			return
 		}
 		j.outcome = outcome{}

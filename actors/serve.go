@@ -10,7 +10,7 @@ import (
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/replica"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // Peers asks other members of the cluster.
@@ -55,7 +55,7 @@ func (all *Journeys) ServeAtOnce(from string, body []byte) (raw []byte, done boo
 			return nil, false
 		}
 		if a.Err != nil {
-			a.Err = all.handOn(session.OutOfTime(a.Err))
+			a.Err = all.handOn(unavailable.OutOfTime(a.Err))
 		}
 	default:
 		return nil, false

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 func TestAdministratorsSessionIsStored(t *testing.T) {

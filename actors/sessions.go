@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/record"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Sessions is where sessions are created.

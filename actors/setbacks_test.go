@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 func TestUnavailableKeepsTheJourney(t *testing.T) { overStores(t, testUnavailableKeepsTheJourney) }
@@ -38,8 +38,8 @@ func testUnavailableKeepsTheJourney(t *testing.T, in where) {
 				t.Fatalf("store away: %v", err)
 			}
 			m.users.err.Store(nil)
-			m.sessions.err.Store(&session.UnavailableError{Reason: "full"})
-			var away *session.UnavailableError
+			m.sessions.err.Store(&unavailable.Error{Reason: "full"})
+			var away *unavailable.Error
 			if _, err := m.answer(t, ref, last...); !errors.As(err, &away) {
 				t.Fatalf("sessions away: %v", err)
 			}

@@ -8,10 +8,10 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/catalog"
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // open starts a journey. If none of its nodes has left a trace until the first question,

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"sojourn/actors/internal/record"
-	"sojourn/actors/realm"
 	"sojourn/actors/replica"
 	"sojourn/cluster/placement"
+	"sojourn/internal/realm"
 )
 
 // store is where the record of a journey is kept between its steps, and how

@@ -11,10 +11,11 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/replica"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // TestStoredCost: a start writes nothing, a step that waits one token, a login
@@ -141,7 +142,7 @@ func TestAnswersOfASessionAreChosen(t *testing.T) {
 		c := in.cluster(t, 3)
 		defer c.close()
 		ref := c.wrongPassword()
-		c.sessions.err.Store(&session.UnavailableError{Reason: "away", RetryAfter: time.Second})
+		c.sessions.err.Store(&unavailable.Error{Reason: "away", RetryAfter: time.Second})
 		_, err := c.members[0].answer(t, ref, "secret")
 		wantUnavailable(t, err)
 		c.sessions.err.Store(nil)

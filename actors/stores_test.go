@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"sojourn/actors/internal/shutdown"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // where is a store of journeys that tests of behaviour run over.
@@ -97,7 +97,7 @@ func newTokens(now func() time.Time) *memoryTokens {
 	return &memoryTokens{now: now, history: map[tokenKey][]token.Token{}}
 }
 
-var errStoreAway = &session.UnavailableError{Reason: "no leader", RetryAfter: time.Second, Unknown: true}
+var errStoreAway = &unavailable.Error{Reason: "no leader", RetryAfter: time.Second, Unknown: true}
 
 func (m *memoryTokens) fault() storeFault {
 	m.mu.Lock()
@@ -183,7 +183,7 @@ func (m *memoryTokens) LatestToken(ctx context.Context, kind token.Kind, id toke
 func (m *memoryTokens) PutToken(ctx context.Context, p token.Put) (now token.Token, won bool, err error) {
 	f := m.fault()
 	if pass(ctx, f.delay) != nil || f.before {
-		return token.Token{}, false, &session.UnavailableError{Reason: "no leader", RetryAfter: time.Second}
+		return token.Token{}, false, &unavailable.Error{Reason: "no leader", RetryAfter: time.Second}
 	}
 	for range 1 + oneIf(f.twice) {
 		now, won = m.put(p)

@@ -16,10 +16,10 @@ import (
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/replica"
-	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // suspended is what the store has of a suspended journey, under a hash of the
@@ -149,7 +149,7 @@ func (j *Journey) storeSuspended(ctx context.Context, b *record.Status) error {
 	j.all.admission.settle(p, won, err)
 	switch {
 	case err != nil:
-		return session.OutOfTime(err)
+		return unavailable.OutOfTime(err)
 	case won:
 		j.all.counts.suspended.Add(1)
 		j.all.logger.Debug("journey suspended", "realm", j.ref.Realm, "journey", j.id, "until", kept.Until)
@@ -198,7 +198,7 @@ func (all *Journeys) suspended(ctx context.Context, r journey.ResumeSuspendedReq
 	case errors.Is(err, token.ErrNotFound):
 		return nil, journey.ErrSuspended
 	case err != nil:
-		return nil, session.OutOfTime(err)
+		return nil, unavailable.OutOfTime(err)
 	case len(t.Body) == 0: // used
 		return nil, journey.ErrSuspended
 	}
@@ -266,7 +266,7 @@ func (j *Journey) comes() bool { return j.answer != nil && j.answer.back != nil 
 
 // ResumeSuspended goes on with a suspended journey, from any member and browser
 // that the realm allows, once. It is journey.ErrSuspended for an id that is not
-// known, was used or has expired; after a *session.UnavailableError the id may
+// known, was used or has expired; after a *unavailable.Error the id may
 // still be good. Other errors are those of Resume.
 func (all *Journeys) ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error) {
 	if !all.running.Enter() {

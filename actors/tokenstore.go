@@ -9,8 +9,8 @@ import (
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/replica"
-	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/unavailable"
 )
 
 // Stored is the part of the replicated store in which journeys are kept. What
@@ -26,7 +26,7 @@ type Stored interface {
 	// PutToken replaces the token if it is the one that p names, and says whether
 	// it did and what is there now. Asked again with the same body it has won
 	// again. It is token.ErrNotFound when what was to be replaced has ended; a
-	// *session.UnavailableError may mean that it was done.
+	// *unavailable.Error may mean that it was done.
 	PutToken(ctx context.Context, p token.Put) (now token.Token, won bool, err error)
 }
 
@@ -43,8 +43,8 @@ type version struct {
 }
 
 var (
-	errNoStore = &session.UnavailableError{Reason: "this member has no store for logins in progress", RetryAfter: 5 * time.Second}
-	errManyIn  = &session.UnavailableError{Reason: "too many logins in progress in the store", RetryAfter: 5 * time.Second}
+	errNoStore = &unavailable.Error{Reason: "this member has no store for logins in progress", RetryAfter: 5 * time.Second}
+	errManyIn  = &unavailable.Error{Reason: "too many logins in progress in the store", RetryAfter: 5 * time.Second}
 )
 
 func (k tokenStore) begin(j *Journey) { j.version = &version{} }
@@ -69,7 +69,7 @@ func (k tokenStore) find(ctx context.Context, j *Journey) error {
 	case errors.Is(err, token.ErrNotFound):
 		return journey.ErrGone
 	case err != nil:
-		return session.OutOfTime(err)
+		return unavailable.OutOfTime(err)
 	}
 	return k.learn(j, t)
 }
@@ -154,7 +154,7 @@ func (k tokenStore) put(ctx context.Context, j *Journey, b *record.Status) error
 	case errors.Is(err, token.ErrNotFound):
 		return journey.ErrGone
 	case err != nil:
-		return session.OutOfTime(err)
+		return unavailable.OutOfTime(err)
 	case won:
 		if p.Seq > 0 {
 			j.all.admission.move(j.version.Expires, p.Expires)

@@ -12,9 +12,10 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/effect"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/transaction"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // publishPay stores a tree that asks whether to pay, for transactions alone.
@@ -266,7 +267,7 @@ func TestTransactionAndTheStore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var away *session.UnavailableError
+	var away *unavailable.Error
 	p.store.inject(func() storeFault { return storeFault{before: true} })
 	if _, err := p.press(0, first.Ref, 0, &p.demo); !errors.As(err, &away) {
 		t.Errorf("the store is away: %v", err)

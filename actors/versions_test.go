@@ -15,7 +15,7 @@ import (
 	"sojourn/actors/catalog/catalogtest"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 func (c *testCluster) invalidate() {

@@ -10,8 +10,8 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 const levelID = "00000000-0000-4000-8000-000000000007"

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // stocked is a store with something of everything, in a backup of several frames.

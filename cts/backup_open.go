@@ -6,9 +6,9 @@ import (
 	"io"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/record"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // OpenBackup is a whole backup that somebody looks into. It is kept in the store's folder.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // stalled takes nothing until it is released.

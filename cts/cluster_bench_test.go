@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/session"
+	"sojourn/internal/users/identity"
 )
 
 // BenchmarkCluster measures writes one by one, in three members of one process

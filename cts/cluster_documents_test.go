@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // generation writes documents that all say the same number.

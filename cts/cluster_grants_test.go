@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
 	"sojourn/cts/clientside"
 	"sojourn/cts/grant"
-	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
+	"sojourn/internal/unavailable"
 )
 
 // grants are those of a member.
@@ -172,7 +172,7 @@ func (a *applications) isOver(text string) {
 
 // refused is what somebody may hear who did nothing wrong.
 func (a *applications) refused(err error) {
-	if _, unavailable := errors.AsType[*session.UnavailableError](err); !unavailable {
+	if _, isOutage := errors.AsType[*unavailable.Error](err); !isOutage {
 		a.Errorf("%v", err)
 	}
 }

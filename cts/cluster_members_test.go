@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // A member alone becomes three without a restart, and serves all the while.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/users/identity"
 )
 
 func changeOf(key int, until time.Time, c identity.Change) identity.Once {

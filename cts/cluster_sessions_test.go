@@ -10,6 +10,7 @@ import (
 	"sojourn/cts/internal/coherence"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // login creates a session at a member and returns it with its index.
@@ -329,7 +330,7 @@ func TestCatchUp(t *testing.T) {
 		}
 		c.isolate(c.others(leader)[0])
 		time.Sleep(10 * time.Second)
-		var down *session.UnavailableError
+		var down *unavailable.Error
 		if err := c.member(c.others(leader)[0]).CatchUp(t.Context()); !errors.As(err, &down) {
 			t.Errorf("a member that is cut off has caught up: %v", err)
 		}

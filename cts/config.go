@@ -6,12 +6,12 @@ import (
 	"log/slog"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/coherence"
 	"sojourn/cts/internal/disk"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // Network is what a store needs of the cluster around it.

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/realm"
 )
 
 // Configuration is the documents by which realms are configured. Each has a revision, and

@@ -13,9 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // filled returns a closed data folder with n sessions.
@@ -406,7 +407,7 @@ func TestInterruptedRestore(t *testing.T) {
 	}
 	refuses := func(s *Store) {
 		t.Helper()
-		var down *session.UnavailableError
+		var down *unavailable.Error
 		if _, err := s.Session(t.Context(), x.ID, 0); !errors.As(err, &down) || !strings.Contains(down.Reason, "restore") {
 			t.Errorf("Session = %v", err)
 		}

@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/memory"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // Denials end sessions that their holders keep: single ones, and all that a user had before
@@ -80,7 +80,7 @@ func (s *Denials) DenyUser(ctx context.Context, r realm.Name, username string, b
 
 // Denied reports whether a session that its holder keeps was denied; its ID,
 // Principal and Created are looked at. It is answered from memory. The error is a
-// *session.UnavailableError.
+// *unavailable.Error.
 func (s *Denials) Denied(ctx context.Context, x session.Session) (_ bool, err error) {
 	defer s.tasks.Done(ctx, aboutDenials, taskRead, time.Now(), &err)
 	if err := s.leases.Ready(ctx); err != nil {

@@ -3,11 +3,11 @@ package cts
 import (
 	"context"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/memory"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // hotIdentities is how many decoded identities are kept in memory.

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 // wrappedHashes is the protocol since which members know wrapped hashes, and keep what a

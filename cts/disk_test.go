@@ -12,12 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/internal/disk"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/internal/testenv"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // until waits for a condition.
@@ -35,7 +36,7 @@ func until(t testing.TB, what string, ok func() bool) {
 }
 
 func unavailableReason(err error) string {
-	if down, ok := errors.AsType[*session.UnavailableError](err); ok {
+	if down, ok := errors.AsType[*unavailable.Error](err); ok {
 		return down.Reason
 	}
 	return ""
@@ -130,7 +131,7 @@ func TestFullDiskHoldsWhatIsCommitted(t *testing.T) {
 	defer cancel()
 	x := aSession(1, time.Now())
 	_, err := s.Create(ctx, session.Creation{Session: x})
-	var down *session.UnavailableError
+	var down *unavailable.Error
 	if !errors.As(err, &down) || (!down.Unknown && s.files.Guard.Level() == 0) {
 		t.Fatalf("Create = %v", err)
 	}

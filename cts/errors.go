@@ -7,7 +7,7 @@ import (
 )
 
 // Errors that callers tell apart, beside those of the packages that the values come from. A
-// store that has no answer returns a *session.UnavailableError.
+// store that has no answer returns a *unavailable.Error.
 var (
 	// ErrLimit says that a value is larger than the store takes. The error's text
 	// says which value, and how large it may be.

@@ -3,7 +3,7 @@ package cts
 import (
 	"testing"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Follower runs a test on a member that does not lead, in a cluster of three. It

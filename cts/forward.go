@@ -8,7 +8,7 @@ import (
 
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/record"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // patience bounds how long a write waits for a leader that takes it, at the
@@ -59,7 +59,7 @@ func (a *Actor) Write(ctx context.Context, o record.Operation) (record.Outcome, 
 // it out, by what the last attempt came to.
 func (a *Actor) undone(maybe bool, last error) error {
 	reason := a.o.Raft.Lacking()
-	if down, ok := errors.AsType[*session.UnavailableError](last); ok && reason == "" {
+	if down, ok := errors.AsType[*unavailable.Error](last); ok && reason == "" {
 		reason = down.Reason
 	}
 	if maybe {

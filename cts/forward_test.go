@@ -3,8 +3,8 @@ package cts
 import (
 	"testing"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/record"
+	"sojourn/internal/users/identity"
 )
 
 // What may have been done is asked for again only if that does no harm.

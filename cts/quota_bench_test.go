@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // BenchmarkCreateWithin is a login of 64 clients without a quota, within one, and

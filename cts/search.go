@@ -10,10 +10,10 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // The store indexes few attributes, and no release can add one: all members must make the same keys

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"sojourn/actors/identity"
+	"sojourn/internal/users/identity"
 )
 
 // linkedUsers is a store with so many users, each with a value of an attribute that it does not index.

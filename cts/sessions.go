@@ -6,12 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
 	"sojourn/cts/internal/memory"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/telemetry"
 )
 
@@ -41,7 +41,7 @@ func newSessions(g ground) *Sessions {
 // Session returns a session that is valid now. index is the log index that its
 // token carries, 0 for none: a member that has not applied it waits, until ctx
 // ends, before it says that there is no such session. Errors are
-// session.ErrNotFound and *session.UnavailableError.
+// session.ErrNotFound and *unavailable.Error.
 func (s *Sessions) Session(ctx context.Context, id session.ID, index uint64) (_ session.Session, err error) {
 	defer s.tasks.Done(ctx, aboutSessions, taskRead, time.Now(), &err)
 	if err := s.leases.Ready(ctx); err != nil {

@@ -13,12 +13,13 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // movable is a clock that tests move.
@@ -198,7 +199,7 @@ func TestWriteThatTakesTooLongIsUnknown(t *testing.T) {
 	cancel()
 	x := aSession(1, time.Now())
 	_, err := s.Create(ctx, session.Creation{Session: x})
-	var down *session.UnavailableError
+	var down *unavailable.Error
 	if err != nil && (!errors.As(err, &down) || !down.Unknown) {
 		t.Fatalf("Create = %v", err)
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/users/identity"
 )
 
 func (s *Store) create(ctx context.Context, o record.Create) (record.Outcome, error) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/session"
+	"sojourn/internal/users/identity"
 )
 
 func testConfig(t testing.TB, dir string) Config {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // within is a creation of the n-th of a family of sessions, all of one user.

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 func (s *suite) identities(t *testing.T) {

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts"
 	"sojourn/cts/ctstest"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // oneOf returns the n-th of a family of sessions, created at now by a journey

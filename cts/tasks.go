@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/internal/telemetry"
+	"sojourn/internal/unavailable"
 )
 
 // taskKind is what an operation was about.
@@ -74,7 +74,7 @@ func (l *taskLog) Done(ctx context.Context, k taskKind, o taskOperation, begun t
 }
 
 func unanswered(err error) bool {
-	_, ok := errors.AsType[*session.UnavailableError](err)
+	_, ok := errors.AsType[*unavailable.Error](err)
 	return ok
 }
 

@@ -20,7 +20,7 @@ type Tokens struct{ ground }
 // waits for it, until ctx ends. With index 0 the token may be an earlier one than
 // the latest acknowledged, which a PutToken that goes on from it will tell; but
 // that there is none is certain also then: for that a member catches up, which costs a
-// write. Errors are token.ErrNotFound and *session.UnavailableError.
+// write. Errors are token.ErrNotFound and *unavailable.Error.
 func (s *Tokens) Token(ctx context.Context, k token.Kind, id token.ID, index uint64) (_ token.Token, err error) {
 	defer s.tasks.Done(ctx, aboutToken(k), taskRead, time.Now(), &err)
 	asked := s.leases.Now()

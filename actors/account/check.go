@@ -4,10 +4,10 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // Proof is what a session or a login in progress has shown about its user.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Stored devices.

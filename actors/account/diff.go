@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // Changes lists the security-relevant differences between two states of an account.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"sojourn/actors/account"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 func TestDiff(t *testing.T) {

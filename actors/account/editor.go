@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Users is the part of identity.Repository that an Editor needs.

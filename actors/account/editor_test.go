@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 func changePassword(old identity.Secret) account.Edit {

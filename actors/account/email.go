@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/identity"
+	"sojourn/internal/users/identity"
 )
 
 // TrackUnverifiedEmail returns the attributes that an actor sets on an account, plus the list of

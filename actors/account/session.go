@@ -1,9 +1,9 @@
 package account
 
 import (
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // SessionRequirement returns what the realm's policy requires of a session before an application may

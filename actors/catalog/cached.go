@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // cached is what was made of stored documents, until one of them changes. Then it is made anew for
@@ -46,13 +46,13 @@ func (c *cached[T]) get(ctx context.Context, read func(old *T) (*T, error)) (*T,
 		return now, nil
 	}
 	if ctx.Err() != nil { // who has no time gets what is in memory
-		return nil, session.OutOfTime(context.Cause(ctx))
+		return nil, unavailable.OutOfTime(context.Cause(ctx))
 	}
 	select { // the store may keep a reader waiting
 	case c.reading <- struct{}{}:
 		defer func() { <-c.reading }()
 	case <-ctx.Done():
-		return nil, session.OutOfTime(context.Cause(ctx))
+		return nil, unavailable.OutOfTime(context.Cause(ctx))
 	}
 	if now := c.fresh(); now != nil {
 		return now, nil

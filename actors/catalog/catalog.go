@@ -13,9 +13,9 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
+	"sojourn/internal/unavailable"
 )
 
 // Documents is where the definitions of realms are read, and versions of trees
@@ -192,14 +192,14 @@ func (c *Catalog) PlanOf(ctx context.Context, r realm.Name, name string, version
 			return p, nil
 		}
 		if ctx.Err() != nil {
-			return nil, session.OutOfTime(context.Cause(ctx))
+			return nil, unavailable.OutOfTime(context.Cause(ctx))
 		}
 		switch stored, err := c.recall(ctx, r, name, version); {
 		case err == nil:
 			cache.retire(stored, c.now(), now)
 			return stored, nil
 		case !errors.Is(err, journey.ErrGone):
-			return nil, session.OutOfTime(err)
+			return nil, unavailable.OutOfTime(err)
 		}
 		if c.now().Sub(t.read) < rereadAfter {
 			return nil, journey.ErrGone
@@ -221,7 +221,7 @@ func (c *Catalog) realm(ctx context.Context, r realm.Name) (*realmCache, *realm.
 		}
 	}
 	if ctx.Err() != nil { // who has no time gets what is in memory
-		return nil, nil, session.OutOfTime(context.Cause(ctx))
+		return nil, nil, unavailable.OutOfTime(context.Cause(ctx))
 	}
 	exists, err := c.exists(ctx, r)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"sojourn/actors/catalog/catalogtest"
 	"sojourn/actors/journey"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // pausingDocuments makes a reader of trees wait when it is told to.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // clients are the applications of a realm that may ask for tokens. All are read when one is asked

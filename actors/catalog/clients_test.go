@@ -10,7 +10,7 @@ import (
 	"sojourn/actors/catalog/catalogtest"
 	"sojourn/actors/journey"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // A client is read once, and again when one of its realm has changed.

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 )
 
 // A node that runs a script gets its text when its tree is read. So the text is part of the

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Limits on the replaced versions that a realm keeps. Beyond them those go first

@@ -14,7 +14,7 @@ import (
 	"sojourn/actors/catalog/catalogtest"
 	"sojourn/actors/journey"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // A version that was replaced stays until the last journey on it has ended; one

@@ -9,8 +9,8 @@ import (
 
 	"sojourn/actors/catalog/catalogtest"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // awayDocuments can be out of reach.
@@ -21,7 +21,7 @@ type awayDocuments struct {
 
 func (d *awayDocuments) Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error) {
 	if d.away {
-		return nil, &session.UnavailableError{Reason: "a test"}
+		return nil, &unavailable.Error{Reason: "a test"}
 	}
 	return d.Store.Documents(ctx, kind, r)
 }

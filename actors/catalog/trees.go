@@ -9,8 +9,8 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 )
 
 // Trees are read one by one, when somebody asks for them, with what they can reach:

@@ -9,9 +9,9 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // Versions of trees are kept in the replicated store, so that a journey goes on
@@ -33,13 +33,13 @@ func (c *Catalog) pin(ctx context.Context, t *compiledTree) error {
 	case p.pinning <- struct{}{}:
 		defer func() { <-p.pinning }()
 	case <-ctx.Done():
-		return session.OutOfTime(context.Cause(ctx))
+		return unavailable.OutOfTime(context.Cause(ctx))
 	}
 	if p.pinned.Load() {
 		return nil
 	}
 	if err := c.store(ctx, t); err != nil {
-		return session.OutOfTime(fmt.Errorf("store version %s of journey %q: %w", p.Version, p.Name, err))
+		return unavailable.OutOfTime(fmt.Errorf("store version %s of journey %q: %w", p.Version, p.Name, err))
 	}
 	p.pinned.Store(true)
 	return nil
@@ -96,7 +96,7 @@ func (c *Catalog) store(ctx context.Context, t *compiledTree) error {
 		}
 		return err
 	}
-	return &session.UnavailableError{Reason: "several members are updating the same journey version", RetryAfter: time.Second}
+	return &unavailable.Error{Reason: "several members are updating the same journey version", RetryAfter: time.Second}
 }
 
 // errTooLong says that a version does not fit into a document.

@@ -13,10 +13,10 @@ import (
 	"sojourn/actors/catalog/catalogtest"
 	"sojourn/actors/journey"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
+	"sojourn/internal/unavailable"
 )
 
 // newCatalog is a member's, over documents of its own.
@@ -51,7 +51,7 @@ func TestVersionNotKept(t *testing.T) {
 		_, err := catalog.Plan(t.Context(), realm.Root, "Say")
 		return err
 	}
-	away := error(&session.UnavailableError{Reason: "no leader"})
+	away := error(&unavailable.Error{Reason: "no leader"})
 	docs.Fault.Store(&away)
 	if err := begin(); !errors.Is(err, away) {
 		t.Fatalf("got %v", err)

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
+	"sojourn/internal/realm"
 )
 
 // callServer asks another server for a node, as scripts do and within their bounds. A call that

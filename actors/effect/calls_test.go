@@ -9,9 +9,9 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 )
 
 // What a node has asked once is not asked again when its step is: neither after an answer, nor

@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // actor describes the journey to the account.Editor.

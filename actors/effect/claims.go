@@ -7,9 +7,9 @@ import (
 	"io"
 	"strings"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Claimants run scripts that say what applications are told of users.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // onlyAnn are users of whom one is known, and nobody changes.

@@ -5,9 +5,9 @@ import (
 	"errors"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Directories are those that trees name.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Every effect that package node has is done by Run.

@@ -11,10 +11,10 @@ import (
 
 	"sojourn/actors/catalog/catalogtest"
 	"sojourn/actors/journey"
-	"sojourn/actors/mail"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // outbox is a Mailer that keeps what it is given.
@@ -111,8 +111,8 @@ func TestSendMail(t *testing.T) {
 	if len(box.mails) != before {
 		t.Error("one of these was sent")
 	}
-	var away *session.UnavailableError
-	box.err = &session.UnavailableError{Reason: "full"}
+	var away *unavailable.Error
+	box.err = &unavailable.Error{Reason: "full"}
 	if _, err := send(once, to("welcome", "ann@example.com")); !errors.As(err, &away) {
 		t.Errorf("a full queue: %v", err)
 	}
@@ -133,7 +133,7 @@ func TestSendMail(t *testing.T) {
 type failingDocuments struct{ *catalogtest.Store }
 
 func (failingDocuments) Document(context.Context, realm.DocumentKind, realm.Name, string) (realm.Document, error) {
-	return realm.Document{}, &session.UnavailableError{Reason: "no quorum"}
+	return realm.Document{}, &unavailable.Error{Reason: "no quorum"}
 }
 
 // A text of a node's own is HTML where it has tags, and an operator's file has the password of

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Once names one effect of one attempt at a step: the Nth, from zero, that the

@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
+	"sojourn/internal/realm"
 )
 
 // Providers asks identity providers, each for a bounded time: *idp.Providers. Errors say to operators

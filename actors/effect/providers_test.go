@@ -8,8 +8,8 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 )
 
 // onceOnly is a provider that takes a code once. The member that brings it may lose its power then.

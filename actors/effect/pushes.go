@@ -15,13 +15,13 @@ import (
 
 	"github.com/google/uuid"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // PushGateway is the name of the webhook by which a realm's messages get to phones.
@@ -109,7 +109,7 @@ func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.Mes
 		pushed.Fault = p.send(ctx, r, m)
 	}
 	if ctx.Err() != nil {
-		return node.Pushed{}, session.OutOfTime(context.Cause(ctx))
+		return node.Pushed{}, unavailable.OutOfTime(context.Cause(ctx))
 	}
 	return pushed, nil
 }

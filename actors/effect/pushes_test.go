@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/factor/phonetest"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/factor/phonetest"
+	"sojourn/internal/users/identity"
 )
 
 // pushing is a store with a gateway, and a phone behind that.

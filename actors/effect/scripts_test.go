@@ -13,10 +13,10 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/script/machine"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 )
 
 // tokens are those of a replicated store.

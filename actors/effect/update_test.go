@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"testing"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // changed has a user whom somebody else has just changed.

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Limits of one visit of a node.

@@ -23,8 +23,8 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
+	"sojourn/internal/realm"
 )
 
 func must[T any](value T, err error) T {

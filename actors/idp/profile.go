@@ -7,9 +7,9 @@ import (
 	"maps"
 	"strings"
 
-	"sojourn/actors/mail"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
 )
 
 const (

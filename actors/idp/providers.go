@@ -15,8 +15,8 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
+	"sojourn/internal/realm"
 )
 
 const (

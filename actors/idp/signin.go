@@ -21,7 +21,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // skew is by how much a provider's clock may be behind.

@@ -2,8 +2,8 @@ package journey
 
 import (
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/identity"
 )
 
 // Do has an effect done, and notes what it tells of the journey's user. It implements node.World.

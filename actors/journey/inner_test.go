@@ -9,7 +9,7 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // keepNode notes the transient values that it finds, and sets one. It asks when it is told to.

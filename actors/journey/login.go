@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
 	"sojourn/internal/octets"
+	"sojourn/internal/users/identity"
 )
 
 // Login is what a journey has established about its user: how the user authenticated, and the state of

@@ -8,8 +8,8 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 )
 
 // Version identifies the exact definitions that a journey runs on: a hash over

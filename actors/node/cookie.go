@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/realm"
 	"sojourn/internal/octets"
+	"sojourn/internal/realm"
 )
 
 // Cookie is one that a reply asks the client to keep. http/api/login adds what all

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/internal/octets"
+	"sojourn/internal/users/identity"
 )
 
 // Ending gathers what nodes say about the end of the journey. It is part of

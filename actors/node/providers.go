@@ -3,8 +3,8 @@ package node
 import (
 	"fmt"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
+	"sojourn/internal/realm"
 )
 
 // Authorize makes the address at which somebody signs in at an identity provider. State, Nonce and Verifier

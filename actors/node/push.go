@@ -3,7 +3,7 @@ package node
 import (
 	"fmt"
 
-	"sojourn/actors/factor"
+	"sojourn/internal/users/factor"
 )
 
 // Push keeps a message for a phone to answer, at any member, and has it sent unless the phone is to read it off a code. A

@@ -2,9 +2,9 @@ package nodes
 
 import (
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
+	"sojourn/internal/users/identity"
 )
 
 // dataStoreDecision checks username and password against the realm's repository and, when they

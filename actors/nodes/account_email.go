@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/mail"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/mail"
+	"sojourn/internal/users/identity"
 )
 
 // resumeURI is what templates call the link that resumes a journey.

@@ -7,9 +7,9 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/identity"
 )
 
 // Outcomes of an Identity Store Decision.

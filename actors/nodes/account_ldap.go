@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/identity"
 )
 
 // ldapDecisionType is Identity Store Decision for a directory that the tree names. The user is the

@@ -1,8 +1,8 @@
 package nodes
 
 import (
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/identity"
 )
 
 // incrementLoginCount adds one to the user's login count, once, however often

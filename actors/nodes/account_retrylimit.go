@@ -1,9 +1,9 @@
 package nodes
 
 import (
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/identity"
 )
 
 // Outcomes of a Retry Limit Decision.

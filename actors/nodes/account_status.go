@@ -1,8 +1,8 @@
 package nodes
 
 import (
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/identity"
 )
 
 // accountActiveDecision asks whether the journey's user may log in: neither

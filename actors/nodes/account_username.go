@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/identity"
 )
 
 // anonymousUser makes the session that of a fixed account. The engine finds

@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/identity"
 )
 
 type passwordCollector struct{}

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // appKey is what both nodes for keys of applications are told.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/factor"
 	"sojourn/actors/node"
+	"sojourn/internal/users/factor"
 )
 
 // Nodes that judge what a device says of where and what it is. Nothing proves that. What a device does not say counts

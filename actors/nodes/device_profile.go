@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/factor"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
 )
 
 // errNoProfile ends a journey that comes to a node for a device before the device was asked.

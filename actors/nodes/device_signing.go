@@ -10,11 +10,11 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // Outcomes and keys of a Device Signing Verifier.

@@ -9,12 +9,12 @@ import (
 	"strings"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
-	"sojourn/actors/factor/phonetest"
 	"sojourn/actors/idp"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/factor/phonetest"
 )
 
 // The commands of transcripts for identity providers and phones are

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/identity"
 )
 
 // setCustomCookie has the next reply set a cookie of the tree's own.

@@ -3,7 +3,7 @@ package nodes
 import (
 	"strings"
 
-	"sojourn/actors/identity"
+	"sojourn/internal/users/identity"
 )
 
 // filteredUser is a user as query filters see one. Nothing can be learned of its secrets but that

@@ -3,8 +3,8 @@ package nodes
 import (
 	"testing"
 
-	"sojourn/actors/identity"
 	"sojourn/internal/filter"
+	"sojourn/internal/users/identity"
 )
 
 func TestFilter(t *testing.T) {

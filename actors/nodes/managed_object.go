@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 const (
@@ -94,7 +94,9 @@ func isPassword(attribute string) bool {
 }
 
 // isAnswers names the attribute that holds answers to security questions.
-func isAnswers(attribute string) bool { return strings.EqualFold(attribute, node.AttributeQuestions) }
+func isAnswers(attribute string) bool {
+	return strings.EqualFold(attribute, identity.AttributeQuestions)
+}
 
 // isSecret reports whether an attribute by its name holds passwords, answers to security
 // questions or secrets of devices: it is never shown, nor stored as it was collected.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/mail"
-	"sojourn/actors/realm"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Bounds of the default policies, in characters. The user name's are those of

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/identity"
+	"sojourn/internal/users/identity"
 )
 
 // schemaAttribute says how an attribute of a managed user is asked for.

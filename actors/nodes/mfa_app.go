@@ -13,8 +13,8 @@ import (
 	"rsc.io/qr"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
 	"sojourn/actors/node"
+	"sojourn/internal/users/factor"
 )
 
 // appField is the hidden value by which clients know the secret that an app is to have.

@@ -3,11 +3,11 @@ package nodes
 import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/passkey"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/passkey"
 )
 
 // Further outcomes of an authentication.

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/factor"
 	"sojourn/actors/node"
-	"sojourn/actors/passkey"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/passkey"
 )
 
 // What browsers are told has two forms: values, whose names begin with "_", and the pieces of

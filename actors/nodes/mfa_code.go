@@ -7,10 +7,10 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // Keys of the state that nodes for authenticator apps share with others: a device that is not

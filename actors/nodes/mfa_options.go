@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // factorOf is the sort of device that an earlier node has missed.

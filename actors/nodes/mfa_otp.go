@@ -11,9 +11,9 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // Bounds of a one-time password's length, in digits.

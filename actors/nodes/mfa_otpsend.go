@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/mail"
 	"sojourn/actors/node"
+	"sojourn/internal/mail"
+	"sojourn/internal/users/identity"
 )
 
 // otpSender sends the journey's one-time password to an address that is found in one way or

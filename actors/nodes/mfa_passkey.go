@@ -9,8 +9,8 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
-	"sojourn/actors/passkey"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/passkey"
 )
 
 // Keys of the state that nodes for passkeys share with others.

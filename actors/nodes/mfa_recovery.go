@@ -8,10 +8,10 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // recoveryDisplay shows the codes that an earlier node has made, once.

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"strings"
 
-	"sojourn/actors/factor"
 	"sojourn/actors/node"
-	"sojourn/actors/passkey"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/passkey"
 )
 
 // exceeded is the outcome for a user who has as many devices as are allowed.

@@ -8,10 +8,10 @@ import (
 	"github.com/google/uuid"
 
 	"sojourn/actors/account"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // keyPasskey is the key of a passkey that is not stored yet, as JSON.

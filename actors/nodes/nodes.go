@@ -2,7 +2,7 @@ package nodes
 
 import (
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Builtin is the registry of every node type that this server has.

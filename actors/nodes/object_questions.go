@@ -10,8 +10,8 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
+	"sojourn/internal/users/identity"
 )
 
 // defineQuestions has a user choose security questions and answer them. The answers are
@@ -56,7 +56,7 @@ func (n defineQuestions) Process(c *node.Context) (node.Action, error) {
 			return nil, err
 		}
 		if info != nil {
-			c.State.PutTransientAttribute(node.AttributeQuestions, info)
+			c.State.PutTransientAttribute(identity.AttributeQuestions, info)
 			return node.Goto(node.Next), nil
 		}
 	}
@@ -174,7 +174,7 @@ func (n questionsDecision) Process(c *node.Context) (node.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	kept, _ := askable(c, who, node.AttributeQuestions)
+	kept, _ := askable(c, who, identity.AttributeQuestions)
 	return node.Truth(len(kept) >= c.Settings.Questions.Needed()), nil
 }
 
@@ -190,7 +190,7 @@ func verifyQuestionsType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Leaves(node.True, node.False)
 			return verifyQuestions{
-				answers:   c.Text("kbaInfoAttribute", "KBA Attribute", node.Default(node.AttributeQuestions)),
+				answers:   c.Text("kbaInfoAttribute", "KBA Attribute", node.Default(identity.AttributeQuestions)),
 				attribute: identityAttribute(c, "userName"),
 			}, nil
 		},

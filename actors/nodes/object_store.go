@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/identity"
 )
 
 // Outcomes of the nodes that store a managed object.

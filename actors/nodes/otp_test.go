@@ -83,7 +83,7 @@ func (o *outbox) Do(effect any) any {
 // The code stands where the text says so, else behind it, and each language of the pages has a
 // text.
 func TestOneTimePasswordMail(t *testing.T) {
-	languages, err := filepath.Glob("../../http/page/language/texts/*.json")
+	languages, err := filepath.Glob("../../internal/language/texts/*.json")
 	if err != nil || len(languages) < 5 {
 		t.Fatalf("%q, %v", languages, err)
 	}

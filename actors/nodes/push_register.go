@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
 )
 
 const timedOut tree.Outcome = "timeoutOutcome"

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // Keys of the state that the nodes for push share with each other, and with scripts.

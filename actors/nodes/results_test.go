@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/script"
+	"sojourn/internal/users/identity"
 )
 
 func (p *player) result(name, rest string) any {

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // decision runs a script, which asks, suspends or says where to go on. The script runs from

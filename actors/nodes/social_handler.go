@@ -8,11 +8,11 @@ import (
 	"maps"
 	"slices"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // interrupted is the outcome of the second generation for a provider that vouches for nobody. The first ends its journey.

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/identity"
 )
 
 // Outcomes of the nodes that have somebody sign in at a provider.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // keyUserInfo has the attributes of somebody whom one of the older nodes has found no account for, and those among

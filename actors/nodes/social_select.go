@@ -6,8 +6,8 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 )
 
 // keyProvider names the identity provider that somebody has chosen.

@@ -8,8 +8,8 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 )
 
 // keyVisit is where a node keeps what the state, the nonce and the verifier of a visit to a provider are made of, until

@@ -10,9 +10,9 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/identity"
 )
 
 // Attributes of users that are things and no people, as AM has them.

@@ -7,9 +7,9 @@ import (
 	"io"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/identity"
 )
 
 // searchUser is the search for AM's "identity in state": the user whose attribute

@@ -11,11 +11,11 @@ import (
 	"golang.org/x/text/language"
 
 	"sojourn/actors/account"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/mail"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 //go:embed texts/*.json

@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"sojourn/actors/account"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
-	"sojourn/http/page/language"
+	"sojourn/internal/language"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 func TestBuiltInText(t *testing.T) {

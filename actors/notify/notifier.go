@@ -16,11 +16,11 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/mail"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // TemplateName is the name of the email template with which a realm overrides the built-in text.
@@ -191,8 +191,8 @@ func (n *Notifier) deliver(ctx context.Context, next notification) error {
 }
 
 func isTemporary(err error) bool {
-	_, unavailable := errors.AsType[*session.UnavailableError](err)
-	return unavailable || errors.Is(err, context.DeadlineExceeded)
+	_, isOutage := errors.AsType[*unavailable.Error](err)
+	return isOutage || errors.Is(err, context.DeadlineExceeded)
 }
 
 // readRealm returns a realm's settings and its stored template, which is nil if there is none.

@@ -13,11 +13,12 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/mail"
 	"sojourn/actors/notify"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 const suffix = "dc=example"
@@ -152,7 +153,7 @@ func TestRecipients(t *testing.T) {
 
 func TestUnavailableStore(t *testing.T) {
 	runWithNotifier(t, "queue overflows", func(t *testing.T, f *fixture) {
-		f.readErr = &session.UnavailableError{Reason: "no leader"}
+		f.readErr = &unavailable.Error{Reason: "no leader"}
 		f.emailsFor(passwordChange()) // the worker now holds this one
 		start := time.Now()
 		for range 3000 {

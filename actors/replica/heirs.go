@@ -12,7 +12,7 @@ import (
 	"sojourn/actors/internal/register"
 	"sojourn/actors/internal/shutdown"
 	"sojourn/actors/journey"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // heirs lets this member take the place of the runs before it on its data folder.
@@ -121,7 +121,7 @@ func (rs *Replicas) Holdings(ctx context.Context) (filter, error) {
 		return nil, ErrNotAsked
 	}
 	if _, err := rs.config.Runs.Current(ctx); err != nil {
-		return nil, session.OutOfTime(err)
+		return nil, unavailable.OutOfTime(err)
 	}
 	return rs.table.Holdings(rs.config.Now())
 }

@@ -12,7 +12,7 @@ import (
 	"sojourn/actors/internal/record"
 	"sojourn/actors/internal/shutdown"
 	"sojourn/cluster/placement"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // Link carries messages to other members. Its methods are called concurrently.
@@ -63,7 +63,7 @@ var (
 	ErrNotAsked = errors.New("not delivered")
 	ErrLost     = errors.New("no answer")
 	// ErrUnread is the answer to a client when a member has answered what cannot be read.
-	ErrUnread = &session.UnavailableError{
+	ErrUnread = &unavailable.Error{
 		Reason: "the member that holds the login does not respond", RetryAfter: time.Second, Unknown: true,
 	}
 )

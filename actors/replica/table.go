@@ -12,11 +12,11 @@ import (
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
 	"sojourn/cluster/placement"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // ErrFull says that there is no room for another journey.
-var ErrFull = &session.UnavailableError{Reason: "too many logins in progress", RetryAfter: 5 * time.Second}
+var ErrFull = &unavailable.Error{Reason: "too many logins in progress", RetryAfter: 5 * time.Second}
 
 // table is what this member holds of journeys as one of their replicas: what it
 // promised and the newest record that it accepted, by the rules of package

@@ -9,7 +9,7 @@ import (
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
 	"sojourn/cluster/placement"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // Bid is what a take-over is told of a journey, and what it learns.
@@ -227,7 +227,7 @@ func (rs *Replicas) candidates(ctx context.Context, alone bool) (all register.Se
 	var current []placement.MemberID
 	if rs.config.Runs != nil && !alone {
 		if current, err = rs.config.Runs.Current(ctx); err != nil {
-			return nil, session.OutOfTime(err)
+			return nil, unavailable.OutOfTime(err)
 		}
 	}
 	all = register.Set{rs.config.Self}

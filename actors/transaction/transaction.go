@@ -16,8 +16,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // Life is how long a transaction can be authorised, and asked about.

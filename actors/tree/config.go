@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode"
 
-	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // DecodeNode reads a node's configuration. ID, Type, Version and Title are what

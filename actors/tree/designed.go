@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // Types that people have made with AM's Node Designer begin with DesignedType. What such a

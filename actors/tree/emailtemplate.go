@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // emailTemplateID is what stands before a template's name in its _id, as IDM

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // Meta says where an export comes from; each empty field is left out.

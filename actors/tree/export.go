@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 
-	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // MaxJourneys is how many journeys one file may hold.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // File is a file that has journeys, or parts of them.

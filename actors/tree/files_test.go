@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 )
 
 // A journey in pieces: a page with a scripted node, whose script loads a library, and a

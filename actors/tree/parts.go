@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 type partKey struct {

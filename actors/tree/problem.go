@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/mail"
+	"sojourn/internal/mail"
 )
 
 // Judged is a journey of an import and what is wrong with it.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // providersSection is where a journey has the identity providers of the realm that it comes from.

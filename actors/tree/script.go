@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sojourn/actors/realm"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // Script is a script that nodes refer to by its ID.

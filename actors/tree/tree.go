@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // NodeID names a node instance, or one of the two ends of every tree.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // AMConfig says which tokens are taken.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // Limits, in bytes.

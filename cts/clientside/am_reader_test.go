@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 func TestOpen(t *testing.T) {

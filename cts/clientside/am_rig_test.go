@@ -17,8 +17,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
+	"sojourn/internal/realm"
 )
 
 var now = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC) //nolint:gochecknoglobals // never changed

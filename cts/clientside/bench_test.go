@@ -3,7 +3,7 @@ package clientside
 import (
 	"testing"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // What a token costs, for each pair of algorithms.

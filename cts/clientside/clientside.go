@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Purpose is what a token is for. Each has keys of its own.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 func TestCheck(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // fixed reads zeroes: what is sealed with it is the same in every run.

@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 	"sojourn/internal/redact"
 )
 

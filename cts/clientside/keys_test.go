@@ -18,7 +18,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 func TestNewKeysRefuses(t *testing.T) {

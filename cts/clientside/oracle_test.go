@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // What we put together by hand, go-jose reads: it is the oracle of all forms.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // privates are made once for all tests: RSA keys take their time.

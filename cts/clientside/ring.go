@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // RingID is what a ring's keys are for, and its document's id.

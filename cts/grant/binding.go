@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/internal/octets"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Binding ties a grant to one client and one account, whose names others may get later. It is zero in a

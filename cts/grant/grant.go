@@ -11,9 +11,9 @@ import (
 	"errors"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 )
 
 // Grant is what an application may do, for a user or for itself.

@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 )
 
 // Once uses up what an application may show once, by the name that it has given it. It is known

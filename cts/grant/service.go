@@ -11,14 +11,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/internal/octets"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
-// Store is the replicated token store. *session.UnavailableError means that nothing is known.
+// Store is the replicated token store. *unavailable.Error means that nothing is known.
 type Store interface {
 	// PutToken replaces a token for whoever has seen what it replaces, as cts.Tokens has it.
 	PutToken(ctx context.Context, p token.Put) (now token.Token, won bool, err error)
@@ -102,7 +102,7 @@ func (s *Service) Seal(t Token, life time.Duration) string {
 }
 
 // Open reads a token of a kind. It is ErrToken for every text that is none, is over, or was taken
-// back, and a *session.UnavailableError when this member cannot know. It asks nobody.
+// back, and a *unavailable.Error when this member cannot know. It asks nobody.
 func (s *Service) Open(ctx context.Context, k Kind, text string) (Token, error) {
 	t, err := s.config.Keys().open(text)
 	if errors.Is(err, errKey) { // a member that is cut off may lack it
@@ -165,7 +165,7 @@ func (r *record) pass(f *octets.Form) {
 }
 
 // Use uses a code up. What is given for it, and may be good for a life, can be continued for as
-// long. ErrUsed: somebody was first, and the grant has ended. After a *session.UnavailableError the
+// long. ErrUsed: somebody was first, and the grant has ended. After a *unavailable.Error the
 // code may be good or not.
 func (s *Service) Use(ctx context.Context, code Token, life time.Duration) error {
 	until := s.config.Now().Add(life)

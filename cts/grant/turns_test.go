@@ -8,11 +8,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sojourn/actors/realm"
 	"sojourn/cts"
 	"sojourn/cts/grant"
-	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // fate is what becomes of a write.
@@ -24,7 +24,7 @@ const (
 	late      // it was, and nobody was told
 )
 
-var errAway = &session.UnavailableError{Reason: "the leader has changed"}
+var errAway = &unavailable.Error{Reason: "the leader has changed"}
 
 // failing is a store whose writes fail as next says, known or not.
 type failing struct {

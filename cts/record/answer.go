@@ -3,10 +3,10 @@ package record
 import (
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Outcome is what an operation came to; which fields are set follows from the

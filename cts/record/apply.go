@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 )
 
 // Tx is a transaction on the store's keys. It keeps count of what is stored, so

@@ -13,11 +13,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 var start = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)

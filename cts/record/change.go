@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"time"
 
-	"sojourn/actors/identity"
+	"sojourn/internal/users/identity"
 )
 
 // changes are all changes of identities, each at the number that it has in a message.

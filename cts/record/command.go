@@ -1,7 +1,7 @@
 package record
 
 import (
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Op is a command's kind in the log.

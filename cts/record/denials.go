@@ -4,8 +4,8 @@ import (
 	"crypto/sha256"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // MaxDeny bounds the denials in a Deny.

@@ -59,6 +59,6 @@
 //
 //   - it was refused for good: any error but the two below;
 //   - it was not done, and another leader may do it: [Elsewhere], inside the store and
-//     between members; callers see a *session.UnavailableError;
+//     between members; callers see a *unavailable.Error;
 //   - it may have been done: [Unknown].
 package record

@@ -1,7 +1,7 @@
 package record
 
 import (
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // PutDocument stores a document as a whole, under the revision it carries.

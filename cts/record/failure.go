@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // Errors that callers of the store tell apart, beside those of the packages that the
@@ -24,17 +25,17 @@ const retryAfter = time.Second
 
 // Unavailable says that the store has no answer now, and did nothing.
 func Unavailable(format string, args ...any) error {
-	return &session.UnavailableError{Reason: fmt.Sprintf(format, args...), RetryAfter: retryAfter}
+	return &unavailable.Error{Reason: fmt.Sprintf(format, args...), RetryAfter: retryAfter}
 }
 
 // Unknown says that a write may have been carried out.
 func Unknown(reason string) error {
-	return &session.UnavailableError{Reason: reason, Unknown: true, RetryAfter: retryAfter}
+	return &unavailable.Error{Reason: reason, Unknown: true, RetryAfter: retryAfter}
 }
 
 // IsUnknown reports whether a write may have been carried out.
 func IsUnknown(err error) bool {
-	down, ok := errors.AsType[*session.UnavailableError](err)
+	down, ok := errors.AsType[*unavailable.Error](err)
 	return ok && down.Unknown
 }
 
@@ -67,7 +68,7 @@ func (e sentError) Unwrap() error { return e.sentinel }
 type Failure struct {
 	Code Code
 	Text string
-	// RetryAfter and Unknown are those of a session.UnavailableError.
+	// RetryAfter and Unknown are those of a unavailable.Error.
 	RetryAfter time.Duration
 	Unknown    bool
 }
@@ -89,7 +90,7 @@ const (
 	CodeInternal    Code = 0  // none of those below
 	CodeProtocol    Code = 1  // the request was not understood
 	CodeElsewhere   Code = 2  // not done: this member does not lead, or no more
-	CodeUnavailable Code = 3  // session.UnavailableError
+	CodeUnavailable Code = 3  // unavailable.Error
 	CodeNoSession   Code = 4  // session.ErrNotFound
 	CodeNoIdentity  Code = 5  // identity.ErrNotFound
 	CodeExists      Code = 6  // cts.ErrExists
@@ -121,7 +122,7 @@ func sentinels() map[Code]error {
 
 // FailureOf makes an error one that can be sent.
 func FailureOf(err error) *Failure {
-	if down, ok := errors.AsType[*session.UnavailableError](err); ok {
+	if down, ok := errors.AsType[*unavailable.Error](err); ok {
 		f := &Failure{Code: CodeUnavailable, Text: down.Reason, RetryAfter: down.RetryAfter, Unknown: down.Unknown}
 		if IsElsewhere(err) {
 			f.Code = CodeElsewhere
@@ -138,7 +139,7 @@ func FailureOf(err error) *Failure {
 
 // ErrorOf is the error that another member sent.
 func ErrorOf(f *Failure) error {
-	down := &session.UnavailableError{Reason: f.Text, RetryAfter: f.RetryAfter, Unknown: f.Unknown}
+	down := &unavailable.Error{Reason: f.Text, RetryAfter: f.RetryAfter, Unknown: f.Unknown}
 	sentinel := sentinels()[f.Code]
 	switch {
 	case f.Code == CodeUnavailable:

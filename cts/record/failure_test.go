@@ -7,10 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // across sends an error to another member.
@@ -49,14 +50,14 @@ func TestErrorsAcrossMembers(t *testing.T) {
 		"full disk":  {record.Unavailable("the disk is full: no writes"), false, false},
 		"no leader":  {record.Elsewhere("no leader"), true, false},
 		"not known":  {record.Unknown("closing"), false, true},
-		"after 3 s":  {&session.UnavailableError{Reason: "x", RetryAfter: 3 * time.Second}, false, false},
+		"after 3 s":  {&unavailable.Error{Reason: "x", RetryAfter: 3 * time.Second}, false, false},
 		"not listed": {errors.New("read key 0102: broken"), false, false},
 	} {
 		got := across(t, test.err)
 		if record.IsElsewhere(got) != test.elsewhere || record.IsUnknown(got) != test.uncertain {
 			t.Errorf("%s becomes %v", name, got)
 		}
-		var was, is *session.UnavailableError
+		var was, is *unavailable.Error
 		if errors.As(test.err, &was) && (!errors.As(got, &is) || !reflect.DeepEqual(was, is)) {
 			t.Errorf("%s: %+v becomes %+v", name, was, is)
 		}

@@ -1,8 +1,8 @@
 package record
 
 import (
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // PutIdentity stores an identity as a whole.

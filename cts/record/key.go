@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // The store's keys. The first byte tells the kind; names inside a key carry

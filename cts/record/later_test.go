@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/record"
+	"sojourn/internal/users/identity"
 )
 
 // TestLaterFields: what a later release has stored in an identity outlives every

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 func noon() time.Time { return time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC) }

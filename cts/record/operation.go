@@ -3,9 +3,9 @@ package record
 import (
 	"math"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Operation is a write as a caller of the store asks for it. What it comes to is decided where

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/internal/octets"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Every value in the store but present starts with the version of its form, which

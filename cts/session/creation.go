@@ -3,8 +3,8 @@ package session
 import (
 	"errors"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Creation is what a journey that succeeded wants made.

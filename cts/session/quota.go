@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Eviction is a session that ends to make room for another.

@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // minutesOld is a session that was created so many minutes before start, used so

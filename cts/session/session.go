@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 	"sojourn/internal/redact"
 )
 

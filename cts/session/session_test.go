@@ -132,14 +132,6 @@ func TestHandle(t *testing.T) {
 	}
 }
 
-func TestUnavailableError(t *testing.T) {
-	known := (&session.UnavailableError{Reason: "disk full"}).Error()
-	unknown := (&session.UnavailableError{Reason: "disk full", Unknown: true}).Error()
-	if known == unknown || !strings.Contains(known, "disk full") || !strings.Contains(unknown, "may have been done") {
-		t.Errorf("texts are %q and %q", known, unknown)
-	}
-}
-
 // A session that takes the place of another tells the webhooks of both.
 func TestUpgradingKeepsWebhooks(t *testing.T) {
 	with := func(webhooks string) session.Session {

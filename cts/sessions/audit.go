@@ -4,8 +4,8 @@ import (
 	"context"
 	"log/slog"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // AM's names of what becomes of sessions (am-contract section 8.3).

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // MaxEnd is how many sessions one call may end.

@@ -7,10 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 func logout() session.Cause { return session.Cause{Reason: session.Logout, By: "demo"} }
@@ -65,7 +66,7 @@ func TestEndByHandle(t *testing.T) {
 	if d := r.store.denied; len(d) != 1 || !d[0].Until.Equal(r.now.Add(session.MaxHolderLife)) {
 		t.Errorf("denied %v", d)
 	}
-	r.store.fail = &session.UnavailableError{Reason: "no quorum"}
+	r.store.fail = &unavailable.Error{Reason: "no quorum"}
 	gone, err = r.s.EndByHandle(t.Context(), logout(), "nonsense", stored.Session.Handle())
 	if !errors.Is(err, r.store.fail) || !slices.Equal(gone, []bool{true, false}) {
 		t.Errorf("%v, %v", gone, err)
@@ -277,7 +278,7 @@ func TestWhereSessionsAreKept(t *testing.T) {
 	if n := expel(); n != 0 {
 		t.Error("a note where no session is left")
 	}
-	r.store.fail = &session.UnavailableError{Reason: "no lease"}
+	r.store.fail = &unavailable.Error{Reason: "no lease"}
 	if err := r.s.Expel(t.Context(), logout(), "/alpha", "demo"); !errors.Is(err, r.store.fail) {
 		t.Errorf("while nothing is known: %v", err)
 	}

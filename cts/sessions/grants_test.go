@@ -8,9 +8,10 @@ import (
 	"sync"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // given notes what is taken back.
@@ -79,7 +80,7 @@ func TestWhatWasGivenEnds(t *testing.T) {
 
 // A logout that could not take everything back can be asked for again.
 func TestALogoutIsWholeOrFails(t *testing.T) {
-	g := &given{fail: &session.UnavailableError{Reason: "no quorum"}}
+	g := &given{fail: &unavailable.Error{Reason: "no quorum"}}
 	r := newRig(t, func(c *sessions.Config) { c.Grants = g })
 	x := r.create(wanted(1, "demo", func(x *session.Session) { x.Properties[session.PropertyRoot] = x.ID.String() }))
 	if _, err := r.s.End(t.Context(), logout(), x.Session); !errors.Is(err, g.fail) || !r.valid(x.Token) {

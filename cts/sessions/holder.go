@@ -10,9 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // body is what a token says of a session beside whose it is and when it ends.
@@ -63,7 +64,7 @@ func (s *Service) hold(ctx context.Context, x session.Session) (session.Created,
 	case errors.Is(err, clientside.ErrSize):
 		return session.Created{}, tooLarge(x, 0)
 	case errors.As(err, &missing):
-		return session.Created{}, &session.UnavailableError{Reason: missing.Error(), RetryAfter: time.Second}
+		return session.Created{}, &unavailable.Error{Reason: missing.Error(), RetryAfter: time.Second}
 	case err != nil:
 		return session.Created{}, fmt.Errorf("create token: %w", err)
 	}

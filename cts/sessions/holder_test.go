@@ -10,8 +10,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // What a client-side token opens is the session that it was made of, and nothing
@@ -107,7 +108,7 @@ func TestHolderKeysComeAndGo(t *testing.T) {
 		t.Error("a token outlives its key, or ends with another's")
 	}
 	r.holders = holderKeys(t, 1, 1)
-	r.cutOff = &session.UnavailableError{Reason: "the keys cannot be read"}
+	r.cutOff = &unavailable.Error{Reason: "the keys cannot be read"}
 	if _, err := r.s.Session(t.Context(), second); !errors.Is(err, r.cutOff) {
 		t.Errorf("a token of a key that is not known yet: %v", err)
 	}
@@ -122,7 +123,7 @@ func TestHolderKeysComeAndGo(t *testing.T) {
 func TestHolderUnavailable(t *testing.T) {
 	r := newRig(t)
 	made := r.hold(1, "demo")
-	r.store.fail = &session.UnavailableError{Reason: "no lease"}
+	r.store.fail = &unavailable.Error{Reason: "no lease"}
 	if _, err := r.s.Session(t.Context(), made.Token); !errors.Is(err, r.store.fail) {
 		t.Errorf("a session: %v", err)
 	}
@@ -192,10 +193,10 @@ func TestRealmIsSwitched(t *testing.T) {
 			t.Errorf("%+v ends sessions", how)
 		}
 	}
-	var unavailable *session.UnavailableError
+	var outage *unavailable.Error
 	c := wanted(3, "demo")
 	c.ClientSide = true
-	if _, err := r.s.Create(t.Context(), c); !errors.As(err, &unavailable) {
+	if _, err := r.s.Create(t.Context(), c); !errors.As(err, &outage) {
 		t.Errorf("without a key: %v", err)
 	}
 }

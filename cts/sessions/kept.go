@@ -7,9 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // kept remembers in which realms holders may keep sessions. Nobody has a list of
@@ -58,7 +59,7 @@ func (s *Service) mayKeep(ctx context.Context, r realm.Name) error {
 	}
 	for tries := 0; found.Expires.Before(now.Add(keptLife - keptAgain)); tries++ {
 		if tries == keptTries {
-			return &session.UnavailableError{Reason: "several members are updating the realm's session lifetime record", RetryAfter: time.Second}
+			return &unavailable.Error{Reason: "several members are updating the realm's session lifetime record", RetryAfter: time.Second}
 		}
 		// Who was faster has noted the same, unless its clock is far behind.
 		found, _, err = s.config.Store.PutToken(ctx, token.Put{

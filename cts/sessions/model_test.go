@@ -16,12 +16,12 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sojourn/actors/realm"
 	"sojourn/cts"
 	"sojourn/cts/clientside"
 	"sojourn/cts/ctstest"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
+	"sojourn/internal/realm"
 )
 
 // entry is a session as the slow, obvious twin has it: everything in plain values.

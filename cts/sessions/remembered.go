@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // rememberedLife is how long after it was given a persistent cookie lets in at most,

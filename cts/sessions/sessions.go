@@ -11,14 +11,14 @@ import (
 	"log/slog"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/realm"
 )
 
 // Store is the replicated token store. Everywhere session.ErrNotFound is certain
-// absence, and *session.UnavailableError means that nothing is known.
+// absence, and *unavailable.Error means that nothing is known.
 type Store interface {
 	// Create stores a session, ends what it replaces and what its quota ends,
 	// all in one instant. Asked again with the same Journey it returns what is

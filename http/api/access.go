@@ -12,10 +12,10 @@ import (
 	"strings"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/redact"
+	"sojourn/internal/users/identity"
 )
 
 // Access says who may use an operation. The zero value lets in nobody but administrators, so that

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/api/login"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Every route with its access policy. A route that is not in this list fails the test:

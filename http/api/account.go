@@ -8,9 +8,9 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // KeepsSessions reports whether a password change by this request leaves the user's sessions valid.

@@ -14,18 +14,18 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/telemetry"
+	"sojourn/internal/users/identity"
 )
 
 // Sessions finds authenticated sessions.
 type Sessions interface {
 	// Session returns the valid session that a token opens. It returns
 	// session.ErrNotFound for certain absence, also for a token that is none of
-	// ours, and *session.UnavailableError when it cannot know.
+	// ours, and *unavailable.Error when it cannot know.
 	Session(ctx context.Context, token session.TokenID) (session.Session, error)
 	// Touch notes that a session was used at now. It does not block.
 	Touch(x session.Session, now time.Time)

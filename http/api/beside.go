@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // Beside serves what stands beside /json, such as pages. serve gets each request with its

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/unavailable"
 )
 
 // What the client can do, the server does.
@@ -144,7 +144,7 @@ func TestThroughClient(t *testing.T) {
 		t.Errorf("version: %+v", version)
 	}
 	must(c.Ready(ctx))
-	r.Well = &session.UnavailableError{Reason: "no leader"}
+	r.Well = &unavailable.Error{Reason: "no leader"}
 	if err := c.Ready(ctx); !client.IsStatus(err, http.StatusServiceUnavailable) {
 		t.Errorf("ready: %v", err)
 	}

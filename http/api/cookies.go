@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // cookies are realm.Cookies made ready for use.

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/unavailable"
 )
 
 // sent is a Cookie header of session cookies.
@@ -42,7 +43,7 @@ func TestSeveralSessionCookies(t *testing.T) {
 	r.Want("the same again and again", apitest.Asked{Path: validate, Header: sent(append(many, own)...)}, 200, yes)
 	r.Want("more than are looked at", apitest.Asked{Path: validate, Header: sent("1", "2", "3", "4", "5", "6", own)}, 200, no)
 
-	r.Store.Fail = &session.UnavailableError{Reason: "no lease"}
+	r.Store.Fail = &unavailable.Error{Reason: "no lease"}
 	r.Want("nothing is known", apitest.Asked{Path: validate, Header: sent(dead, own)}, 503, apitest.Unavailable)
 	r.Want("a logout of what is not known", apitest.Asked{Path: logout, Header: sent(dead, own)}, 503, apitest.Unavailable)
 	r.Store.Fail = nil

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/cts/session"
 	"sojourn/http/wire"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // Error is an answer that is not a success: an HTTP status and what AM's error
@@ -82,20 +83,20 @@ func (r *Request) Explain(err error) (Error, bool) {
 		return own, true
 	}
 	var (
-		unavailable *session.UnavailableError
-		syntax      *wire.SyntaxError
-		invalid     *InvalidError
-		conflict    *ConflictError
+		outage   *unavailable.Error
+		syntax   *wire.SyntaxError
+		invalid  *InvalidError
+		conflict *ConflictError
 	)
 	switch {
 	case errors.Is(err, journey.ErrNoRealm):
 		return BadRequest("Org is inactive"), true
 	case errors.Is(err, session.ErrNotFound), errors.Is(err, session.ErrToken):
 		return ErrUnauthorised, true
-	case errors.As(err, &unavailable):
-		e := Error{Status: http.StatusServiceUnavailable, RetryAfter: max(unavailable.RetryAfter, RetryAfter)}
+	case errors.As(err, &outage):
+		e := Error{Status: http.StatusServiceUnavailable, RetryAfter: max(outage.RetryAfter, RetryAfter)}
 		if r.By == ByOperator { // who can do something about it
-			e.Message = unavailable.Reason
+			e.Message = outage.Reason
 		}
 		return e, true
 	case errors.Is(err, identity.ErrOverloaded),
@@ -153,12 +154,12 @@ func (r *Request) Refuse(err error) {
 // nowhere, or why there was no answer. Overload is told at Debug, as it must not
 // flood the log as well.
 func (r *Request) log(err error, e Error, known bool) {
-	var unavailable *session.UnavailableError
+	var outage *unavailable.Error
 	level := slog.LevelDebug
 	switch {
 	case !known:
 		level = slog.LevelError
-	case errors.As(err, &unavailable), errors.Is(err, identity.ErrUnavailable):
+	case errors.As(err, &outage), errors.Is(err, identity.ErrUnavailable):
 		level = r.WarnLevel()
 	case e.Status != http.StatusServiceUnavailable:
 		return

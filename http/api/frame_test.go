@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
 	"sojourn/http/api/login"
 	"sojourn/http/api/session"
 	"sojourn/http/api/users"
+	"sojourn/internal/realm"
 )
 
 func TestRealmOfTheURL(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // A realm is chosen by its path, its name, an alias, and by the host that was asked.
@@ -54,7 +54,7 @@ func TestRealmByAlias(t *testing.T) {
 			t.Errorf("%s at %s: %s, want %s", c.path, c.host, got, c.want)
 		}
 	}
-	down = &session.UnavailableError{Reason: "no leader"}
+	down = &unavailable.Error{Reason: "no leader"}
 	if got := ask("/serverinfo/*", alias); got != "Service Unavailable" {
 		t.Errorf("while nothing is known: %s", got)
 	}

@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // Limits of one request. The listener bounds header size and time.

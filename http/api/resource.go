@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // ResourceName is the last part of the path: the name of what a request is about.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // route finds the realm and the endpoint that a path means (am-contract

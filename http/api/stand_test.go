@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 // stand is a frame with two endpoints: one answers as that of logins does, the other as those

@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"strings"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/mail"
-	"sojourn/actors/password"
-	"sojourn/actors/realm"
 	"sojourn/http/wire"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 // ExplainStored says what clients are told of errors about stored things.

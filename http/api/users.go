@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Users knows the users of the embedded repository.

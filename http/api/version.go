@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // version is a resource or protocol version; the zero value means none given.

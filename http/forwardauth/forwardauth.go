@@ -14,10 +14,10 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Header values that never change; net/http only reads them.

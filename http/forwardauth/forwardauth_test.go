@@ -11,11 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/forwardauth"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 type stand struct {
@@ -161,7 +162,7 @@ func TestToldOnce(t *testing.T) {
 func TestCannotJudge(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.Login("/alpha", "bjensen")
-	s.Store.Fail = &session.UnavailableError{Reason: "a test", RetryAfter: time.Second}
+	s.Store.Fail = &unavailable.Error{Reason: "a test", RetryAfter: time.Second}
 	answer := s.ask("/am/forward-auth", append(visit("GET", page), "Cookie", "iPlanetDirectoryPro="+string(token))...)
 	if answer.Code != http.StatusServiceUnavailable || answer.Header().Get("Retry-After") != "1" || answer.Header().Get("Location") != "" {
 		t.Errorf("%d %v", answer.Code, answer.Header())

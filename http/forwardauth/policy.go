@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // stepUpParameters returns the parameters of the login that brings a session up to its realm's MFA

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // Values of parameters that are served.

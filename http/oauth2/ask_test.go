@@ -11,9 +11,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // What is taken means the same to every reader: it is there once, and has no characters that some

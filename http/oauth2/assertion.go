@@ -12,9 +12,9 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // assertionType is the value of client_assertion_type.

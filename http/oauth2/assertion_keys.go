@@ -14,9 +14,9 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // published are the keys of clients that publish them. Each address is asked again when its keys
@@ -107,7 +107,7 @@ func (p *published) set(address string) *keySet {
 	return set
 }
 
-// ask reads the keys at an address. Why that fails is no fault of who asks: a *session.UnavailableError.
+// ask reads the keys at an address. Why that fails is no fault of who asks: a *unavailable.Error.
 func (p *published) ask(ctx context.Context, address string) ([]jose.JSONWebKey, error) {
 	if p.call == nil {
 		return nil, errClient
@@ -121,7 +121,7 @@ func (p *published) ask(ctx context.Context, address string) ([]jose.JSONWebKey,
 		keys, err = keysIn(answer.Body)
 	}
 	if err != nil {
-		return nil, &session.UnavailableError{Reason: fmt.Sprintf("cannot fetch the client's JWKS from %s: %v", address, err), RetryAfter: askedAgain}
+		return nil, &unavailable.Error{Reason: fmt.Sprintf("cannot fetch the client's JWKS from %s: %v", address, err), RetryAfter: askedAgain}
 	}
 	return keys, nil
 }

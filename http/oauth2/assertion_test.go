@@ -19,14 +19,14 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/cts"
 	"sojourn/cts/clientside"
 	"sojourn/cts/ctstest"
 	"sojourn/cts/grant"
-	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // known are the clients of every realm.
@@ -186,7 +186,7 @@ func TestPublishedKeys(t *testing.T) {
 		}
 		if err := try(step.sign, step.after); (err == nil) != step.good || p.asked != step.asked {
 			t.Errorf("step %d: %v, asked %d times, want %d", i, err, p.asked, step.asked)
-		} else if _, unknown := errors.AsType[*session.UnavailableError](err); unknown != (i > 5) {
+		} else if _, unknown := errors.AsType[*unavailable.Error](err); unknown != (i > 5) {
 			t.Errorf("step %d: %v, which blames the client or the network wrongly", i, err)
 		}
 	}

@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"sojourn/actors/account"
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // The texts by which Ping's JavaScript SDK knows that it may ask its user.

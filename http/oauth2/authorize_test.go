@@ -7,8 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // back is where the login page leads to, as the address that a browser asks for then.
@@ -164,7 +165,7 @@ func TestHint(t *testing.T) {
 func TestSessionsAway(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
-	s.away = &session.UnavailableError{Reason: "cut off"}
+	s.away = &unavailable.Error{Reason: "cut off"}
 	if out := s.ask(asked{path: "/alpha/authorize?" + params().Encode(), cookie: token}); out.Code != http.StatusServiceUnavailable || out.Header().Get("Retry-After") == "" {
 		t.Errorf("%d %s %s", out.Code, out.Header().Get("Location"), out.Body)
 	}

@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // seesAll is the scope of clients that may ask about the tokens of others, as in AM.

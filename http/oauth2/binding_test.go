@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
+	"sojourn/internal/users/identity"
 )
 
 // editAnn changes the stored account of ann.

@@ -11,12 +11,12 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // told is all that a client is told of a user: what userinfo answers, and what an ID token may

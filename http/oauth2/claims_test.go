@@ -9,13 +9,13 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/script/machine"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 func ann() identity.Identity {

@@ -5,8 +5,8 @@ import (
 	"net/url"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // caller is the client that a request shows itself to be of.

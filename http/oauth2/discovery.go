@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // openID is the scope that makes a request one for a login.

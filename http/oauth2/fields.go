@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unicode"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // Limits of parameters, in bytes.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // guesses bounds how often the secret of a client is tried at this member (RFC 6749 section
@@ -34,7 +34,7 @@ const (
 
 func newGuesses() *guesses { return &guesses{all: map[realm.SecretHash]*tries{}} }
 
-// proves is realm.Client.Proves, or a *session.UnavailableError when there were too many tries.
+// proves is realm.Client.Proves, or a *unavailable.Error when there were too many tries.
 func (g *guesses) proves(c *realm.Client, secret string, now time.Time) (bool, error) {
 	if !c.Guessable() {
 		return c.Proves(secret, now), nil
@@ -75,7 +75,7 @@ func (g *guesses) begin(h realm.SecretHash, shown [sha256.Size]byte, now time.Ti
 	case subtle.ConstantTimeCompare(t.right[:], shown[:]) == 1:
 		return t, true, nil
 	case t.count >= maxTries:
-		return t, false, &session.UnavailableError{Reason: "too many wrong secrets for a client: give the client a longer secret", RetryAfter: t.since.Add(triesPause).Sub(now)}
+		return t, false, &unavailable.Error{Reason: "too many wrong secrets for a client: give the client a longer secret", RetryAfter: t.since.Add(triesPause).Sub(now)}
 	}
 	t.count++
 	return t, false, nil

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // A secret that people have made is not guessed by trying, and who knows it does not notice.

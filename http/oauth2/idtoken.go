@@ -11,10 +11,10 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"sojourn/actors/account"
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // idToken is what the application that has a grant is told of its user's login.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // signing is a key that signs, and the set that others check by.

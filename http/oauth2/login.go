@@ -9,9 +9,9 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // markLife is how long a user may take to log in.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/factor"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
 )
 
 // browser holds ann's session, which each login upgrades.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // endSession ends the session that an ID token was given in, with or without its cookie (OpenID

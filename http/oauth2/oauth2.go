@@ -45,12 +45,12 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Path is where all this is, below the context path.

@@ -5,7 +5,7 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Lengths of RFC 7636: of the SHA-256 that is a challenge, and of verifiers.

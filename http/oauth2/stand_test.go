@@ -17,8 +17,6 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts"
 	"sojourn/cts/clientside"
 	"sojourn/cts/ctstest"
@@ -28,6 +26,8 @@ import (
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/oauth2"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // stand serves applications over a real store, whose clock tests move.

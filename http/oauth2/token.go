@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // Values of grant_type.

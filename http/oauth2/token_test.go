@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // said are the claims of an ID token.
@@ -161,7 +161,7 @@ func TestUnavailable(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	code := s.code(token)
-	s.outage = &session.UnavailableError{Reason: "cut off"}
+	s.outage = &unavailable.Error{Reason: "cut off"}
 	got, out := s.exchange("grant_type", "authorization_code", "code", "AQ"+strings.Repeat("A", 80) /* with a key that is not here */, "redirect_uri", home)
 	if out.Code != http.StatusServiceUnavailable || out.Header().Get("Retry-After") == "" || got.Error != "temporarily_unavailable" {
 		t.Errorf("%d %s", out.Code, out.Body)

@@ -8,10 +8,10 @@ import (
 	"github.com/google/uuid"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // user is the account behind a session or a grant.

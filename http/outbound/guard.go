@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net/url"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // errPlain keeps a webhook from being called.

@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"strings"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // maxCall bounds a call's URL, header and body together once their variables are

@@ -10,8 +10,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 func aSession(properties map[string]string) session.Session {

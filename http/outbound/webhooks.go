@@ -15,9 +15,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sojourn/actors/mail"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
 )
 
 // Limits of the calls of webhooks.

@@ -19,9 +19,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"sojourn/actors/mail"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

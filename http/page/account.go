@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // accountPath is where people look after their own account. What they change there goes by the

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 const account = "/am/XUI/account"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
-	"sojourn/http/page/language"
+	"sojourn/internal/language"
+	"sojourn/internal/realm"
 )
 
 // What people see between an application that asks for them and its answer. Whoever serves the

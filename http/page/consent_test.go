@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/page"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // authorize is where the gallery's application asks for its user. It shows what the state says.
@@ -53,7 +53,7 @@ func application(pages *page.Pages) func(*api.Request, error) {
 		case fields.Get("state") == "post":
 			pages.Post(r, to, url.Values{"code": {`a"b`}, "state": {"post"}})
 		case fields.Get("state") == "busy":
-			pages.Busy(r, &session.UnavailableError{Reason: "a test", RetryAfter: time.Second}, fields)
+			pages.Busy(r, &unavailable.Error{Reason: "a test", RetryAfter: time.Second}, fields)
 		case fields.Get("state") == "broken":
 			pages.Busy(r, errors.New("explained nowhere"), fields)
 		default:

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // copies are pages that begin a journey, as they were last sent. Two that ask the same

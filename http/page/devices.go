@@ -12,8 +12,8 @@ import (
 
 	"sojourn/http/api"
 	"sojourn/http/page/form"
-	"sojourn/http/page/language"
 	"sojourn/http/wire"
+	"sojourn/internal/language"
 )
 
 // Parameters that name a device.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 // A link of somebody else's page signs nobody out, whatever a browser says of it.

@@ -16,11 +16,12 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/page"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // gallery is a server whose trees show one thing each: the tree "Name" a form for a name
@@ -89,7 +90,7 @@ func (g *gallery) Start(_ context.Context, r journey.StartRequest) (journey.Repl
 	defer g.mu.Unlock()
 	if g.busy > 0 {
 		g.busy--
-		return journey.Reply{}, &session.UnavailableError{Reason: "a test", RetryAfter: time.Second}
+		return journey.Reply{}, &unavailable.Error{Reason: "a test", RetryAfter: time.Second}
 	}
 	g.asked++
 	g.locales = r.Request.Locales
@@ -128,7 +129,7 @@ func (g *gallery) Resume(_ context.Context, r journey.ResumeRequest) (journey.Re
 	switch {
 	case g.busy > 0:
 		g.busy--
-		return journey.Reply{}, &session.UnavailableError{Reason: "a test", RetryAfter: time.Second}
+		return journey.Reply{}, &unavailable.Error{Reason: "a test", RetryAfter: time.Second}
 	case g.gone[r.Ref.Journey]:
 		return journey.Reply{}, journey.ErrGone
 	}
@@ -146,7 +147,7 @@ func (g *gallery) Resume(_ context.Context, r journey.ResumeRequest) (journey.Re
 	}
 	if name(r.Answers) == "busy" && !g.gone[journey.ID{0xfe}] {
 		g.gone[journey.ID{0xfe}] = true
-		return journey.Reply{}, &session.UnavailableError{Reason: "a test", RetryAfter: time.Second}
+		return journey.Reply{}, &unavailable.Error{Reason: "a test", RetryAfter: time.Second}
 	}
 	if onlyJudged(r.Answers) {
 		again := s.judged()
@@ -254,7 +255,7 @@ func failures() map[string]failure {
 		"away":    {done: journey.Done{URL: "/sorry"}},
 		"other":   {err: journey.ErrOtherUser},
 		"Broken":  {err: errors.New("explained nowhere")},
-		"Busy":    {err: &session.UnavailableError{Reason: "a test", RetryAfter: 2 * time.Second}},
+		"Busy":    {err: &unavailable.Error{Reason: "a test", RetryAfter: 2 * time.Second}},
 	}
 }
 

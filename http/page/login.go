@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // login is the page to log in at: it begins a journey, or goes on with one.

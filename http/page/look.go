@@ -7,8 +7,8 @@ import (
 	"html/template"
 	"sync"
 
-	"sojourn/actors/realm"
-	"sojourn/http/page/language"
+	"sojourn/internal/language"
+	"sojourn/internal/realm"
 )
 
 // ourAccent is the colour of pages without a theme.

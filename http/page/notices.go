@@ -15,8 +15,8 @@ import (
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
-	"sojourn/http/page/language"
 	"sojourn/http/wire"
+	"sojourn/internal/language"
 )
 
 // What a failure means to a person, by what the API says of it.

@@ -12,10 +12,10 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
-	"sojourn/http/page/language"
+	"sojourn/internal/language"
+	"sojourn/internal/realm"
 )
 
 //go:embed assets/page.css assets/page.js assets/mark.svg templates/*.html

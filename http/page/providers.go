@@ -4,8 +4,8 @@ import (
 	"net/url"
 	"slices"
 
-	"sojourn/actors/realm"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // paramProvider names an identity provider: to a journey that a link leads to, and in the form that removes it from an

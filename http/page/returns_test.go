@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 // Whoever was sent to an identity provider comes back to the same journey, by a link or by

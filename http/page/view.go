@@ -15,10 +15,10 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
-	"sojourn/http/page/language"
+	"sojourn/internal/language"
+	"sojourn/internal/realm"
 )
 
 // view is one page in the making: what its template is filled with.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // The sessionId claim is the journey's id in hex, then what AM's grammar wants

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Store is what a cluster's store keeps for its catalogs. The zero value is

@@ -3,8 +3,8 @@ package record
 import (
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // End is what is kept of a journey's last reply for a client that did not get

@@ -47,7 +47,7 @@ type Start struct {
 
 // Answer is what came of a Message. That of a Start or Advance is a
 // Reply, or an error of package journey's list, of callback or identity, a
-// *session.UnavailableError, ErrNotHere, a *FencedError, ErrCutOff or a
+// *unavailable.Error, ErrNotHere, a *FencedError, ErrCutOff or a
 // *RefusedError; any other error keeps its text alone. A Promise that was not
 // refused has Promised, an Accept Accepted, a Survey Surveyed, Holdings Held, a Heir
 // Stands.

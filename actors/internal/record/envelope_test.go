@@ -14,13 +14,14 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/redact"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // filled is a value of T in which every field has a value of its own; paths
@@ -314,8 +315,8 @@ func TestErrorsCross(t *testing.T) {
 		}
 	})
 	t.Run("UnavailableError", func(t *testing.T) {
-		want := session.UnavailableError{Reason: "disk full", RetryAfter: 2500 * time.Millisecond, Unknown: true}
-		var got *session.UnavailableError
+		want := unavailable.Error{Reason: "disk full", RetryAfter: 2500 * time.Millisecond, Unknown: true}
+		var got *unavailable.Error
 		if err := crossing(t, fmt.Errorf("create: %w", &want)); !errors.As(err, &got) || *got != want || err.Error() != "create: "+want.Error() {
 			t.Errorf("came back as %v", err)
 		}
@@ -459,7 +460,7 @@ func TestGolden(t *testing.T) {
 			"010c 02 72 00000000000000000000000000000000 00 00 00 00 ffdb8ff9ce0300 ffdb8ff9ce0300 00 00 00 00 00 00",
 		},
 		"gone":        {Answer{Err: journey.ErrGone}.Encode(), "0104 03 15 53657373696f6e206861732074696d6564206f7574"},
-		"unavailable": {Answer{Err: &session.UnavailableError{Reason: "x", RetryAfter: 1}}.Encode(), "0104 0b 0e 756e617661696c61626c653a2078 0178 02 00"},
+		"unavailable": {Answer{Err: &unavailable.Error{Reason: "x", RetryAfter: 1}}.Encode(), "0104 0b 0e 756e617661696c61626c653a2078 0178 02 00"},
 	} {
 		if got := hex.EncodeToString(tc.raw); got != strings.ReplaceAll(tc.want, " ", "") {
 			t.Errorf("%s is\n%s, want\n%s", name, got, strings.ReplaceAll(tc.want, " ", ""))

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
-	"sojourn/cts/session"
 	"sojourn/internal/octets"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // ErrNotHere says that the member which was asked has no record of the journey
@@ -114,18 +114,18 @@ func faultOf(err error) fault {
 		}
 	}
 	var (
-		refused     *RefusedError
-		value       *callback.ValueError
-		unavailable *session.UnavailableError
-		fenced      *FencedError
+		refused *RefusedError
+		value   *callback.ValueError
+		outage  *unavailable.Error
+		fenced  *FencedError
 	)
 	switch {
 	case errors.As(err, &refused):
 		f.code, f.reason = codeRefused, cut(refused.Reason)
 	case errors.As(err, &value):
 		f.code, f.reason, f.detail = codeValue, cut(string(value.Type)), cut(value.Detail)
-	case errors.As(err, &unavailable):
-		f.code, f.reason, f.after, f.unknown = codeUnavailable, cut(unavailable.Reason), unavailable.RetryAfter, unavailable.Unknown
+	case errors.As(err, &outage):
+		f.code, f.reason, f.after, f.unknown = codeUnavailable, cut(outage.Reason), outage.RetryAfter, outage.Unknown
 	case errors.As(err, &fenced):
 		f.code, f.epoch = codeFenced, fenced.Epoch
 	}
@@ -146,7 +146,7 @@ func (f *fault) error() error {
 	case codeValue:
 		return as(&callback.ValueError{Type: callback.Type(f.reason), Detail: f.detail}, f.text)
 	case codeUnavailable:
-		return as(&session.UnavailableError{Reason: f.reason, RetryAfter: f.after, Unknown: f.unknown}, f.text)
+		return as(&unavailable.Error{Reason: f.reason, RetryAfter: f.after, Unknown: f.unknown}, f.text)
 	case codeFenced:
 		return as(&FencedError{Epoch: f.epoch}, f.text)
 	case codeOther:

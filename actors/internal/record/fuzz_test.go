@@ -8,6 +8,7 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 func FuzzDecode(f *testing.F) {
@@ -45,7 +46,7 @@ func FuzzDecodeAnswer(f *testing.F) {
 	for _, a := range []Answer{
 		{Reply: journey.Reply{Ask: &journey.Ask{Callbacks: []callback.Callback{callback.NewChoice("?", []string{"a", "b"}, 1)}}}},
 		{Reply: journey.Reply{Done: &journey.Done{Success: true, Session: session.Session{Properties: map[string]string{"a": "b"}}}}},
-		{Err: &session.UnavailableError{Reason: "x"}},
+		{Err: &unavailable.Error{Reason: "x"}},
 		{Err: &callback.ValueError{Type: callback.Choice, Detail: "x"}},
 		{Err: journey.ErrGone},
 		{Err: &FencedError{}},

@@ -5,9 +5,9 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/internal/octets"
+	"sojourn/internal/realm"
 )
 
 // Each function below passes the fields of one type. A field that is missing here

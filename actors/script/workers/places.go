@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // places are the workers that there are, and the scripts that wait for one. The first worker is
@@ -69,17 +69,17 @@ func (s *places) take(ctx context.Context, text string) (*place, error) {
 	if at < 0 && <-p.given == nil { // it came meanwhile
 		s.leave(p)
 	}
-	return nil, session.OutOfTime(context.Cause(ctx))
+	return nil, unavailable.OutOfTime(context.Cause(ctx))
 }
 
 func (s *places) wait(p *place) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
-		return &session.UnavailableError{Reason: "this member is stopping", RetryAfter: time.Second}
+		return &unavailable.Error{Reason: "this member is stopping", RetryAfter: time.Second}
 	}
 	if len(s.waiting) >= s.queue {
-		return &session.UnavailableError{Reason: "too many scripts are waiting to run", RetryAfter: time.Second}
+		return &unavailable.Error{Reason: "too many scripts are waiting to run", RetryAfter: time.Second}
 	}
 	s.waiting = append(s.waiting, p)
 	s.match()

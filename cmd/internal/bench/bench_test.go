@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 var errStop = errors.New("stop")

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
 	"sojourn/cmd/internal/cli/command"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 // wanted is what is measured: what was asked for, or else what belongs together.

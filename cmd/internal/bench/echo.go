@@ -10,8 +10,8 @@ import (
 	"os"
 	"sync"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 // Where the echo server does a chore before it echoes.

@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
-	"sojourn/internal/argon2"
+	"sojourn/internal/users/argon2"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 // known is the password of the users that bench imports.

@@ -12,13 +12,13 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/chaos/fleet"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/users/identity"
 )
 
 type benchServers struct {

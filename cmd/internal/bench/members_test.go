@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 // Requests go to the members in turn: both of a login to two of them, and those

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 // Subject is one kind of operation.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/password"
+	"sojourn/internal/users/password"
 )
 
 // entry is a row of the table of all that can be measured.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/password"
 	"sojourn/cmd/internal/chaos/fleet"
 	"sojourn/cmd/internal/cli/command"
+	"sojourn/internal/users/password"
 )
 
 // echoServer is the yardstick's process; bench starts it.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 func clientsAdd(env Env, member *command.Member) *cobra.Command {

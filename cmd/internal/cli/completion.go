@@ -6,10 +6,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"sojourn/actors/settings"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/config"
 	"sojourn/cts/clientside"
+	"sojourn/internal/realm/settings"
 )
 
 func completionCommand(env Env) *cobra.Command {

@@ -18,7 +18,6 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon"
@@ -26,6 +25,7 @@ import (
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // doctorPatience bounds one check: what does not answer in that time is as good as not there.

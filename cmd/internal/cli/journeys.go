@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
+	"sojourn/internal/realm"
 )
 
 // journeysCommand is the command "journeys".

@@ -11,11 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 func journeysImport(env command.Env, member *command.Member) *cobra.Command {

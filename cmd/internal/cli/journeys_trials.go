@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/journeytest"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 // maxCases bounds a file of cases, in bytes.

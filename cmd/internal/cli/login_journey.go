@@ -12,8 +12,8 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/page/form"
-	"sojourn/http/page/language"
 	"sojourn/http/wire"
+	"sojourn/internal/language"
 )
 
 // visitor answers a journey at a terminal, as somebody does on the login page: both have the

@@ -13,13 +13,13 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/secret"
-	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // cluster is what a member tells of a cluster of four: a leader, a voter that
@@ -88,7 +88,7 @@ func startCluster(ts *testscript.TestScript, args []string) {
 	ts.Check(err)
 	members := newCluster()
 	if len(args) > 0 {
-		members.fail = &session.UnavailableError{Reason: args[0]}
+		members.fail = &unavailable.Error{Reason: args[0]}
 	}
 	h, err := api.New(api.Config{
 		Path:     "/am",

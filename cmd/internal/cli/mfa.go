@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 func mfaCommand(env Env) *cobra.Command {

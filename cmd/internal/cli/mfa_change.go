@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 // mfaTarget specifies whom a requirement applies to. With no field set, that is the whole realm.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 func providersCommand(env Env) *cobra.Command {

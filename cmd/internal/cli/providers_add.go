@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 // providerTypes are those that --type knows.

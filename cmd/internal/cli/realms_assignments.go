@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // readSettingsArguments returns the JSON object that the last arguments of "realms set"

@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 const aboutFolder = `

@@ -11,13 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 const aboutWhose = `

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // settingsIntroduction opens docs/reference/realm-settings.md.

@@ -14,12 +14,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/script/judge"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/journeytest"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 // scriptsCommand is the command "scripts".

@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/userfile"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userfile"
 )
 
 func usersExport(env Env, member *command.Member) *cobra.Command {

@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/userfile"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userfile"
 )
 
 func usersImport(env Env, member *command.Member) *cobra.Command {

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // administrator is the role that has a flag of its own, as the first release had no others.

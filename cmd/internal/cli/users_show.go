@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 type userDetails struct {

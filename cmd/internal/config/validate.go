@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"sojourn/actors/realm"
 	"sojourn/http/wire"
-	"sojourn/internal/argon2"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/argon2"
 )
 
 // Validate reports everything that is wrong with the values in one

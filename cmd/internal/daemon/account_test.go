@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // recalled adds a user and lets that one in without a password, by a persistent cookie.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/factor"
+	"sojourn/internal/users/factor"
 )
 
 // The link of an account journey must not pass its user's second factor on to a weaker session.

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/ldap"
-	"sojourn/actors/realm"
-	"sojourn/actors/userstore"
 	"sojourn/http/api"
 	"sojourn/internal/filter"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/ldap"
+	"sojourn/internal/users/userstore"
 )
 
 // directory holds the users of a realm, in place of the store.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 // TestImportedOver: a user who is imported again with the same password is the same

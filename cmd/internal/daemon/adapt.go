@@ -13,18 +13,19 @@ import (
 	"time"
 
 	"sojourn/actors/catalog"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
-	"sojourn/actors/password"
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
-	"sojourn/actors/userstore"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/cts"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
+	"sojourn/internal/users/userstore"
 )
 
 // resources is the embedded store as the API knows it, with the pool that hashes
@@ -206,7 +207,7 @@ func (h health) Ready() error {
 // Answers is Ready for who stores nothing.
 func (h health) Answers() error {
 	if h.leaving.Load() {
-		return &session.UnavailableError{Reason: "this member is shutting down", RetryAfter: time.Second}
+		return &unavailable.Error{Reason: "this member is shutting down", RetryAfter: time.Second}
 	}
 	return h.store.Ready()
 }

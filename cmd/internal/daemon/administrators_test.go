@@ -6,9 +6,10 @@ import (
 	"net/http"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // chief adds an administrator of the realm, and is what logs in as that one.
@@ -137,7 +138,7 @@ func (g grouped) Realm(context.Context, realm.Name) (*realm.Settings, error) {
 // Somebody who is gone, or disabled, has no role, though sessions may go on. Of whom nobody knows it,
 // nobody says so.
 func TestRolesOf(t *testing.T) {
-	down := &session.UnavailableError{Reason: "no lease"}
+	down := &unavailable.Error{Reason: "no lease"}
 	desk := identity.Identity{Name: "sam", Attributes: map[string][]string{"memberOf": {"CN=Desk"}}}
 	with := func(status identity.Status, failures identity.Failures) identity.Identity {
 		who := desk

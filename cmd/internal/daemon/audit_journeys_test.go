@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/audit"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // A journey has a line from its first page on, though nobody answers it, and another one when

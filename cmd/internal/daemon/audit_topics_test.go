@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/audit"
+	"sojourn/internal/realm"
 )
 
 // events are the lines of a topic.

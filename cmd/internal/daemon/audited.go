@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/http/api"
 	"sojourn/http/server"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // audited are resources whose changes are told. suffix ends the universal ids of users.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/users/identity"
 )
 
 // authority is a new one: a file that has it, and a certificate for 127.0.0.1 that it has signed.

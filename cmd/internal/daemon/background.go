@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 
 	"sojourn/actors/catalog"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/http/outbound"
+	"sojourn/internal/realm"
 )
 
 // work does in the background what keeps a member right, until the function that it

@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
 	"sojourn/http/api/admin"
+	"sojourn/internal/users/identity"
 )
 
 // Reseal writes a backup that was made under one cluster secret as one under another.

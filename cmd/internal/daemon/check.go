@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/cluster"
 	"sojourn/cluster/link"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/server"
+	"sojourn/internal/realm"
 )
 
 // misconfigured is an error that one setting, or one section, is to blame for.

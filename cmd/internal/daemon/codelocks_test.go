@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
-	"sojourn/actors/userstore"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userstore"
 )
 
 // lockAuthenticator enters one wrong code under a policy that allows no more.

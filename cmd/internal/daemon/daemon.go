@@ -17,14 +17,10 @@ import (
 	"sojourn/actors"
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
-	"sojourn/actors/ldap"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/notify"
-	"sojourn/actors/password"
-	"sojourn/actors/realm"
 	"sojourn/actors/script/workers"
-	"sojourn/actors/userstore"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cmd/internal/daemon/logins"
@@ -38,7 +34,11 @@ import (
 	"sojourn/http/api/admin"
 	"sojourn/http/outbound"
 	"sojourn/http/server"
-	"sojourn/internal/argon2"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/argon2"
+	"sojourn/internal/users/ldap"
+	"sojourn/internal/users/password"
+	"sojourn/internal/users/userstore"
 )
 
 // Config is what a member needs beside its own configuration.

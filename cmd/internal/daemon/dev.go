@@ -10,12 +10,12 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/ready"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // Demo is how to log in to a member that Seed has filled.
@@ -66,12 +66,12 @@ const seedAttempts = 3
 func retryUnavailable(ctx context.Context, write func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := write()
-		unavailable, ok := errors.AsType[*session.UnavailableError](err)
+		outage, ok := errors.AsType[*unavailable.Error](err)
 		if !ok || attempt == seedAttempts {
 			return err
 		}
 		select {
-		case <-time.After(unavailable.RetryAfter):
+		case <-time.After(outage.RetryAfter):
 		case <-ctx.Done():
 			return err
 		}

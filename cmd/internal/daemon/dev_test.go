@@ -6,18 +6,18 @@ import (
 	"io"
 	"testing"
 
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 func TestRetryUnavailable(t *testing.T) {
-	unavailable := fmt.Errorf("store: %w", &session.UnavailableError{Reason: "the leader changed"})
+	outage := fmt.Errorf("store: %w", &unavailable.Error{Reason: "the leader changed"})
 	for name, tc := range map[string]struct {
 		results []error
 		calls   int
 	}{
-		"leader change": {[]error{unavailable, nil, nil}, 2},
+		"leader change": {[]error{outage, nil, nil}, 2},
 		"other error":   {[]error{io.EOF, nil}, 1},
-		"lasting":       {[]error{unavailable, unavailable, unavailable, nil}, seedAttempts},
+		"lasting":       {[]error{outage, outage, outage, nil}, seedAttempts},
 	} {
 		calls := 0
 		err := retryUnavailable(t.Context(), func() error {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/ldap"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/ldap"
 )
 
 // nobody is a name that no user has.

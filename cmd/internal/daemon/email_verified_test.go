@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 func TestEmailVerifiedClaim(t *testing.T) {

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"sojourn/actors/effect"
-	"sojourn/actors/identity"
 	"sojourn/actors/idp"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/outbound"
 	"sojourn/http/page"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // openProviders makes what asks identity providers. It has connections of its own, and beside the hosts that scripts

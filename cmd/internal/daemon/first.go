@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/ready"
+	"sojourn/internal/realm"
 )
 
 // firstJourney is the ready journey that a new cluster lets people log in with.

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/realm"
 )
 
 // founded runs a member until it answers, hands it to look, and stops it.

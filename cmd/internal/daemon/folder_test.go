@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 const (

@@ -9,10 +9,10 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cts/grant"
 	"sojourn/http/server"
+	"sojourn/internal/realm"
 )
 
 // makeGrants makes what gives applications tokens.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
+	"sojourn/internal/realm"
 )
 
 // findOAuthTokenRealm implements api.Config.OAuthTokenRealm. It ignores authorization codes:

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // installEcho stores the journey "Echo" in the realm at path. At every step its script sends

@@ -12,12 +12,13 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts/clientside"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 const (
@@ -108,7 +109,7 @@ func (k *keyManager) Marks() session.Keys { return k.fresh().marks }
 func (k *keyManager) First() session.Keys { return k.current.Load().marks }
 
 // Current is nil when this member has all keys that others may have used. It
-// waits for that as a read does; the error is a *session.UnavailableError.
+// waits for that as a read does; the error is a *unavailable.Error.
 func (k *keyManager) Current(ctx context.Context) error {
 	if err := k.cfg.Reached(ctx); err != nil {
 		return err
@@ -235,7 +236,7 @@ func (k *keyManager) renew(ctx context.Context) error {
 	case k.reading <- struct{}{}:
 		defer func() { <-k.reading }()
 	case <-ctx.Done():
-		return &session.UnavailableError{Reason: "the keys are still loading", RetryAfter: keysPause}
+		return &unavailable.Error{Reason: "the keys are still loading", RetryAfter: keysPause}
 	}
 	e := k.current.Load()
 	changes := k.changes.Load() // before reading: a change during it makes it stale

@@ -11,7 +11,7 @@ import (
 
 	"sojourn/cts/clientside"
 	"sojourn/cts/grant"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // shownFor is how long ID tokens may be shown to whoever checks them. Of older ones only logouts
@@ -58,7 +58,7 @@ func (k *keyManager) signs(ctx context.Context) (*edition, error) {
 	case k.making <- struct{}{}:
 		defer func() { <-k.making }()
 	case <-ctx.Done():
-		return nil, &session.UnavailableError{Reason: "the keys are still being generated", RetryAfter: keysPause}
+		return nil, &unavailable.Error{Reason: "the keys are still being generated", RetryAfter: keysPause}
 	}
 	if err := k.Current(ctx); err != nil {
 		return nil, err

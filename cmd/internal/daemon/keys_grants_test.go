@@ -8,8 +8,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
+	"sojourn/internal/realm"
 )
 
 // checked is the id of the key that a text is signed with, if one of a set has signed it.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // Keys lists the rings.

@@ -17,14 +17,14 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
 	"sojourn/cts/clientside"
 	"sojourn/cts/ctstest"
-	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // lagging is a store of which each member knows a part: a write that returns has
@@ -45,7 +45,7 @@ const (
 	late         // it is in the log, and nobody has waited for the others
 )
 
-var errLost = &session.UnavailableError{Reason: "the leader has changed"}
+var errLost = &unavailable.Error{Reason: "the leader has changed"}
 
 func (l *lagging) last(id string, applied int) (realm.Document, error) {
 	for _, d := range slices.Backward(l.log[:applied]) {

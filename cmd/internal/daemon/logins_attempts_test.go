@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/ready"
 	"sojourn/http/logbook"
+	"sojourn/internal/users/identity"
 )
 
 // retryingJourneys never end after a wrong password or code.

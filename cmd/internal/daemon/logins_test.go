@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/logbook"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 const failure = "e301438c-0bd0-429c-ab0c-66126501069a"

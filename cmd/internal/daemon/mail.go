@@ -12,10 +12,10 @@ import (
 	"strings"
 
 	"sojourn/actors/effect"
-	"sojourn/actors/mail"
-	"sojourn/actors/smtp"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/mail"
+	"sojourn/internal/mail/smtp"
 )
 
 // openMailer starts what sends mails. others leads to the mail servers that journeys name.

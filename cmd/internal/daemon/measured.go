@@ -7,13 +7,13 @@ import (
 	"slices"
 
 	"sojourn/actors/effect"
-	"sojourn/actors/ldap"
-	"sojourn/actors/smtp"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/daemon/metrics"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/server"
+	"sojourn/internal/mail/smtp"
+	"sojourn/internal/users/ldap"
 )
 
 // measured is what metrics are made of that no other part keeps.

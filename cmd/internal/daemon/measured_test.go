@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // scraped is a page of metrics: its values, by series as they are written.

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/cts/clientside"
 	"sojourn/cts/sessions"
+	"sojourn/internal/realm"
 )
 
 // foreignTokens reads the tokens of an AM, if any are taken. suffix is what

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/realmdir"
+	"sojourn/internal/realm"
 )
 
 // Every way to write a node keeps a secret that it omits, but not for another server. No

@@ -7,7 +7,7 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/notify"
-	"sojourn/actors/smtp"
+	"sojourn/internal/mail/smtp"
 )
 
 // openNotifier starts security notifications, unless this member cannot send email.

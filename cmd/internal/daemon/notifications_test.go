@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/password"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/password"
 )
 
 // notificationSubject begins the subject of the built-in notification.

@@ -6,12 +6,12 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
-	"sojourn/actors/userstore"
 	"sojourn/cmd/internal/config"
 	"sojourn/http/api"
 	"sojourn/http/oauth2"
 	"sojourn/http/outbound"
 	"sojourn/http/page"
+	"sojourn/internal/users/userstore"
 )
 
 // applications serves them by OpenID Connect.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // page asks for the page of operators.

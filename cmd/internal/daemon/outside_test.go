@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/users/identity"
 )
 
 const (

@@ -20,7 +20,6 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
 	"sojourn/actors/journey"
-	"sojourn/actors/userstore"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/daemon/traces"
@@ -29,6 +28,7 @@ import (
 	"sojourn/cts/sessions"
 	"sojourn/http/api"
 	"sojourn/http/outbound"
+	"sojourn/internal/users/userstore"
 )
 
 // What the parts of a member are made of: New says in which order.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // add makes a user of the realm with a password.

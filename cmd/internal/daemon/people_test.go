@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
-	"sojourn/internal/argon2"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/argon2"
+	"sojourn/internal/users/identity"
 )
 
 // encoded is a header's value for a text beyond ASCII (RFC 2047).

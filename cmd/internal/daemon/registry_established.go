@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cluster/runs"
+	"sojourn/internal/realm"
 )
 
 // foundingTime is how long after each other the members register who found a cluster

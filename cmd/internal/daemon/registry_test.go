@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
 	"sojourn/cluster/runs"
-	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // documents is a store that tells of its changes.
@@ -178,7 +178,7 @@ func TestRemovedWhileItRuns(t *testing.T) {
 func TestRegistryWaitsForTheStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistryRig(t)
-		r.store.FailWith(&session.UnavailableError{Reason: "no leader"})
+		r.store.FailWith(&unavailable.Error{Reason: "no leader"})
 		a := r.start("A", "a1")
 		begun := time.Now()
 		a.Await(t.Context(), registryPatience)
@@ -197,7 +197,7 @@ func TestRegistryWaitsForTheStore(t *testing.T) {
 		a.want(t, "at last", ids{"a1"})
 
 		// The store of a process that has just started is there a moment later.
-		r.store.FailWith(&session.UnavailableError{Reason: "starting"})
+		r.store.FailWith(&unavailable.Error{Reason: "starting"})
 		b := r.start("A", "a2")
 		time.Sleep(50 * time.Millisecond)
 		r.store.FailWith(nil)

@@ -16,9 +16,7 @@ import (
 	"sojourn/actors/effect"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
 	"sojourn/actors/script/judge"
-	"sojourn/actors/userstore"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/secret"
@@ -34,6 +32,8 @@ import (
 	"sojourn/http/page/operate"
 	"sojourn/http/server"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/userstore"
 )
 
 func (d *Daemon) serverConfig(

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // single adds a tree of one node.

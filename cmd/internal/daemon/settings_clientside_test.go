@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"testing"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/cts/clientside"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // What settings let through, tokens can be made by, and the other way round.

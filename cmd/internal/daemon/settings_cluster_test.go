@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/password"
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/password"
 )
 
 // threeSites are the members of one cluster.

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 const totpSecret = "3132333435363738393031323334353637383930"

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
+	"sojourn/internal/realm"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // outside asks for what is not below /json.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // cookieEffects are of settings that all realms share; their defaults are those

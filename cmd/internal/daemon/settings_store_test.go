@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // kept is what a journey's sessionId says of the place where it waits.

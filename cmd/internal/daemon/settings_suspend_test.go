@@ -14,7 +14,7 @@ import (
 	"sync"
 	"testing"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // postbox is a mail server that takes every mail.

@@ -13,12 +13,12 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/cmd/internal/config"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 // where is the realm whose settings are changed.

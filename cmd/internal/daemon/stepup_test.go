@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // A session must not become a new one with a new lifetime unless its user authenticates.

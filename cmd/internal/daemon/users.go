@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/ldap"
-	"sojourn/actors/realm"
-	"sojourn/actors/userstore"
 	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/ldap"
+	"sojourn/internal/users/userstore"
 )
 
 // openUsers opens the repositories that hold the realms' users: the embedded

@@ -3,7 +3,7 @@ package doctor
 import (
 	"strings"
 
-	"sojourn/actors/ldap"
+	"sojourn/internal/users/ldap"
 )
 
 // CheckDirectoryAccess reports what keeps the users of an LDAP directory from using their

@@ -3,7 +3,7 @@ package doctor
 import (
 	"testing"
 
-	"sojourn/actors/ldap"
+	"sojourn/internal/users/ldap"
 )
 
 func TestCheckDirectoryAccess(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"sojourn/actors/factor/phonetest"
 	"sojourn/internal/testenv"
+	"sojourn/internal/users/factor/phonetest"
 )
 
 // TestElsewhereInABrowser has people sign in at npm's oidc-provider, on another site, and by a phone. The provider "club" sends

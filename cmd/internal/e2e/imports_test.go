@@ -41,7 +41,7 @@ func layers() rules {
 
 // pureCore is what a journey is computed with.
 func pureCore() []string {
-	return []string{"actors/account", "actors/callback", "actors/mail", "actors/transaction", "actors/tree", "actors/node", "actors/identity", "actors/password", "actors/journey", "actors/realm", "actors/settings"}
+	return []string{"actors/account", "actors/callback", "internal/mail", "actors/transaction", "actors/tree", "actors/node", "internal/users/identity", "internal/users/password", "actors/journey", "internal/realm", "internal/realm/settings"}
 }
 
 // impure are the standard library's doors to the outside. log/slog is not among
@@ -107,7 +107,7 @@ func forbidden(all []listed) []string {
 		for _, imported := range p.Imports {
 			ours, isOurs := strings.CutPrefix(imported, module+"/")
 			switch {
-			case isOurs && ours != "internal/redact" && !matches(allowed, ours): // anybody may have a secret
+			case isOurs && !matches(allowed, ours) && ours != "internal/redact" && ours != "internal/unavailable": // any package may import these two
 				faults = append(faults, p.ImportPath+" may not import "+ours)
 			case matches(hold.pure, p.ImportPath) && slices.Contains(impure(), imported):
 				faults = append(faults, p.ImportPath+" is pure and may not import "+imported)

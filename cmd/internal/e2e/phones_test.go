@@ -17,10 +17,10 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor/phonetest"
 	"sojourn/http/client"
 	"sojourn/http/wire"
 	"sojourn/internal/testenv"
+	"sojourn/internal/users/factor/phonetest"
 )
 
 // pushed is what a gateway is sent.

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor/phonetest"
-	"sojourn/actors/passkey/passkeytest"
 	"sojourn/http/wire"
+	"sojourn/internal/users/factor/phonetest"
+	"sojourn/internal/users/passkey/passkeytest"
 )
 
 // prompt names a step of a built-in journey as its user sees it.

@@ -3,14 +3,14 @@ package e2e
 func ctsRules() rules {
 	return rules{
 		imports: map[string][]string{
-			"cts/session":    {"actors/identity", "actors/realm"},
+			"cts/session":    {"internal/users/identity", "internal/realm"},
 			"cts/token":      {},
-			"cts/clientside": {"cts/session", "actors/realm"},
-			"cts/sessions":   {"cts/session", "cts/token", "cts/clientside", "actors/realm"},
-			"cts/grant":      {"cts/session", "cts/token", "cts/clientside", "internal/octets", "actors/identity", "actors/realm"},
-			"cts/record":     {"cts/session", "cts/token", "internal/octets", "actors/identity", "actors/realm"},
-			"cts":            {"cluster/placement", "cts/session", "cts/token", "cts/record", "cts/internal/*", "actors/identity", "actors/password", "actors/realm", "internal/actorsystem", "internal/telemetry"},
-			"cts/internal/*": {"cluster/placement", "cluster/runs", "internal/octets", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "actors/identity", "actors/realm"},
+			"cts/clientside": {"cts/session", "internal/realm"},
+			"cts/sessions":   {"cts/session", "cts/token", "cts/clientside", "internal/realm"},
+			"cts/grant":      {"cts/session", "cts/token", "cts/clientside", "internal/octets", "internal/users/identity", "internal/realm"},
+			"cts/record":     {"cts/session", "cts/token", "internal/octets", "internal/users/identity", "internal/realm"},
+			"cts":            {"cluster/placement", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/users/password", "internal/realm", "internal/actorsystem", "internal/telemetry"},
+			"cts/internal/*": {"cluster/placement", "cluster/runs", "internal/octets", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/realm"},
 			"cts/ctstest":    {"cts"},
 		},
 		pure: []string{

@@ -12,10 +12,10 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/factor/phonetest"
-	"sojourn/actors/passkey/passkeytest"
 	"sojourn/http/wire"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/factor/phonetest"
+	"sojourn/internal/users/passkey/passkeytest"
 )
 
 // testUser is what a user knows and owns. It is not safe for concurrent use.

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor"
 	"sojourn/actors/node"
-	"sojourn/actors/passkey"
-	"sojourn/actors/passkey/passkeytest"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/passkey"
+	"sojourn/internal/users/passkey/passkeytest"
 )
 
 // Devices that users of a case have, and that answer for them.

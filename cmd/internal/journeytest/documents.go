@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 )
 
 // documents are those of one realm, as a cluster's store would have them.

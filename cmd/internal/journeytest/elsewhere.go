@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/factor/phonetest"
 	"sojourn/actors/idp"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor/phonetest"
 )
 
 // What people do while a journey waits: sign in at an identity provider, or take up their phone.

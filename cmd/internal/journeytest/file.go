@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/realm"
 )
 
 // File is a file of cases.

@@ -7,9 +7,9 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 )
 
 // Script is a script among others that it may ask for.

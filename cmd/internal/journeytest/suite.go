@@ -10,9 +10,9 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 // Suite is a file of cases and the journeys that they are about. It runs one case at a

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // users is the identity.Repository of one case, by identity.Key. The hash of a password

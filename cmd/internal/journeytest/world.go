@@ -16,15 +16,15 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
-	"sojourn/actors/factor/phonetest"
-	"sojourn/actors/mail"
-	"sojourn/actors/passkey"
-	"sojourn/actors/passkey/passkeytest"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/script/machine"
 	"sojourn/cts/clientside"
 	"sojourn/cts/token"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor/phonetest"
+	"sojourn/internal/users/passkey"
+	"sojourn/internal/users/passkey/passkeytest"
 )
 
 // world is all that a journey finds outside itself, in one case.

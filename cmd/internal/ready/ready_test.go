@@ -14,7 +14,7 @@ import (
 	"sojourn/actors/script/judge"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/journeytest"
-	"sojourn/http/page/language"
+	"sojourn/internal/language"
 )
 
 // journeys are those of one file.

@@ -14,10 +14,10 @@ import (
 	"strings"
 
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/actors/tree"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // Global is the folder of what holds for all realms, and root that of the top level.

@@ -12,10 +12,10 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/shortform"
 	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/realm"
 )
 
 // Limits on a folder.

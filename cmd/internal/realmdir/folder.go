@@ -18,9 +18,9 @@ import (
 
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // Store keeps the documents of realms. Writes happen together or not at all.

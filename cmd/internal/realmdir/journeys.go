@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/shortform"
 	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/realm"
 )
 
 // maxFaults is how many files at fault are named.

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 )
 
 type documentKey struct {

@@ -9,7 +9,7 @@ import (
 	"testing/fstest"
 
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 const (

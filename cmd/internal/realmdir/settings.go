@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // ServerPrefix begins the ids of documents with properties of servers.

@@ -9,10 +9,10 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/realm"
 )
 
 // The keys of a node that are no attributes of its type.

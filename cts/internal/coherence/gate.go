@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"sojourn/cts/internal/replication"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // Reason is one not to answer.
@@ -24,9 +24,9 @@ const (
 
 // Gate is open while there is no reason not to answer.
 type Gate struct {
-	closed  atomic.Pointer[session.UnavailableError] // nil while open
-	failure atomic.Pointer[error]                    // why the store will never answer again
-	failed  chan struct{}                            // closed with failure
+	closed  atomic.Pointer[unavailable.Error] // nil while open
+	failure atomic.Pointer[error]             // why the store will never answer again
+	failed  chan struct{}                     // closed with failure
 	changed *replication.Notifier
 
 	mu      sync.Mutex
@@ -46,10 +46,10 @@ func (g *Gate) Set(r Reason, text string) {
 }
 
 // first is the reason that is told, without one of them. mu is held.
-func (g *Gate) first(without Reason) *session.UnavailableError {
+func (g *Gate) first(without Reason) *unavailable.Error {
 	for r, text := range g.reasons {
 		if text != "" && Reason(r) != without {
-			return &session.UnavailableError{Reason: text, RetryAfter: time.Second}
+			return &unavailable.Error{Reason: text, RetryAfter: time.Second}
 		}
 	}
 	return nil
@@ -74,7 +74,7 @@ func (g *Gate) Failure() error {
 	return nil
 }
 
-// Err is nil while the store answers, or a *session.UnavailableError.
+// Err is nil while the store answers, or a *unavailable.Error.
 func (g *Gate) Err() error {
 	if closed := g.closed.Load(); closed != nil {
 		return closed

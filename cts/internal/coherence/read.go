@@ -20,7 +20,7 @@ const (
 )
 
 // Ready is nil when this member may answer a read that begins now. It waits
-// for a lease, but not for long. The error is a *session.UnavailableError.
+// for a lease, but not for long. The error is a *unavailable.Error.
 func (l *Leases) Ready(ctx context.Context) error {
 	if err := l.o.Gate.Err(); err != nil {
 		return err

@@ -1,9 +1,9 @@
 package membership
 
 import (
-	"sojourn/actors/realm"
 	"sojourn/cluster/runs"
 	"sojourn/cts/record"
+	"sojourn/internal/realm"
 )
 
 // AllSpeak reports whether every member speaks a protocol. It checks again before it returns false, so

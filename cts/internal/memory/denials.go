@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 // Denials has the sessions and users that are denied, all of them: whoever is not

@@ -3,7 +3,7 @@ package memory
 import (
 	"sync"
 
-	"sojourn/actors/identity"
+	"sojourn/internal/users/identity"
 )
 
 // Identities keeps decoded identities in memory: each login reads one. It is

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"sojourn/actors/identity"
+	"sojourn/internal/users/identity"
 )
 
 func TestIdentitiesForgetWhatChanged(t *testing.T) {

@@ -14,9 +14,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 )
 

@@ -14,9 +14,9 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/hashicorp/raft"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 )
 

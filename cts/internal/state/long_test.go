@@ -12,10 +12,10 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/record"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
+	"sojourn/internal/users/identity"
 )
 
 // putLarge stores a document of a size, another one each time.

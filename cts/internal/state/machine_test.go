@@ -18,13 +18,13 @@ import (
 	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/internal/disk"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
+	"sojourn/internal/users/identity"
 )
 
 func TestMain(m *testing.M) {

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/users/identity"
 )
 
 // before calls a function once, before the first byte goes on.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Documents is the configuration of realms. realm.ErrNoDocument is certain

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 const (

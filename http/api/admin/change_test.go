@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 const sessionSettings = "/realms/root/realms/alpha/realm-config/services/session"

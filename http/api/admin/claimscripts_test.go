@@ -3,8 +3,8 @@ package admin_test
 import (
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 // A script stays while applications are told of users by it.

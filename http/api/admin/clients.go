@@ -8,10 +8,10 @@ import (
 
 	"github.com/google/uuid"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // clients are the applications that get tokens. AM shows a single one in another shape than those

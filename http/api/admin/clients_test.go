@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 const (

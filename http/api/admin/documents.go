@@ -7,10 +7,10 @@ import (
 	"net/http"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/mail"
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/http/api"
+	"sojourn/internal/mail"
+	"sojourn/internal/realm"
 )
 
 // documents are those of one kind in a realm, as the API has them.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 // AM's secrets, which are not shown, are not stored either; all else is.

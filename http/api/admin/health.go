@@ -5,8 +5,8 @@ import (
 	"io"
 	"net/http"
 
-	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/unavailable"
 )
 
 // Health says how this member is: nil is well, an error why not. Both answer
@@ -37,15 +37,15 @@ func health(member Health) api.Endpoint {
 		}
 		// What an outage's reason says is for everybody. Why a store has
 		// failed names its files: that is for the log.
-		unavailable, outage := errors.AsType[*session.UnavailableError](err)
+		cause, outage := errors.AsType[*unavailable.Error](err)
 		if member.Live() != nil || !outage {
 			r.Write(http.StatusServiceUnavailable, nil)
 			return nil
 		}
 		return api.Error{
 			Status:     http.StatusServiceUnavailable,
-			Message:    unavailable.Reason,
-			RetryAfter: max(unavailable.RetryAfter, api.RetryAfter),
+			Message:    cause.Reason,
+			RetryAfter: max(cause.RetryAfter, api.RetryAfter),
 		}
 	}
 	return api.Endpoint{Name: "health", Versions: []string{"1.0"}, Scope: api.ThisMember, Operations: []api.Operation{

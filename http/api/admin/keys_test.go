@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/unavailable"
 )
 
 func TestKeys(t *testing.T) {
@@ -36,7 +36,7 @@ func TestKeys(t *testing.T) {
 		r.Want("keep "+keep, as("POST", path+"?_action=rotate", `{"keep":`+keep+`}`), 400, bad)
 	}
 	r.Want("no list", as("POST", path+"?_action=rotate", `{"purposes":"authid"}`), 400, `{"code":400,"reason":"Bad Request","message":"purposes must be a list of strings"}`)
-	r.Keyring.Fail = &session.UnavailableError{Reason: "no leader", RetryAfter: time.Second}
+	r.Keyring.Fail = &unavailable.Error{Reason: "no leader", RetryAfter: time.Second}
 	for _, a := range []apitest.Asked{as("GET", path, ""), as("POST", path+"?_action=rotate", "")} {
 		if w := r.Ask(a); w.Code != 503 || w.Header().Get("Retry-After") != "1" {
 			t.Errorf("%s without a leader: %d, Retry-After %q", a.Method, w.Code, w.Header().Get("Retry-After"))

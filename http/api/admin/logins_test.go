@@ -9,10 +9,10 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
 	"sojourn/http/logbook"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // slow are logins that nobody finds before the end of found.

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
 	"sojourn/http/api/apitest"
 	"sojourn/http/client"
+	"sojourn/internal/unavailable"
 )
 
 func TestMembers(t *testing.T) {
@@ -46,7 +46,7 @@ func TestMembers(t *testing.T) {
 	r.Want("remove", as("POST", path+"/c3?_action=remove"), 200, done)
 	r.Want("remove again", as("POST", path+"/c3?_action=remove"), 404, `{"code":404,"reason":"Not Found","message":"No such member: list the members with sojourn members"}`)
 
-	r.Members.Fail = &session.UnavailableError{Reason: "no leader", RetryAfter: 1500 * time.Millisecond}
+	r.Members.Fail = &unavailable.Error{Reason: "no leader", RetryAfter: 1500 * time.Millisecond}
 	for _, a := range []apitest.Asked{as("GET", path), as("POST", path+"/b2?_action=remove"), as("POST", path+"/b2?_action=promote")} {
 		w := r.Ask(a)
 		if w.Code != 503 || w.Header().Get("Retry-After") != "2" {
@@ -82,10 +82,10 @@ func TestReadySaysWhy(t *testing.T) {
 		body        string
 	}{
 		"waiting": {
-			nil, &session.UnavailableError{Reason: "waiting for a leader"},
+			nil, &unavailable.Error{Reason: "waiting for a leader"},
 			`{"code":503,"reason":"Service Unavailable","message":"waiting for a leader"}`,
 		},
-		"failed":    {failed, &session.UnavailableError{Reason: failed.Error()}, ""},
+		"failed":    {failed, &unavailable.Error{Reason: failed.Error()}, ""},
 		"otherwise": {nil, failed, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

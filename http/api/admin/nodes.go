@@ -8,9 +8,9 @@ import (
 
 	"github.com/google/uuid"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // nodes are those of a realm. Their paths name a type as well, which must be theirs.

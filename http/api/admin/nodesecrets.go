@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // includesSecrets reports whether a request asks for the secrets of nodes. Without that,

@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"slices"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 // providers are the identity providers of a realm. AM keeps them by their types; a name is one provider's

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Archive opens backups, to take a part out of them. What is no whole backup of this cluster is an

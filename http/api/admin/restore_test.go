@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // kept are the documents, under a name that none of their methods has.

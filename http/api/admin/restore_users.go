@@ -10,10 +10,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // users goes through those of the backup and those that there are side by side: both are in the same

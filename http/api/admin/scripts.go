@@ -12,12 +12,12 @@ import (
 
 	"github.com/google/uuid"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
-	"sojourn/actors/settings"
 	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // scripts are those of a realm. One that nodes name stays.

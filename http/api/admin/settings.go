@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 
-	"sojourn/actors/realm"
-	"sojourn/actors/settings"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // settingsType is how AM names a settings document.

@@ -7,11 +7,11 @@ import (
 	"net/http"
 	"slices"
 
-	"sojourn/actors/realm"
 	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
 )
 
 func (c Config) trees() documents {

@@ -5,7 +5,7 @@ import (
 	"hash/maphash"
 	"time"
 
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // turns have each person ask one thing at a time where an answer takes a second of a member's work:
@@ -35,6 +35,6 @@ func (t *turns) take(ctx context.Context, who string) (leave func(), err error) 
 	case place <- struct{}{}:
 		return func() { <-place }, nil
 	case <-ctx.Done():
-		return nil, &session.UnavailableError{Reason: "too many concurrent requests from this caller: send one at a time", RetryAfter: waiting}
+		return nil, &unavailable.Error{Reason: "too many concurrent requests from this caller: send one at a time", RetryAfter: waiting}
 	}
 }

@@ -3,8 +3,8 @@ package admin
 import (
 	"slices"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // requireUpgrade refuses a feature while the cluster has members of release 0.3.0, which would ignore it.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 func TestWebhooks(t *testing.T) {

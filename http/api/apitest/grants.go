@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Grants are what users have let applications have, and those applications.

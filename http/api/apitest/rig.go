@@ -15,11 +15,8 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
 	"sojourn/actors/nodes"
-	"sojourn/actors/realm"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	cts "sojourn/cts/session"
@@ -30,6 +27,9 @@ import (
 	"sojourn/http/api/session"
 	"sojourn/http/api/users"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // Noon is when every rig begins.

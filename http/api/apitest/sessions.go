@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // Realms are the settings of those that there are.
@@ -146,7 +147,7 @@ func (m *Sessions) EndByHandle(_ context.Context, _ session.Cause, handles ...se
 		}
 	}
 	if m.Fail == nil && slices.Contains(gone, false) {
-		return gone, &session.UnavailableError{Reason: "stuck"}
+		return gone, &unavailable.Error{Reason: "stuck"}
 	}
 	return gone, m.Fail
 }

@@ -12,12 +12,12 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Users is the slow, obvious repository.

@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // Limits of an advice, beside the length of the parameter that carries it.

@@ -14,10 +14,10 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 var errEmptyReply = errors.New("a journey's reply has neither Ask nor Done")

@@ -7,10 +7,10 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // authenticate starts a journey, or goes on with the one that the body's

@@ -6,11 +6,11 @@ import (
 	"net/http"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
-	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // signer signs and verifies authIds with the keys of one moment.
@@ -53,7 +53,7 @@ func (h *handler) verify(r *api.Request, text wire.SignedAuthID) (wire.AuthID, e
 }
 
 var (
-	errNoSealer = &session.UnavailableError{Reason: "this member cannot encrypt journey state", RetryAfter: api.RetryAfter}
+	errNoSealer = &unavailable.Error{Reason: "this member cannot encrypt journey state", RetryAfter: api.RetryAfter}
 	// errTooMuch is the answer of a journey that has come to hold more than a
 	// client can carry. AM has no such limit and so no text; a client can do no
 	// more about it than about any other failure.
@@ -72,7 +72,7 @@ func (h *handler) sign(r *api.Request, ref journey.Ref) (wire.SignedAuthID, erro
 			ID: ref.Journey, Realm: string(ref.Realm), Issued: ref.Started, Expires: ref.Expires, Body: ref.State,
 		})
 		if missing, ok := errors.AsType[*clientside.MissingKeyError](err); ok {
-			return "", &session.UnavailableError{Reason: missing.Error(), RetryAfter: api.RetryAfter}
+			return "", &unavailable.Error{Reason: missing.Error(), RetryAfter: api.RetryAfter}
 		}
 		if err != nil {
 			return "", tooMuch(r, ref, fmt.Errorf("encrypt journey state: %w", err))
@@ -110,7 +110,7 @@ func (h *handler) reference(r *api.Request, a wire.AuthID) (journey.Ref, error) 
 	content, err := h.open(r, string(a.Sealed))
 	switch newer, ok := errors.AsType[*clientside.NewerKeyError](err); {
 	case ok: // what is around it was signed by a key of this cluster
-		return ref, &session.UnavailableError{Reason: newer.Error(), RetryAfter: api.RetryAfter}
+		return ref, &unavailable.Error{Reason: newer.Error(), RetryAfter: api.RetryAfter}
 	case errors.Is(err, clientside.ErrToken): // as above, so its key has gone since
 		return ref, journey.ErrGone
 	case err != nil:

@@ -9,10 +9,10 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/transaction"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 // oneTransaction keeps one transaction under one id.

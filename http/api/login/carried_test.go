@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/clientside"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // newSealer seals with keys of one generation.

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
-	"sojourn/actors/identity"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // gone is the body that makes clients start again.
@@ -302,16 +302,16 @@ func TestErrorCatalogue(t *testing.T) {
 		},
 		{
 			name: "realms unavailable", set: func(s *stand) { s.api.Realms = awayRealms{} },
-			status: 503, want: unavailable,
+			status: 503, want: unavailableBody,
 		},
-		{name: "unavailable", set: fails(&session.UnavailableError{Reason: "no quorum"}), status: 503, want: unavailable},
-		{name: "overloaded", set: fails(fmt.Errorf("check: %w", identity.ErrOverloaded)), status: 503, want: unavailable},
-		{name: "identity store", set: fails(identity.ErrUnavailable), status: 503, want: unavailable},
-		{name: "deadline", set: fails(context.DeadlineExceeded), status: 503, want: unavailable},
+		{name: "unavailable", set: fails(&unavailable.Error{Reason: "no quorum"}), status: 503, want: unavailableBody},
+		{name: "overloaded", set: fails(fmt.Errorf("check: %w", identity.ErrOverloaded)), status: 503, want: unavailableBody},
+		{name: "identity store", set: fails(identity.ErrUnavailable), status: 503, want: unavailableBody},
+		{name: "deadline", set: fails(context.DeadlineExceeded), status: 503, want: unavailableBody},
 		{
-			name: "sessions unavailable", set: func(s *stand) { s.sessions.fail = &session.UnavailableError{Reason: "no lease"} },
+			name: "sessions unavailable", set: func(s *stand) { s.sessions.fail = &unavailable.Error{Reason: "no lease"} },
 			edit:   func(r *http.Request) { r.Header.Set("iPlanetDirectoryPro", string(tokens.Mint([16]byte{9}, 1, "01"))) },
-			status: 503, want: unavailable,
+			status: 503, want: unavailableBody,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -345,7 +345,7 @@ func TestErrorCatalogue(t *testing.T) {
 	}
 }
 
-const unavailable = `{"code":503,"reason":"Service Unavailable","message":"Service Unavailable"}`
+const unavailableBody = `{"code":503,"reason":"Service Unavailable","message":"Service Unavailable"}`
 
 // stream replaces the body by one of unknown length that ends in err.
 func stream(text io.Reader, err error) func(*http.Request) {
@@ -375,7 +375,7 @@ func TestUnlistedErrorsAreForTheOperator(t *testing.T) {
 
 func TestRetryAfterIsRoundedUp(t *testing.T) {
 	s := newStand(t)
-	s.replies(journey.Reply{}, &session.UnavailableError{RetryAfter: 2100 * time.Millisecond})
+	s.replies(journey.Reply{}, &unavailable.Error{RetryAfter: 2100 * time.Millisecond})
 	if got := s.do(s.request(start, "")).Header().Get("Retry-After"); got != "3" {
 		t.Errorf("got %q", got)
 	}
@@ -386,7 +386,7 @@ func TestRetryAfterIsRoundedUp(t *testing.T) {
 func TestUnavailableKeepsTheCookie(t *testing.T) {
 	s := newStand(t)
 	token := s.login("/alpha", "bjensen")
-	s.replies(journey.Reply{}, &session.UnavailableError{Reason: "no quorum"})
+	s.replies(journey.Reply{}, &unavailable.Error{Reason: "no quorum"})
 	w := s.do(s.request(start, "", header("Cookie", "iPlanetDirectoryPro="+string(token))))
 	if w.Code != http.StatusServiceUnavailable || w.Header()["Set-Cookie"] != nil {
 		t.Errorf("got %d, %q", w.Code, w.Header()["Set-Cookie"])
@@ -397,5 +397,5 @@ func TestUnavailableKeepsTheCookie(t *testing.T) {
 type awayRealms struct{}
 
 func (awayRealms) Realm(context.Context, realm.Name) (*realm.Settings, error) {
-	return nil, &session.UnavailableError{Reason: "the store is closed"}
+	return nil, &unavailable.Error{Reason: "the store is closed"}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // A client may be led to the site that it has asked, where the configuration does not

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"unicode/utf8"
 
-	"sojourn/actors/identity"
 	"sojourn/http/api"
+	"sojourn/internal/users/identity"
 )
 
 // maxCredential bounds a zero-page header, in bytes as sent.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 type index struct {

@@ -8,12 +8,12 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/actors/transaction"
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // Journeys runs journeys. A failed login is a Reply, not an error; errors are

@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
 )
 
 // Phones takes what phones say. factor.ErrNotAsked and factor.ErrNumber refuse it; with any other error nothing is known.

@@ -12,11 +12,11 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/api/login"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 var (

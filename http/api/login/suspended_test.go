@@ -10,7 +10,7 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
 // The link of a suspended journey goes on with it; what else it names the journey
@@ -31,7 +31,7 @@ func TestSuspendedID(t *testing.T) {
 			want: "SuspendedAuthSessionException: Token not found. It may have expired.",
 		},
 		"store away": {
-			err: &session.UnavailableError{Reason: "no leader", RetryAfter: time.Second}, code: http.StatusServiceUnavailable,
+			err: &unavailable.Error{Reason: "no leader", RetryAfter: time.Second}, code: http.StatusServiceUnavailable,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Cookies of trees go with a step and with a success, in the server's own

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // errNoToken is AM's answer to a session call without any token.

@@ -10,6 +10,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/unavailable"
 )
 
 func bodyOf(token session.TokenID) string { return `{"tokenId":"` + string(token) + `"}` }
@@ -200,7 +201,7 @@ func TestWhatTouchesASession(t *testing.T) {
 func TestUnavailableIsNeverUnauthorised(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "demo", apitest.AsAdmin)
-	r.Store.Fail = &session.UnavailableError{Reason: "no lease", RetryAfter: 1500 * time.Millisecond}
+	r.Store.Fail = &unavailable.Error{Reason: "no lease", RetryAfter: 1500 * time.Millisecond}
 	for _, path := range []string{
 		"validate", "getSessionInfo", "getSessionInfoAndResetIdleTime", "refresh", "logout", "logoutByHandle",
 		"logoutByUser", "getSessionProperties", "updateSessionProperties",

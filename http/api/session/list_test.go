@@ -7,9 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 )
 
 // slowList is a store that never finds what it lists.

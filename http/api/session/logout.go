@@ -6,10 +6,10 @@ import (
 	"strconv"
 
 	"sojourn/actors/account"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // clearSiteData is what browsers are told at a logout (addClearSiteDataHeader). AM names

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 func TestMinutes(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // Limits of a stream of notifications.

@@ -12,10 +12,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // listening is a client of a stream of notifications, in a bubble of virtual time.
@@ -217,7 +218,7 @@ func TestNotificationsEndWithTheirReason(t *testing.T) {
 		"the session is gone": {func(r *apitest.Rig, s session.Session) { _, _ = r.Store.End(t.Context(), session.Cause{}, s) }, "the session has ended"},
 		"its time is over":    {func(*apitest.Rig, session.Session) { time.Sleep(31 * time.Minute) }, "the session has ended"},
 		"nothing is known": {func(r *apitest.Rig, _ session.Session) {
-			r.Store.FailWith(&session.UnavailableError{Reason: "no lease"})
+			r.Store.FailWith(&unavailable.Error{Reason: "no lease"})
 		}, "the member is unavailable"},
 		"the member is ill": {func(r *apitest.Rig, _ session.Session) {
 			r.Ill.Store(true)

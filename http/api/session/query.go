@@ -3,11 +3,11 @@ package session
 import (
 	"context"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
+	"sojourn/internal/realm"
 )
 
 // wanted says which sessions a query is for.

@@ -15,10 +15,11 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 func TestQuerySessions(t *testing.T) {
@@ -135,7 +136,7 @@ func TestPagesOfSessions(t *testing.T) {
 
 func TestQueryOfSessionsUnavailable(t *testing.T) {
 	r := apitest.New(t)
-	r.Store.Fail = &session.UnavailableError{Reason: "no lease"}
+	r.Store.Fail = &unavailable.Error{Reason: "no lease"}
 	want := strings.Replace(apitest.Unavailable, `"message":"Service Unavailable"`, `"message":"no lease"`, 1) // operators are told why
 	for _, filter := range []string{"true", `username eq "x"`, `sessionHandle eq "shandle:AAAAAAAAAAAAAAAAAAAAAA"`} {
 		r.Want(filter, apitest.Asked{Method: "GET", Path: "/sessions?_queryFilter=" + url.QueryEscape(filter), Header: apitest.Bearer(apitest.OperatorToken)}, 503, want)

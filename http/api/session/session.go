@@ -5,14 +5,14 @@ import (
 	"errors"
 
 	"sojourn/actors/account"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // Store ends, changes and lists sessions. As everywhere, session.ErrNotFound is
-// certain absence and *session.UnavailableError means that nothing is known. What
+// certain absence and *unavailable.Error means that nothing is known. What
 // ends sessions returns when no member calls any of them valid any more.
 type Store interface {
 	// Session is that of api.Sessions.

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Grants are what users have let applications have.

@@ -4,12 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // People see what they have let applications have, in their language, and take it back; nobody

@@ -11,12 +11,12 @@ import (
 	"strings"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/password"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 )
 
 func readUserBody(r *api.Request) (wire.User, error) {

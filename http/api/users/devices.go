@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // devices are what the API knows of a kind of devices.

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 const devicesPath = "/realms/root/realms/alpha/users/bjensen/devices/"

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // An export reads some users at a time: the first page, and then as many as have about exportBytes,

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // What an export writes of a realm, an import into another makes the same users of.

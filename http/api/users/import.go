@@ -14,11 +14,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // Limits of an import.
@@ -79,8 +79,8 @@ type importer struct {
 
 func (in *importer) line(ctx context.Context, n int, line []byte) error {
 	created, err := in.store(ctx, line)
-	var unavailable *session.UnavailableError
-	if errors.As(err, &unavailable) || errors.Is(err, identity.ErrUnavailable) ||
+	var outage *unavailable.Error
+	if errors.As(err, &outage) || errors.Is(err, identity.ErrUnavailable) ||
 		errors.Is(err, identity.ErrOverloaded) || ctx.Err() != nil {
 		return err
 	}

@@ -9,10 +9,10 @@ import (
 	"unicode/utf8"
 
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // maxTries is how often a change is tried while others change the same user.

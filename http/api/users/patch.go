@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // patch changes what a list of operations names. When somebody was faster it is done again, on

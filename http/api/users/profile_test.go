@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
 	"sojourn/http/api/users"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // directory is one that has the users of every realm.

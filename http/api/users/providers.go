@@ -3,11 +3,11 @@ package users
 import (
 	"slices"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // listProviders tells at which of the realm's identity providers a user may sign in.

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // showUser is a user as the API shows it: never its hash.

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"sojourn/actors/account"
-	"sojourn/actors/factor"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // subject is the user whom a request names, and the role by which the caller does what needs one.

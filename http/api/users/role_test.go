@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/users/identity"
 )
 
 const alpha = "/realms/root/realms/alpha/users/"

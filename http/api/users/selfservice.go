@@ -2,9 +2,9 @@ package users
 
 import (
 	"sojourn/actors/account"
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // apply edits a user on behalf of the request. The editor checks the caller's login for each change to

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // takeID removes the system attributes from a request's user, and returns the ID among them, if any.

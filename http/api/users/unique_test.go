@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // rigWithIDs has ann with an ID and a link, and old, an account of release 0.1.0.

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
 	"sojourn/http/wire"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 func TestIDFromSession(t *testing.T) {
@@ -253,7 +253,7 @@ func TestImport(t *testing.T) {
 	if got := r.Users.All["/"]["a"]; got.Hash != before.Hash || got.Attributes["mail"][0] != "a@example.com" || got.Attributes["cn"][0] != "Ann" {
 		t.Errorf("a part of %+v was imported, and left %+v", before, got)
 	}
-	r.Users.Fail = &session.UnavailableError{Reason: "no leader"}
+	r.Users.Fail = &unavailable.Error{Reason: "no leader"}
 	r.Want("unavailable", apitest.Asked{Path: "/users?_action=import", Body: lines[0], Header: apitest.Bearer(apitest.OperatorToken)}, 503,
 		`{"code":503,"reason":"Service Unavailable","message":"no leader"}`)
 	r.Users.Fail = nil

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"sojourn/actors/callback"
-	"sojourn/http/page/language"
 	"sojourn/http/wire"
+	"sojourn/internal/language"
 )
 
 // Form is a step as a page shows it.

@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/actors/callback"
-	"sojourn/http/page/language"
 	"sojourn/http/wire"
+	"sojourn/internal/language"
 )
 
 // What the field of kinds says of callbacks is read back, whatever they are called.

@@ -5,9 +5,9 @@ import (
 	"net/url"
 	"slices"
 
-	"sojourn/actors/realm"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // done is what the page of a person says after a button was pressed.

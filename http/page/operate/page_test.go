@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // text is what people read of a page.
@@ -135,7 +136,7 @@ func TestNobodyCanTell(t *testing.T) {
 	s.people()
 	s.fill("")
 	token, _ := s.rig.Login("/", "helper")
-	s.away = &session.UnavailableError{Reason: "others ask as well"}
+	s.away = &unavailable.Error{Reason: "others ask as well"}
 	for query, want := range map[string]struct {
 		status int
 		says   string

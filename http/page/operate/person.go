@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/logbook"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // person is a user as the API tells of one, with what the page adds.

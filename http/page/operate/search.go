@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/actors/realm"
 	"sojourn/http/logbook"
+	"sojourn/internal/realm"
 )
 
 // search is what was looked for, and what was found.

@@ -16,14 +16,14 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/identity"
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/logbook"
 	"sojourn/http/page/operate"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // stage is the page over the whole API, whose stores are in memory.

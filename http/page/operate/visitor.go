@@ -8,9 +8,9 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"sojourn/actors/realm"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // visitor is who looks at the page. What that one may is for the API to say.

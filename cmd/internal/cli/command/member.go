@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/realm"
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 // EnvServer is the variable that names a member, and DefaultServer where one serves

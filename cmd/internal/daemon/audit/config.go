@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Change is of a document by which realms are configured.

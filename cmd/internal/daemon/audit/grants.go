@@ -1,6 +1,6 @@
 package audit
 
-import "sojourn/actors/realm"
+import "sojourn/internal/realm"
 
 // GrantChange is what an application may do for a user, from now on or no more.
 type GrantChange struct {

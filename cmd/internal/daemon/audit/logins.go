@@ -5,7 +5,7 @@ import (
 
 	"sojourn/actors"
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // full is a disk that takes nothing for a while.

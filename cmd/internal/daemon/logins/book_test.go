@@ -16,8 +16,8 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/cluster/placement"
-	"sojourn/cts/session"
 	"sojourn/http/logbook"
+	"sojourn/internal/unavailable"
 )
 
 type clock struct{ now time.Time }
@@ -209,7 +209,7 @@ func TestTooManyQuestions(t *testing.T) {
 		},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-		if err := ask(ctx); !errors.As(err, new(*session.UnavailableError)) {
+		if err := ask(ctx); !errors.As(err, new(*unavailable.Error)) {
 			t.Errorf("%s: %v", what, err)
 		}
 		cancel()

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
-	"sojourn/cts/session"
 	"sojourn/http/logbook"
+	"sojourn/internal/unavailable"
 )
 
 // Others asks the other members.
@@ -156,7 +156,7 @@ func (c Cluster) Figures(ctx context.Context, within string) (logbook.Figures, e
 }
 
 // errBusy says that this member has not found an answer in time, which is no answer that there is none.
-var errBusy = &session.UnavailableError{Reason: "too many concurrent queries of the login history", RetryAfter: patienceToRead}
+var errBusy = &unavailable.Error{Reason: "too many concurrent queries of the login history", RetryAfter: patienceToRead}
 
 // ask has every member answer, this one among them. Another one that does not in time is left out.
 func (c Cluster) ask(ctx context.Context, q question) ([]answer, error) {

@@ -13,9 +13,9 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
 	"sojourn/cluster/placement"
 	"sojourn/http/logbook"
+	"sojourn/internal/realm"
 )
 
 // alone is a cluster of one member.

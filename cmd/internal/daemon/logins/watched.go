@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"sojourn/actors/journey"
-	"sojourn/actors/realm"
-	"sojourn/cts/session"
 	"sojourn/http/logbook"
+	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // Journeys are those that clients reach.
@@ -73,7 +73,7 @@ func plain(err error) string {
 	case errors.Is(err, journey.ErrNoTree):
 		return strings.TrimPrefix(err.Error(), journey.ErrNoTree.Error()+": ")
 	}
-	if away, ok := errors.AsType[*session.UnavailableError](err); ok {
+	if away, ok := errors.AsType[*unavailable.Error](err); ok {
 		return "unavailable: " + away.Reason
 	}
 	return err.Error()

@@ -1,10 +1,10 @@
 package metrics
 
 import (
-	"sojourn/actors/realm"
 	"sojourn/cts"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
+	"sojourn/internal/realm"
 	"sojourn/internal/telemetry"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"sojourn/actors"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
+	"sojourn/internal/realm"
 )
 
 // Reason is why a login failed.

@@ -8,8 +8,8 @@ import (
 	"sojourn/actors"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/actors/realm"
 	"sojourn/http/logbook"
+	"sojourn/internal/realm"
 	"sojourn/internal/telemetry"
 )
 

@@ -6,15 +6,15 @@ import (
 
 	"sojourn/actors"
 	"sojourn/actors/effect"
-	"sojourn/actors/ldap"
-	"sojourn/actors/smtp"
-	"sojourn/actors/userstore"
 	"sojourn/cts"
 	"sojourn/cts/grant"
 	"sojourn/cts/sessions"
 	"sojourn/http/logbook"
 	"sojourn/http/outbound"
 	"sojourn/http/server"
+	"sojourn/internal/mail/smtp"
+	"sojourn/internal/users/ldap"
+	"sojourn/internal/users/userstore"
 )
 
 // Sample is what the parts of a member say of themselves at one time.

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"sojourn/actors/effect"
-	"sojourn/actors/ldap"
 	"sojourn/cts"
 	"sojourn/http/logbook"
 	"sojourn/http/server"
 	"sojourn/internal/telemetry"
+	"sojourn/internal/users/ldap"
 )
 
 // fullSample is that of a member on which everything is configured and has happened.

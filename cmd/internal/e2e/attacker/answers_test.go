@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/factor/phonetest"
-	"sojourn/actors/passkey/passkeytest"
+	"sojourn/internal/users/factor/phonetest"
+	"sojourn/internal/users/passkey/passkeytest"
 )
 
 // This file is the generic client. It knows callbacks, not journeys, and answers each step with what

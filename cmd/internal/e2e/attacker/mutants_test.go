@@ -30,7 +30,7 @@ const (
 	checkFile   = "actors/account/check.go"
 	enforceFile = "actors/journey/enforce.go"
 	loginFile   = "actors/journey/login.go"
-	codesFile   = "actors/userstore/codes.go"
+	codesFile   = "internal/users/userstore/codes.go"
 )
 
 var mutants = []mutant{
@@ -47,7 +47,7 @@ var mutants = []mutant{
 		{editorFile, "if revoked != revokeNothing {\n", "if revoked != revokeNothing && !op.edit.Revoke {\n"},
 	}},
 	{"LDAP users have no marker", revocationRule, "", []edit{
-		{"actors/userstore/directory.go", "if err := d.moveMarker(ctx, r, name, identity.Identity{Attributes: change.Attributes}.Revocation()); err != nil {", "if err := ctx.Err(); err != nil {"},
+		{"internal/users/userstore/directory.go", "if err := d.moveMarker(ctx, r, name, identity.Identity{Attributes: change.Attributes}.Revocation()); err != nil {", "if err := ctx.Err(); err != nil {"},
 	}},
 	{"logins ignore the marker", revocationRule, "", []edit{
 		{loginFile, "return marker.Logins.After(seen) && marker.RevokesLogin(id.Mark(), seen)", "return seen.IsZero() && false"},
@@ -85,10 +85,10 @@ var mutants = []mutant{
 		{enforceFile, " || account.PolicyRequiresMFA(settings, who)", ""},
 	}},
 	{"the policy ignores groups", policyRule, "", []edit{
-		{"actors/realm/mfa.go", "|| slices.ContainsFunc(groups, m.includesGroup)", ""},
+		{"internal/realm/mfa.go", "|| slices.ContainsFunc(groups, m.includesGroup)", ""},
 	}},
 	{"the policy ignores roles", policyRule, "", []edit{
-		{"actors/realm/mfa.go", "|| m.Role > User && role >= m.Role ||", "||"},
+		{"internal/realm/mfa.go", "|| m.Role > User && role >= m.Role ||", "||"},
 	}},
 	{"account journeys act as a login", policyRule, "(got a session from (Add|Update)|without a session)", []edit{
 		{enforceFile, "case r.plan.managesAccount:", "case false:"},
@@ -105,7 +105,7 @@ var mutants = []mutant{
 	}},
 
 	{"codes are limited only by account lockout", guessRule, "wrong guesses in a row", []edit{
-		{"actors/identity/permit.go", "Enabled: true, Failures: maxCodeFailures,", "Enabled: true, Failures: 100 * maxCodeFailures,"},
+		{"internal/users/identity/permit.go", "Enabled: true, Failures: maxCodeFailures,", "Enabled: true, Failures: 100 * maxCodeFailures,"},
 	}},
 	{"a correct code clears the failures of all codes", guessRule, "", []edit{
 		{codesFile, "\tif who.Locked(time.Now()) {", "\tif e.UnlockCodes(ctx, r, who.Name) == nil && who.Locked(time.Now()) {"},
@@ -114,8 +114,8 @@ var mutants = []mutant{
 		{"actors/journey/close.go", "(used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck)", "(ownCheck || true)"},
 	}},
 	{"a wrong password counts only when its login ends", livenessRule, "could not complete", []edit{
-		{"actors/userstore/guesses.go", "if verdict == identity.Wrong {\n", "if verdict == identity.Wrong && a.realm == identity.Strangers {\n"},
-		{"actors/userstore/guesses.go", "if err == nil && verdict == identity.Wrong && !settle.Counted(now) {", "if false {"},
+		{"internal/users/userstore/guesses.go", "if verdict == identity.Wrong {\n", "if verdict == identity.Wrong && a.realm == identity.Strangers {\n"},
+		{"internal/users/userstore/guesses.go", "if err == nil && verdict == identity.Wrong && !settle.Counted(now) {", "if false {"},
 	}},
 	{"a password reset leaves the lockout", livenessRule, "could not complete (ResetPassword|Login)", []edit{
 		{editorFile, "change.Status = identity.Active", "change.Status = \"\""},
@@ -126,11 +126,11 @@ var mutants = []mutant{
 		{"actors/nodes/mfa_storage.go", "if len(all) == 0 && len(who.Values(string(kind))) > 0 {", "if false {"},
 	}},
 	{"a device that an ACL hides counts as absent", unreadableRule, "", []edit{
-		{"actors/ldap/unreadable.go", "e.who.Attributes[attribute] = []string{unreadableValue}", "delete(e.who.Attributes, attribute)"},
+		{"internal/users/ldap/unreadable.go", "e.who.Attributes[attribute] = []string{unreadableValue}", "delete(e.who.Attributes, attribute)"},
 	}},
 	{"only writable LDAP attributes are read", unreadableRule, "", []edit{
-		{"actors/ldap/attributes.go", "slices.Concat(profileAttributes(), securityAttributes(), c.Attributes, writable)", "slices.Concat(profileAttributes(), c.Attributes, writable)"},
-		{"actors/ldap/unreadable.go", "return len(e.who.Attributes[name]) > 0 })", "return len(e.who.Attributes[name]) > 0 || !contains(d.config.Attributes, name) })"},
+		{"internal/users/ldap/attributes.go", "slices.Concat(profileAttributes(), securityAttributes(), c.Attributes, writable)", "slices.Concat(profileAttributes(), c.Attributes, writable)"},
+		{"internal/users/ldap/unreadable.go", "return len(e.who.Attributes[name]) > 0 })", "return len(e.who.Attributes[name]) > 0 || !contains(d.config.Attributes, name) })"},
 	}},
 }
 

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"time"
 
-	"sojourn/actors/factor/phonetest"
-	"sojourn/actors/passkey/passkeytest"
+	"sojourn/internal/users/factor/phonetest"
+	"sojourn/internal/users/passkey/passkeytest"
 )
 
 // party is the attacker or the owner, with everything that it holds.

@@ -18,13 +18,13 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/password"
 	"sojourn/actors/script/workers"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon"
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/client"
 	"sojourn/internal/testenv"
+	"sojourn/internal/users/password"
 )
 
 func TestMain(m *testing.M) {

@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/password"
 	"sojourn/actors/script/workers"
 	"sojourn/cluster/simnet"
 	"sojourn/cmd/internal/chaos/load"
@@ -24,6 +23,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/client"
 	"sojourn/internal/testenv"
+	"sojourn/internal/users/password"
 )
 
 const (

@@ -66,7 +66,7 @@ func TestMutantsAreCaught(t *testing.T) {
 		},
 		"a refusal without a quorum": {
 			"actors/route.go",
-			"return &session.UnavailableError{Reason: record.ErrCutOff.Error(), RetryAfter: time.Second, Unknown: true}",
+			"return &unavailable.Error{Reason: record.ErrCutOff.Error(), RetryAfter: time.Second, Unknown: true}",
 			"return journey.ErrGone",
 			torn,
 		},

@@ -1,0 +1,468 @@
+package smtp_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"mime"
+	"mime/quotedprintable"
+	"net"
+	netmail "net/mail"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"sojourn/internal/mail"
+	"sojourn/internal/mail/smtp"
+	"sojourn/internal/unavailable"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// log is what a sender writes.
+type log struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (l *log) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(p)
+}
+
+func (l *log) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
+
+func newSender(t testing.TB, s *server, change func(*smtp.Config)) (*smtp.Sender, *log) {
+	t.Helper()
+	out := &log{}
+	c := smtp.Config{
+		Host: "127.0.0.1", TLS: smtp.None, From: "Accounts <no-reply@example.com>",
+		Log: slog.New(slog.NewTextHandler(io.MultiWriter(out, t.Output()), nil)),
+	}
+	if s != nil {
+		c.Dial = s.dial
+	}
+	change(&c)
+	sender, err := smtp.New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(sender.Close)
+	return sender, out
+}
+
+func message(id string) mail.Message {
+	return mail.Message{ID: id, To: "ann@example.org", Subject: "Grüße", Body: "<p>Hallo, <a href=\"https://a.example/?x=1&amp;y=2\">weiter</a></p>\n.\nEnde", HTML: true}
+}
+
+// A mail arrives as it was meant, over each kind of connection.
+func TestSend(t *testing.T) {
+	security, authorities := certificate(t)
+	for name, kind := range map[string]struct {
+		server func(*server)
+		sender func(*smtp.Config)
+		user   string
+	}{
+		"in the clear": {func(*server) {}, func(*smtp.Config) {}, ""},
+		"STARTTLS": {
+			func(s *server) { s.tls, s.user = security, "robot s3cret" },
+			func(c *smtp.Config) {
+				robot(authorities)(c)
+			}, "robot s3cret",
+		},
+		"TLS": {
+			func(s *server) { s.tls, s.implicit = security, true },
+			func(c *smtp.Config) { c.TLS, c.Authorities = smtp.Implicit, authorities }, "",
+		},
+		"TLS with a password": {
+			func(s *server) { s.tls, s.implicit, s.user = security, true, "robot s3cret" },
+			func(c *smtp.Config) {
+				c.TLS, c.Authorities, c.User, c.Password = smtp.Implicit, authorities, "robot", "s3cret"
+			}, "robot s3cret",
+		},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			server := newServer(t, kind.server)
+			sender, out := newSender(t, server, kind.sender)
+			if err := sender.Send(message("a1")); err != nil {
+				t.Fatal(err)
+			}
+			got := server.wait()
+			if !strings.Contains(got.from, "<no-reply@example.com>") || got.to != "TO:<ann@example.org>" || got.user != kind.user {
+				t.Errorf("from %q to %q as %q", got.from, got.to, got.user)
+			}
+			m, err := netmail.ReadMessage(strings.NewReader(got.data))
+			if err != nil {
+				t.Fatal(err)
+			}
+			var decoder mime.WordDecoder
+			subject, err := decoder.DecodeHeader(m.Header.Get("Subject"))
+			if err != nil || subject != "Grüße" {
+				t.Errorf("subject %q, %v", subject, err)
+			}
+			for header, want := range map[string]string{
+				"From": `"Accounts" <no-reply@example.com>`, "To": "<ann@example.org>", "Message-Id": "<a1@example.com>",
+				"Auto-Submitted": "auto-generated", "Bcc": "",
+			} {
+				if m.Header.Get(header) != want {
+					t.Errorf("%s: %q, want %q", header, m.Header.Get(header), want)
+				}
+			}
+			body, err := io.ReadAll(quotedprintable.NewReader(m.Body))
+			if want := message("").Body; err != nil || strings.ReplaceAll(strings.TrimSpace(string(body)), "\r\n", "\n") != want {
+				t.Errorf("body %q, %v", body, err)
+			}
+			if strings.Contains(out.String(), "ann@") || strings.Contains(out.String(), "s3cret") {
+				t.Errorf("the log names somebody: %s", out)
+			}
+		})
+	}
+}
+
+// A server that says "later" is asked again, as late as greylisting wants; one
+// that says "no" is not, and the operator is told, though not of whom.
+func TestRefusals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		begun := time.Now()
+		server := newServer(t, func(s *server) {
+			s.quirk = func(verb, rest string) string {
+				switch {
+				case verb != "RCPT":
+				case strings.Contains(rest, "nobody"):
+					return "550 5.1.1 nobody@example.org is nobody"
+				case time.Since(begun) < 5*time.Minute:
+					return "451 4.7.1 greylisted"
+				}
+				return ""
+			}
+		})
+		sender, out := newSender(t, server, func(*smtp.Config) {})
+		send(t, sender, message("a1"))
+		server.wait()
+		until(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1} })
+		if text := out.String(); !strings.Contains(text, "code 451 4.7.1") || strings.Contains(text, "ann@") {
+			t.Errorf("the log says %s", text)
+		}
+		calls := server.called()
+		m := message("a2")
+		m.To = "nobody@example.org"
+		send(t, sender, m)
+		until(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1, Failed: 1} })
+		time.Sleep(time.Hour)
+		if n := server.called() - calls; n != 1 {
+			t.Errorf("%d tries at somebody who is nobody", n)
+		}
+		if text := out.String(); !strings.Contains(text, "the recipient: refused with code 550 5.1.1") || strings.Contains(text, "nobody@") {
+			t.Errorf("the log says %s", text)
+		}
+	})
+}
+
+// What the server has taken is its own, however late it says so and however the
+// connection ends; a mail of which it has not said so is sent again, as the same.
+func TestTakenOnce(t *testing.T) {
+	for name, reply := range map[string]func(verb string, nth int) string{
+		"no answer to QUIT": func(verb string, _ int) string {
+			if verb == "QUIT" {
+				return hangUp
+			}
+			return ""
+		},
+		"QUIT refused": func(verb string, _ int) string {
+			if verb == "QUIT" {
+				return "421 4.4.2 no time"
+			}
+			return ""
+		},
+		"nine minutes of thought": func(verb string, _ int) string {
+			if verb == "taken" {
+				time.Sleep(9 * time.Minute)
+			}
+			return ""
+		},
+		"minutes for each command": func(verb string, _ int) string {
+			if verb != "taken" {
+				time.Sleep(4 * time.Minute)
+			}
+			return ""
+		},
+		"lost before the last word": func(verb string, nth int) string {
+			if verb == "taken" && nth == 1 {
+				return hangUp
+			}
+			return ""
+		},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			nth := 0
+			server := newServer(t, func(s *server) {
+				s.quirk = func(verb, _ string) string {
+					if verb == "taken" {
+						nth++
+					}
+					return reply(verb, nth)
+				}
+			})
+			sender, _ := newSender(t, server, func(*smtp.Config) {})
+			send(t, sender, message("a1"))
+			time.Sleep(2 * time.Hour)
+			server.mu.Lock()
+			defer server.mu.Unlock()
+			if len(server.mails) != 1 || !strings.Contains(server.mails[0].data, "<a1@example.com>") || sender.Metrics() != (smtp.Metrics{Sent: 1}) {
+				t.Errorf("%d mails arrived, %+v", len(server.mails), sender.Metrics())
+			}
+		})
+	}
+}
+
+// Try tells whether a server takes a connection as mails need it, without a login.
+func TestTry(t *testing.T) {
+	security, authorities := certificate(t)
+	_, others := certificate(t)
+	for name, tt := range map[string]struct {
+		security    *tls.Config
+		authorities *x509.CertPool
+		refusal     string
+		want        string
+	}{
+		"good":        {security, authorities, "", ""},
+		"no STARTTLS": {nil, authorities, "", "does not offer STARTTLS"},
+		"not vouched": {security, others, "", "unknown authority"},
+		"refused":     {security, authorities, "554 5.7.1 no", "EHLO login.example.com: refused with code 554 5.7.1"},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			server := newServer(t, func(s *server) {
+				s.tls, s.user = tt.security, "robot s3cret"
+				s.quirk = func(verb, _ string) string {
+					if verb == "AUTH" || verb == "MAIL" {
+						t.Errorf("it says %s", verb)
+					}
+					return tt.refusal
+				}
+			})
+			err := smtp.Try(t.Context(), smtp.Config{
+				Host: "127.0.0.1", From: "a@b.example", User: "robot", Authorities: tt.authorities, Name: "login.example.com", Dial: server.dial,
+			})
+			if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
+				t.Errorf("%v, want %q", err, tt.want)
+			}
+		})
+	}
+}
+
+// What a server says against a mail is told as what it is about.
+func TestWordsOfRefusals(t *testing.T) {
+	for reply, want := range map[string]string{
+		"530 5.7.0 Authentication required":                       "mail.user",
+		"550 5.7.1 Client was not authenticated":                  "mail.user",
+		"554 5.7.1 <a@b.example>: Relay access denied":            "does not relay",
+		"550 5.1.1 <helo@relay.example>: no authenticate@x there": "the recipient: refused",
+		"501 <x>: EHLO needs a domain":                            "the EHLO name",
+	} {
+		inBubble(t, reply, func(t *testing.T) {
+			server := newServer(t, func(s *server) {
+				s.quirk = func(verb, _ string) string {
+					if verb == "RCPT" {
+						return reply
+					}
+					return ""
+				}
+			})
+			sender, out := newSender(t, server, func(*smtp.Config) {})
+			send(t, sender, message("a1"))
+			until(t, func() bool { return strings.Contains(out.String(), want) })
+		})
+	}
+}
+
+// Nobody gets more than a number of mails in an hour, however the address is written.
+func TestNobodyIsFlooded(t *testing.T) {
+	for members, most := range map[int]int64{0: 18, 3: 6, 9: 5} {
+		inBubble(t, fmt.Sprint(members, " members"), func(t *testing.T) {
+			server := newServer(t, func(*server) {})
+			sender, out := newSender(t, server, func(c *smtp.Config) {
+				if members > 0 {
+					c.Members = func() int { return members }
+				}
+			})
+			for hour := range int64(2) {
+				for i := range 60 {
+					m := message(fmt.Sprint("a", hour, i))
+					m.To = []string{"ann@example.org", "Ann@example.org", fmt.Sprintf("ann+%d@example.org", i)}[i%3]
+					send(t, sender, m)
+				}
+				other := message(fmt.Sprint("b", hour))
+				other.To = "bob@example.org"
+				send(t, sender, other)
+				time.Sleep(time.Hour)
+				if n := sender.Metrics().Sent; n != (hour+1)*(most+1) {
+					t.Errorf("hour %d: %d mails, want %d to ann and one to bob each hour", hour, n, most)
+				}
+			}
+			if text := out.String(); strings.Count(text, "rate limit reached") != 2 || strings.Contains(text, "@") {
+				t.Errorf("the log says %s", text)
+			}
+		})
+	}
+}
+
+// Addresses reach the server as it can take them, or not at all.
+func TestAddressesAreTheServers(t *testing.T) {
+	for _, tt := range []struct {
+		to, rcpt string
+		utf8     bool
+	}{
+		{" ann@example.org ", "TO:<ann@example.org>", false},
+		{"ann@münchen.example", "TO:<ann@xn--mnchen-3ya.example>", false},
+		{`"ann lee"@example.org`, `TO:<"ann lee"@example.org>`, false},
+		{"jörg@münchen.example", "TO:<jörg@xn--mnchen-3ya.example>", true},
+		{"jörg@münchen.example", "", false},
+		{"ann@example.org, bob@example.org", "", true},
+	} {
+		inBubble(t, fmt.Sprint(tt.to, tt.utf8), func(t *testing.T) {
+			server := newServer(t, func(s *server) { s.utf8 = tt.utf8 })
+			sender, out := newSender(t, server, func(*smtp.Config) {})
+			m := message("a1")
+			m.To = tt.to
+			send(t, sender, m)
+			if tt.rcpt == "" {
+				until(t, func() bool { return sender.Metrics() == smtp.Metrics{Failed: 1} })
+				if text := out.String(); !strings.Contains(text, "level=ERROR") || strings.Contains(text, "example") {
+					t.Errorf("the log says %s", text)
+				}
+				return
+			}
+			got := server.wait()
+			if got.to != tt.rcpt || strings.Contains(got.from, "SMTPUTF8") != tt.utf8 {
+				t.Errorf("written to %q from %q", got.to, got.from)
+			}
+		})
+	}
+}
+
+// Mails that the server does not want yet are not in the way of others, but count
+// among those that wait.
+func TestSetAside(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const put = 4 // as many as are sent at a time
+		server := newServer(t, func(s *server) {
+			for range 2 * put { // a second and then five
+				s.replies = append(s.replies, "451 4.3.0 later")
+			}
+		})
+		sender, out := newSender(t, server, func(*smtp.Config) {})
+		for i := range put {
+			if err := sender.Send(message(fmt.Sprint("aside", i))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		until(t, func() bool { return strings.Count(out.String(), "will retry") == 2*put })
+		if m := sender.Metrics(); m != (smtp.Metrics{Waiting: put}) {
+			t.Errorf("%+v", m)
+		}
+		if err := sender.Send(message("next")); err != nil {
+			t.Fatal(err)
+		}
+		if first := server.wait(); !strings.Contains(first.data, "<next@") {
+			t.Errorf("first came %s", first.data)
+		}
+		for range put {
+			server.wait()
+		}
+		until(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: put + 1} })
+	})
+}
+
+// Close does not wait for mails that are set aside.
+func TestCloseWithMailsAside(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := newServer(t, func(s *server) { s.replies = []string{"451 4.3.0 later", "451 4.3.0 later"} })
+		sender, out := newSender(t, server, func(*smtp.Config) {})
+		if err := sender.Send(message("a1")); err != nil {
+			t.Fatal(err)
+		}
+		until(t, func() bool { return strings.Count(out.String(), "will retry") == 2 })
+		begun := time.Now()
+		sender.Close()
+		if took := time.Since(begun); took > 3*time.Second || !strings.Contains(out.String(), "mails=1") {
+			t.Errorf("it took %v: %s", took, out)
+		}
+	})
+}
+
+// A mail that was taken is not taken again, and no more wait than may.
+func TestOnceAndBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := newServer(t, func(*server) {})
+		sender, _ := newSender(t, server, func(c *smtp.Config) {
+			c.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
+		})
+		for range 3 {
+			if err := sender.Send(message("same")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if n := sender.Metrics().Waiting; n != 1 {
+			t.Errorf("%d mails wait, want 1", n)
+		}
+		var away *unavailable.Error
+		for i := range 5000 {
+			m := message(fmt.Sprint("id", i))
+			m.To = fmt.Sprintf("user%d@example.org", i)
+			if err := sender.Send(m); err != nil {
+				if !errors.As(err, &away) {
+					t.Errorf("beyond the limit: %v", err)
+				}
+				break
+			}
+		}
+		if n := sender.Metrics().Waiting; away == nil || n < 1024 || n > 1024+8 {
+			t.Errorf("%d mails wait, %v", n, away)
+		}
+		sender.Close()
+		if err := sender.Send(message("late")); !errors.As(err, &away) {
+			t.Errorf("after Close: %v", err)
+		}
+	})
+}
+
+// inBubble runs a subtest under virtual time.
+func inBubble(t *testing.T, name string, f func(*testing.T)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, f) })
+}
+
+func send(t *testing.T, s *smtp.Sender, m mail.Message) {
+	t.Helper()
+	if err := s.Send(m); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func until(t *testing.T, reached func() bool) {
+	t.Helper()
+	deadline := time.After(time.Hour)
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for !reached() {
+		select {
+		case <-tick.C:
+		case <-deadline:
+			t.Fatal("it did not come to that")
+		}
+	}
+}

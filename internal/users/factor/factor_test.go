@@ -1,0 +1,66 @@
+package factor_test
+
+import (
+	"crypto/rand"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
+)
+
+// What others store beside ours survives a change, also what cannot be read.
+func TestPutKeepsOthers(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	who := identity.Identity{Name: "demo", Attributes: map[string][]string{
+		"mail": {"d@example.com"}, string(factor.WebAuthn): {"sealed", `{"uuid":"1","credentialId":"AQ","later":{"a":[1]}}`, `{"uuid":"2"}`},
+	}}
+	devices := factor.Of(who, factor.WebAuthn)
+	if len(devices) != 2 {
+		t.Fatalf("read %+v", devices)
+	}
+	devices[0].SignCount = 5
+	for _, d := range []factor.Device{devices[0], {UUID: "3", Credential: "Ag"}, {UUID: "4", Credential: "Ag"}} {
+		change, err := d.Put(who, factor.WebAuthn, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !change.Holds(who) {
+			t.Fatalf("the change %+v does not hold", change)
+		}
+		who = identity.Apply(who, change)
+	}
+	want := []string{"sealed", `{"credentialId":"AQ","later":{"a":[1]},"signCount":5,"uuid":"1"}`, `{"uuid":"2"}`, `{"uuid":"4","credentialId":"Ag"}`}
+	if got := who.Attributes[string(factor.WebAuthn)]; !slices.Equal(got, want) {
+		t.Errorf("stored\n%s, want\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestRecoveryCodes(t *testing.T) {
+	d := factor.Device{UUID: "1"}
+	codes, err := d.NewRecoveryCodes(rand.Reader)
+	if err != nil || len(codes) != 10 {
+		t.Fatalf("%d codes, %v", len(codes), err)
+	}
+	typed := strings.ToUpper(codes[3][:4] + "-" + codes[3][4:8] + " " + codes[3][8:])
+	for _, c := range []struct {
+		code, attempt string
+		used, changed bool
+	}{
+		{codes[3][1:], "a", false, false},
+		{typed, "a", true, true},
+		{codes[3], "a", true, false}, // the step is run again
+		{codes[3], "b", false, false},
+		{codes[4], "a", true, true},
+		{d.RecoveryCodes[5], "a", false, false},
+	} {
+		if used, changed := d.UseRecoveryCode(c.code, c.attempt); used != c.used || changed != c.changed {
+			t.Errorf("%s by %s: used %v, changed %v", c.code, c.attempt, used, changed)
+		}
+	}
+	if text := strings.Join(d.RecoveryCodes, " "); slices.ContainsFunc(codes, func(code string) bool { return strings.Contains(text, code) }) {
+		t.Error("a code is stored as it is")
+	}
+}

@@ -1,0 +1,50 @@
+package identity_test
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"sojourn/internal/users/identity"
+)
+
+// TestMeant: a reference is to the account that it was made for, and one of the first
+// release, which has no id, to whichever was there at the time.
+func TestMeant(t *testing.T) {
+	noon := time.Date(2026, 12, 19, 12, 0, 0, 0, time.UTC)
+	made := func(seed byte, at time.Time) identity.Identity {
+		t.Helper()
+		i, err := identity.Identity{Name: "sam", Hash: identity.Hash("$" + string(seed))}.Made(bytes.NewReader(bytes.Repeat([]byte{seed}, 16)), at)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return i
+	}
+	first, second, old := made('a', noon), made('b', noon.Add(time.Hour)), identity.Identity{Name: "sam", Hash: "$a"}
+	for name, tc := range map[string]struct {
+		of      identity.Identity
+		account string
+		at      time.Time
+		want    bool
+	}{
+		"its own":                             {first, first.Account(), noon, true},
+		"another's":                           {second, first.Account(), noon.Add(2 * time.Hour), false},
+		"without an id, before the account":   {second, "", noon, false},
+		"without an id, of its first second":  {first, "", noon, true},
+		"without an id, to one of long ago":   {old, "", noon, true},
+		"with an id, to one that has none":    {old, first.Account(), noon, false},
+		"imported over with another password": {second.Over(first), first.Account(), noon, false},
+		"imported over with the same":         {first.Over(made('a', noon.Add(time.Hour))).Over(first), first.Account(), noon, true},
+		"one of long ago, imported over":      {first.Over(old), "", noon.Add(-time.Hour), true},
+	} {
+		if got := tc.of.Meant(tc.account, tc.at); got != tc.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+	if again, err := first.Made(nil, noon); err != nil || again.Account() != first.Account() {
+		t.Errorf("made twice it is %q, %v", again.Account(), err)
+	}
+	if len(first.Attributes) != 2 || first.Profile() != nil {
+		t.Errorf("shown: %v", first.Profile())
+	}
+}

@@ -1,0 +1,102 @@
+package identity
+
+import (
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"sojourn/internal/realm"
+)
+
+func TestCodePolicy(t *testing.T) {
+	policy := func(failures int, duration time.Duration, multiplier int) realm.Lockout {
+		return realm.Lockout{Enabled: true, Failures: failures, Duration: duration, Multiplier: multiplier}
+	}
+	for name, tc := range map[string]struct{ given, want realm.Lockout }{
+		"lockout is off":  {realm.Lockout{Failures: 3, Duration: time.Second}, policy(10, 5*time.Minute, 2)},
+		"no limit":        {policy(0, time.Second, 1), policy(10, 5*time.Minute, 2)},
+		"a lenient limit": {policy(1000, time.Minute, 1), policy(10, time.Minute, 2)},
+		"a strict limit":  {policy(3, time.Minute, 4), policy(3, time.Minute, 4)},
+		"permanent locks": {policy(5, 0, 1), policy(5, time.Hour, 2)},
+		"a time window":   {realm.Lockout{Enabled: true, Failures: 5, Duration: time.Minute, Window: time.Minute}, policy(5, time.Minute, 2)},
+	} {
+		if got := CodePolicy(tc.given); got != tc.want {
+			t.Errorf("%s: %+v, want %+v", name, got, tc.want)
+		}
+	}
+}
+
+// settleWrong reports a wrong guess as this release does: it counts at once.
+func (g *guesser) settleWrong(s *store, p realm.Lockout, run uint64) Settle {
+	c := Settle{Journey: g.journey, Run: run, Verdict: Wrong, Count: &CountFailure{At: noon(), Policy: p}}
+	s.update(Once{Key: g.key, Change: c})
+	return c
+}
+
+// A wrong guess turns its permit into a failure, once, so an abandoned login holds no permit.
+func TestSettleCountsAWrongGuessOnce(t *testing.T) {
+	s, policy, g := newStore(), realm.Lockout{Enabled: true, Failures: 3}, guesser{journey: Mark{1}, key: Mark{1}}
+	g.reserve(s, policy, 1, noon())
+	for range 2 {
+		if c := g.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || s.now.Permits != nil || !c.Counted(s.now) {
+			t.Errorf("stored is %+v", s.now)
+		}
+	}
+	if p := g.reserve(s, policy, 2, noon()); p != Known {
+		t.Errorf("the same guess again has the permission %d", p)
+	}
+}
+
+// A guess whose permit has expired still counts, and does not return the permit of a later check.
+func TestSettleAfterThePermitExpired(t *testing.T) {
+	s, policy := newStore(), realm.Lockout{Enabled: true, Failures: 3}
+	slow, next := guesser{journey: Mark{1}, key: Mark{1}}, guesser{journey: Mark{1}, key: Mark{2}, attempt: Attempt{Step: 2}}
+	slow.reserve(s, policy, 1, noon().Add(-2*CheckTime))
+	next.reserve(s, policy, 2, noon())
+	if slow.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || len(s.now.Permits) != 1 || s.now.Permits[0].Run != 2 {
+		t.Errorf("stored is %+v", s.now)
+	}
+}
+
+// A leader of release 0.3.0 ignores Count. Counted must show that, so that the guess is counted another way.
+func TestSettleAtAnOlderLeader(t *testing.T) {
+	s, g := newStore(), guesser{journey: Mark{1}, key: Mark{1}}
+	g.reserve(s, realm.Lockout{Enabled: true, Failures: 3}, 1, noon())
+	if g.settle(s, 1, Wrong); (Settle{Journey: g.journey}).Counted(s.now) {
+		t.Errorf("it counts as counted: %+v", s.now)
+	}
+}
+
+// However logins and their steps interleave, wrong guesses get exactly as many checks as the limit allows.
+func TestEachWrongGuessCounts(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		s, policy := newStore(), realm.Lockout{Enabled: true, Failures: rapid.IntRange(1, 5).Draw(rt, "limit"), Duration: time.Hour}
+		running, checks, run := map[byte]*guesser{}, 0, uint64(0)
+		move := func(login byte) {
+			if g := running[login]; g != nil {
+				g.settleWrong(s, policy, g.runs[0])
+				delete(running, login)
+				return
+			}
+			run++
+			g := &guesser{journey: Mark{login}, key: Mark{byte(run)}, attempt: Attempt{Step: uint32(run)}, runs: []uint64{run}}
+			if g.reserve(s, policy, run, noon()) == Granted {
+				running[login] = g
+				checks++
+			}
+		}
+		for _, login := range rapid.SliceOfN(rapid.ByteRange(1, 6), 0, 40).Draw(rt, "logins") {
+			move(login)
+		}
+		for login := range running {
+			move(login)
+		}
+		for range 2 * policy.Failures {
+			move(1)
+		}
+		if checks != policy.Failures || !s.now.Locked(noon()) || s.now.Permits != nil {
+			rt.Fatalf("%d checks with a limit of %d; stored is %+v", checks, policy.Failures, s.now)
+		}
+	})
+}

@@ -1,0 +1,232 @@
+package passkey_test
+
+import (
+	"crypto"
+	"crypto/rand"
+	"crypto/rsa"
+	"encoding/json"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/passkey"
+	"sojourn/internal/users/passkey/passkeytest"
+)
+
+const challenge = "3q2+7wECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxw="
+
+func asked() map[string]any {
+	return map[string]any{"challenge": challenge, "userId": passkey.Handle("demo")}
+}
+
+func party() passkey.Party { return passkey.Party{Origins: []string{"https://login.example"}} }
+
+func algorithms(t *testing.T, names ...string) (all []int) {
+	t.Helper()
+	for _, name := range names {
+		number, ok := passkey.Algorithm(name)
+		if !ok {
+			t.Fatalf("no algorithm %s", name)
+		}
+		all = append(all, number)
+	}
+	return all
+}
+
+func read(t *testing.T, text string) passkey.Posted {
+	t.Helper()
+	posted, err := passkey.ReadPosted(text)
+	if err != nil {
+		t.Fatalf("%s: %v", text, err)
+	}
+	return posted
+}
+
+// stored is a device after a round trip through its stored form.
+func stored(t *testing.T, made passkey.Made) factor.Device {
+	t.Helper()
+	text, err := json.Marshal(factor.Device{UUID: "1", Credential: made.Credential, Key: made.Key, SignCount: made.SignCount})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var d factor.Device
+	if err := json.Unmarshal(text, &d); err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+func TestCeremonies(t *testing.T) {
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, algorithm := range []string{"ES256", "RS256"} {
+		for _, packed := range []bool{false, true} {
+			a := passkeytest.New(7)
+			if a.Packed = packed; algorithm == "RS256" {
+				a.Key = key
+			}
+			made, err := party().Register(read(t, a.Make(asked())), challenge, algorithms(t, "ES256", "RS256"))
+			if err != nil {
+				t.Fatalf("%s: %v", algorithm, err)
+			}
+			if want := map[bool]string{false: "NONE", true: "SELF"}[packed]; made.Key.Algorithm != algorithm || made.Attestation != want {
+				t.Errorf("%s: made %+v of %+v", algorithm, made, made.Key)
+			}
+			posted := read(t, a.Use(asked()))
+			if count, err := party().Authenticate(posted, challenge, stored(t, made)); err != nil || count != 1 {
+				t.Errorf("%s: count %d, %v", algorithm, count, err)
+			}
+			if _, handle := posted.Used(); passkey.UserOf(handle) != "demo" {
+				t.Errorf("%s is a handle of %q", handle, passkey.UserOf(handle))
+			}
+		}
+	}
+}
+
+// Each case is a good ceremony but for one thing.
+func TestRefused(t *testing.T) {
+	other := strings.Replace(challenge, "3", "4", 1)
+	for name, c := range map[string]struct {
+		change    func(*passkeytest.Authenticator, *passkey.Party)
+		challenge string
+		algorithm string
+		makes     bool // only a new credential is refused
+	}{
+		"another challenge": {challenge: other},
+		"another page":      {change: func(a *passkeytest.Authenticator, _ *passkey.Party) { a.Origin = "https://login.example.evil.example" }},
+		"another site":      {change: func(a *passkeytest.Authenticator, _ *passkey.Party) { a.Domain = "example" }},
+		"another domain":    {change: func(_ *passkeytest.Authenticator, p *passkey.Party) { p.Domain = "example" }},
+		"no user":           {change: func(a *passkeytest.Authenticator, p *passkey.Party) { a.Unverified, p.Verified = true, true }},
+		"no origins":        {change: func(_ *passkeytest.Authenticator, p *passkey.Party) { p.Origins = nil }},
+		"another algorithm": {algorithm: "RS256", makes: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, p := passkeytest.New(7), party()
+			good, err := p.Register(read(t, a.Make(asked())), challenge, algorithms(t, "ES256"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if c.challenge == "" {
+				c.challenge = challenge
+			}
+			if c.algorithm == "" {
+				c.algorithm = "ES256"
+			}
+			if c.change != nil {
+				c.change(a, &p)
+			}
+			if _, err := p.Register(read(t, a.Make(asked())), c.challenge, algorithms(t, c.algorithm)); err == nil {
+				t.Error("registered")
+			}
+			if _, err := p.Authenticate(read(t, a.Use(asked())), c.challenge, stored(t, good)); err == nil && !c.makes {
+				t.Error("logged in")
+			}
+		})
+	}
+}
+
+// liar signs something else than it is asked to.
+type liar struct{ crypto.Signer }
+
+func (l liar) Sign(random io.Reader, digest []byte, how crypto.SignerOpts) ([]byte, error) {
+	other := slices.Clone(digest)
+	other[0]++
+	return l.Signer.Sign(random, other, how)
+}
+
+func TestForged(t *testing.T) {
+	a := passkeytest.New(7)
+	made, err := party().Register(read(t, a.Make(asked())), challenge, algorithms(t, "ES256"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.Key, a.Packed = liar{a.Key}, true
+	if _, err := party().Register(read(t, a.Make(asked())), challenge, algorithms(t, "ES256")); err == nil {
+		t.Error("a forged statement was taken")
+	}
+	if _, err := party().Authenticate(read(t, a.Use(asked())), challenge, stored(t, made)); err == nil {
+		t.Error("a forged signature was taken")
+	}
+	thief := passkeytest.New(8)
+	thief.ID = a.ID
+	if _, err := party().Authenticate(read(t, thief.Use(asked())), challenge, stored(t, made)); err == nil {
+		t.Error("another key has logged in")
+	}
+}
+
+func TestReadPosted(t *testing.T) {
+	data := `{"type":"webauthn.get","origin":"https://[::1]:8443"}::1,-2::3::AQID::aGk`
+	for text, want := range map[string]string{
+		"unsupported":                     "unsupported",
+		"ERROR::NotAllowedError:no :: ok": "NotAllowedError:no :: ok",
+		`{"error":"ERROR::AbortError:x"}`: "AbortError:x",
+		data:                              data,
+		`{"authenticatorAttachment":"platform","legacyData":` + quoted(data) + `}`: data,
+		"":                "fault",
+		"webAuthnOutcome": "fault",
+		"{}":              "fault",
+		"[1]::2":          "fault",
+		`{"a":1}`:         "fault",
+		`{"a":1} ::2`:     "fault",
+		`{"legacyData":"{\"legacyData\":\"unsupported\"}"}`: "fault",
+		"ERROR::" + strings.Repeat("x", 64<<10):             "fault",
+	} {
+		posted, err := passkey.ReadPosted(text)
+		got := posted.Fault
+		switch {
+		case err != nil:
+			got = "fault"
+		case posted.Unsupported:
+			got = "unsupported"
+		case len(posted.Parts) > 0:
+			got = posted.Text()
+		}
+		if got != want {
+			t.Errorf("%.80s is %q, want %q", text, got, want)
+		}
+	}
+}
+
+func quoted(text string) string {
+	raw, err := json.Marshal(text)
+	if err != nil {
+		panic(err)
+	}
+	return string(raw)
+}
+
+func FuzzPosted(f *testing.F) {
+	a := passkeytest.New(7)
+	f.Add(a.Make(asked()))
+	f.Add(a.Use(asked()))
+	made, err := party().Register(passkey.Posted{}, challenge, nil)
+	if err == nil {
+		f.Fatalf("registered %+v", made)
+	}
+	device := factor.Device{UUID: "1", Credential: "B8gD", Key: &factor.Key{Type: "EC", Algorithm: "ES256", Curve: "P-256"}}
+	f.Fuzz(func(t *testing.T, text string) {
+		posted, err := passkey.ReadPosted(text)
+		if err != nil {
+			return
+		}
+		_, _ = party().Register(posted, challenge, []int{-7})
+		if _, err := party().Authenticate(posted, challenge, device); err == nil {
+			t.Error("a key that is none has signed")
+		}
+	})
+}
+
+func TestHandles(t *testing.T) {
+	for name, want := range map[string]string{"demo": "demo", "Zoë >?": "Zoë >?", strings.Repeat("x", 48): strings.Repeat("x", 48), strings.Repeat("x", 49): ""} {
+		if handle := passkey.Handle(name); len(handle) > 64 || passkey.UserOf(handle) != want {
+			t.Errorf("%s has the handle %s, which is %q", name, handle, passkey.UserOf(handle))
+		}
+	}
+	if got := passkey.UserOf("YmplbnNlbg=="); got != "bjensen" {
+		t.Errorf("a padded handle is %q", got)
+	}
+}

@@ -1,0 +1,252 @@
+package userfile
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
+)
+
+// collect reads an import to its end.
+func collect(r io.Reader) (users []identity.Identity, faults []error) {
+	for i, err := range Read(r, time.Unix(1800000000, 0)) {
+		if err != nil {
+			faults = append(faults, err)
+			continue
+		}
+		users = append(users, i.Identity)
+	}
+	return users, faults
+}
+
+const importHash = "$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u"
+
+func TestReadImport(t *testing.T) {
+	demo := identity.Identity{
+		Name:       "demo",
+		Attributes: map[string][]string{"mail": {"demo@example.com"}, "cn": {"Demo", "D. User"}},
+		Hash:       importHash,
+		Status:     identity.Inactive,
+	}
+	ann := identity.Identity{Name: "ann"}
+	const demoLine = `{"name":"demo","attributes":{"mail":"demo@example.com","cn":["Demo","D. User"]},"hash":"` +
+		importHash + `","status":"inactive"}`
+	idm := identity.Identity{
+		Name:       "bjensen",
+		Attributes: map[string][]string{"mail": {"b@example.com"}, "givenName": {"Babs"}, "sn": {"Jensen"}, "loginCount": {"7"}},
+		Hash:       importHash,
+		Status:     identity.Active,
+	}
+	const idmEntry = `{"_id":"0f2c6f6a","_rev":"3","userName":"bjensen","mail":"b@example.com","givenName":"Babs",
+		"sn":"Jensen","password":"` + importHash + `","accountStatus":"active","preferences":{"updates":true},
+		"kbaInfo":[{"q":1}],"effectiveRoles":[],"telephoneNumber":null,"loginCount":7}`
+	am := identity.Identity{
+		Name:       "scarter",
+		Attributes: map[string][]string{"uid": {"scarter"}, "mail": {"s@example.com"}},
+		Hash:       "{PBKDF2-HMAC-SHA256}10:Avh5uVkkvXfQ5rgLVNFi0OPrDvWJi1+AcbtFuz5HRL2H5fi8P88O5+ZRHDkXLGzM",
+		Status:     identity.Active,
+	}
+	const amEntry = `{"_id":"scarter","_rev":"1","username":"scarter","realm":"/alpha","uid":["scarter"],
+		"userPassword":["{PBKDF2-HMAC-SHA256}10:Avh5uVkkvXfQ5rgLVNFi0OPrDvWJi1+AcbtFuz5HRL2H5fi8P88O5+ZRHDkXLGzM"],
+		"inetUserStatus":["Active"],"mail":["s@example.com"],"dn":["uid=scarter,ou=people"],"objectClass":["top"]}`
+
+	for name, tc := range map[string]struct {
+		text string
+		want []identity.Identity
+	}{
+		"nothing":            {"", nil},
+		"blanks":             {" \n\t\n", nil},
+		"lines":              {demoLine + "\n" + `{"name":"ann"}` + "\n", []identity.Identity{demo, ann}},
+		"blank lines":        {"\n\n" + demoLine + "\r\n\r\n" + `{"name":"ann"}`, []identity.Identity{demo, ann}},
+		"byte order mark":    {"\xef\xbb\xbf" + `{"name":"ann"}`, []identity.Identity{ann}},
+		"entry over lines":   {idmEntry + idmEntry, []identity.Identity{idm, idm}},
+		"array":              {"[" + demoLine + "," + idmEntry + "]\n", []identity.Identity{demo, idm}},
+		"empty array":        {"[]", nil},
+		"answer of AM":       {`{"result":[` + amEntry + `],"resultCount":1,"pagedResultsCookie":null}`, []identity.Identity{am}},
+		"result comes later": {`{"resultCount":1,"result":[` + idmEntry + `]}`, []identity.Identity{idm}},
+		"two documents":      {"[" + demoLine + "]\n[" + idmEntry + "]", []identity.Identity{demo, idm}},
+		"Keycloak's export":  {`{"id":"1","realm":"shop","clients":[{"a":"` + strings.Repeat("x", MaxEntry/2) + `"},{"a":"` + strings.Repeat("x", MaxEntry-9) + `"}],"users":[{"username":"ann"}],"roles":{}}`, []identity.Identity{ann}},
+		"SCIM's answer":      {`{"schemas":[],"totalResults":1,"Resources":[{"userName":"ann"}]}`, []identity.Identity{ann}},
+		"empty answer":       {`{"result":[]}`, nil},
+		"API, directory":     {`{"username":["ann"],"_hash":"` + importHash + `","INETUSERSTATUS":"Inactive","ObjectClass":["x"],"_admin":true}`, []identity.Identity{{Name: "ann", Hash: importHash, Status: identity.Inactive}}},
+		"lower case":         {`{"uid":["ann"],"userpassword":["` + importHash + `"]}`, []identity.Identity{{Name: "ann", Hash: importHash, Attributes: map[string][]string{"uid": {"ann"}}}}},
+		"pasted name":        {`{"name":"\u200bann"}`, []identity.Identity{{Name: "\u200bann"}}},
+		"no password":        {`{"userName":"ann","password":null,"accountStatus":""}`, []identity.Identity{ann}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for kind, r := range map[string]io.Reader{
+				"whole": strings.NewReader(tc.text), "byte by byte": iotest.OneByteReader(strings.NewReader(tc.text)),
+			} {
+				got, faults := collect(r)
+				if len(faults) > 0 {
+					t.Fatalf("%s: faults %v", kind, faults)
+				}
+				if !reflect.DeepEqual(got, tc.want) {
+					t.Fatalf("%s:\n got %+v\nwant %+v", kind, got, tc.want)
+				}
+			}
+		})
+	}
+}
+
+func TestReadImportFaults(t *testing.T) {
+	for name, tc := range map[string]struct {
+		text        string
+		entry, line int
+		says        string
+		users       int
+	}{
+		"bad name":           {`{"name":"a,b"}`, 1, 1, "invalid user name", 0},
+		"no name":            {`{"mail":"x@example.com"}`, 1, 1, "no user name", 0},
+		"goes on":            {"{\"name\":\"ann\"}\n{\"name\":\"\"}\n{\"name\":\"bob\"}", 2, 2, "it is empty", 2},
+		"member twice":       {`{"name":"ann","name":"bob"}`, 1, 1, `duplicate field "name"`, 0},
+		"attribute twice":    {`{"name":"ann","attributes":{"a":"1","a":"2"}}`, 1, 1, "without duplicate names", 0},
+		"unknown member":     {`{"name":"ann","role":"x"}`, 1, 1, `unknown field "role"`, 0},
+		"attribute object":   {`{"name":"ann","attributes":{"a":{}}}`, 1, 1, `"a" must be a string`, 0},
+		"clear, lower case":  {`{"userName":"ann","userpassword":"hunter2"}`, 1, 1, "plaintext passwords", 0},
+		"password in clear":  {`{"userName":"ann","password":"hunter2"}`, 1, 1, "plaintext passwords", 0},
+		"hash of no use":     {`{"userName":"ann","userPassword":"{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9"}`, 1, 1, "{SSHA} requires base64", 0},
+		"hash that costs":    {`{"name":"ann","hash":"` + strings.Replace(importHash, "$04$", "$31$", 1) + `"}`, 1, 1, "too expensive to verify", 0},
+		"encrypted password": {`{"userName":"ann","password":{"$crypto":{"type":"x-simple-encryption"}}}`, 1, 1, "$crypto", 0},
+		"two passwords":      {`{"userName":"ann","password":"` + importHash + `","userPassword":"$2b$05$qp/5fz4yytnv2MKOnPNyp.PqECnWOM9zw6B/5cuXGedyp75fUu/LO"}`, 1, 1, "another password", 0},
+		"two statuses":       {`{"userName":"ann","accountStatus":"active","inetUserStatus":"Inactive"}`, 1, 1, "another status", 0},
+		"strange status":     {`{"name":"ann","status":"sleeping"}`, 1, 1, "not a valid status", 0},
+		"two names":          {`{"username":["a","b"]}`, 1, 1, "expected a single string", 0},
+		"entry is a number":  {`[{"name":"ann"},` + "\n" + `7]`, 2, 2, "JSON object", 1},
+		"cut in an entry":    {"{\"name\":\"ann\"}\n{\"name\":", 2, 2, "unexpected EOF", 1},
+		"cut in an array":    {`[{"name":"ann"}`, 2, 1, "unexpected EOF", 1},
+		"cut in an answer":   {`{"result":[{"name":"ann"}]`, 2, 1, "unexpected EOF", 1},
+		"not JSON":           {"name,mail\nann,x", 1, 1, "unknown file format", 0},
+		"number":             {"17", 1, 1, "unknown file format", 0},
+		"answer without":     {`{"resultCount":0}`, 1, 1, "no user name", 0},
+		"result is no list":  {`{"result":{}}`, 1, 1, "no user name", 0},
+		"broken line":        {"{\"name\":\"ann\"}\nxx", 2, 2, "invalid character", 1},
+		"endless entry":      {`{"name":"ann","attributes":{"a":"` + strings.Repeat("x", 2*MaxEntry) + `"}}`, 1, 1, "longer than", 0},
+		"endless members":    {`{"name":"ann","attributes":{"a":"` + strings.Repeat("x", MaxEntry/2) + `","b":"` + strings.Repeat("x", MaxEntry-9) + `"}}` + "\n" + `{"name":"bob"}`, 1, 1, "longer than", 1},
+		"a change":           {"dn: uid=ann,o=x\nchangetype: modify\nreplace: mail\nmail: a\n-\n", 1, 5, "change records", 0},
+		"another file":       {"version: 1\ndn: uid=ann,o=x\nuid: ann\ncn:< file:///name\n\ndn: uid=bob,o=x\nuid: bob", 1, 4, "references to other files", 1},
+		"no base64":          {"dn: uid=ann,o=x\nuserPassword:: hunter2\n", 1, 2, "userPassword: invalid base64", 0},
+		"no colon":           {"dn: uid=ann,o=x\nhunter2\n", 1, 2, "no colon", 0},
+		"too many values":    {"login,mail\nann,a@x\n\nbob,Ross, Bob", 2, 4, "3 values for 2 columns", 1},
+		"a quotation mark":   {"login,mail\nann,5\" screen\nbob,b@x", 1, 2, "double each one", 1},
+		"a line below":       {"login,mail\nann,a@x\n```", 2, 3, "is not a valid row", 1},
+		"an endless quote":   {"login,mail\nann,\"" + strings.Repeat("x,\n", MaxEntry), 1, 2, "longer than", 0},
+		"neither yes nor no": {"login,active\nann,perhaps", 1, 2, "\"perhaps\" is neither", 0},
+		"a rounded number":   {"Tel;Login\n1;1,23457E+11", 1, 2, "has rounded", 0},
+		"endless blanks":     {strings.Repeat(" ", 2*MaxEntry) + `{"name":"ann"}`, 1, 1, "longer than", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			users, faults := collect(strings.NewReader(tc.text))
+			if len(faults) != 1 || len(users) != tc.users {
+				t.Fatalf("%d users, faults %v", len(users), faults)
+			}
+			var fault *Error
+			if !errors.As(faults[0], &fault) || fault.Entry != tc.entry || fault.Line != tc.line {
+				t.Fatalf("fault %v, want entry %d, line %d", faults[0], tc.entry, tc.line)
+			}
+			text := faults[0].Error()
+			if fault.Last != strings.HasSuffix(text, "; the rest of the file was not read") || fault.Last && fault.Entry != tc.users+1 {
+				t.Fatalf("says %q, and that it is the last: %t", text, fault.Last)
+			}
+			if !strings.Contains(text, tc.says) || strings.Contains(text, "hunter2") {
+				t.Fatalf("says %q, want %q", text, tc.says)
+			}
+		})
+	}
+}
+
+func TestReadImportStopsWhenTold(t *testing.T) {
+	for name, text := range map[string]string{
+		"lines":  `{"name":"ann"}{"name":"bob"}`,
+		"array":  `[{"name":"ann"},{"name":"bob"}]`,
+		"answer": `{"result":[{"name":"ann"},{"name":"bob"}]}`,
+		"faults": `{"name":""}{"name":""}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := 0
+			for range Read(strings.NewReader(text), time.Time{}) {
+				n++
+				break
+			}
+			if n != 1 {
+				t.Fatalf("%d entries", n)
+			}
+		})
+	}
+}
+
+func TestReadImportReaderFails(t *testing.T) {
+	broken := errors.New("disk on fire")
+	r := io.MultiReader(strings.NewReader(`{"name":"ann"}`+"\n"), iotest.ErrReader(broken))
+	users, faults := collect(r)
+	if len(users) != 1 || len(faults) != 1 || !errors.Is(faults[0], broken) {
+		t.Fatalf("users %v, faults %v", users, faults)
+	}
+}
+
+// endless gives users as long as somebody reads, and counts what was read.
+type endless struct{ n, read int }
+
+func (e *endless) Read(p []byte) (int, error) {
+	e.n++
+	line := fmt.Sprintf("{\"name\":\"user%d\"}\n", e.n)
+	if len(line) > len(p) {
+		return 0, io.ErrShortBuffer
+	}
+	e.read += copy(p, line)
+	return len(line), nil
+}
+
+func TestReadImportStreams(t *testing.T) {
+	var source endless
+	n := 0
+	for i, err := range Read(&source, time.Time{}) {
+		if err != nil || i.Name == "" {
+			t.Fatalf("user %d: %+v, %v", n, i, err)
+		}
+		if n++; n == 5000 {
+			break
+		}
+	}
+	if ahead := source.n - n; ahead > 5000 {
+		t.Fatalf("read %d users ahead", ahead)
+	}
+}
+
+func FuzzReadImport(f *testing.F) {
+	for _, text := range []string{
+		`{"name":"demo","attributes":{"mail":["x"]},"hash":"` + importHash + `","status":"active"}`,
+		`[{"userName":"b","password":null},{"username":["u"],"inetUserStatus":["Active"],"x":[1,true,null]}]`,
+		`{"result":[{"_id":"a"}],"resultCount":1}`, `{"resultCount": 1 , "result" : [ { "name" : "a" } ] } `,
+		"\xef\xbb\xbf{\"name\":\"\"}\n", "[", "{}", `{"name": 1}`, "", `{"a":[[]]}`,
+		"dn: uid=a,o=x\nobjectClass: person\nuid:: YQ==\nmail: a\n b\n\n#x\n", "x;;\nLogin;E-Mail;Active\na;\"b\n\"\"\";no\n", "login\ra", "login\r\"",
+	} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		users, faults := collect(iotest.HalfReader(strings.NewReader(text)))
+		for _, i := range users {
+			if identity.CheckName(identity.Unmarked(i.Name)) != nil || i.Hash != "" && password.Check(i.Hash) != nil || i.Admin || i.Realm != "" {
+				t.Fatalf("let through %+v", i)
+			}
+			if i.Status != "" && i.Status != identity.Active && i.Status != identity.Inactive {
+				t.Fatalf("status %q", i.Status)
+			}
+		}
+		entry, lines := 0, 1+strings.Count(text, "\n")+strings.Count(text, "\r")
+		for _, err := range faults {
+			var fault *Error
+			if !errors.As(err, &fault) || fault.Entry < entry || fault.Line < 1 || fault.Line > lines {
+				t.Fatalf("fault %v", err)
+			}
+			entry = fault.Entry
+		}
+	})
+}

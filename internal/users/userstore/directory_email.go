@@ -1,0 +1,30 @@
+package userstore
+
+import (
+	"context"
+	"maps"
+
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+)
+
+// storeUnverifiedEmail writes the list of unverified email addresses, if attributes have one, to the
+// user's marker record: LDAP schemas have no attribute for it. It returns the other attributes.
+func (d Directory) storeUnverifiedEmail(ctx context.Context, r realm.Name, name string, attributes map[string][]string) (map[string][]string, error) {
+	addresses, given := attributes[identity.AttributeUnverifiedEmail]
+	if !given {
+		return attributes, nil
+	}
+	record, err := d.markerRecord(ctx, r, name)
+	if err != nil {
+		return nil, err
+	}
+	others := maps.Clone(attributes)
+	delete(others, identity.AttributeUnverifiedEmail)
+	_, err = d.Local.users.UpdateIdentity(ctx, identity.Strangers, record.Name, setUnverifiedEmail(addresses))
+	return others, err
+}
+
+func setUnverifiedEmail(addresses []string) identity.Change {
+	return identity.SetAttributes{Attributes: map[string][]string{identity.AttributeUnverifiedEmail: addresses}}
+}

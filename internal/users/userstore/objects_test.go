@@ -1,0 +1,199 @@
+package userstore
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"sojourn/actors/account"
+	"sojourn/actors/effect"
+	"sojourn/actors/journey"
+	"sojourn/actors/node"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+)
+
+// sam is an account that a journey makes.
+func sam(password identity.Secret) node.CreateObject {
+	return node.CreateObject{Object: node.Object{
+		Name: "sam", Password: password, Attributes: map[string][]string{"mail": {"sam@example.com"}, "city": nil},
+	}}
+}
+
+func onceOf(n byte) effect.Once {
+	return effect.Once{Journey: journey.ID{n}, Step: 1, Until: time.Now().Add(time.Minute)}
+}
+
+// found runs an effect and returns who was found, or nobody.
+func found(t *testing.T, e *effect.Runner, once effect.Once, what any) (identity.Identity, bool) {
+	t.Helper()
+	result, err := e.Run(t.Context(), once, "/", what)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := result.(node.Found)
+	return f.Identity, f.OK
+}
+
+// A step that is run again, here or at another member, finds the account that it has
+// made; no other journey gets it, or its password.
+func TestAnAccountIsMadeOnce(t *testing.T) {
+	g := newGuessers(t, 2)
+	first, ok := found(t, g.effects[0], onceOf(1), sam(horse))
+	if !ok || first.Account() == "" || first.Status != identity.Active || first.Attributes["mail"][0] != "sam@example.com" {
+		t.Fatalf("made %+v, %v", first, ok)
+	}
+	if _, there := first.Attributes["city"]; there {
+		t.Error("an attribute without a value is stored")
+	}
+	if again, ok := found(t, g.effects[1], onceOf(1), sam(horse)); !ok || !reflect.DeepEqual(again, first) {
+		t.Errorf("run again it is %+v, %v; was %+v", again, ok, first)
+	}
+	if _, ok := found(t, g.effects[1], onceOf(2), sam("another password")); ok {
+		t.Error("another journey has made an account that exists")
+	}
+	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "Sam", horse, identity.Guess{}); err != nil || verdict != identity.Match {
+		t.Errorf("verdict %d, %v", verdict, err)
+	}
+}
+
+// Of two journeys that make one name at the same time, one does.
+func TestAnAccountMadeMeanwhileStays(t *testing.T) {
+	g := newGuessers(t, 2)
+	g.store.meanwhile = func() {
+		g.store.meanwhile = nil
+		if _, ok := found(t, g.effects[1], onceOf(2), sam("another password")); !ok {
+			t.Error("the faster one has made nothing")
+		}
+	}
+	if _, ok := found(t, g.effects[0], onceOf(1), sam(horse)); ok {
+		t.Error("the slower one has replaced an account")
+	}
+	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "sam", "another password", identity.Guess{}); err != nil || verdict != identity.Match {
+		t.Errorf("verdict %d, %v", verdict, err)
+	}
+}
+
+// silentPut stores an account, and its answer is lost.
+type silentPut struct{ *memoryUsers }
+
+func (s silentPut) PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) error {
+	return errors.Join(s.memoryUsers.PutIdentity(ctx, i, createOnly), identity.ErrUnavailable)
+}
+
+func TestCreateAfterALostAnswer(t *testing.T) {
+	e := newEmbedded(t, EmbeddedConfig{Users: silentPut{newUsers()}})
+	who := identity.Identity{Name: "sam", Attributes: map[string][]string{"entryUUID": {"1"}}}
+	if _, err := e.Create(t.Context(), who, horse); err != nil {
+		t.Errorf("an account that is there: %v", err)
+	}
+}
+
+func TestWhatIsNoAccount(t *testing.T) {
+	g := newGuessers(t, 1)
+	for name, o := range map[string]node.Object{
+		"a name that none can have":     {Name: "sam/carter"},
+		"no name":                       {},
+		"a password that none can have": {Name: "sam", Password: "a\x00b"},
+	} {
+		if _, ok := found(t, g.effects[0], onceOf(1), node.CreateObject{Object: o}); ok {
+			t.Errorf("%s: it is made", name)
+		}
+	}
+	g.store.err = identity.ErrUnavailable
+	if _, err := g.effects[0].Run(t.Context(), onceOf(1), "/", sam(horse)); !errors.Is(err, identity.ErrUnavailable) {
+		t.Errorf("without a store: %v", err)
+	}
+}
+
+func TestPatchObject(t *testing.T) {
+	g := newGuessers(t, 1)
+	demo := node.Lookup{User: "demo"}
+	patch := func(user node.Lookup, o node.Object) (identity.Identity, bool) {
+		t.Helper()
+		return found(t, g.effects[0], onceOf(1), node.PatchObject{User: user, Object: o})
+	}
+	who, ok := patch(demo, node.Object{
+		Password: "new password", Status: identity.Inactive, Attributes: map[string][]string{"mail": {"d@example.com"}, "city": {"Ulm"}},
+	})
+	if !ok || who.Status != identity.Inactive || !slices.Equal(who.Attributes["mail"], []string{"d@example.com"}) {
+		t.Errorf("patched %+v, %v", who, ok)
+	}
+	if who, ok = patch(node.Lookup{Attribute: "mail", Value: "d@example.com"}, node.Object{
+		Status: identity.Active, Attributes: map[string][]string{"city": nil},
+	}); !ok || who.Status != identity.Active || who.Attributes["city"] != nil {
+		t.Errorf("patched %+v, %v", who, ok)
+	}
+	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "demo", "new password", identity.Guess{}); err != nil || verdict != identity.Match {
+		t.Errorf("verdict %d, %v", verdict, err)
+	}
+	g.store.lastUpdate = nil
+	if _, ok := patch(demo, node.Object{Name: "Demo", Status: identity.Active, Attributes: map[string][]string{"mail": {"d@example.com"}, "sn": nil}}); !ok || g.store.lastUpdate != nil {
+		t.Errorf("what is so already: %v, written as %+v", ok, g.store.lastUpdate)
+	}
+	city := map[string][]string{"city": {"Bonn"}}
+	for name, refused := range map[string]node.PatchObject{
+		"nobody":         {User: node.Lookup{User: "nobody"}, Object: node.Object{Attributes: city}},
+		"another name":   {User: demo, Object: node.Object{Name: "other", Attributes: city}},
+		"not a password": {User: demo, Object: node.Object{Password: identity.Secret(strings.Repeat("x", identity.MaxPassword+1)), Attributes: city}},
+	} {
+		if _, ok := found(t, g.effects[0], onceOf(1), refused); ok || g.store.lastUpdate != nil {
+			t.Errorf("%s: %v, written as %+v", name, ok, g.store.lastUpdate)
+		}
+	}
+	// The journey has met an earlier account of this name.
+	once, state := onceOf(1), journey.State{Account: &journey.Account{Name: identity.Key("demo"), ID: "gone"}}
+	once.Authorize = func(who identity.Identity, changes account.Changes) error {
+		return state.AuthorizeChange(nil, journey.Env{}, who, changes)
+	}
+	_, err := g.effects[0].Run(t.Context(), once, "/", node.PatchObject{User: demo, Object: node.Object{Password: "theirs", Attributes: city}})
+	if !journey.IsRefusal(err) || g.store.lastUpdate != nil {
+		t.Errorf("a later account of the name: %v, written as %+v", err, g.store.lastUpdate)
+	}
+}
+
+// What a step has changed is told once, though it is run again, here and elsewhere, and finds
+// the same work done.
+func TestARepeatedStepChangesAUserOnce(t *testing.T) {
+	g := newGuessers(t, 2)
+	once := onceOf(1)
+	once.User = "sam"
+	demo, err := g.members[0].Lookup(t.Context(), "/", "demo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	now, told := time.Now(), map[string]int{}
+	device := identity.Matched{Seen: demo.Shown(now), At: now, Attributes: map[string][]string{"webauthnDeviceProfiles": {"{}"}}}
+	for i := range 4 {
+		editor := editorOf(g.members[i%2])
+		editor.Changed = func(_ context.Context, c account.Event) {
+			if c.Before.Status != c.After.Status || !maps.EqualFunc(c.Before.Attributes, c.After.Attributes, slices.Equal) {
+				by, _, _ := realm.ParseUniversalID(c.Actor.Cause.By)
+				told[c.After.Name+" by "+by]++
+			}
+		}
+		e, err := effect.New(effect.Config{Users: g.members[i%2], Editor: *editor, Suffix: "ou=am-config", Meter: &effect.Meters{}, Logger: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for n, wanted := range []any{
+			node.Update{User: "demo", Change: device},
+			node.Update{User: "demo", Change: identity.CountFailure{At: now, Policy: limited(1)}},
+			sam(horse),
+		} {
+			once.N = uint32(n) //nolint:gosec // there are few
+			if _, err := e.Run(t.Context(), once, "/", wanted); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if want := map[string]int{"demo by sam": 1, "demo by ": 1, "sam by sam": 1}; !maps.Equal(told, want) {
+		t.Errorf("told %v, want %v", told, want)
+	}
+}
