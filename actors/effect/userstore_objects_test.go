@@ -1,4 +1,4 @@
-package userstore
+package effect_test
 
 import (
 	"context"
@@ -66,8 +66,8 @@ func TestAnAccountIsMadeOnce(t *testing.T) {
 // Of two journeys that make one name at the same time, one does.
 func TestAnAccountMadeMeanwhileStays(t *testing.T) {
 	g := newGuessers(t, 2)
-	g.store.meanwhile = func() {
-		g.store.meanwhile = nil
+	g.store.Meanwhile = func() {
+		g.store.Meanwhile = nil
 		if _, ok := found(t, g.effects[1], onceOf(2), sam("another password")); !ok {
 			t.Error("the faster one has made nothing")
 		}
@@ -77,21 +77,6 @@ func TestAnAccountMadeMeanwhileStays(t *testing.T) {
 	}
 	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "sam", "another password", identity.Guess{}); err != nil || verdict != identity.Match {
 		t.Errorf("verdict %d, %v", verdict, err)
-	}
-}
-
-// silentPut stores an account, and its answer is lost.
-type silentPut struct{ *memoryUsers }
-
-func (s silentPut) PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) error {
-	return errors.Join(s.memoryUsers.PutIdentity(ctx, i, createOnly), identity.ErrUnavailable)
-}
-
-func TestCreateAfterALostAnswer(t *testing.T) {
-	e := newEmbedded(t, EmbeddedConfig{Users: silentPut{newUsers()}})
-	who := identity.Identity{Name: "sam", Attributes: map[string][]string{"entryUUID": {"1"}}}
-	if _, err := e.Create(t.Context(), who, horse); err != nil {
-		t.Errorf("an account that is there: %v", err)
 	}
 }
 
@@ -106,7 +91,7 @@ func TestWhatIsNoAccount(t *testing.T) {
 			t.Errorf("%s: it is made", name)
 		}
 	}
-	g.store.err = identity.ErrUnavailable
+	g.store.Err = identity.ErrUnavailable
 	if _, err := g.effects[0].Run(t.Context(), onceOf(1), "/", sam(horse)); !errors.Is(err, identity.ErrUnavailable) {
 		t.Errorf("without a store: %v", err)
 	}
@@ -133,9 +118,9 @@ func TestPatchObject(t *testing.T) {
 	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "demo", "new password", identity.Guess{}); err != nil || verdict != identity.Match {
 		t.Errorf("verdict %d, %v", verdict, err)
 	}
-	g.store.lastUpdate = nil
-	if _, ok := patch(demo, node.Object{Name: "Demo", Status: identity.Active, Attributes: map[string][]string{"mail": {"d@example.com"}, "sn": nil}}); !ok || g.store.lastUpdate != nil {
-		t.Errorf("what is so already: %v, written as %+v", ok, g.store.lastUpdate)
+	g.store.LastUpdate = nil
+	if _, ok := patch(demo, node.Object{Name: "Demo", Status: identity.Active, Attributes: map[string][]string{"mail": {"d@example.com"}, "sn": nil}}); !ok || g.store.LastUpdate != nil {
+		t.Errorf("what is so already: %v, written as %+v", ok, g.store.LastUpdate)
 	}
 	city := map[string][]string{"city": {"Bonn"}}
 	for name, refused := range map[string]node.PatchObject{
@@ -143,8 +128,8 @@ func TestPatchObject(t *testing.T) {
 		"another name":   {User: demo, Object: node.Object{Name: "other", Attributes: city}},
 		"not a password": {User: demo, Object: node.Object{Password: identity.Secret(strings.Repeat("x", identity.MaxPassword+1)), Attributes: city}},
 	} {
-		if _, ok := found(t, g.effects[0], onceOf(1), refused); ok || g.store.lastUpdate != nil {
-			t.Errorf("%s: %v, written as %+v", name, ok, g.store.lastUpdate)
+		if _, ok := found(t, g.effects[0], onceOf(1), refused); ok || g.store.LastUpdate != nil {
+			t.Errorf("%s: %v, written as %+v", name, ok, g.store.LastUpdate)
 		}
 	}
 	// The journey has met an earlier account of this name.
@@ -153,8 +138,8 @@ func TestPatchObject(t *testing.T) {
 		return state.AuthorizeChange(nil, journey.Env{}, who, changes)
 	}
 	_, err := g.effects[0].Run(t.Context(), once, "/", node.PatchObject{User: demo, Object: node.Object{Password: "theirs", Attributes: city}})
-	if !journey.IsRefusal(err) || g.store.lastUpdate != nil {
-		t.Errorf("a later account of the name: %v, written as %+v", err, g.store.lastUpdate)
+	if !journey.IsRefusal(err) || g.store.LastUpdate != nil {
+		t.Errorf("a later account of the name: %v, written as %+v", err, g.store.LastUpdate)
 	}
 }
 

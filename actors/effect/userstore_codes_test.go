@@ -1,4 +1,4 @@
-package userstore
+package effect_test
 
 import (
 	"fmt"

@@ -1,0 +1,105 @@
+package effect_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"sojourn/actors/account"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userstore"
+	"sojourn/internal/users/userstore/userstoretest"
+)
+
+func editorOf(e *userstore.Embedded) *account.Editor {
+	return &account.Editor{Users: e, Hash: e.HashPassword, Now: time.Now}
+}
+
+// changePassword replaces a password, and returns the verdict on the old one.
+func changePassword(t *testing.T, e *userstore.Embedded, user string, old, next identity.Secret) (identity.Verdict, error) {
+	edit := account.Edit{Password: next, Current: &account.CurrentPassword{Password: old}}
+	_, err := editorOf(e).Apply(t.Context(), realm.Root, user, edit, account.Actor{})
+	if wrong, is := errors.AsType[*account.PasswordError](err); is {
+		return wrong.Verdict, nil
+	}
+	if errors.Is(err, identity.ErrNotFound) {
+		return identity.Unknown, nil
+	}
+	return identity.Match, err
+}
+
+func TestEmbeddedChangePassword(t *testing.T) {
+	for name, tc := range map[string]struct {
+		user      string
+		old, next identity.Secret
+		want      identity.Verdict
+		err       error
+		opens     identity.Secret // what opens the account of demo then
+	}{
+		"right old password":   {"demo", horse, "next", identity.Match, nil, "next"},
+		"wrong old password":   {"demo", "wrong", "next", identity.Mismatch, nil, horse},
+		"unknown":              {"nobody", horse, "next", identity.Unknown, nil, horse},
+		"empty new password":   {"demo", horse, "", identity.Match, identity.ErrPassword, horse},
+		"invalid new password": {"demo", horse, "\x00", identity.Match, identity.ErrPassword, horse},
+	} {
+		t.Run(name, func(t *testing.T) {
+			users := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
+			e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
+			verdict, err := changePassword(t, e, tc.user, tc.old, tc.next)
+			if verdict != tc.want || !errors.Is(err, tc.err) {
+				t.Fatalf("verdict %d, %v; want %d, %v", verdict, err, tc.want, tc.err)
+			}
+			if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", tc.opens, identity.Guess{}); err != nil || verdict != identity.Match {
+				t.Fatalf("%q then: verdict %d, %v", string(tc.opens), verdict, err)
+			}
+		})
+	}
+	t.Run("two at once", func(t *testing.T) {
+		users, other := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)}), hashOf(t, "other")
+		users.Meanwhile = func() { users.Set(identity.Identity{Name: "demo", Hash: other}) }
+		e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
+		verdict, err := changePassword(t, e, "demo", horse, "next")
+		if err != nil || verdict != identity.Mismatch || users.Hash("demo") != other {
+			t.Fatalf("verdict %d, %v", verdict, err)
+		}
+	})
+}
+
+// A password that must be changed cannot be used to log in until it is replaced, whichever release
+// the raft leader runs.
+func TestEmbeddedMustChange(t *testing.T) {
+	marked := identity.Identity{Name: "demo", Hash: hashOf(t, horse), Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}, "sn": {"D"}}}
+	for name, change := range map[string]func(*userstore.Embedded) error{
+		"changed": func(e *userstore.Embedded) error {
+			if _, err := changePassword(t, e, "demo", horse, horse); !errors.Is(err, identity.ErrPassword) {
+				t.Errorf("the same one: %v", err)
+			}
+			_, err := changePassword(t, e, "demo", horse, "next")
+			return err
+		},
+		"reset": func(e *userstore.Embedded) error {
+			_, err := editorOf(e).Apply(t.Context(), realm.Root, "demo", account.Edit{Password: "next"}, account.Actor{})
+			return err
+		},
+	} {
+		for _, users := range []userstore.Users{userstoretest.New(marked), userstoretest.OldLeader{Users: userstoretest.New(marked)}} {
+			e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
+			for range 2 {
+				if verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); err != nil || verdict != identity.Expired || who.Name != "demo" {
+					t.Fatalf("the old one: verdict %d, %v", verdict, err)
+				}
+			}
+			if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", "wrong", identity.Guess{}); err != nil || verdict != identity.Mismatch {
+				t.Fatalf("a wrong one: verdict %d, %v", verdict, err)
+			}
+			if err := change(e); err != nil {
+				t.Fatal(err)
+			}
+			verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", "next", identity.Guess{})
+			if err != nil || verdict != identity.Match || who.MustChange() || len(who.Attributes["sn"]) != 1 {
+				t.Fatalf("the new one, %s at %T: verdict %d, %v, %+v", name, users, verdict, err, who)
+			}
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package effect_test
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"testing"
+	"time"
+
+	"sojourn/actors/effect"
+	"sojourn/actors/journey"
+	"sojourn/actors/node"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
+	"sojourn/internal/users/userstore"
+	"sojourn/internal/users/userstore/userstoretest"
+)
+
+// The userstore_*_test.go files test effects and account edits against the real user store.
+
+const horse identity.Secret = "correct horse"
+
+// cheap returns argon2 parameters that make hashing fast.
+func cheap() password.Params { return password.Params{Memory: 8, Time: 1, Threads: 1} }
+
+func hashOf(t *testing.T, secret identity.Secret) identity.Hash {
+	t.Helper()
+	h, err := password.Make(secret, cheap(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func newEmbedded(t *testing.T, c userstore.EmbeddedConfig) *userstore.Embedded {
+	t.Helper()
+	hashing, err := userstore.NewHashing(userstore.HashingConfig{Workers: 1, Queue: 4096, Params: cheap(), Rand: rand.Reader})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(hashing.Close)
+	c.Hashing, c.Rand = hashing, rand.Reader
+	e, err := userstore.NewEmbedded(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return e
+}
+
+// guessers are members with one store between them, whose journeys log demo in.
+type guessers struct {
+	store   *userstoretest.Users
+	members []*userstore.Embedded
+	effects []*effect.Runner
+}
+
+func newGuessers(t *testing.T, members int) *guessers {
+	t.Helper()
+	g := &guessers{store: userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})}
+	for range members {
+		e := newEmbedded(t, userstore.EmbeddedConfig{Users: g.store})
+		g.members = append(g.members, e)
+		r, err := effect.New(effect.Config{Users: e, Editor: *editorOf(e), Meter: &effect.Meters{}, Logger: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		g.effects = append(g.effects, r)
+	}
+	return g
+}
+
+// login checks a password as the nth journey, at a member.
+func (g *guessers) login(ctx context.Context, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, error) {
+	verdict, _, err := g.loginOf(ctx, "demo", n, password, lockout)
+	return verdict, err
+}
+
+// loginOf is login for anybody, with what is known of the user after a failure.
+func (g *guessers) loginOf(ctx context.Context, user string, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, identity.Identity, error) {
+	return g.loginBy(ctx, n, node.Authenticate{User: user, Password: password, Lockout: lockout})
+}
+
+// loginBy is loginOf by any check.
+func (g *guessers) loginBy(ctx context.Context, n int, check any) (identity.Verdict, identity.Identity, error) {
+	e := g.effects[n%len(g.effects)]
+	once := effect.Once{Journey: journey.ID{byte(n >> 8), byte(n)}, Step: 1, Until: time.Now().Add(5 * time.Minute)}
+	result, err := e.Run(ctx, once, "/", check)
+	if err != nil {
+		return identity.Mismatch, identity.Identity{}, err
+	}
+	if proven, is := result.(node.Proven); is {
+		result = node.Authenticated(proven)
+	}
+	checked := result.(node.Authenticated)
+	if checked.Verdict == identity.Match || checked.Verdict == identity.Barred {
+		return checked.Verdict, identity.Identity{}, nil
+	}
+	return checked.Verdict, checked.Identity, nil
+}
+
+func (g *guessers) checked() (n uint64) {
+	for _, m := range g.members {
+		n += m.Metrics().Checked
+	}
+	return n
+}
+
+func limited(failures int) realm.Lockout {
+	return realm.Lockout{Enabled: true, Failures: failures, Window: 5 * time.Minute, Multiplier: 1}
+}

@@ -1,0 +1,158 @@
+// Package userstoretest provides in-memory stores for tests that use package userstore.
+package userstoretest
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+)
+
+// Users is an in-memory userstore.Users. It has one set of users for all realms.
+type Users struct {
+	// Err, if set, is returned by Identity, UpdateIdentity and PutIdentity.
+	Err error
+	// Meanwhile runs before each write, to simulate a concurrent request.
+	Meanwhile func()
+	// Lookups counts the calls of Identity.
+	Lookups int
+	// LastUpdate is the most recent change that was passed to UpdateIdentity.
+	LastUpdate identity.Change
+
+	mu    sync.Mutex
+	byKey map[string]identity.Identity
+	made  map[identity.Mark][]byte // results of idempotent changes, by key
+}
+
+// New returns a store that contains the given users.
+func New(all ...identity.Identity) *Users {
+	u := &Users{byKey: map[string]identity.Identity{}, made: map[identity.Mark][]byte{}}
+	for _, i := range all {
+		u.byKey[identity.Key(i.Name)] = i
+	}
+	return u
+}
+
+// storeKey keeps the records of identity.Strangers apart from users.
+func storeKey(r realm.Name, name string) string {
+	if r == identity.Strangers {
+		return identity.Key(name) + " " // which no user's has
+	}
+	return identity.Key(name)
+}
+
+func (u *Users) Identity(_ context.Context, r realm.Name, name string) (identity.Identity, error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.Lookups++
+	if u.Err != nil {
+		return identity.Identity{}, u.Err
+	}
+	i, ok := u.byKey[storeKey(r, name)]
+	if !ok {
+		return identity.Identity{}, identity.ErrNotFound
+	}
+	return i, nil
+}
+
+func (u *Users) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, i := range u.byKey {
+		if slices.Contains(i.Attributes[attribute], value) {
+			return i, nil
+		}
+	}
+	return identity.Identity{}, identity.ErrNotFound
+}
+
+func (u *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
+	if u.Meanwhile != nil {
+		u.Meanwhile()
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.Err != nil {
+		return identity.Identity{}, u.Err
+	}
+	key := storeKey(r, name)
+	i, ok := u.byKey[key]
+	if !ok && r != identity.Strangers {
+		return identity.Identity{}, identity.ErrNotFound
+	}
+	if !ok {
+		i = identity.Identity{Realm: r, Name: name}
+	}
+	u.LastUpdate = c
+	once, keyed := c.(identity.Once)
+	if kept, made := u.made[once.Key]; keyed && made {
+		if recalled, ok := once.Recall(i, kept); ok {
+			return recalled, nil
+		}
+	}
+	if matched, is := c.(identity.Matched); is && !matched.Holds(i) {
+		return identity.Identity{}, realm.ErrConflict
+	}
+	i = identity.Apply(i, c)
+	if kept, ok := once.Kept(i); keyed && ok {
+		u.made[once.Key] = kept
+	}
+	u.byKey[key] = i
+	return i, nil
+}
+
+func (u *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly bool) error {
+	if u.Meanwhile != nil {
+		u.Meanwhile()
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if _, there := u.byKey[identity.Key(i.Name)]; there && createOnly {
+		return errors.New("it exists")
+	}
+	u.byKey[identity.Key(i.Name)] = i
+	return u.Err
+}
+
+// Set stores a user, replacing any user of the same name.
+func (u *Users) Set(i identity.Identity) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.byKey[identity.Key(i.Name)] = i
+}
+
+// Hash returns the stored password hash of a user.
+func (u *Users) Hash(name string) identity.Hash {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.byKey[name].Hash
+}
+
+// OldLeader simulates a raft leader of an earlier release, which does not clear
+// identity.AttributeReset when a password changes.
+type OldLeader struct{ *Users }
+
+func (f OldLeader) UpdateIdentity(ctx context.Context, in realm.Name, name string, c identity.Change) (identity.Identity, error) {
+	before, _ := f.Identity(ctx, in, name)
+	now, err := f.Users.UpdateIdentity(ctx, in, name, c)
+	if _, sets := c.(identity.SetAttributes); err != nil || sets || !before.MustChange() {
+		return now, err
+	}
+	return f.Users.UpdateIdentity(ctx, in, name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}})
+}
+
+// Directory simulates an LDAP directory: it rejects updates of counters and of the lockout state.
+type Directory struct {
+	identity.Repository
+	identity.DirectoryPasswords
+}
+
+func (d Directory) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
+	if _, is := c.(identity.Matched); !is {
+		return identity.Identity{}, identity.ErrReadOnly
+	}
+	return d.Repository.Update(ctx, r, name, c)
+}
