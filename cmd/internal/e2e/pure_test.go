@@ -11,21 +11,21 @@ import (
 	"testing"
 )
 
-// TestPureCode reads the pure packages for what an import does not show: a
-// goroutine, a channel, a look at the clock, a default logger.
+// TestPureCode checks pure packages for side effects that their imports do not reveal: goroutines,
+// channels, reading the clock, logging and console I/O.
 func TestPureCode(t *testing.T) {
 	read := 0
-	for _, p := range packages(t) {
-		if !matches(layers().pure, p.ImportPath) {
+	for _, p := range listPackages(t) {
+		if !matchesAny(allRules().pure, p.ImportPath) {
 			continue
 		}
 		for _, file := range p.GoFiles {
-			faults, err := impurities(filepath.Join(p.Dir, file), nil)
+			violations, err := findSideEffects(filepath.Join(p.Dir, file), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, fault := range faults {
-				t.Error(p.ImportPath + "/" + fault)
+			for _, violation := range violations {
+				t.Error(p.ImportPath + "/" + violation)
 			}
 			read++
 		}
@@ -35,17 +35,18 @@ func TestPureCode(t *testing.T) {
 	}
 }
 
-// impurities lists what a pure package may not do, in a file or in src.
-func impurities(file string, src any) ([]string, error) {
+// findSideEffects reports the code in a file that a pure package may not contain. If src is not nil,
+// it is parsed instead of the file.
+func findSideEffects(file string, src any) ([]string, error) {
 	set := token.NewFileSet()
 	parsed, err := parser.ParseFile(set, file, src, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", file, err)
 	}
-	var faults []string
+	var violations []string
 	add := func(n ast.Node, what string) {
 		at := set.Position(n.Pos())
-		faults = append(faults, fmt.Sprintf("%s:%d: %s", filepath.Base(at.Filename), at.Line, what))
+		violations = append(violations, fmt.Sprintf("%s:%d: %s", filepath.Base(at.Filename), at.Line, what))
 	}
 	ast.Inspect(parsed, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -54,16 +55,16 @@ func impurities(file string, src any) ([]string, error) {
 		case *ast.ChanType:
 			add(n, "has a channel")
 		case *ast.SelectorExpr:
-			if pkg, ok := n.X.(*ast.Ident); ok && reachesOut(pkg.Name, n.Sel.Name) {
+			if pkg, ok := n.X.(*ast.Ident); ok && hasSideEffect(pkg.Name, n.Sel.Name) {
 				add(n, "uses "+pkg.Name+"."+n.Sel.Name)
 			}
 		}
 		return true
 	})
-	return faults, nil
+	return violations, nil
 }
 
-func reachesOut(pkg, name string) bool {
+func hasSideEffect(pkg, name string) bool {
 	switch pkg {
 	case "time":
 		return slices.Contains([]string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick", "LoadLocation", "Local"}, name)
@@ -75,7 +76,7 @@ func reachesOut(pkg, name string) bool {
 	return false
 }
 
-func TestPureCodeRefuses(t *testing.T) {
+func TestPureCodeViolations(t *testing.T) {
 	for line, want := range map[string]string{
 		"go f()":                  "starts a goroutine",
 		"_ = time.Now()":          "uses time.Now",
@@ -86,7 +87,7 @@ func TestPureCodeRefuses(t *testing.T) {
 		"_ = time.Minute":         "",
 		`_ = fmt.Sprintf("x %d")`: "",
 	} {
-		got, err := impurities("x.go", "package x\nfunc g() { "+line+" }\n")
+		got, err := findSideEffects("x.go", "package x\nfunc g() { "+line+" }\n")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,13 +1,14 @@
 package e2e
 
-func cmdRules() rules {
-	meets := []string{
+func cmdRules() importRules {
+	// The daemon wires all components together.
+	daemonImports := []string{
 		"actors", "actors/*", "actors/script/*", "cluster", "cluster/*", "cts", "cts/*",
 		"http/wire", "http/logbook", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/page", "http/page/operate", "http/outbound", "http/server",
 		"cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "cmd/internal/realmdir", "cmd/internal/ready", "cmd/internal/daemon/*",
 		"internal/filter", "internal/mail", "internal/mail/smtp", "internal/realm", "internal/realm/settings", "internal/users/*",
 	}
-	return rules{
+	return importRules{
 		imports: map[string][]string{
 			"cmd/internal/secret":        {},
 			"cmd/internal/bench":         {"cmd/internal/cli/command", "cmd/internal/chaos/fleet", "cmd/internal/chaos/load", "http/client", "http/wire", "internal/users/identity", "actors/nodes", "internal/users/password", "actors/tree", "internal/users/argon2"},
@@ -18,7 +19,7 @@ func cmdRules() rules {
 			"cmd/internal/textfile":      {},
 			"cmd/internal/journeytest":   append(pureCore(), "actors/catalog", "actors/effect", "internal/users/factor", "internal/users/factor/phonetest", "actors/idp", "internal/users/passkey", "internal/users/passkey/passkeytest", "actors/nodes", "actors/script", "actors/script/machine", "cts/clientside", "cts/session", "cts/token", "http/client", "http/wire", "cmd/internal/textfile"),
 			"cmd/internal/config":        {"internal/realm", "cmd/internal/secret", "cmd/internal/textfile", "http/wire", "internal/users/argon2"},
-			"cmd/internal/daemon":        meets,
+			"cmd/internal/daemon":        daemonImports,
 			"cmd/internal/daemon/audit":  {"internal/realm", "actors", "http/api", "http/server", "actors/journey", "internal/telemetry"},
 			"cmd/internal/daemon/traces": {"actors", "http/api", "internal/telemetry"},
 			"cmd/internal/daemon/logins": {"actors", "actors/journey", "actors/node", "internal/realm", "cluster/placement", "cts/session", "http/logbook", "internal/octets"},
@@ -49,27 +50,11 @@ func cmdRules() rules {
 			"cmd/internal/secret",
 			"cmd/internal/chaos/history",
 		},
-		shells: map[string][]string{
+		libraries: map[string][]string{
 			"github.com/prometheus":    {"cmd/internal/daemon/metrics"},
 			"github.com/spf13/cobra":   {"cmd/internal/cli", "cmd/internal/cli/*", "cmd/internal/bench", "cmd/internal/chaos"},
 			"go.opentelemetry.io/otel": {"cmd/internal/daemon/traces"},
 			"go.yaml.in/yaml/v3":       {"cmd/internal/config", "cmd/internal/journeytest", "cmd/internal/shortform", "cmd/internal/textfile"},
-		},
-	}
-}
-
-func internalRules() rules {
-	return rules{
-		imports: map[string][]string{
-			"internal/*": {},
-		},
-		pure: []string{
-			"internal/amjson",
-			"internal/filter",
-			"internal/octets",
-		},
-		shells: map[string][]string{
-			"github.com/asynkron/protoactor-go": {"internal/actorsystem"},
 		},
 	}
 }

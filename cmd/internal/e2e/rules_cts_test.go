@@ -1,7 +1,7 @@
 package e2e
 
-func ctsRules() rules {
-	return rules{
+func ctsRules() importRules {
+	return importRules{
 		imports: map[string][]string{
 			"cts/session":    {"internal/users/identity", "internal/realm"},
 			"cts/token":      {},
@@ -21,31 +21,11 @@ func ctsRules() rules {
 			"cts/clientside",
 			"cts/record",
 		},
-		shells: map[string][]string{
+		libraries: map[string][]string{
 			"github.com/asynkron/protoactor-go": {"cts"},
 			"github.com/hashicorp/raft":         {"cts", "cts/internal/*"},
 			"github.com/hashicorp/raft-wal":     {"cts", "cts/internal/*"},
 			"github.com/dgraph-io/badger/v4":    {"cts", "cts/internal/*"},
-		},
-	}
-}
-
-func clusterRules() rules {
-	return rules{
-		imports: map[string][]string{
-			"cluster/link":      {"internal/telemetry"},
-			"cluster/placement": {},
-			"cluster/runs":      {"cluster/placement"},
-			"cluster":           {"cluster/placement", "internal/telemetry"},
-			"cluster/simnet":    {},
-		},
-		pure: []string{
-			"cluster/placement",
-			"cluster/runs",
-		},
-		shells: map[string][]string{
-			"github.com/hashicorp/memberlist": {"cluster", "cluster/simnet"},
-			"github.com/hashicorp/raft":       {"cluster/simnet"},
 		},
 	}
 }

@@ -1,7 +1,7 @@
 package e2e
 
-func httpRules() rules {
-	return rules{
+func httpRules() importRules {
+	return importRules{
 		imports: map[string][]string{
 			"http/wire":         {"internal/amjson", "actors/callback", "internal/realm"},
 			"http/api":          {"internal/amjson", "internal/filter", "internal/telemetry", "internal/mail", "internal/users/password", "http/wire", "cts/session", "cts/clientside", "actors/account", "actors/callback", "internal/users/identity", "actors/journey", "internal/realm"},
@@ -15,7 +15,6 @@ func httpRules() rules {
 			"http/page":         {"http/page/*", "internal/language", "http/api", "http/logbook", "http/wire", "actors/journey", "actors/node", "internal/realm", "cts/session"},
 			"http/page/operate": {"http/api", "http/logbook", "http/wire", "internal/realm", "cts/session"},
 			"http/page/form":    {"internal/language", "http/wire", "actors/callback"},
-			"internal/language": {}, // internal/realm/settings knows by it which texts a realm may have of its own
 			"http/outbound":     {"internal/mail", "internal/realm", "actors/script", "cts/session"},
 		},
 		pure: []string{

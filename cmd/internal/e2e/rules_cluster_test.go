@@ -1,0 +1,21 @@
+package e2e
+
+func clusterRules() importRules {
+	return importRules{
+		imports: map[string][]string{
+			"cluster/link":      {"internal/telemetry"},
+			"cluster/placement": {},
+			"cluster/runs":      {"cluster/placement"},
+			"cluster":           {"cluster/placement", "internal/telemetry"},
+			"cluster/simnet":    {},
+		},
+		pure: []string{
+			"cluster/placement",
+			"cluster/runs",
+		},
+		libraries: map[string][]string{
+			"github.com/hashicorp/memberlist": {"cluster", "cluster/simnet"},
+			"github.com/hashicorp/raft":       {"cluster/simnet"},
+		},
+	}
+}
