@@ -45,3 +45,33 @@ func TestArchitecture(t *testing.T) {
 		t.Errorf("%d functions were looked for", functions)
 	}
 }
+
+// TestArchitecturePackageTables checks that the package table in each top-level DESIGN.md names every
+// package of its directory, and only packages that exist. Test helpers may be omitted.
+func TestArchitecturePackageTables(t *testing.T) {
+	listed := map[string]bool{}
+	for _, directory := range layerOrder() {
+		page, err := os.ReadFile(filepath.Join("../../..", directory, "DESIGN.md"))
+		must(t, err)
+		_, table, _ := strings.Cut(string(page), "\n| Package |")
+		table, _, _ = strings.Cut(table, "\n\n")
+		for _, firstCell := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(table, -1) {
+			for _, name := range regexp.MustCompile("`([^`*]+)`[, ]").FindAllStringSubmatch(firstCell, -1) {
+				if name[1] == directory {
+					listed[directory] = true
+				} else {
+					listed[directory+"/"+name[1]] = true
+				}
+			}
+		}
+	}
+	for _, p := range listPackages(t) {
+		if !listed[p.ImportPath] && !strings.HasSuffix(p.ImportPath, "test") {
+			t.Errorf("%s is missing from the package table in its DESIGN.md", p.ImportPath)
+		}
+		delete(listed, p.ImportPath)
+	}
+	for name := range listed {
+		t.Errorf("a DESIGN.md lists the package %s, which does not exist", name)
+	}
+}
