@@ -86,6 +86,37 @@ func TestManyNamesFromOnePlace(t *testing.T) {
 	}
 }
 
+// Header logins cannot use up the rate limit of their IP address for logins in progress, and both
+// together get no more attempts than the limit.
+func TestRateLimitReservesAttemptsForLoginsInProgress(t *testing.T) {
+	store := newUsers(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
+	synctest.Test(t, func(t *testing.T) { // time stands still, so no attempt is regained
+		e, n := newEmbedded(t, EmbeddedConfig{Users: store}), 0
+		try := func(ctx context.Context, user string) (identity.Verdict, error) {
+			n++
+			login := identity.Mark{byte(n)}
+			guess := identity.Guess{Journey: login, Key: login, Policy: limited(5), Place: "203.0.113.7", Until: time.Now().Add(time.Minute)}
+			verdict, _, err := e.Authenticate(ctx, "/", user, horse, guess)
+			return verdict, err
+		}
+		checked := 0
+		flood := func(ctx context.Context) {
+			for range atOnce {
+				if _, err := try(ctx, fmt.Sprint("nobody", n)); err == nil {
+					checked++
+				}
+			}
+		}
+		flood(AsNewcomer(t.Context()))
+		if verdict, err := try(t.Context(), "demo"); err != nil || verdict != identity.Match {
+			t.Errorf("login in progress after a flood of header logins: verdict %d, error %v", verdict, err)
+		}
+		if flood(t.Context()); checked != atOnce {
+			t.Errorf("%d wrong passwords were checked, want %d", checked, atOnce)
+		}
+	})
+}
+
 // However quick or slow a user's hash is, a refusal takes as long as that of a name that
 // nobody has. Computing takes no time here.
 func TestRefusalsTakeTheSameTime(t *testing.T) {
@@ -111,14 +142,14 @@ func TestRefusalsTakeTheSameTime(t *testing.T) {
 func TestPlacesAreBounded(t *testing.T) {
 	p, now := places{settled: map[string]time.Time{}}, time.Now()
 	for n := range maxPlaces + 10 {
-		if !p.take(fmt.Sprint(n), now) {
+		if !p.take(fmt.Sprint(n), false, now) {
 			t.Fatalf("place %d is refused", n)
 		}
 	}
 	if len(p.settled) != maxPlaces {
 		t.Errorf("%d places", len(p.settled))
 	}
-	if now = now.Add(time.Minute); !p.take("later", now) || len(p.settled) != 1 {
+	if now = now.Add(time.Minute); !p.take("later", false, now) || len(p.settled) != 1 {
 		t.Errorf("%d places after a minute", len(p.settled))
 	}
 }

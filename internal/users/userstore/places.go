@@ -17,6 +17,10 @@ const (
 	maxPlaces = 1 << 16
 )
 
+// reservedAttempts is the part of atOnce that only logins in progress can use. Without it, a flood of
+// header logins (AsNewcomer) would shut out the other users of the same IP address.
+const reservedAttempts = 30
+
 var errPlace = fmt.Errorf("too many wrong passwords from this IP address: %w", identity.ErrOverloaded)
 
 // places counts the wrong passwords that this member was given, by where they come from.
@@ -26,12 +30,17 @@ type places struct {
 	settled map[string]time.Time
 }
 
-// take lets a place give a password that is taken for a wrong one, until giveBack.
-func (p *places) take(place string, now time.Time) bool {
+// take reports whether the rate limit allows a password check, and if so counts the password as wrong
+// until giveBack. A new login cannot use the reserved attempts.
+func (p *places) take(place string, newLogin bool, now time.Time) bool {
+	limit := atOnce * again
+	if newLogin {
+		limit -= reservedAttempts * again
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	settled := later(p.settled[place], now)
-	if settled.Sub(now) > (atOnce-1)*again {
+	if settled.Sub(now) > limit-again {
 		return false
 	}
 	if _, known := p.settled[place]; !known && len(p.settled) >= maxPlaces {

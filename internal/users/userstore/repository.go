@@ -187,7 +187,7 @@ func (e *Embedded) limited(
 	ctx context.Context, r realm.Name, name string, who identity.Identity, unknown bool, check identity.Check, g identity.Guess,
 ) (verdict identity.Verdict, now identity.Identity, err error) {
 	if g.Place != "" && !slices.Contains(who.Known, g.Place) {
-		if !e.places.take(g.Place, time.Now()) {
+		if !e.places.take(g.Place, IsNewcomer(ctx), time.Now()) {
 			return identity.Mismatch, identity.Identity{}, errPlace
 		}
 		defer func() {
