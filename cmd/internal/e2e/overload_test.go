@@ -27,6 +27,14 @@ import (
 // is told so, and memory stays within a bound that does not depend on it.
 func TestOverload(t *testing.T) {
 	testenv.OnlyLong(t, "loads the machine for seconds")
+	// With lockout, the rate limit per IP address refuses most of the flood. Without it, the flood
+	// reaches the hash queue.
+	for _, lockout := range []bool{true, false} {
+		t.Run(fmt.Sprint("lockout=", lockout), func(t *testing.T) { checkOverload(t, lockout) })
+	}
+}
+
+func checkOverload(t *testing.T, lockout bool) {
 	const (
 		checks  = 20       // that 99 of 100 journeys wait for at most, where newcomers wait for 60
 		arena   = 20 * mib // that hashes work in, one for each core
@@ -40,6 +48,7 @@ func TestOverload(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t, "--set", "limits.requests=160", "--set", fmt.Sprint("limits.reserved=", reserved), "--set", "limits.hashQueue=256")
 	c := m.client(t)
+	must(t, c.ChangeSettings(t.Context(), "/", "authentication", fmt.Appendf(nil, `{"accountlockout":{"loginFailureLockoutMode":%t}}`, lockout)))
 	m.importJourneys(t, "steps.json")
 	importUsers(t, c, "user", 1)
 	guessed := importSlowUser(t, c)
