@@ -24,7 +24,8 @@ import (
 // TestOverload: ten times as many logins as a member can check passwords for, and
 // as many starts again, while journeys that were begun before go on. All of
 // these are finished at the first try and within a bound, whoever comes too much
-// is told so, and memory stays within a bound that does not depend on it.
+// is told so, and memory stays within a bound that depends on the number of
+// connections, not of requests.
 func TestOverload(t *testing.T) {
 	testenv.OnlyLong(t, "loads the machine for seconds")
 	// With lockout, the rate limit per IP address refuses most of the flood. Without it, the flood
@@ -38,11 +39,14 @@ func checkOverload(t *testing.T, lockout bool) {
 	const (
 		checks  = 20       // that 99 of 100 journeys wait for at most, where newcomers wait for 60
 		arena   = 20 * mib // that hashes work in, one for each core
-		growth  = 48 * mib // of the resident pages, beside arenas
+		growth  = 20 * mib // of the resident pages, in addition to arenas and connections
 		clients = 400      // more than the pool takes and the member has places
 		pace    = 40       // journeys that go on, in a second
 		// reserved is for how many of them at a time the member keeps places.
 		reserved = 40
+		// connection is the memory of an open connection that has served a login: a goroutine stack of
+		// 64 KiB, its buffers, and the garbage that the collector allows for them.
+		connection = 96 << 10
 	)
 	flood := time.Duration(pick(60, 10, 0)) * time.Second
 	p := newPlace(t)
@@ -54,7 +58,7 @@ func checkOverload(t *testing.T, lockout bool) {
 	guessed := importSlowUser(t, c)
 	steps := m.middles(t, "Steps", "user0", int(flood.Seconds())*pace)
 	before := m.settled(t)
-	bound := m.memory(t, "VmRSS") + arena*int64(runtime.NumCPU()) + growth
+	bound := m.memory(t, "VmRSS") + arena*int64(runtime.NumCPU()) + connection*(clients+reserved) + growth
 
 	ctx, stop := context.WithCancel(t.Context())
 	var logins, starts tally
