@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/internal/realm"
+	"sojourn/actors/realm"
 	"sojourn/internal/redact"
 )
 
@@ -23,6 +23,9 @@ type SignedAuthID string
 func (SignedAuthID) String() string       { return redact.Mark }
 func (SignedAuthID) GoString() string     { return redact.Mark }
 func (SignedAuthID) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
+
+// JourneyStore identifies where the state of a login is stored between requests.
+type JourneyStore = realm.JourneyStore
 
 // AuthID is what an authId says: which journey and step the next request
 // means. Its holder can read it (AM's own pages do), so it holds no secret that

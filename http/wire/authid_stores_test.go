@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/actors/realm"
 	"sojourn/http/wire"
-	"sojourn/internal/realm"
 )
 
 // The authId of each store, byte for byte. That of the In-Memory store is what

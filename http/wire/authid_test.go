@@ -16,8 +16,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"pgregory.net/rapid"
 
+	"sojourn/actors/realm"
 	"sojourn/http/wire"
-	"sojourn/internal/realm"
 )
 
 var (

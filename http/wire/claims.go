@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"sojourn/internal/realm"
+	"sojourn/actors/realm"
 )
 
 // The sessionId claim is the journey's id in hex, then what AM's grammar wants

@@ -3,7 +3,7 @@ package e2e
 func httpRules() importRules {
 	return importRules{
 		imports: map[string][]string{
-			"http/wire":         {"internal/amjson", "actors/callback", "internal/realm"},
+			"http/wire":         {"internal/amjson", "actors/callback", "actors/realm"},
 			"http/api":          {"internal/amjson", "internal/filter", "internal/telemetry", "internal/mail", "internal/users/password", "http/wire", "cts/session", "cts/clientside", "actors/account", "actors/callback", "internal/users/identity", "actors/journey", "internal/realm"},
 			"http/api/*":        append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/logbook", "cts/grant", "cts/session", "cts/clientside", "cts/sessions"),
 			"http/api/apitest":  append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/server", "http/wire", "http/logbook", "cts/grant", "cts/session", "cts/sessions"),

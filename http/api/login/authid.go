@@ -147,7 +147,7 @@ func refOf(a wire.AuthID) journey.Ref {
 		Started:    a.Issued,
 		Expires:    a.Expires,
 		Trace:      a.Trace,
-		Store:      a.Store,
+		Store:      realm.JourneyStore(a.Store),
 		Index:      a.Index,
 		Allowlist:  a.Allowlist,
 	}
@@ -163,7 +163,7 @@ func authIDOf(r journey.Ref) wire.AuthID {
 		Issued:     r.Started,
 		Expires:    r.Expires,
 		Trace:      r.Trace,
-		Store:      r.Store,
+		Store:      wire.JourneyStore(r.Store),
 		Index:      r.Index,
 		Allowlist:  r.Allowlist,
 	}
