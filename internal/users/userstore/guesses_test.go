@@ -89,7 +89,7 @@ func TestManyNamesFromOnePlace(t *testing.T) {
 // Header logins cannot use up the rate limit of their IP address for logins in progress, and both
 // together get no more attempts than the limit.
 func TestRateLimitReservesAttemptsForLoginsInProgress(t *testing.T) {
-	store := newUsers(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
+	store := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
 	synctest.Test(t, func(t *testing.T) { // time stands still, so no attempt is regained
 		e, n := newEmbedded(t, EmbeddedConfig{Users: store}), 0
 		try := func(ctx context.Context, user string) (identity.Verdict, error) {
