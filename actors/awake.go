@@ -15,16 +15,16 @@ import (
 )
 
 const (
-	// maxWaiting bounds those who are at a journey or wait for their turn: more than clients
+	// mailboxSize bounds those who are at a journey or wait for their turn: more than clients
 	// send in good faith.
-	maxWaiting = 64
+	mailboxSize = 64
 	// maxParked bounds the actors of a shard that wait for another journey.
 	maxParked = 16
 	shards    = 64
 )
 
-// errCrowded is the answer to whoever comes beyond maxWaiting.
-var errCrowded = &unavailable.Error{Reason: "too many concurrent requests for one login", RetryAfter: time.Second}
+// errMailboxFull is the answer to whoever comes beyond mailboxSize.
+var errMailboxFull = &unavailable.Error{Reason: "too many concurrent requests for one login", RetryAfter: time.Second}
 
 // awake has the actors of the journeys that somebody is at. A journey is addressed by its id:
 // the first to come wakes it, and it falls asleep with the last.
@@ -81,12 +81,12 @@ func (a *awake) TryEnter(id journey.ID) (leave func(), ok bool) {
 }
 
 // enter waits for the caller's turn at a journey, at which there may be most with the caller: one
-// is let in at once, or not at all. Its errors are errCrowded and the cause of the end of ctx, or
+// is let in at once, or not at all. Its errors are errMailboxFull and the cause of the end of ctx, or
 // of that of newAwake.
 func (a *awake) enter(ctx context.Context, id journey.ID, most int) (turn, error) {
 	t := turn{awake: a, id: id, pid: a.visit(id, most)}
 	if t.pid == nil {
-		return turn{}, errCrowded
+		return turn{}, errMailboxFull
 	}
 	v := &visitor{called: make(chan struct{})}
 	a.system.Root.Send(t.pid, v)

@@ -26,7 +26,7 @@ func TestOneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newAwake(t.Context(), slog.New(slog.DiscardHandler), nil)
 		defer m.close()
-		first, err := m.enter(t.Context(), journey.ID{1}, maxWaiting)
+		first, err := m.enter(t.Context(), journey.ID{1}, mailboxSize)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -35,7 +35,7 @@ func TestOneAtATime(t *testing.T) {
 		for n := range 10 {
 			ctx, cancel := context.WithCancel(t.Context())
 			all.Go(func() {
-				turn, err := m.enter(ctx, journey.ID{1}, maxWaiting)
+				turn, err := m.enter(ctx, journey.ID{1}, mailboxSize)
 				if n == 4 {
 					if !errors.Is(err, context.Canceled) {
 						t.Errorf("a visitor that waits no longer: %v", err)
@@ -77,21 +77,21 @@ func TestOneAtATime(t *testing.T) {
 
 func TestCrowded(t *testing.T) {
 	m := testAwake(t)
-	turn, err := m.enter(t.Context(), journey.ID{}, maxWaiting)
+	turn, err := m.enter(t.Context(), journey.ID{}, mailboxSize)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var waiting sync.WaitGroup
-	refused := make(chan error, 2*maxWaiting)
-	for range 2 * maxWaiting {
+	refused := make(chan error, 2*mailboxSize)
+	for range 2 * mailboxSize {
 		waiting.Go(func() {
-			_, err := m.enter(ctx, journey.ID{}, maxWaiting)
+			_, err := m.enter(ctx, journey.ID{}, mailboxSize)
 			refused <- err
 		})
 	}
-	for range maxWaiting + 1 {
-		if err := <-refused; !errors.Is(err, errCrowded) {
+	for range mailboxSize + 1 {
+		if err := <-refused; !errors.Is(err, errMailboxFull) {
 			t.Errorf("beyond the limit: %v", err)
 		}
 	}
@@ -113,7 +113,7 @@ func TestActorsAreReused(t *testing.T) {
 		all.Go(func() {
 			for i := range 2000 {
 				at := (n + i) % len(inside)
-				turn, err := m.enter(t.Context(), journey.ID{0, byte(at)}, maxWaiting)
+				turn, err := m.enter(t.Context(), journey.ID{0, byte(at)}, mailboxSize)
 				if err != nil {
 					t.Error(err)
 					return
@@ -138,7 +138,7 @@ func BenchmarkEnter(b *testing.B) {
 	m := testAwake(b)
 	b.ReportAllocs()
 	for n := 0; b.Loop(); n++ {
-		turn, err := m.enter(b.Context(), journey.ID{byte(n), byte(n >> 8)}, maxWaiting)
+		turn, err := m.enter(b.Context(), journey.ID{byte(n), byte(n >> 8)}, mailboxSize)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -71,8 +71,8 @@ type asked struct {
 	id    journey.ID
 	began time.Time
 	// One of them is set. A start has no digest, and its step is zero.
-	answer *answering
-	start  *beginning
+	answer *answerMessage
+	start  *startMessage
 	step   uint32
 	digest record.Digest
 	caller *session.Session
@@ -142,9 +142,9 @@ func ceil(t time.Time) int64 { return t.Add(time.Second - 1).Unix() }
 
 // Requests to a journey.
 type (
-	// beginning hands over a journey that has just started and must be kept.
-	beginning struct {
-		terms
+	// startMessage hands over a journey that has just started and must be kept.
+	startMessage struct {
+		stepOptions
 		ID      journey.ID
 		Store   realm.JourneyStore
 		Request journey.StartRequest
@@ -152,9 +152,9 @@ type (
 		state   journey.State
 		step    journey.Step // nil: it goes on with an effect
 	}
-	// answering answers a journey's current step.
-	answering struct {
-		terms
+	// answerMessage answers a journey's current step.
+	answerMessage struct {
+		stepOptions
 		Request journey.ResumeRequest
 		Digest  record.Digest
 		// Asker, if not empty, is another member that may be given the record to
@@ -163,10 +163,10 @@ type (
 		// back is set by who comes back to a suspended journey, with no answers.
 		back *back
 	}
-	// terms are those of the work: when it is to be given up, whether the journey began
+	// stepOptions are those of the work: when it is to be given up, whether the journey began
 	// with this request (whoever goes on with one comes first where there is a queue), and
 	// what the realm says.
-	terms struct {
+	stepOptions struct {
 		Until    time.Time
 		Newcomer bool
 		Settings *realm.Settings
@@ -175,31 +175,31 @@ type (
 
 // request is what a journey's turn is for.
 type request interface {
-	about() (journey.ID, realm.Name)
-	under() *terms
+	target() (journey.ID, realm.Name)
+	options() *stepOptions
 	// put gives the request to the journey, which nobody else is at.
 	put(j *Journey)
 }
 
-func (m *beginning) about() (journey.ID, realm.Name) { return m.ID, m.Request.Realm }
+func (m *startMessage) target() (journey.ID, realm.Name) { return m.ID, m.Request.Realm }
 
-func (m *answering) about() (journey.ID, realm.Name) {
+func (m *answerMessage) target() (journey.ID, realm.Name) {
 	return m.Request.Ref.Journey, m.Request.Ref.Realm
 }
 
-func (t *terms) under() *terms { return t }
+func (t *stepOptions) options() *stepOptions { return t }
 
 // do works a request once it is its turn at the journey. The step may take up to
 // shutdown.Grain longer than the request has, and goes on though the client has gone, so
 // that a retry finds the result.
 func (all *Journeys) do(ctx context.Context, r request) record.Answer {
-	id, _ := r.about()
-	turn, err := all.awake.enter(ctx, id, maxWaiting)
+	id, _ := r.target()
+	turn, err := all.awake.enter(ctx, id, mailboxSize)
 	if err != nil {
 		return record.Answer{Err: err}
 	}
-	own := all.running.Until(r.under().Until)
-	if r.under().Newcomer {
+	own := all.running.Until(r.options().Until)
+	if r.options().Newcomer {
 		own = userstore.AsNewcomer(own)
 	}
 	return turn.work(own, r) //nolint:contextcheck // see above
@@ -209,7 +209,7 @@ func (all *Journeys) do(ctx context.Context, r request) record.Answer {
 // journey to its client.
 var errBegun = &unavailable.Error{Reason: "the login has already started", RetryAfter: time.Second}
 
-func (m *beginning) put(j *Journey) {
+func (m *startMessage) put(j *Journey) {
 	j.asked = asked{id: m.ID, start: m, caller: m.Request.Session, settings: m.Settings}
 	j.standing = standing{
 		ref: journey.Ref{
@@ -228,7 +228,7 @@ func (m *beginning) put(j *Journey) {
 	}
 }
 
-func (m *answering) put(j *Journey) {
+func (m *answerMessage) put(j *Journey) {
 	ref := &m.Request.Ref
 	j.asked = asked{id: ref.Journey, answer: m, step: ref.Step, digest: m.Digest, caller: m.Request.Session, settings: m.Settings}
 	j.ref = *ref

@@ -155,7 +155,7 @@ func (m *testMember) acts(t testing.TB, ref journey.Ref, values ...string) (jour
 	if err != nil {
 		t.Fatal(err)
 	}
-	own := &answering{terms: m.terms(t.Context()), Request: request, Digest: d}
+	own := &answerMessage{stepOptions: m.stepOptions(t.Context()), Request: request, Digest: d}
 	a := m.here(t.Context(), own)
 	return a.Reply, a.Err
 }

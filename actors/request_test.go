@@ -61,7 +61,7 @@ func TestCrowdedJourney(t *testing.T) {
 		defer m.Close()
 		m.users.gate = make(chan struct{})
 		first := m.start(t, "Login")
-		const many = 3 * maxWaiting
+		const many = 3 * mailboxSize
 		var tokens, crowded atomic.Int64
 		var wg sync.WaitGroup
 		for range many {
@@ -70,7 +70,7 @@ func TestCrowdedJourney(t *testing.T) {
 				switch {
 				case err == nil && reply.Token != "":
 					tokens.Add(1)
-				case errors.Is(err, errCrowded):
+				case errors.Is(err, errMailboxFull):
 					crowded.Add(1)
 				default:
 					t.Errorf("%+v, %v", reply, err)
@@ -78,13 +78,13 @@ func TestCrowdedJourney(t *testing.T) {
 			})
 		}
 		synctest.Wait()
-		if crowded.Load() != many-maxWaiting {
+		if crowded.Load() != many-mailboxSize {
 			t.Errorf("%d of %d are told to come again", crowded.Load(), many)
 		}
 		m.users.gate <- struct{}{}
 		wg.Wait()
-		if tokens.Load() != maxWaiting {
-			t.Errorf("%d of %d got their session", tokens.Load(), maxWaiting)
+		if tokens.Load() != mailboxSize {
+			t.Errorf("%d of %d got their session", tokens.Load(), mailboxSize)
 		}
 	})
 }

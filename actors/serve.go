@@ -49,8 +49,8 @@ func (all *Journeys) ServeAtOnce(from string, body []byte) (raw []byte, done boo
 		if err != nil {
 			return nil, false
 		}
-		own := terms{Until: time.Now().Add(all.config.StepTimeout), Settings: settings}
-		a = turn.work(all.instant, &answering{terms: own, Request: m.Request, Digest: m.Digest, Asker: m.Asker})
+		own := stepOptions{Until: time.Now().Add(all.config.StepTimeout), Settings: settings}
+		a = turn.work(all.instant, &answerMessage{stepOptions: own, Request: m.Request, Digest: m.Digest, Asker: m.Asker})
 		if errors.Is(a.Err, errWaits) {
 			return nil, false
 		}
@@ -95,7 +95,7 @@ func (all *Journeys) serve(ctx context.Context, from string, body []byte) (a rec
 		if !all.peers.Reads() { // and there is the one who asks
 			return record.Answer{Err: record.ErrCutOff}
 		}
-		own := &answering{terms: all.terms(ctx), Request: m.Request, Digest: m.Digest, Asker: m.Asker}
+		own := &answerMessage{stepOptions: all.stepOptions(ctx), Request: m.Request, Digest: m.Digest, Asker: m.Asker}
 		own.Newcomer = m.Newcomer
 		a = all.here(ctx, own)
 	case *record.Promise:
@@ -130,7 +130,7 @@ func (all *Journeys) receive(ctx context.Context, m *record.Start) (journey.Repl
 		return journey.Reply{}, err
 	}
 	own := all.started(m.ID, r, plan, settings)
-	own.Until = all.terms(ctx).Until
+	own.Until = all.stepOptions(ctx).Until
 	a := all.here(ctx, own)
 	return a.Reply, a.Err
 }

@@ -16,7 +16,7 @@ import (
 
 // open starts a journey. If none of its nodes has left a trace until the first question,
 // that is the reply, and nothing is kept; else it has to begin.
-func (all *Journeys) open(id journey.ID, r journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) (journey.Reply, *beginning, error) {
+func (all *Journeys) open(id journey.ID, r journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) (journey.Reply, *startMessage, error) {
 	begun := all.started(id, r, plan, settings)
 	all.counts.started.Add(1)
 	ask, ok := begun.step.(journey.Ask)
@@ -45,9 +45,9 @@ func (all *Journeys) open(id journey.ID, r journey.StartRequest, plan *catalog.P
 }
 
 // started runs the start of a journey that must be kept, as far as that needs nobody.
-func (all *Journeys) started(id journey.ID, r journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) *beginning {
+func (all *Journeys) started(id journey.ID, r journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) *startMessage {
 	state, step, _ := plan.Start(all.env(id, record.Digest{}, settings, &r.Request), r.NoSession, r.Transaction) // without a World there is one error: drive runs it again
-	b := &beginning{ID: id, Store: settings.JourneyStore, Request: r, plan: plan, state: state, step: step}
+	b := &startMessage{ID: id, Store: settings.JourneyStore, Request: r, plan: plan, state: state, step: step}
 	b.Newcomer, b.Settings = true, settings
 	return b
 }

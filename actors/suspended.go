@@ -166,12 +166,12 @@ type back struct {
 
 // returning is the request of somebody who comes back to a suspended journey. It is
 // journey.ErrSuspended if that cannot be gone on with, or not by who asks for it.
-func (all *Journeys) returning(ctx context.Context, r journey.ResumeSuspendedRequest) (*answering, error) {
+func (all *Journeys) returning(ctx context.Context, r journey.ResumeSuspendedRequest) (*answerMessage, error) {
 	kept, err := all.suspended(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	m := &answering{back: kept, Request: journey.ResumeRequest{
+	m := &answerMessage{back: kept, Request: journey.ResumeRequest{
 		Ref: journey.Ref{
 			Journey: kept.Journey, Step: kept.waiting.Step, Realm: kept.Realm, IndexType: kept.IndexType, IndexValue: kept.IndexValue,
 			Started: kept.Started, Expires: kept.Expires, Store: realm.CTS, Index: kept.Index,
@@ -250,7 +250,7 @@ const clearTime = 5 * time.Second
 
 // resumed notes that a request of returning was answered: what was suspended is taken from the
 // store. If that fails it stays until it expires, of no use to anybody.
-func (all *Journeys) resumed(id journey.SuspendedID, m *answering) {
+func (all *Journeys) resumed(id journey.SuspendedID, m *answerMessage) {
 	kept := m.back
 	all.logger.Debug("journey resumed", "realm", kept.Realm, "journey", kept.Journey)
 	p := token.Put{Kind: token.Suspended, ID: tokenOf(id), Seq: kept.stored.Seq, Expires: kept.stored.Expires}
@@ -276,7 +276,7 @@ func (all *Journeys) ResumeSuspended(ctx context.Context, r journey.ResumeSuspen
 	m, err := all.returning(ctx, r)
 	var a record.Answer
 	if err == nil {
-		m.terms = all.terms(ctx)
+		m.stepOptions = all.stepOptions(ctx)
 		a = all.here(ctx, m)
 		err = a.Err
 	}
