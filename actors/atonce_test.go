@@ -9,7 +9,7 @@ import (
 	"sojourn/actors/journey"
 )
 
-// TestServedAtOnce: a step that the asker commits needs no other goroutine at its leader; one
+// TestServedAtOnce: a step that the asker commits is served without blocking the link; one
 // that has to wait for anything leaves no trace until Serve does it.
 func TestServedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -39,14 +39,11 @@ func TestServedAtOnce(t *testing.T) {
 		}
 		first := leader.start(t, "Steps")
 		id := first.Ref.Journey
-		leave, ok := leader.awake.TryEnter(id)
-		if !ok {
-			t.Fatal("somebody is at a journey that has not begun")
-		}
+		unblock := leader.blockJourney(t, id)
 		if _, done := advance(first.Ref, "demo"); done {
 			t.Error("answered beside somebody who is at the journey")
 		}
-		leave()
+		unblock()
 		a, done := advance(first.Ref, "demo")
 		if !done || a.Err != nil || a.Record == nil || a.Reply.Ask == nil || a.Reply.Ask.Callbacks[0].Type != callback.Password {
 			t.Fatalf("a step that only asks: %v, %+v", done, a)
@@ -71,7 +68,7 @@ func TestServedAtOnce(t *testing.T) {
 		if reply, err := c.members[1].answer(t, third.Ref, "yes"); err != nil || reply.Done == nil || !reply.Done.Success {
 			t.Errorf("and then by Serve: %+v, %v", reply, err)
 		}
-		if n := leader.awake.Active(); n != 0 {
+		if n := leader.activations.Active(); n != 0 {
 			t.Errorf("%d journeys are still active", n)
 		}
 	})

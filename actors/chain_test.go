@@ -60,7 +60,7 @@ func link(value, nonce string) string {
 
 // testTypes are the node types of the program and of these tests.
 func testTypes() *node.Registry {
-	types := []node.Type{chainType(), mailType(), brokenType()}
+	types := []node.Type{chainType(), mailType(), brokenType(), panicType()}
 	for _, t := range nodes.Builtin().Types() {
 		types = append(types, *t)
 	}

@@ -14,6 +14,9 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
+// slowUser is the user whose password check blocks until its context ends.
+const slowUser = "slow"
+
 // testUsers knows everybody, by one password. A gate makes each check wait
 // for a token.
 type testUsers struct {
@@ -21,6 +24,7 @@ type testUsers struct {
 	checks   atomic.Int32
 	err      atomic.Pointer[error]
 	panics   atomic.Bool
+	permits  atomic.Int32 // permits of correct passwords that were not released
 	gate     chan struct{}
 	entered  chan struct{} // told of each check that waits, when not nil
 	newcomer atomic.Bool   // the last check was one's who began the journey
@@ -41,11 +45,15 @@ func (u *testUsers) Search(_ context.Context, r realm.Name, _, value string) (id
 	return u.identity(r, value)
 }
 
-func (u *testUsers) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
+func (u *testUsers) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, guess identity.Guess) (identity.Verdict, identity.Identity, error) {
 	u.checks.Add(1)
 	u.newcomer.Store(userstore.IsNewcomer(ctx))
 	if u.panics.Load() {
 		panic("a store that breaks")
+	}
+	if name == slowUser {
+		<-ctx.Done()
+		return 0, identity.Identity{}, context.Cause(ctx)
 	}
 	if u.entered != nil {
 		u.entered <- struct{}{}
@@ -59,6 +67,10 @@ func (u *testUsers) Authenticate(ctx context.Context, r realm.Name, name string,
 	}
 	who, err := u.identity(r, name)
 	if password == u.password {
+		if err == nil && guess.Defer != nil {
+			u.permits.Add(1)
+			guess.Defer(identity.Release{Done: func(bool) { u.permits.Add(-1) }})
+		}
 		return identity.Match, who, err
 	}
 	return identity.Mismatch, who, err

@@ -28,7 +28,7 @@ func (j *Journey) drive(ctx context.Context) (err error) {
 	case j.start != nil:
 		j.state, j.next, err = j.opens.Start(j.env, j.start.Request.NoSession, j.start.Request.Transaction)
 	default:
-		answers := journey.Input{Answers: j.answer.Request.Answers, Resumed: j.answer.back != nil}
+		answers := journey.Input{Answers: j.answer.Request.Answers, Resumed: j.suspended != nil}
 		j.state, j.next, err = journey.Advance(j.plan, j.state, answers, j.env)
 	}
 	if err != nil {

@@ -2,6 +2,7 @@ package actors
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -10,60 +11,143 @@ import (
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/replica"
-	"sojourn/cluster/placement"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
-	"sojourn/internal/users/userstore"
 )
 
-// Journey is the virtual actor of one login in progress. Nobody makes it and nobody ends it:
+// Journey is the virtual actor of one login in progress. Only Receive touches its fields.
 //
-//  1. The first request to a journey wakes it, at the member that works on it ([Journeys.do]).
-//  2. Receive gives requests their turn, one after the other in the order in which they came. Who has
-//     it has the journey's fields, and takes the step (run): load learns how the journey stands,
-//     decide what the answers mean to it, drive calls its nodes, and finish has what came of that
-//     accepted as the journey's next record, before anybody is told.
-//  3. Who writes the record anew because members came or left waits for a turn as well.
-//  4. With the last of them it falls asleep. What remains is its record, some hundred bytes, where the
-//     store has it: in the memory of several members, in the token store, or with the client.
+//  1. The first message activates the journey on the member that executes it ([activations]).
+//  2. Receive handles one message at a time, in order of arrival. A step loads the journey's record,
+//     runs its nodes, and commits the next record before it replies (run.go).
+//  3. If a step panics, the [supervisor] restarts the actor. That request fails, and the next one
+//     continues from the last record.
+//  4. The journey is passivated when its mailbox is empty. Only its record remains, a few hundred
+//     bytes in the memory of several members, in the token store, or with the client.
 //
-// A step waits for disks, mails and other members, which may ask this one about the same journey
-// meanwhile. So the actor never waits: a step runs on the goroutine of its request, and package
-// replica answers for records.
+// A step blocks its actor while it waits for the store, an external service or other members.
+// Those members may need this member's replica of the same journey meanwhile. Package replica
+// serves them without the actor, so two members cannot deadlock.
 type Journey struct {
 	all *Journeys
 
-	// Whether somebody is at the journey, and who waits: Receive's alone.
-	taken   bool
-	waiting []*visitor
-
-	// The request that has its turn.
+	// The message in Receive and the state of its step. All are zero between messages.
+	current *envelope
 	asked
 	standing
 	outcome
 }
 
-// Receive implements actor.Actor: it lets one visitor in at a time.
+// Receive implements actor.Actor.
 func (j *Journey) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
-	case *visitor:
-		j.waiting = append(j.waiting, m)
-	case leaves:
-		j.taken = false
-	}
-	for !j.taken && len(j.waiting) > 0 {
-		next := j.waiting[0]
-		j.waiting = j.waiting[1:]
-		if next.settled.CompareAndSwap(false, true) {
-			j.taken, next.to = true, j
-			close(next.called)
+	case *envelope:
+		j.current = m
+		if m.claim() {
+			j.handleMessage(m.ctx, m.message)
 		}
+		j.completeMessage()
+	case *actor.Restarting: // handleMessage panicked
+		j.handlePanic(j.current.panicInfo)
+		j.completeMessage()
 	}
-	if len(j.waiting) == 0 {
-		j.waiting = nil
+}
+
+func (j *Journey) handleMessage(ctx context.Context, message any) {
+	j.id = j.current.id
+	switch m := message.(type) {
+	case *startMessage:
+		j.handleStart(ctx, m)
+	case *answerMessage:
+		j.handleAnswer(ctx, m)
+	case *resumeMessage:
+		j.suspended = m.suspended
+		j.handleAnswer(ctx, &m.answerMessage)
+	case replica.RepairMessage:
+		j.all.replicas.HandleRepair(ctx, j.id, m)
+	case replica.SettleMessage:
+		j.all.replicas.HandleSettle(ctx, j.id)
 	}
+}
+
+// errBegun rejects a start message that arrived twice. The reply to the first one gives the client
+// its journey.
+var errBegun = &unavailable.Error{Reason: "the login has already started", RetryAfter: time.Second}
+
+// handleStart runs the first step of a new journey.
+func (j *Journey) handleStart(ctx context.Context, m *startMessage) {
+	if j.all.replicas.Knows(j.id) {
+		j.err = errBegun
+		return
+	}
+	j.start, j.caller, j.settings = m, m.Request.Session, m.Settings
+	j.standing = standing{
+		ref: journey.Ref{
+			Journey: m.ID, Realm: m.Request.Realm, IndexType: m.Request.IndexType, IndexValue: m.Request.IndexValue, Store: m.Store,
+			Started: m.state.Started, Expires: m.state.Deadline(m.plan.Plan, m.Settings),
+		},
+		opens: m.plan, plan: m.plan.Plan, state: m.state, verdict: advances,
+		env: j.all.env(m.ID, record.Digest{}, m.Settings, &m.Request.Request),
+	}
+	j.next, j.env.Now = m.step, m.state.Started
+	if m.Settings.Allowlists {
+		j.all.list(&j.ref)
+	}
+	j.run(ctx)
+	j.report()
+}
+
+// handleAnswer runs the step that the message's reference names.
+func (j *Journey) handleAnswer(ctx context.Context, m *answerMessage) {
+	if time.Until(m.Until) <= 0 { // expired in the mailbox
+		j.err = unavailable.OutOfTime(context.DeadlineExceeded)
+		return
+	}
+	j.answer, j.caller, j.settings = m, m.Request.Session, m.Settings
+	j.ref, j.step, j.digest = m.Request.Ref, m.Request.Ref.Step, m.Digest
+	if j.err = j.decodeRef(); j.err != nil {
+		return
+	}
+	j.run(ctx)
+	j.report()
+}
+
+// decodeRef decodes the trace and the client-side state in the journey's reference, if it has them.
+func (j *Journey) decodeRef() (err error) {
+	if len(j.ref.Trace) > 0 {
+		j.trace, err = record.DecodeTrace(j.ref.Trace, j.all.replicas.Name)
+	}
+	if err == nil && len(j.ref.State) > 0 {
+		j.carried, err = record.DecodeCarried(j.ref.State, j.all.replicas.Name)
+	}
+	return err
+}
+
+// handlePanic logs a panic and fails the current message.
+func (j *Journey) handlePanic(info *panicInfo) {
+	j.all.logger.Error("a journey step panicked", "realm", j.ref.Realm, "tree", j.tree(), "journey", j.id,
+		"fault", info.valueType, "stack", info.stack)
+	j.err = fmt.Errorf("a step of journey %s panicked", j.tree())
+}
+
+// completeMessage clears the actor's state and replies to the current message. It releases the
+// journey before it replies, so that the sender's next message does not count as queued. It must not
+// block: after the release, the actor may already have another journey's message in its mailbox.
+func (j *Journey) completeMessage() {
+	e, lead := j.current, j.lead
+	if j.err != nil {
+		e.reply.Err = j.err
+	} else {
+		e.reply.Reply, e.reply.Record = j.reply, j.delegated
+	}
+	*j = Journey{all: j.all}
+	j.all.activations.release(e.id)
+	if lead != nil {
+		j.all.replicas.Settle(lead)
+	}
+	close(e.done)
 }
 
 // asked is what a request wants, and never changes.
@@ -76,6 +160,8 @@ type asked struct {
 	step   uint32
 	digest record.Digest
 	caller *session.Session
+	// suspended is the stored state that a resumeMessage continues from, and otherwise nil.
+	suspended *back
 	// What the realm says; trace and carried are what the reference holds of the
 	// journey, if anything.
 	settings *realm.Settings
@@ -139,126 +225,3 @@ const (
 
 // ceil is t in seconds of Unix time, or up to a second later.
 func ceil(t time.Time) int64 { return t.Add(time.Second - 1).Unix() }
-
-// Requests to a journey.
-type (
-	// startMessage hands over a journey that has just started and must be kept.
-	startMessage struct {
-		stepOptions
-		ID      journey.ID
-		Store   realm.JourneyStore
-		Request journey.StartRequest
-		plan    *catalog.Plan
-		state   journey.State
-		step    journey.Step // nil: it goes on with an effect
-	}
-	// answerMessage answers a journey's current step.
-	answerMessage struct {
-		stepOptions
-		Request journey.ResumeRequest
-		Digest  record.Digest
-		// Asker, if not empty, is another member that may be given the record to
-		// accept with the reply.
-		Asker placement.MemberID
-		// back is set by who comes back to a suspended journey, with no answers.
-		back *back
-	}
-	// stepOptions are those of the work: when it is to be given up, whether the journey began
-	// with this request (whoever goes on with one comes first where there is a queue), and
-	// what the realm says.
-	stepOptions struct {
-		Until    time.Time
-		Newcomer bool
-		Settings *realm.Settings
-	}
-)
-
-// request is what a journey's turn is for.
-type request interface {
-	target() (journey.ID, realm.Name)
-	options() *stepOptions
-	// put gives the request to the journey, which nobody else is at.
-	put(j *Journey)
-}
-
-func (m *startMessage) target() (journey.ID, realm.Name) { return m.ID, m.Request.Realm }
-
-func (m *answerMessage) target() (journey.ID, realm.Name) {
-	return m.Request.Ref.Journey, m.Request.Ref.Realm
-}
-
-func (t *stepOptions) options() *stepOptions { return t }
-
-// do works a request once it is its turn at the journey. The step may take up to
-// shutdown.Grain longer than the request has, and goes on though the client has gone, so
-// that a retry finds the result.
-func (all *Journeys) do(ctx context.Context, r request) record.Answer {
-	id, _ := r.target()
-	turn, err := all.awake.enter(ctx, id, mailboxSize)
-	if err != nil {
-		return record.Answer{Err: err}
-	}
-	own := all.running.Until(r.options().Until)
-	if r.options().Newcomer {
-		own = userstore.AsNewcomer(own)
-	}
-	return turn.work(own, r) //nolint:contextcheck // see above
-}
-
-// errBegun is the answer to a start that arrived twice. The first gives the
-// journey to its client.
-var errBegun = &unavailable.Error{Reason: "the login has already started", RetryAfter: time.Second}
-
-func (m *startMessage) put(j *Journey) {
-	j.asked = asked{id: m.ID, start: m, caller: m.Request.Session, settings: m.Settings}
-	j.standing = standing{
-		ref: journey.Ref{
-			Journey: m.ID, Realm: m.Request.Realm, IndexType: m.Request.IndexType, IndexValue: m.Request.IndexValue, Store: m.Store,
-			Started: m.state.Started, Expires: m.state.Deadline(m.plan.Plan, m.Settings),
-		},
-		opens: m.plan, plan: m.plan.Plan, state: m.state, verdict: advances,
-		env: j.all.env(m.ID, record.Digest{}, m.Settings, &m.Request.Request),
-	}
-	j.next, j.env.Now = m.step, m.state.Started
-	if m.Settings.Allowlists {
-		j.all.list(&j.ref)
-	}
-	if j.all.replicas.Knows(j.id) {
-		j.err = errBegun
-	}
-}
-
-func (m *answerMessage) put(j *Journey) {
-	ref := &m.Request.Ref
-	j.asked = asked{id: ref.Journey, answer: m, step: ref.Step, digest: m.Digest, caller: m.Request.Session, settings: m.Settings}
-	j.ref = *ref
-	if time.Until(m.Until) <= 0 {
-		j.err = unavailable.OutOfTime(context.DeadlineExceeded)
-		return
-	}
-	if len(ref.Trace) > 0 {
-		j.trace, j.err = record.DecodeTrace(ref.Trace, j.all.replicas.Name)
-	}
-	if j.err == nil && len(ref.State) > 0 {
-		j.carried, j.err = record.DecodeCarried(ref.State, j.all.replicas.Name)
-	}
-}
-
-// work takes a request to its end and tells of it. Then the journey knows nothing of it, and lets
-// the next one in.
-func (t turn) work(ctx context.Context, r request) record.Answer {
-	defer func() { //nolint:contextcheck // Settle goes on after the request
-		lead := t.lead
-		t.asked, t.standing, t.outcome = asked{}, standing{}, outcome{}
-		t.leave()
-		if lead != nil {
-			t.all.replicas.Settle(lead)
-		}
-	}()
-	t.run(ctx, r)
-	t.report()
-	if t.err != nil {
-		return record.Answer{Err: t.err}
-	}
-	return record.Answer{Reply: t.reply, Record: t.delegated}
-}

@@ -29,7 +29,7 @@ type Metrics struct {
 	// Forwarded counts messages sent to other members, Served those taken from
 	// them.
 	Forwarded, Served int64
-	// Active counts journeys that somebody is at.
+	// Active counts journeys that have an active actor.
 	Active int64
 	// Resumed counts suspended journeys that somebody came back to, NotResumed ids
 	// that were unknown, used or expired.
@@ -50,7 +50,7 @@ func (all *Journeys) Metrics() Metrics {
 		ofReplicas: all.replicas.Metrics(),
 		Started:    c.started.Load(), Succeeded: c.succeeded.Load(), Replayed: c.replayed.Load(),
 		Stored: all.admission.count(), Suspended: c.suspended.Load(),
-		Forwarded: all.peers.Asked.Load(), Served: c.served.Load(), Active: int64(all.awake.Active()),
+		Forwarded: all.peers.Asked.Load(), Served: c.served.Load(), Active: int64(all.activations.Active()),
 		Resumed: c.resumed.Load(), NotResumed: c.notResumed.Load(),
 		UnavailableCutOff: all.counts.cutOff.Load(), UnavailableLost: all.counts.lost.Load(),
 		UnavailableQuorum: all.counts.quorum.Load(), Unknown: all.counts.unknown.Load(),

@@ -103,10 +103,9 @@ func TestFaultOfAnObserver(t *testing.T) {
 		defer c.close()
 		m := c.members[0]
 		page := m.start(t, "Steps")
-		func() {
-			defer func() { _ = recover() }() // as the server does
-			_, _ = m.answer(t, page.Ref, "demo")
-		}()
+		if _, err := m.answer(t, page.Ref, "demo"); err == nil {
+			t.Error("a request whose observer panicked succeeded")
+		}
 		if next, err := m.answer(t, page.Ref, "demo"); err != nil || next.Ask == nil {
 			t.Errorf("the same answer again: %+v, %v", next, err)
 		}

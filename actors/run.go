@@ -3,8 +3,6 @@ package actors
 import (
 	"context"
 	"errors"
-	"fmt"
-	"runtime/debug"
 	"time"
 
 	"sojourn/actors/internal/record"
@@ -15,31 +13,18 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// run takes a request to its end, asking other members and running effects.
-func (j *Journey) run(ctx context.Context, r request) {
-	defer func() {
-		if fault := recover(); fault != nil { // the journey stays where it was
-			j.all.logger.Error("a journey step panicked", "realm", j.ref.Realm, "tree", j.tree(), "journey", j.id,
-				"fault", fmt.Sprintf("%T", fault), "stack", string(debug.Stack()))
-			j.err = fmt.Errorf("a step of journey %s panicked", j.tree())
-		}
-	}()
-	r.put(j)
+// run executes one step: it loads the record, runs the nodes and commits the result. It leaves the
+// reply or the error in j.
+func (j *Journey) run(ctx context.Context) {
 	j.began, j.replicas, j.store = j.all.config.Now(), j.settings.JourneyReplicas, storeOf(j.ref.Store)
 	if j.replicas == 0 {
 		j.replicas = j.all.config.Replicas
 	}
 	if j.start != nil {
 		j.store.begin(j)
-	}
-	if j.err != nil {
+	} else if err := j.load(ctx); err != nil {
+		j.err = err
 		return
-	}
-	if j.answer != nil {
-		if err := j.load(ctx); err != nil {
-			j.err = err
-			return
-		}
 	}
 	j.act(ctx)
 	for j.answer != nil && errors.Is(j.err, errOvertaken) {
@@ -285,7 +270,7 @@ func (j *Journey) report() {
 // decide says what the answer means to the journey as this member knows it.
 func (j *Journey) decide(ctx context.Context) {
 	raw, written := j.store.newest(j)
-	if written && j.answer.back == nil {
+	if written && j.suspended == nil {
 		if j.body, j.err = record.DecodeStatus(raw); j.err != nil {
 			j.verdict, j.err = failedAlready, record.ErrNewer
 			return
@@ -296,7 +281,7 @@ func (j *Journey) decide(ctx context.Context) {
 	}
 	j.verdict = advances
 	switch {
-	case j.answer.back != nil:
+	case j.suspended != nil:
 		j.err = j.comeBack(ctx)
 	case !written, j.body.Taken && len(j.body.State) == 0: // all that is written, if anything, is who answers it
 		j.err = j.replay(ctx)

@@ -25,7 +25,7 @@ func (all *Journeys) Serve(ctx context.Context, from string, body []byte) ([]byt
 }
 
 // ServeAtOnce is Serve for what takes no waiting, for effects, for the store or for other members:
-// records to keep, and steps that the asker commits, if nobody else is at the journey. It leaves
+// records to keep, and steps that the asker commits, if the journey is idle. It leaves
 // all else to Serve, and then has done nothing.
 func (all *Journeys) ServeAtOnce(from string, body []byte) (raw []byte, done bool) {
 	if !all.running.Enter() {
@@ -45,12 +45,12 @@ func (all *Journeys) ServeAtOnce(from string, body []byte) (raw []byte, done boo
 		if err != nil || !all.peers.Reads() {
 			return nil, false
 		}
-		turn, err := all.awake.enter(all.running.Base, m.Request.Ref.Journey, 1)
-		if err != nil {
+		options := stepOptions{Until: time.Now().Add(all.config.StepTimeout), Settings: settings}
+		e := newEnvelope(all.instant, m.Request.Ref.Journey, &answerMessage{stepOptions: options, Request: m.Request, Digest: m.Digest, Asker: m.Asker})
+		if _, err := all.activations.send(e, 1); err != nil {
 			return nil, false
 		}
-		own := stepOptions{Until: time.Now().Add(all.config.StepTimeout), Settings: settings}
-		a = turn.work(all.instant, &answerMessage{stepOptions: own, Request: m.Request, Digest: m.Digest, Asker: m.Asker})
+		a = e.awaitReply()
 		if errors.Is(a.Err, errWaits) {
 			return nil, false
 		}

@@ -120,7 +120,7 @@ func TestNodePanicIsContained(t *testing.T) {
 			}
 			cancel()
 		}
-		if n := m.awake.Active(); n != 0 {
+		if n := m.activations.Active(); n != 0 {
 			t.Errorf("%d journeys stay active", n)
 		}
 	})

@@ -166,18 +166,19 @@ type back struct {
 
 // returning is the request of somebody who comes back to a suspended journey. It is
 // journey.ErrSuspended if that cannot be gone on with, or not by who asks for it.
-func (all *Journeys) returning(ctx context.Context, r journey.ResumeSuspendedRequest) (*answerMessage, error) {
+func (all *Journeys) returning(ctx context.Context, r journey.ResumeSuspendedRequest) (*resumeMessage, error) {
 	kept, err := all.suspended(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	m := &answerMessage{back: kept, Request: journey.ResumeRequest{
+	m := &resumeMessage{suspended: kept}
+	m.Request = journey.ResumeRequest{
 		Ref: journey.Ref{
 			Journey: kept.Journey, Step: kept.waiting.Step, Realm: kept.Realm, IndexType: kept.IndexType, IndexValue: kept.IndexValue,
 			Started: kept.Started, Expires: kept.Expires, Store: realm.CTS, Index: kept.Index,
 		},
 		Request: r.Request, Session: r.Session,
-	}}
+	}
 	if kept.Allowlisted {
 		all.list(&m.Request.Ref)
 	}
@@ -236,7 +237,7 @@ func (all *Journeys) unseal(id journey.SuspendedID, t token.Token) (*back, error
 // comeBack takes a suspended journey to where its node is called again, unless
 // somebody has come back to it before.
 func (j *Journey) comeBack(ctx context.Context) error {
-	kept := j.answer.back
+	kept := j.suspended
 	if j.version.Seq != kept.Seq {
 		return journey.ErrSuspended
 	}
@@ -250,8 +251,8 @@ const clearTime = 5 * time.Second
 
 // resumed notes that a request of returning was answered: what was suspended is taken from the
 // store. If that fails it stays until it expires, of no use to anybody.
-func (all *Journeys) resumed(id journey.SuspendedID, m *answerMessage) {
-	kept := m.back
+func (all *Journeys) resumed(id journey.SuspendedID, m *resumeMessage) {
+	kept := m.suspended
 	all.logger.Debug("journey resumed", "realm", kept.Realm, "journey", kept.Journey)
 	p := token.Put{Kind: token.Suspended, ID: tokenOf(id), Seq: kept.stored.Seq, Expires: kept.stored.Expires}
 	all.running.Go(func() {
@@ -262,7 +263,7 @@ func (all *Journeys) resumed(id journey.SuspendedID, m *answerMessage) {
 }
 
 // comes reports whether a step is somebody's who comes back to a suspended journey.
-func (j *Journey) comes() bool { return j.answer != nil && j.answer.back != nil }
+func (j *Journey) comes() bool { return j.suspended != nil }
 
 // ResumeSuspended goes on with a suspended journey, from any member and browser
 // that the realm allows, once. It is journey.ErrSuspended for an id that is not

@@ -61,7 +61,7 @@ func (k tokenStore) find(ctx context.Context, j *Journey) error {
 	}
 	t, err := j.all.config.Stored.Token(ctx, token.Journey, token.ID(j.id), max(j.ref.Index, known))
 	switch {
-	case errors.Is(err, token.ErrNotFound) && (len(j.ref.Trace) > 0 || j.comes() && j.answer.back.Seq == 0):
+	case errors.Is(err, token.ErrNotFound) && (len(j.ref.Trace) > 0 || j.comes() && j.suspended.Seq == 0):
 		j.version = &version{}
 		return nil
 	case errors.Is(err, token.ErrNotFound) && j.comes():

@@ -34,7 +34,7 @@ func (rs *Replicas) Drain(ctx context.Context) error {
 		if left == 0 {
 			left = rs.stillNamed(ctx)
 		}
-		if left == 0 && rs.config.Turns.Active() == 0 {
+		if left == 0 && rs.config.Actors.Active() == 0 {
 			return nil
 		}
 		shutdown.Rest(ctx, pause)

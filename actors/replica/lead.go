@@ -205,28 +205,29 @@ func (rs *Replicas) leave(id journey.ID, from register.Set, r *register.Record) 
 	}
 }
 
-// Settle ends a change of a journey's set some time soon, unless the next step does.
+// SettleMessage asks a journey's actor to complete a change of its replica set that a step began.
+// The actor passes it to [Replicas.HandleSettle].
+type SettleMessage struct{}
+
+// Settle sends a SettleMessage if the last step left the journey in joint consensus. It does not
+// block. A busy journey needs no message, because its next step completes the change.
 func (rs *Replicas) Settle(l *Lead) {
-	if !l.Certain || l.Record == nil || len(l.Record.Prev) == 0 {
+	if l.Certain && l.Record != nil && len(l.Record.Prev) > 0 {
+		rs.config.Actors.TrySend(rs.config.Running.Until(time.Now().Add(stragglerTime)), l.id, SettleMessage{})
+	}
+}
+
+// HandleSettle writes a journey's record to only its new replica set, and notifies the members that
+// left the set. Only the journey's actor may call it.
+func (rs *Replicas) HandleSettle(ctx context.Context, id journey.ID) {
+	h := rs.Held(id)
+	if !h.Leads(rs.config.Self) || !h.Certain || len(h.Record.Prev) == 0 {
 		return
 	}
-	id := l.id
-	rs.config.Running.Go(func() {
-		leave, ok := rs.config.Turns.TryEnter(id)
-		if !ok {
-			return
-		}
-		defer leave()
-		h := rs.Held(id)
-		if !h.Leads(rs.config.Self) || !h.Certain || len(h.Record.Prev) == 0 {
-			return
-		}
-		r := register.Settle(h.Record)
-		ctx := rs.config.Running.Until(time.Now().Add(stragglerTime))
-		if err := rs.write(ctx, proposal{id: id, record: r})[0]; err == nil {
-			rs.leave(id, h.Record.Prev, r)
-		} else if !errors.Is(err, journey.ErrGone) {
-			rs.config.Logger.Debug("a change of a login's replicas is not complete yet", "journey", id, "err", err)
-		}
-	})
+	r := register.Settle(h.Record)
+	if err := rs.write(ctx, proposal{id: id, record: r})[0]; err == nil {
+		rs.leave(id, h.Record.Prev, r) //nolint:contextcheck // the notification outlives the message
+	} else if !errors.Is(err, journey.ErrGone) {
+		rs.config.Logger.Debug("a change of a login's replicas is not complete yet", "journey", id, "err", err)
+	}
 }

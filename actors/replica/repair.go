@@ -249,18 +249,10 @@ func (r *repairs) sweep(ctx context.Context) (left int64) {
 func (r *repairs) repair(ctx context.Context, batch []journey.ID, least need) (left int64) {
 	ctx, cancel := context.WithTimeout(ctx, repairPatience)
 	defer cancel()
-	claimed := make([]journey.ID, 0, len(batch))
-	for _, id := range batch {
-		if leave, ok := r.rs.config.Turns.TryEnter(id); ok {
-			claimed = append(claimed, id)
-			defer leave()
-		} else {
-			left++ // what its step writes has the new set
-		}
-	}
-	changes, n := r.changes(ctx, claimed, least)
-	left += n
-	changes, n = r.write(ctx, changes)
+	written := make(chan struct{})
+	defer close(written)
+	changes, left := r.collectProposals(ctx, batch, least, written)
+	changes, n := r.write(ctx, changes)
 	left += n
 	var amid, whole []proposal
 	before := make(map[journey.ID]register.Set, len(changes))
@@ -278,30 +270,62 @@ func (r *repairs) repair(ctx context.Context, batch []journey.ID, least need) (l
 	return left + n
 }
 
-// changes are the records by which journeys get the sets that they are to have,
-// and how many cannot be made.
-func (r *repairs) changes(ctx context.Context, ids []journey.ID, least need) (list []proposal, left int64) {
-	var (
-		mu   sync.Mutex
-		work sync.WaitGroup
-		free = make(chan struct{}, repairTakeovers)
-	)
-	for _, id := range ids {
-		free <- struct{}{}
-		work.Go(func() {
-			change, err := r.change(ctx, id, least)
-			mu.Lock()
-			switch {
-			case err != nil:
-				left++
-			case change.record != nil:
-				list = append(list, change)
+// RepairMessage asks a journey's actor to move its record to the replica set that it should have,
+// after members failed or for the handoff of a member that is draining. The actor passes it to
+// [Replicas.HandleRepair].
+//
+// Repairs use group commit: each actor proposes its own record, and the sender replicates the
+// proposals of a whole batch together.
+type RepairMessage struct {
+	least   need                // the journey is skipped if its need is lower
+	replyTo chan<- repairResult // has room for the result
+	written <-chan struct{}     // closed when the batch has been written or has failed
+}
+
+// repairResult is an actor's reply to a RepairMessage.
+type repairResult struct {
+	proposal proposal // has no record if the journey needs no repair
+	ok       bool
+}
+
+// HandleRepair proposes a journey's next record and blocks until its batch has been written, so that
+// no step runs in between. Only the journey's actor may call it.
+func (rs *Replicas) HandleRepair(ctx context.Context, id journey.ID, m RepairMessage) {
+	var result repairResult
+	defer func() { // the sender needs a reply even after a panic
+		m.replyTo <- result
+		if result.proposal.record != nil {
+			<-m.written
+		}
+	}()
+	p, err := rs.repairs.change(ctx, id, m.least)
+	result = repairResult{proposal: p, ok: err == nil}
+}
+
+// collectProposals sends a RepairMessage to each journey, at most repairTakeovers at a time. It returns
+// the proposals, and the number of journeys that were busy or failed.
+func (r *repairs) collectProposals(ctx context.Context, ids []journey.ID, least need, written <-chan struct{}) (list []proposal, left int64) {
+	results := make(chan repairResult, repairTakeovers)
+	message := RepairMessage{least: least, replyTo: results, written: written}
+	for pending := 0; len(ids) > 0 || pending > 0; {
+		if len(ids) > 0 && pending < repairTakeovers {
+			if r.rs.config.Actors.TrySend(ctx, ids[0], message) {
+				pending++
+			} else {
+				left++ // the running step writes to the new replica set
 			}
-			mu.Unlock()
-			<-free
-		})
+			ids = ids[1:]
+			continue
+		}
+		result := <-results
+		pending--
+		switch {
+		case !result.ok:
+			left++
+		case result.proposal.record != nil:
+			list = append(list, result.proposal)
+		}
 	}
-	work.Wait()
 	return list, left
 }
 

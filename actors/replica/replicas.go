@@ -41,11 +41,13 @@ type Founding interface {
 	Founded(ctx context.Context, id journey.ID) ([]placement.MemberID, error)
 }
 
-// Turns are those at the journeys that this member works on: who has one may write the record.
-type Turns interface {
-	// TryEnter takes the turn at a journey until leave is called; false when somebody is there.
-	TryEnter(id journey.ID) (leave func(), ok bool)
-	// Active counts the journeys that somebody is at.
+// Actors are this member's journey actors. This member proposes a record for a journey only while
+// that journey's actor handles a message, so a repair never races with a step.
+type Actors interface {
+	// TrySend sends a RepairMessage or a SettleMessage to an idle journey without blocking. The actor
+	// handles the message under ctx. TrySend returns false if the journey is busy or the member is stopping.
+	TrySend(ctx context.Context, id journey.ID, message any) bool
+	// Active returns the number of journeys that have pending messages.
 	Active() int
 }
 
@@ -67,7 +69,7 @@ type Config struct {
 	// MaxWaiting bounds the journeys kept in memory, MaxEnded the memory of those that
 	// have ended.
 	MaxWaiting, MaxEnded int64
-	Turns                Turns
+	Actors               Actors
 	Running              *shutdown.Group
 	Logger               *slog.Logger
 	Now                  func() time.Time

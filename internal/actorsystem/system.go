@@ -1,5 +1,6 @@
-// Package actorsystem runs actors of protoactor on the goroutines of those who send to them:
-// a message costs no switch to another one. What such an actor waits for, its senders wait for.
+// Package actorsystem configures protoactor: an actor system that keeps secrets out of the log, and
+// two ways to run an actor. An actor that never blocks runs on its senders' goroutines ([Props]). An
+// actor that blocks needs a goroutine of its own while it has messages ([PoolDispatcher]).
 package actorsystem
 
 import (

@@ -1,0 +1,152 @@
+package actors
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"sojourn/actors/internal/shutdown"
+	"sojourn/actors/journey"
+	"sojourn/internal/actorsystem"
+	"sojourn/internal/unavailable"
+)
+
+const (
+	// mailboxSize limits the pending messages of one journey, including the one in Receive.
+	// protoactor's bounded mailboxes block the sender or drop a message, so send enforces the limit.
+	mailboxSize = 64
+	// shardCount is the number of independently locked parts of activations.
+	shardCount = 64
+	// maxSpareActors limits the passivated actors that a shard retains for reuse. Reuse saves
+	// spawning and stopping an actor for every step.
+	maxSpareActors = 16
+)
+
+// errMailboxFull rejects a message to a journey that has too many pending messages.
+var errMailboxFull = &unavailable.Error{Reason: "too many concurrent requests for one login", RetryAfter: time.Second}
+
+// activations makes journeys virtual actors: senders address a journey by its ID, and never create
+// or stop its actor. The first message activates the journey, and the journey is passivated as soon
+// as its mailbox is empty. A journey has at most one activation on this member.
+type activations struct {
+	running    *shutdown.Group
+	system     *actor.ActorSystem
+	dispatcher actorsystem.PoolDispatcher
+	props      *actor.Props
+	shards     [shardCount]shard
+}
+
+// shard holds the activations of the journeys whose IDs map to it.
+type shard struct {
+	mu     sync.Mutex
+	active map[journey.ID]activation
+	spare  []*actor.PID // passivated actors, which hold no state
+}
+
+// activation is the actor that currently represents a journey.
+type activation struct {
+	pid     *actor.PID
+	pending int // messages in the mailbox or in Receive
+}
+
+// newActivations starts the actor system for the journeys of one member.
+func newActivations(all *Journeys) *activations {
+	a := &activations{running: all.running, system: actorsystem.New(all.logger)}
+	a.props = actor.PropsFromProducer(
+		func() actor.Actor { return &Journey{all: all} },
+		actor.WithDispatcher(&a.dispatcher),
+		actor.WithMailbox(actor.UnboundedLockfree()),
+		actor.WithGuardian(supervisor{}),
+	)
+	for i := range a.shards {
+		a.shards[i].active = map[journey.ID]activation{}
+	}
+	return a
+}
+
+// close stops the actor system. Call it after closing the shutdown group, which waits for all
+// pending messages.
+func (a *activations) close() {
+	a.system.Shutdown()
+	a.dispatcher.Close()
+}
+
+func (a *activations) shardOf(id journey.ID) *shard { return &a.shards[id[0]%shardCount] }
+
+// send puts a message in a journey's mailbox, activating the journey if necessary, and reports
+// whether other messages are ahead of it. It returns errMailboxFull if limit messages are already
+// pending, so with a limit of 1 only an idle journey receives the message. It returns errClosing
+// during shutdown.
+//
+// The shard stays locked until the message is in the mailbox. Otherwise a blocking step could
+// overtake a message whose sender relies on an idle journey.
+func (a *activations) send(e *envelope, limit int) (queued bool, err error) {
+	s := a.shardOf(e.id)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	current := s.active[e.id]
+	if current.pending >= limit {
+		return false, errMailboxFull
+	}
+	if !a.running.Enter() { // until release
+		return false, errClosing
+	}
+	if current.pid == nil {
+		current.pid = a.takeActor(s)
+	}
+	current.pending++
+	s.active[e.id] = current
+	a.system.Root.Send(current.pid, e)
+	return current.pending > 1, nil
+}
+
+// takeActor returns a spare actor of the locked shard, or spawns one.
+func (a *activations) takeActor(s *shard) *actor.PID {
+	last := len(s.spare) - 1
+	if last < 0 {
+		return a.system.Root.Spawn(a.props)
+	}
+	pid := s.spare[last]
+	s.spare = s.spare[:last]
+	return pid
+}
+
+// release records that a journey's actor has finished a message and cleared its state. If no other
+// message is pending, release passivates the journey: its actor becomes a spare or is stopped.
+func (a *activations) release(id journey.ID) {
+	defer a.running.Leave()
+	s := a.shardOf(id)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	current := s.active[id]
+	if current.pending--; current.pending > 0 {
+		s.active[id] = current
+		return
+	}
+	delete(s.active, id)
+	if len(s.spare) < maxSpareActors {
+		s.spare = append(s.spare, current.pid)
+	} else {
+		a.system.Root.Stop(current.pid)
+	}
+}
+
+// TrySend implements replica.Actors.
+func (a *activations) TrySend(ctx context.Context, id journey.ID, message any) bool {
+	_, err := a.send(newEnvelope(ctx, id, message), 1)
+	return err == nil
+}
+
+// Active implements replica.Actors.
+func (a *activations) Active() int {
+	n := 0
+	for i := range a.shards {
+		s := &a.shards[i]
+		s.mu.Lock()
+		n += len(s.active)
+		s.mu.Unlock()
+	}
+	return n
+}

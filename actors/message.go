@@ -1,0 +1,128 @@
+package actors
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"sojourn/actors/catalog"
+	"sojourn/actors/internal/record"
+	"sojourn/actors/journey"
+	"sojourn/cluster/placement"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/userstore"
+)
+
+// startMessage starts a journey that needs a record from its first step on.
+type startMessage struct {
+	stepOptions
+	ID      journey.ID
+	Store   realm.JourneyStore
+	Request journey.StartRequest
+	// The result of running the first nodes without effects. step is nil if a node needs one.
+	plan  *catalog.Plan
+	state journey.State
+	step  journey.Step
+}
+
+// answerMessage submits a client's answers to the current step of a journey.
+type answerMessage struct {
+	stepOptions
+	Request journey.ResumeRequest
+	Digest  record.Digest
+	// Asker is the member that forwarded the request, if any. It may receive the next record with
+	// the reply, and complete the quorum by storing it.
+	Asker placement.MemberID
+}
+
+// resumeMessage continues a suspended journey, for example from an emailed link. Its request has no
+// answers.
+type resumeMessage struct {
+	answerMessage
+	suspended *back
+}
+
+// stepOptions are the fields common to all messages that run a step.
+type stepOptions struct {
+	// Until is the deadline of the step.
+	Until time.Time
+	// Newcomer is true if the journey started with the same client request. Under overload, such
+	// steps yield to logins in progress.
+	Newcomer bool
+	Settings *realm.Settings
+}
+
+// request is a message that runs a step and has a reply.
+type request interface {
+	target() (journey.ID, realm.Name)
+	options() *stepOptions
+}
+
+func (m *startMessage) target() (journey.ID, realm.Name) { return m.ID, m.Request.Realm }
+
+func (m *answerMessage) target() (journey.ID, realm.Name) {
+	return m.Request.Ref.Journey, m.Request.Ref.Realm
+}
+
+func (o *stepOptions) options() *stepOptions { return o }
+
+// envelope is one delivery of a message to a journey. It replaces actor.Future, which cannot be
+// canceled through a context.
+type envelope struct {
+	id      journey.ID
+	message any
+	// ctx limits the work on the message. It is not the client's context.
+	ctx context.Context
+
+	claimed atomic.Bool
+	// panicInfo is set by the supervisor if handling the message panicked.
+	panicInfo *panicInfo
+	// reply is valid once done is closed.
+	reply record.Answer
+	done  chan struct{}
+}
+
+func newEnvelope(ctx context.Context, id journey.ID, message any) *envelope {
+	return &envelope{id: id, message: message, ctx: ctx, done: make(chan struct{})}
+}
+
+// claim returns true to its first caller only. The actor claims a message to handle it, and the
+// sender claims it to withdraw it.
+func (e *envelope) claim() bool { return e.claimed.CompareAndSwap(false, true) }
+
+// awaitReply blocks until the actor has finished the message.
+func (e *envelope) awaitReply() record.Answer {
+	<-e.done
+	return e.reply
+}
+
+// askActor sends a request to its journey's actor on this member and returns the reply.
+//
+// Canceling ctx withdraws a request that is still queued. A step that has begun runs until its
+// deadline (plus at most shutdown.Grain), so that a client's retry finds the result. askActor waits
+// for such a step, because the limit on concurrent requests is also what limits running steps.
+func (all *Journeys) askActor(ctx context.Context, r request) record.Answer {
+	stepCtx := all.running.Until(r.options().Until)
+	if r.options().Newcomer {
+		stepCtx = userstore.AsNewcomer(stepCtx)
+	}
+	id, _ := r.target()
+	e := newEnvelope(stepCtx, id, r) //nolint:contextcheck // the step outlives the client
+	queued, err := all.activations.send(e, mailboxSize)
+	if err != nil {
+		return record.Answer{Err: err}
+	}
+	if queued { // ctx.Done starts a timer, which most requests do not need
+		select {
+		case <-e.done:
+		case <-ctx.Done():
+			err = context.Cause(ctx)
+		case <-all.running.Base.Done():
+			err = errClosing
+		}
+		if err != nil && e.claim() {
+			return record.Answer{Err: err}
+		}
+	}
+	return e.awaitReply()
+}
