@@ -127,6 +127,9 @@ func (o *outlook) mayAnswer(m placement.MemberID) bool { return !o.rs.dead(m) }
 // want is the set that a journey would get if it began now. It is valid until
 // the next call.
 func (o *outlook) want(id journey.ID, rec *register.Record) register.Set {
+	if len(rec.Body) == 0 { // a stub: decoding it would only build an error, in every scan
+		return nil
+	}
 	n := record.Replicas(rec.Body)
 	if n == 0 {
 		return nil
