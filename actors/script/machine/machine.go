@@ -35,9 +35,10 @@ const readLast = `__end(typeof outcome === "undefined" ? undefined : outcome, ty
 // parts are the files of bindings: one program, in this order.
 func parts() []string {
 	return []string{
-		"values", "classes", "errors", "texts", "numbers", "lists", "maps", "json", "streams", "decimals", "formats", "times", "codes", "patterns", "java", "language",
-		"state", "identities", "callbacks", "newer", "questions", "utils", "openidm", "http", "action", "claims", "profiles", "jwt", "tokens",
-		"packages", "run",
+		"values", "classes", "rhino_errors", "strings", "numbers", "lists", "maps", "json", "streams", "big_numbers",
+		"formats", "times", "crypto_encoding", "regex", "java_lang_util", "rhino_extensions", "state", "identities",
+		"callbacks", "next_gen", "callbacks_builder", "utils", "openidm", "http", "legacy_action", "claims",
+		"social_profiles", "jwt", "jwt_bindings", "packages", "run",
 	}
 }
 

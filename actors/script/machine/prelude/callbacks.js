@@ -1,344 +1,348 @@
-// Callbacks: Java's classes of them, what each says on the wire, and how its answer comes back.
-const needed = (value, name) => {
-  if (value === null || value === undefined || String(value) === '') throw illegal(`${name} must not be null or empty`);
+// Java's callback classes, their wire format, and how each reads the values that the client submits.
+const requireNonEmpty = (value, name) => {
+  if (value === null || value === undefined || String(value) === '') throw illegalArgument(`${name} must not be null or empty`);
   return String(value);
 };
-const there = (x) => {
+const requireNonNull = (x) => {
   if (x === null || x === undefined) throw javaError('java.lang.NullPointerException', 'the value must not be null');
   return x;
 };
-const worded = (value) => (value === null || value === undefined ? '' : String(value));
-const numberOf = (x, kind = 'Integer') => {
-  if (x === null || x === undefined || typeof x === 'boolean') throw wrongKind;
-  if (Number.isNaN(Number(x))) throw new InternalError(`Cannot convert ${valueText(x)} to java.lang.${kind}`);
+const stringOrEmpty = (value) => (value === null || value === undefined ? '' : String(value));
+const requireNumber = (x, kind = 'Integer') => {
+  if (x === null || x === undefined || typeof x === 'boolean') throw argumentTypeMismatch;
+  if (Number.isNaN(Number(x))) throw new InternalError(`Cannot convert ${stringValueOf(x)} to java.lang.${kind}`);
   return kind === 'Integer' ? Math.trunc(x) : Number(x);
 };
-const within3 = (kind) => {
-  const n = numberOf(kind);
-  if (!(n >= 0 && n <= 2)) throw illegal('Invalid msgType');
+const requireMessageType = (kind) => {
+  const n = requireNumber(kind);
+  if (!(n >= 0 && n <= 2)) throw illegalArgument('Invalid msgType');
   return n;
 };
-const truth = (value) => {
-  if (typeof value !== 'boolean') throw wrongKind;
+const requireBoolean = (value) => {
+  if (typeof value !== 'boolean') throw argumentTypeMismatch;
   return value;
 };
-const textsOf = (list) => {
-  if (list !== null && list !== undefined && !isArray(list)) throw wrongKind;
-  return texts(list);
+const optionalStringArray = (list) => {
+  if (list !== null && list !== undefined && !isArray(list)) throw argumentTypeMismatch;
+  return toStrings(list);
 };
-const kindsOfMessages = { INFORMATION: 0, WARNING: 1, ERROR: 2 };
+const messageTypes = { INFORMATION: 0, WARNING: 1, ERROR: 2 };
 
-const jdk = 'javax.security.auth.callback.';
-const spi = 'com.sun.identity.authentication.spi.';
-const am = 'com.sun.identity.authentication.callbacks.';
-const fr = 'org.forgerock.openam.authentication.callbacks.';
-const api = 'org.forgerock.openam.auth.node.api.';
+const jdkCallbacks = 'javax.security.auth.callback.';
+const spiCallbacks = 'com.sun.identity.authentication.spi.';
+const amCallbacks = 'com.sun.identity.authentication.callbacks.';
+const forgerockCallbacks = 'org.forgerock.openam.authentication.callbacks.';
+const nodeAPI = 'org.forgerock.openam.auth.node.api.';
 
-// A callback keeps its values here, by the names that they have on the wire where it says them.
-const valuesOf = new WeakMap();
+// callbackState maps each callback object to its fields. Fields that are sent to the client use their wire
+// names.
+const callbackState = new WeakMap();
 class Callback extends JavaObject {}
-interfaceOf(`${jdk}Callback`, (x) => x instanceof Callback);
-const kindOfClass = new Map();
-const kindOfType = {};
+javaInterface(`${jdkCallbacks}Callback`, (x) => x instanceof Callback);
+const specByClass = new Map();
+const classByType = {};
 
-// callbackClass makes a class. "make" takes what its constructor takes and gives its values,
-// "build" does so for callbacksBuilder where that takes something else. "beans" are methods that
-// read and write a value, "says" and "asks" what of the values is on the wire, and "answered"
-// takes what a client has filled in.
-const callbackClass = (name, kind) => {
-  const { type = name.replace(/.*\./, ''), make, beans, constants: fixed = {}, methods = {} } = kind;
-  const made = method(name, null, make);
+// defineCallbackClass creates and registers a callback class from a spec with these properties:
+// - make converts the constructor's arguments to the callback's fields.
+// - build does the same for callbacksBuilder, if that accepts different arguments.
+// - beans lists the getters and setters to generate.
+// - toOutput and toInput return the "output" and "input" values of the wire format.
+// - applyInput stores the values that the client submitted.
+const defineCallbackClass = (name, spec) => {
+  const { type = name.replace(/.*\./, ''), make, beans, constants: fixed = {}, methods = {} } = spec;
+  const construct = wrapMethod(name, null, make);
   const C = class extends Callback {
-    constructor(...args) { super(); valuesOf.set(this, made.apply(kind, args)); }
+    constructor(...args) { super(); callbackState.set(this, construct.apply(spec, args)); }
   };
   for (const bean of beans.split(' ').filter(Boolean)) {
     const [, verb, upper, rest] = /^(get|is|set)(.)(.*)$/.exec(bean);
     const value = upper.toLowerCase() + rest;
-    C.prototype[bean] = verb === 'set' ? function set(x) { valuesOf.get(this)[value] = x; } : function get() { return java(valuesOf.get(this)[value]); };
+    C.prototype[bean] = verb === 'set' ? function set(x) { callbackState.get(this)[value] = x; } : function get() { return toJava(callbackState.get(this)[value]); };
   }
   Object.assign(C.prototype, methods);
   for (const bean of Object.keys(C.prototype)) Object.defineProperty(C.prototype, bean, { enumerable: false });
-  kindOfClass.set(C, { ...kind, type });
-  kindOfType[type] ||= C;
-  return constants(javaClass(name, C), fixed);
+  specByClass.set(C, { ...spec, type });
+  classByType[type] ||= C;
+  return defineConstants(javaClass(name, C), fixed);
 };
-const pairs = (values) => Object.entries(values);
-const saying = ({ type, says, asks = () => ({}) }, values) => ({ type, output: pairs(says(values)), input: pairs(asks(values)) });
-const wireOf = (one) => {
-  if (!(one instanceof Callback)) throw illegal(`${valueText(one)} is not a callback`);
-  return saying(kindOfClass.get(one.constructor), valuesOf.get(one));
+const toPairs = (values) => Object.entries(values);
+const encodeCallback = ({ type, toOutput, toInput = () => ({}) }, values) => ({ type, output: toPairs(toOutput(values)), input: toPairs(toInput(values)) });
+const callbackToWire = (callback) => {
+  if (!(callback instanceof Callback)) throw illegalArgument(`${stringValueOf(callback)} is not a callback`);
+  return encodeCallback(specByClass.get(callback.constructor), callbackState.get(callback));
 };
 
-// Policies: what an attribute has to keep to, and what of that it did not.
-const judged = {
+// policySpec is the part of the spec that callbacks with validation policies share.
+const policySpec = {
   beans: 'getPrompt getPolicies',
   methods: {
-    policies() { return java(valuesOf.get(this).policies); },
-    validateOnly() { return valuesOf.get(this).validateOnly; },
-    setValidateOnly(only) { valuesOf.get(this).validateOnly = Boolean(only); },
-    failedPolicies() { return java(valuesOf.get(this).failedPolicies); },
-    addFailedPolicy(policy) { valuesOf.get(this).failedPolicies.push(String(policy)); },
-    clearFailedPolicies() { valuesOf.get(this).failedPolicies.length = 0; },
+    policies() { return toJava(callbackState.get(this).policies); },
+    validateOnly() { return callbackState.get(this).validateOnly; },
+    setValidateOnly(validateOnly) { callbackState.get(this).validateOnly = Boolean(validateOnly); },
+    failedPolicies() { return toJava(callbackState.get(this).failedPolicies); },
+    addFailedPolicy(policy) { callbackState.get(this).failedPolicies.push(String(policy)); },
+    clearFailedPolicies() { callbackState.get(this).failedPolicies.length = 0; },
   },
 };
-const attribute = (read, answer = read) => {
-  const make = (name, prompt, value, required, policies = [], only = false) => ({
-    name: needed(name, 'name'), prompt: worded(prompt), required: truth(required), policies: raw(policies), failedPolicies: [], validateOnly: truth(only), value: read(value),
+const attributeInputSpec = (read, readInput = read) => {
+  const make = (name, prompt, value, required, policies = [], validateOnly = false) => ({
+    name: requireNonEmpty(name, 'name'), prompt: stringOrEmpty(prompt), required: requireBoolean(required), policies: toPlain(policies), failedPolicies: [], validateOnly: requireBoolean(validateOnly), value: read(value),
   });
   return {
     make,
-    build(name, prompt, value, required, policies = undefined, only = undefined, failed = []) {
-      if (only === undefined) return { ...make(name, prompt, value, required), failedPolicies: textsOf(policies) };
-      return { ...make(name, prompt, value, required, policies, only), failedPolicies: textsOf(failed) };
+    build(name, prompt, value, required, policies = undefined, validateOnly = undefined, failed = []) {
+      if (validateOnly === undefined) return { ...make(name, prompt, value, required), failedPolicies: optionalStringArray(policies) };
+      return { ...make(name, prompt, value, required, policies, validateOnly), failedPolicies: optionalStringArray(failed) };
     },
-    beans: `${judged.beans} getName isRequired getValue setValue`,
-    methods: judged.methods,
-    says: (all) => all,
-    asks: ({ value }) => ({ '': value, validateOnly: false }),
-    answered: (all, [value, only]) => { all.value = answer(value); all.validateOnly = Boolean(only); },
+    beans: `${policySpec.beans} getName isRequired getValue setValue`,
+    methods: policySpec.methods,
+    toOutput: (fields) => fields,
+    toInput: ({ value }) => ({ '': value, validateOnly: false }),
+    applyInput: (fields, [value, validateOnly]) => { fields.value = readInput(value); fields.validateOnly = Boolean(validateOnly); },
   };
 };
-const validated = (type, value) => ({
+const validatedInputSpec = (type, value) => ({
   type,
-  beans: judged.beans,
-  asks: (all) => ({ '': all[value], validateOnly: false }),
-  answered: (all, [given, only]) => { all[value] = worded(given); all.validateOnly = Boolean(only); },
+  beans: policySpec.beans,
+  toInput: (fields) => ({ '': fields[value], validateOnly: false }),
+  applyInput: (fields, [submitted, validateOnly]) => { fields[value] = stringOrEmpty(submitted); fields.validateOnly = Boolean(validateOnly); },
 });
 
-const shown = {
-  constants: kindsOfMessages,
-  make: (messageType, message) => ({ message: needed(message, 'message'), messageType: within3(messageType) }),
+const textOutputSpec = {
+  constants: messageTypes,
+  make: (messageType, message) => ({ message: requireNonEmpty(message, 'message'), messageType: requireMessageType(messageType) }),
   beans: 'getMessage getMessageType',
-  says: ({ message, messageType }) => ({ message, messageType: String(messageType) }),
+  toOutput: ({ message, messageType }) => ({ message, messageType: String(messageType) }),
 };
-const signsOf = (word) => (word === null ? null : arrayOf('char', word.split('').map((sign) => sign.charCodeAt(0))));
-const wordOf = (signs) => {
-  if (signs !== null && !isArray(signs)) throw illegal('a password is a list of signs: "…".toCharArray()');
-  return signs === null ? null : signs.map((sign) => (typeof sign === 'number' ? String.fromCharCode(sign) : String(sign))).join('');
+const passwordToChars = (password) => (password === null ? null : arrayOf('char', password.split('').map((char) => char.charCodeAt(0))));
+const charsToPassword = (chars) => {
+  if (chars !== null && !isArray(chars)) throw illegalArgument('a password is a list of signs: "…".toCharArray()');
+  return chars === null ? null : chars.map((char) => (typeof char === 'number' ? String.fromCharCode(char) : String(char))).join('');
 };
-// The options of a question are those of its kind, or a list of its own.
-const optionsOf = { 0: [0, 1], 1: [0, 1, 2], 2: [3, 2] };
-const listed = (values, name) => {
-  if (values instanceof JavaList) throw wrongKind; // an array is wanted
-  const all = textsOf(values);
-  if (all.length === 0) throw illegal(`Missing/invalid ${name}`);
-  if ([...values].some((one) => one === null || String(one) === '')) throw illegal(`Null/empty ${name} value`);
+// confirmationOptions lists the valid options for each option type of a ConfirmationCallback.
+const confirmationOptions = { 0: [0, 1], 1: [0, 1, 2], 2: [3, 2] };
+const requireOptions = (values, name) => {
+  if (values instanceof JavaList) throw argumentTypeMismatch; // the Java signature requires an array, not a List
+  const all = optionalStringArray(values);
+  if (all.length === 0) throw illegalArgument(`Missing/invalid ${name}`);
+  if ([...values].some((item) => item === null || String(item) === '')) throw illegalArgument(`Null/empty ${name} value`);
   return all;
 };
-const callbackKinds = {
-  [`${jdk}TextOutputCallback`]: shown,
-  [`${api}SuspendedTextOutputCallback`]: shown,
-  [`${am}ScriptTextOutputCallback`]: {
-    ...shown, type: 'TextOutputCallback', constants: {}, make: (message) => ({ message: needed(message, 'message'), messageType: 4 }),
+const callbackSpecs = {
+  [`${jdkCallbacks}TextOutputCallback`]: textOutputSpec,
+  [`${nodeAPI}SuspendedTextOutputCallback`]: textOutputSpec,
+  [`${amCallbacks}ScriptTextOutputCallback`]: {
+    ...textOutputSpec, type: 'TextOutputCallback', constants: {}, make: (message) => ({ message: requireNonEmpty(message, 'message'), messageType: 4 }),
   },
-  [`${jdk}NameCallback`]: {
-    make: (prompt, name = undefined) => ({ prompt: needed(prompt, 'prompt'), defaultName: name === undefined ? null : needed(name, 'the default name'), name: null }),
+  [`${jdkCallbacks}NameCallback`]: {
+    make: (prompt, name = undefined) => ({ prompt: requireNonEmpty(prompt, 'prompt'), defaultName: name === undefined ? null : requireNonEmpty(name, 'the default name'), name: null }),
     beans: 'getPrompt getDefaultName getName setName',
-    says: ({ prompt }) => ({ prompt }),
-    asks: ({ name, defaultName }) => ({ '': worded(name ?? defaultName) }),
-    answered: (all, [name]) => { all.name = worded(name); },
+    toOutput: ({ prompt }) => ({ prompt }),
+    toInput: ({ name, defaultName }) => ({ '': stringOrEmpty(name ?? defaultName) }),
+    applyInput: (fields, [name]) => { fields.name = stringOrEmpty(name); },
   },
-  [`${jdk}PasswordCallback`]: {
-    make: (prompt, echoOn) => ({ prompt: needed(prompt, 'prompt'), echoOn: truth(echoOn), password: null }),
+  [`${jdkCallbacks}PasswordCallback`]: {
+    make: (prompt, echoOn) => ({ prompt: requireNonEmpty(prompt, 'prompt'), echoOn: requireBoolean(echoOn), password: null }),
     beans: 'getPrompt isEchoOn',
     methods: {
-      getPassword() { return signsOf(valuesOf.get(this).password); },
-      setPassword(signs) { valuesOf.get(this).password = wordOf(signs); },
-      clearPassword() { const all = valuesOf.get(this); if (all.password !== null) all.password = ' '.repeat(all.password.length); },
+      getPassword() { return passwordToChars(callbackState.get(this).password); },
+      setPassword(chars) { callbackState.get(this).password = charsToPassword(chars); },
+      clearPassword() { const fields = callbackState.get(this); if (fields.password !== null) fields.password = ' '.repeat(fields.password.length); },
     },
-    says: ({ prompt }) => ({ prompt }),
-    asks: ({ password }) => ({ '': worded(password) }),
-    answered: (all, [password]) => { all.password = worded(password); },
+    toOutput: ({ prompt }) => ({ prompt }),
+    toInput: ({ password }) => ({ '': stringOrEmpty(password) }),
+    applyInput: (fields, [password]) => { fields.password = stringOrEmpty(password); },
   },
-  [`${jdk}TextInputCallback`]: {
-    make: (prompt, value = undefined) => ({ prompt: needed(prompt, 'prompt'), defaultText: value === undefined ? null : needed(value, 'the default text'), text: null }),
+  [`${jdkCallbacks}TextInputCallback`]: {
+    make: (prompt, value = undefined) => ({ prompt: requireNonEmpty(prompt, 'prompt'), defaultText: value === undefined ? null : requireNonEmpty(value, 'the default text'), text: null }),
     beans: 'getPrompt getDefaultText getText setText',
-    says: ({ prompt, defaultText }) => ({ prompt, defaultText: worded(defaultText) }),
-    asks: (all) => ({ '': worded(all.text) }),
-    answered: (all, [value]) => { all.text = worded(value); },
+    toOutput: ({ prompt, defaultText }) => ({ prompt, defaultText: stringOrEmpty(defaultText) }),
+    toInput: (fields) => ({ '': stringOrEmpty(fields.text) }),
+    applyInput: (fields, [value]) => { fields.text = stringOrEmpty(value); },
   },
-  [`${jdk}ChoiceCallback`]: {
+  [`${jdkCallbacks}ChoiceCallback`]: {
     make(prompt, choices, defaultChoice, multiple) {
-      const all = listed(choices, 'prompt/choices');
-      const first = numberOf(defaultChoice);
-      if (!(first >= 0 && first < all.length)) throw illegal('Missing/invalid prompt/choices');
-      return { prompt: needed(prompt, 'prompt'), choices: all, defaultChoice: first, multiple: truth(multiple), selected: null };
+      const fields = requireOptions(choices, 'prompt/choices');
+      const first = requireNumber(defaultChoice);
+      if (!(first >= 0 && first < fields.length)) throw illegalArgument('Missing/invalid prompt/choices');
+      return { prompt: requireNonEmpty(prompt, 'prompt'), choices: fields, defaultChoice: first, multiple: requireBoolean(multiple), selected: null };
     },
-    build(...args) { const made = this.make(...args); return { ...made, selected: [made.defaultChoice] }; },
+    build(...args) { const created = this.make(...args); return { ...created, selected: [created.defaultChoice] }; },
     beans: 'getPrompt getDefaultChoice',
     methods: {
-      getChoices() { return arrayOf('text', valuesOf.get(this).choices); },
-      allowMultipleSelections() { return valuesOf.get(this).multiple; },
-      getSelectedIndexes() { const { selected } = valuesOf.get(this); return selected && arrayOf('int', selected); },
-      setSelectedIndex(i) { valuesOf.get(this).selected = [Math.trunc(i)]; },
-      setSelectedIndexes(all) {
-        if (!valuesOf.get(this).multiple) throw javaError('java.lang.UnsupportedOperationException', null);
-        valuesOf.get(this).selected = within(all).map((i) => Math.trunc(i));
+      getChoices() { return arrayOf('text', callbackState.get(this).choices); },
+      allowMultipleSelections() { return callbackState.get(this).multiple; },
+      getSelectedIndexes() { const { selected } = callbackState.get(this); return selected && arrayOf('int', selected); },
+      setSelectedIndex(i) { callbackState.get(this).selected = [Math.trunc(i)]; },
+      setSelectedIndexes(fields) {
+        if (!callbackState.get(this).multiple) throw javaError('java.lang.UnsupportedOperationException', null);
+        callbackState.get(this).selected = iterableToArray(fields).map((i) => Math.trunc(i));
       },
     },
-    says: ({ prompt, choices, defaultChoice }) => ({ prompt, choices, defaultChoice }),
-    asks: ({ selected }) => ({ '': selected ? selected[0] : 0 }),
-    answered: (all, [selected]) => { all.selected = [].concat(selected).map(Number); },
+    toOutput: ({ prompt, choices, defaultChoice }) => ({ prompt, choices, defaultChoice }),
+    toInput: ({ selected }) => ({ '': selected ? selected[0] : 0 }),
+    applyInput: (fields, [selected]) => { fields.selected = [].concat(selected).map(Number); },
   },
-  [`${jdk}ConfirmationCallback`]: {
-    constants: { ...kindsOfMessages, UNSPECIFIED_OPTION: -1, YES_NO_OPTION: 0, YES_NO_CANCEL_OPTION: 1, OK_CANCEL_OPTION: 2, YES: 0, NO: 1, CANCEL: 2, OK: 3 },
+  [`${jdkCallbacks}ConfirmationCallback`]: {
+    constants: { ...messageTypes, UNSPECIFIED_OPTION: -1, YES_NO_OPTION: 0, YES_NO_CANCEL_OPTION: 1, OK_CANCEL_OPTION: 2, YES: 0, NO: 1, CANCEL: 2, OK: 3 },
     make(prompt, messageType, kind, defaultOption = undefined) {
-      if (defaultOption === undefined) [prompt, messageType, kind, defaultOption] = [null, prompt, messageType, kind]; else needed(prompt, 'prompt');
-      const options = isArray(kind) ? listed(kind, 'options and/or default option') : null;
-      const optionType = options ? -1 : numberOf(kind);
-      const possible = options ? options.map((_, i) => i) : optionsOf[optionType];
-      if (possible === undefined) throw illegal('Invalid optionType');
-      if (!possible.includes(numberOf(defaultOption))) throw illegal(options ? 'Invalid options and/or default option' : 'Invalid default option');
-      return { prompt, messageType: within3(messageType), options, optionType, defaultOption: numberOf(defaultOption), selectedIndex: 0 };
+      if (defaultOption === undefined) [prompt, messageType, kind, defaultOption] = [null, prompt, messageType, kind]; else requireNonEmpty(prompt, 'prompt');
+      const options = isArray(kind) ? requireOptions(kind, 'options and/or default option') : null;
+      const optionType = options ? -1 : requireNumber(kind);
+      const possible = options ? options.map((_, i) => i) : confirmationOptions[optionType];
+      if (possible === undefined) throw illegalArgument('Invalid optionType');
+      if (!possible.includes(requireNumber(defaultOption))) throw illegalArgument(options ? 'Invalid options and/or default option' : 'Invalid default option');
+      return { prompt, messageType: requireMessageType(messageType), options, optionType, defaultOption: requireNumber(defaultOption), selectedIndex: 0 };
     },
     beans: 'getPrompt getMessageType getOptionType getDefaultOption getSelectedIndex setSelectedIndex',
-    methods: { getOptions() { const { options } = valuesOf.get(this); return options && arrayOf('text', options); } },
-    says: ({ prompt, messageType, options, optionType, defaultOption }) => ({ prompt: worded(prompt), messageType, options: options || [], optionType, defaultOption }),
-    asks: ({ selectedIndex }) => ({ '': Number(selectedIndex) }),
-    answered: (all, [selected]) => { all.selectedIndex = Number(selected); },
+    methods: { getOptions() { const { options } = callbackState.get(this); return options && arrayOf('text', options); } },
+    toOutput: ({ prompt, messageType, options, optionType, defaultOption }) => ({ prompt: stringOrEmpty(prompt), messageType, options: options || [], optionType, defaultOption }),
+    toInput: ({ selectedIndex }) => ({ '': Number(selectedIndex) }),
+    applyInput: (fields, [selected]) => { fields.selectedIndex = Number(selected); },
   },
-  [`${jdk}LanguageCallback`]: {
+  [`${jdkCallbacks}LanguageCallback`]: {
     make: () => ({ locale: null }),
-    build: (language, country) => ({ locale: new Locale(worded(language), worded(country)) }),
+    build: (language, country) => ({ locale: new Locale(stringOrEmpty(language), stringOrEmpty(country)) }),
     beans: 'getLocale setLocale',
-    says: () => ({}),
-    asks: ({ locale }) => (locale ? { Language: locale.getLanguage(), Country: locale.getCountry() } : {}),
-    answered: (all, [language, country]) => { all.locale = language === undefined ? null : new Locale(worded(language), worded(country)); },
+    toOutput: () => ({}),
+    toInput: ({ locale }) => (locale ? { Language: locale.getLanguage(), Country: locale.getCountry() } : {}),
+    applyInput: (fields, [language, country]) => { fields.locale = language === undefined ? null : new Locale(stringOrEmpty(language), stringOrEmpty(country)); },
   },
-  [`${am}HiddenValueCallback`]: {
+  [`${amCallbacks}HiddenValueCallback`]: {
     make(id, value = null) {
       if (id === null) throw javaError('java.lang.NullPointerException', 'A HiddenValueCallback must be given an id.');
       return { value: value === null ? null : String(value), id: String(id), defaultValue: '' };
     },
     build(id, value) { return this.make(id, value); },
     beans: 'getId getValue setValue getDefaultValue',
-    says: ({ value, id }) => ({ value: worded(value), id }),
-    asks: ({ id }) => ({ '': id }), // so one that nobody has touched comes back as its id
-    answered: (all, [value]) => { all.value = worded(value); },
+    toOutput: ({ value, id }) => ({ value: stringOrEmpty(value), id }),
+    toInput: ({ id }) => ({ '': id }), // an input that the client leaves unchanged comes back as the ID
+    applyInput: (fields, [value]) => { fields.value = stringOrEmpty(value); },
   },
-  [`${spi}MetadataCallback`]: {
-    make: (data) => ({ data: raw(data) }),
+  [`${spiCallbacks}MetadataCallback`]: {
+    make: (data) => ({ data: toPlain(data) }),
     beans: '',
-    methods: { getOutputValue() { return new JsonValue(java(valuesOf.get(this).data)); } },
-    says: ({ data }) => ({ data }),
+    methods: { getOutputValue() { return new JsonValue(toJava(callbackState.get(this).data)); } },
+    toOutput: ({ data }) => ({ data }),
   },
-  [`${spi}RedirectCallback`]: {
-    make: (url, data, way, status = null, cookie = null) => ({ redirectUrl: needed(url, 'the URL'), redirectMethod: worded(way) || 'GET', trackingCookie: false, redirectData: raw(data), statusParameter: status, redirectBackUrlCookieName: cookie }),
-    build(url, data, way, status = false, cookie = undefined, tracking = false) {
-      const alone = cookie === undefined;
-      return { ...this.make(url, data, way, alone ? null : status, alone ? null : cookie), trackingCookie: truth(alone ? status : tracking) };
+  [`${spiCallbacks}RedirectCallback`]: {
+    make: (url, data, httpMethod, status = null, cookie = null) => ({ redirectUrl: requireNonEmpty(url, 'the URL'), redirectMethod: stringOrEmpty(httpMethod) || 'GET', trackingCookie: false, redirectData: toPlain(data), statusParameter: status, redirectBackUrlCookieName: cookie }),
+    build(url, data, httpMethod, status = false, cookie = undefined, tracking = false) {
+      const shortForm = cookie === undefined;
+      return { ...this.make(url, data, httpMethod, shortForm ? null : status, shortForm ? null : cookie), trackingCookie: requireBoolean(shortForm ? status : tracking) };
     },
     beans: 'getRedirectUrl setRedirectUrl getRedirectData setRedirectData getStatusParameter setStatusParameter getRedirectBackUrlCookieName setRedirectBackUrlCookieName getTrackingCookie setTrackingCookie',
-    methods: { getMethod() { return valuesOf.get(this).redirectMethod; }, setMethod(way) { valuesOf.get(this).redirectMethod = String(way); } },
-    says: ({ redirectUrl, redirectMethod, trackingCookie, redirectData }) => ({ redirectUrl, redirectMethod, trackingCookie, ...(redirectData === null ? {} : { redirectData }) }),
+    methods: { getMethod() { return callbackState.get(this).redirectMethod; }, setMethod(httpMethod) { callbackState.get(this).redirectMethod = String(httpMethod); } },
+    toOutput: ({ redirectUrl, redirectMethod, trackingCookie, redirectData }) => ({ redirectUrl, redirectMethod, trackingCookie, ...(redirectData === null ? {} : { redirectData }) }),
   },
-  [`${fr}PollingWaitCallback`]: {
-    make: (waitTime, message = null) => ({ waitTime: valueText(raw(waitTime)).replace(/\.0$/, ''), message: worded(message) }),
+  [`${forgerockCallbacks}PollingWaitCallback`]: {
+    make: (waitTime, message = null) => ({ waitTime: stringValueOf(toPlain(waitTime)).replace(/\.0$/, ''), message: stringOrEmpty(message) }),
     build(waitTime, message) { return this.make(waitTime, message); },
     beans: 'getWaitTime getMessage',
-    says: (all) => all,
+    toOutput: (fields) => fields,
   },
-  [`${fr}StringAttributeInputCallback`]: attribute(worded),
-  [`${fr}NumberAttributeInputCallback`]: attribute((value) => (value === null || value === undefined ? null : numberOf(value, 'Double')), (value) => (value === null || value === undefined ? null : Number(value))),
-  [`${fr}BooleanAttributeInputCallback`]: attribute((value) => value === true || value === 'true'),
-  [`${fr}ValidatedUsernameCallback`]: {
-    ...validated('ValidatedCreateUsernameCallback', 'username'),
-    make: (prompt, policies, only) => ({ policies: raw(policies), failedPolicies: [], validateOnly: truth(only), prompt: worded(prompt), username: '' }),
-    build(prompt, policies, only, failed = []) { return { ...this.make(prompt, policies, only), failedPolicies: textsOf(failed) }; },
-    beans: `${judged.beans} getUsername setUsername`,
-    methods: judged.methods,
-    says: ({ policies, failedPolicies, validateOnly, prompt }) => ({ policies, failedPolicies, validateOnly, prompt }),
+  [`${forgerockCallbacks}StringAttributeInputCallback`]: attributeInputSpec(stringOrEmpty),
+  [`${forgerockCallbacks}NumberAttributeInputCallback`]: attributeInputSpec((value) => (value === null || value === undefined ? null : requireNumber(value, 'Double')), (value) => (value === null || value === undefined ? null : Number(value))),
+  [`${forgerockCallbacks}BooleanAttributeInputCallback`]: attributeInputSpec((value) => value === true || value === 'true'),
+  [`${forgerockCallbacks}ValidatedUsernameCallback`]: {
+    ...validatedInputSpec('ValidatedCreateUsernameCallback', 'username'),
+    make: (prompt, policies, validateOnly) => ({ policies: toPlain(policies), failedPolicies: [], validateOnly: requireBoolean(validateOnly), prompt: stringOrEmpty(prompt), username: '' }),
+    build(prompt, policies, validateOnly, failed = []) { return { ...this.make(prompt, policies, validateOnly), failedPolicies: optionalStringArray(failed) }; },
+    beans: `${policySpec.beans} getUsername setUsername`,
+    methods: policySpec.methods,
+    toOutput: ({ policies, failedPolicies, validateOnly, prompt }) => ({ policies, failedPolicies, validateOnly, prompt }),
   },
-  [`${fr}ValidatedPasswordCallback`]: {
-    ...validated('ValidatedCreatePasswordCallback', 'password'),
-    make: (prompt, echoOn, policies, only) => ({ echoOn: truth(echoOn), policies: raw(policies), failedPolicies: [], validateOnly: truth(only), prompt: worded(prompt), password: '' }),
-    build(prompt, echoOn, policies, only, failed = []) { return { ...this.make(prompt, echoOn, policies, only), failedPolicies: textsOf(failed) }; },
-    beans: `${judged.beans} isEchoOn`,
-    methods: { ...judged.methods, getPassword() { return signsOf(valuesOf.get(this).password); }, setPassword(signs) { valuesOf.get(this).password = wordOf(signs); } },
-    says: ({ echoOn, policies, failedPolicies, validateOnly, prompt }) => ({ echoOn, policies, failedPolicies, validateOnly, prompt }),
+  [`${forgerockCallbacks}ValidatedPasswordCallback`]: {
+    ...validatedInputSpec('ValidatedCreatePasswordCallback', 'password'),
+    make: (prompt, echoOn, policies, validateOnly) => ({ echoOn: requireBoolean(echoOn), policies: toPlain(policies), failedPolicies: [], validateOnly: requireBoolean(validateOnly), prompt: stringOrEmpty(prompt), password: '' }),
+    build(prompt, echoOn, policies, validateOnly, failed = []) { return { ...this.make(prompt, echoOn, policies, validateOnly), failedPolicies: optionalStringArray(failed) }; },
+    beans: `${policySpec.beans} isEchoOn`,
+    methods: { ...policySpec.methods, getPassword() { return passwordToChars(callbackState.get(this).password); }, setPassword(chars) { callbackState.get(this).password = charsToPassword(chars); } },
+    toOutput: ({ echoOn, policies, failedPolicies, validateOnly, prompt }) => ({ echoOn, policies, failedPolicies, validateOnly, prompt }),
   },
-  [`${fr}TermsAndConditionsCallback`]: {
-    make: (version, terms, createDate) => ({ version: worded(version), terms: worded(terms), createDate: worded(createDate), accept: false }),
+  [`${forgerockCallbacks}TermsAndConditionsCallback`]: {
+    make: (version, terms, createDate) => ({ version: stringOrEmpty(version), terms: stringOrEmpty(terms), createDate: stringOrEmpty(createDate), accept: false }),
     beans: 'getVersion getTerms getCreateDate getAccept setAccept',
-    says: ({ version, terms, createDate }) => ({ version, terms, createDate }),
-    asks: ({ accept }) => ({ '': Boolean(accept) }),
-    answered: (all, [accept]) => { all.accept = accept === true || accept === 'true'; },
+    toOutput: ({ version, terms, createDate }) => ({ version, terms, createDate }),
+    toInput: ({ accept }) => ({ '': Boolean(accept) }),
+    applyInput: (fields, [accept]) => { fields.accept = accept === true || accept === 'true'; },
   },
-  [`${fr}KbaCreateCallback`]: {
-    make: (prompt, questions, own = true) => ({ prompt: worded(prompt), predefinedQuestions: textsOf(questions), allowUserDefinedQuestions: truth(own), selectedQuestion: '', selectedAnswer: '' }),
-    build(prompt, questions, own) { return this.make(prompt, questions, own); },
+  [`${forgerockCallbacks}KbaCreateCallback`]: {
+    make: (prompt, questions, allowCustom = true) => ({ prompt: stringOrEmpty(prompt), predefinedQuestions: optionalStringArray(questions), allowUserDefinedQuestions: requireBoolean(allowCustom), selectedQuestion: '', selectedAnswer: '' }),
+    build(prompt, questions, allowCustom) { return this.make(prompt, questions, allowCustom); },
     beans: 'getPrompt getPredefinedQuestions isAllowUserDefinedQuestions getSelectedQuestion setSelectedQuestion getSelectedAnswer setSelectedAnswer',
-    says: ({ prompt, predefinedQuestions, allowUserDefinedQuestions }) => ({ prompt, predefinedQuestions, allowUserDefinedQuestions }),
-    asks: ({ selectedQuestion, selectedAnswer }) => ({ question: worded(selectedQuestion), answer: worded(selectedAnswer) }),
-    answered: (all, [question, answer]) => { all.selectedQuestion = worded(question); all.selectedAnswer = worded(answer); },
+    toOutput: ({ prompt, predefinedQuestions, allowUserDefinedQuestions }) => ({ prompt, predefinedQuestions, allowUserDefinedQuestions }),
+    toInput: ({ selectedQuestion, selectedAnswer }) => ({ question: stringOrEmpty(selectedQuestion), answer: stringOrEmpty(selectedAnswer) }),
+    applyInput: (fields, [question, response]) => { fields.selectedQuestion = stringOrEmpty(question); fields.selectedAnswer = stringOrEmpty(response); },
   },
-  [`${fr}DeviceProfileCallback`]: {
-    make: (metadata, location, message) => ({ metadata: truth(metadata), location: truth(location), message: worded(message), value: '' }),
+  [`${forgerockCallbacks}DeviceProfileCallback`]: {
+    make: (metadata, location, message) => ({ metadata: requireBoolean(metadata), location: requireBoolean(location), message: stringOrEmpty(message), value: '' }),
     beans: 'isMetadata isLocation getMessage getValue setValue',
-    says: ({ metadata, location, message }) => ({ metadata, location, message }),
-    asks: ({ value }) => ({ '': worded(value) }),
-    answered: (all, [value]) => { all.value = worded(value); },
+    toOutput: ({ metadata, location, message }) => ({ metadata, location, message }),
+    toInput: ({ value }) => ({ '': stringOrEmpty(value) }),
+    applyInput: (fields, [value]) => { fields.value = stringOrEmpty(value); },
   },
-  [`${fr}SelectIdPCallback`]: {
-    make: (providers) => ({ providers: raw(providers), value: '' }),
+  [`${forgerockCallbacks}SelectIdPCallback`]: {
+    make: (providers) => ({ providers: toPlain(providers), value: '' }),
     beans: 'getProviders',
-    methods: { getProvider() { return valuesOf.get(this).value; }, setProvider(provider) { valuesOf.get(this).value = String(provider); } },
-    says: ({ providers, value }) => ({ providers, value }),
-    asks: ({ value }) => ({ '': value }),
-    answered: (all, [value]) => { all.value = worded(value); },
+    methods: { getProvider() { return callbackState.get(this).value; }, setProvider(provider) { callbackState.get(this).value = String(provider); } },
+    toOutput: ({ providers, value }) => ({ providers, value }),
+    toInput: ({ value }) => ({ '': value }),
+    applyInput: (fields, [value]) => { fields.value = stringOrEmpty(value); },
   },
-  [`${fr}ConsentMappingCallback`]: {
+  [`${forgerockCallbacks}ConsentMappingCallback`]: {
     make(name, displayName, icon, accessLevel = undefined, fields = undefined, message = undefined, required = undefined) {
-      if (accessLevel !== undefined && required === undefined) throw illegal('a consent mapping needs three or seven arguments');
-      if (accessLevel === undefined) { // a mapping of IDM, a message, and whether it is required
-        const config = raw(name);
+      if (accessLevel !== undefined && required === undefined) throw illegalArgument('a consent mapping needs three or seven arguments');
+      if (accessLevel === undefined) { // the three-argument form: IDM mapping, message, required
+        const config = toPlain(name);
         if (config === null || !isArray(config.fields)) throw javaError('java.lang.NullPointerException', 'the mapping needs a list of fields');
-        return { name: config.name, displayName: config.displayName, icon: config.icon, accessLevel: config.accessLevel, isRequired: truth(icon), message: worded(displayName), fields: config.fields.map((field) => (field && field.title) || null), value: false };
+        return { name: config.name, displayName: config.displayName, icon: config.icon, accessLevel: config.accessLevel, isRequired: requireBoolean(icon), message: stringOrEmpty(displayName), fields: config.fields.map((field) => (field && field.title) || null), value: false };
       }
-      return { name, displayName, icon, accessLevel, isRequired: truth(required), message: worded(message), fields: textsOf(fields), value: false };
+      return { name, displayName, icon, accessLevel, isRequired: requireBoolean(required), message: stringOrEmpty(message), fields: optionalStringArray(fields), value: false };
     },
     beans: 'getName getDisplayName getIcon getAccessLevel getMessage getValue setValue',
-    methods: { getTitles() { return java(valuesOf.get(this).fields); }, isRequired() { return valuesOf.get(this).isRequired; } },
-    says: ({ value, ...all }) => all,
-    asks: ({ value }) => ({ '': Boolean(value) }),
-    answered: (all, [value]) => { all.value = value === true || value === 'true'; },
+    methods: { getTitles() { return toJava(callbackState.get(this).fields); }, isRequired() { return callbackState.get(this).isRequired; } },
+    toOutput: ({ value, ...fields }) => fields,
+    toInput: ({ value }) => ({ '': Boolean(value) }),
+    applyInput: (fields, [value]) => { fields.value = value === true || value === 'true'; },
   },
-  [`${fr}IdPCallback`]: {
+  [`${forgerockCallbacks}IdPCallback`]: {
     make: (provider, clientId, redirectUri, scopes, nonce, request, requestUri, acrValues, json, token = null, tokenType = null) => ({
-      provider, clientId, redirectUri, scopes: textsOf(scopes), nonce, acrValues: textsOf(acrValues), request, acceptsJSON: truth(json), requestUri, token, tokenType,
+      provider, clientId, redirectUri, scopes: optionalStringArray(scopes), nonce, acrValues: optionalStringArray(acrValues), request, acceptsJSON: requireBoolean(json), requestUri, token, tokenType,
     }),
     beans: 'getProvider getClientId getRedirectUri getNonce getRequest getRequestUri getAcrValues getToken getTokenType',
-    methods: { getScope() { return java(valuesOf.get(this).scopes); } },
-    says: ({ token, tokenType, ...all }) => all,
-    asks: ({ token, tokenType }) => ({ token: worded(token), token_type: worded(tokenType) }),
-    answered: (all, [token, tokenType]) => { all.token = worded(token); all.tokenType = worded(tokenType); },
+    methods: { getScope() { return toJava(callbackState.get(this).scopes); } },
+    toOutput: ({ token, tokenType, ...fields }) => fields,
+    toInput: ({ token, tokenType }) => ({ token: stringOrEmpty(token), token_type: stringOrEmpty(tokenType) }),
+    applyInput: (fields, [token, tokenType]) => { fields.token = stringOrEmpty(token); fields.tokenType = stringOrEmpty(tokenType); },
   },
 };
 const callbackClasses = {};
-for (const name of Object.keys(callbackKinds)) callbackClasses[name] = callbackClass(name, callbackKinds[name]);
-javaClass(`${fr}SuspendedTextOutputCallback`, callbackClasses[`${api}SuspendedTextOutputCallback`]); // its name in the first release
+for (const name of Object.keys(callbackSpecs)) callbackClasses[name] = defineCallbackClass(name, callbackSpecs[name]);
+javaClass(`${forgerockCallbacks}SuspendedTextOutputCallback`, callbackClasses[`${nodeAPI}SuspendedTextOutputCallback`]); // alias: the class name in Sojourn's first release
 
-callbackClasses[`${api}SuspendedTextOutputCallback`].info = (message) => new callbackClasses[`${api}SuspendedTextOutputCallback`](kindsOfMessages.INFORMATION, message);
+callbackClasses[`${nodeAPI}SuspendedTextOutputCallback`].info = (message) => new callbackClasses[`${nodeAPI}SuspendedTextOutputCallback`](messageTypes.INFORMATION, message);
 
-// A wait is made step by step too.
-const PollingWait = callbackClasses[`${fr}PollingWaitCallback`];
+// PollingWaitCallback also has a builder, which makeCallback returns.
+const PollingWait = callbackClasses[`${forgerockCallbacks}PollingWaitCallback`];
 class PollingWaitBuilder extends JavaObject {
-  withWaitTime(time) { valuesOf.set(this, { ...valuesOf.get(this), time }); return this; }
-  withMessage(message) { valuesOf.set(this, { ...valuesOf.get(this), message }); return this; }
-  build() { const { time = '0', message = '' } = valuesOf.get(this) || {}; return new PollingWait(time, message); }
+  withWaitTime(time) { callbackState.set(this, { ...callbackState.get(this), time }); return this; }
+  withMessage(message) { callbackState.set(this, { ...callbackState.get(this), message }); return this; }
+  build() { const { time = '0', message = '' } = callbackState.get(this) || {}; return new PollingWait(time, message); }
 }
-javaClass(`${fr}PollingWaitCallback$PollingWaitCallbackBuilder`, PollingWaitBuilder);
+javaClass(`${forgerockCallbacks}PollingWaitCallback$PollingWaitCallbackBuilder`, PollingWaitBuilder);
 PollingWait.makeCallback = () => new PollingWaitBuilder();
 
-// filledIn are the callbacks that this script has sent, with what came back.
-const filledIn = (world) => world.callbacks.map(({ type, output, values }) => {
-  const says = Object.fromEntries(output);
-  const C = type === 'TextOutputCallback' && says.messageType === '4' ? callbackClasses[`${am}ScriptTextOutputCallback`] : kindOfType[type];
-  if (C === undefined) throw illegal(`${type} is not supported`);
-  if ('messageType' in says) says.messageType = Number(says.messageType);
-  const one = Object.create(C.prototype);
-  valuesOf.set(one, says);
-  const { answered } = kindOfClass.get(C);
-  if (answered) answered(says, values || []);
-  return one;
+// restoreCallbacks recreates the callbacks that the script sent in the previous step, with the submitted
+// values.
+const restoreCallbacks = (world) => world.callbacks.map(({ type, output, values }) => {
+  const fields = Object.fromEntries(output);
+  const C = type === 'TextOutputCallback' && fields.messageType === '4' ? callbackClasses[`${amCallbacks}ScriptTextOutputCallback`] : classByType[type];
+  if (C === undefined) throw illegalArgument(`${type} is not supported`);
+  if ('messageType' in fields) fields.messageType = Number(fields.messageType);
+  const callback = Object.create(C.prototype);
+  callbackState.set(callback, fields);
+  const { applyInput } = specByClass.get(C);
+  if (applyInput) applyInput(fields, values || []);
+  return callback;
 });

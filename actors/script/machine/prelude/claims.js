@@ -1,8 +1,8 @@
-// What scripts find that make claims: what an application is told of a user.
+// Bindings for OIDC claims scripts, which compute the claims that an application receives about a user.
 class Claim extends JavaObject {
   #name;
   #values;
-  constructor(name, values = []) { super(); this.#name = String(name); this.#values = within(values); }
+  constructor(name, values = []) { super(); this.#name = String(name); this.#values = iterableToArray(values); }
   getName() { return this.#name; }
   getNameWithLocale() { return this.#name; }
   getValues() { return setOf(this.#values); }
@@ -20,9 +20,9 @@ class UserInfoClaims extends JavaObject {
   getCompositeScopes() { return this.#scopes; }
 }
 javaClass('org.forgerock.oauth2.core.UserInfoClaims', UserInfoClaims);
-exception('org.forgerock.oauth2.core.exceptions.InvalidRequestException', 'java.lang.Exception');
+exceptionClass('org.forgerock.oauth2.core.exceptions.InvalidRequestException', 'java.lang.Exception');
 
-// A group is known by what its members have of it: a name, or in a directory a distinguished one.
+// groupsOf returns the groups in a user's membership attributes: plain names, or DNs for an LDAP directory.
 const groupsOf = (name) => [...new Set(['isMemberOf', 'memberOf'].flatMap((attribute) => identities.values(name, attribute)))];
 class Group extends JavaObject {
   #id;
@@ -32,17 +32,18 @@ class Group extends JavaObject {
   toString() { return this.#id; }
   getAttribute(attribute) { return setOf(/^(cn|name)$/i.test(attribute) ? [this.getName()] : []); }
 }
-class Owner extends OlderIdentity {
+class AMIdentity extends LegacyIdentity {
   #name;
   constructor(name) { super(name); this.#name = name; }
   isExists() { return this.exists(); }
-  getRealm() { return here.realm; }
+  getRealm() { return currentRun.realm; }
   getMemberships(type) { return setOf(type === 'group' ? groupsOf(this.#name).map((id) => new Group(id)) : []); }
 }
-javaClass('com.sun.identity.idm.AMIdentity', Owner);
+javaClass('com.sun.identity.idm.AMIdentity', AMIdentity);
 classes['com.sun.identity.idm.IdType'].GROUP = 'group';
 
-// A script is not given the token: applications log what they are told.
+// SSOToken exposes the session's properties but not the session token, which could leak through a claim into
+// an application's logs.
 class SSOToken extends JavaObject {
   #properties;
   constructor(properties) { super(); this.#properties = properties; }
@@ -53,40 +54,40 @@ class SSOToken extends JavaObject {
 }
 javaClass('com.iplanet.sso.SSOToken', SSOToken);
 
-// propertiesOf reads "name=value", "list[0]=value" and "map[key]=value".
-const propertiesOf = (all) => {
+// parseClientProperties parses entries of the forms "name=value", "list[0]=value" and "map[key]=value".
+const parseClientProperties = (all) => {
   const found = {};
-  for (const one of all || []) {
-    const [, name, key, value] = /^([^=[]+)(?:\[([^\]]*)\])?=(.*)$/s.exec(one) || [];
+  for (const item of all || []) {
+    const [, name, key, value] = /^([^=[]+)(?:\[([^\]]*)\])?=(.*)$/s.exec(item) || [];
     if (name === undefined) continue;
     if (key === undefined) found[name] = value;
     else if (/^\d+$/.test(key)) found[name] = [...(isArray(found[name]) ? found[name] : []), value];
     else found[name] = { ...(isPlain(found[name]) ? found[name] : {}), [key]: value };
   }
-  return java(found);
+  return toJava(found);
 };
 
-const claimsBindings = ({ user, told, scopes: asked, client, address, headers, parameters }) => {
-  const few = older ? setOf : listOf;
+const claimsBindings = ({ user, told: defaultClaims, scopes: requestedScopes, client, address, headers, parameters }) => {
+  const collectionOf = isLegacy ? setOf : listOf;
   return {
-    claims: java(told), scopes: few(asked || []), requestedClaims: mapOf({}), claimsLocales: listOf([]), claimLocales: listOf([]),
-    identity: older ? new Owner(user) : new ScriptedIdentity(user),
-    requestProperties: mapOf({ requestUri: address, realm: here.realm, requestParams: lists(parameters, false), requestHeaders: lists(lowered(headers || {}), true) }),
-    clientProperties: fixedMap(Object.entries({
-      clientId: text(client.id), allowedGrantTypes: few(client.grants || []), allowedScopes: few(client.scopes || []), allowedResponseTypes: few(['code']),
-      redirectUris: listOf(client.redirects || []), customProperties: propertiesOf(client.properties),
+    claims: toJava(defaultClaims), scopes: collectionOf(requestedScopes || []), requestedClaims: mapOf({}), claimsLocales: listOf([]), claimLocales: listOf([]),
+    identity: isLegacy ? new AMIdentity(user) : new ScriptedIdentity(user),
+    requestProperties: mapOf({ requestUri: address, realm: currentRun.realm, requestParams: toMultiValueMap(parameters, false), requestHeaders: toMultiValueMap(lowercaseKeys(headers || {}), true) }),
+    clientProperties: immutableMap(Object.entries({
+      clientId: toJavaString(client.id), allowedGrantTypes: collectionOf(client.grants || []), allowedScopes: collectionOf(client.scopes || []), allowedResponseTypes: collectionOf(['code']),
+      redirectUris: listOf(client.redirects || []), customProperties: parseClientProperties(client.properties),
     })),
-    ...(older || here.session ? { session: here.session ? new SSOToken(here.session) : null } : {}),
-    ...(older ? { claimObjects: listOf(Object.entries(told).map(([name, value]) => new Claim(name, listOf([value])))), requestedTypedClaims: listOf([]) } : {}),
+    ...(isLegacy || currentRun.session ? { session: currentRun.session ? new SSOToken(currentRun.session) : null } : {}),
+    ...(isLegacy ? { claimObjects: listOf(Object.entries(defaultClaims).map(([name, value]) => new Claim(name, listOf([value])))), requestedTypedClaims: listOf([]) } : {}),
   };
 };
 
-// claimsIn are those of what a script comes to.
-const claimsIn = (value) => {
+// extractClaims returns the claims in the value of a script's last expression.
+const extractClaims = (value) => {
   if (value === undefined) return {};
-  if (older) {
-    if (!(value instanceof UserInfoClaims)) throw new Error(`Cannot cast ${nameOf(value, typeof value)} to org.forgerock.oauth2.core.UserInfoClaims`);
-    return raw(value.getValues()) || {};
+  if (isLegacy) {
+    if (!(value instanceof UserInfoClaims)) throw new Error(`Cannot cast ${javaClassName(value, typeof value)} to org.forgerock.oauth2.core.UserInfoClaims`);
+    return toPlain(value.getValues()) || {};
   }
-  return Object(raw(Object(value).values));
+  return Object(toPlain(Object(value).values));
 };

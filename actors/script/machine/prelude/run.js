@@ -1,28 +1,32 @@
-// What scripts of the next generation leave in the state are JavaScript's numbers.
-const stateRule = { ...plainRule, fractions: true };
+// The entry points that Go calls before and after each script.
+//
+// Numbers in the node state of next-generation scripts stay JavaScript numbers.
+const nextGenStateOptions = { ...defaultMapOptions, fractions: true };
 
-// begin puts the bindings of a world in their places; end says what came of the script.
+// __begin installs the bindings for a script's inputs, given as JSON. It also defines __end, which returns
+// the script's result as JSON.
 globalThis.__begin = (text) => {
   delete globalThis.__begin;
   const world = JSON.parse(text);
   clock = world.now;
   world.set = {};
   const { next } = world;
-  here = world;
-  older = !next;
-  // In AM each journey has a level from the start. It stays out of the state until a script changes it.
+  currentRun = world;
+  isLegacy = !next;
+  // In AM, shared state always contains authLevel. Add it for the script; __end removes it again if it is
+  // still 0.
   const level = Object.hasOwn(world.shared || {}, 'authLevel');
   if (!level) {
     const { realm, ...others } = world.shared || {};
     world.shared = { ...(realm === undefined ? {} : { realm }), authLevel: 0, ...others };
   }
-  for (const scope of ['shared', 'transient', 'secure']) world[scope] = mapOf(world[scope], older ? plainRule : stateRule);
+  for (const scope of ['shared', 'transient', 'secure']) world[scope] = mapOf(world[scope], isLegacy ? defaultMapOptions : nextGenStateOptions);
   let bindings = Object.assign({}, ...binders.map((bind) => bind(world)));
-  if (world.claims) bindings = Object.assign(Object.fromEntries(Object.entries(bindings).filter(([name]) => general.includes(name))), claimsBindings(world.claims));
-  if (world.settings) bindings.properties = bindings.attributes = java(world.settings);
-  if (next) bindings.require = requiring(world.libraries, Object.keys(bindings));
+  if (world.claims) bindings = Object.assign(Object.fromEntries(Object.entries(bindings).filter(([name]) => claimsScriptBindings.includes(name))), claimsBindings(world.claims));
+  if (world.settings) bindings.properties = bindings.attributes = toJava(world.settings);
+  if (next) bindings.require = newRequire(world.libraries, Object.keys(bindings));
   Object.assign(globalThis, bindings);
-  here.bound = bindings;
+  currentRun.bound = bindings;
   globalThis.outcome = undefined;
   globalThis.auditEntryDetail = null;
 
@@ -35,18 +39,18 @@ globalThis.__begin = (text) => {
     };
     const result = { ...set, shared: { toJSON: shared }, transient: world.transient, secure: world.secure };
     if (audit !== undefined && audit !== null) {
-      if (typeof raw(audit) !== 'string' && !isPlain(raw(audit))) throw illegal('auditEntryDetail must be a string or a map');
-      ask('log', 'info', `audit: ${show(audit)}`);
+      if (typeof toPlain(audit) !== 'string' && !isPlain(toPlain(audit))) throw illegalArgument('auditEntryDetail must be a string or a map');
+      callHost('log', 'info', `audit: ${formatLogArgument(audit)}`);
     }
     if (world.claims) {
-      result.claims = claimsIn(value);
-      result.outcome = outcome; // nobody but a test of what is there looks at it
+      result.claims = extractClaims(value);
+      result.outcome = outcome; // only read by the test that lists the available bindings
     } else if (world.profile) {
-      if (!isPlain(raw(value))) throw new Error('Script must end with an object.');
-      result.config = raw(value);
+      if (!isPlain(toPlain(value))) throw new Error('Script must end with an object.');
+      result.config = toPlain(value);
     } else if (world.configures) {
-      if (!isPlain(raw(config))) throw new Error("Script must set 'config' to an object.");
-      result.config = raw(config);
+      if (!isPlain(toPlain(config))) throw new Error("Script must set 'config' to an object.");
+      result.config = toPlain(config);
     } else if (set.suspend === undefined && !set.callbacks && set.outcome === undefined) {
       if (typeof outcome !== 'string' && !(outcome instanceof String)) throw new Error("Script must set 'outcome' to a string.");
       result.outcome = String(outcome);
@@ -55,21 +59,21 @@ globalThis.__begin = (text) => {
   } });
 };
 
-const load = globalThis.__load;
+const loadLibrary = globalThis.__load;
 delete globalThis.__load;
 
-// A library sees what is common to all scripts, and nothing of the journey.
-const common = ['httpClient', 'openidm', 'logger', 'utils', 'secrets', 'realm', 'scriptName', 'cookieName', 'systemEnv', 'JavaImporter', 'java', 'javax', 'org', 'com'];
-// general are those and what else a script has that makes claims.
-const general = [...common, 'jwtAssertion', 'jwtValidator', 'policy', 'emailService'];
-const requiring = (libraries, bound) => {
+// libraryBindings are the bindings that a library script can see. They give no access to the journey.
+const libraryBindings = ['httpClient', 'openidm', 'logger', 'utils', 'secrets', 'realm', 'scriptName', 'cookieName', 'systemEnv', 'JavaImporter', 'java', 'javax', 'org', 'com'];
+// claimsScriptBindings are the general bindings that an OIDC claims script can see.
+const claimsScriptBindings = [...libraryBindings, 'jwtAssertion', 'jwtValidator', 'policy', 'emailService'];
+const newRequire = (libraries, bindingNames) => {
   const loaded = {};
-  const hidden = bound.filter((name) => !common.includes(name));
+  const hidden = bindingNames.filter((name) => !libraryBindings.includes(name));
   return (name) => {
-    if (!Object.hasOwn(libraries, name)) throw illegal(`Module "${name}" not found`);
+    if (!Object.hasOwn(libraries, name)) throw illegalArgument(`Module "${name}" not found`);
     if (!loaded[name]) {
       const module = loaded[name] = { exports: {} };
-      load(name, `(function (${['module', 'exports', ...hidden].join()}) {${libraries[name]}\n})`).call(module.exports, module, module.exports);
+      loadLibrary(name, `(function (${['module', 'exports', ...hidden].join()}) {${libraries[name]}\n})`).call(module.exports, module, module.exports);
     }
     return loaded[name].exports;
   };

@@ -1,53 +1,56 @@
-// How the bindings ask Go, and what values become on their way between JavaScript and Java.
+// Calls to the Go host, and conversions between JavaScript values and emulated Java values.
 const host = globalThis.__host;
 delete globalThis.__host;
-const ask = (what, ...args) => {
-  const answer = JSON.parse(host(what, JSON.stringify(args)));
-  if (answer.error !== undefined) throw javaError(answer.class || 'java.lang.RuntimeException', answer.error, answer.code);
-  return answer.value === undefined ? null : answer.value;
+const callHost = (what, ...args) => {
+  const response = JSON.parse(host(what, JSON.stringify(args)));
+  if (response.error !== undefined) throw javaError(response.class || 'java.lang.RuntimeException', response.error, response.code);
+  return response.value === undefined ? null : response.value;
 };
 
-// older says that the script is of the first generation. It gets texts as Java's, the next one as
-// JavaScript's.
-let older = false;
+// isLegacy is true for a legacy script (evaluator version 1.0). Legacy scripts get Java strings from the
+// bindings, and next-generation scripts get JavaScript strings.
+let isLegacy = false;
 
-// here is the world of the run: what does not depend on it is made once, and reads it from here.
-let here;
+// currentRun holds the inputs of the running script. Bindings that are created only once read their inputs
+// from it.
+let currentRun;
 
-// binders make the bindings of a world.
+// binders are functions that return bindings for a script's inputs. They run before each script.
 const binders = [];
 
-// Scripts are told that Java's lists are no arrays. For the bindings they are.
+// As in Rhino, Array.isArray returns false for Java lists and arrays. The bindings use the original
+// function.
 const { isArray } = Array;
 Array.isArray = (x) => isArray(x) && !(x instanceof JavaList) && !(x instanceof JavaArray);
 const isPlain = (x) => x !== null && typeof x === 'object' && !isArray(x) && [Object.prototype, null].includes(Object.getPrototypeOf(x));
 
-// java is JSON as scripts find Java's values: texts, lists and maps with their methods. Whole numbers of
-// maps and lists are Java's, unless a rule says that JavaScript's were put there.
-function java(x, rule = plainRule) {
+// toJava converts a JSON value to Java strings, lists and maps. Integers in maps and lists become Java
+// Integers unless rule.fractions is set.
+function toJava(x, rule = defaultMapOptions) {
   if (x === undefined || x === null) return null;
-  if (typeof x === 'string') return text(x);
-  if (isArray(x)) return x instanceof JavaList || x instanceof JavaArray ? x : listOf(x.map((one) => java(one, rule)), { whole: !rule.fractions });
+  if (typeof x === 'string') return toJavaString(x);
+  if (isArray(x)) return x instanceof JavaList || x instanceof JavaArray ? x : listOf(x.map((item) => toJava(item, rule)), { whole: !rule.fractions });
   return isPlain(x) ? mapOf(x, rule) : x;
 }
-// given is what a script hands over, as Java keeps it; got is what it gets of that.
-const given = (x) => (x instanceof JavaText || x instanceof String ? String(x) : x === undefined ? null : x);
-const got = (x) => (typeof x === 'string' ? text(x) : x instanceof JavaNumber ? x.valueOf() : x);
+// fromScript converts an argument that a script passes to Java. toScript converts a result that Java
+// returns.
+const fromScript = (x) => (x instanceof JavaStringValue || x instanceof String ? String(x) : x === undefined ? null : x);
+const toScript = (x) => (typeof x === 'string' ? toJavaString(x) : x instanceof JavaNumber ? x.valueOf() : x);
 
-// raw is a value as JSON has it. Objects and arrays of a script stay what they are.
-function raw(x) {
+// toPlain converts Java values to plain JSON values. JavaScript objects are returned unchanged.
+function toPlain(x) {
   if (x === null || typeof x !== 'object') return x;
-  if (x instanceof JavaText || x instanceof JavaNumber || x instanceof String) return x.valueOf();
-  if (isArray(x)) return [...x].map(raw);
+  if (x instanceof JavaStringValue || x instanceof JavaNumber || x instanceof String) return x.valueOf();
+  if (isArray(x)) return [...x].map(toPlain);
   return x instanceof JavaMap || x instanceof JsonValue ? x.toJSON() : x;
 }
 
-// valueText is what Java makes of a value by String.valueOf: a number of JavaScript is a fraction there.
-function valueText(x) {
+// stringValueOf implements Java's String.valueOf. A JavaScript number is a Double, so 1 becomes "1.0".
+function stringValueOf(x) {
   if (x === null || x === undefined) return 'null';
-  return typeof x === 'number' ? fraction(x) : String(x);
+  return typeof x === 'number' ? formatDouble(x) : String(x);
 }
-function fraction(n) {
+function formatDouble(n) {
   const size = Math.abs(n);
   if (n === 0) return Object.is(n, -0) ? '-0.0' : '0.0';
   if (!Number.isFinite(n)) return String(n);
@@ -55,25 +58,25 @@ function fraction(n) {
   const [digits, power] = n.toExponential().split('e');
   return `${digits.includes('.') ? digits : `${digits}.0`}E${Number(power)}`;
 }
-// jsonText is how AM writes its JSON down for people: { "a": 1.0, "b": [ "c" ] }.
-function jsonText(x) {
-  if (x instanceof JavaMap) return `{ ${entriesOf(x).map(([key, value]) => `${JSON.stringify(String(key))}: ${jsonText(value)}`).join(', ')} }`;
-  if (isArray(x)) return `[ ${[...x].map((_, i) => jsonText(elementOf(x, i))).join(', ')} ]`;
-  if (isPlain(x)) return `{ ${Object.keys(x).map((key) => `${JSON.stringify(key)}: ${jsonText(x[key])}`).join(', ')} }`;
-  return typeof x === 'string' || x instanceof JavaText ? JSON.stringify(String(x)) : valueText(x);
+// formatJsonValue formats a value like AM's JsonValue.toString: { "a": 1.0, "b": [ "c" ] }.
+function formatJsonValue(x) {
+  if (x instanceof JavaMap) return `{ ${entriesOf(x).map(([key, value]) => `${JSON.stringify(String(key))}: ${formatJsonValue(value)}`).join(', ')} }`;
+  if (isArray(x)) return `[ ${[...x].map((_, i) => formatJsonValue(javaElementAt(x, i))).join(', ')} ]`;
+  if (isPlain(x)) return `{ ${Object.keys(x).map((key) => `${JSON.stringify(key)}: ${formatJsonValue(x[key])}`).join(', ')} }`;
+  return typeof x === 'string' || x instanceof JavaStringValue ? JSON.stringify(String(x)) : stringValueOf(x);
 }
 
-// same, codeOf and compare are Java's equals, hashCode and compareTo.
-function same(a, b) {
+// javaEquals, javaHashCode and compare implement Java's equals, hashCode and compareTo for any value.
+function javaEquals(a, b) {
   if (a === b) return true;
   if (a === null || b === null || a === undefined || b === undefined) return false;
-  [a, b] = [given(a), given(b)];
+  [a, b] = [fromScript(a), fromScript(b)];
   if (typeof a !== 'object') return a === (b instanceof JavaNumber ? b.valueOf() : b);
   if (a instanceof JavaNumber) return a.valueOf() === b.valueOf();
   return a instanceof JavaObject || a instanceof JavaList ? Boolean(a.equals(b)) : a === b;
 }
-function codeOf(x) {
-  x = given(x);
+function javaHashCode(x) {
+  x = fromScript(x);
   switch (typeof x) {
     case 'string': {
       let h = 0;
@@ -90,42 +93,42 @@ function codeOf(x) {
   return x instanceof JavaObject || x instanceof JavaNumber || x instanceof JavaList ? x.hashCode() : 1;
 }
 function compare(a, b) {
-  [a, b] = [given(a), given(b)];
+  [a, b] = [fromScript(a), fromScript(b)];
   if (a instanceof JavaObject && a.compareTo) return a.compareTo(b);
   if (a === null || b === null) throw javaError('java.lang.NullPointerException', null);
   return a < b ? -1 : a > b ? 1 : 0;
 }
-// working is a function of JavaScript where Java wants an interface with one method. It gets texts
-// and numbers as JavaScript has them.
-const working = (f) => {
-  const call = methodOf(f);
-  return (...args) => given(call(...args.map((x) => (x instanceof JavaNumber ? x.valueOf() : given(x)))));
+// adaptFunction adapts a function or object that a script passes as a Java functional interface. The
+// function receives JavaScript strings and numbers.
+const adaptFunction = (f) => {
+  const call = findFunctionalMethod(f);
+  return (...args) => fromScript(call(...args.map((x) => (x instanceof JavaNumber ? x.valueOf() : fromScript(x)))));
 };
-const methodOf = (f) => {
+const findFunctionalMethod = (f) => {
   if (typeof f === 'function') return f;
-  const name = ['compare', 'apply', 'accept', 'test', 'get', 'run', 'call'].find((one) => f !== null && typeof f === 'object' && typeof f[one] === 'function');
-  if (name === undefined) throw illegal('a function is required');
+  const name = ['compare', 'apply', 'accept', 'test', 'get', 'run', 'call'].find((item) => f !== null && typeof f === 'object' && typeof f[item] === 'function');
+  if (name === undefined) throw illegalArgument('a function is required');
   return f[name].bind(f);
 };
 
-const texts = (list) => [...(list || [])].map(String);
+const toStrings = (list) => [...(list || [])].map(String);
 const bytesOf = (x) => {
   if (isArray(x)) return [...x].map(Number);
-  return ask('bytes', String(x));
+  return callHost('bytes', String(x));
 };
-// textOf makes a text of signs, of bytes and of what is one already.
-const textOf = (x) => {
-  if (!isArray(x)) return valueText(x);
+// decodeToString converts a char array, a byte array or any other value to a string.
+const decodeToString = (x) => {
+  if (!isArray(x)) return stringValueOf(x);
   if (x instanceof JavaArray && x.kind === 'char') return String(x);
-  return typeof x[0] === 'number' ? ask('text', [...x]) : x.join('');
+  return typeof x[0] === 'number' ? callHost('text', [...x]) : x.join('');
 };
-const promised = (value) => ({
+const resolvedPromise = (value) => ({
   get: () => value, getOrThrow: () => value, getOrThrowUninterruptibly: () => value, getOrThrowIfInterrupted: () => value,
-  then: (f) => promised(f ? f(value) : value), thenAsync: (f) => f(value), thenCatch: () => promised(value),
+  then: (f) => resolvedPromise(f ? f(value) : value), thenAsync: (f) => f(value), thenCatch: () => resolvedPromise(value),
 });
 
-// Time stands still while a script computes, and moves on with each answer from another
-// server: a script that is run again sees the same.
+// The clock is frozen while a script computes, and advances only with each HTTP response. A replayed script
+// therefore sees the same times.
 const SystemDate = Date;
 let clock = 0;
 const now = () => clock;
@@ -137,23 +140,23 @@ FixedDate.prototype = SystemDate.prototype;
 Object.defineProperty(SystemDate.prototype, 'constructor', { value: FixedDate });
 Object.assign(FixedDate, { now, parse: SystemDate.parse, UTC: SystemDate.UTC });
 globalThis.Date = FixedDate;
-Math.random = () => ask('chance');
-const fetched = (request) => {
-  const answer = ask('http', request);
-  clock = Math.max(clock, answer.at || 0);
-  return answer;
+Math.random = () => callHost('chance');
+const fetchFromHost = (request) => {
+  const response = callHost('http', request);
+  clock = Math.max(clock, response.at || 0);
+  return response;
 };
 
-// spread makes one list of callbacks of what Java takes as "...": values or a list.
-const spread = (args) => (args.length === 1 && isArray(args[0]) ? [...args[0]] : args);
+// flattenVarargs returns the arguments of a Java varargs method, which can be separate values or one array.
+const flattenVarargs = (args) => (args.length === 1 && isArray(args[0]) ? [...args[0]] : args);
 
-// format fills the places of a log line, as AM's loggers do. An error at the end fills none; two
-// backslashes before a place are one, and one takes the place for a text.
-const format = (line, args) => {
+// formatLogMessage replaces each {} with an argument, as AM's loggers do. A trailing Error argument is
+// dropped. One backslash before {} escapes the placeholder, and two backslashes produce a literal backslash.
+const formatLogMessage = (line, args) => {
   const values = args.flatMap((x) => (isArray(x) && !(x instanceof JavaList) ? x : [x]));
   if (values[values.length - 1] instanceof Error) values.pop();
   let at = 0;
-  const next = (place) => (at < values.length ? show(values[at++]) : place);
-  return valueText(line).replace(/(\\{0,2})\{\}/g, (_, marks) => (marks.length === 1 ? '{}' : marks.slice(1) + next('{}')));
+  const next = (place) => (at < values.length ? formatLogArgument(values[at++]) : place);
+  return stringValueOf(line).replace(/(\\{0,2})\{\}/g, (_, marks) => (marks.length === 1 ? '{}' : marks.slice(1) + next('{}')));
 };
-const show = (x) => (isPlain(x) ? JSON.stringify(x) : valueText(x));
+const formatLogArgument = (x) => (isPlain(x) ? JSON.stringify(x) : stringValueOf(x));

@@ -1,25 +1,26 @@
-// How scripts of the second generation ask, and read what came back.
+// The callbacksBuilder and callbacks bindings, with which scripts send callbacks and read the submitted
+// values.
 let answers = [];
 
 const builderName = 'org.forgerock.openam.auth.nodes.script.ScriptedCallbacksBuilder';
 class CallbacksBuilder extends JavaObject {
-  httpCallback() { throw absent('HttpCallback'); }
-  x509CertificateCallback() { throw absent('X509CertificateCallback'); }
+  httpCallback() { throw unsupportedError('HttpCallback'); }
+  x509CertificateCallback() { throw unsupportedError('X509CertificateCallback'); }
 }
-for (const [name, kind] of Object.entries(callbackKinds)) {
+for (const [name, kind] of Object.entries(callbackSpecs)) {
   const short = name.replace(/.*\./, '');
   const builds = short[0].toLowerCase() + short.slice(1);
   const { make, build = make } = kind;
-  const values = method(builderName, builds, build);
+  const values = wrapMethod(builderName, builds, build);
   const C = callbackClasses[name];
-  CallbacksBuilder.prototype[builds] = (...args) => { (ended.callbacks ||= []).push(saying(kindOfClass.get(C), values.apply(kind, args))); };
+  CallbacksBuilder.prototype[builds] = (...args) => { (pendingAction.callbacks ||= []).push(encodeCallback(specByClass.get(C), values.apply(kind, args))); };
 }
 CallbacksBuilder.prototype.radioChoiceCallback = function radioChoiceCallback(prompt, choices, defaultChoice) { this.choiceCallback(prompt, choices, defaultChoice, false); };
 classNames.set(CallbacksBuilder, builderName);
 const callbacksBuilder = new CallbacksBuilder();
 
-const answersOf = (type, read, rule) => listOf(answers.filter((one) => one instanceof kindOfType[type]).map((one) => read(valuesOf.get(one))), rule);
-const hashed = (values) => mapOf(values, { order: 'hash' });
+const answersOf = (type, read, rule) => listOf(answers.filter((item) => item instanceof classByType[type]).map((item) => read(callbackState.get(item))), rule);
+const hashMapOf = (values) => mapOf(values, { order: 'hash' });
 class Callbacks extends JavaObject {
   isEmpty() { return answers.length === 0; }
   getNameCallbacks() { return answersOf('NameCallback', (a) => a.name); }
@@ -35,21 +36,22 @@ class Callbacks extends JavaObject {
   getLanguageCallbacks() { return answersOf('LanguageCallback', (a) => String(a.locale)); }
   getChoiceCallbacks() { return answersOf('ChoiceCallback', (a) => arrayOf('int', a.selected)); }
   getConfirmationCallbacks() { return answersOf('ConfirmationCallback', (a) => a.selectedIndex, { whole: true }); }
-  getHiddenValueCallbacks() { return hashed(Object.fromEntries(answersOf('HiddenValueCallback', (a) => [a.id, a.value]))); }
-  getValidatedPasswordCallbacks() { return answersOf('ValidatedCreatePasswordCallback', (a) => hashed({ value: a.password, validateOnly: a.validateOnly })); }
-  getValidatedUsernameCallbacks() { return answersOf('ValidatedCreateUsernameCallback', (a) => hashed({ value: a.username, validateOnly: a.validateOnly })); }
-  getKbaCreateCallbacks() { return answersOf('KbaCreateCallback', (a) => hashed({ selectedQuestion: a.selectedQuestion, selectedAnswer: a.selectedAnswer })); }
+  getHiddenValueCallbacks() { return hashMapOf(Object.fromEntries(answersOf('HiddenValueCallback', (a) => [a.id, a.value]))); }
+  getValidatedPasswordCallbacks() { return answersOf('ValidatedCreatePasswordCallback', (a) => hashMapOf({ value: a.password, validateOnly: a.validateOnly })); }
+  getValidatedUsernameCallbacks() { return answersOf('ValidatedCreateUsernameCallback', (a) => hashMapOf({ value: a.username, validateOnly: a.validateOnly })); }
+  getKbaCreateCallbacks() { return answersOf('KbaCreateCallback', (a) => hashMapOf({ selectedQuestion: a.selectedQuestion, selectedAnswer: a.selectedAnswer })); }
   getIdpCallbacks() {
-    return answersOf('IdPCallback', ({ scopes, acceptsJSON, ...all }) => hashed({ ...all, scope: scopes, nodeName: 'IdPCallback', userInfo: null, requestNativeAppForUserInfo: Boolean(acceptsJSON) }));
+    return answersOf('IdPCallback', ({ scopes, acceptsJSON, ...all }) => hashMapOf({ ...all, scope: scopes, nodeName: 'IdPCallback', userInfo: null, requestNativeAppForUserInfo: Boolean(acceptsJSON) }));
   }
-  // These two come with a request itself, and are never sent to a client.
+  // HTTP and certificate callbacks come from the request itself and are never sent to a client, so these
+  // lists are empty.
   getHttpCallbacks() { return listOf([]); }
   getX509CertificateCallbacks() { return listOf([]); }
 }
 const callbacksWrapper = new (javaClass('org.forgerock.openam.auth.nodes.script.ScriptedCallbacksWrapper', Callbacks))();
 
 binders.push((world) => {
-  answers = filledIn(world);
-  if (older) return { callbacks: listOf(answers) };
+  answers = restoreCallbacks(world);
+  if (isLegacy) return { callbacks: listOf(answers) };
   return { callbacks: callbacksWrapper, callbacksBuilder };
 });
