@@ -1,55 +1,56 @@
-// What forms alone cannot do. Every page works without it.
+// Progressive enhancement for the login pages. Every page also works without JavaScript.
 (() => {
   'use strict';
   const $ = (selector, from = document) => from.querySelector(selector);
-  const each = (selector, act, from = document) => from.querySelectorAll(selector).forEach(act);
+  const each = (selector, action, from = document) => from.querySelectorAll(selector).forEach(action);
   const body = document.documentElement.dataset;
 
-  // Addresses of AM have a page and parameters behind "#", which no server sees. typed is one
-  // that was put into this very tab: it counts more than what was there before.
-  const led = (typed) => {
-    const [where, ...rest] = location.hash.replace(/^#\/?/, '').split(/[&?]/);
-    const [, service] = /^service\/([^/]+)/.exec(where) || [];
-    if (location.hash.length < 2 || !service && !/^(login|logout|failedLogin|sessionExpired|switchRealm)?\/?$/.test(where)) return false;
+  // AM's URLs put the page and its parameters in the fragment, which the server never sees.
+  // redirectFromFragment moves them to the query and returns true if it redirects. After a hashchange
+  // (isHashChange), the fragment overrides the existing query.
+  const redirectFromFragment = (isHashChange) => {
+    const [route, ...rest] = location.hash.replace(/^#\/?/, '').split(/[&?]/);
+    const [, service] = /^service\/([^/]+)/.exec(route) || [];
+    if (location.hash.length < 2 || !service && !/^(login|logout|failedLogin|sessionExpired|switchRealm)?\/?$/.test(route)) return false;
     const query = new URLSearchParams(location.search);
-    query.delete('signed-in'); // said by the page that a login leads to
-    const behind = new URLSearchParams(rest.join('&'));
-    if (service) behind.set('service', new URLSearchParams(`s=${service.replace(/\+/g, '%2B')}`).get('s'));
-    if ('foreign' in body) behind.delete('arg'); // whoever made the link may not sign anybody out
-    behind.forEach((value, name) => {
-      if (!typed && query.has(name) && !(service && name === 'service')) return;
+    query.delete('signed-in'); // set by the redirect after a login
+    const fragment = new URLSearchParams(rest.join('&'));
+    if (service) fragment.set('service', new URLSearchParams(`s=${service.replace(/\+/g, '%2B')}`).get('s'));
+    if ('foreign' in body) fragment.delete('arg'); // a cross-site link must not log the user out
+    fragment.forEach((value, name) => {
+      if (!isHashChange && query.has(name) && !(service && name === 'service')) return;
       if (name === 'service') ['authIndexType', 'authIndexValue'].forEach((other) => query.delete(other));
       query.set(name, value);
     });
-    const out = /^logout/.test(where);
-    if (out && 'foreign' in body) query.set('ask', '1');
+    const isLogout = /^logout/.test(route);
+    if (isLogout && 'foreign' in body) query.set('ask', '1');
     const search = query.toString() && `?${query}`;
-    if (!typed && !out && !service && !behind.size) return false;
-    location.replace(body.pages + (out ? 'logout' : '') + search);
+    if (!isHashChange && !isLogout && !service && !fragment.size) return false;
+    location.replace(body.pages + (isLogout ? 'logout' : '') + search);
     return true;
   };
-  if (led(false)) return;
-  addEventListener('hashchange', () => led(true));
-  // A link that is good once must not be used again by a reload.
+  if (redirectFromFragment(false)) return;
+  addEventListener('hashchange', () => redirectFromFragment(true));
+  // Replace the URL so that a reload does not reuse a single-use link.
   if (body.address) history.replaceState(null, '', body.address);
 
-  const press = (form, button) => form.requestSubmit(button || null);
+  const submit = (form, button) => form.requestSubmit(button || null);
 
-  // A page may go on by itself, but not when that has led back to it, nor when somebody has come
-  // back: then it waits to be pressed. What has gone by itself is forgotten at the first page that
-  // does not, and after a pause, in milliseconds, where there is one.
-  const [{ type: came } = {}] = performance.getEntriesByType('navigation');
-  let moves = false;
-  const byItself = (name, pause) => {
-    const went = JSON.parse(sessionStorage.getItem('went') || '{}');
-    moves = true;
-    if (Date.now() - went[name] < (pause || Infinity) || came === 'back_forward') return false;
-    sessionStorage.setItem('went', JSON.stringify({ ...went, [name]: Date.now() }));
+  // mayAutoSubmit reports whether a page may submit itself. It refuses after back or forward navigation, and
+  // when the same action has already run, which would loop. That record is cleared by the first page that
+  // does not submit itself, and expires after the optional pause (milliseconds).
+  const [{ type: navigationType } = {}] = performance.getEntriesByType('navigation');
+  let autoSubmitting = false;
+  const mayAutoSubmit = (name, pause) => {
+    const submitted = JSON.parse(sessionStorage.getItem('went') || '{}');
+    autoSubmitting = true;
+    if (Date.now() - submitted[name] < (pause || Infinity) || navigationType === 'back_forward') return false;
+    sessionStorage.setItem('went', JSON.stringify({ ...submitted, [name]: Date.now() }));
     return true;
   };
 
-  // Fields come alive here, and again when a part of the page was exchanged.
-  const enliven = () => {
+  // initPage attaches behavior to the fields, on load and after each replacement of the main element.
+  const initPage = () => {
     each('.show', (button) => {
       const input = button.parentElement.querySelector('input');
       button.hidden = false;
@@ -63,172 +64,171 @@
     });
     each('[data-script]', (part) => { part.hidden = false; });
     each('[data-plain-only]', (part) => { part.hidden = true; });
-    each('[data-repeats]', (again) => {
-      const first = document.getElementById(again.dataset.repeats);
-      const judge = () => again.setCustomValidity(again.value === first.value ? '' : again.dataset.differs);
-      again.oninput = judge;
-      first.addEventListener('input', judge);
+    each('[data-repeats]', (confirmation) => {
+      const first = document.getElementById(confirmation.dataset.repeats);
+      const validate = () => confirmation.setCustomValidity(confirmation.value === first.value ? '' : confirmation.dataset.differs);
+      confirmation.oninput = validate;
+      first.addEventListener('input', validate);
     });
-    each('[data-live]', judgeLive);
+    each('[data-live]', validateLive);
     each('time', (at) => { at.textContent = new Date(at.dateTime).toLocaleString(document.documentElement.lang, { dateStyle: 'medium', timeStyle: 'short' }); });
-    moves = false;
-    wait();
-    passkey();
-    device();
-    retry();
+    autoSubmitting = false;
+    poll();
+    initPasskey();
+    collectDeviceProfile();
+    retryWhenBusy();
     const now = $('form[data-press]');
-    if (now && byItself(now.action + (now.elements.t?.value || ''), Number(now.dataset.press))) press(now);
-    if (!moves) sessionStorage.removeItem('went');
+    if (now && mayAutoSubmit(now.action + (now.elements.t?.value || ''), Number(now.dataset.press))) submit(now);
+    if (!autoSubmitting) sessionStorage.removeItem('went');
   };
 
-  // Whoever comes back is to see a page, and not be asked whether to send the form again that has
-  // led to this one.
-  const left = () => history.replaceState(history.state, '');
-  document.addEventListener('click', (event) => { if (event.target.closest('a')) left(); });
+  // Replace the history entry so that the Back button shows the page instead of asking to resubmit the form.
+  const replaceHistoryEntry = () => history.replaceState(history.state, '');
+  document.addEventListener('click', (event) => { if (event.target.closest('a')) replaceHistoryEntry(); });
 
-  // A button says so when it takes a moment, and cannot be pressed twice.
-  let free = () => {};
+  // Prevent double submission, and show a busy label on the button if the response is slow.
+  let resetButton = () => {};
   document.addEventListener('submit', (event) => {
     const button = event.submitter || $('button', event.target);
     if (!button || event.target.dataset.busy) { if (button) event.preventDefault(); return; }
     event.target.dataset.busy = '1';
-    left();
+    replaceHistoryEntry();
     const text = button.textContent;
-    const width = button.style;
-    const slow = setTimeout(() => { width.minWidth = `${button.offsetWidth}px`; button.textContent = body.moment; }, 400);
-    const done = setTimeout(() => free(), 10000);
-    free = () => { clearTimeout(slow); clearTimeout(done); delete event.target.dataset.busy; button.textContent = text; free = () => {}; };
+    const style = button.style;
+    const slow = setTimeout(() => { style.minWidth = `${button.offsetWidth}px`; button.textContent = body.moment; }, 400);
+    const done = setTimeout(() => resetButton(), 10000);
+    resetButton = () => { clearTimeout(slow); clearTimeout(done); delete event.target.dataset.busy; button.textContent = text; resetButton = () => {}; };
   });
-  addEventListener('pageshow', (event) => { if (event.persisted) free(); });
+  addEventListener('pageshow', (event) => { if (event.persisted) resetButton(); });
 
-  // send answers in the background, and gives the page that came of it.
-  const send = async (form, more, signal) => {
+  // postForm submits a form with fetch and returns the parsed page, or null after following a redirect.
+  const postForm = async (form, more, signal) => {
     const data = new URLSearchParams(new FormData(form));
     Object.entries(more || {}).forEach(([name, value]) => data.set(name, value));
-    const reply = await fetch(form.action, { method: 'POST', body: data, credentials: 'same-origin', signal });
-    if (reply.redirected) { location.replace(reply.url); return null; }
-    return new DOMParser().parseFromString(await reply.text(), 'text/html');
+    const response = await fetch(form.action, { method: 'POST', body: data, credentials: 'same-origin', signal });
+    if (response.redirected) { location.replace(response.url); return null; }
+    return new DOMParser().parseFromString(await response.text(), 'text/html');
   };
-  const exchange = (page) => {
+  const replacePage = (page) => {
     const next = $('[data-next]', page);
     if (next) { location.replace(next.href); return; }
     $('main').replaceWith($('main', page));
     document.title = page.title;
-    enliven();
+    initPage();
     $('[autofocus]')?.focus();
   };
 
-  // Somebody confirms elsewhere: the form asks again, and changes only what is new.
-  let waiting;
-  function wait() {
-    clearTimeout(waiting);
+  // While the user confirms on another device, poll resubmits the form and updates only what has changed.
+  let pollTimer;
+  function poll() {
+    clearTimeout(pollTimer);
     const form = $('form[data-wait]');
-    if (!form || $('.alert.bad')) return; // what has failed begins again when somebody presses the button
-    waiting = setTimeout(async () => {
+    if (!form || $('.alert.bad')) return; // after an error, the user restarts with the button
+    pollTimer = setTimeout(async () => {
       try {
-        const page = await send(form);
+        const page = await postForm(form);
         if (!page) return;
         const fresh = $('form[data-wait]', page);
-        const shown = (one) => `${one.elements.t?.value} ${$('.big, .qr', one)?.outerHTML}`;
+        const shown = (item) => `${item.elements.t?.value} ${$('.big, .qr', item)?.outerHTML}`;
         if (fresh && shown(fresh) === shown(form)) {
           form.elements.authId.value = fresh.elements.authId.value;
-          const [was, is] = [$('.note', form), $('.note', fresh)];
-          if (was && is && was.innerHTML !== is.innerHTML) was.innerHTML = is.innerHTML;
-          wait();
+          const [previous, current] = [$('.note', form), $('.note', fresh)];
+          if (previous && current && previous.innerHTML !== current.innerHTML) previous.innerHTML = current.innerHTML;
+          poll();
           return;
         }
-        exchange(page);
-      } catch { wait(); }
+        replacePage(page);
+      } catch { poll(); }
     }, Number(form.dataset.wait));
   }
 
-  // A button that is being pressed must not move away from under the pointer.
+  // Delay layout changes until the pointer is released, so that a button does not move during a click.
   let released;
   addEventListener('pointerdown', () => {
-    released = new Promise((go) => { ['pointerup', 'pointercancel'].forEach((end) => addEventListener(end, () => setTimeout(go), { once: true })); });
+    released = new Promise((resolve) => { ['pointerup', 'pointercancel'].forEach((end) => addEventListener(end, () => setTimeout(resolve), { once: true })); });
   }, true);
 
-  // The server judges a new value while somebody goes on. The form can be sent meanwhile: it
-  // does not matter when the judgement comes, or whether.
-  function judgeLive(input) {
+  // validateLive has the server validate a changed field in the background. The form can be submitted at any
+  // time: a late or missing validation result is ignored.
+  function validateLive(input) {
     input.onchange = async () => {
       const { form, value } = input;
-      await new Promise((go) => { setTimeout(go); }); // Enter sends the form at once
+      await new Promise((resolve) => { setTimeout(resolve); }); // let a submit by Enter start first
       if (!value || form.dataset.busy) return;
-      const page = await send(form, { live: input.name }, AbortSignal.timeout(5000)).catch(() => null);
+      const page = await postForm(form, { live: input.name }, AbortSignal.timeout(5000)).catch(() => null);
       await released;
       const fresh = page && page.getElementById(input.id);
       if (!fresh || input.value !== value || form.dataset.busy) return;
       form.elements.authId.value = $('[name=authId]', page).value;
-      const [was, is] = [input.closest('.field'), fresh.closest('.field')];
-      $('.fault', was)?.remove();
-      const fault = $('.fault', is);
-      input.setAttribute('aria-invalid', String(Boolean(fault)));
-      if (fault) { was.append(fault); input.setAttribute('aria-describedby', fault.id); }
+      const [previous, current] = [input.closest('.field'), fresh.closest('.field')];
+      $('.fault', previous)?.remove();
+      const fieldError = $('.fault', current);
+      input.setAttribute('aria-invalid', String(Boolean(fieldError)));
+      if (fieldError) { previous.append(fieldError); input.setAttribute('aria-describedby', fieldError.id); }
     };
   }
 
-  // The server is busy: the same is sent again after a pause, three times.
-  function retry() {
+  // retryWhenBusy resubmits the form after a delay when the server is overloaded, at most three times.
+  function retryWhenBusy() {
     const form = $('form[data-retry]');
     if (!form) { sessionStorage.removeItem('retries'); return; }
     const times = Number(sessionStorage.getItem('retries'));
     if (times >= 3) return;
-    setTimeout(() => { sessionStorage.setItem('retries', times + 1); press(form); }, Number(form.dataset.retry));
+    setTimeout(() => { sessionStorage.setItem('retries', times + 1); submit(form); }, Number(form.dataset.retry));
   }
 
-  const bytes = (text) => Uint8Array.from(atob(text), (c) => c.charCodeAt(0));
-  const numbers = (buffer) => new Int8Array(buffer).toString();
-  const chars = (buffer) => new TextDecoder().decode(buffer);
-  // AM sends credentials as lists, or as pieces of a script.
-  const credentials = (list, text) => (Array.isArray(list) ? list.map((one) => one.id)
+  const decodeBase64 = (text) => Uint8Array.from(atob(text), (c) => c.charCodeAt(0));
+  const formatBytes = (buffer) => new Int8Array(buffer).toString();
+  const decodeUTF8 = (buffer) => new TextDecoder().decode(buffer);
+  // AM sends WebAuthn credential IDs either as a list or as a fragment of JavaScript source.
+  const parseCredentials = (list, text) => (Array.isArray(list) ? list.map((item) => item.id)
     : [...String(text || '').matchAll(/Int8Array\((\[[^\]]*\])\)/g)].map((found) => JSON.parse(found[1])))
     .map((id) => ({ type: 'public-key', id: new Int8Array(id) }));
-  const lists = (value) => (typeof value === 'string' ? JSON.parse(value.trim().startsWith('[') ? value : `[${value.replace(/(\w+):/g, '"$1":')}]`) : value);
+  const parseList = (value) => (typeof value === 'string' ? JSON.parse(value.trim().startsWith('[') ? value : `[${value.replace(/(\w+):/g, '"$1":')}]`) : value);
 
-  async function credential(data, background) {
-    const site = data._relyingPartyId || (/"(.+)"/.exec(data.relyingPartyId || '') || [])[1];
-    const publicKey = { challenge: bytes(data.challenge), timeout: Number(data.timeout) || 60000 };
+  async function runWebAuthn(data, background) {
+    const rpId = data._relyingPartyId || (/"(.+)"/.exec(data.relyingPartyId || '') || [])[1];
+    const publicKey = { challenge: decodeBase64(data.challenge), timeout: Number(data.timeout) || 60000 };
     if (data.pubKeyCredParams || data._pubKeyCredParams) {
       Object.assign(publicKey, {
-        rp: { name: data.relyingPartyName, ...(site && { id: site }) },
+        rp: { name: data.relyingPartyName, ...(rpId && { id: rpId }) },
         user: { id: new TextEncoder().encode(data.userId), name: data.userName, displayName: data.displayName || data.userName },
-        pubKeyCredParams: data._pubKeyCredParams || lists(data.pubKeyCredParams),
+        pubKeyCredParams: data._pubKeyCredParams || parseList(data.pubKeyCredParams),
         attestation: data.attestationPreference,
         authenticatorSelection: data._authenticatorSelection || JSON.parse(data.authenticatorSelection || '{}'),
-        excludeCredentials: credentials(data._excludeCredentials, data.excludeCredentials),
+        excludeCredentials: parseCredentials(data._excludeCredentials, data.excludeCredentials),
       });
-      const made = await navigator.credentials.create({ publicKey });
-      return [made, [chars(made.response.clientDataJSON), numbers(made.response.attestationObject), made.id]];
+      const result = await navigator.credentials.create({ publicKey });
+      return [result, [decodeUTF8(result.response.clientDataJSON), formatBytes(result.response.attestationObject), result.id]];
     }
-    Object.assign(publicKey, { userVerification: data.userVerification, ...(site && { rpId: site }) });
-    const known = credentials(data._allowCredentials, data.allowCredentials || data.acceptableCredentials);
+    Object.assign(publicKey, { userVerification: data.userVerification, ...(rpId && { rpId: rpId }) });
+    const known = parseCredentials(data._allowCredentials, data.allowCredentials || data.acceptableCredentials);
     if (known.length) publicKey.allowCredentials = known;
     const used = await navigator.credentials.get({ publicKey, ...(background && { mediation: 'conditional', signal: background }) });
-    const found = [chars(used.response.clientDataJSON), numbers(used.response.authenticatorData), numbers(used.response.signature), used.id];
-    if (used.response.userHandle) found.push(chars(used.response.userHandle));
+    const found = [decodeUTF8(used.response.clientDataJSON), formatBytes(used.response.authenticatorData), formatBytes(used.response.signature), used.id];
+    if (used.response.userHandle) found.push(decodeUTF8(used.response.userHandle));
     return [used, found];
   }
 
-  function passkey() {
+  function initPasskey() {
     const form = $('form[data-passkey]');
     const outcome = form && $('[data-id=webAuthnOutcome]', form);
     if (!outcome || !window.PublicKeyCredential) return;
     const data = JSON.parse(form.dataset.passkey);
     const button = $('[data-use]', form);
-    const others = $('input:not([type=hidden])', form); // a passkey is one way of several
+    const others = $('input:not([type=hidden])', form); // set if the form offers other login methods too
     const run = async (background) => {
       try {
-        const [made, parts] = await credential(data, background);
+        const [result, parts] = await runWebAuthn(data, background);
         const text = parts.join('::');
-        outcome.value = data.supportsJsonResponse ? JSON.stringify({ authenticatorAttachment: made.authenticatorAttachment, legacyData: text }) : text;
+        outcome.value = data.supportsJsonResponse ? JSON.stringify({ authenticatorAttachment: result.authenticatorAttachment, legacyData: text }) : text;
       } catch (error) {
         if (background) return;
         if (others && error.name !== 'NotSupportedError') { button.disabled = false; return; }
         outcome.value = error.name === 'NotSupportedError' ? 'unsupported' : `ERROR::${error.name}:${error.message}`;
       }
       form.noValidate = true;
-      press(form);
+      submit(form);
     };
     const background = new AbortController();
     if (data.userId) button.textContent = button.dataset.new;
@@ -240,14 +240,14 @@
     }
     each('button.first:not([name])', (without) => { without.hidden = true; without.className = ''; }, form);
     button.classList.add('first');
-    if (byItself(data.userId ? 'new-passkey' : 'passkey')) button.click();
+    if (mayAutoSubmit(data.userId ? 'new-passkey' : 'passkey')) button.click();
   }
 
-  async function device() {
+  async function collectDeviceProfile() {
     const field = $('[data-device]');
     if (!field) return;
     const wanted = field.dataset.device;
-    const alone = !$('input:not([type=hidden]), select', field.form) && byItself('device');
+    const autoSubmit = !$('input:not([type=hidden]), select', field.form) && mayAutoSubmit('device');
     const pick = (from, ...names) => Object.fromEntries(names.filter((name) => from[name] != null).map((name) => [name, from[name]]));
     let id = localStorage.getItem('device');
     if (!id) localStorage.setItem('device', id = crypto.getRandomValues(new Uint32Array(3)).join('-'));
@@ -260,14 +260,14 @@
       };
     }
     if (wanted.includes('location')) {
-      profile.location = await new Promise((tell) => {
-        if (!navigator.geolocation) { tell({}); return; }
-        navigator.geolocation.getCurrentPosition(({ coords }) => tell(pick(coords, 'latitude', 'longitude')), () => tell({}), { timeout: 30000 });
+      profile.location = await new Promise((resolve) => {
+        if (!navigator.geolocation) { resolve({}); return; }
+        navigator.geolocation.getCurrentPosition(({ coords }) => resolve(pick(coords, 'latitude', 'longitude')), () => resolve({}), { timeout: 30000 });
       });
     }
     field.value = JSON.stringify(profile);
-    if (alone) press(field.form);
+    if (autoSubmit) submit(field.form);
   }
 
-  enliven();
+  initPage();
 })();

@@ -1,22 +1,22 @@
-const $ = (what) => document.querySelector(what)
+const $ = (selector) => document.querySelector(selector)
 const root = document.documentElement
 
-// Times are those of the reader's clock.
-const two = (n) => String(n).padStart(2, '0')
-const day = (at, year) => at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year })
-const local = (part) => {
+// Times are shown in the browser's time zone.
+const padTwoDigits = (n) => String(n).padStart(2, '0')
+const formatDate = (at, year) => at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year })
+const localizeTimes = (part) => {
   for (const time of part.querySelectorAll('time')) {
     const at = new Date(time.dateTime), now = new Date()
-    const date = day(at, 'numeric') === day(now, 'numeric') ? '' : `${day(at, at.getFullYear() === now.getFullYear() ? undefined : 'numeric')} `
-    const seconds = /:\d\d:/.test(time.textContent) ? `:${two(at.getSeconds())}` : ''
-    time.textContent = `${date}${two(at.getHours())}:${two(at.getMinutes())}${seconds}`
+    const date = formatDate(at, 'numeric') === formatDate(now, 'numeric') ? '' : `${formatDate(at, at.getFullYear() === now.getFullYear() ? undefined : 'numeric')} `
+    const seconds = /:\d\d:/.test(time.textContent) ? `:${padTwoDigits(at.getSeconds())}` : ''
+    time.textContent = `${date}${padTwoDigits(at.getHours())}:${padTwoDigits(at.getMinutes())}${seconds}`
   }
 }
-const field = (at) => `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}T${two(at.getHours())}:${two(at.getMinutes())}`
-const dress = () => {
-  local(document)
+const formatDateTimeInput = (at) => `${at.getFullYear()}-${padTwoDigits(at.getMonth() + 1)}-${padTwoDigits(at.getDate())}T${padTwoDigits(at.getHours())}:${padTwoDigits(at.getMinutes())}`
+const initPage = () => {
+  localizeTimes(document)
   for (const input of document.querySelectorAll('[type=datetime-local]')) {
-    if (input.value) input.value = field(new Date(`${input.value}Z`))
+    if (input.value) input.value = formatDateTimeInput(new Date(`${input.value}Z`))
     input.form.onformdata = ({ formData }) => {
       const at = formData.get(input.name)
       if (at) formData.set(input.name, new Date(at).toISOString()); else formData.delete(input.name)
@@ -36,85 +36,85 @@ const dress = () => {
   $('[data-utc]')?.remove()
 }
 
-// become makes a part of the page what it is in a fresh one, and leaves alone what has not changed:
-// focus, selection and place stay, and what is open stays open.
-const become = (old, now) => {
+// patchDOM updates an element to match its new version and leaves unchanged nodes in place. This preserves
+// focus, selection, scroll position and open details elements.
+const patchDOM = (old, now) => {
   if (old.isEqualNode(now)) return
   if (old.nodeName !== now.nodeName) return old.replaceWith(now)
   if (old.nodeType !== Node.ELEMENT_NODE) { old.data = now.data; return }
   for (const { name } of [...old.attributes]) if (name !== 'open' && !now.hasAttribute(name)) old.removeAttribute(name)
   for (const { name, value } of now.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value)
   const known = new Map([...old.children].filter((part) => part.id).map((part) => [part.id, part]))
-  const stays = new Set([...now.children].map((part) => part.id))
-  for (const [id, part] of known) if (!stays.has(id)) part.remove()
+  const keptIDs = new Set([...now.children].map((part) => part.id))
+  for (const [id, part] of known) if (!keptIDs.has(id)) part.remove()
   let at = old.firstChild
   for (const next of [...now.childNodes]) {
     const same = next.id ? known.get(next.id) : at?.id ? null : at
     if (!same) { old.insertBefore(next, at); continue }
     if (same === at) at = at.nextSibling; else (old.moveBefore ?? old.insertBefore).call(old, same, at)
-    become(same, next)
+    patchDOM(same, next)
   }
   while (at) { const next = at.nextSibling; at.remove(); at = next }
 }
 
-// The page stays as it is now. A request that nobody's hand has led to does not count as use of the
-// session, so a screen that is left alone is signed out in the end, and says so in place of what it had.
-const pause = 5000
-let fresh = Date.now(), asked = fresh, used = false, asking = false
-for (const kind of ['pointermove', 'pointerdown', 'keydown', 'wheel']) addEventListener(kind, () => { used = true }, { passive: true })
+// The page refreshes itself periodically. A refresh without user activity does not extend the session, so an
+// unattended page is eventually logged out and then shows a notice instead of its data.
+const refreshInterval = 5000
+let lastSuccess = Date.now(), lastRequest = lastSuccess, userActive = false, refreshing = false
+for (const kind of ['pointermove', 'pointerdown', 'keydown', 'wheel']) addEventListener(kind, () => { userActive = true }, { passive: true })
 
-const late = (out, why = '') => {
-  const since = new Date(fresh), { dataset } = $('#late')
-  const text = `${out ? dataset.out : dataset.late} ${two(since.getHours())}:${two(since.getMinutes())}. ${why}`
+const showStaleNotice = (loggedOut, reason = '') => {
+  const since = new Date(lastSuccess), { dataset } = $('#late')
+  const text = `${loggedOut ? dataset.out : dataset.late} ${padTwoDigits(since.getHours())}:${padTwoDigits(since.getMinutes())}. ${reason}`
   if ($('#late span').textContent !== text) $('#late span').textContent = document.title = text
-  $('#late a').hidden = !out
-  if (out) $('main').replaceChildren()
+  $('#late a').hidden = !loggedOut
+  if (loggedOut) $('main').replaceChildren()
   $('#late').hidden = false
   root.classList.add('late')
 }
 const refresh = async () => {
-  asking = true
-  asked = Date.now()
+  refreshing = true
+  lastRequest = Date.now()
   try {
-    const headers = { 'X-Refresh': used ? 'used' : 'idle' }
-    used = false
-    const answer = await fetch(location.href, { headers, redirect: 'manual', signal: AbortSignal.timeout(2 * pause) })
-    if (answer.type === 'opaqueredirect') return late(true)
-    const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
+    const headers = { 'X-Refresh': userActive ? 'used' : 'idle' }
+    userActive = false
+    const response = await fetch(location.href, { headers, redirect: 'manual', signal: AbortSignal.timeout(2 * refreshInterval) })
+    if (response.type === 'opaqueredirect') return showStaleNotice(true)
+    const page = new DOMParser().parseFromString(await response.text(), 'text/html')
     const now = page.querySelector('main[data-live]')
-    if (!now) return late(false, page.querySelector('h1')?.textContent)
-    local(page)
-    const held = scrollY > 0 && document.elementFromPoint(innerWidth / 2, innerHeight / 2)
-    const place = held && held.getBoundingClientRect().top
-    become($('main'), now)
-    if (held?.isConnected) scrollBy(0, held.getBoundingClientRect().top - place)
-    become($('footer p'), page.querySelector('footer p'))
+    if (!now) return showStaleNotice(false, page.querySelector('h1')?.textContent)
+    localizeTimes(page)
+    const anchor = scrollY > 0 && document.elementFromPoint(innerWidth / 2, innerHeight / 2)
+    const anchorTop = anchor && anchor.getBoundingClientRect().top
+    patchDOM($('main'), now)
+    if (anchor?.isConnected) scrollBy(0, anchor.getBoundingClientRect().top - anchorTop)
+    patchDOM($('footer p'), page.querySelector('footer p'))
     document.title = page.title
-    fresh = Date.now()
+    lastSuccess = Date.now()
     $('#late').hidden = true
     root.classList.remove('late')
-  } catch { /* the next time */ } finally { asking = false }
+  } catch { /* retried at the next interval */ } finally { refreshing = false }
 }
-const watch = () => {
+const refreshIfDue = () => {
   if (!$('main[data-live]') || document.hidden) return
-  if (Date.now() - fresh > 3 * pause && !root.classList.contains('late')) late(false)
-  if (!asking && Date.now() - asked >= pause) refresh()
+  if (Date.now() - lastSuccess > 3 * refreshInterval && !root.classList.contains('late')) showStaleNotice(false)
+  if (!refreshing && Date.now() - lastRequest >= refreshInterval) refresh()
 }
 
-dress()
-setInterval(watch, 1000)
-document.addEventListener('visibilitychange', watch)
+initPage()
+setInterval(refreshIfDue, 1000)
+document.addEventListener('visibilitychange', refreshIfDue)
 
-// On a wall the page fills the screen, and the screen stays on.
-const full = matchMedia('(display-mode: fullscreen)')
-const wall = () => {
-  const on = full.matches || Boolean(document.fullscreenElement)
+// In full screen, switch to the wall display layout and keep the screen awake.
+const fullscreen = matchMedia('(display-mode: fullscreen)')
+const updateWallMode = () => {
+  const on = fullscreen.matches || Boolean(document.fullscreenElement)
   if (root.classList.toggle('wall', on && innerWidth >= 1000)) scrollTo(0, 0)
   if (on && !document.hidden) navigator.wakeLock?.request('screen').catch(() => {})
 }
-full.onchange = document.onfullscreenchange = wall
-document.addEventListener('visibilitychange', wall)
-wall()
+fullscreen.onchange = document.onfullscreenchange = updateWallMode
+document.addEventListener('visibilitychange', updateWallMode)
+updateWallMode()
 const button = $('[data-wall]')
 if (button && $('main[data-level]') && document.fullscreenEnabled) {
   button.hidden = false
