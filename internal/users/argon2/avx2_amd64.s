@@ -1,11 +1,11 @@
 #include "textflag.h"
 #include "reference_amd64.h"
 
-// A block is 32 vectors, of which 16 registers hold half, with nothing left to work
-// in. So the permutation works on 16 vectors at a time, four sets of a, b, c and d:
-// b is in Y0 to Y3 and d in Y4 to Y7, while a and c are in memory at R8, in the
-// places of the block: vector 8q+r is quarter q of row r. Of four vectors of a or c
-// two follow each other from i on, and two from j on. Y8 to Y15 are free in between.
+// A block is 32 vectors, and the 16 AVX2 registers could hold only half of it, with no
+// scratch space. The permutation therefore works on 16 vectors at a time, as four sets of a,
+// b, c and d. b is in Y0 to Y3, and d is in Y4 to Y7. a and c stay in memory at R8, in block
+// layout: vector 8q+r is quarter q of row r. The four vectors of a or c are at the indexes
+// i, i+1, j and j+1. Y8 to Y15 are scratch registers.
 
 #define GET(i, j, y0, y1, y2, y3) \
 	VMOVDQA (32*(i))(R8), y0   \
@@ -66,8 +66,8 @@ DATA right16<>+16(SB)/8, $0x0100070605040302
 DATA right16<>+24(SB)/8, $0x09080f0e0d0c0b0a
 GLOBL right16<>(SB), RODATA|NOPTR, $32
 
-// MIX mixes four sets, with a from vectors ai and aj on, and c from ci and cj on. The
-// new c is in Y8 to Y11 alone.
+// MIX applies the mixing function to four sets, with a at the vector indexes ai and aj, and
+// c at ci and cj. The new c is left in Y8 to Y11 and is not stored.
 #define MIX(ai, aj, ci, cj) \
 	STEP_ABD(ai, aj)              \
 	PUT(ai, aj, Y8, Y9, Y10, Y11) \
@@ -95,9 +95,10 @@ GLOBL right16<>(SB), RODATA|NOPTR, $32
 	VPXOR  Y14, Y2, Y2            \
 	VPXOR  Y15, Y3, Y3
 
-// LOAD takes four vectors of the block before, at SI, and of the one referred to, at
-// DX. Their XOR is what is permuted, and what the result is XORed with: it waits in
-// the new block, at DI, already XORed with what stands there from the pass before.
+// LOAD loads the XOR of four vectors of the previous block (SI) and the reference block
+// (DX). That XOR is the input of the permutation and is also XORed into its result, so it is
+// saved in the new block (DI). LOAD1_XOR also XORs in the block's contents from the previous
+// pass.
 #define LOAD1(i, y) \
 	VMOVDQU (32*(i))(SI), y    \
 	VPXOR   (32*(i))(DX), y, y \
@@ -121,7 +122,7 @@ GLOBL right16<>(SB), RODATA|NOPTR, $32
 	VPERMQ $n, y2, y2 \
 	VPERMQ $n, y3, y3
 
-// ROWS loads and permutes four rows from r on, into memory at R8. Quarters 0 to 3 of
+// ROWS loads and permutes four rows starting at r, and stores them at R8. Quarters 0 to 3 of
 // a row are a, b, c and d of its permutation.
 #define ROWS(LOAD1, r) \
 	LOAD(LOAD1, (r), Y8, Y9, Y10, Y11)     \
@@ -143,8 +144,7 @@ GLOBL right16<>(SB), RODATA|NOPTR, $32
 	PUT((r+16), (r+18), Y8, Y9, Y10, Y11)  \
 	PUT((r+24), (r+26), Y4, Y5, Y6, Y7)
 
-// LEFT moves the words of x and y, two neighbouring rows, one column on; RIGHT moves
-// them back.
+// LEFT rotates the words of two adjacent rows, x and y, by one column. RIGHT reverses that.
 #define LEFT(x, y) \
 	VPALIGNR $8, x, y, Y12 \
 	VPALIGNR $8, y, x, y   \
@@ -187,8 +187,7 @@ GLOBL right16<>(SB), RODATA|NOPTR, $32
 	GET((i), (i+8), Y8, Y9, Y10, Y11)   \
 	STORE((i), (i+8), Y8, Y9, Y10, Y11)
 
-// SCRATCH puts the address of a block in the frame into R8, in one piece with the
-// lines of the cache.
+// SCRATCH sets R8 to a scratch block in the stack frame, aligned to a cache line.
 #define SCRATCH \
 	LEAQ scratch-1088(SP), R8 \
 	ADDQ $63, R8              \
@@ -220,7 +219,7 @@ columns:
 
 // func chainAVX2(out, prev, lane *block, n, count, last, size uint64, xor bool)
 //
-// The first word of a block, which says what block is read next, is final after the
+// The first word of a block selects the next reference block. That word is final after the
 // first half of the columns.
 TEXT ·chainAVX2(SB), 0, $1088-57
 	MOVQ out+0(FP), DI

@@ -1,13 +1,13 @@
 #include "textflag.h"
 #include "reference_amd64.h"
 
-// A block fills Z0 to Z15: Z(4q) to Z(4q+3) hold quarter q of the eight rows, two
-// rows in each. So rows are permuted by mixing registers that are four apart, and
-// columns by mixing neighbours, with nothing to regroup in between. Z16 to Z19 are
-// for products.
+// A block fills Z0 to Z15: Z(4q) to Z(4q+3) hold quarter q of the eight rows, two rows in
+// each register. Rows are therefore permuted by mixing registers that are four apart, and
+// columns by mixing adjacent registers, with no transposition in between. Z16 to Z19 hold
+// products.
 
-// STEP does a = a + b + 2*lo(a)*lo(b) and d = (d ^ a) >>> n on four sets at once,
-// so that each instruction has three others to wait for its result with.
+// STEP computes a = a + b + 2*lo(a)*lo(b) and d = (d ^ a) >>> n for four sets. The sets are
+// interleaved to hide instruction latency.
 #define STEP(n, a0, a1, a2, a3, b0, b1, b2, b3, d0, d1, d2, d3) \
 	VPMULUDQ a0, b0, Z16 \
 	VPMULUDQ a1, b1, Z17 \
@@ -42,8 +42,8 @@
 #define COLUMNS_ABD(n) STEP(n, Z0, Z4, Z8, Z12, Z1, Z5, Z9, Z13, Z3, Z7, Z11, Z15)
 #define COLUMNS_CDB(n) STEP(n, Z2, Z6, Z10, Z14, Z3, Z7, Z11, Z15, Z1, Z5, Z9, Z13)
 
-// TURN_ROWS moves the words of b, c and d so that the diagonals of each 4x4 matrix
-// stand below each other, and with b and d exchanged moves them back.
+// TURN_ROWS diagonalizes each 4x4 matrix by rotating the words of b, c and d. Calling it
+// with b and d swapped reverses the rotation.
 #define TURN_ROWS(b, d) \
 	VPERMQ $b, Z4, Z4     \
 	VPERMQ $b, Z5, Z5     \
@@ -58,8 +58,8 @@
 	VPERMQ $d, Z14, Z14   \
 	VPERMQ $d, Z15, Z15
 
-// TURN_COLUMNS does it for columns, whose matrices lie across the register: Z20
-// has the order for a step to the left, Z21 that to the right.
+// TURN_COLUMNS diagonalizes the columns, whose matrices span the register. Z20 holds the
+// permutation for a left rotation, and Z21 for a right rotation.
 #define TURN_COLUMNS(b, d) \
 	VPERMQ     Z1, b, Z1           \
 	VPERMQ     Z5, b, Z5           \
@@ -122,7 +122,7 @@ GLOBL right<>(SB), RODATA|NOPTR, $64
 	COLUMNS_CDB(63) \
 	TURN_COLUMNS(Z21, Z20)
 
-// ALL does M for each register of a block and its place there.
+// ALL expands M for each register of a block, with the register's byte offset in the block.
 #define ALL(M) \
 	M(0, Z0)    \
 	M(64, Z1)   \
@@ -141,9 +141,9 @@ GLOBL right<>(SB), RODATA|NOPTR, $64
 	M(896, Z14) \
 	M(960, Z15)
 
-// The block before is at SI, the one referred to at DX, the new one at DI. Their XOR
-// is what is permuted, and what the result is XORed with: it waits in the new block,
-// already XORed with what stands there from the pass before.
+// LOAD loads the XOR of the previous block (SI) and the reference block (DX). That XOR is
+// the input of the permutation and is also XORed into its result, so it is saved in the new
+// block (DI). In later passes, the block's old contents are XORed in too.
 #define LOAD(i, z) \
 	VMOVDQU64 i(SI), z
 #define REFER(i, z) \
@@ -182,7 +182,7 @@ permute:
 	VZEROUPPER
 	RET
 
-// ADD_PRODUCT and MIX do the same with single words. They change CX and SI.
+// ADD_PRODUCT and MIX are the scalar versions of the mixing steps. They clobber CX and SI.
 #define ADD_PRODUCT(a, b) \
 	MOVL  a, CX  \
 	MOVL  b, SI  \
@@ -197,9 +197,9 @@ permute:
 
 // func chainAVX512(out, prev, lane *block, n, count, last, size uint64, xor bool)
 //
-// The first word of a block says which block is read next, and memory takes longer
-// to bring that than the permutation takes. So the word is computed ahead: after the
-// rows by the scalar units, whose steps are shorter, while the vector units go on.
+// The first word of a block selects the next reference block, and fetching that from memory
+// takes longer than the permutation. After the row rounds, the scalar units, which have
+// lower latency, therefore compute that word early while the vector units continue.
 TEXT ·chainAVX512(SB), 0, $336-57
 	MOVQ out+0(FP), DI
 	MOVQ prev+8(FP), SI
@@ -213,7 +213,7 @@ TEXT ·chainAVX512(SB), 0, $336-57
 	MOVQ size+48(FP), AX
 	SHLQ $10, AX
 	MOVQ AX, bytes-16(SP)
-	LEAQ quarters-336(SP), R12 // 256 bytes in one piece with the lines of the cache
+	LEAQ quarters-336(SP), R12 // 256 bytes, aligned to a cache line
 	ADDQ $63, R12
 	ANDQ $-64, R12
 	ORDERS
@@ -238,9 +238,9 @@ permute:
 	VMOVDQA64 Z2, 128(R12)
 	VMOVDQA64 Z3, 192(R12)
 
-	// Column 0 has the first two words of each row: v0 and v1 of row 0, up to v14 and
-	// v15 of row 7. The first word is v0 after the mix of v0, v5, v10 and v15. What it
-	// takes of the four mixes before:
+	// Column 0 consists of the first two words of each row: v0 and v1 from row 0, up to v14 and
+	// v15 from row 7. The block's first word is v0 after mixing v0, v5, v10 and v15. Compute
+	// these four inputs from the four preceding mixes:
 	MOVQ 0(R12), AX // v0 (AX) of v0, v4, v8, v12
 	MOVQ 64(R12), R13
 	MOVQ 128(R12), R14

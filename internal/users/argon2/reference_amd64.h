@@ -1,7 +1,7 @@
-// REFERENCE picks the block that the next one refers to (RFC 9106, section 3.4.2),
-// by the last block's first word in AX. count is how many blocks there are to pick
-// from, last the address after a whole turn of the lane of the latest of them; lane
-// and size are the lane's address and its bytes. It changes AX and BX.
+// REFERENCE computes the address of the next reference block (RFC 9106, section 3.4.2) from
+// the previous block's first word in AX. count is the number of candidate blocks. last is
+// the address of the newest candidate plus one lane size. lane and size are the lane's
+// address and length in bytes. It clobbers AX and BX.
 #define REFERENCE(lane, size, count, last, ref) \
 	MOVL    AX, AX     \
 	IMULQ   AX, AX     \
@@ -22,7 +22,7 @@
 	PREFETCHT0 (64*(i+2))(b) \
 	PREFETCHT0 (64*(i+3))(b)
 
-// PREFETCH asks for the block at b.
+// PREFETCH loads the block at b into the cache.
 #define PREFETCH(b) \
 	PREFETCH4(0, b) \
 	PREFETCH4(4, b) \
