@@ -11,17 +11,17 @@ import (
 	"time"
 )
 
-// writeArchive writes what unpacks into /usr/local.
-func (r *release) writeArchive(name, program string) error {
-	all := append([]file{{path: "bin/sojourn", mode: 0o755, source: program}}, r.reference...)
-	for i := range all {
-		all[i].path = path.Join("sojourn-"+r.version, all[i].path)
+// writeArchive writes the tar.gz archive, whose layout matches /usr/local.
+func (r *release) writeArchive(name, binary string) error {
+	entries := append([]file{{path: "bin/sojourn", mode: 0o755, source: binary}}, r.reference...)
+	for i := range entries {
+		entries[i].path = path.Join("sojourn-"+r.version, entries[i].path)
 	}
-	return r.zip(name, all)
+	return r.writeTarGz(name, entries)
 }
 
-// zip writes a compressed archive.
-func (r *release) zip(name string, all []file) error {
+// writeTarGz writes the files to a gzip-compressed tar archive.
+func (r *release) writeTarGz(name string, entries []file) error {
 	out, err := os.Create(name)
 	if err != nil {
 		return err
@@ -30,22 +30,23 @@ func (r *release) zip(name string, all []file) error {
 	if err != nil {
 		return errors.Join(err, out.Close())
 	}
-	return errors.Join(pack(zipped, r.at, all), zipped.Close(), out.Close())
+	return errors.Join(writeTar(zipped, r.modTime, entries), zipped.Close(), out.Close())
 }
 
-// pack writes a tar archive in which nothing tells who made it where and when.
-func pack(w io.Writer, at time.Time, all []file) error {
+// writeTar writes a reproducible tar archive: entries have no owner, and all have the same modification
+// time.
+func writeTar(w io.Writer, modTime time.Time, entries []file) error {
 	archive := tar.NewWriter(w)
-	for _, f := range all {
-		if err := add(archive, at, f); err != nil {
+	for _, f := range entries {
+		if err := addTarEntry(archive, modTime, f); err != nil {
 			return fmt.Errorf("pack %s: %w", f.path, err)
 		}
 	}
 	return archive.Close()
 }
 
-func add(archive *tar.Writer, at time.Time, f file) error {
-	header := &tar.Header{Name: f.path, Mode: int64(f.mode & 0o7777), ModTime: at, Typeflag: tar.TypeReg}
+func addTarEntry(archive *tar.Writer, modTime time.Time, f file) error {
+	header := &tar.Header{Name: f.path, Mode: int64(f.mode & 0o7777), ModTime: modTime, Typeflag: tar.TypeReg}
 	if f.mode.IsDir() {
 		header.Name, header.Typeflag = f.path+"/", tar.TypeDir
 		return archive.WriteHeader(header)
@@ -54,7 +55,7 @@ func add(archive *tar.Writer, at time.Time, f file) error {
 	if err != nil {
 		return err
 	}
-	defer source.Close() //nolint:errcheck // nothing was written
+	defer source.Close() //nolint:errcheck // the file is only read
 	info, err := source.Stat()
 	if err != nil {
 		return err

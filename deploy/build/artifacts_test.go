@@ -19,7 +19,7 @@ import (
 // forms writes every form of a release whose program is a small text.
 func forms(t *testing.T) map[string]string {
 	t.Helper()
-	r := release{clone: "../..", version: "1.2.0+7.gabc1234", arch: "amd64", at: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
+	r := release{repoDir: "../..", version: "1.2.0+7.gabc1234", arch: "amd64", modTime: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	dir := t.TempDir()
 	program := filepath.Join(dir, "program")
 	if err := os.WriteFile(program, []byte("a program\n"), 0o600); err != nil {
@@ -191,7 +191,7 @@ func TestImage(t *testing.T) {
 	if got := list(t, content); got != want {
 		t.Errorf("it has\n%s\nwant\n%s", got, want)
 	}
-	if n := strings.Count(string(trusted()), "BEGIN CERTIFICATE"); n < 100 {
+	if n := strings.Count(string(rootCertificatesPEM()), "BEGIN CERTIFICATE"); n < 100 {
 		t.Errorf("%d authorities", n)
 	}
 }

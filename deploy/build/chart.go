@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// writeChart packs the Helm chart, with the release's version in it.
-func (r *release) writeChart(name, program string) error {
-	folder := filepath.Join(r.clone, "deploy", "chart")
-	about, err := os.ReadFile(filepath.Join(folder, "Chart.yaml"))
+// writeChart packages the Helm chart, with the release's version in Chart.yaml.
+func (r *release) writeChart(name, binary string) error {
+	dir := filepath.Join(r.repoDir, "deploy", "chart")
+	chartYAML, err := os.ReadFile(filepath.Join(dir, "Chart.yaml"))
 	if err != nil {
 		return err
 	}
@@ -22,28 +22,28 @@ func (r *release) writeChart(name, program string) error {
 	}
 	const versionLines = "\nversion: %s\nappVersion: %q\n"
 	declared := fmt.Sprintf(versionLines, sourceVersion, sourceVersion)
-	if !strings.Contains(string(about), declared) {
+	if !strings.Contains(string(chartYAML), declared) {
 		return fmt.Errorf("the version and appVersion in Chart.yaml must be %s, as in %s", sourceVersion, versionFile)
 	}
-	set := fmt.Sprintf(versionLines, strings.Replace(r.version, "~", "-", 1), r.tag())
-	named := filepath.Join(filepath.Dir(program), "Chart.yaml")
-	if err := os.WriteFile(named, []byte(strings.Replace(string(about), declared, set, 1)), 0o600); err != nil { //nolint:gosec // beside the program, in the workshop
+	set := fmt.Sprintf(versionLines, strings.Replace(r.version, "~", "-", 1), r.imageTag())
+	chartFile := filepath.Join(filepath.Dir(binary), "Chart.yaml")
+	if err := os.WriteFile(chartFile, []byte(strings.Replace(string(chartYAML), declared, set, 1)), 0o600); err != nil { //nolint:gosec // the path is in the temporary build directory
 		return err
 	}
-	var all []file
-	err = filepath.WalkDir(folder, func(source string, entry fs.DirEntry, err error) error {
+	var entries []file
+	err = filepath.WalkDir(dir, func(source string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		inside, err := filepath.Rel(folder, source)
-		if inside == "Chart.yaml" {
-			source = named
+		relative, err := filepath.Rel(dir, source)
+		if relative == "Chart.yaml" {
+			source = chartFile
 		}
-		all = append(all, file{path: path.Join("sojourn", filepath.ToSlash(inside)), mode: 0o644, source: source})
+		entries = append(entries, file{path: path.Join("sojourn", filepath.ToSlash(relative)), mode: 0o644, source: source})
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return r.zip(name, all)
+	return r.writeTarGz(name, entries)
 }

@@ -18,21 +18,21 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// user is whom the container's process runs as, unless the platform says otherwise.
-const user = "65532"
+// containerUID is the default user of the container's process.
+const containerUID = "65532"
 
-// writeImage writes an archive that "docker load" and "podman load" read. The image has
-// the program, the authorities that browsers trust, and a volume that any user may write.
-func (r *release) writeImage(path, program string) error {
-	authorities := filepath.Join(filepath.Dir(program), "ca-certificates.crt")
-	if err := os.WriteFile(authorities, trusted(), 0o600); err != nil {
+// writeImage writes a container image archive for "docker load" and "podman load". The image contains the
+// binary, the root CA certificates, and a data volume that any user can write to.
+func (r *release) writeImage(path, binary string) error {
+	caFile := filepath.Join(filepath.Dir(binary), "ca-certificates.crt")
+	if err := os.WriteFile(caFile, rootCertificatesPEM(), 0o600); err != nil {
 		return err
 	}
 	var content bytes.Buffer
-	if err := pack(&content, r.at, []file{
+	if err := writeTar(&content, r.modTime, []file{
 		{path: "data", mode: os.ModeDir | 0o777},
-		{path: "etc/ssl/certs/ca-certificates.crt", mode: 0o644, source: authorities},
-		{path: "usr/bin/sojourn", mode: 0o755, source: program},
+		{path: "etc/ssl/certs/ca-certificates.crt", mode: 0o644, source: caFile},
+		{path: "usr/bin/sojourn", mode: 0o755, source: binary},
 	}); err != nil {
 		return err
 	}
@@ -43,9 +43,9 @@ func (r *release) writeImage(path, program string) error {
 		return fmt.Errorf("make the layer: %w", err)
 	}
 	image, err := mutate.ConfigFile(empty.Image, &v1.ConfigFile{
-		Architecture: r.arch, OS: "linux", Created: v1.Time{Time: r.at},
+		Architecture: r.arch, OS: "linux", Created: v1.Time{Time: r.modTime},
 		Config: v1.Config{
-			User:       user,
+			User:       containerUID,
 			Entrypoint: []string{"/usr/bin/sojourn"},
 			Cmd:        []string{"serve"},
 			Env: []string{
@@ -61,27 +61,29 @@ func (r *release) writeImage(path, program string) error {
 		return fmt.Errorf("describe the image: %w", err)
 	}
 	if image, err = mutate.Append(image, mutate.Addendum{
-		Layer: layer, History: v1.History{Created: v1.Time{Time: r.at}, CreatedBy: "deploy/build"},
+		Layer: layer, History: v1.History{Created: v1.Time{Time: r.modTime}, CreatedBy: "deploy/build"},
 	}); err != nil {
 		return fmt.Errorf("put the image together: %w", err)
 	}
-	tag, err := name.NewTag("sojourn:" + r.tag())
+	tag, err := name.NewTag("sojourn:" + r.imageTag())
 	if err != nil {
 		return err
 	}
 	return tarball.WriteToFile(path, tag, image)
 }
 
-// tag is the version as images may have it.
-func (r *release) tag() string { return strings.NewReplacer("+", "-", "~", "-").Replace(r.version) }
+// imageTag returns the version with the characters that image tags do not allow replaced by "-".
+func (r *release) imageTag() string {
+	return strings.NewReplacer("+", "-", "~", "-").Replace(r.version)
+}
 
-// trusted are the authorities for whom browsers make no conditions, as PEM.
-func trusted() []byte {
-	var all bytes.Buffer
+// rootCertificatesPEM returns the root CA certificates that browsers trust without constraints.
+func rootCertificatesPEM() []byte {
+	var entries bytes.Buffer
 	for root := range bundle.Roots() {
 		if root.Constraint == nil {
-			all.Write(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate}))
+			entries.Write(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate}))
 		}
 	}
-	return all.Bytes()
+	return entries.Bytes()
 }

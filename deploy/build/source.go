@@ -19,8 +19,9 @@ const (
 	versionVariable = "sojourn/cmd/internal/cli.releaseVersion"
 )
 
-// identify sets the version, unless one was given, and the time of the last commit, which all files get.
-func (r *release) identify(ctx context.Context) error {
+// resolveVersion defaults the version to the one in the source and validates it. It also reads the time of
+// the last commit, which becomes the modification time of all files.
+func (r *release) resolveVersion(ctx context.Context) error {
 	seconds, err := r.git(ctx, "log", "-1", "--format=%ct")
 	if err != nil {
 		return err
@@ -29,7 +30,7 @@ func (r *release) identify(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("time of the last commit: %w", err)
 	}
-	r.at = time.Unix(unix, 0).UTC()
+	r.modTime = time.Unix(unix, 0).UTC()
 	if r.version == "" {
 		if r.version, err = r.readSourceVersion(); err != nil {
 			return err
@@ -43,7 +44,7 @@ func (r *release) identify(ctx context.Context) error {
 
 // readSourceVersion returns the version that the source declares.
 func (r *release) readSourceVersion() (string, error) {
-	source, err := os.ReadFile(filepath.Join(r.clone, versionFile))
+	source, err := os.ReadFile(filepath.Join(r.repoDir, versionFile))
 	if err != nil {
 		return "", fmt.Errorf("read the version: %w", err)
 	}
@@ -55,25 +56,26 @@ func (r *release) readSourceVersion() (string, error) {
 }
 
 func (r *release) git(ctx context.Context, args ...string) (string, error) {
-	out, err := r.output(ctx, nil, "git", args...)
+	out, err := r.runCommand(ctx, nil, "git", args...)
 	return strings.TrimSpace(out), err
 }
 
-// compile builds the program, static and without what only a debugger needs.
-func (r *release) compile(ctx context.Context, program, system, arch string) error {
-	target := []string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + arch}
-	_, err := r.output(ctx, target, "go", "build", "-trimpath", "-buildvcs=true", "-ldflags=-s -w -X "+versionVariable+"="+r.version, "-o", program, "./cmd/sojourn")
+// compile builds a static binary without debug information.
+func (r *release) compile(ctx context.Context, binary, goos, arch string) error {
+	target := []string{"CGO_ENABLED=0", "GOOS=" + goos, "GOARCH=" + arch}
+	_, err := r.runCommand(ctx, target, "go", "build", "-trimpath", "-buildvcs=true", "-ldflags=-s -w -X "+versionVariable+"="+r.version, "-o", binary, "./cmd/sojourn")
 	return err
 }
 
-// output is what a command prints in the clone, with this added to its environment.
-func (r *release) output(ctx context.Context, environment []string, name string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, name, args...) //nolint:gosec // git, go, and the program that they have made
-	var out, said bytes.Buffer
-	cmd.Dir, cmd.Stdout, cmd.Stderr = r.clone, &out, &said
-	cmd.Env = append(os.Environ(), environment...)
+// runCommand runs a command in the repository with additional environment variables and returns its standard
+// output.
+func (r *release) runCommand(ctx context.Context, env []string, name string, args ...string) (string, error) {
+	cmd := exec.CommandContext(ctx, name, args...) //nolint:gosec // runs only git, go and the binary that was just built
+	var out, stderr bytes.Buffer
+	cmd.Dir, cmd.Stdout, cmd.Stderr = r.repoDir, &out, &stderr
+	cmd.Env = append(os.Environ(), env...)
 	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, said.Bytes())
+		return "", fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, stderr.Bytes())
 	}
 	return out.String(), nil
 }
