@@ -34,10 +34,10 @@ linters:
   settings:
     errcheck:
       exclude-functions:
-        # These never fail, by their documentation.
+        # These are documented to never return an error.
         - (hash.Hash).Write
         - (*hash/maphash.Hash).WriteString
-        # Writing for people: nobody is left to tell.
+        # If console output fails, there is nowhere to report the error.
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
@@ -45,14 +45,14 @@ linters:
       default-signifies-exhaustive: true
     gosec:
       excludes:
-        - G101 # names with "token" or "secret" in them are our subject
-        - G117 # a ready line has the demo user's password on purpose
-        - G104 # errcheck says it, with the exclusions above
+        - G101 # identifiers that contain "token" or "secret" are normal in an identity provider
+        - G117 # the ready line of --dev intentionally contains the demo user's password
+        - G104 # duplicates errcheck, but without the exclusions above
         - G304 # paths come from the operator
     nolintlint:
       require-explanation: true
       require-specific: true
-      # A linter that is silent about tests must not call a reason there unused.
+      # Linters that skip test files would make the nolint directives there appear unused.
       allow-unused: true
     revive:
       rules:
@@ -78,7 +78,7 @@ linters:
       static-msg: true
       key-naming-case: camel
     thelper:
-      # A helper that only calls others has no line worth hiding.
+      # Do not require t.Helper() in helpers that only call other helpers.
       test: {begin: false}
       tb: {begin: false, name: false}
       benchmark: {begin: false}
@@ -88,15 +88,15 @@ linters:
       context-todo: true
   exclusions:
     rules:
-      # A command's context comes from cobra, inside its RunE; constructors and
-      # ends have no request whose context could be passed on.
+      # Commands get their context from cobra inside RunE. Constructors and shutdown code
+      # have no request context to pass on.
       - path: cmd/internal/(cli|daemon)/
         linters: [contextcheck]
-      # Callback types are an open set: most code means some of them.
+      # Callback types are an open set, and most switches handle only some of them.
       - linters: [exhaustive]
         text: callback\.
-      # Tests: bodies are closed by helpers, tables and fixed keys are variables,
-      # doubles have parameters that they do not need.
+      # In tests, helpers close response bodies, tables and fixed keys are global variables,
+      # and test doubles have unused parameters.
       - path: _test\.go
         linters: [bodyclose, contextcheck, errcheck, gochecknoglobals, gosec, noctx, unparam]
       - path: _test\.go
