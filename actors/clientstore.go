@@ -109,7 +109,7 @@ func (k clientStore) allows(ctx context.Context, j *Journey) error {
 	case errors.Is(err, token.ErrNotFound): // as after a restore
 		return journey.ErrGone
 	case err != nil:
-		return unavailable.OutOfTime(err)
+		return unavailable.FromContextError(err)
 	}
 	return journey.ErrGone
 }

@@ -111,11 +111,11 @@ func (j *Journey) createSession(ctx context.Context) error {
 		c.Quota.Limit = done.Quota
 	}
 	if caller != nil && caller.ID != x.ID {
-		if !realm.SameUser(caller.Principal.UniversalID, x.Principal.UniversalID) {
+		if !realm.IsSameUser(caller.Principal.UniversalID, x.Principal.UniversalID) {
 			return journey.ErrOtherUser
 		}
 		x = x.Upgrading(*caller)
-		c.Replaces, c.Keeps = caller, j.settings.KeepsUpgraded
+		c.Replaces, c.Keeps = caller, j.settings.KeepSessionOnUpgrade
 	}
 	if j.settings.UpgradeReference && x.Properties[session.PropertyReference] == "" {
 		x = x.WithProperties(map[string]string{session.PropertyReference: x.Property(session.PropertyContextID)})
@@ -158,7 +158,7 @@ func (j *Journey) createSession(ctx context.Context) error {
 		return cmp.Or(err, journey.ErrGone)
 	}
 	done.Session, j.token = made.Session, made.Token
-	if c.ClientSide && !c.Keeps && c.Replaces != nil && (!c.Replaces.ClientSide || j.settings.ClientSide.Denylists) {
+	if c.ClientSide && !c.Keeps && c.Replaces != nil && (!c.Replaces.ClientSide || j.settings.ClientSide.DenylistEnabled) {
 		j.replaced = c.Replaces
 	}
 	return nil
@@ -176,7 +176,7 @@ func holds(settings *realm.Settings, x session.Session) bool {
 // the end of one must not be that of the other. Members of the first protocols
 // make the same id.
 func holding(id journey.ID, of session.Principal) [16]byte {
-	sum := sha256.Sum256(append(id[:], strings.ToLower(realm.PlainID(of.UniversalID))...))
+	sum := sha256.Sum256(append(id[:], strings.ToLower(realm.UnescapeUniversalID(of.UniversalID))...))
 	return [16]byte(sum[:16])
 }
 
@@ -184,7 +184,7 @@ func holding(id journey.ID, of session.Principal) [16]byte {
 // that reach the end of a journey decide whose it is: who comes to another end,
 // at another member or in a repeated step, must not get that session.
 func samePrincipal(a, b session.Principal) bool {
-	return a.Realm == b.Realm && realm.SameUser(a.UniversalID, b.UniversalID)
+	return a.Realm == b.Realm && realm.IsSameUser(a.UniversalID, b.UniversalID)
 }
 
 // endedOf is what is kept of a step that has ended its journey.

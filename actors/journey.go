@@ -92,7 +92,7 @@ func (j *Journey) handleStart(ctx context.Context, m *startMessage) {
 		env: j.all.env(m.ID, record.Digest{}, m.Settings, &m.Request.Request),
 	}
 	j.next, j.env.Now = m.step, m.state.Started
-	if m.Settings.Allowlists {
+	if m.Settings.AllowlistClaims {
 		j.all.list(&j.ref)
 	}
 	j.run(ctx)
@@ -102,7 +102,7 @@ func (j *Journey) handleStart(ctx context.Context, m *startMessage) {
 // handleAnswer runs the step that the message's reference names.
 func (j *Journey) handleAnswer(ctx context.Context, m *answerMessage) {
 	if time.Until(m.Until) <= 0 { // expired in the mailbox
-		j.err = unavailable.OutOfTime(context.DeadlineExceeded)
+		j.err = unavailable.FromContextError(context.DeadlineExceeded)
 		return
 	}
 	j.answer, j.caller, j.settings = m, m.Request.Session, m.Settings

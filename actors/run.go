@@ -28,7 +28,7 @@ func (j *Journey) run(ctx context.Context) {
 	}
 	j.act(ctx)
 	for j.answer != nil && errors.Is(j.err, errOvertaken) {
-		if j.err = unavailable.OutOfTime(mayWait(ctx)); j.err != nil {
+		if j.err = unavailable.FromContextError(mayWait(ctx)); j.err != nil {
 			return
 		}
 		j.outcome = outcome{}

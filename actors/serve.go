@@ -55,7 +55,7 @@ func (all *Journeys) ServeAtOnce(from string, body []byte) (raw []byte, done boo
 			return nil, false
 		}
 		if a.Err != nil {
-			a.Err = all.handOn(unavailable.OutOfTime(a.Err))
+			a.Err = all.handOn(unavailable.FromContextError(a.Err))
 		}
 	default:
 		return nil, false

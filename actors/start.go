@@ -38,7 +38,7 @@ func (all *Journeys) open(id journey.ID, r journey.StartRequest, plan *catalog.P
 		Journey: id, Step: begun.state.Step, Realm: r.Realm, IndexType: r.IndexType, IndexValue: r.IndexValue,
 		Started: begun.state.Started, Expires: begun.state.Deadline(plan.Plan, settings), Trace: raw, Store: begun.Store,
 	}
-	if settings.Allowlists {
+	if settings.AllowlistClaims {
 		all.list(&ref)
 	}
 	return journey.Reply{Ref: ref, Ask: &ask, Realm: r.Realm}, nil, nil
@@ -116,7 +116,7 @@ func leveled(r journey.StartRequest) bool {
 }
 
 func existing(r journey.StartRequest, settings *realm.Settings) journey.Reply {
-	url := cmp.Or(settings.SuccessURL, settings.Deployment.Console)
+	url := cmp.Or(settings.SuccessURL, settings.Deployment.ConsolePath)
 	if goal := r.Request.Parameters["goto"]; len(goal) > 0 && goal[0] != "" {
 		url = goal[0]
 	}

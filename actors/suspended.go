@@ -92,7 +92,7 @@ func (s suspending) proof(id journey.SuspendedID) node.Cookie {
 // suspends makes what came of a step a suspension: the client is shown what the
 // node says, with the cookie that the realm may want.
 func (j *Journey) suspends(at journey.Suspended) {
-	if j.settings.ResumesHere {
+	if j.settings.ResumeInSameBrowser {
 		cookie := j.all.suspending.proof(j.all.Suspend(j.id, j.step, j.digest))
 		cookie.Secure = j.settings.Deployment.Cookies.Secure
 		cookie.MaxAge = max(time.Second, at.Until.Sub(j.env.Now)).Truncate(time.Second)
@@ -122,7 +122,7 @@ func (j *Journey) storeSuspended(ctx context.Context, b *record.Status) error {
 	kept := suspendedState{
 		Journey: j.id, Realm: j.ref.Realm, IndexType: j.ref.IndexType, IndexValue: j.ref.IndexValue,
 		Started: state.Started, Expires: b.Expires, Until: state.Suspended.Until,
-		Bound: j.settings.ResumesHere, Allowlisted: j.ref.Allowlist != [16]byte{}, State: b.State,
+		Bound: j.settings.ResumeInSameBrowser, Allowlisted: j.ref.Allowlist != [16]byte{}, State: b.State,
 	}
 	if j.version != nil {
 		kept.Seq, kept.Index = j.version.Seq, j.version.Index
@@ -149,7 +149,7 @@ func (j *Journey) storeSuspended(ctx context.Context, b *record.Status) error {
 	j.all.admission.settle(p, won, err)
 	switch {
 	case err != nil:
-		return unavailable.OutOfTime(err)
+		return unavailable.FromContextError(err)
 	case won:
 		j.all.counts.suspended.Add(1)
 		j.all.logger.Debug("journey suspended", "realm", j.ref.Realm, "journey", j.id, "until", kept.Until)
@@ -199,7 +199,7 @@ func (all *Journeys) suspended(ctx context.Context, r journey.ResumeSuspendedReq
 	case errors.Is(err, token.ErrNotFound):
 		return nil, journey.ErrSuspended
 	case err != nil:
-		return nil, unavailable.OutOfTime(err)
+		return nil, unavailable.FromContextError(err)
 	case len(t.Body) == 0: // used
 		return nil, journey.ErrSuspended
 	}

@@ -69,7 +69,7 @@ func (k tokenStore) find(ctx context.Context, j *Journey) error {
 	case errors.Is(err, token.ErrNotFound):
 		return journey.ErrGone
 	case err != nil:
-		return unavailable.OutOfTime(err)
+		return unavailable.FromContextError(err)
 	}
 	return k.learn(j, t)
 }
@@ -154,7 +154,7 @@ func (k tokenStore) put(ctx context.Context, j *Journey, b *record.Status) error
 	case errors.Is(err, token.ErrNotFound):
 		return journey.ErrGone
 	case err != nil:
-		return unavailable.OutOfTime(err)
+		return unavailable.FromContextError(err)
 	case won:
 		if p.Seq > 0 {
 			j.all.admission.move(j.version.Expires, p.Expires)

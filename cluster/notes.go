@@ -65,7 +65,7 @@ func (n *notes) add(level slog.Level, text string, args ...any) {
 
 // seldom is add, once a minute for each matter.
 func (n *notes) seldom(level slog.Level, text, matter string, args ...any) {
-	if n.logged.Due(matter) {
+	if n.logged.ShouldLog(matter) {
 		n.add(level, text, args...)
 	}
 }

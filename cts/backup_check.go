@@ -120,7 +120,7 @@ func (c *counted) document(d realm.Document) {
 		c.in(d.Realm).Clients++
 	case realm.KindNode, realm.KindScript, realm.KindSettings, realm.KindGlobal, realm.KindEmailTemplate, realm.KindWebhook, realm.KindIdentityProvider:
 		c.in(d.Realm).Others++
-	case realm.KindRun, realm.KindFounding, realm.KindVersion, realm.KindKeys: // the cluster's own
+	case realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys: // the cluster's own
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // A denial holds at every member when Deny returns, whatever happens to members,
 // and nobody is denied who was not.
 func TestDenialsUnderFaults(t *testing.T) {
-	for seed := range testenv.Size[uint64](3, 1) {
+	for seed := range testenv.ChooseSize[uint64](3, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {
 				var mu sync.Mutex

@@ -15,8 +15,8 @@ import (
 )
 
 // generation writes documents that all say the same number.
-func generation(n int) []realm.Write {
-	writes := make([]realm.Write, 40)
+func generation(n int) []realm.DocumentWrite {
+	writes := make([]realm.DocumentWrite, 40)
 	for i := range writes {
 		writes[i].Document = realm.Document{
 			Kind: realm.KindNode, Realm: realm.Root, ID: fmt.Sprint(i), Body: json.RawMessage(fmt.Sprint(n)),
@@ -28,7 +28,7 @@ func generation(n int) []realm.Write {
 // numbers are those that the documents say at one instant; -1 is none.
 func numbers(t *testing.T, s *Store) map[string]bool {
 	found := map[string]bool{}
-	err := s.Together(t.Context(), func(get realm.Getter) error {
+	err := s.Together(t.Context(), func(get realm.DocumentGetter) error {
 		for _, w := range generation(0) {
 			d, err := get(w.Kind, w.Realm, w.ID)
 			if err != nil && !errors.Is(err, realm.ErrNoDocument) {

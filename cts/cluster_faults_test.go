@@ -37,7 +37,7 @@ func number(t *testing.T, variable string, otherwise uint64) uint64 {
 // Under random faults no session is lost, none is valid after its end, and none
 // is said not to exist while it does.
 func TestFaults(t *testing.T) {
-	seeds, first := number(t, seedsVariable, testenv.Size[uint64](6, 2)), number(t, firstVariable, 1)
+	seeds, first := number(t, seedsVariable, testenv.ChooseSize[uint64](6, 2)), number(t, firstVariable, 1)
 	for seed := first; seed < first+seeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {

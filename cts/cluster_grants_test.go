@@ -47,7 +47,7 @@ func TestGrantsUnderFaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for seed := range testenv.Size[uint64](4, 1) {
+	for seed := range testenv.ChooseSize[uint64](4, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {
 				all := &applications{cluster: c, T: t, keys: keys}

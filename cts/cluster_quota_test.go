@@ -34,7 +34,7 @@ func TestQuotaIsExact(t *testing.T) {
 
 func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
 	const limit = 5
-	logins := testenv.Size(500, 100)
+	logins := testenv.ChooseSize(500, 100)
 	c.formed(5)
 	names := c.names()
 	var mu sync.Mutex
@@ -90,7 +90,7 @@ func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
 // was lost ends others once, and what a login has ended is valid nowhere.
 func TestQuotaUnderFaults(t *testing.T) {
 	const limit = 3
-	for seed := range testenv.Size[uint64](3, 1) {
+	for seed := range testenv.ChooseSize[uint64](3, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {
 				var clients sync.WaitGroup

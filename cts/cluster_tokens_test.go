@@ -37,7 +37,7 @@ func (k *chain) won(t *testing.T, now token.Token) {
 // is won is not lost, and read wherever its index is known.
 func TestTokensUnderFaults(t *testing.T) {
 	const tokens = 3
-	for seed := range testenv.Size[uint64](3, 1) {
+	for seed := range testenv.ChooseSize[uint64](3, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {
 				var chains [tokens]chain

@@ -48,7 +48,7 @@ func documentIn(v state.View, kind realm.DocumentKind, r realm.Name, id string) 
 }
 
 // Together calls read, which gets documents as they all are at one instant.
-func (s *Configuration) Together(ctx context.Context, read func(get realm.Getter) error) error {
+func (s *Configuration) Together(ctx context.Context, read func(get realm.DocumentGetter) error) error {
 	return s.leases.Look(ctx, func(v state.View) error {
 		return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 			return documentIn(v, kind, r, id)
@@ -72,8 +72,8 @@ func (s *Configuration) Documents(ctx context.Context, kind realm.DocumentKind, 
 
 // checkDocument refuses what would not fit.
 func checkDocument(d realm.Document) error {
-	if len(d.Body) > realm.MaxDocument {
-		return record.TooLarge("a document", len(d.Body), realm.MaxDocument)
+	if len(d.Body) > realm.MaxDocumentBytes {
+		return record.TooLarge("a document", len(d.Body), realm.MaxDocumentBytes)
 	}
 	if d.ID == "" {
 		return errors.New("a document ID is required")
@@ -117,7 +117,7 @@ const maxWriteBytes = 3 << 20
 // WriteDocuments makes writes in one step: everybody reads either none of them or
 // all. existed says of each document whether it was there. Documents of more than 3 MiB are
 // written one by one in their order, and some are when there is an error.
-func (s *Configuration) WriteDocuments(ctx context.Context, writes []realm.Write) (existed []bool, err error) {
+func (s *Configuration) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error) {
 	if len(writes) == 0 {
 		return nil, nil
 	}

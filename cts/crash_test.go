@@ -222,7 +222,7 @@ func sh(t *testing.T, name string, args ...string) {
 // state is flushed, the older ones are not, and the image is copied. No
 // acknowledged session may be missing on the copy.
 func TestPowerCut(t *testing.T) {
-	testenv.OnlyLong(t, "takes seconds a round")
+	testenv.SkipUnlessLong(t, "takes seconds a round")
 	for round := range 3 {
 		t.Run(strconv.Itoa(round), func(t *testing.T) {
 			base := t.TempDir()

@@ -150,7 +150,7 @@ func TestFullDiskHoldsWhatIsCommitted(t *testing.T) {
 // On a real file system that fills up: writes are refused in time, reads go on,
 // the process lives, and writes come back when room is made.
 func TestFullDiskOnTmpfs(t *testing.T) {
-	testenv.OnlyLong(t, "writes hundreds of megabytes")
+	testenv.SkipUnlessLong(t, "writes hundreds of megabytes")
 	dir := t.TempDir()
 	mount(t, "tmpfs", "size=600m", "tmpfs", dir)
 	c := testConfig(t, filepath.Join(dir, "cts"))

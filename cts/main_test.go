@@ -13,6 +13,6 @@ func TestMain(m *testing.M) {
 	if dir := os.Getenv(childDir); dir != "" {
 		os.Exit(runChild(dir))
 	}
-	testenv.InMemory()
+	testenv.UseTmpfs()
 	goleak.VerifyTestMain(m)
 }

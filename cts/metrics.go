@@ -36,10 +36,10 @@ type Work struct {
 	// Waiting writes have no place in the log yet, which Waited is how long others waited
 	// for. Both are of the member that leads.
 	Waiting int64
-	Waited  telemetry.Counts
+	Waited  telemetry.Snapshot
 	// Sweeps are the looks for what has ended, FailedSweeps those that failed, and Swept
 	// the sessions that were deleted since they had timed out: at the member that leads.
-	Sweeps, FailedSweeps telemetry.Counts
+	Sweeps, FailedSweeps telemetry.Snapshot
 	Swept                uint64
 
 	Term uint64 // of raft
@@ -48,7 +48,7 @@ type Work struct {
 	DiskFree uint64 // bytes
 	// Flushes are those of this member's log: each write waits for one at the member that leads,
 	// and for others until they are a majority.
-	Flushes telemetry.Counts
+	Flushes telemetry.Snapshot
 	Misses  uint64 // sessions that were asked for and not in memory
 	// Tables and Bytes are Badger's, by its level.
 	Tables []int
@@ -65,7 +65,7 @@ func (s *Store) Work() Work {
 		Tasks: s.tasks.Tasks(), Sweeps: stats.Sweeps, FailedSweeps: stats.FailedSweeps, Swept: stats.Swept,
 		Term: s.raft.CurrentTerm(), Lease: s.leases.Left(), DiskFree: s.files.Guard.FreeBytes(), Misses: stats.Misses,
 	}
-	w.Flushes = s.files.Log.Flushes.Counts()
+	w.Flushes = s.files.Log.Flushes.Snapshot()
 	w.Waiting, w.Waited = s.actor.Queue()
 	w.Tables, w.Bytes = s.fsm.Tables()
 	return w

@@ -70,7 +70,7 @@ type sessionStats struct {
 
 	// Sweeps are the looks for what has ended, and FailedSweeps those that found nothing
 	// out, at a member that leads. Swept counts the sessions that were then deleted.
-	Sweeps, FailedSweeps telemetry.Counts
+	Sweeps, FailedSweeps telemetry.Snapshot
 	Swept                uint64
 }
 
@@ -80,6 +80,6 @@ func (s *Sessions) stats() sessionStats {
 	defer s.touches.mu.Unlock()
 	return sessionStats{
 		Touches: s.touched.Load(), Misses: s.hot.Misses(), Waiting: len(s.touches.pending),
-		Sweeps: s.sweeps.Counts(), FailedSweeps: s.failedSweeps.Counts(), Swept: s.swept.Load(),
+		Sweeps: s.sweeps.Snapshot(), FailedSweeps: s.failedSweeps.Snapshot(), Swept: s.swept.Load(),
 	}
 }

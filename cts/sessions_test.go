@@ -258,7 +258,7 @@ func TestLimits(t *testing.T) {
 	x := aSession(1, time.Now())
 	x.Principal.Username = long
 	_, created := s.Create(t.Context(), session.Creation{Session: x})
-	d := realm.Document{Kind: realm.KindTree, Realm: "/", ID: "x", Body: make([]byte, realm.MaxDocument+1)}
+	d := realm.Document{Kind: realm.KindTree, Realm: "/", ID: "x", Body: make([]byte, realm.MaxDocumentBytes+1)}
 	_, _, put := s.PutDocument(t.Context(), d, realm.Precondition{})
 	_, _, named := s.PutDocument(t.Context(), realm.Document{Kind: realm.KindTree, Realm: "/", ID: long}, realm.Precondition{})
 	mail := identity.Identity{Realm: "/", Name: "x", Attributes: map[string][]string{"mail": {long}}}
@@ -274,7 +274,7 @@ func TestLimits(t *testing.T) {
 			t.Errorf("%v, want %s", err, says)
 		}
 	}
-	d.Body = d.Body[:realm.MaxDocument]
+	d.Body = d.Body[:realm.MaxDocumentBytes]
 	if _, _, err := s.PutDocument(t.Context(), d, realm.Precondition{}); err != nil {
 		t.Errorf("the largest document = %v", err)
 	}
@@ -340,7 +340,7 @@ func TestConcurrentUse(t *testing.T) {
 // Ready in well under a second with 100,000 sessions, also after a kill and
 // after a power cut.
 func TestStartWithManySessions(t *testing.T) {
-	testenv.OnlyLong(t, "creates 150,000 sessions")
+	testenv.SkipUnlessLong(t, "creates 150,000 sessions")
 	killed := filepath.Join(t.TempDir(), "cts")
 	alive := map[session.ID]bool{}
 	acknowledged(t, child(t, killed, "", 0, manySessions/2*5, nil), alive)

@@ -81,7 +81,7 @@ func unanswered(err error) bool {
 // Task is one operation on one kind of token, by AM's names where it has them.
 type Task struct {
 	Token, Operation string
-	Done, Refused    telemetry.Counts
+	Done, Refused    telemetry.Snapshot
 }
 
 // Tasks are all that can occur, always in the same order.
@@ -91,7 +91,7 @@ func (l *taskLog) Tasks() []Task {
 		for o, operation := range [taskOperations]string{"create", "read", "update", "delete", "query"} {
 			if occurs(taskKind(k), taskOperation(o)) { //nolint:gosec // small numbers
 				counts := &l.counts[k][o]
-				all = append(all, Task{kind, operation, counts.done.Counts(), counts.refused.Counts()})
+				all = append(all, Task{kind, operation, counts.done.Snapshot(), counts.refused.Snapshot()})
 			}
 		}
 	}

@@ -154,8 +154,8 @@ func (a *Actor) Nudge() {
 
 // Queue tells how many writes wait for their place in the log, and how long those that have
 // one waited for it.
-func (a *Actor) Queue() (waiting int64, waited telemetry.Counts) {
-	return a.crowd.Load(), a.waits.Counts()
+func (a *Actor) Queue() (waiting int64, waited telemetry.Snapshot) {
+	return a.crowd.Load(), a.waits.Snapshot()
 }
 
 // Proposed counts the writes since Open, and the log entries that they were packed into.

@@ -110,15 +110,15 @@ func HasSecondFactor(who identity.Identity) bool { return len(secondFactorMethod
 // PolicyRequiresMFA reports whether the realm's policy requires two factors of this user. Agents and
 // IoT devices are exempt, because they cannot enroll a second factor.
 func PolicyRequiresMFA(s *realm.Settings, who identity.Identity) bool {
-	return s.MFA.RequiredOfSome() && !who.IsMachine() && s.MFA.Required(who.Role(s.Roles), who.Groups())
+	return s.MFA.IsRequiredForAnyUser() && !who.IsMachine() && s.MFA.IsRequired(who.Role(s.Roles), who.Groups())
 }
 
 // ChangeRequirement returns what users must show at now to change the security settings of their own
 // account: the changes for which Changes.NeedStrongestLogin is true.
 func ChangeRequirement(s *realm.Settings, now time.Time) Requirement {
 	need := Requirement{Strongest: s.Account.StrongestLogin}
-	if s.Account.Fresh > 0 {
-		need.Since = now.Add(-s.Account.Fresh)
+	if s.Account.MaxAuthAge > 0 {
+		need.Since = now.Add(-s.Account.MaxAuthAge)
 	}
 	return need
 }

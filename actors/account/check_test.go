@@ -110,7 +110,7 @@ func TestChangeRequirement(t *testing.T) {
 	if got := account.ChangeRequirement(&s, noon()); got != (account.Requirement{Strongest: true, Since: noon().Add(-15 * time.Minute)}) {
 		t.Errorf("by default: %+v", got)
 	}
-	s.Account.StrongestLogin, s.Account.Fresh = false, 0
+	s.Account.StrongestLogin, s.Account.MaxAuthAge = false, 0
 	if got := account.ChangeRequirement(&s, noon()); got != (account.Requirement{}) {
 		t.Errorf("switched off: %+v", got)
 	}

@@ -45,7 +45,7 @@ func Diff(before, after identity.Identity) Changes {
 		SecurityQuestions: changed("kbaInfo"),
 	}
 	for name, numbers := range before.Attributes {
-		if realm.Reaches(name) && !strings.EqualFold(name, identity.AttributeEmail) && len(numbers) > 0 && changed(name) {
+		if realm.IsContactAttribute(name) && !strings.EqualFold(name, identity.AttributeEmail) && len(numbers) > 0 && changed(name) {
 			c.Phone = true
 		}
 	}

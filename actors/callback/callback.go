@@ -158,10 +158,10 @@ func (c Callback) Faultless() Callback {
 }
 
 // Pass writes or reads a callback, for members and for what is kept.
-func Pass(f *octets.Form, c *Callback) {
-	f.Pass((*string)(&c.Type))
+func Pass(f *octets.Codec, c *Callback) {
+	f.Serialize((*string)(&c.Type))
 	for _, entries := range []*[]Entry{&c.Output, &c.Input} {
-		octets.List(f, entries, func(f *octets.Form, e *Entry) { f.Pass(&e.Name, &e.Value) })
+		octets.SerializeList(f, entries, func(f *octets.Codec, e *Entry) { f.Serialize(&e.Name, &e.Value) })
 	}
-	f.Pass(&c.ID, &c.Numbered)
+	f.Serialize(&c.ID, &c.Numbered)
 }

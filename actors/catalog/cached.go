@@ -46,13 +46,13 @@ func (c *cached[T]) get(ctx context.Context, read func(old *T) (*T, error)) (*T,
 		return now, nil
 	}
 	if ctx.Err() != nil { // who has no time gets what is in memory
-		return nil, unavailable.OutOfTime(context.Cause(ctx))
+		return nil, unavailable.FromContextError(context.Cause(ctx))
 	}
 	select { // the store may keep a reader waiting
 	case c.reading <- struct{}{}:
 		defer func() { <-c.reading }()
 	case <-ctx.Done():
-		return nil, unavailable.OutOfTime(context.Cause(ctx))
+		return nil, unavailable.FromContextError(context.Cause(ctx))
 	}
 	if now := c.fresh(); now != nil {
 		return now, nil

@@ -30,7 +30,7 @@ type Documents interface {
 	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (stored realm.Document, created bool, err error)
 	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
 	// Together calls read, which gets documents as they all are at one instant.
-	Together(ctx context.Context, read func(get realm.Getter) error) error
+	Together(ctx context.Context, read func(get realm.DocumentGetter) error) error
 }
 
 // Catalog knows the realms, their settings, and their trees as plans ready to
@@ -126,7 +126,7 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 		if value, ok := c.realms.Load(r); ok {
 			value.(*realmCache).clientChanges.Add(1)
 		}
-	case realm.KindWebhook, realm.KindEmailTemplate, realm.KindRun, realm.KindFounding, realm.KindVersion, realm.KindKeys: // not kept here
+	case realm.KindWebhook, realm.KindEmailTemplate, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys: // not kept here
 	}
 }
 
@@ -192,14 +192,14 @@ func (c *Catalog) PlanOf(ctx context.Context, r realm.Name, name string, version
 			return p, nil
 		}
 		if ctx.Err() != nil {
-			return nil, unavailable.OutOfTime(context.Cause(ctx))
+			return nil, unavailable.FromContextError(context.Cause(ctx))
 		}
 		switch stored, err := c.recall(ctx, r, name, version); {
 		case err == nil:
 			cache.retire(stored, c.now(), now)
 			return stored, nil
 		case !errors.Is(err, journey.ErrGone):
-			return nil, unavailable.OutOfTime(err)
+			return nil, unavailable.FromContextError(err)
 		}
 		if c.now().Sub(t.read) < rereadAfter {
 			return nil, journey.ErrGone
@@ -221,7 +221,7 @@ func (c *Catalog) realm(ctx context.Context, r realm.Name) (*realmCache, *realm.
 		}
 	}
 	if ctx.Err() != nil { // who has no time gets what is in memory
-		return nil, nil, unavailable.OutOfTime(context.Cause(ctx))
+		return nil, nil, unavailable.FromContextError(context.Cause(ctx))
 	}
 	exists, err := c.exists(ctx, r)
 	if err != nil {
@@ -282,7 +282,7 @@ func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settin
 	if layers.Global, err = c.bodies(ctx, realm.KindGlobal, realm.Root); err != nil {
 		return nil, fmt.Errorf("read global settings: %w", err)
 	}
-	if layers.Own, err = c.bodies(ctx, realm.KindSettings, r); err != nil {
+	if layers.Realm, err = c.bodies(ctx, realm.KindSettings, r); err != nil {
 		return nil, fmt.Errorf("read settings of %s: %w", r, err)
 	}
 	settings, err := layers.Settings()
@@ -338,6 +338,6 @@ func (c *Catalog) Alias(ctx context.Context, text string) (r realm.Name, ok bool
 	if err != nil {
 		return "", false, err
 	}
-	r, ok = all.Realm(text)
+	r, ok = all.Resolve(text)
 	return r, ok, nil
 }

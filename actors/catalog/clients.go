@@ -64,7 +64,7 @@ func (c *Catalog) GrantLife(ctx context.Context, r realm.Name) (time.Duration, e
 	if err != nil {
 		return 0, err
 	}
-	return max(now.Provider.RefreshLife, now.Provider.AccessLife, clients.life), nil
+	return max(now.Provider.RefreshTokenLifetime, now.Provider.AccessTokenLifetime, clients.life), nil
 }
 
 func (c *Catalog) clients(ctx context.Context, cache *realmCache, r realm.Name) (*clients, error) {
@@ -80,7 +80,7 @@ func (c *Catalog) clients(ctx context.Context, cache *realmCache, r realm.Name) 
 				one = old.all[d.ID]
 			}
 			if one.Client == nil || one.rev != d.Rev {
-				if one.Client, err = settings.Client(d.ID, d.Body); err != nil {
+				if one.Client, err = settings.DecodeStoredClient(d.ID, d.Body); err != nil {
 					c.logger.Error("ignoring invalid settings of a stored OAuth client: correct them", "realm", r, "client", d.ID, "err", err)
 				}
 				one.rev = d.Rev
@@ -93,7 +93,7 @@ func (c *Catalog) clients(ctx context.Context, cache *realmCache, r realm.Name) 
 
 func (c *clients) add(one clientOf) {
 	c.all[one.ID] = one
-	c.life = max(c.life, one.RefreshLife, one.AccessLife)
+	c.life = max(c.life, one.RefreshTokenLifetime, one.AccessTokenLifetime)
 	if one.Disabled {
 		return
 	}

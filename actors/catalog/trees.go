@@ -55,7 +55,7 @@ func (c *Catalog) tree(ctx context.Context, cache *realmCache, r realm.Name, nam
 // compiled reads a tree, unless it is the same as old, and compiles it.
 func (c *Catalog) compiled(ctx context.Context, cache *realmCache, r realm.Name, name string, old *compiledTree) (*compiledTree, error) {
 	now := &compiledTree{read: c.now()}
-	err := c.documents.Together(ctx, func(get realm.Getter) error {
+	err := c.documents.Together(ctx, func(get realm.DocumentGetter) error {
 		if old != nil && !old.requires {
 			if same, err := old.unchanged(get, r); same || err != nil {
 				now.from, now.set, now.plan, now.err = old.from, old.set, old.plan, old.err
@@ -104,7 +104,7 @@ func (r *realmCache) forget(name string, t *cached[compiledTree]) {
 }
 
 // unchanged reports whether the documents of a tree are those that it was read from.
-func (t *compiledTree) unchanged(get realm.Getter, r realm.Name) (bool, error) {
+func (t *compiledTree) unchanged(get realm.DocumentGetter, r realm.Name) (bool, error) {
 	for _, was := range t.from {
 		d, err := get(was.kind, r, was.id)
 		if err != nil && !errors.Is(err, realm.ErrNoDocument) {
@@ -120,7 +120,7 @@ func (t *compiledTree) unchanged(get realm.Getter, r realm.Name) (bool, error) {
 // readTree reads a tree with all that it can reach. A document that cannot be read
 // is told to the operator and left out: what is broken ends the journeys that come
 // to it, and no others.
-func (c *Catalog) readTree(get realm.Getter, r realm.Name, name string, into *compiledTree) error {
+func (c *Catalog) readTree(get realm.DocumentGetter, r realm.Name, name string, into *compiledTree) error {
 	set := &tree.Set{Realm: r, Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
 	into.set = set
 	look := func(kind realm.DocumentKind, id string) (realm.Document, bool, error) {

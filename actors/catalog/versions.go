@@ -33,13 +33,13 @@ func (c *Catalog) pin(ctx context.Context, t *compiledTree) error {
 	case p.pinning <- struct{}{}:
 		defer func() { <-p.pinning }()
 	case <-ctx.Done():
-		return unavailable.OutOfTime(context.Cause(ctx))
+		return unavailable.FromContextError(context.Cause(ctx))
 	}
 	if p.pinned.Load() {
 		return nil
 	}
 	if err := c.store(ctx, t); err != nil {
-		return unavailable.OutOfTime(fmt.Errorf("store version %s of journey %q: %w", p.Version, p.Name, err))
+		return unavailable.FromContextError(fmt.Errorf("store version %s of journey %q: %w", p.Version, p.Name, err))
 	}
 	p.pinned.Store(true)
 	return nil
@@ -81,7 +81,7 @@ func (c *Catalog) store(ctx context.Context, t *compiledTree) error {
 		switch _, err = c.write(ctx, p.Realm, p.Version.String(), a, was.Rev); {
 		case errors.Is(err, errTooLong):
 			c.logger.Warn("journey is too large to retain its old version: after a change, logins in progress restart on members that have not run it",
-				"realm", p.Realm, "tree", p.Name, "limit", realm.MaxDocument)
+				"realm", p.Realm, "tree", p.Name, "limit", realm.MaxDocumentBytes)
 			return nil
 		case errors.Is(err, realm.ErrConflict) && !there:
 			return nil // another member has stored it just now
@@ -109,7 +109,7 @@ func (c *Catalog) write(ctx context.Context, r realm.Name, id string, a archived
 	if err != nil {
 		return "", err
 	}
-	if len(body) > realm.MaxDocument {
+	if len(body) > realm.MaxDocumentBytes {
 		return "", errTooLong
 	}
 	d := realm.Document{Kind: realm.KindVersion, Realm: r, ID: id, Body: body}

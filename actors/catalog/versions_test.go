@@ -105,7 +105,7 @@ func TestVersionDamaged(t *testing.T) {
 
 // Every journey of the corpus makes the same plan again from what is kept of it.
 func TestCorpusIsKept(t *testing.T) {
-	files, published := testenv.Journeys(t, "frodo")
+	files, published := testenv.JourneyFiles(t, "frodo")
 	plans := 0
 	for _, file := range files {
 		raw, err := os.ReadFile(file)

@@ -16,7 +16,7 @@ import (
 func (e *Runner) actor(once Once, r realm.Name) account.Actor {
 	by := account.Actor{
 		Cause: session.Cause{Reason: session.Destroyed}, Login: once.Journey.Mark(), Step: once.mark("edit"), Tracking: once.Journey.Tracking(),
-		Session: once.Session, KeepSessions: once.Passwords.KeepsSessions, Lockout: once.Lockout, Authorize: once.Authorize,
+		Session: once.Session, KeepSessions: once.Passwords.KeepSessions, Lockout: once.Lockout, Authorize: once.Authorize,
 		SelfService: true, VerifiedEmail: once.VerifiedEmail,
 	}
 	if once.User != "" {

@@ -166,7 +166,7 @@ func TestSendText(t *testing.T) {
 			t.Errorf("by %s: %+v, %v", webhook, sent, err)
 		}
 	}
-	box.err = &mail.UnsentError{Text: "no server"}
+	box.err = &mail.PermanentError{Reason: "no server"}
 	if sent, err := e.Run(t.Context(), Once{}, realm.Root, node.SendText{}); err != nil || sent != (node.MailSent{Fault: "no server"}) {
 		t.Errorf("%+v, %v", sent, err)
 	}

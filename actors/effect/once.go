@@ -36,7 +36,7 @@ type Once struct {
 	// VerifiedEmail is the email address that the journey has verified, if any.
 	VerifiedEmail string
 	// Passwords and Lockout are the realm's policies.
-	Passwords realm.Passwords
+	Passwords realm.PasswordPolicy
 	Lockout   realm.Lockout
 	// Authorize decides each change of an account: see journey.State.AuthorizeChange.
 	Authorize func(identity.Identity, account.Changes) error

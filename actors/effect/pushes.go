@@ -109,7 +109,7 @@ func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.Mes
 		pushed.Fault = p.send(ctx, r, m)
 	}
 	if ctx.Err() != nil {
-		return node.Pushed{}, unavailable.OutOfTime(context.Cause(ctx))
+		return node.Pushed{}, unavailable.FromContextError(context.Cause(ctx))
 	}
 	return pushed, nil
 }

@@ -134,12 +134,12 @@ func TestIDTokens(t *testing.T) {
 		"sent back by another":   {want: "wrong issuer", spoil: func(_ *world, r *node.Redeem) { r.Issuer = "https://other.example" }},
 		"a code that is refused": {want: "status 404", spoil: func(w *world, _ *node.Redeem) { delete(w.answers, office+"/token") }},
 		"a profile of another": {want: "subject differs", spoil: func(w *world, r *node.Redeem) {
-			r.Provider.UserInfo, w.answers[office+"/me"] = office+"/me", map[string]any{"sub": "2"}
+			r.Provider.UserInfoURL, w.answers[office+"/me"] = office+"/me", map[string]any{"sub": "2"}
 		}},
 		"a discovery of another": {want: "the configured issuer is", spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer = office + "/" }},
-		"one of several issuers": {claims: map[string]any{"iss": office + "/7"}, spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer, r.Provider.Issuers = office+`/\d`, true }},
+		"one of several issuers": {claims: map[string]any{"iss": office + "/7"}, spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer, r.Provider.IssuerIsRegexp = office+`/\d`, true }},
 		"none of them": {claims: map[string]any{"iss": office + "/7.example"}, want: "unexpected issuer", spoil: func(_ *world, r *node.Redeem) {
-			r.Provider.Issuer, r.Provider.Issuers = office+`/\d`, true
+			r.Provider.Issuer, r.Provider.IssuerIsRegexp = office+`/\d`, true
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -160,7 +160,7 @@ func TestIDTokens(t *testing.T) {
 // Each template finds what its provider's documentation has.
 func TestTemplates(t *testing.T) {
 	const graph, github = "https://graph.microsoft.com/v1.0/me", "https://api.github.com/user"
-	tenant, tenantTokens := realm.MicrosoftTenant("t1")
+	tenant, tenantTokens := realm.MicrosoftEndpoints("t1")
 	for name, tt := range map[string]struct {
 		typ, more, user string
 		claims, answers map[string]any
@@ -191,14 +191,14 @@ func TestTemplates(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, all := newWorld()
 			r := code(provider(tt.typ, tt.more))
-			r.User, w.answers[r.Provider.Token] = tt.user, map[string]any{"access_token": "a"}
+			r.User, w.answers[r.Provider.TokenURL] = tt.user, map[string]any{"access_token": "a"}
 			w.gives(r.Provider.Issuer, tt.claims)
 			maps.Copy(w.answers, tt.answers)
 			v, err := all.Redeem(t.Context(), r)
 			if got := fmt.Sprint(v.Profile); err != nil || got != "map["+tt.want+"]" {
 				t.Errorf("%s, %v", got, err)
 			}
-			sent := must(url.ParseQuery(w.asked[cmp.Or(r.Provider.Token, r.Provider.Issuer+"/token")].Body))
+			sent := must(url.ParseQuery(w.asked[cmp.Or(r.Provider.TokenURL, r.Provider.Issuer+"/token")].Body))
 			if sent.Get("code_verifier") != "v" || sent.Get("client_secret") != "s3cret" || sent.Get("redirect_uri") != "https://login.example/return" {
 				t.Errorf("it was sent %v", sent)
 			}
@@ -264,7 +264,7 @@ func TestAccessTokensOfOthers(t *testing.T) {
 		w, all := newWorld()
 		r := code(provider(realm.TypeFacebook, ""))
 		r.Kind = node.AccessToken
-		w.answers[r.Provider.Introspection] = map[string]any{"data": map[string]any{"app_id": app, "is_valid": true}}
+		w.answers[r.Provider.IntrospectionURL] = map[string]any{"data": map[string]any{"app_id": app, "is_valid": true}}
 		w.answers["https://graph.facebook.com/me"] = map[string]any{"id": "1"}
 		if _, err := all.Redeem(t.Context(), r); (err == nil) != takes {
 			t.Errorf("one of %s: %v", app, err)

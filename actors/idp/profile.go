@@ -22,8 +22,8 @@ const (
 
 // Vouch is what comes of the claims that a provider has made for a proof.
 func Vouch(r node.Redeem, claims map[string]any) (v node.Vouched, err error) {
-	if v.Subject = text(claims, r.Provider.Subject); v.Subject == "" {
-		return v, fmt.Errorf("the user's profile has no claim %.80q: check authenticationIdKey", r.Provider.Subject)
+	if v.Subject = text(claims, r.Provider.SubjectField); v.Subject == "" {
+		return v, fmt.Errorf("the user's profile has no claim %.80q: check authenticationIdKey", r.Provider.SubjectField)
 	}
 	v.Raw, v.Profile = normalise(r.Provider, claims, r.User)
 	return v, nil
@@ -68,7 +68,7 @@ func normalise(p *realm.IdentityProvider, claims map[string]any, user string) (r
 	}
 	profile = map[string]any{}
 	for name, value := range map[string]string{
-		"id": first(p.Subject), "email": address, "username": cmp.Or(address, username),
+		"id": first(p.SubjectField), "email": address, "username": cmp.Or(address, username),
 		"displayName": first("name", "displayName"), "photoUrl": first("picture", "picture.data.url", "avatar_url"), "locale": first("locale", "preferredLanguage"),
 		"givenName":  first("given_name", "givenName", "first_name", "name.firstName"),
 		"familyName": first("family_name", "surname", "last_name", "name.lastName"),
@@ -94,6 +94,6 @@ func isEmailVerified(p *realm.IdentityProvider, claims map[string]any) bool {
 }
 
 func isEmailAddress(text string) bool {
-	_, err := mail.Mailbox(text)
+	_, err := mail.NormalizeAddress(text)
 	return err == nil
 }

@@ -56,7 +56,7 @@ type Providers struct {
 type source struct{ issuer, discovery, authorization, token, userInfo, keys string }
 
 func sourceOf(p *realm.IdentityProvider) source {
-	return source{p.Issuer, p.Discovery, p.Authorization, p.Token, p.UserInfo, p.Keys}
+	return source{p.Issuer, p.DiscoveryURL, p.AuthorizationURL, p.TokenURL, p.UserInfoURL, p.JWKSURL}
 }
 
 // metadata is where a provider is asked, and by which keys it signs.
@@ -140,21 +140,21 @@ func (all *Providers) metadata(ctx context.Context, p *realm.IdentityProvider) (
 
 func (all *Providers) discover(ctx context.Context, p *realm.IdentityProvider) (*metadata, error) {
 	var told oidc.ProviderConfig
-	if p.OpenID() && p.Discovery != "" {
+	if p.UsesOpenID() && p.DiscoveryURL != "" {
 		ctx, cancel := context.WithTimeout(ctx, patience/2) // what was known before may still do
 		defer cancel()
-		if err := all.get(ctx, p.Discovery, "", &told); err != nil {
+		if err := all.get(ctx, p.DiscoveryURL, "", &told); err != nil {
 			return nil, fmt.Errorf("read the discovery document: %w", err)
 		}
-		if p.Issuer != "" && !p.Issuers && told.IssuerURL != p.Issuer {
+		if p.Issuer != "" && !p.IssuerIsRegexp && told.IssuerURL != p.Issuer {
 			return nil, fmt.Errorf("the discovery document has the issuer %.200q, but the configured issuer is %.200q", told.IssuerURL, p.Issuer)
 		}
 	}
 	m := &metadata{ProviderConfig: oidc.ProviderConfig{
-		IssuerURL: cmp.Or(p.Issuer, told.IssuerURL), AuthURL: cmp.Or(p.Authorization, told.AuthURL), TokenURL: cmp.Or(p.Token, told.TokenURL),
-		UserInfoURL: cmp.Or(p.UserInfo, told.UserInfoURL), JWKSURL: cmp.Or(p.Keys, told.JWKSURL),
+		IssuerURL: cmp.Or(p.Issuer, told.IssuerURL), AuthURL: cmp.Or(p.AuthorizationURL, told.AuthURL), TokenURL: cmp.Or(p.TokenURL, told.TokenURL),
+		UserInfoURL: cmp.Or(p.UserInfoURL, told.UserInfoURL), JWKSURL: cmp.Or(p.JWKSURL, told.JWKSURL),
 	}}
-	if m.AuthURL == "" || m.TokenURL == "" || p.OpenID() && (m.JWKSURL == "" || m.IssuerURL == "") {
+	if m.AuthURL == "" || m.TokenURL == "" || p.UsesOpenID() && (m.JWKSURL == "" || m.IssuerURL == "") {
 		return nil, errors.New("the discovery document must have issuer, authorization_endpoint, token_endpoint and jwks_uri")
 	}
 	return m, nil

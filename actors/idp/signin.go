@@ -36,10 +36,10 @@ func (all *Providers) Authorize(ctx context.Context, a node.Authorize) (to strin
 			with = append(with, oauth2.SetAuthURLParam(name, value))
 		}
 	}
-	set("scope", strings.Join(p.Scopes, p.Delimiter))
-	set("acr_values", strings.Join(p.Levels, " "))
+	set("scope", strings.Join(p.Scopes, p.ScopeDelimiter))
+	set("acr_values", strings.Join(p.ACRValues, " "))
 	set("nonce", a.Nonce)
-	if p.Posts {
+	if p.FormPost {
 		set("response_mode", "form_post")
 	}
 	if a.Verifier != "" {
@@ -54,11 +54,11 @@ func (all *Providers) Authorize(ctx context.Context, a node.Authorize) (to strin
 
 func (all *Providers) clientOf(p *realm.IdentityProvider, m *metadata) *oauth2.Config {
 	style := oauth2.AuthStyleInParams // left to the library, it would try a code in both ways
-	if p.Basic && p.Secret != "" {
+	if p.BasicAuth && p.Secret != "" {
 		style = oauth2.AuthStyleInHeader
 	}
 	return &oauth2.Config{
-		ClientID: p.ClientID, ClientSecret: string(p.Secret), RedirectURL: cmp.Or(p.ReturnTo, all.config.ReturnTo),
+		ClientID: p.ClientID, ClientSecret: string(p.Secret), RedirectURL: cmp.Or(p.RedirectURI, all.config.ReturnTo),
 		Endpoint: oauth2.Endpoint{AuthURL: m.AuthURL, TokenURL: m.TokenURL, AuthStyle: style},
 	}
 }
@@ -74,7 +74,7 @@ func (all *Providers) Redeem(ctx context.Context, r node.Redeem) (v node.Vouched
 			return err
 		}
 		claims := map[string]any{}
-		if p.OpenID() && r.Kind != node.AccessToken {
+		if p.UsesOpenID() && r.Kind != node.AccessToken {
 			if claims, err = all.verify(ctx, m, r, v.Tokens[node.IDToken]); err != nil {
 				return fmt.Errorf("invalid ID token: %w", err)
 			}
@@ -97,7 +97,7 @@ func (all *Providers) Redeem(ctx context.Context, r node.Redeem) (v node.Vouched
 
 // issues reports whether an issuer is the provider.
 func (m *metadata) issues(p *realm.IdentityProvider, issuer string) bool {
-	if !p.Issuers {
+	if !p.IssuerIsRegexp {
 		return issuer == m.IssuerURL
 	}
 	is, err := regexp.MatchString("^(?:"+p.Issuer+")$", issuer)
@@ -109,7 +109,7 @@ func (all *Providers) tokens(ctx context.Context, m *metadata, r node.Redeem) (m
 	switch {
 	case r.Kind == node.Code:
 		return all.exchange(ctx, m, r)
-	case r.Kind == node.IDToken && r.Provider.OpenID():
+	case r.Kind == node.IDToken && r.Provider.UsesOpenID():
 		return map[string]string{r.Kind: r.Proof}, nil
 	case r.Kind == node.AccessToken && r.Provider.Type == realm.TypeFacebook:
 		return map[string]string{r.Kind: r.Proof}, all.introspect(ctx, r.Provider, r.Proof)
@@ -120,7 +120,7 @@ func (all *Providers) tokens(ctx context.Context, m *metadata, r node.Redeem) (m
 
 func (all *Providers) exchange(ctx context.Context, m *metadata, r node.Redeem) (_ map[string]string, err error) {
 	client := all.clientOf(r.Provider, m)
-	if r.Provider.Team != "" {
+	if r.Provider.TeamID != "" {
 		if client.ClientSecret, err = appleSecret(r.Provider, m.IssuerURL, all.config.Now()); err != nil {
 			return nil, err
 		}
@@ -153,12 +153,12 @@ func appleSecret(p *realm.IdentityProvider, issuer string, now time.Time) (strin
 	if err != nil {
 		return "", fmt.Errorf("read the private key: %w", err)
 	}
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: key, KeyID: p.Key}}, nil)
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: key, KeyID: p.KeyID}}, nil)
 	if err != nil {
 		return "", fmt.Errorf("sign the client secret: %w", err)
 	}
 	return jwt.Signed(signer).Claims(jwt.Claims{
-		Issuer: p.Team, Subject: p.ClientID, Audience: jwt.Audience{issuer},
+		Issuer: p.TeamID, Subject: p.ClientID, Audience: jwt.Audience{issuer},
 		IssuedAt: jwt.NewNumericDate(now.Add(-skew)), Expiry: jwt.NewNumericDate(now.Add(5 * time.Minute)),
 	}).Serialize()
 }
@@ -171,7 +171,7 @@ func (all *Providers) introspect(ctx context.Context, p *realm.IdentityProvider,
 			Valid bool   `json:"is_valid"`
 		} `json:"data"`
 	}
-	if err := all.get(ctx, p.Introspection+"?input_token="+url.QueryEscape(token), p.ClientID+"|"+string(p.Secret), &told); err != nil {
+	if err := all.get(ctx, p.IntrospectionURL+"?input_token="+url.QueryEscape(token), p.ClientID+"|"+string(p.Secret), &told); err != nil {
 		return fmt.Errorf("introspect the token: %w", err)
 	}
 	if !told.Data.Valid || told.Data.App != p.ClientID {
@@ -187,7 +187,7 @@ func (all *Providers) verify(ctx context.Context, m *metadata, r node.Redeem, ra
 	}
 	p := r.Provider
 	token, err := oidc.NewVerifier(m.IssuerURL, m.keys, &oidc.Config{
-		ClientID: p.ClientID, SkipIssuerCheck: p.Issuers, Now: func() time.Time { return all.config.Now().Add(-skew) },
+		ClientID: p.ClientID, SkipIssuerCheck: p.IssuerIsRegexp, Now: func() time.Time { return all.config.Now().Add(-skew) },
 		SupportedSigningAlgs: []string{oidc.RS256, oidc.RS384, oidc.RS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.EdDSA},
 	}).Verify(ctx, raw)
 	if err != nil {
@@ -198,7 +198,7 @@ func (all *Providers) verify(ctx context.Context, m *metadata, r node.Redeem, ra
 		return nil, err
 	}
 	switch {
-	case p.Issuers && !m.issues(p, token.Issuer):
+	case p.IssuerIsRegexp && !m.issues(p, token.Issuer):
 		return nil, fmt.Errorf("unexpected issuer %.200q", token.Issuer)
 	case r.Nonce != "" && subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(r.Nonce)) != 1:
 		return nil, errors.New("the nonce does not match this login")

@@ -38,21 +38,21 @@ type Login struct {
 	Session string `json:"session,omitempty"`
 }
 
-func (l *Login) pass(f *octets.Form) {
+func (l *Login) pass(f *octets.Codec) {
 	methods, seen, answered := l.Methods.String(), !l.Seen.IsZero(), !l.FirstAnswer.IsZero()
 	verified, signedIn := l.VerifiedEmail != "", l.Session != ""
-	f.Pass(&l.User, &methods, &l.ID, &l.Email)
-	if f.PassFlags(&seen, &l.Counted, &l.StepUpOnly, &answered, &verified, &signedIn); seen {
-		f.Pass(&l.Seen)
+	f.Serialize(&l.User, &methods, &l.ID, &l.Email)
+	if f.SerializeFlags(&seen, &l.Counted, &l.StepUpOnly, &answered, &verified, &signedIn); seen {
+		f.Serialize(&l.Seen)
 	}
 	if answered {
-		f.Pass(&l.FirstAnswer)
+		f.Serialize(&l.FirstAnswer)
 	}
 	if verified {
-		f.Pass(&l.VerifiedEmail)
+		f.Serialize(&l.VerifiedEmail)
 	}
 	if signedIn {
-		f.Pass(&l.Session)
+		f.Serialize(&l.Session)
 	}
 	l.Methods = account.ParseMethods(methods)
 }

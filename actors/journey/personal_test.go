@@ -27,7 +27,7 @@ func TestUserLimits(t *testing.T) {
 
 func TestPropertiesOfANewSession(t *testing.T) {
 	who := identity.Identity{Attributes: map[string][]string{"mail": {"a@example.com", "b@example.com"}, "sn": {"Ay"}, "empty": {""}}}
-	mapping := []realm.Mapping{
+	mapping := []realm.AttributeMapping{
 		{Attribute: "mail", Property: "user.mail"},
 		{Attribute: "sn", Property: "by.node"},
 		{Attribute: "sn", Property: "removed"},

@@ -39,7 +39,7 @@ var errRequired = errors.New("a value is required")
 // valueOf reads an attribute by parse, which is given no null.
 func valueOf[T any](p *Property, raw json.RawMessage, parse func(json.RawMessage) (T, error)) (value T, err error) {
 	raw = bytes.TrimSpace(raw)
-	if amjson.Absent(raw) {
+	if amjson.IsAbsent(raw) {
 		if p.Required && p.Default == nil {
 			return value, errRequired
 		}
@@ -81,10 +81,10 @@ func empty(value any) bool {
 
 // single reads a text, a number or a flag as the text that it stands for; null as an empty one.
 func single(raw json.RawMessage) (string, error) {
-	if amjson.Absent(raw) {
+	if amjson.IsAbsent(raw) {
 		return "", nil
 	}
-	text, err := amjson.Text(raw)
+	text, err := amjson.String(raw)
 	if err != nil {
 		return "", fmt.Errorf("expected a single value, got %.40s", raw)
 	}

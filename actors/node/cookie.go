@@ -167,6 +167,6 @@ type PersistentCookie struct {
 }
 
 // PassCookie writes or reads a cookie, for members and for what is kept.
-func PassCookie(f *octets.Form, c *Cookie) {
-	f.Pass(&c.Name, &c.Value, &c.MaxAge, &c.Path, &c.Domain, &c.SameSite, &c.Secure, &c.HTTPOnly)
+func PassCookie(f *octets.Codec, c *Cookie) {
+	f.Serialize(&c.Name, &c.Value, &c.MaxAge, &c.Path, &c.Domain, &c.SameSite, &c.Secure, &c.HTTPOnly)
 }

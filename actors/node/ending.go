@@ -94,24 +94,24 @@ func (SealCookie) nothing() (n SealedText) { return n }
 func (Settle) nothing() (n bool)           { return n }
 
 // PassEnding writes or reads what nodes have left for the end of a journey.
-func PassEnding(f *octets.Form, e *Ending) {
+func PassEnding(f *octets.Codec, e *Ending) {
 	some := e.MaxSession != 0 || e.MaxIdle != 0 || e.MaxDuration != 0 ||
 		e.FailureMessage != "" || e.ErrorMessage != "" || e.User != "" || e.UniversalID != "" ||
 		len(e.Properties)+len(e.SuccessDetails)+len(e.SuccessProperties)+len(e.FailureDetails)+len(e.ErrorDetails)+
 			len(e.Cookies)+len(e.Persist)+len(e.ClearRetries)+len(e.NodeTypes) > 0
-	if f.Pass(&some); !some { // as for most
+	if f.Serialize(&some); !some { // as for most
 		return
 	}
-	f.Pass(&e.Properties, &e.MaxSession, &e.MaxIdle, &e.MaxDuration,
+	f.Serialize(&e.Properties, &e.MaxSession, &e.MaxIdle, &e.MaxDuration,
 		&e.SuccessDetails, &e.SuccessProperties, &e.FailureDetails, &e.ErrorDetails,
 		&e.FailureMessage, &e.ErrorMessage, &e.User, &e.UniversalID)
-	octets.List(f, &e.Cookies, PassCookie)
-	octets.List(f, &e.Persist, func(f *octets.Form, p *Persist) {
+	octets.SerializeList(f, &e.Cookies, PassCookie)
+	octets.SerializeList(f, &e.Persist, func(f *octets.Codec, p *Persist) {
 		ends := !p.Ends.IsZero()
-		if f.Pass(&p.Name, &p.Key, &p.Idle, &p.Max, &ends); ends {
-			f.Pass(&p.Ends)
+		if f.Serialize(&p.Name, &p.Key, &p.Idle, &p.Max, &ends); ends {
+			f.Serialize(&p.Ends)
 		}
-		f.Pass(&p.Secure, &p.HTTPOnly)
+		f.Serialize(&p.Secure, &p.HTTPOnly)
 	})
-	f.Pass(&e.ClearRetries, &e.NodeTypes)
+	f.Serialize(&e.ClearRetries, &e.NodeTypes)
 }

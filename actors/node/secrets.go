@@ -53,7 +53,7 @@ func (r *Registry) KeepSecrets(c, stored tree.Config) (_ tree.Config, dropped []
 	for _, s := range secrets {
 		// An entry or an undeclared attribute that is missing altogether was deleted.
 		value, present := s.get(c)
-		if !amjson.Absent(value) || !present && (s.inDict || !s.declared) {
+		if !amjson.IsAbsent(value) || !present && (s.inDict || !s.declared) {
 			continue
 		}
 		same := s.declared && hasSameDestination(c, stored, properties[s.attribute].Destination, properties) ||
@@ -83,7 +83,7 @@ func (r *Registry) KeepDocumentSecrets(body, stored json.RawMessage) (_ json.Raw
 	c, dropped = r.KeepSecrets(c, before)
 	members, _ := amjson.Object(body) // DecodeNode has read it
 	maps.Copy(members, c.Attributes)
-	body, err = amjson.Bare(members, true)
+	body, err = amjson.MarshalWithoutMetadata(members, true)
 	return body, dropped, err
 }
 
@@ -196,7 +196,7 @@ func hasSameDestination(c, stored tree.Config, attributes []string, properties m
 // stays whole.
 func listDestinations(c tree.Config, p Property) []string {
 	raw := c.Attributes[p.Name]
-	if amjson.Absent(raw) {
+	if amjson.IsAbsent(raw) {
 		if p.Type == "array" {
 			return nil
 		}

@@ -17,7 +17,7 @@ import (
 // journeys.
 func exports(t *testing.T) (all map[string]tree.Export, published bool) {
 	t.Helper()
-	files, published := testenv.Journeys(t, "frodo")
+	files, published := testenv.JourneyFiles(t, "frodo")
 	all = make(map[string]tree.Export, len(files))
 	for _, file := range files {
 		raw, err := os.ReadFile(file)

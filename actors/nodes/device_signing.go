@@ -144,7 +144,7 @@ func (n deviceSigning) verify(c *node.Context, signed string) (node.Action, erro
 		return n.refuse(c, "INVALID_USER"), nil
 	case found.Identity.Status == identity.Inactive:
 		return n.refuse(c, "NOT_ACTIVE_USER"), nil
-	case !realm.SameUser(found.UniversalID, token.said.Subject):
+	case !realm.IsSameUser(found.UniversalID, token.said.Subject):
 		return n.refuse(c, "INVALID_SUBJECT"), nil
 	case len(devices) == 0:
 		return node.Goto(noBound), nil

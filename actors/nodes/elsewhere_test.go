@@ -35,9 +35,9 @@ const storedPhone = `{"uuid":"p1","deviceName":"Pixel","sharedSecret":"cHBwcHBwc
 func providersOf(names ...string) (all realm.IdentityProviders) {
 	for _, name := range names {
 		p := realm.ProviderTemplate(realm.TypeGoogle)
-		p.Name, p.ClientID, p.Discovery, p.Disabled, p.Look = name, "shop", "https://provider.example/", name == "off", nil
+		p.Name, p.ClientID, p.DiscoveryURL, p.Disabled, p.UIConfig = name, "shop", "https://provider.example/", name == "off", nil
 		if name == "scripted" {
-			p.Script = "s1"
+			p.TransformScript = "s1"
 		}
 		all = append(all, &p)
 	}

@@ -26,7 +26,7 @@ func TestFilter(t *testing.T) {
 		`motto eq "It's \"so\" \\"`: true, `motto eq 'It\'s "so" \\'`: true, `motto sw "\u0049t"`: true, `/a~1b eq "c"`: true,
 	} {
 		f, err := filter.Parse(text)
-		if err != nil || f.Fits(filteredUser{who}) != want {
+		if err != nil || f.Matches(filteredUser{who}) != want {
 			t.Errorf("%s: %v, want %v", text, err, want)
 		}
 	}

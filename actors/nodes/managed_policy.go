@@ -44,9 +44,9 @@ func usernamePolicies(attribute string) policySet {
 }
 
 // passwordPolicies are those for a new password of a user, who may have no name yet.
-func passwordPolicies(attribute, username string, rules realm.Passwords) policySet {
+func passwordPolicies(attribute, username string, rules realm.PasswordPolicy) policySet {
 	all := []policy{mustBe(), atLeast(max(minPassword, rules.MinLength)), atMost(maxPassword)}
-	if rules.Uncommon {
+	if rules.RejectCommon {
 		all = append(all, uncommon(username))
 	}
 	return newPolicies(attribute, all...)
@@ -141,7 +141,7 @@ func isAddress() policy {
 		id:          "valid-email-address-format",
 		requirement: "VALID_EMAIL_ADDRESS_FORMAT",
 		holds: func(s string) bool {
-			_, err := mail.Mailbox(s)
+			_, err := mail.NormalizeAddress(s)
 			return s == "" || err == nil
 		},
 	}

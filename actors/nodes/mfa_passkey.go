@@ -88,8 +88,8 @@ func (n ceremony) party(c *node.Context) passkey.Party {
 	if len(p.Origins) > 0 {
 		return p
 	}
-	if site := c.Settings.Deployment.Site; site != "" {
-		p.Origins = append([]string{site}, c.Settings.Deployment.Origins...)
+	if site := c.Settings.Deployment.PublicOrigin; site != "" {
+		p.Origins = append([]string{site}, c.Settings.Deployment.CORSOrigins...)
 		if page, err := url.Parse(c.Settings.LoginPage); err == nil && page.Host != "" {
 			p.Origins = append(p.Origins, page.Scheme+"://"+page.Host)
 		}

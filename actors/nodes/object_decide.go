@@ -49,7 +49,7 @@ func (n queryFilterDecision) Process(c *node.Context) (node.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	return node.Truth(n.filter.Fits(filteredUser{Identity: who})), nil
+	return node.Truth(n.filter.Matches(filteredUser{Identity: who})), nil
 }
 
 // requiredAttributesDecision asks whether all is collected that a managed user must have.

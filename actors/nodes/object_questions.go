@@ -60,7 +60,7 @@ func (n defineQuestions) Process(c *node.Context) (node.Action, error) {
 			return node.Goto(node.Next), nil
 		}
 	}
-	needed, texts := c.Settings.Questions.Needed(), c.Settings.Questions.Texts
+	needed, texts := c.Settings.Questions.RequiredAnswers(), c.Settings.Questions.Texts
 	if !n.own && len(texts) < needed {
 		return nil, errors.New("the realm setting questions.texts has too few questions: add some, or lower questions.minimum and questions.asked")
 	}
@@ -175,7 +175,7 @@ func (n questionsDecision) Process(c *node.Context) (node.Action, error) {
 		return nil, err
 	}
 	kept, _ := askable(c, who, identity.AttributeQuestions)
-	return node.Truth(len(kept) >= c.Settings.Questions.Needed()), nil
+	return node.Truth(len(kept) >= c.Settings.Questions.RequiredAnswers()), nil
 }
 
 // verifyQuestions asks a user's security questions: always the same ones, so that nobody

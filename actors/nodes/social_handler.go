@@ -99,7 +99,7 @@ func (n providerHandler) Process(c *node.Context) (node.Action, error) {
 	if name == "" {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyProvider)
 	}
-	p := c.Settings.IdentityProviders.Named(name)
+	p := c.Settings.IdentityProviders.FindEnabled(name)
 	if p == nil {
 		return nil, fmt.Errorf("the identity provider %.130q does not exist in the realm, or is disabled", name)
 	}
@@ -115,8 +115,8 @@ func (n providerHandler) Process(c *node.Context) (node.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	link := p.Link(cmp.Or(firstText(vouched.Raw[n.subject]), vouched.Subject))
-	if other := c.Settings.IdentityProviders.Of(link); other != p {
+	link := p.LinkID(cmp.Or(firstText(vouched.Raw[n.subject]), vouched.Subject))
+	if other := c.Settings.IdentityProviders.FindByLink(link); other != p {
 		return nil, fmt.Errorf("account links of identity provider %q conflict with those of %q: rename one of them", p.Name, other.Name)
 	}
 	found, err := linkedTo(c, link)
@@ -129,9 +129,9 @@ func (n providerHandler) Process(c *node.Context) (node.Action, error) {
 
 // attributes are what the scripts make of a profile.
 func (n providerHandler) attributes(c *node.Context, p *realm.IdentityProvider, v *node.Vouched) (map[string]any, error) {
-	if p.Script != "" {
+	if p.TransformScript != "" {
 		var err error
-		own := running{script: node.Do(c, node.FindScript{ID: p.Script}), id: p.Script}
+		own := running{script: node.Do(c, node.FindScript{ID: p.TransformScript}), id: p.TransformScript}
 		if v.Profile, err = own.transform(c, p, v); err != nil {
 			return nil, fmt.Errorf("identity provider %q: %w", p.Name, err)
 		}

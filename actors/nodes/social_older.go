@@ -30,8 +30,8 @@ type olderProvider struct {
 func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 	preset := realm.ProviderTemplate(typ)
 	if typ == realm.TypeGoogle { // by OAuth 2.0 alone
-		preset.Authorization, preset.Token = "https://accounts.google.com/o/oauth2/v2/auth", "https://oauth2.googleapis.com/token"
-		preset.UserInfo = "https://www.googleapis.com/oauth2/v3/userinfo"
+		preset.AuthorizationURL, preset.TokenURL = "https://accounts.google.com/o/oauth2/v2/auth", "https://oauth2.googleapis.com/token"
+		preset.UserInfoURL = "https://www.googleapis.com/oauth2/v3/userinfo"
 	}
 	or := func(value string) node.Rule {
 		if value == "" {
@@ -47,14 +47,14 @@ func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			p := realm.ProviderTemplate(typ)
 			p.ClientID, p.Secret = c.Text("clientId", "Client ID", node.Required), realm.ProviderSecret(c.Text("clientSecret", "Client Secret", node.Secret("tokenEndpoint")))
-			p.Authorization = c.Text("authorizeEndpoint", "Authentication Endpoint URL", or(preset.Authorization))
-			p.Token = c.Text("tokenEndpoint", "Access Token Endpoint URL", or(preset.Token))
-			p.UserInfo = c.Text("userInfoEndpoint", "User Profile Service URL", or(preset.UserInfo))
+			p.AuthorizationURL = c.Text("authorizeEndpoint", "Authentication Endpoint URL", or(preset.AuthorizationURL))
+			p.TokenURL = c.Text("tokenEndpoint", "Access Token Endpoint URL", or(preset.TokenURL))
+			p.UserInfoURL = c.Text("userInfoEndpoint", "User Profile Service URL", or(preset.UserInfoURL))
 			p.Scopes = []string{c.Text("scopeString", "OAuth Scope", or(scopes))}
-			p.ReturnTo = c.Text("redirectURI", "Redirect URL")
+			p.RedirectURI = c.Text("redirectURI", "Redirect URL")
 			p.Name = c.Text("provider", "Social Provider", or(provider))
-			p.Subject = c.Text("authenticationIdKey", "Auth ID Key", node.Default(preset.Subject))
-			p.Basic = c.Flag("basicAuth", "Use Basic Auth", node.Default(true))
+			p.SubjectField = c.Text("authenticationIdKey", "Auth ID Key", node.Default(preset.SubjectField))
+			p.BasicAuth = c.Flag("basicAuth", "Use Basic Auth", node.Default(true))
 			if typ == realm.TypeOAuth2 {
 				c.Text("scopeDelimiter", "Scope Delimiter")
 				p.TrustEmail = c.Flag("trustEmail", "Trust Email Addresses Without email_verified")
@@ -191,10 +191,10 @@ func (n olderProvider) Process(c *node.Context) (node.Action, error) {
 		return ask, err
 	}
 	vouched.Raw = maps.Clone(vouched.Raw)
-	vouched.Raw[n.provider.Subject] = vouched.Subject // with all its digits
+	vouched.Raw[n.provider.SubjectField] = vouched.Subject // with all its digits
 	names, attributes := n.account.of(vouched.Raw), n.profile.of(vouched.Raw)
 	if len(n.account.attributes) == 0 {
-		names[identity.AttributeLinks] = []any{n.provider.Link(vouched.Subject)}
+		names[identity.AttributeLinks] = []any{n.provider.LinkID(vouched.Subject)}
 	}
 	for name, value := range attributes {
 		if n.intoSession && !session.Protected(name) {

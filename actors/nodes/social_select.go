@@ -86,7 +86,7 @@ func (n providerChoice) Process(c *node.Context) (node.Action, error) {
 	}
 	offered, local := n.offered(c)
 	switch {
-	case offered.Named(chosen) != nil:
+	case offered.FindEnabled(chosen) != nil:
 	case len(offered) == 1 && !local:
 		chosen = offered[0].Name
 	case len(offered) > 0:
@@ -111,7 +111,7 @@ func (n providerChoice) offered(c *node.Context) (offered realm.IdentityProvider
 	}
 	who, _ := findIdentified(c, n.attribute) // nobody has no links
 	offered = slices.DeleteFunc(offered, func(p *realm.IdentityProvider) bool {
-		return !slices.ContainsFunc(who.Links(), func(link string) bool { return all.Of(link) == p })
+		return !slices.ContainsFunc(who.Links(), func(link string) bool { return all.FindByLink(link) == p })
 	})
 	return offered, n.local && who.HasPassword()
 }
@@ -119,8 +119,8 @@ func (n providerChoice) offered(c *node.Context) (offered realm.IdentityProvider
 func choiceOf(offered realm.IdentityProviders, local bool) callback.Callback {
 	var all []any
 	for _, p := range offered {
-		look := map[string]any{"buttonDisplayName": p.Title()}
-		for name, value := range p.Look {
+		look := map[string]any{"buttonDisplayName": p.DisplayName()}
+		for name, value := range p.UIConfig {
 			look[name] = value
 		}
 		all = append(all, map[string]any{"provider": p.Name, "uiConfig": look})

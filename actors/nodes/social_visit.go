@@ -41,7 +41,7 @@ func visit(c *node.Context, p *realm.IdentityProvider, native bool) (node.Action
 	}
 	seed = base64.RawURLEncoding.EncodeToString(drawn)
 	a := authorizing(p, seed, native)
-	ask := callback.NewProvider(p.Name, p.ClientID, p.ReturnTo, a.Nonce, p.Scopes, p.Levels)
+	ask := callback.NewProvider(p.Name, p.ClientID, p.RedirectURI, a.Nonce, p.Scopes, p.ACRValues)
 	if !native {
 		to := node.Do(c, a)
 		if to.URL == "" {
@@ -59,7 +59,7 @@ func authorizing(p *realm.IdentityProvider, seed string, native bool) node.Autho
 		return base64.RawURLEncoding.EncodeToString(sum[:])
 	}
 	a := node.Authorize{Provider: p, State: derived("state")}
-	if p.OpenID() && (!native || p.NativeNonce) {
+	if p.UsesOpenID() && (!native || p.NativeNonce) {
 		a.Nonce = derived("nonce")
 	}
 	if p.PKCE && !native {

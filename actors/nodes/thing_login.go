@@ -150,7 +150,7 @@ func meansRealm(c *node.Context, others []string) func(string) bool {
 // meansTokens reports whether an audience is where this site would give out tokens, or one of others.
 func meansTokens(c *node.Context, others []string) func(string) bool {
 	return func(to string) bool {
-		site := c.Settings.Deployment.Site
+		site := c.Settings.Deployment.PublicOrigin
 		return site != "" && strings.HasPrefix(to, site+"/") && strings.HasSuffix(to, "/oauth2/access_token") || slices.Contains(others, to)
 	}
 }

@@ -65,7 +65,7 @@ func (n *Notifier) composeMessage(next notification, realmLocale string, overrid
 	if template == nil {
 		template = &mail.Template{Subjects: map[string]string{tag: builtIn.Subject}, Bodies: map[string]string{tag: strings.Join(builtIn.Body, "\n") + "\n"}}
 	}
-	return template.Message("", func(texts map[string]string) string { return node.Localise(texts, languages, "") }, n.templateValues(next, builtIn))
+	return template.Render("", func(texts map[string]string) string { return node.Localise(texts, languages, "") }, n.templateValues(next, builtIn))
 }
 
 // templateValues returns what a template can use as {{object.NAME}}.

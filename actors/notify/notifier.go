@@ -126,7 +126,7 @@ func (n *Notifier) Notify(e account.Event) {
 func recipientsOf(e account.Event) []string {
 	var recipients []string
 	for _, who := range []identity.Identity{e.Before, e.After} {
-		if address, err := mail.Mailbox(firstValue(who, identity.AttributeEmail)); err == nil {
+		if address, err := mail.NormalizeAddress(firstValue(who, identity.AttributeEmail)); err == nil {
 			recipients = append(recipients, address)
 		}
 	}
@@ -142,7 +142,7 @@ func firstValue(who identity.Identity, attribute string) string {
 
 func (n *Notifier) originOf(e account.Event) origin {
 	switch {
-	case realm.SameUser(e.Actor.Cause.By, e.After.Realm.UniversalID(e.After.Name, n.config.UserSuffix)):
+	case realm.IsSameUser(e.Actor.Cause.By, e.After.Realm.UniversalID(e.After.Name, n.config.UserSuffix)):
 		return byUser
 	case e.Actor.Login != identity.Mark{}:
 		return byJourney
@@ -216,14 +216,14 @@ func (n *Notifier) decodeTemplate(r realm.Name, stored json.RawMessage) *mail.Te
 	if stored == nil {
 		return nil
 	}
-	template, err := mail.Decode(node.ResolveDocument(stored, n.config.Value))
+	template, err := mail.DecodeTemplate(node.ResolveDocument(stored, n.config.Value))
 	switch {
 	case err != nil:
 		n.config.Log.Warn("invalid email template: security notifications use the built-in text", "realm", r, "template", TemplateName, "err", err)
 		return nil
 	case !template.Enabled:
 		return nil
-	case template.Pending():
+	case template.HasUnresolvedSender():
 		n.config.Log.Warn("the template's sender has an unresolved placeholder: security notifications use mail.from", "realm", r, "template", TemplateName)
 		template.From = ""
 	}

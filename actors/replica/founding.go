@@ -89,7 +89,7 @@ func reseated(r *register.Record, set register.Set) *register.Record {
 func (rs *Replicas) reseed(ctx context.Context, q Bid, unknown bool) (register.Set, error) {
 	set, err := rs.config.Founding.Founded(ctx, q.ID)
 	if err != nil {
-		return nil, unavailable.OutOfTime(err)
+		return nil, unavailable.FromContextError(err)
 	}
 	if unknown && (set == nil || rs.majorityLost(set)) {
 		n := max(len(q.First), rs.config.Replicas)
@@ -101,7 +101,7 @@ func (rs *Replicas) reseed(ctx context.Context, q Bid, unknown bool) (register.S
 			want = []placement.MemberID{rs.config.Self}
 		}
 		if set, err = rs.config.Founding.Found(ctx, q.ID, set, want, time.Unix(q.Expires, 0)); err != nil {
-			return nil, unavailable.OutOfTime(err)
+			return nil, unavailable.FromContextError(err)
 		}
 	}
 	if slices.Equal(set, q.First) {

@@ -121,7 +121,7 @@ func (rs *Replicas) Holdings(ctx context.Context) (filter, error) {
 		return nil, ErrNotAsked
 	}
 	if _, err := rs.config.Runs.Current(ctx); err != nil {
-		return nil, unavailable.OutOfTime(err)
+		return nil, unavailable.FromContextError(err)
 	}
 	return rs.table.Holdings(rs.config.Now())
 }

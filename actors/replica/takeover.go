@@ -227,7 +227,7 @@ func (rs *Replicas) candidates(ctx context.Context, alone bool) (all register.Se
 	var current []placement.MemberID
 	if rs.config.Runs != nil && !alone {
 		if current, err = rs.config.Runs.Current(ctx); err != nil {
-			return nil, unavailable.OutOfTime(err)
+			return nil, unavailable.FromContextError(err)
 		}
 	}
 	all = register.Set{rs.config.Self}

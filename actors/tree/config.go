@@ -18,7 +18,7 @@ import (
 // and type in its path. _rev and _outcomes are passed over. The attributes are
 // not judged here.
 func DecodeNode(raw []byte) (Config, error) {
-	if err := amjson.Check(raw, realm.MaxDocument); err != nil {
+	if err := amjson.Check(raw, realm.MaxDocumentBytes); err != nil {
 		return Config{}, err
 	}
 	return decodeConfig(raw)
@@ -53,7 +53,7 @@ func decodeConfig(raw json.RawMessage) (Config, error) {
 }
 
 func (c *Config) setType(raw json.RawMessage) error {
-	if amjson.Absent(raw) {
+	if amjson.IsAbsent(raw) {
 		return nil
 	}
 	members, err := amjson.Object(raw)

@@ -20,7 +20,7 @@ const corpusSize = 98
 // Every journey of the corpus is read, keeps all that its file says through an
 // export and a second reading, and is judged without a panic.
 func TestCorpus(t *testing.T) {
-	files, published := testenv.Journeys(t, "frodo")
+	files, published := testenv.JourneyFiles(t, "frodo")
 	if published && len(files) < corpusSize {
 		t.Errorf("%d files in the corpus, want %d", len(files), corpusSize)
 	}
@@ -189,7 +189,7 @@ func (e exportTypes) Describe(c tree.Config) (tree.Description, bool) {
 // The published files hold the same journeys as the common form of the corpus.
 func TestOriginals(t *testing.T) {
 	common := map[tree.Version]bool{}
-	files, _ := testenv.Journeys(t, "frodo")
+	files, _ := testenv.JourneyFiles(t, "frodo")
 	for _, file := range files {
 		export, err := tree.DecodeExport(read(t, file))
 		if err != nil {
@@ -201,7 +201,7 @@ func TestOriginals(t *testing.T) {
 		}
 	}
 	decoded, equal, refused := 0, 0, 0
-	files, published := testenv.Journeys(t, "original")
+	files, published := testenv.JourneyFiles(t, "original")
 	for _, file := range files {
 		raw := read(t, file)
 		export, err := tree.DecodeExport(raw)
@@ -239,7 +239,7 @@ func alone(j tree.Journey) tree.Version {
 // journeys as the common form of the corpus.
 func TestOriginalFolders(t *testing.T) {
 	common := map[string][]tree.Version{}
-	files, published := testenv.Journeys(t, "frodo")
+	files, published := testenv.JourneyFiles(t, "frodo")
 	if !published {
 		t.Skip("there are no folders")
 	}
@@ -252,7 +252,7 @@ func TestOriginalFolders(t *testing.T) {
 			common[j.Tree.Name] = append(common[j.Tree.Name], alone(j))
 		}
 	}
-	files, _ = testenv.Journeys(t, "original")
+	files, _ = testenv.JourneyFiles(t, "original")
 	folders := map[string]*tree.Files{}
 	for _, file := range files {
 		_, below, _ := strings.Cut(filepath.ToSlash(file), "/original/")

@@ -50,7 +50,7 @@ func DecodeTree(name string, raw []byte) (*Tree, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}
-	if err := amjson.Check(raw, realm.MaxDocument); err != nil {
+	if err := amjson.Check(raw, realm.MaxDocumentBytes); err != nil {
 		return nil, err
 	}
 	attributes, err := amjson.Object(raw)
@@ -114,20 +114,20 @@ func (t *Tree) set(attribute string, raw json.RawMessage) error {
 		return nil // _id, _rev, _type: what the API says about a tree, not the tree
 	}
 	var err error
-	absent := amjson.Absent(raw)
+	absent := amjson.IsAbsent(raw)
 	switch to := t.place(attribute).(type) {
 	case *string:
 		if !absent {
-			*to, err = amjson.Text(raw)
+			*to, err = amjson.String(raw)
 		}
 	case *bool:
 		if !absent {
-			*to, err = amjson.Flag(raw)
+			*to, err = amjson.Bool(raw)
 		}
 	case *time.Duration:
 		if !absent {
 			var minutes int64
-			minutes, err = amjson.Units(raw, 0)
+			minutes, err = amjson.DurationUnits(raw, 0)
 			*to = amjson.Duration(minutes, time.Minute)
 		}
 	default:
@@ -207,7 +207,7 @@ func decodeVertex(id string, raw json.RawMessage) (Vertex, error) {
 	}
 	members, err := amjson.Object(raw)
 	if err == nil && members == nil {
-		err = fmt.Errorf("expected an object, not %s", amjson.Shape(raw))
+		err = fmt.Errorf("expected an object, not %s", amjson.DescribeType(raw))
 	}
 	if err != nil {
 		return Vertex{}, fault(err)
@@ -230,7 +230,7 @@ func decodeVertex(id string, raw json.RawMessage) (Vertex, error) {
 			for _, outcome := range slices.Sorted(maps.Keys(targets)) {
 				var to *NodeID
 				if json.Unmarshal(targets[outcome], &to) != nil || to == nil {
-					return Vertex{}, fault(fmt.Errorf("expected a node ID, got %s", amjson.Shape(targets[outcome])), name, outcome)
+					return Vertex{}, fault(fmt.Errorf("expected a node ID, got %s", amjson.DescribeType(targets[outcome])), name, outcome)
 				}
 				v.Connections[Outcome(outcome)] = *to
 			}
@@ -248,10 +248,10 @@ func decodeVertex(id string, raw json.RawMessage) (Vertex, error) {
 }
 
 func optional(raw json.RawMessage) (string, error) {
-	if amjson.Absent(raw) {
+	if amjson.IsAbsent(raw) {
 		return "", nil
 	}
-	return amjson.Text(raw)
+	return amjson.String(raw)
 }
 
 // Encode writes the tree as AM shows it: all flags, times in whole minutes and
@@ -273,7 +273,7 @@ func (t *Tree) Encode() ([]byte, error) {
 			doc[attribute] = *from
 		case *time.Duration:
 			if *from > 0 {
-				doc[attribute] = amjson.Count(*from, time.Minute)
+				doc[attribute] = amjson.CountUnits(*from, time.Minute)
 			}
 		}
 	}

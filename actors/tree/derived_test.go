@@ -47,7 +47,7 @@ func TestBuiltInAndManagesAccount(t *testing.T) {
 
 // Journeys from AM keep AM's behavior, also those that have the name of a built-in journey.
 func TestNoCorpusJourneyIsBuiltIn(t *testing.T) {
-	files, _ := testenv.Journeys(t, "frodo")
+	files, _ := testenv.JourneyFiles(t, "frodo")
 	for _, file := range files {
 		export, err := tree.DecodeExport(read(t, file))
 		if err != nil {

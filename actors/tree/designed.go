@@ -29,8 +29,8 @@ func (j *Journey) addNodeTypes(raw json.RawMessage) error {
 		return fmt.Errorf(": %w", err)
 	}
 	for _, key := range slices.Sorted(maps.Keys(members)) {
-		if len(members[key]) > realm.MaxDocument {
-			return fmt.Errorf("%s: larger than %d bytes", amjson.Pointer(key), realm.MaxDocument)
+		if len(members[key]) > realm.MaxDocumentBytes {
+			return fmt.Errorf("%s: larger than %d bytes", amjson.Pointer(key), realm.MaxDocumentBytes)
 		}
 		service := serviceOf(key)
 		for id, c := range j.Nodes {

@@ -23,8 +23,8 @@ func (j *Journey) addEmailTemplates(raw json.RawMessage) error {
 		return fmt.Errorf(": %w", err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(members)) {
-		if _, err = amjson.Object(members[name]); err == nil && len(members[name]) > realm.MaxDocument {
-			err = fmt.Errorf("larger than %d bytes", realm.MaxDocument)
+		if _, err = amjson.Object(members[name]); err == nil && len(members[name]) > realm.MaxDocumentBytes {
+			err = fmt.Errorf("larger than %d bytes", realm.MaxDocumentBytes)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", amjson.Pointer(name), err)

@@ -147,8 +147,8 @@ func (j Journey) Documents(r realm.Name, types Types) ([]realm.Document, error) 
 		if err == nil {
 			raw, err = bare(kind, raw)
 		}
-		if err == nil && len(raw) > realm.MaxDocument {
-			err = fmt.Errorf("larger than %d bytes", realm.MaxDocument)
+		if err == nil && len(raw) > realm.MaxDocumentBytes {
+			err = fmt.Errorf("larger than %d bytes", realm.MaxDocumentBytes)
 		}
 		if err != nil {
 			return fmt.Errorf("%s %s: %w", kind, id, err)
@@ -184,5 +184,5 @@ func bare(kind realm.DocumentKind, raw []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return amjson.Bare(members, kind == realm.KindNode)
+	return amjson.MarshalWithoutMetadata(members, kind == realm.KindNode)
 }

@@ -114,7 +114,7 @@ func (d *importer) read(s source) error {
 // sections are those of a file that are not taken and hold something.
 func sections(file map[string]json.RawMessage, taken ...string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(file)), func(section string) bool {
-		return slices.Contains(taken, section) || amjson.Absent(file[section]) || empty(file[section])
+		return slices.Contains(taken, section) || amjson.IsAbsent(file[section]) || empty(file[section])
 	})
 }
 
@@ -206,7 +206,7 @@ func (j *Journey) checkIDs() error {
 }
 
 func (j *Journey) addNodes(raw json.RawMessage) error {
-	if amjson.Absent(raw) {
+	if amjson.IsAbsent(raw) {
 		return nil
 	}
 	var list []json.RawMessage
@@ -243,8 +243,8 @@ func (j *Journey) addNodes(raw json.RawMessage) error {
 }
 
 func (j *Journey) addNode(c Config, raw json.RawMessage) error {
-	if len(raw) > realm.MaxDocument {
-		return fmt.Errorf("larger than %d bytes", realm.MaxDocument)
+	if len(raw) > realm.MaxDocumentBytes {
+		return fmt.Errorf("larger than %d bytes", realm.MaxDocumentBytes)
 	}
 	c.Type = cmp.Or(c.Type, j.Tree.Nodes[c.ID].Type)
 	j.Nodes[c.ID] = c

@@ -88,7 +88,7 @@ func (f *Files) Add(file File) error {
 		return nil // a list is no part of a journey
 	}
 	switch {
-	case !alone && members["trees"] != nil && amjson.Shape(members["trees"]) != "an object":
+	case !alone && members["trees"] != nil && amjson.DescribeType(members["trees"]) != "an object":
 		return nil // trees of another kind
 	case members["data"] != nil && members["metadata"] != nil:
 		if alone {
@@ -211,7 +211,7 @@ func (f *Files) addSections(file File, of string, members map[string]json.RawMes
 
 func objects(members map[string]json.RawMessage) bool {
 	for _, raw := range members {
-		if amjson.Shape(raw) != "an object" {
+		if amjson.DescribeType(raw) != "an object" {
 			return false
 		}
 	}

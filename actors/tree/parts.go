@@ -78,8 +78,8 @@ func (p parts) use(kind realm.DocumentKind, id string) (*part, error) {
 	if found != nil && found.err != nil {
 		return nil, fmt.Errorf("%s: %w", found.file, found.err)
 	}
-	if found != nil && len(found.raw) > realm.MaxDocument {
-		return nil, fmt.Errorf("%s: larger than %d bytes", found.file, realm.MaxDocument)
+	if found != nil && len(found.raw) > realm.MaxDocumentBytes {
+		return nil, fmt.Errorf("%s: larger than %d bytes", found.file, realm.MaxDocumentBytes)
 	}
 	return found, nil
 }
@@ -190,8 +190,8 @@ func (p parts) decodeScript(raw json.RawMessage, file string) (Script, error) {
 			return Script{}, err
 		}
 	}
-	if len(raw)+len(text) > realm.MaxDocument {
-		return Script{}, fmt.Errorf("larger than %d bytes", realm.MaxDocument)
+	if len(raw)+len(text) > realm.MaxDocumentBytes {
+		return Script{}, fmt.Errorf("larger than %d bytes", realm.MaxDocumentBytes)
 	}
 	s, err := decodeScript(raw)
 	if apart {

@@ -54,12 +54,12 @@ func JudgeImport(s *Set, e Export, types Types) []Judged {
 // templates finds email templates that no mail can be made of.
 func templates(j Journey) (found Report) {
 	for _, name := range slices.Sorted(maps.Keys(j.EmailTemplates)) {
-		err := mail.CheckName(name)
+		err := mail.CheckTemplateName(name)
 		var t mail.Template
 		if err == nil {
-			t, err = mail.Decode(j.EmailTemplates[name])
+			t, err = mail.DecodeTemplate(j.EmailTemplates[name])
 		}
-		if err == nil && t.Pending() {
+		if err == nil && t.HasUnresolvedSender() {
 			found = append(found, Problem{
 				Severity: Warning, Kind: KindPlaceholder, Tree: j.Tree.Name, Text: fmt.Sprintf("email template %.80q: the sender %.80q needs a value on the server: set it in scripts.values", name, t.From),
 			})

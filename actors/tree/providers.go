@@ -27,7 +27,7 @@ func (j Journey) AsksProviders() bool {
 // ProviderDocuments are those of the journey's providers that can be asked here. JudgeImport names the others.
 func (j Journey) ProviderDocuments(r realm.Name) (all []realm.Document) {
 	for _, name := range slices.Sorted(maps.Keys(j.Providers)) {
-		if body, err := realm.StoredProvider(name, j.Providers[name], nil); err == nil && len(body) <= realm.MaxDocument {
+		if body, err := realm.PrepareProviderForStorage(name, j.Providers[name], nil); err == nil && len(body) <= realm.MaxDocumentBytes {
 			all = append(all, realm.Document{Kind: realm.KindIdentityProvider, Realm: r, ID: name, Body: body})
 		}
 	}

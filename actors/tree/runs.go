@@ -17,7 +17,7 @@ func (c Config) Runs() string {
 	if json.Unmarshal(c.Attributes["script"], &id) != nil || !IsScriptID(id) {
 		return ""
 	}
-	if uses, err := amjson.Text(c.Attributes["useScript"]); err == nil && uses == "false" { // Device Match names one that it need not run
+	if uses, err := amjson.String(c.Attributes["useScript"]); err == nil && uses == "false" { // Device Match names one that it need not run
 		return ""
 	}
 	return id

@@ -24,7 +24,7 @@ type Script struct {
 // DecodeScript reads a script. Its text may be a list of lines, base64 (AM's
 // API), or a text that is itself quoted as JSON (frodo without string arrays).
 func DecodeScript(raw []byte) (Script, error) {
-	if err := amjson.Check(raw, realm.MaxDocument); err != nil {
+	if err := amjson.Check(raw, realm.MaxDocumentBytes); err != nil {
 		return Script{}, err
 	}
 	return decodeScript(raw)
@@ -60,7 +60,7 @@ func decodeScript(raw json.RawMessage) (Script, error) {
 }
 
 func scriptText(raw json.RawMessage) (string, error) {
-	if amjson.Absent(raw) {
+	if amjson.IsAbsent(raw) {
 		return "", nil
 	}
 	var lines []string
@@ -114,8 +114,8 @@ func (j Journey) ScriptIDs() []string {
 		}
 	}
 	for name, raw := range j.Providers {
-		if p, err := realm.DecodeIdentityProvider(name, raw); err == nil && IsScriptID(p.Script) {
-			ids = append(ids, p.Script)
+		if p, err := realm.DecodeIdentityProvider(name, raw); err == nil && IsScriptID(p.TransformScript) {
+			ids = append(ids, p.TransformScript)
 		}
 	}
 	slices.Sort(ids)

@@ -30,12 +30,12 @@ func Base(typeName string) string { return strings.TrimPrefix(typeName, "product
 // file-based configurations.
 func Children(c Config) ([]Child, error) {
 	raw := c.Attributes["nodes"]
-	if Base(c.Type) != PageType || amjson.Absent(raw) {
+	if Base(c.Type) != PageType || amjson.IsAbsent(raw) {
 		return nil, nil
 	}
 	var items []json.RawMessage
 	if err := json.Unmarshal(raw, &items); err != nil {
-		return nil, fmt.Errorf("nodes: expected a list, got %s", amjson.Shape(raw))
+		return nil, fmt.Errorf("nodes: expected a list, got %s", amjson.DescribeType(raw))
 	}
 	children := make([]Child, len(items))
 	for i, item := range items {

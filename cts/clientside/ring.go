@@ -79,7 +79,7 @@ func (p RingID) Keep() time.Duration {
 	case AuthID, JourneySigning, JourneyEncryption:
 		return 24 * time.Hour
 	case GrantSigning:
-		return realm.MaxGrantLife // for logouts: they come with ID tokens of any age
+		return realm.MaxGrantLifetime // for logouts: they come with ID tokens of any age
 	default:
 		return 30 * 24 * time.Hour
 	}

@@ -47,16 +47,16 @@ const bindingPrefix = "\x00\x01"
 // pass encodes the binding as one string. Release 0.3.0 has the name of a journey in that place, which it
 // copies from token to token and never reads. So both releases accept each other's tokens, and a refresh
 // at a 0.3.0 member keeps the binding.
-func (b *Binding) pass(f *octets.Form) {
+func (b *Binding) pass(f *octets.Codec) {
 	var part []byte
-	if f.Writes() {
-		inner := octets.Blank([]byte(bindingPrefix), errForm)
+	if f.IsEncoding() {
+		inner := octets.NewEncoder([]byte(bindingPrefix), errForm)
 		b.passFields(&inner)
 		part = inner.Bytes()
-		f.PassPart(&part)
+		f.SerializePart(&part)
 		return
 	}
-	f.PassPart(&part)
+	f.SerializePart(&part)
 	fields, bound := bytes.CutPrefix(part, []byte(bindingPrefix))
 	if !bound {
 		if len(part) > 0 && part[0] == bindingPrefix[0] {
@@ -64,13 +64,13 @@ func (b *Binding) pass(f *octets.Form) {
 		}
 		return
 	}
-	inner := octets.Filled(fields, errForm)
-	inner.Share()
-	if b.passFields(&inner); inner.Done() != nil {
+	inner := octets.NewDecoder(fields, errForm)
+	inner.ShareStrings()
+	if b.passFields(&inner); inner.Finish() != nil {
 		f.Abort(inner.Err())
 	}
 }
 
-func (b *Binding) passFields(f *octets.Form) {
-	f.Pass(&b.ClientID, &b.ClientCreated, &b.UserID, &b.Seen, &b.Methods)
+func (b *Binding) passFields(f *octets.Codec) {
+	f.Serialize(&b.ClientID, &b.ClientCreated, &b.UserID, &b.Seen, &b.Methods)
 }

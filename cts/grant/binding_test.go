@@ -14,20 +14,20 @@ type release3Grant struct {
 	journey string
 }
 
-func (g *release3Grant) pass(f *octets.Form) {
-	f.PassBytes(g.ID[:])
-	f.Pass((*string)(&g.Realm), &g.Client, &g.Username, &g.Scopes)
-	f.PassBytes(g.Session[:])
-	f.Pass(&g.Given, &g.SignedIn, &g.Level, &g.journey, &g.ACR, &g.Nonce)
+func (g *release3Grant) pass(f *octets.Codec) {
+	f.SerializeBytes(g.ID[:])
+	f.Serialize((*string)(&g.Realm), &g.Client, &g.Username, &g.Scopes)
+	f.SerializeBytes(g.Session[:])
+	f.Serialize(&g.Given, &g.SignedIn, &g.Level, &g.journey, &g.ACR, &g.Nonce)
 }
 
 // recode writes a value with one release's encoding, and reads it with the other's.
-func recode(write, read func(*octets.Form)) error {
-	out := octets.Blank(nil, errForm)
+func recode(write, read func(*octets.Codec)) error {
+	out := octets.NewEncoder(nil, errForm)
 	write(&out)
-	in := octets.Filled(out.Bytes(), errForm)
+	in := octets.NewDecoder(out.Bytes(), errForm)
 	read(&in)
-	return in.Done()
+	return in.Finish()
 }
 
 func TestEncodingIsCompatibleWithRelease3(t *testing.T) {

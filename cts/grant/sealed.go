@@ -58,24 +58,24 @@ var (
 	errKey = errors.New("encrypted with a different key")
 )
 
-func (g *Grant) pass(f *octets.Form) {
-	f.PassBytes(g.ID[:])
-	f.Pass((*string)(&g.Realm), &g.Client, &g.Username, &g.Scopes)
-	f.PassBytes(g.Session[:])
-	f.Pass(&g.Given, &g.SignedIn, &g.Level)
+func (g *Grant) pass(f *octets.Codec) {
+	f.SerializeBytes(g.ID[:])
+	f.Serialize((*string)(&g.Realm), &g.Client, &g.Username, &g.Scopes)
+	f.SerializeBytes(g.Session[:])
+	f.Serialize(&g.Given, &g.SignedIn, &g.Level)
 	g.Binding.pass(f)
-	f.Pass(&g.ACR, &g.Nonce)
+	f.Serialize(&g.ACR, &g.Nonce)
 }
 
-func (t *Token) pass(f *octets.Form) {
-	f.Pass((*byte)(&t.Kind))
+func (t *Token) pass(f *octets.Codec) {
+	f.Serialize((*byte)(&t.Kind))
 	t.Grant.pass(f)
-	f.Pass(&t.Issued, &t.Expires, &t.Turn, &t.Redirect, &t.Challenge)
+	f.Serialize(&t.Issued, &t.Expires, &t.Turn, &t.Redirect, &t.Challenge)
 }
 
 // seal writes a token: base64url(version, nonce, what it says and a mark over both).
 func (k *Keys) seal(t Token) string {
-	f := octets.Blank(nil, errForm)
+	f := octets.NewEncoder(nil, errForm)
 	t.pass(&f)
 	plain := f.Bytes()
 	out := make([]byte, 1+nonceSize, 1+nonceSize+len(plain)+chacha20poly1305.Overhead)
@@ -98,9 +98,9 @@ func (k *Keys) open(text string) (t Token, err error) {
 		if err != nil {
 			continue
 		}
-		f := octets.Filled(plain, errForm)
-		f.Share()
-		if t.pass(&f); f.Done() != nil {
+		f := octets.NewDecoder(plain, errForm)
+		f.ShareStrings()
+		if t.pass(&f); f.Finish() != nil {
 			return Token{}, ErrToken
 		}
 		copy(t.nonce[:], raw[1:])

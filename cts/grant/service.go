@@ -97,7 +97,7 @@ func (s *Service) Seal(t Token, life time.Duration) string {
 		s.counts.made[t.Kind].Add(1)
 	}
 	t.Issued = s.config.Now().UTC().Truncate(time.Second)
-	t.Expires = t.Issued.Add(min(life, realm.MaxGrantLife))
+	t.Expires = t.Issued.Add(min(life, realm.MaxGrantLifetime))
 	return s.config.Keys().seal(t)
 }
 
@@ -154,14 +154,14 @@ type record struct {
 
 const recordVersion = 1
 
-func (r *record) pass(f *octets.Form) {
+func (r *record) pass(f *octets.Codec) {
 	v := byte(recordVersion)
-	if f.Pass(&v); v != recordVersion {
+	if f.Serialize(&v); v != recordVersion {
 		f.Fail("the grant has version %d, but this release reads versions 1 to %d", v, recordVersion)
 	}
 	r.Grant.pass(f)
-	f.Pass(&r.Continued)
-	f.PassBytes(r.Draw[:])
+	f.Serialize(&r.Continued)
+	f.SerializeBytes(r.Draw[:])
 }
 
 // Use uses a code up. What is given for it, and may be good for a life, can be continued for as
@@ -209,14 +209,14 @@ func (s *Service) Continue(ctx context.Context, t Token, life, grace time.Durati
 
 func (s *Service) put(ctx context.Context, g Grant, turn uint64, until time.Time) (stored token.Token, won bool, err error) {
 	now := s.config.Now().UTC()
-	if most := now.Add(realm.MaxGrantLife + slack); until.After(most) {
+	if most := now.Add(realm.MaxGrantLifetime + slack); until.After(most) {
 		until = most
 	}
 	r := record{Grant: g, Continued: now}
 	if _, err := io.ReadFull(s.config.Rand, r.Draw[:]); err != nil {
 		return stored, false, fmt.Errorf("refresh grant: %w", err)
 	}
-	f := octets.Blank(nil, errForm)
+	f := octets.NewEncoder(nil, errForm)
 	r.pass(&f)
 	return s.config.Store.PutToken(ctx, token.Put{Kind: token.Grant, ID: g.ID, Seq: turn, Expires: until.UTC(), Body: f.Bytes()})
 }
@@ -283,7 +283,7 @@ func (s *Service) endAll(ctx context.Context, all []Grant) error {
 			before = g.Given
 		}
 	}
-	return s.config.Store.DenyUser(ctx, all[0].Realm, all[0].Username, before.Add(time.Second), now.Add(realm.MaxGrantLife+2*slack))
+	return s.config.Store.DenyUser(ctx, all[0].Realm, all[0].Username, before.Add(time.Second), now.Add(realm.MaxGrantLifetime+2*slack))
 }
 
 func (s *Service) tell(ctx context.Context, g Grant, ended bool) {
@@ -330,7 +330,7 @@ func (s *Service) EndToken(ctx context.Context, t Token) error {
 // latest is until when anything is good at most that a realm gives now.
 func (s *Service) latest(ctx context.Context, r realm.Name) (time.Time, error) {
 	life, err := s.config.Life(ctx, r)
-	return s.config.Now().Add(min(life, realm.MaxGrantLife)), err
+	return s.config.Now().Add(min(life, realm.MaxGrantLifetime)), err
 }
 
 // end takes grants back for as long as anything of them may be good: by the settings of now, or by
@@ -399,8 +399,8 @@ func (s *Service) each(ctx context.Context, r realm.Name, username string, after
 
 func opened(t token.Token) (record, error) {
 	var r record
-	f := octets.Filled(t.Body, errForm)
-	f.Share()
+	f := octets.NewDecoder(t.Body, errForm)
+	f.ShareStrings()
 	r.pass(&f)
-	return r, f.Done()
+	return r, f.Finish()
 }

@@ -192,12 +192,12 @@ func TestNoLifeIsEndless(t *testing.T) {
 	if err := s.EndSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
 		t.Fatal(err)
 	}
-	s.clock.Advance(realm.MaxGrantLife - time.Second)
+	s.clock.Advance(realm.MaxGrantLifetime - time.Second)
 	if s.good(t, grant.Refresh, text) {
 		t.Error("a token that was taken back is good again")
 	}
 	other := s.Seal(grant.Token{Grant: s.begin(t, grant.Grant{Realm: "/alpha", Client: "app", Username: "ben"}), Kind: grant.Refresh, Turn: 1}, s.life)
-	s.clock.Advance(realm.MaxGrantLife)
+	s.clock.Advance(realm.MaxGrantLifetime)
 	if s.good(t, grant.Refresh, other) {
 		t.Error("a token is good for more than a year")
 	}

@@ -50,9 +50,9 @@ func (a Outcome) pass(f *form) Message {
 			a.Token = &token.Token{}
 		}
 		t := a.Token
-		f.Pass(&a.Won, (*byte)(&t.Kind))
-		f.PassBytes(t.ID[:])
-		f.PassUint64(&t.Seq, &t.Index)
+		f.Serialize(&a.Won, (*byte)(&t.Kind))
+		f.SerializeBytes(t.ID[:])
+		f.SerializeUint64(&t.Seq, &t.Index)
 		f.time(&t.Expires)
 		f.bytes("a token", (*[]byte)(&t.Body), token.MaxBody)
 		return a
@@ -61,9 +61,9 @@ func (a Outcome) pass(f *form) Message {
 			f.Fail("empty list of ended sessions")
 		}
 	}
-	f.PassUint64(&a.Index)
-	f.Pass(&a.Existed)
-	list(f, &a.Found, MaxWrites, 1, func(found *bool) { f.Pass(found) })
+	f.SerializeUint64(&a.Index)
+	f.Serialize(&a.Existed)
+	list(f, &a.Found, MaxWrites, 1, func(found *bool) { f.Serialize(found) })
 	optional(f, &a.Session, f.storedSession)
 	optional(f, &a.Document, f.storedDocument)
 	optional(f, &a.Identity, f.storedIdentity)
@@ -73,7 +73,7 @@ func (a Outcome) pass(f *form) Message {
 // optional passes whether there is a value, and the value if so.
 func optional[T any](f *form, v **T, pass func(*T)) {
 	there := *v != nil
-	if f.Pass(&there); !there {
+	if f.Serialize(&there); !there {
 		return
 	}
 	if *v == nil {
@@ -84,21 +84,21 @@ func optional[T any](f *form, v **T, pass func(*T)) {
 
 func (f *form) storedSession(s *session.Session) {
 	put := PutSession{Session: *s}
-	if contained(f, &put); !f.Writes() {
+	if contained(f, &put); !f.IsEncoding() {
 		*s = put.Session
 	}
 }
 
 func (f *form) storedDocument(d *realm.Document) {
 	put := PutDocument{*d}
-	if contained(f, &put); !f.Writes() {
+	if contained(f, &put); !f.IsEncoding() {
 		*d = put.Document
 	}
 }
 
 func (f *form) storedIdentity(i *identity.Identity) {
 	put := PutIdentity{*i}
-	if contained(f, &put); !f.Writes() {
+	if contained(f, &put); !f.IsEncoding() {
 		*i = put.Identity
 	}
 }
@@ -121,11 +121,11 @@ func (a TermIs) kind() byte {
 }
 
 func (a TermIs) pass(f *form) Message {
-	f.PassUint64(&a.Term, &a.Config)
+	f.SerializeUint64(&a.Term, &a.Config)
 	f.duration(&a.Quiet)
 	if f.Version == kindTermLed {
-		f.PassUint64(&a.Before)
-		f.Pass(&a.Led)
+		f.SerializeUint64(&a.Before)
+		f.Serialize(&a.Led)
 	}
 	return a
 }
@@ -139,7 +139,7 @@ type Lease struct {
 func (Lease) kind() byte { return kindLease }
 
 func (a Lease) pass(f *form) Message {
-	f.PassUint64(&a.Term, &a.Need)
+	f.SerializeUint64(&a.Term, &a.Need)
 	return a
 }
 
@@ -166,10 +166,10 @@ type Condition struct {
 func (Condition) kind() byte { return kindCondition }
 
 func (a Condition) pass(f *form) Message {
-	f.Pass(&a.Store, &a.Name)
-	f.PassUint64(&a.Term)
-	f.Pass(&a.Leader)
-	f.PassUint64(&a.Applied)
+	f.Serialize(&a.Store, &a.Name)
+	f.SerializeUint64(&a.Term)
+	f.Serialize(&a.Leader)
+	f.SerializeUint64(&a.Applied)
 	f.duration(&a.Lease)
 	f.stores(&a.Sees)
 	return a
@@ -188,7 +188,7 @@ func (a Accesses) pass(f *form) Message {
 		if !at.IsZero() {
 			nanos = uint64(at.UnixNano()) //nolint:gosec // two's complement, read back the same way
 		}
-		if f.PassUint64(&nanos); nanos != 0 && !f.Writes() {
+		if f.SerializeUint64(&nanos); nanos != 0 && !f.IsEncoding() {
 			*at = time.Unix(0, int64(nanos)).UTC() //nolint:gosec // as it was written
 		}
 	})
@@ -205,7 +205,7 @@ type LostIs struct {
 func (LostIs) kind() byte { return kindLostIs }
 
 func (a LostIs) pass(f *form) Message {
-	f.Pass(&a.Lost)
-	f.PassUint64(&a.Term, &a.LastTerm, &a.LastIndex)
+	f.Serialize(&a.Lost)
+	f.SerializeUint64(&a.Term, &a.LastTerm, &a.LastIndex)
 	return a
 }

@@ -36,21 +36,21 @@ const changeOnce = 9
 func (f *form) change(c *identity.Change) {
 	once, keyed := (*c).(identity.Once)
 	number := byte(changeOnce)
-	if f.Writes() && !keyed {
+	if f.IsEncoding() && !keyed {
 		number = numberOf(*c)
 	}
-	if f.Pass(&number); number != changeOnce {
+	if f.Serialize(&number); number != changeOnce {
 		f.plainChange(number, c)
 		return
 	}
-	f.PassBytes(once.Key[:])
+	f.SerializeBytes(once.Key[:])
 	until := uint64(once.Until.Unix()) //nolint:gosec // the same bits come back
-	f.PassUint64(&until)
+	f.SerializeUint64(&until)
 	once.Until = time.Unix(int64(until), 0).UTC() //nolint:gosec // as above
-	if f.Writes() {
+	if f.IsEncoding() {
 		number = numberOf(once.Change)
 	}
-	f.Pass(&number)
+	f.Serialize(&number)
 	f.plainChange(number, &once.Change)
 	*c = once
 }
@@ -66,12 +66,12 @@ func numberOf(c identity.Change) byte {
 
 // plainChange passes a change that is not a Once.
 func (f *form) plainChange(number byte, c *identity.Change) {
-	if f.Writes() {
+	if f.IsEncoding() {
 		text, err := json.Marshal(*c)
 		if err != nil {
 			f.Abort(fmt.Errorf("encode a change of type %T: %w", *c, err))
 		}
-		f.PassRest(&text)
+		f.SerializeRest(&text)
 		return
 	}
 	all := changes()
@@ -83,7 +83,7 @@ func (f *form) plainChange(number byte, c *identity.Change) {
 		return
 	}
 	var text []byte
-	f.PassRest(&text)
+	f.SerializeRest(&text)
 	found := reflect.New(reflect.TypeOf(all[number]))
 	if err := json.Unmarshal(text, found.Interface()); err != nil {
 		f.Fail("cannot decode change: %T", err) // the text could quote a hash

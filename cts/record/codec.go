@@ -58,7 +58,7 @@ func Append(b []byte, c Command) ([]byte, error) {
 func (f *form) command(c Command) {
 	start, op := len(f.Bytes()), byte(c.op())
 	f.Version = versionOf(c)
-	f.Pass(&op, &f.Version)
+	f.Serialize(&op, &f.Version)
 	c.pass(f)
 	f.bound("a command", start, MaxCommand)
 }
@@ -73,9 +73,9 @@ func versionOf(c Command) byte {
 // AppendEntry writes an entry.
 func AppendEntry(b []byte, e Entry) []byte {
 	f := write(append(b, entryVersion))
-	f.PassUint64(&e.Term)
+	f.SerializeUint64(&e.Term)
 	for _, c := range e.Commands {
-		f.PassPart(&c)
+		f.SerializePart(&c)
 	}
 	return f.Bytes()
 }
@@ -89,20 +89,20 @@ func DecodeEntry(data []byte) (Entry, error) {
 		return Entry{}, err
 	}
 	f, e := read(data[1:]), Entry{}
-	f.PassUint64(&e.Term)
+	f.SerializeUint64(&e.Term)
 	for len(f.Bytes()) > 0 {
 		var c []byte
-		f.PassPart(&c)
+		f.SerializePart(&c)
 		e.Commands = append(e.Commands, c)
 	}
-	return e, f.Done()
+	return e, f.Finish()
 }
 
 // Decode reads a command. It keeps no reference to data, except in
 // RestoreChunk.
 func Decode(data []byte) (Command, error) {
 	f, op := read(data), Op(0)
-	if f.Pass((*byte)(&op), &f.Version); f.Err() != nil {
+	if f.Serialize((*byte)(&op), &f.Version); f.Err() != nil {
 		return nil, f.Err()
 	}
 	newest := byte(commandVersion)
@@ -117,7 +117,7 @@ func Decode(data []byte) (Command, error) {
 		return nil, &VersionError{What: fmt.Sprintf("command %d", op), Version: int(f.Version)}
 	}
 	c = c.pass(f)
-	if err := f.Done(); err != nil {
+	if err := f.Finish(); err != nil {
 		return nil, fmt.Errorf("command %d: %w", op, err)
 	}
 	return c, nil

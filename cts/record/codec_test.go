@@ -211,7 +211,7 @@ func TestAppendRefuses(t *testing.T) {
 		"properties": record.SetProperties{Properties: map[string]string{"p": big}},
 		"identity":   record.PutIdentity{Identity: identity.Identity{Name: big}},
 		"bad time":   record.PutIdentity{Identity: identity.Identity{Failures: identity.Failures{Since: time.Unix(1<<60, 0)}}},
-		"document":   record.PutDocument{Document: realm.Document{Body: make(json.RawMessage, realm.MaxDocument+1)}},
+		"document":   record.PutDocument{Document: realm.Document{Body: make(json.RawMessage, realm.MaxDocumentBytes+1)}},
 		"deletes":    record.DeleteSessions{IDs: make([]session.ID, record.MaxDelete+1)},
 		"touches":    record.Touch{Accesses: make([]record.Access, record.MaxTouches+1)},
 		"dues":       record.Expire{Dues: make([]record.Due, record.MaxExpire+1)},

@@ -42,7 +42,7 @@ const (
 	MaxRecord = 256 << 10
 	// MaxCommand bounds an encoded command: the largest document, its names
 	// and some room.
-	MaxCommand = realm.MaxDocument + 64<<10
+	MaxCommand = realm.MaxDocumentBytes + 64<<10
 	// ChunkSize is about how many bytes of keys and values a RestoreChunk
 	// carries.
 	ChunkSize = 256 << 10

@@ -80,7 +80,7 @@ func denialMinute(end time.Time) uint64 { return Minute(end) + 2 }
 
 func denialRecord(minute uint64) []byte {
 	f := begin(denialVersion, 9)
-	f.PassUint64(&minute)
+	f.SerializeUint64(&minute)
 	return f.Bytes()
 }
 
@@ -91,8 +91,8 @@ func DecodeDenial(value []byte) (minute uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	f.PassUint64(&minute)
-	return minute, f.Done()
+	f.SerializeUint64(&minute)
+	return minute, f.Finish()
 }
 
 type userDenial struct {
@@ -101,7 +101,7 @@ type userDenial struct {
 }
 
 func (d *userDenial) pass(f *form) {
-	f.PassUint64(&d.minute)
+	f.SerializeUint64(&d.minute)
 	f.time(&d.before)
 }
 
@@ -124,7 +124,7 @@ func decodeUserDenial(value []byte) (d userDenial, err error) {
 		return d, err
 	}
 	d.pass(&f)
-	return d, f.Done()
+	return d, f.Finish()
 }
 
 func (Deny) op() Op { return OpDeny }
@@ -133,7 +133,7 @@ func (c Deny) pass(f *form) Command {
 	f.reason(&c.Reason)
 	f.time(&c.At)
 	list(f, &c.Denials, MaxDeny, 24, func(d *session.Denial) {
-		f.PassBytes(d.ID[:])
+		f.SerializeBytes(d.ID[:])
 		f.time(&d.Until)
 	})
 	return c
@@ -142,7 +142,7 @@ func (c Deny) pass(f *form) Command {
 func (DenyUser) op() Op { return OpDenyUser }
 
 func (c DenyUser) pass(f *form) Command {
-	f.Pass((*string)(&c.Realm), &c.Username)
+	f.Serialize((*string)(&c.Realm), &c.Username)
 	f.time(&c.Before)
 	f.time(&c.Until)
 	return c

@@ -43,7 +43,7 @@ type DeleteDocument struct {
 func (DeleteDocument) op() Op { return OpDeleteDocument }
 
 func (c DeleteDocument) pass(f *form) Command {
-	f.Pass((*string)(&c.Kind), (*string)(&c.Realm), &c.ID)
+	f.Serialize((*string)(&c.Kind), (*string)(&c.Realm), &c.ID)
 	return c
 }
 

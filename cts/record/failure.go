@@ -76,9 +76,9 @@ type Failure struct {
 func (*Failure) kind() byte { return kindFailure }
 
 func (a *Failure) pass(f *form) Message {
-	f.Pass((*byte)(&a.Code), &a.Unknown)
+	f.Serialize((*byte)(&a.Code), &a.Unknown)
 	f.duration(&a.RetryAfter)
-	f.Pass(&a.Text)
+	f.Serialize(&a.Text)
 	return a
 }
 

@@ -65,11 +65,11 @@ func fromNanos(n int64) time.Time {
 
 // form is a value on its way into bytes or out of them, with the values of this package. Its
 // Version is that of the command, or the kind of the message, that is passed.
-type form struct{ octets.Form }
+type form struct{ octets.Codec }
 
-func write(b []byte) *form { return &form{Form: octets.Blank(b, ErrMalformed)} }
+func write(b []byte) *form { return &form{Codec: octets.NewEncoder(b, ErrMalformed)} }
 
-func read(data []byte) *form { return &form{Form: octets.Filled(data, ErrMalformed)} }
+func read(data []byte) *form { return &form{Codec: octets.NewDecoder(data, ErrMalformed)} }
 
 // bound refuses to write more than most bytes since start.
 func (f *form) bound(what string, start, most int) {
@@ -80,8 +80,8 @@ func (f *form) bound(what string, start, most int) {
 
 func (f *form) time(t *time.Time) {
 	n := uint64(nanos(*t)) //nolint:gosec // two's complement, read back the same way
-	f.PassUint64(&n)
-	if !f.Writes() {
+	f.SerializeUint64(&n)
+	if !f.IsEncoding() {
 		*t = fromNanos(int64(n)) //nolint:gosec // as it was written
 	}
 }
@@ -89,11 +89,11 @@ func (f *form) time(t *time.Time) {
 // duration passes nanoseconds, which are never negative.
 func (f *form) duration(d *time.Duration) {
 	n := uint64(max(*d, 0)) //nolint:gosec // not negative
-	if f.PassUint64(&n); n > math.MaxInt64 {
+	if f.SerializeUint64(&n); n > math.MaxInt64 {
 		f.Fail("negative duration")
 		n = 0
 	}
-	if !f.Writes() {
+	if !f.IsEncoding() {
 		*d = time.Duration(n) //nolint:gosec // checked
 	}
 }
@@ -106,9 +106,9 @@ func (f *form) bytes(what string, v *[]byte, most int) {
 		return
 	}
 	b := *v
-	f.PassPart(&b)
+	f.SerializePart(&b)
 	switch {
-	case f.Writes():
+	case f.IsEncoding():
 	case len(b) > most:
 		f.Fail("%s has %d bytes, the maximum is %d", what, len(b), most)
 	case len(b) > 0:
@@ -117,7 +117,7 @@ func (f *form) bytes(what string, v *[]byte, most int) {
 }
 
 func (f *form) reason(v *session.Reason) {
-	f.Pass((*byte)(v))
+	f.Serialize((*byte)(v))
 	if v.String() == "" {
 		f.Fail("unknown reason %d", *v)
 	}
@@ -130,24 +130,24 @@ func list[T any](f *form, all *[]T, most, size int, pass func(*T)) {
 		f.Abort(fmt.Errorf("%d items, the maximum is %d", n, most))
 		return
 	}
-	if f.Count(&n, most, size); n > 0 {
-		octets.Items(&f.Form, all, n, func(_ *octets.Form, v *T) { pass(v) })
+	if f.SerializeCount(&n, most, size); n > 0 {
+		octets.SerializeItems(&f.Codec, all, n, func(_ *octets.Codec, v *T) { pass(v) })
 	}
 }
 
 // stores passes the names of stores, and leaves out those that are too many.
 func (f *form) stores(all *[]string) {
 	*all = (*all)[:min(len(*all), MaxStores)]
-	list(f, all, MaxStores, 1, func(name *string) { f.Pass(name) })
+	list(f, all, MaxStores, 1, func(name *string) { f.Serialize(name) })
 }
 
 // strings passes a map in the order of its keys: equal maps, equal bytes. It is nil if it is
 // empty.
 func (f *form) strings(m *map[string]string) {
 	n := len(*m)
-	f.Count(&n, math.MaxInt32, 2)
+	f.SerializeCount(&n, math.MaxInt32, 2)
 	switch {
-	case f.Writes():
+	case f.IsEncoding():
 		keys := make([]string, 0, n)
 		for key := range *m {
 			keys = append(keys, key)
@@ -155,14 +155,14 @@ func (f *form) strings(m *map[string]string) {
 		slices.Sort(keys)
 		for _, key := range keys {
 			value := (*m)[key]
-			f.Pass(&key, &value)
+			f.Serialize(&key, &value)
 		}
 	case n > 0:
 		*m = make(map[string]string, n)
 		last := ""
 		for i := range n {
 			var key, value string
-			f.Pass(&key, &value)
+			f.Serialize(&key, &value)
 			if f.Err() == nil && i > 0 && key <= last {
 				f.Fail("keys out of order")
 			}

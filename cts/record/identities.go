@@ -61,8 +61,8 @@ type ChangeIdentity struct {
 func (ChangeIdentity) op() Op { return OpChangeIdentity }
 
 func (c ChangeIdentity) pass(f *form) Command {
-	f.PassBytes(c.Key[:])
-	f.PassUint64(&c.Minute)
+	f.SerializeBytes(c.Key[:])
+	f.SerializeUint64(&c.Minute)
 	f.bytes("the stored result of a change", &c.Kept, MaxKept)
 	f.identity(&c.Identity)
 	return c
@@ -87,7 +87,7 @@ type DeleteIdentity struct {
 func (DeleteIdentity) op() Op { return OpDeleteIdentity }
 
 func (c DeleteIdentity) pass(f *form) Command {
-	f.Pass((*string)(&c.Realm), &c.Name)
+	f.Serialize((*string)(&c.Realm), &c.Name)
 	return c
 }
 

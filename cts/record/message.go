@@ -81,7 +81,7 @@ func blankMessage(kind byte) Message {
 func AppendMessage(b []byte, m Message) ([]byte, error) {
 	f, version := write(b), byte(messageVersion)
 	f.Version = m.kind()
-	f.Pass(&version, &f.Version)
+	f.Serialize(&version, &f.Version)
 	m.pass(f)
 	return f.Bytes(), f.Err()
 }
@@ -89,7 +89,7 @@ func AppendMessage(b []byte, m Message) ([]byte, error) {
 // DecodeMessage reads a message. It keeps no reference to data.
 func DecodeMessage(data []byte) (Message, error) {
 	f, version := read(data), byte(0)
-	if f.Pass(&version, &f.Version); f.Err() == nil && version != messageVersion {
+	if f.Serialize(&version, &f.Version); f.Err() == nil && version != messageVersion {
 		f.Fail("unsupported version %d, this release supports %d", version, messageVersion)
 	}
 	kind, m := f.Version, blankMessage(f.Version)
@@ -98,7 +98,7 @@ func DecodeMessage(data []byte) (Message, error) {
 	} else {
 		m = m.pass(f)
 	}
-	if err := f.Done(); err != nil {
+	if err := f.Finish(); err != nil {
 		return nil, fmt.Errorf("message %d: %w", kind, err)
 	}
 	return m, nil

@@ -65,7 +65,7 @@ func requests() []struct {
 			"01010204020280000000000000000109000000000000000000000000000000",
 		},
 		{
-			"write documents", write(record.WriteDocuments{Writes: []realm.Write{{Document: d}, {Document: realm.Document{Kind: "tree", Realm: "/", ID: "M"}, Delete: true}}}),
+			"write documents", write(record.WriteDocuments{Writes: []realm.DocumentWrite{{Document: d}, {Document: realm.Document{Kind: "tree", Realm: "/", ID: "M"}, Delete: true}}}),
 			"01011102" + "10" + "0a01" + "0474726565" + "012f" + "014c" + "0130" + "027b7d" + "0b" + "0b01" + "0474726565" + "012f" + "014d",
 		},
 		{
@@ -366,7 +366,7 @@ func TestMalformed(t *testing.T) {
 }
 
 func TestTooLargeIsRefusedBeforeItIsSent(t *testing.T) {
-	d := realm.Document{Kind: "tree", Realm: "/", ID: "L", Body: make([]byte, realm.MaxDocument+1)}
+	d := realm.Document{Kind: "tree", Realm: "/", ID: "L", Body: make([]byte, realm.MaxDocumentBytes+1)}
 	if _, err := record.AppendMessage(nil, record.Write{Operation: record.StoreDocument{Document: d}}); !errors.Is(err, record.ErrTooLarge) {
 		t.Errorf("written: %v", err)
 	}

@@ -13,7 +13,7 @@ const noteVersion = 1
 
 func (n *Note) pass(f *form) {
 	f.time(&n.Made)
-	f.Pass(&n.Release)
+	f.Serialize(&n.Release)
 }
 
 // Bytes are what ReadNote reads.
@@ -31,7 +31,7 @@ func ReadNote(b []byte) Note {
 	if err != nil {
 		return Note{}
 	}
-	if n.pass(&f); f.Done() != nil {
+	if n.pass(&f); f.Finish() != nil {
 		return Note{}
 	}
 	return n

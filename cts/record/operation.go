@@ -81,7 +81,7 @@ func (c DeleteIdentity) order(f *form) Operation { return inside(f, c) }
 
 // inside passes a command as a whole, to the end of what has it.
 func inside[C Command](f *form, c C) C {
-	if f.Writes() {
+	if f.IsEncoding() {
 		f.command(c)
 		return c
 	}
@@ -89,7 +89,7 @@ func inside[C Command](f *form, c C) C {
 		return c
 	}
 	var b []byte
-	f.PassRest(&b)
+	f.SerializeRest(&b)
 	found, err := Decode(b)
 	c, ok := found.(C)
 	switch {
@@ -103,16 +103,16 @@ func inside[C Command](f *form, c C) C {
 
 // contained passes a command with its length.
 func contained[C Command](f *form, c *C) {
-	if f.Writes() {
+	if f.IsEncoding() {
 		b, err := Append(nil, *c)
 		if err != nil {
 			f.Abort(err)
 		}
-		f.PassPart(&b)
+		f.SerializePart(&b)
 		return
 	}
 	var b []byte
-	f.PassPart(&b)
+	f.SerializePart(&b)
 	one := read(b)
 	if *c = inside(one, *c); one.Err() != nil {
 		f.Fail("%v", one.Err())
@@ -142,11 +142,11 @@ func (o Create) operation() byte {
 func (o Create) order(f *form) Operation {
 	if f.Version == opCreateWithin {
 		limit := uint64(o.Quota.Limit) //nolint:gosec // positive
-		if f.Pass(&limit); f.Err() == nil && (limit == 0 || limit > math.MaxInt32) {
+		if f.Serialize(&limit); f.Err() == nil && (limit == 0 || limit > math.MaxInt32) {
 			f.Fail("invalid quota %d", limit)
 		}
 		o.Quota.Limit = int(limit) //nolint:gosec // checked
-		f.Pass((*byte)(&o.Quota.Action))
+		f.Serialize((*byte)(&o.Quota.Action))
 	}
 	if f.Version == opCreateRelease {
 		o.Release = passRelease(f, o.Release)
@@ -164,9 +164,9 @@ func passRelease(f *form, given *UpdateIdentity) *UpdateIdentity {
 		release = *given
 		settle, _ = release.Change.(identity.Settle)
 	}
-	f.Pass((*string)(&release.Realm), &release.Name, &settle.Place)
-	f.PassBytes(settle.Journey[:])
-	f.PassUint64(&settle.Run)
+	f.Serialize((*string)(&release.Realm), &release.Name, &settle.Place)
+	f.SerializeBytes(settle.Journey[:])
+	f.SerializeUint64(&settle.Run)
 	release.Change = settle
 	return &release
 }
@@ -193,7 +193,7 @@ type StoreIdentity struct {
 func (StoreIdentity) operation() byte { return opPutIdentity }
 
 func (o StoreIdentity) order(f *form) Operation {
-	f.Pass(&o.CreateOnly)
+	f.Serialize(&o.CreateOnly)
 	o.Identity = inside(f, PutIdentity{o.Identity}).Identity
 	return o
 }
@@ -208,7 +208,7 @@ type UpdateIdentity struct {
 func (UpdateIdentity) operation() byte { return opUpdateIdentity }
 
 func (o UpdateIdentity) order(f *form) Operation {
-	f.Pass((*string)(&o.Realm), &o.Name)
+	f.Serialize((*string)(&o.Realm), &o.Name)
 	f.change(&o.Change)
 	return o
 }
@@ -234,7 +234,7 @@ func unrevised(d realm.Document) PutDocument {
 }
 
 func (f *form) precondition(p *realm.Precondition) {
-	f.Pass(&p.IfNoneMatch, &p.IfMatch)
+	f.Serialize(&p.IfNoneMatch, &p.IfMatch)
 }
 
 // RemoveDocument removes a document.
@@ -255,25 +255,25 @@ func (o RemoveDocument) order(f *form) Operation {
 }
 
 // WriteDocuments makes up to MaxWrites writes in one step.
-type WriteDocuments struct{ Writes []realm.Write }
+type WriteDocuments struct{ Writes []realm.DocumentWrite }
 
 func (WriteDocuments) operation() byte { return opWriteDocuments }
 
 // Each write is the command that stores or removes the document.
 func (o WriteDocuments) order(f *form) Operation {
-	list(f, &o.Writes, MaxWrites, 3, func(w *realm.Write) {
+	list(f, &o.Writes, MaxWrites, 3, func(w *realm.DocumentWrite) {
 		var c Command = unrevised(w.Document)
 		if w.Delete {
 			c = DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
 		}
-		if contained(f, &c); f.Writes() {
+		if contained(f, &c); f.IsEncoding() {
 			return
 		}
 		switch c := c.(type) {
 		case PutDocument:
 			w.Document = c.Document
 		case DeleteDocument:
-			*w = realm.Write{Document: realm.Document{Kind: c.Kind, Realm: c.Realm, ID: c.ID}, Delete: true}
+			*w = realm.DocumentWrite{Document: realm.Document{Kind: c.Kind, Realm: c.Realm, ID: c.ID}, Delete: true}
 		default:
 			f.Fail("unexpected command type %T in a write", c)
 		}
@@ -291,12 +291,12 @@ func (RemoveMember) operation() byte  { return opRemove }
 func (PromoteMember) operation() byte { return opPromote }
 
 func (o RemoveMember) order(f *form) Operation {
-	f.Pass(&o.Store)
+	f.Serialize(&o.Store)
 	return o
 }
 
 func (o PromoteMember) order(f *form) Operation {
-	f.Pass(&o.Store)
+	f.Serialize(&o.Store)
 	return o
 }
 

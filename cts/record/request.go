@@ -13,10 +13,10 @@ type Write struct{ Operation Operation }
 func (Write) kind() byte { return kindWrite }
 
 func (r Write) pass(f *form) Message {
-	if f.Writes() {
+	if f.IsEncoding() {
 		f.Version = r.Operation.operation()
 	}
-	if f.Pass(&f.Version); !f.Writes() {
+	if f.Serialize(&f.Version); !f.IsEncoding() {
 		r.Operation = blankOperation(f.Version)
 	}
 	if r.Operation == nil {
@@ -41,10 +41,10 @@ type Term struct {
 func (Term) kind() byte { return kindTerm }
 
 func (r Term) pass(f *form) Message {
-	f.PassUint64(&r.Term)
+	f.SerializeUint64(&r.Term)
 	f.duration(&r.Life)
 	f.duration(&r.Own)
-	f.Pass(&r.From)
+	f.Serialize(&r.From)
 	return r
 }
 
@@ -59,9 +59,9 @@ type Renew struct {
 func (Renew) kind() byte { return kindRenew }
 
 func (r Renew) pass(f *form) Message {
-	f.PassUint64(&r.Applied)
+	f.SerializeUint64(&r.Applied)
 	f.duration(&r.Life)
-	f.Pass(&r.From)
+	f.Serialize(&r.From)
 	return r
 }
 
@@ -84,10 +84,10 @@ type Tombstone struct {
 func (Barrier) kind() byte { return kindBarrier }
 
 func (r Barrier) pass(f *form) Message {
-	f.PassUint64(&r.Applied)
+	f.SerializeUint64(&r.Applied)
 	list(f, &r.Tombstones, MaxTombstones, 24, func(t *Tombstone) {
-		f.PassBytes(t.ID[:])
-		f.PassUint64(&t.Index)
+		f.SerializeBytes(t.ID[:])
+		f.SerializeUint64(&t.Index)
 	})
 	return r
 }
@@ -104,8 +104,8 @@ type Promise struct {
 func (Promise) kind() byte { return kindPromise }
 
 func (r Promise) pass(f *form) Message {
-	f.Pass(&r.Candidate)
-	f.PassUint64(&r.Expect)
+	f.Serialize(&r.Candidate)
+	f.SerializeUint64(&r.Expect)
 	f.stores(&r.Have)
 	return r
 }
@@ -124,7 +124,7 @@ type Latest struct{ IDs []session.ID }
 func (Latest) kind() byte { return kindLatest }
 
 func (r Latest) pass(f *form) Message {
-	list(f, &r.IDs, MaxTouches, 16, func(id *session.ID) { f.PassBytes(id[:]) })
+	list(f, &r.IDs, MaxTouches, 16, func(id *session.ID) { f.SerializeBytes(id[:]) })
 	return r
 }
 
@@ -138,8 +138,8 @@ type Lost struct {
 func (Lost) kind() byte { return kindLost }
 
 func (r Lost) pass(f *form) Message {
-	f.PassUint64(&r.Term)
-	f.Pass(&r.Leader)
+	f.SerializeUint64(&r.Term)
+	f.Serialize(&r.Leader)
 	return r
 }
 
@@ -154,7 +154,7 @@ type Parted struct {
 func (Parted) kind() byte { return kindParted }
 
 func (r Parted) pass(f *form) Message {
-	f.PassUint64(&r.Term)
-	f.Pass(&r.From)
+	f.SerializeUint64(&r.Term)
+	f.Serialize(&r.From)
 	return r
 }

@@ -14,7 +14,7 @@ type ClusterID struct{ ID [16]byte }
 func (ClusterID) op() Op { return OpClusterID }
 
 func (c ClusterID) pass(f *form) Command {
-	f.PassBytes(c.ID[:])
+	f.SerializeBytes(c.ID[:])
 	return c
 }
 
@@ -33,7 +33,7 @@ type Wipe struct{ Restore [16]byte }
 func (Wipe) op() Op { return OpWipe }
 
 func (c Wipe) pass(f *form) Command {
-	f.PassBytes(c.Restore[:])
+	f.SerializeBytes(c.Restore[:])
 	return c
 }
 
@@ -68,10 +68,10 @@ func (RestoreChunk) op() Op { return OpRestoreChunk }
 
 // What pass reads belongs to the input.
 func (c RestoreChunk) pass(f *form) Command {
-	f.PassBytes(c.Restore[:])
+	f.SerializeBytes(c.Restore[:])
 	list(f, &c.Pairs, MaxCommand, 2, func(p *Pair) {
-		f.PassPart(&p.Key)
-		f.PassPart(&p.Value)
+		f.SerializePart(&p.Key)
+		f.SerializePart(&p.Value)
 		if len(p.Key) == 0 || Own(p.Key) {
 			f.Fail("a restored key is empty or reserved")
 		}
@@ -102,8 +102,8 @@ type RestoreDone struct {
 func (RestoreDone) op() Op { return OpRestoreDone }
 
 func (c RestoreDone) pass(f *form) Command {
-	f.PassBytes(c.Restore[:])
-	f.PassUint64(&c.Totals.Count, &c.Totals.Sum)
+	f.SerializeBytes(c.Restore[:])
+	f.SerializeUint64(&c.Totals.Count, &c.Totals.Sum)
 	return c
 }
 

@@ -30,7 +30,7 @@ type PutSession struct {
 func (PutSession) op() Op { return OpPutSession }
 
 func (c PutSession) pass(f *form) Command {
-	optional(f, &c.Replaces, func(id *session.ID) { f.PassBytes(id[:]) })
+	optional(f, &c.Replaces, func(id *session.ID) { f.SerializeBytes(id[:]) })
 	start := len(f.Bytes())
 	f.session(&c.Session)
 	f.bound("a session", start, MaxRecord)
@@ -86,7 +86,7 @@ func (CreateSession) op() Op { return OpCreateSession }
 
 func (c CreateSession) pass(f *form) Command {
 	list(f, &c.Ends, MaxDelete, 17, func(e *End) {
-		f.PassBytes(e.ID[:])
+		f.SerializeBytes(e.ID[:])
 		f.reason(&e.Reason)
 	})
 	c.Put, _ = c.Put.pass(f).(PutSession)
@@ -126,11 +126,11 @@ func (c DeleteSessions) pass(f *form) Command {
 		if f.reason(&c.Reason); !c.reasoned() {
 			f.Fail("invalid logout reason for version %d", f.Version)
 		}
-	} else if !f.Writes() {
+	} else if !f.IsEncoding() {
 		c.Reason = session.Logout
 	}
 	f.time(&c.At)
-	list(f, &c.IDs, MaxDelete, 16, func(id *session.ID) { f.PassBytes(id[:]) })
+	list(f, &c.IDs, MaxDelete, 16, func(id *session.ID) { f.SerializeBytes(id[:]) })
 	return c
 }
 
@@ -159,7 +159,7 @@ func (Touch) op() Op { return OpTouch }
 
 func (c Touch) pass(f *form) Command {
 	list(f, &c.Accesses, MaxTouches, 24, func(a *Access) {
-		f.PassBytes(a.ID[:])
+		f.SerializeBytes(a.ID[:])
 		f.time(&a.At)
 	})
 	return c
@@ -211,9 +211,9 @@ func (Expire) op() Op { return OpExpire }
 func (c Expire) pass(f *form) Command {
 	f.time(&c.At)
 	list(f, &c.Dues, MaxExpire, 25, func(d *Due) {
-		f.PassUint64(&d.Minute)
-		f.Pass((*byte)(&d.Kind))
-		f.PassBytes(d.ID[:])
+		f.SerializeUint64(&d.Minute)
+		f.Serialize((*byte)(&d.Kind))
+		f.SerializeBytes(d.ID[:])
 	})
 	return c
 }
@@ -251,7 +251,7 @@ type SetProperties struct {
 func (SetProperties) op() Op { return OpSetProperties }
 
 func (c SetProperties) pass(f *form) Command {
-	f.PassBytes(c.ID[:])
+	f.SerializeBytes(c.ID[:])
 	start := len(f.Bytes())
 	f.strings(&c.Properties)
 	f.bound("a list of properties", start, MaxRecord)

@@ -54,10 +54,10 @@ type tokenRecord struct {
 }
 
 func (t *tokenRecord) pass(f *form) {
-	f.PassUint64(&t.Seq, &t.Index)
+	f.SerializeUint64(&t.Seq, &t.Index)
 	f.time(&t.Expires)
-	f.PassUint64(&t.minute)
-	f.PassRest((*[]byte)(&t.Body))
+	f.SerializeUint64(&t.minute)
+	f.SerializeRest((*[]byte)(&t.Body))
 }
 
 func (t tokenRecord) record() []byte {
@@ -95,9 +95,9 @@ func (PutToken) op() Op { return OpPutToken }
 func (c PutToken) pass(f *form) Command {
 	p := &c.Put
 	f.time(&c.At)
-	f.Pass((*byte)(&p.Kind))
-	f.PassBytes(p.ID[:])
-	f.PassUint64(&p.Seq)
+	f.Serialize((*byte)(&p.Kind))
+	f.SerializeBytes(p.ID[:])
+	f.SerializeUint64(&p.Seq)
 	f.time(&p.Expires)
 	f.bytes("a token", (*[]byte)(&p.Body), token.MaxBody)
 	switch {

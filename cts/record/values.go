@@ -46,28 +46,28 @@ func AppendSession(b []byte, s session.Session) []byte {
 func ReadSession(b []byte) (s session.Session, err error) {
 	f := read(b)
 	f.session(&s)
-	return s, f.Done()
+	return s, f.Finish()
 }
 
 func (f *form) session(s *session.Session) {
-	f.PassBytes(s.ID[:])
-	f.PassBytes(s.Journey[:])
+	f.SerializeBytes(s.ID[:])
+	f.SerializeBytes(s.Journey[:])
 	f.time(&s.Created)
 	f.time(&s.LastAccess)
-	f.Pass(&s.Policy.MaxSession, &s.Policy.MaxIdle, &s.Policy.TouchInterval, &s.AuthLevel, &s.Admin)
-	if !f.Writes() {
-		f.Share()
+	f.Serialize(&s.Policy.MaxSession, &s.Policy.MaxIdle, &s.Policy.TouchInterval, &s.AuthLevel, &s.Admin)
+	if !f.IsEncoding() {
+		f.ShareStrings()
 	}
-	f.Pass((*string)(&s.Principal.Realm), &s.Principal.Username, &s.Principal.UniversalID)
-	list(f, &s.Trees, math.MaxInt32, 1, func(tree *string) { f.Pass(tree) })
+	f.Serialize((*string)(&s.Principal.Realm), &s.Principal.Username, &s.Principal.UniversalID)
+	list(f, &s.Trees, math.MaxInt32, 1, func(tree *string) { f.Serialize(tree) })
 	f.strings(&s.Properties)
 }
 
 // open starts reading a record whose newest version is given.
 func open(what string, newest byte, value []byte) (form, error) { //nolint:unparam // each kind of record counts its versions for itself
-	f := form{Form: octets.Filled(value, ErrMalformed)}
+	f := form{Codec: octets.NewDecoder(value, ErrMalformed)}
 	var version byte
-	if f.Pass(&version); f.Err() != nil {
+	if f.Serialize(&version); f.Err() != nil {
 		return f, f.Err()
 	}
 	return f, CheckVersion(what, version, newest)
@@ -75,7 +75,7 @@ func open(what string, newest byte, value []byte) (form, error) { //nolint:unpar
 
 // begin starts writing a record of about so many bytes.
 func begin(version byte, size int) form { //nolint:unparam // as above
-	return form{Form: octets.Blank(append(make([]byte, 0, size), version), ErrMalformed)}
+	return form{Codec: octets.NewEncoder(append(make([]byte, 0, size), version), ErrMalformed)}
 }
 
 // sessionHead is the length of version and index, before the session.
@@ -84,7 +84,7 @@ const sessionHead = 1 + 8
 // sessionRecord is the value under SessionKey: version, index, session.
 func sessionRecord(index uint64, s session.Session) []byte {
 	f := begin(sessionVersion, 256)
-	f.PassUint64(&index)
+	f.SerializeUint64(&index)
 	f.session(&s)
 	return f.Bytes()
 }
@@ -97,9 +97,9 @@ func DecodeSession(value []byte) (s session.Session, index uint64, err error) {
 	if err != nil {
 		return s, 0, err
 	}
-	f.PassUint64(&index)
+	f.SerializeUint64(&index)
 	f.session(&s)
-	return s, index, f.Done()
+	return s, index, f.Finish()
 }
 
 // access is the value under AccessKey: when a session was accessed last, and
@@ -111,7 +111,7 @@ type access struct {
 
 func (a *access) pass(f *form) {
 	f.time(&a.at)
-	f.PassUint64(&a.minute)
+	f.SerializeUint64(&a.minute)
 }
 
 func (a access) record() []byte {
@@ -126,7 +126,7 @@ func decodeAccess(value []byte) (a access, err error) {
 		return a, err
 	}
 	a.pass(&f)
-	return a, f.Done()
+	return a, f.Finish()
 }
 
 // WithAccess returns s with the latest access that the value under AccessKey
@@ -147,8 +147,8 @@ type origin struct {
 }
 
 func (o *origin) pass(f *form) {
-	f.PassBytes(o.session[:])
-	f.PassUint64(&o.index, &o.minute)
+	f.SerializeBytes(o.session[:])
+	f.SerializeUint64(&o.index, &o.minute)
 }
 
 func (o origin) record() []byte {
@@ -163,7 +163,7 @@ func decodeOrigin(value []byte) (o origin, err error) {
 		return o, err
 	}
 	o.pass(&f)
-	return o, f.Done()
+	return o, f.Finish()
 }
 
 // AppendIdentity writes an identity in the form that commands and records
@@ -187,12 +187,12 @@ func AppendIdentity(b []byte, i identity.Identity) ([]byte, error) {
 
 // identity passes an identity to the end of what holds it.
 func (f *form) identity(i *identity.Identity) {
-	if !f.Writes() {
+	if !f.IsEncoding() {
 		if f.Err() != nil {
 			return
 		}
 		var b []byte
-		f.PassRest(&b)
+		f.SerializeRest(&b)
 		now, err := decodeIdentity(b)
 		if err != nil {
 			f.Abort(err)
@@ -205,7 +205,7 @@ func (f *form) identity(i *identity.Identity) {
 		f.Abort(err)
 	}
 	start := len(f.Bytes())
-	f.PassRest(&b)
+	f.SerializeRest(&b)
 	f.bound("an identity", start, MaxRecord)
 }
 
@@ -260,8 +260,8 @@ func DecodeKept(value []byte) ([]byte, error) {
 }
 
 func (f *form) document(d *realm.Document) {
-	f.Pass((*string)(&d.Kind), (*string)(&d.Realm), &d.ID, &d.Rev)
-	f.bytes("a document", (*[]byte)(&d.Body), realm.MaxDocument)
+	f.Serialize((*string)(&d.Kind), (*string)(&d.Realm), &d.ID, &d.Rev)
+	f.bytes("a document", (*[]byte)(&d.Body), realm.MaxDocumentBytes)
 	if _, err := strconv.ParseUint(d.Rev, 10, 64); err != nil {
 		f.Fail("revision %q is not a number", d.Rev)
 	}
@@ -275,7 +275,7 @@ func DecodeDocument(value []byte) (realm.Document, error) {
 	}
 	var d realm.Document
 	r.document(&d)
-	return d, r.Done()
+	return d, r.Finish()
 }
 
 // OpenPair reads a key and its value: a session.Session, an identity.Identity or a

@@ -34,7 +34,7 @@ func (s *Service) End(ctx context.Context, why session.Cause, all ...session.Ses
 		if err != nil {
 			return nil, err
 		}
-		if settings.ClientSide.Denylists {
+		if settings.ClientSide.DenylistEnabled {
 			denials = append(denials, all[i].Denial())
 		}
 	}
@@ -185,7 +185,7 @@ func (s *Service) Expel(ctx context.Context, why session.Cause, r realm.Name, us
 	if err := s.deleteAllOf(ctx, why, r, session.ID{}, usernames...); err != nil {
 		return err
 	}
-	life := realm.MaxGrantLife
+	life := realm.MaxGrantLifetime
 	if gives, err := s.config.Grants.Gives(ctx, r); err != nil {
 		return err
 	} else if !gives {

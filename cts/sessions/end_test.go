@@ -35,7 +35,7 @@ func TestEnd(t *testing.T) {
 // Without a denylist a client-side logout is the client's to keep, as in AM.
 func TestEndWithoutDenylist(t *testing.T) {
 	r := newRig(t)
-	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.Denylists = false }
+	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false }
 	held := r.hold(1, "demo")
 	if were, err := r.s.End(t.Context(), logout(), held.Session); err != nil || !were[0] || !r.valid(held.Token) || r.store.writes > 0 {
 		t.Errorf("%v, %v, %d writes", were, err, r.store.writes)
@@ -45,7 +45,7 @@ func TestEndWithoutDenylist(t *testing.T) {
 func TestEndByHandle(t *testing.T) {
 	r := newRig(t)
 	held, stored, spare := r.hold(1, "demo"), r.create(wanted(2, "demo")), r.hold(3, "demo")
-	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.Denylists = false } // which the handle does not say
+	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false } // which the handle does not say
 	r.now = noon.Add(time.Minute)
 	gone, err := r.s.EndByHandle(t.Context(), logout(),
 		"nonsense", held.Session.Handle(), stored.Session.Handle(), wanted(9, "demo").Session.Handle())
@@ -77,7 +77,7 @@ func TestEndAllOfAUser(t *testing.T) {
 	for name, end := range map[string]func(*sessions.Service) ending{"all of a user": endAllOf, "closed": closed, "expelled": expel} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.Denylists = false } // that is for single ones
+			r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false } // that is for single ones
 			held, other := r.hold(1, "demo"), r.hold(2, "another")
 			var stored []session.TokenID
 			for n := range byte(3) {
@@ -221,7 +221,7 @@ func TestUpgrade(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.Denylists = tt.denylists }
+			r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = tt.denylists }
 			c := wanted(1, "demo")
 			c.ClientSide = tt.oldHeld
 			old := r.create(c)

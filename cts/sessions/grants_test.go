@@ -107,7 +107,7 @@ func TestWhatMayHaveBeenGiven(t *testing.T) {
 	if err := r.s.Expel(t.Context(), logout(), "/beta", "ann"); err != nil {
 		t.Fatal(err)
 	}
-	if all := r.store.users; len(all) != 1 || all[0].until.Before(noon.Add(realm.MaxGrantLife)) {
+	if all := r.store.users; len(all) != 1 || all[0].until.Before(noon.Add(realm.MaxGrantLifetime)) {
 		t.Errorf("denied %+v", all)
 	}
 }

@@ -100,7 +100,7 @@ func (r *Request) demand(x session.Session, role realm.Role, in realm.Name) erro
 		return nil
 	}
 	home := x.Principal.Realm
-	if !in.Within(home) {
+	if !in.IsWithin(home) {
 		return Lacks(role, in)
 	}
 	has, err := realm.Administrator, error(nil)

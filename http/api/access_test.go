@@ -345,7 +345,7 @@ func TestPoliciesHold(t *testing.T) {
 						if e.Scope != api.InRealm {
 							about = realm.Root
 						}
-						may := about.Within(who.Realm) && slices.Index(roles(), who.Name) >= slices.Index(roles(), longRole(o.Access))
+						may := about.IsWithin(who.Realm) && slices.Index(roles(), who.Name) >= slices.Index(roles(), longRole(o.Access))
 						if got := r.Ask(b).Code; got == 401 || (got != 403) != may {
 							t.Errorf("%s of %s in %s: %d", who.Name, who.Realm, in, got)
 						}

@@ -15,7 +15,7 @@ import (
 
 // KeepsSessions reports whether a password change by this request leaves the user's sessions valid.
 func (r *Request) KeepsSessions() bool {
-	return r.Settings.Passwords.KeepsSessions || r.Query.Get("keepSessions") == "true"
+	return r.Settings.Passwords.KeepSessions || r.Query.Get("keepSessions") == "true"
 }
 
 // ChangeRequirement returns what callers must show to change the security settings of their own account.
@@ -91,7 +91,7 @@ func (r *Request) RequireLogin(who identity.Identity, need account.Requirement) 
 // requirePolicyMFA refuses the use of a role in a session below the MFA policy. Such a session is older
 // than the policy, or than its user's role or group.
 func (r *Request) requirePolicyMFA(x session.Session, home *realm.Settings) error {
-	if !home.MFA.RequiredOfSome() {
+	if !home.MFA.IsRequiredForAnyUser() {
 		return nil
 	}
 	who, err := r.h.cfg.User(r.Context(), x.Principal.Realm, x.Principal.Username)

@@ -183,7 +183,7 @@ func (r *Request) WarnLevel() slog.Level {
 
 // WarnOnce tells the operator of a matter when it comes for the first time.
 func (r *Request) WarnOnce(matter, message string, attrs ...slog.Attr) {
-	if r.h.told.First(matter) {
+	if r.h.told.ShouldLog(matter) {
 		r.Logger().LogAttrs(r.Context(), slog.LevelWarn, message, attrs...) //nolint:sloglint // callers say it
 	}
 }

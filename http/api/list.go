@@ -22,7 +22,7 @@ func AnswerList(r *Request, bodies [][]byte) error {
 	if wanted != filter.Constant(true) {
 		bodies = slices.DeleteFunc(bodies, func(body []byte) bool {
 			var members members
-			return json.Unmarshal(body, &members) != nil || !wanted.Fits(members)
+			return json.Unmarshal(body, &members) != nil || !wanted.Matches(members)
 		})
 	}
 	return r.Answer(wire.AppendPage(r.Buf[:0], len(bodies), "", func(b []byte, i int) []byte { return append(b, bodies[i]...) }))

@@ -55,7 +55,7 @@ func WithoutMeta(object json.RawMessage, keepType bool) (json.RawMessage, error)
 	if err := json.Unmarshal(object, &members); err != nil {
 		return nil, err
 	}
-	return amjson.Bare(members, keepType)
+	return amjson.MarshalWithoutMetadata(members, keepType)
 }
 
 // Precondition reads If-Match and If-None-Match.

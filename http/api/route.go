@@ -248,10 +248,10 @@ func (r *Request) SettingsOf(name realm.Name) (*realm.Settings, error) {
 // for a browser takes its Host from the address that it asks. X-Forwarded-Host says
 // nothing here. The log names a site that is not listed, once.
 func (r *Request) MayGoTo(target string) bool {
-	if r.Settings.GotoAllowed(target) || r.onSite(target) {
+	if r.Settings.AllowsGoto(target) || r.onSite(target) {
 		return true
 	}
-	if site, ok := listable(target); ok && len(target) <= r.Settings.Deployment.MaxGoto {
+	if site, ok := listable(target); ok && len(target) <= r.Settings.Deployment.MaxGotoBytes {
 		r.WarnOnce("goto "+string(r.Realm)+" "+site, "ignored a goto URL that is not allowed: add it to the realm's validGotoDestinations", slog.String("goto", site))
 	}
 	return false
@@ -260,17 +260,17 @@ func (r *Request) MayGoTo(target string) bool {
 // listable is the site of a target that a realm could list.
 func listable(target string) (string, bool) {
 	u, err := url.Parse(target)
-	if err != nil || u.Host == "" || !realm.GotoAllowed([]string{"http*://*:*/*", "http*://*:*/*?*"}, target) {
+	if err != nil || u.Host == "" || !realm.IsGotoAllowed([]string{"http*://*:*/*", "http*://*:*/*?*"}, target) {
 		return "", false
 	}
 	return strings.ToLower(u.Scheme + "://" + u.Host), true
 }
 
 func (r *Request) onSite(target string) bool {
-	if len(target) > r.Settings.Deployment.MaxGoto || !realm.OnSite(r.HTTP.Host, target) {
+	if len(target) > r.Settings.Deployment.MaxGotoBytes || !realm.IsSameOrigin(r.HTTP.Host, target) {
 		return false
 	}
-	if r.Settings.Deployment.Site == "" {
+	if r.Settings.Deployment.PublicOrigin == "" {
 		return true
 	}
 	_, ours, err := r.h.cfg.Alias(r.Context(), r.HTTP.Host)

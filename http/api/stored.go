@@ -32,7 +32,7 @@ func ExplainStored(err error) (Error, bool) {
 	case errors.As(err, &attribute):
 		return BadRequest(attribute.Error()), true
 	case errors.As(err, &template):
-		return InvalidAttribute(template.Member, template.Detail), true
+		return InvalidAttribute(template.Field, template.Detail), true
 	case errors.As(err, &setting):
 		return InvalidAttribute(setting.Attribute, setting.Detail), true
 	}

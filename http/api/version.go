@@ -51,11 +51,11 @@ func (r *Request) negotiate(have versions) error {
 	}
 	if asked == (version{}) {
 		switch r.shared().DefaultVersion {
-		case realm.None:
+		case realm.VersionNone:
 			return BadRequest("No requested version specified and behavior set to NONE.")
-		case realm.Oldest:
+		case realm.VersionOldest:
 			r.serve(have[0])
-		case realm.Latest:
+		case realm.VersionLatest:
 		}
 		return nil
 	}

@@ -199,10 +199,10 @@ func turnAway(r *api.Request, v visit, parameters url.Values) {
 func leadsBack(r *api.Request, v visit, root *realm.Settings) bool {
 	if name, err := realm.Parse(v.realm); err == nil && name != realm.Root {
 		if own, err := r.SettingsOf(name); err == nil {
-			return own.GotoAllowed(v.url)
+			return own.AllowsGoto(v.url)
 		}
 	}
-	return root.GotoAllowed(v.url)
+	return root.AllowsGoto(v.url)
 }
 
 // loginPage is where people log in: the realm's page of somebody else, else ours, at the
@@ -210,7 +210,7 @@ func leadsBack(r *api.Request, v visit, root *realm.Settings) bool {
 func loginPage(r *api.Request, settings *realm.Settings) (*url.URL, error) {
 	text := settings.LoginPage
 	if text == "" {
-		site := settings.Deployment.Site
+		site := settings.Deployment.PublicOrigin
 		if site == "" {
 			site = "http://" + r.HTTP.Host
 			if r.HTTP.TLS != nil {

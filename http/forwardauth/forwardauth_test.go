@@ -29,9 +29,9 @@ func newStand(t *testing.T) stand {
 	s := stand{Rig: apitest.New(t)}
 	s.http = s.Beside(api.AllRealms, s.guard(false).Serve)
 	root := s.Realms["/"]
-	root.Deployment.Cookies.Domains, root.Deployment.Site = []string{"example.test"}, "http://login.example.test"
+	root.Deployment.Cookies.Domains, root.Deployment.PublicOrigin = []string{"example.test"}, "http://login.example.test"
 	root.GotoPatterns = []string{"http://app.example.test:*/*?*"}
-	s.Realms["/alpha"].ForwardHeaders = []realm.Mapping{{Attribute: "mail", Property: "remote-email"}, {Attribute: "AuthLevel", Property: "Remote-Level"}}
+	s.Realms["/alpha"].ForwardHeaders = []realm.AttributeMapping{{Attribute: "mail", Property: "remote-email"}, {Attribute: "AuthLevel", Property: "Remote-Level"}}
 	return s
 }
 

@@ -17,7 +17,7 @@ import (
 // policy, or nil if it meets the policy. It reads the user only if the realm has a policy and the session
 // has less than two factors.
 func (g *Guard) stepUpParameters(r *api.Request, x session.Session, settings *realm.Settings) (url.Values, error) {
-	if !settings.MFA.RequiredOfSome() && settings.MFA.Mode != realm.MFAEnrolled {
+	if !settings.MFA.IsRequiredForAnyUser() && settings.MFA.Mode != realm.MFAEnrolled {
 		return nil, nil
 	}
 	proof := account.SessionProof(x)

@@ -84,10 +84,10 @@ func (a ask) own() string {
 // redirectOf is where the answer goes. It may be left out where there is one place alone, and no
 // login is asked for.
 func (a ask) redirectOf(c *realm.Client) (string, bool) {
-	if a.redirect == "" && len(c.Redirects) == 1 && !slices.Contains(strings.Fields(a.scope), openID) {
-		return c.Redirects[0], true
+	if a.redirect == "" && len(c.RedirectURIs) == 1 && !slices.Contains(strings.Fields(a.scope), openID) {
+		return c.RedirectURIs[0], true
 	}
-	return a.redirect, c.Redirected(a.redirect)
+	return a.redirect, c.AllowsRedirectURI(a.redirect)
 }
 
 // wish is what a request asks for, once it is known that its client may.
@@ -124,7 +124,7 @@ func judge(a ask, c *realm.Client, p *realm.Provider) (w wish, err error) {
 		return w, refused("unsupported_response_type", "The response type is not supported: use response_type=code")
 	case a.mode != "" && a.mode != modeQuery && a.mode != modeForm:
 		return w, invalid("The response mode is not supported: see response_modes_supported in the discovery document")
-	case !slices.Contains(c.Grants, grantCode):
+	case !slices.Contains(c.GrantTypes, grantCode):
 		return w, refused("unauthorized_client", "The client may not use the grant type authorization_code: add it to the client's grantTypes")
 	}
 	if err := judgeChallenge(a, c, p); err != nil {
@@ -159,7 +159,7 @@ func judge(a ask, c *realm.Client, p *realm.Provider) (w wish, err error) {
 		values = p.DefaultACR
 	}
 	for _, value := range values {
-		if journey := p.Journeys[value]; journey != "" {
+		if journey := p.ACRJourneys[value]; journey != "" {
 			w.acr, w.journey = value, journey
 			break
 		}

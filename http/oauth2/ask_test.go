@@ -47,10 +47,10 @@ func some(t *rapid.T, name string, from ...string) []string {
 func TestJudgeKeepsToTheClient(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := &realm.Client{
-			Public: rapid.Bool().Draw(t, "public"), Scopes: some(t, "scopes", "openid", "email", "admin"), Grants: some(t, "grants", grantCode, grantRefresh), Journey: rapid.SampledFrom([]string{"", "Own"}).Draw(t, "journey"),
+			Public: rapid.Bool().Draw(t, "public"), Scopes: some(t, "scopes", "openid", "email", "admin"), GrantTypes: some(t, "grants", grantCode, grantRefresh), Journey: rapid.SampledFrom([]string{"", "Own"}).Draw(t, "journey"),
 		}
 		c.DefaultScopes = some(t, "own defaults", "openid", "admin")
-		p := &realm.Provider{DefaultScopes: some(t, "defaults", "openid", "admin"), PKCE: rapid.SampledFrom([]realm.PKCE{realm.PublicPKCE, realm.AllPKCE}).Draw(t, "pkce"), Journeys: map[string]string{"mfa": "Second"}}
+		p := &realm.Provider{DefaultScopes: some(t, "defaults", "openid", "admin"), PKCE: rapid.SampledFrom([]realm.PKCEPolicy{realm.PKCEPublicClients, realm.PKCEAllClients}).Draw(t, "pkce"), ACRJourneys: map[string]string{"mfa": "Second"}}
 		a := ask{
 			response: rapid.SampledFrom([]string{"code", "code", "code", "token", "", "code id_token"}).Draw(t, "response"),
 			scope:    strings.Join(some(t, "scope", "openid", "email", "admin"), " "), acr: strings.Join(some(t, "acr", "mfa", "x"), " "),
@@ -62,9 +62,9 @@ func TestJudgeKeepsToTheClient(t *testing.T) {
 			return
 		}
 		switch {
-		case a.response != "code" || !slices.Contains(c.Grants, grantCode):
+		case a.response != "code" || !slices.Contains(c.GrantTypes, grantCode):
 			t.Fatal("a code for who may have none")
-		case (c.Public || p.PKCE == realm.AllPKCE) && a.challenge == "", a.challenge != "" && (a.method != "S256" || len(a.challenge) != challengeLen):
+		case (c.Public || p.PKCE == realm.PKCEAllClients) && a.challenge == "", a.challenge != "" && (a.method != "S256" || len(a.challenge) != challengeLen):
 			t.Fatalf("the challenge %q by %q did", a.challenge, a.method)
 		case slices.ContainsFunc(w.scopes, func(scope string) bool { return !slices.Contains(c.Scopes, scope) }):
 			t.Fatalf("scopes %q", w.scopes)

@@ -78,7 +78,7 @@ func fits(key jose.JSONWebKey, header jose.Header) bool {
 // and place how the request names the realm.
 func addresses(base string, r realm.Name, place string) []string {
 	long, short := "/realms/root", ""
-	for _, part := range r.Parts() {
+	for _, part := range r.Segments() {
 		long += "/realms/" + url.PathEscape(part)
 		short += "/" + url.PathEscape(part)
 	}

@@ -52,10 +52,10 @@ const (
 // of are a client's keys: those of its configuration, or those that it publishes. id is that of the
 // key that is looked for.
 func (p *published) of(ctx context.Context, c *realm.Client, id string, now time.Time) ([]jose.JSONWebKey, error) {
-	if c.KeysURL == "" {
+	if c.JWKSURL == "" {
 		return keysIn(c.KeySet)
 	}
-	set := p.set(c.KeysURL)
+	set := p.set(c.JWKSURL)
 	select {
 	case set.turn <- struct{}{}:
 		defer func() { <-set.turn }()
@@ -66,7 +66,7 @@ func (p *published) of(ctx context.Context, c *realm.Client, id string, now time
 	if (missing || now.Sub(set.read) >= keysFresh) && now.Sub(set.asked) >= askedAgain {
 		set.asked = now
 		// Who asks may give up, and others want to know as well.
-		keys, err := p.ask(context.WithoutCancel(ctx), c.KeysURL)
+		keys, err := p.ask(context.WithoutCancel(ctx), c.JWKSURL)
 		if set.err = err; err == nil {
 			set.keys, set.read = keys, now
 		}

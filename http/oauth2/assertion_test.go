@@ -155,7 +155,7 @@ func TestPublishedKeys(t *testing.T) {
 	later, second := signing(t, "2")
 	other, _ := signing(t, "3")
 	p := &publisher{keys: first}
-	a := asserting(Config{Clients: known{"app": {ID: "app", KeysURL: "https://app.example.com/keys"}}, Grants: grants(t), Call: p.Call})
+	a := asserting(Config{Clients: known{"app": {ID: "app", JWKSURL: "https://app.example.com/keys"}}, Grants: grants(t), Call: p.Call})
 	n := 0
 	try := func(sign func(string) string, after time.Duration) error {
 		n++

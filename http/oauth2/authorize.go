@@ -103,7 +103,7 @@ func (v *visit) begin() (err error) {
 	if v.to, known = v.ask.redirectOf(v.client); !known {
 		return refused("redirect_uri_mismatch", "The redirection URI provided does not match a pre-registered value.")
 	}
-	v.p = v.r.Settings.Provider.For(v.client)
+	v.p = v.r.Settings.Provider.ForClient(v.client)
 	return nil
 }
 
@@ -181,7 +181,7 @@ func (v *visit) consent(x session.Session, u user) (asks bool, err error) {
 		}
 		return false, nil
 	}
-	if v.p.SkipsConsent && v.client.ImpliedConsent {
+	if v.p.AllowSkipConsent && v.client.ImpliedConsent {
 		return false, nil
 	}
 	if !v.wish.consent && !v.anyProgram() {
@@ -252,7 +252,7 @@ func (v *visit) give(x session.Session, u user) (string, error) {
 	}
 	v.r.Touch(x)
 	v.r.By = x.Principal.UniversalID // for the audit: of others no client is told
-	return v.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, Redirect: v.ask.redirect, Challenge: v.ask.challenge}, v.p.CodeLife), nil
+	return v.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, Redirect: v.ask.redirect, Challenge: v.ask.challenge}, v.p.CodeLifetime), nil
 }
 
 // grant begins what the client is given in a session with a root. Unless the session has that, it

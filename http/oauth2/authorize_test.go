@@ -16,7 +16,7 @@ import (
 func (s *stand) back(to string, told url.Values) (path string) {
 	s.T.Helper()
 	path, ok := strings.CutPrefix(told.Get("goto"), "/am/oauth2")
-	if to != "/am/XUI/" || !ok || !realm.Authorizes(told.Get("goto")) {
+	if to != "/am/XUI/" || !ok || !realm.IsAuthorizeURL(told.Get("goto")) {
 		s.T.Fatalf("no login page but %s %v", to, told)
 	}
 	return path
@@ -241,7 +241,7 @@ func TestRealmInQuery(t *testing.T) {
 
 func TestAddressWithQuery(t *testing.T) {
 	s := newStand(t)
-	s.clients["app"].Redirects = []string{home + "?a=b"}
+	s.clients["app"].RedirectURIs = []string{home + "?a=b"}
 	token, _ := s.login("ann")
 	if to, told := s.authorize(token, "redirect_uri", home+"?a=b"); to != home || told.Get("a") != "b" || told.Get("code") == "" {
 		t.Errorf("%s %v", to, told)

@@ -117,7 +117,7 @@ func (s *Server) appendToken(b []byte, r *api.Request, t grant.Token) []byte {
 	text("token_type", "Bearer")
 	number("exp", t.Expires.Unix())
 	text("sub", cmp.Or(subject(r.Settings.Provider, t.Username, t.UserID), t.Client))
-	if r.Settings.Provider.Subname {
+	if r.Settings.Provider.IncludeSubname {
 		text("subname", cmp.Or(t.Username, t.Client))
 	}
 	text("iss", s.issuer(r))

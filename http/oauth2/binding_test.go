@@ -173,7 +173,7 @@ func (s *stand) subjects(access string) (all [2]string) {
 func TestStableSubject(t *testing.T) {
 	s := newStand(t)
 	p := s.Realms["/alpha"].Provider
-	p.StableSubject, p.Subname = true, false
+	p.StableSubject, p.IncludeSubname = true, false
 	s.setAnnsID("ann-1")
 	for name, want := range map[string]string{"ann": "ann-1", "bob": s.Users.All["/alpha"]["bob"].DerivedID()} {
 		cookie, _ := s.login(name)

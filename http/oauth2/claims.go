@@ -22,9 +22,9 @@ import (
 // told is all that a client is told of a user: what userinfo answers, and what an ID token may
 // have.
 func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, u user) (map[string]json.RawMessage, error) {
-	p := r.Settings.Provider.For(c)
+	p := r.Settings.Provider.ForClient(c)
 	own := map[string]any{"sub": subject(&p, g.Username, u.id)}
-	if p.Subname {
+	if p.IncludeSubname {
 		own["subname"] = g.Username
 	}
 	var made map[string]json.RawMessage
@@ -36,7 +36,7 @@ func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, u user) (m
 		}
 		made, known, err = s.config.Claims(r.Context(), r.Realm, p.ClaimsScript, script.Claims{
 			User: u.Name, Told: own, Scopes: g.Scopes, Address: r.HTTP.URL.Path, Headers: headers, Parameters: parameters,
-			Client: script.Application{ID: c.ID, Grants: c.Grants, Scopes: c.Scopes, Redirects: c.Redirects, Properties: c.Properties},
+			Client: script.Application{ID: c.ID, Grants: c.GrantTypes, Scopes: c.Scopes, Redirects: c.RedirectURIs, Properties: c.Properties},
 		}, func(ctx context.Context) (map[string]string, error) { return s.givenIn(ctx, g) })
 		if err != nil { // as in AM: nobody knows what the application would make of other claims
 			return nil, fmt.Errorf("build claims: %w", err)

@@ -138,7 +138,7 @@ func TestScriptedClaims(t *testing.T) {
 		"gone":  `{"email":"ann@example.com","email_verified":true,"sub":"ann","subname":"ann"}`,
 		"":      `{"email":"ann@example.com","email_verified":true,"sub":"ann","subname":"ann"}`,
 	} {
-		if got, err := tell(t, Config{Claims: s.Claims}, ann(), realm.Provider{ClaimsScript: id, Subname: true}, "email"); err != nil || got != want {
+		if got, err := tell(t, Config{Claims: s.Claims}, ann(), realm.Provider{ClaimsScript: id, IncludeSubname: true}, "email"); err != nil || got != want {
 			t.Errorf("script %q: %s, %v, want %s", id, got, err, want)
 		}
 	}

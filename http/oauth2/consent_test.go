@@ -13,7 +13,7 @@ import (
 func TestConsent(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
-	s.Realms["/alpha"].Provider.SkipsConsent = false // what the client says of itself does not do
+	s.Realms["/alpha"].Provider.AllowSkipConsent = false // what the client says of itself does not do
 	other, _ := s.login("bob")
 	if to, told := s.authorize(token, "prompt", "none"); to != home || told.Get("error") != "consent_required" || told.Get("error_description") != "The request requires consent." {
 		t.Errorf("silently: %s %v", to, told)
@@ -78,12 +78,12 @@ func TestConsent(t *testing.T) {
 // What somebody has allowed a program on their device any other one there could ask for.
 func TestConsentForPrograms(t *testing.T) {
 	s := newStand(t)
-	s.Realms["/alpha"].Provider.SkipsConsent = false
+	s.Realms["/alpha"].Provider.AllowSkipConsent = false
 	token, _ := s.login("ann")
 	spa := s.clients["spa"]
 	spa.AnyLoopbackPort = true
 	for at, again := range map[string]bool{home: false, "com.example.app:/back": true, "http://127.0.0.1:4711/back": true} {
-		spa.Redirects = []string{strings.Replace(at, ":4711", "", 1)} // it chooses a port each time
+		spa.RedirectURIs = []string{strings.Replace(at, ":4711", "", 1)} // it chooses a port each time
 		verifier := strings.Repeat("v", 43)
 		sum := sha256.Sum256([]byte(verifier))
 		ask := []string{"client_id", "spa", "redirect_uri", at, "code_challenge", base64.RawURLEncoding.EncodeToString(sum[:]), "code_challenge_method", "S256"}

@@ -70,7 +70,7 @@ func describe(issuer string, p *realm.Provider) metadata {
 		EndSession:    issuer + "/" + atEndSession,
 		Keys:          issuer + "/" + atKeys,
 
-		Scopes: scopes, Claims: claims, ACR: slices.Sorted(maps.Keys(p.Journeys)),
+		Scopes: scopes, Claims: claims, ACR: slices.Sorted(maps.Keys(p.ACRJourneys)),
 		ResponseTypes: []string{responseCode}, ResponseModes: []string{modeQuery, modeForm},
 		GrantTypes:   []string{grantCode, grantRefresh, grantClient},
 		SubjectTypes: []string{"public"}, Challenges: []string{methodS256}, Signing: signing,

@@ -36,18 +36,18 @@ func newGuesses() *guesses { return &guesses{all: map[realm.SecretHash]*tries{}}
 
 // proves is realm.Client.Proves, or a *unavailable.Error when there were too many tries.
 func (g *guesses) proves(c *realm.Client, secret string, now time.Time) (bool, error) {
-	if !c.Guessable() {
-		return c.Proves(secret, now), nil
+	if !c.HasGuessableSecret() {
+		return c.VerifySecret(secret, now), nil
 	}
 	shown := sha256.Sum256([]byte(string(c.Secret) + secret))
 	t, known, err := g.begin(c.Secret, shown, now)
 	if known || err != nil {
 		return known, err
 	}
-	if !c.Proves(secret, now) {
+	if !c.VerifySecret(secret, now) {
 		return false, nil
 	}
-	current := c.Secret.Of(secret) // the one before is good for a while only
+	current := c.Secret.Verify(secret) // the one before is good for a while only
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	t.count--

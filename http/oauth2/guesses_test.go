@@ -17,7 +17,7 @@ func TestGuesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.clients["old"] = &realm.Client{ID: "old", Secret: hash, Scopes: []string{"read"}, Grants: []string{"client_credentials"}}
+	s.clients["old"] = &realm.Client{ID: "old", Secret: hash, Scopes: []string{"read"}, GrantTypes: []string{"client_credentials"}}
 	try := func(client, secret string) int {
 		_, out := s.exchange("grant_type", "client_credentials", "client_id", client, "client_secret", secret)
 		if (out.Code == http.StatusServiceUnavailable) != (out.Header().Get("Retry-After") != "") {

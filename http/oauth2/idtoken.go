@@ -39,7 +39,7 @@ func (t idToken) claims(p realm.Provider) ([]byte, error) {
 	// When the token returns as id_token_hint, subname finds the account and subid confirms it. A claims
 	// script may have replaced sub.
 	subname, subid := "", ""
-	if p.Subname || p.StableSubject {
+	if p.IncludeSubname || p.StableSubject {
 		subname = g.Username
 	}
 	if p.StableSubject {
@@ -57,7 +57,7 @@ func (t idToken) claims(p realm.Provider) ([]byte, error) {
 	}
 	for name, value := range map[string]any{
 		"iss": t.Issuer, "subname": subname, "subid": subid, "aud": g.Client, "azp": g.Client,
-		"iat": t.Now.Unix(), "exp": t.Now.Add(p.IDTokenLife).Unix(), "auth_time": g.SignedIn.Unix(),
+		"iat": t.Now.Unix(), "exp": t.Now.Add(p.IDTokenLifetime).Unix(), "auth_time": g.SignedIn.Unix(),
 		"nonce": g.Nonce, "acr": g.ACR, "amr": amr, "sid": sessionOf(g.Session, g.Client),
 		"at_hash": halfHash(t.Access), "c_hash": halfHash(t.Code),
 		"realm": g.Realm, "tokenName": theKind, "tokenType": "JWTToken",

@@ -57,7 +57,7 @@ func annsLogin() idToken {
 func TestIDToken(t *testing.T) {
 	token := annsLogin()
 	token.User = map[string]json.RawMessage{"email": []byte(`"ann@example.com"`), "sub": []byte(`"7"`), "aud": []byte(`"x"`), "c_hash": []byte(`"x"`)}
-	raw, err := token.claims(realm.Provider{IDTokenLife: time.Hour, Subname: true, ClaimsInIDToken: true})
+	raw, err := token.claims(realm.Provider{IDTokenLifetime: time.Hour, IncludeSubname: true, ClaimsInIDToken: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +101,7 @@ func TestReadHint(t *testing.T) {
 	sign, keys := signing(t, "1")
 	forge, _ := signing(t, "1")
 	unknown, _ := signing(t, "2")
-	raw, err := annsLogin().claims(realm.Provider{IDTokenLife: time.Second}) // over for long
+	raw, err := annsLogin().claims(realm.Provider{IDTokenLifetime: time.Second}) // over for long
 	if err != nil {
 		t.Fatal(err)
 	}

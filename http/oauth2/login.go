@@ -97,7 +97,7 @@ func (v *visit) redirectToLogin(next nextLogin) error {
 		}}, markLife))
 	}
 	address := v.r.Base + strings.TrimSuffix(Path, "/") + v.r.Place() + "/" + atAuthorize + "?" + strings.ReplaceAll(back.Encode(), "%2F", "/") // it is encoded once more
-	if !realm.Authorizes(address) {
+	if !realm.IsAuthorizeURL(address) {
 		return invalid("The authorization request is too long to resume after login: shorten its parameters, such as state")
 	}
 	to := url.Values{"realm": {string(v.r.Realm)}, "goto": {address}}

@@ -70,7 +70,7 @@ func TestRequestCannotReplaceTheClientsJourney(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := &browser{stand: newStand(t)}
 			b.clients["app"].Journey, b.clients["app"].DefaultACR = "Own", tt.defaults
-			b.Realms["/alpha"].Provider.Journeys = map[string]string{"pwd": "Login", "mfa": "Second", "own": "Own"}
+			b.Realms["/alpha"].Provider.ACRJourneys = map[string]string{"pwd": "Login", "mfa": "Second", "own": "Own"}
 			for _, journey := range tt.before {
 				b.logIn(journey)
 			}

@@ -86,7 +86,7 @@ func (s *Server) leadsTo(r *api.Request, client, to string) error {
 	if err != nil && !errors.Is(err, realm.ErrNoClient) {
 		return err
 	}
-	if err != nil || !slices.Contains(c.LogoutRedirects, to) {
+	if err != nil || !slices.Contains(c.PostLogoutRedirectURIs, to) {
 		return refused("redirect_uri_mismatch", "The post logout redirection URI provided does not match a pre-registered value.")
 	}
 	return nil

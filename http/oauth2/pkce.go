@@ -20,7 +20,7 @@ func judgeChallenge(a ask, c *realm.Client, p *realm.Provider) error {
 	switch {
 	case a.challenge == "" && a.method != "":
 		return invalid("Missing parameters: code_challenge")
-	case a.challenge == "" && (c.Public || p.PKCE == realm.AllPKCE):
+	case a.challenge == "" && (c.Public || p.PKCE == realm.PKCEAllClients):
 		return invalid("Missing parameters: code_challenge. This client must use PKCE")
 	case a.challenge != "" && a.method != methodS256:
 		return invalid("The parameter code_challenge_method must be S256")

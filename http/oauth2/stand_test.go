@@ -86,15 +86,15 @@ func newStand(t testing.TB) *stand {
 		t.Fatal(err)
 	}
 	s.clients = clients{"app": {
-		ID: "app", StableID: "app-1", Secret: hash, Redirects: []string{home}, LogoutRedirects: []string{"https://app.example.com/bye"}, Origins: []string{"https://app.example.com"},
-		Scopes: []string{"openid", "profile", "email"}, Grants: []string{"authorization_code", "refresh_token", "client_credentials"}, ImpliedConsent: true,
+		ID: "app", StableID: "app-1", Secret: hash, RedirectURIs: []string{home}, PostLogoutRedirectURIs: []string{"https://app.example.com/bye"}, Origins: []string{"https://app.example.com"},
+		Scopes: []string{"openid", "profile", "email"}, GrantTypes: []string{"authorization_code", "refresh_token", "client_credentials"}, ImpliedConsent: true,
 	}, "spa": {
-		ID: "spa", StableID: "spa-1", Public: true, Redirects: []string{home}, Scopes: []string{"openid", "profile"}, Grants: []string{"authorization_code", "refresh_token"}, ImpliedConsent: true,
+		ID: "spa", StableID: "spa-1", Public: true, RedirectURIs: []string{home}, Scopes: []string{"openid", "profile"}, GrantTypes: []string{"authorization_code", "refresh_token"}, ImpliedConsent: true,
 	}}
 	s.Realms["/alpha"].Provider = &realm.Provider{
-		CodeLife: 2 * time.Minute, AccessLife: time.Hour, RefreshLife: 7 * 24 * time.Hour, IDTokenLife: time.Hour,
-		GivesRefresh: true, RenewsRefresh: true, Subname: true, SkipsConsent: true,
-		Journeys: map[string]string{"mfa": "Second"},
+		CodeLifetime: 2 * time.Minute, AccessTokenLifetime: time.Hour, RefreshTokenLifetime: 7 * 24 * time.Hour, IDTokenLifetime: time.Hour,
+		IssueRefreshTokens: true, RotateRefreshTokens: true, IncludeSubname: true, AllowSkipConsent: true,
+		ACRJourneys: map[string]string{"mfa": "Second"},
 	}
 	s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann"}, "bob": {Realm: "/alpha", Name: "bob"}}
 	served, err := oauth2.New(oauth2.Config{

@@ -42,14 +42,14 @@ func (s *Server) token(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	e := exchange{s, r, c, r.Settings.Provider.For(c)}
+	e := exchange{s, r, c, r.Settings.Provider.ForClient(c)}
 	kind := f.get("grant_type", maxField)
 	exchanges := map[string]func(*fields) (given, error){grantCode: e.code, grantRefresh: e.refresh, grantClient: e.credentials}
 	serve := exchanges[kind]
 	switch {
 	case serve == nil:
 		return refused("unsupported_grant_type", "Grant type is not supported: "+api.Shorten(kind))
-	case !slices.Contains(c.Grants, kind):
+	case !slices.Contains(c.GrantTypes, kind):
 		return refused("unauthorized_client", "The client may not use the grant type "+kind+": add it to the client's grantTypes")
 	}
 	made, err := serve(f)
@@ -73,7 +73,7 @@ func (e exchange) code(f *fields) (given, error) {
 	if err != nil {
 		return given{}, err
 	}
-	if code.Redirect != redirect && (code.Redirect != "" || !e.client.Redirected(redirect)) || !verifies(verifier, code.Challenge) {
+	if code.Redirect != redirect && (code.Redirect != "" || !e.client.AllowsRedirectURI(redirect)) || !verifies(verifier, code.Challenge) {
 		return given{}, errGrant
 	}
 	u, err := e.authorizeUser(&code.Grant)
@@ -114,12 +114,12 @@ func (e exchange) refresh(f *fields) (given, error) {
 			return given{}, refused("invalid_scope", "The requested scopes exceed those of the refresh token")
 		}
 	}
-	renews := e.p.RenewsRefresh || e.client.Public // of whom a stolen token would be good for ever
+	renews := e.p.RotateRefreshTokens || e.client.Public // of whom a stolen token would be good for ever
 	made, err := e.make(t.Grant, fewer, u, "", renews, t.Turn+1)
 	if err != nil || !renews {
 		return made, err
 	}
-	return made, e.config.Grants.Continue(e.r.Context(), t, e.longest(), e.p.RefreshGrace)
+	return made, e.config.Grants.Continue(e.r.Context(), t, e.longest(), e.p.RefreshGracePeriod)
 }
 
 // credentials gives a client a token for itself.
@@ -164,15 +164,15 @@ func (e exchange) open(k grant.Kind, text string) (grant.Token, error) {
 
 // refreshes reports whether the client gets refresh tokens.
 func (e exchange) refreshes() bool {
-	return e.p.GivesRefresh && slices.Contains(e.client.Grants, grantRefresh)
+	return e.p.IssueRefreshTokens && slices.Contains(e.client.GrantTypes, grantRefresh)
 }
 
 // longest is for how long something of a grant may be good that is continued now.
 func (e exchange) longest() time.Duration {
 	if e.refreshes() {
-		return max(e.p.RefreshLife, e.p.AccessLife)
+		return max(e.p.RefreshTokenLifetime, e.p.AccessTokenLifetime)
 	}
-	return e.p.AccessLife
+	return e.p.AccessTokenLifetime
 }
 
 // make makes tokens of a grant, with an access token that may have fewer scopes. It writes nothing.
@@ -180,11 +180,11 @@ func (e exchange) make(whole, g grant.Grant, u user, code string, refreshes bool
 	access := grant.Token{Grant: g, Kind: grant.Access}
 	access.Nonce, access.Methods = "", "" // only ID tokens need them, and this token is sent with every API request
 	made := given{
-		Access: e.config.Grants.Seal(access, e.p.AccessLife),
-		Scope:  strings.Join(g.Scopes, " "), Type: "Bearer", Expires: int64(e.p.AccessLife/time.Second) - 1, // as AM says it
+		Access: e.config.Grants.Seal(access, e.p.AccessTokenLifetime),
+		Scope:  strings.Join(g.Scopes, " "), Type: "Bearer", Expires: int64(e.p.AccessTokenLifetime/time.Second) - 1, // as AM says it
 	}
 	if refreshes {
-		made.Refresh = e.config.Grants.Seal(grant.Token{Grant: whole, Kind: grant.Refresh, Turn: turn}, e.p.RefreshLife)
+		made.Refresh = e.config.Grants.Seal(grant.Token{Grant: whole, Kind: grant.Refresh, Turn: turn}, e.p.RefreshTokenLifetime)
 	}
 	if !slices.Contains(g.Scopes, openID) {
 		return made, nil
@@ -198,7 +198,7 @@ func (e exchange) make(whole, g grant.Grant, u user, code string, refreshes bool
 	if err != nil {
 		return made, err
 	}
-	made.IDToken, err = e.config.Signer.Sign(e.r.Context(), cmp.Or(e.client.Signing, string(algorithms()[0])), claims)
+	made.IDToken, err = e.config.Signer.Sign(e.r.Context(), cmp.Or(e.client.IDTokenAlg, string(algorithms()[0])), claims)
 	return made, err
 }
 

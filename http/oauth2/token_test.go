@@ -211,7 +211,7 @@ func TestRefresh(t *testing.T) {
 
 func TestRefreshAnswerLost(t *testing.T) {
 	s := newStand(t)
-	s.Realms["/alpha"].Provider.RefreshGrace = 10 * time.Second
+	s.Realms["/alpha"].Provider.RefreshGracePeriod = 10 * time.Second
 	token, _ := s.login("ann")
 	first, _ := s.redeem(s.code(token))
 	if _, status := s.refresh(first.Refresh); status != http.StatusOK {
@@ -306,7 +306,7 @@ func TestWhatAClientMayNot(t *testing.T) {
 		t.Errorf("userinfo without the scope openid: %d %s", out.Code, out.Body)
 	}
 	app := s.clients["app"]
-	app.Grants = []string{"authorization_code"}
+	app.GrantTypes = []string{"authorization_code"}
 	if next, _ := s.refresh(got.Refresh); next.Error != "unauthorized_client" {
 		t.Errorf("a refresh for who may not: %+v", next)
 	}
@@ -314,7 +314,7 @@ func TestWhatAClientMayNot(t *testing.T) {
 		t.Errorf("a refresh token for who may not: %+v", got)
 	}
 	spa := s.clients["spa"]
-	spa.Grants = append(spa.Grants, "client_credentials")
+	spa.GrantTypes = append(spa.GrantTypes, "client_credentials")
 	if got, _ := s.exchange("client_id", "spa", "grant_type", "client_credentials"); got.Error != "unauthorized_client" {
 		t.Errorf("a public client for itself: %+v", got)
 	}
@@ -323,7 +323,7 @@ func TestWhatAClientMayNot(t *testing.T) {
 // The refresh tokens of public clients are good once, whatever the provider says.
 func TestPublicRefresh(t *testing.T) {
 	s := newStand(t)
-	s.Realms["/alpha"].Provider.RenewsRefresh = false
+	s.Realms["/alpha"].Provider.RotateRefreshTokens = false
 	token, _ := s.login("ann")
 	verifier := strings.Repeat("v", 43)
 	sum := sha256.Sum256([]byte(verifier))
@@ -378,7 +378,7 @@ func TestLessForAClient(t *testing.T) {
 		t.Errorf("without any scope that it had: %+v", next)
 	}
 	app.Scopes = []string{"openid"}
-	s.Realms["/alpha"].Provider.GivesRefresh = false
+	s.Realms["/alpha"].Provider.IssueRefreshTokens = false
 	if next, _ := s.refresh(next.Refresh); next.Error != "invalid_grant" {
 		t.Errorf("where there are no refresh tokens any more: %+v", next)
 	}

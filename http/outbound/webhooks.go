@@ -266,7 +266,7 @@ func (s *Webhooks) Deliver(ctx context.Context, m mail.Message) error {
 	err := s.Call(ctx, realm.Name(m.Realm), m.Webhook, map[string]string{"id": m.ID, "to": m.To, "subject": m.Subject, "text": m.Body})
 	_, final := errors.AsType[finalError](err)
 	if _, lost := errors.AsType[lostError](err); final || lost {
-		return &mail.UnsentError{Text: err.Error()}
+		return &mail.PermanentError{Reason: err.Error()}
 	}
 	return err
 }

@@ -344,14 +344,14 @@ func TestDeliver(t *testing.T) {
 		if got := r.await(t, 1); got[len(got)-1] != "PUT /a s3cret To=%2B15550109999&Body=Code%3A%201%262&Id=a1" {
 			t.Errorf("%d: told %q", status, got)
 		}
-		if _, unsent := errors.AsType[*mail.UnsentError](err); unsent != final || (err == nil) != (status == 200) {
+		if _, unsent := errors.AsType[*mail.PermanentError](err); unsent != final || (err == nil) != (status == 200) {
 			t.Errorf("%d: %v", status, err)
 		}
 	}
 	for name, final := range map[string]bool{"away": false, "nothing": true} {
 		m.Webhook = name
 		err := s.Deliver(t.Context(), m)
-		if _, unsent := errors.AsType[*mail.UnsentError](err); err == nil || unsent != final {
+		if _, unsent := errors.AsType[*mail.PermanentError](err); err == nil || unsent != final {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

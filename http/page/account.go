@@ -139,13 +139,13 @@ func (p *Pages) account(v *view) {
 	v.Sections = []section{
 		{Rows: []row{
 			{What: v.Say.FullName, Facts: []fact{{Text: about.fullName()}}, Do: link(v.Say.Change, at+"/profile")},
-			{What: v.Say.Prompt("Email Address"), Facts: []fact{{Text: about.text("mail")}}},
+			{What: v.Say.TranslatePrompt("Email Address"), Facts: []fact{{Text: about.text("mail")}}},
 		}},
 		{Title: v.Say.HowYouSignIn},
 		{Title: v.Say.Remembered},
 	}
 	if !about.noPassword {
-		v.Sections[1].Rows = []row{{What: v.Say.Prompt("Password"), Do: link(v.Say.Change, at+"/password")}}
+		v.Sections[1].Rows = []row{{What: v.Say.TranslatePrompt("Password"), Do: link(v.Say.Change, at+"/password")}}
 	}
 	saved, justAdded := v.r.Query.Get(paramSaved), false
 	for _, kind := range wire.DeviceKinds() {
@@ -223,7 +223,7 @@ func (v *view) changed() { v.redirect(v.Base + accountPath + "?" + paramSaved + 
 // reports whether it has.
 func (v *view) askAgain(who wire.SessionInfo) bool {
 	x, err := v.r.Caller()
-	if err != nil || !v.r.Settings.Account.Stale(x.Proved(), v.r.Now) {
+	if err != nil || !v.r.Settings.Account.NeedsReauth(x.Proved(), v.r.Now) {
 		return false
 	}
 	v.redirect(v.signIn(who.Realm, true))

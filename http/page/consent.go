@@ -30,8 +30,8 @@ type wish struct {
 func (p *Pages) Consent(r *api.Request, c *realm.Client, scopes []string, fields url.Values) {
 	v := p.view(r)
 	v.Who = p.who(v).Username
-	v.Title = language.Fill(v.Say.AsksAccess, "name", isolated(v.application(c)))
-	v.Wish = &wish{About: v.localised(c.About, "")}
+	v.Title = language.Interpolate(v.Say.AsksAccess, "name", isolated(v.application(c)))
+	v.Wish = &wish{About: v.localised(c.Description, "")}
 	for _, scope := range scopes {
 		if text := v.scope(scope); text != "" {
 			v.Wish.Gets = append(v.Wish.Gets, text)
@@ -107,7 +107,7 @@ func (v *view) leadsAway() { v.policy = strings.Replace(v.policy, "form-action '
 // where it does not get its answers at the address that it names.
 func (p *Pages) asking(v *view) string {
 	to := v.r.Query.Get("goto")
-	if !realm.Authorizes(to) {
+	if !realm.IsAuthorizeURL(to) {
 		return ""
 	}
 	_, raw, _ := strings.Cut(to, "?")
@@ -116,7 +116,7 @@ func (p *Pages) asking(v *view) string {
 		return ""
 	}
 	c, err := p.Client(v.r.Context(), v.r.Realm, query.Get("client_id"))
-	if err != nil || !c.Redirected(query.Get("redirect_uri")) {
+	if err != nil || !c.AllowsRedirectURI(query.Get("redirect_uri")) {
 		return ""
 	}
 	return isolated(v.application(c))

@@ -30,7 +30,7 @@ func asks(what string, more ...string) string {
 // application serves these pages as somebody does who serves applications.
 func application(pages *page.Pages) func(*api.Request, error) {
 	client := &realm.Client{
-		ID: "plans", Name: map[string]string{"en": "Plans & <i>more</i>", "de_DE": "Pläne"}, About: map[string]string{"": "Who works when."},
+		ID: "plans", Name: map[string]string{"en": "Plans & <i>more</i>", "de_DE": "Pläne"}, Description: map[string]string{"": "Who works when."},
 	}
 	return func(r *api.Request, err error) {
 		settings := *r.Settings
@@ -143,7 +143,7 @@ func TestPost(t *testing.T) {
 // names, and finds the user name that it expects.
 func TestSignInForApplication(t *testing.T) {
 	g := newGallery(t)
-	g.rig.Grants.Known = map[string]*realm.Client{"plans": {ID: "plans", Name: map[string]string{"": "Plans"}, Redirects: []string{"http://elsewhere.test/back?a=<b>"}}}
+	g.rig.Grants.Known = map[string]*realm.Client{"plans": {ID: "plans", Name: map[string]string{"": "Plans"}, RedirectURIs: []string{"http://elsewhere.test/back?a=<b>"}}}
 	for to, want := range map[string]string{
 		asks("consent"): "to continue to Plans",
 		asks("consent", "redirect_uri", "http://evil.test/"): "",

@@ -68,7 +68,7 @@ func (v *view) facts(kind wire.DeviceKind, d wire.Device) []fact {
 		all = append(all, fact{v.Say.LastUsed, used})
 	}
 	if d.RecoveryCodesLeft != nil {
-		all = append(all, fact{Text: language.Fill(v.Say.CodesLeft, "n", strconv.Itoa(*d.RecoveryCodesLeft))})
+		all = append(all, fact{Text: language.Interpolate(v.Say.CodesLeft, "n", strconv.Itoa(*d.RecoveryCodesLeft))})
 	}
 	return all
 }
@@ -162,7 +162,7 @@ func (p *Pages) newCodes(v *view, who wire.SessionInfo, path string) {
 		v.gone()
 		return
 	}
-	v.Title, v.Sub, v.Who = v.Say.Prompt("Your recovery codes"), v.Say.KeepCodes, who.Username
+	v.Title, v.Sub, v.Who = v.Say.TranslatePrompt("Your recovery codes"), v.Say.KeepCodes, who.Username
 	v.Form = &form.Form{Fields: []form.Field{{As: "codes", Value: strings.Join(made.Codes, "\n")}}}
 	v.Next = []step{link(v.Say.Account, v.Base+accountPath)}
 	v.write(http.StatusOK, "entries")

@@ -100,7 +100,7 @@ func (p *Pages) begin(v *view, a *alert, given form.Answers) {
 		v.links = p.TreeLinks(v.r.Context(), v.r.Realm)
 	}
 	if a == nil && !given.Step() && v.r.HTTP.Method == http.MethodGet && len(v.r.CookieTokens()) == 0 &&
-		!realm.Authorizes(v.r.Query.Get("goto")) { // such an address is another one each time
+		!realm.IsAuthorizeURL(v.r.Query.Get("goto")) { // such an address is another one each time
 		if o, authID, ok := v.asks(out); ok {
 			if p.copies.again(v, o, authID) {
 				return
@@ -193,7 +193,7 @@ func (p *Pages) question(v *view, s *wire.Step, a *alert, given form.Answers) {
 	case f.Chooses && f.Names:
 		v.Title = v.Say.Register
 	case f.Chooses:
-		v.Title = v.Say.Prompt("New Password")
+		v.Title = v.Say.TranslatePrompt("New Password")
 	case f.Texts && f.Redirect == nil:
 		v.Title = strings.TrimRight(v.Say.Mail.What, ".")
 	}
@@ -237,7 +237,7 @@ func (p *Pages) question(v *view, s *wire.Step, a *alert, given form.Answers) {
 // welcome goes where a login leads.
 func (p *Pages) welcome(v *view, s *wire.Success) {
 	to := s.SuccessURL
-	if to == "" || to == v.r.Settings.Deployment.Console {
+	if to == "" || to == v.r.Settings.Deployment.ConsolePath {
 		if s.NoSession {
 			v.notice(http.StatusOK, good(v.Say.Done), link(v.Say.SignIn, v.login()))
 			return

@@ -57,9 +57,9 @@ func (l *looks) make(settings *realm.Settings) *look {
 	if settings != nil {
 		made.Theme = settings.Theme
 	}
-	colour, err := realm.ParseColour(made.Theme.Accent)
+	colour, err := realm.ParseColor(made.Theme.Accent)
 	if err != nil { // none is set
-		colour, _ = realm.ParseColour(ourAccent)
+		colour, _ = realm.ParseColor(ourAccent)
 	}
 	light, dark := colour.Accents()
 	style := variables(light) + "@media(prefers-color-scheme:dark){" + variables(dark) + "}" + l.style + made.Theme.Style
@@ -70,7 +70,7 @@ func (l *looks) make(settings *realm.Settings) *look {
 }
 
 func variables(a realm.Accent) string {
-	return fmt.Sprintf(":root{--accent:%s;--accent-over:%s;--on-accent:%s}", a.Colour, a.Over, a.Text)
+	return fmt.Sprintf(":root{--accent:%s;--accent-over:%s;--on-accent:%s}", a.Color, a.Hover, a.Text)
 }
 
 // speak is a language with the theme's own texts.
@@ -82,7 +82,7 @@ func (k *look) speak(l *language.Language) *language.Language {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.spoken[l.Tag] == nil {
-		own, err := l.With(texts)
+		own, err := l.WithOverrides(texts)
 		if err != nil { // they were judged when they were stored
 			own = l
 		}

@@ -95,7 +95,7 @@ func (v *view) signInFirst() string {
 // are.
 func (v *view) failed(message string) *alert {
 	if found := lastTries.FindStringSubmatch(message); found != nil {
-		return bad(v.Say.LastTries.Filled("n", found[1]))
+		return bad(v.Say.LastTries.Interpolate("n", found[1]))
 	}
 	usual := []string{"", "Login failure", "Invalid Password!!", "User name/password combination is invalid.", "Authentication Failed", "Authentication Failed!!"}
 	switch {
@@ -179,7 +179,7 @@ func signsIn(f *form.Form) bool {
 // locked says for how long an account is. One that is inactive stays so.
 func (v *view) locked() language.Notice {
 	if d := v.r.Settings.Lockout.Duration; d > 0 && v.why != node.AccountInactive {
-		return v.Say.LockedFor.Filled("n", strconv.Itoa(int((d+time.Minute-1)/time.Minute)))
+		return v.Say.LockedFor.Interpolate("n", strconv.Itoa(int((d+time.Minute-1)/time.Minute)))
 	}
 	return v.Say.Locked
 }
@@ -214,9 +214,9 @@ func (v *view) later(after string, again step) {
 // otherUser says that somebody else is signed in than who has just answered.
 func (p *Pages) otherUser(v *view) {
 	name := p.who(v).Username
-	n := v.Say.SignedInOther.Filled("name", name)
+	n := v.Say.SignedInOther.Interpolate("name", name)
 	v.notice(http.StatusOK, bad(n),
-		link(language.Fill(v.Say.GoOnAs, "name", name), v.login()),
+		link(language.Interpolate(v.Say.GoOnAs, "name", name), v.login()),
 		step{Text: v.Say.SignOutAndUse, URL: v.Base + "/XUI/logout", Post: true, Fields: map[string]string{"goto": v.login()}})
 }
 

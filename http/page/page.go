@@ -74,7 +74,7 @@ func New(c Config) (*Pages, error) {
 	if err != nil {
 		return nil, err
 	}
-	parsed, err := template.New("").Funcs(template.FuncMap{"fill": language.Fill, "pair": func(v *view, f form.Field) pair { return pair{v, f} }}).ParseFS(files, "templates/*.html")
+	parsed, err := template.New("").Funcs(template.FuncMap{"fill": language.Interpolate, "pair": func(v *view, f form.Field) pair { return pair{v, f} }}).ParseFS(files, "templates/*.html")
 	if err != nil {
 		return nil, fmt.Errorf("page: %w", err)
 	}

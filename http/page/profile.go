@@ -96,14 +96,14 @@ func (p *Pages) profile(v *view) {
 	}
 	var shown []form.Field
 	for _, e := range profileEntries {
-		if !v.r.Settings.Account.Changes(e.name) {
+		if !v.r.Settings.Account.AllowsEdit(e.name) {
 			continue
 		}
 		value := about.text(e.name)
 		if fields.Has(e.name) {
 			value = fields.Get(e.name)
 		}
-		shown = append(shown, form.Field{As: "text", ID: e.name, Name: e.name, Label: v.Say.Prompt(e.prompt), Complete: e.complete, Value: value})
+		shown = append(shown, form.Field{As: "text", ID: e.name, Name: e.name, Label: v.Say.TranslatePrompt(e.prompt), Complete: e.complete, Value: value})
 	}
 	v.entries(who, v.Say.FullName, v.Say.Save, a, shown...)
 }
@@ -138,15 +138,15 @@ func (p *Pages) password(v *view) {
 		}
 	}
 	rules := v.r.Settings.Passwords
-	chosen := form.Field{As: "secret", ID: "new", Name: "new", Label: v.Say.Prompt("New Password"), Complete: "new-password", Required: true, Min: rules.MinLength}
+	chosen := form.Field{As: "secret", ID: "new", Name: "new", Label: v.Say.TranslatePrompt("New Password"), Complete: "new-password", Required: true, Min: rules.MinLength}
 	if rules.MinLength > 0 {
-		chosen.Rules = append(chosen.Rules, v.Say.Rule("MIN_LENGTH", map[string]any{"minLength": float64(rules.MinLength)}))
+		chosen.Rules = append(chosen.Rules, v.Say.DescribeRule("MIN_LENGTH", map[string]any{"minLength": float64(rules.MinLength)}))
 	}
-	if rules.Uncommon {
-		chosen.Rules = append(chosen.Rules, v.Say.Rule("COMMON_PASSWORD", nil))
+	if rules.RejectCommon {
+		chosen.Rules = append(chosen.Rules, v.Say.DescribeRule("COMMON_PASSWORD", nil))
 	}
-	v.entries(who, v.Say.Prompt("Password"), v.Say.Save, a,
-		form.Field{As: "secret", ID: "old", Name: "old", Label: v.Say.Prompt("Old Password"), Complete: "current-password", Required: true, Focus: true},
+	v.entries(who, v.Say.TranslatePrompt("Password"), v.Say.Save, a,
+		form.Field{As: "secret", ID: "old", Name: "old", Label: v.Say.TranslatePrompt("Old Password"), Complete: "current-password", Required: true, Focus: true},
 		chosen,
 		form.Field{As: "secret", ID: "repeat", Name: "repeat", Label: v.Say.Repeat, Complete: "new-password", Required: true, Repeats: "new"},
 	)
@@ -178,6 +178,6 @@ func (p *Pages) removeAccount(v *view) {
 	}
 	v.Sub = v.Say.DeleteAbout
 	v.entries(who, v.Say.DeleteAccount, v.Say.DeleteAccount, a, form.Field{
-		As: "text", ID: "name", Name: "name", Label: v.Say.Prompt("User Name"), Complete: "off", Exact: true, Required: true,
+		As: "text", ID: "name", Name: "name", Label: v.Say.TranslatePrompt("User Name"), Complete: "off", Exact: true, Required: true,
 	})
 }

@@ -67,7 +67,7 @@ func TestLinksToProviders(t *testing.T) {
 		t.Errorf("without any: %s", shown)
 	}
 	changed := *g.rig.Realms["/"]
-	changed.IdentityProviders = realm.IdentityProviders{{Name: "a&b", Look: map[string]string{"buttonDisplayName": "<A>"}}, {Name: "c"}, {Name: "off", Disabled: true}}
+	changed.IdentityProviders = realm.IdentityProviders{{Name: "a&b", UIConfig: map[string]string{"buttonDisplayName": "<A>"}}, {Name: "c"}, {Name: "off", Disabled: true}}
 	g.rig.Realms["/"] = &changed
 	shown := g.get(login).Body.String()
 	if !strings.Contains(shown, `provider=a%26b&amp;service=Provider">With &lt;A&gt;<`) || !strings.Contains(shown, "With c") || strings.Contains(shown, "With off") {

@@ -115,7 +115,7 @@ func (p *Pages) view(r *api.Request) *view {
 	if r.Settings != nil {
 		wanted = append(wanted, r.Settings.Locale)
 	}
-	l := p.languages.Pick(wanted...)
+	l := p.languages.Negotiate(wanted...)
 	v.look = p.looks.of(r.Settings)
 	v.Say = v.speak(l)
 	v.policy = v.look.policy
@@ -313,10 +313,10 @@ func (v *view) Refresh() template.HTMLAttr {
 func (v *view) Footer() []step {
 	var all []step
 	if v.Cancel != "" {
-		all = append(all, link(v.Say.Prompt("Cancel"), v.Cancel))
+		all = append(all, link(v.Say.TranslatePrompt("Cancel"), v.Cancel))
 	}
 	if v.First && (v.Form == nil || !v.Form.Chooses) {
-		offered := []step{link(v.Say.Forgot, v.Theme.Forgotten), link(v.Say.Register, v.Theme.Registration)}
+		offered := []step{link(v.Say.Forgot, v.Theme.ForgotPasswordURL), link(v.Say.Register, v.Theme.RegistrationURL)}
 		if v.links != nil {
 			query := v.here()
 			if v.r.Query.Get("ForceAuth") == "true" { // who is asked again may answer in any way
@@ -353,7 +353,7 @@ func (v *view) to(links []realm.TreeLink, query url.Values, providers realm.Iden
 		each := maps.Clone(query)
 		for _, p := range providers {
 			if each.Set(paramProvider, p.Name); !p.Disabled {
-				all = append(all, link(strings.ReplaceAll(text, "{{provider}}", p.Title()), v.Base+"/XUI/?"+each.Encode()))
+				all = append(all, link(strings.ReplaceAll(text, "{{provider}}", p.DisplayName()), v.Base+"/XUI/?"+each.Encode()))
 			}
 		}
 	}

@@ -38,7 +38,7 @@ func ClientIP(proxies []string, log *slog.Logger) (func(*http.Request) string, e
 		}
 		client := peer.Addr().Unmap()
 		if !ours.have(client) {
-			if said := r.Header; (len(said["X-Forwarded-For"]) > 0 || len(said["Forwarded"]) > 0) && told.First(client.String()) {
+			if said := r.Header; (len(said["X-Forwarded-For"]) > 0 || len(said["Forwarded"]) > 0) && told.ShouldLog(client.String()) {
 				log.WarnContext(r.Context(), "ignoring forwarded client IPs from an untrusted proxy, so all its clients share one IP address: add the proxy to http.proxies", "proxy", client)
 			}
 			return client.String()

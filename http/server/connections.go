@@ -150,7 +150,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		raw, err := l.Listener.Accept()
 		if err != nil {
 			// net/http tries again, and says so where nobody looks.
-			if !errors.Is(err, net.ErrClosed) && l.seldom.Due("accept") {
+			if !errors.Is(err, net.ErrClosed) && l.seldom.ShouldLog("accept") {
 				l.log.Error("cannot accept connections", "err", err)
 			}
 			return nil, err
@@ -158,7 +158,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		if n, ok := l.conns.admit(raw); ok {
 			return n, nil
 		}
-		if l.seldom.Due("full") {
+		if l.seldom.ShouldLog("full") {
 			l.log.Warn("refusing connections: the connection limit is reached and no connection is idle", "limit", l.conns.limit)
 		}
 		if l.conns.plain {

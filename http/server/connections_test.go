@@ -88,7 +88,7 @@ func dialIdle() int {
 // Ten thousand idle connections, from a process of their own, cost the server
 // a bounded amount of memory and nobody else their answer.
 func TestIdleConnections(t *testing.T) {
-	testenv.OnlyLong(t, "opens 10,000 sockets")
+	testenv.SkipUnlessLong(t, "opens 10,000 sockets")
 	if err := raiseFileLimit(idleConnections + 500); err != nil {
 		t.Skipf("too few file descriptors: %v", err)
 	}

@@ -73,7 +73,7 @@ func Route(ctx context.Context, name string) {
 // 2xx, 3xx, 4xx and 5xx.
 type Requests struct {
 	Route   string
-	ByClass [4]telemetry.Counts
+	ByClass [4]telemetry.Snapshot
 }
 
 // Requests returns the counts of all routes, in the order of their names. Answers that
@@ -90,7 +90,7 @@ func (s *Server) Requests() []Requests {
 func (r *route) requests(name string) Requests {
 	all := Requests{Route: name}
 	for i := range r.counts {
-		all.ByClass[i] = r.counts[i].Counts()
+		all.ByClass[i] = r.counts[i].Snapshot()
 	}
 	return all
 }

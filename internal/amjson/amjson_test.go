@@ -109,7 +109,7 @@ func TestValues(t *testing.T) {
 	raw := func(text string) json.RawMessage { return json.RawMessage(text) }
 	t.Run("absent", func(t *testing.T) {
 		for text, want := range map[string]bool{"": true, " null ": true, `""`: false, "0": false, "{}": false} {
-			if got := amjson.Absent(raw(text)); got != want {
+			if got := amjson.IsAbsent(raw(text)); got != want {
 				t.Errorf("Absent(%q) = %v", text, got)
 			}
 		}
@@ -119,7 +119,7 @@ func TestValues(t *testing.T) {
 			"true": "true", `"false"`: "false", "1": "error", `"TRUE"`: "true", `" False "`: "false", `["true"]`: "true", "[true,true]": "error",
 			"null": "error", "": "error", `"yes"`: "error",
 		} {
-			got, err := amjson.Flag(raw(text))
+			got, err := amjson.Bool(raw(text))
 			if result(got, err) != want {
 				t.Errorf("Flag(%q) = %v, %v", text, got, err)
 			}
@@ -130,7 +130,7 @@ func TestValues(t *testing.T) {
 			"5": "5", `"5"`: "5", `[5]`: "5", `["5"]`: "5", "0": "error", "10": "10", "11": "error", "1.5": "error", "5.0": "5", `" 5 "`: "5", `"5,0"`: "error", `".0"`: "error", "1e1": "error",
 			`""`: "error", "[]": "error", "[1,2]": "error", "{}": "error", "null": "error", "99999999999999999999": "error",
 		} {
-			got, err := amjson.Whole(raw(text), 1, 10)
+			got, err := amjson.Int(raw(text), 1, 10)
 			if result(got, err) != want {
 				t.Errorf("Whole(%q) = %v, %v", text, got, err)
 			}
@@ -141,7 +141,7 @@ func TestValues(t *testing.T) {
 			"5": "5", "0": "error", "-1": "error", "2147483647": "2147483647", "2147483648": "2147483647",
 			"153722867280912930": "2147483647", `"9223372036854775807"`: "2147483647", "9223372036854775808": "error",
 		} {
-			got, err := amjson.Units(raw(text), 1)
+			got, err := amjson.DurationUnits(raw(text), 1)
 			if result(got, err) != want {
 				t.Errorf("Units(%q) = %v, %v", text, got, err)
 			}
@@ -151,7 +151,7 @@ func TestValues(t *testing.T) {
 		for text, want := range map[string]string{
 			`["a",1,true]`: "[a 1 true]", `"a"`: "[a]", "[]": "[]", "null": "[]", "": "[]", "{}": "error", "[[]]": "error", "[null]": "error",
 		} {
-			got, err := amjson.Texts(raw(text))
+			got, err := amjson.Strings(raw(text))
 			if result(got, err) != want {
 				t.Errorf("Texts(%q) = %v, %v", text, got, err)
 			}
@@ -188,10 +188,10 @@ func TestDuration(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := amjson.Count(tt.d, time.Minute); got != tt.minutes {
+			if got := amjson.CountUnits(tt.d, time.Minute); got != tt.minutes {
 				t.Errorf("got %d, want %d", got, tt.minutes)
 			}
-			if back := amjson.Duration(tt.minutes, time.Minute); back < 0 || amjson.Count(back, time.Minute) != tt.minutes {
+			if back := amjson.Duration(tt.minutes, time.Minute); back < 0 || amjson.CountUnits(back, time.Minute) != tt.minutes {
 				t.Errorf("%d minutes are %v", tt.minutes, back)
 			}
 		})
@@ -233,8 +233,8 @@ func FuzzCheck(f *testing.F) {
 		if err := decoder.Decode(&value); err != nil {
 			t.Fatalf("%q is taken; encoding/json says %v", raw, err)
 		}
-		if !slices.Contains([]string{"an object", "a list"}, amjson.Shape(raw)) && bytes.ContainsAny(bytes.TrimSpace(raw)[:1], "{[") {
-			t.Fatalf("%q is %s", raw, amjson.Shape(raw))
+		if !slices.Contains([]string{"an object", "a list"}, amjson.DescribeType(raw)) && bytes.ContainsAny(bytes.TrimSpace(raw)[:1], "{[") {
+			t.Fatalf("%q is %s", raw, amjson.DescribeType(raw))
 		}
 	})
 }

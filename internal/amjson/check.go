@@ -1,6 +1,6 @@
-// Package amjson reads the JSON of AM's configuration as real files have it:
-// strict about what a JSON text is, lenient about how AM's exporters wrote a
-// number, a flag or a list.
+// Package amjson parses the JSON of PingAM (AM) configuration files. It is strict about JSON
+// syntax, but accepts the various ways in which AM's export tools write numbers, booleans and
+// lists.
 package amjson
 
 import (
@@ -14,12 +14,12 @@ import (
 	"unicode/utf8"
 )
 
-// MaxDepth bounds how deep a text may nest.
+// MaxDepth is the maximum nesting depth of a JSON document.
 const MaxDepth = 64
 
-// Error says what is wrong with a text, and where.
+// Error describes a problem in a JSON document and its location.
 type Error struct {
-	// Path is a JSON pointer to the place (RFC 6901), empty for the whole text.
+	// Path is a JSON pointer (RFC 6901) to the invalid value, or empty for the whole document.
 	Path   string
 	Detail string
 }
@@ -31,20 +31,19 @@ func (e *Error) Error() string {
 	return e.Path + ": " + e.Detail
 }
 
-// Check refuses, with an *Error, what is not exactly one JSON value in UTF-8 of
-// at most limit bytes, or holds a key twice in one object, or is deeper than
-// MaxDepth. encoding/json alone would take the last of two equal keys, which
-// lets two readers see two different documents in one file.
-func Check(raw []byte, limit int) error {
-	if len(raw) > limit {
-		return &Error{Detail: fmt.Sprintf("larger than %d bytes", limit)}
+// Check returns an *Error unless raw is exactly one JSON value in UTF-8, of at most maxBytes, with
+// no duplicate object keys and no nesting deeper than MaxDepth. encoding/json would use the last of
+// two duplicate keys, so two parsers could read one file differently.
+func Check(raw []byte, maxBytes int) error {
+	if len(raw) > maxBytes {
+		return &Error{Detail: fmt.Sprintf("larger than %d bytes", maxBytes)}
 	}
 	if !utf8.Valid(raw) {
 		return &Error{Detail: "not valid UTF-8"}
 	}
 	c := checker{Decoder: json.NewDecoder(bytes.NewReader(raw)), raw: raw}
 	c.UseNumber()
-	if err := c.value(); err != nil {
+	if err := c.checkValue(); err != nil {
 		return err
 	}
 	next := c.position()
@@ -54,80 +53,89 @@ func Check(raw []byte, limit int) error {
 	return nil
 }
 
+// checker walks the tokens of a JSON document and tracks the current path for error messages.
 type checker struct {
 	*json.Decoder
 	raw  []byte
 	path []string
 }
 
-func (c *checker) value() error {
-	token, err := c.token()
+// checkValue consumes the next JSON value, checking it for syntax errors, duplicate keys and
+// excessive nesting.
+func (c *checker) checkValue() error {
+	token, err := c.nextToken()
 	if err != nil {
 		return err
 	}
 	if len(c.path) >= MaxDepth {
 		if _, ok := token.(json.Delim); ok {
-			return c.fault("nested deeper than %d levels", MaxDepth)
+			return c.errorf("nested deeper than %d levels", MaxDepth)
 		}
 	}
 	switch token {
 	case json.Delim('{'):
-		return c.object()
+		return c.checkObject()
 	case json.Delim('['):
-		return c.list()
+		return c.checkArray()
 	}
 	return nil
 }
 
-func (c *checker) object() error {
+// checkObject consumes the rest of a JSON object after its opening brace, and rejects duplicate
+// keys.
+func (c *checker) checkObject() error {
 	seen := map[string]struct{}{}
 	for c.More() {
-		token, err := c.token()
+		token, err := c.nextToken()
 		if err != nil {
 			return err
 		}
 		key, _ := token.(string)
-		if _, twice := seen[key]; twice {
-			return c.fault("duplicate key %q", key)
+		if _, duplicate := seen[key]; duplicate {
+			return c.errorf("duplicate key %q", key)
 		}
 		seen[key] = struct{}{}
-		if err := c.within(key); err != nil {
+		if err := c.checkChild(key); err != nil {
 			return err
 		}
 	}
-	_, err := c.token()
+	_, err := c.nextToken()
 	return err
 }
 
-func (c *checker) list() error {
+// checkArray consumes and checks the rest of a JSON array after its opening bracket.
+func (c *checker) checkArray() error {
 	for i := 0; c.More(); i++ {
-		if err := c.within(strconv.Itoa(i)); err != nil {
+		if err := c.checkChild(strconv.Itoa(i)); err != nil {
 			return err
 		}
 	}
-	_, err := c.token()
+	_, err := c.nextToken()
 	return err
 }
 
-func (c *checker) within(name string) error {
+// checkChild checks the next JSON value with name, an object key or array index, appended to the
+// error path.
+func (c *checker) checkChild(name string) error {
 	c.path = append(c.path, name)
-	err := c.value()
+	err := c.checkValue()
 	c.path = c.path[:len(c.path)-1]
 	return err
 }
 
-func (c *checker) token() (json.Token, error) {
+// nextToken returns the next JSON token, converting decoder errors to *Error.
+func (c *checker) nextToken() (json.Token, error) {
 	token, err := c.Token()
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return nil, c.fault("unexpected end of JSON input")
+		return nil, c.errorf("unexpected end of JSON input")
 	case err != nil:
-		return nil, c.fault("not valid JSON at byte %d: %v (%s)", c.InputOffset(), err, c.position())
+		return nil, c.errorf("not valid JSON at byte %d: %v (%s)", c.InputOffset(), err, c.position())
 	}
 	return token, nil
 }
 
-// position is where the next token stands, as editors count.
+// position returns the line and column of the next token, both counted from 1.
 func (c *checker) position() string {
 	rest := bytes.TrimLeft(c.raw[c.InputOffset():], " \t\r\n")
 	before := c.raw[:len(c.raw)-len(rest)]
@@ -135,11 +143,11 @@ func (c *checker) position() string {
 	return fmt.Sprintf("line %d, column %d", bytes.Count(before, []byte("\n"))+1, utf8.RuneCount(line)+1)
 }
 
-func (c *checker) fault(format string, args ...any) error {
+func (c *checker) errorf(format string, args ...any) error {
 	return &Error{Path: Pointer(c.path...), Detail: fmt.Sprintf(format, args...)}
 }
 
-// Pointer writes a JSON pointer.
+// Pointer builds a JSON pointer (RFC 6901) from unescaped path segments.
 func Pointer(parts ...string) string {
 	var b strings.Builder
 	for _, part := range parts {

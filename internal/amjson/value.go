@@ -11,14 +11,15 @@ import (
 	"time"
 )
 
-// Absent reports whether a value is missing or null, which AM treats alike.
-func Absent(raw json.RawMessage) bool {
+// IsAbsent reports whether a JSON value is missing or null. AM treats both alike.
+func IsAbsent(raw json.RawMessage) bool {
 	raw = bytes.TrimSpace(raw)
 	return len(raw) == 0 || bytes.Equal(raw, []byte("null"))
 }
 
-// Shape names what a JSON value is, for messages.
-func Shape(raw json.RawMessage) string {
+// DescribeType returns the JSON type of raw as a phrase for error messages, such as "an object" or
+// "a string".
+func DescribeType(raw json.RawMessage) string {
 	raw = bytes.TrimSpace(raw)
 	if len(raw) == 0 {
 		return "nothing"
@@ -38,38 +39,38 @@ func Shape(raw json.RawMessage) string {
 	return "a number"
 }
 
-// Object reads an object's members; none of an absent value.
+// Object decodes a JSON object into its raw fields. It returns nil for a missing or null value.
 func Object(raw json.RawMessage) (map[string]json.RawMessage, error) {
-	if Absent(raw) {
+	if IsAbsent(raw) {
 		return nil, nil
 	}
-	var members map[string]json.RawMessage
-	if json.Unmarshal(raw, &members) != nil {
-		return nil, fmt.Errorf("expected an object, not %s", Shape(raw))
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(raw, &fields) != nil {
+		return nil, fmt.Errorf("expected an object, not %s", DescribeType(raw))
 	}
-	return members, nil
+	return fields, nil
 }
 
-// Text reads a text; numbers and flags stand for the text they are written as.
-func Text(raw json.RawMessage) (string, error) {
+// String decodes a JSON string. It also accepts a number or boolean, and returns its literal text.
+func String(raw json.RawMessage) (string, error) {
 	raw = bytes.TrimSpace(raw)
-	switch Shape(raw) {
+	switch DescribeType(raw) {
 	case "a string":
-		var text string
-		err := json.Unmarshal(raw, &text)
-		return text, err
+		var s string
+		err := json.Unmarshal(raw, &s)
+		return s, err
 	case "a boolean", "a number":
 		return string(raw), nil
 	}
-	return "", fmt.Errorf("expected a string, not %s", Shape(raw))
+	return "", fmt.Errorf("expected a string, not %s", DescribeType(raw))
 }
 
-// Flag reads true or false; the texts "true" and "false" count, in any case of
-// letters, and so does a list with one of them, as AM stores flags.
-func Flag(raw json.RawMessage) (bool, error) {
-	text, err := Text(only(raw))
+// Bool decodes a JSON boolean. It also accepts the strings "true" and "false" in any letter case,
+// and a one-element list, which is how AM stores booleans.
+func Bool(raw json.RawMessage) (bool, error) {
+	s, err := String(unwrapSingleton(raw))
 	if err == nil {
-		switch strings.ToLower(strings.TrimSpace(text)) {
+		switch strings.ToLower(strings.TrimSpace(s)) {
 		case "true":
 			return true, nil
 		case "false":
@@ -79,13 +80,12 @@ func Flag(raw json.RawMessage) (bool, error) {
 	return false, errors.New("expected true or false")
 }
 
-// Whole reads a whole number between low and high; a text of digits counts, and
-// so does a list with one such text, as AM stores numbers. Programs that know no
-// whole numbers write 5 as 5.0.
-func Whole(raw json.RawMessage, low, high int64) (int64, error) {
-	text, err := Text(only(raw))
+// Int decodes an integer from low to high, inclusive. It also accepts a string of digits, a
+// one-element list (which is how AM stores numbers) and a zero fraction such as 5.0.
+func Int(raw json.RawMessage, low, high int64) (int64, error) {
+	s, err := String(unwrapSingleton(raw))
 	if err == nil {
-		digits, fraction, _ := strings.Cut(strings.TrimSpace(text), ".")
+		digits, fraction, _ := strings.Cut(strings.TrimSpace(s), ".")
 		n, err := strconv.ParseInt(digits, 10, 64)
 		if err == nil && strings.Trim(fraction, "0") == "" && n >= low && n <= high {
 			return n, nil
@@ -94,64 +94,65 @@ func Whole(raw json.RawMessage, low, high int64) (int64, error) {
 	return 0, fmt.Errorf("expected an integer from %d to %d", low, high)
 }
 
-// Units reads a number of units of time, from low. AM's administrators write the
-// largest number they know of for what never ends, be it of 32 or of 64 bits:
-// whatever is beyond MaxCount is MaxCount.
-func Units(raw json.RawMessage, low int64) (int64, error) {
-	n, err := Whole(raw, low, math.MaxInt64)
+// DurationUnits decodes a duration setting as a number of time units, which must be at least low.
+// Values above MaxCount are clamped to MaxCount, because AM administrators write the largest 32-bit
+// or 64-bit integer to mean "never expires".
+func DurationUnits(raw json.RawMessage, low int64) (int64, error) {
+	n, err := Int(raw, low, math.MaxInt64)
 	if err != nil {
-		_, err = Whole(raw, low, MaxCount) // tells the range that AM has
+		_, err = Int(raw, low, MaxCount) // makes the error message show AM's range
 		return 0, err
 	}
 	return min(n, MaxCount), nil
 }
 
-// only is the value of a list with one, else raw itself.
-func only(raw json.RawMessage) json.RawMessage {
-	var one []json.RawMessage
-	if json.Unmarshal(raw, &one) == nil && len(one) == 1 {
-		return one[0]
+// unwrapSingleton returns the element of a one-element JSON array, and any other value unchanged.
+func unwrapSingleton(raw json.RawMessage) json.RawMessage {
+	var items []json.RawMessage
+	if json.Unmarshal(raw, &items) == nil && len(items) == 1 {
+		return items[0]
 	}
 	return raw
 }
 
-// Texts reads a list of texts; a single value is a list of one.
-func Texts(raw json.RawMessage) ([]string, error) {
-	if Absent(raw) {
+// Strings decodes a JSON array of strings. It treats a single value as a one-element list, and
+// returns nil for a missing or null value.
+func Strings(raw json.RawMessage) ([]string, error) {
+	if IsAbsent(raw) {
 		return nil, nil
 	}
 	var items []json.RawMessage
 	if json.Unmarshal(raw, &items) != nil {
 		items = []json.RawMessage{raw}
 	}
-	texts := make([]string, len(items))
+	values := make([]string, len(items))
 	for i, item := range items {
-		text, err := Text(item)
+		s, err := String(item)
 		if err != nil {
 			return nil, err
 		}
-		texts[i] = text
+		values[i] = s
 	}
-	return texts, nil
+	return values, nil
 }
 
-// MaxCount is the largest number that AM takes for a duration, whatever its
-// unit. In minutes it is more than a time.Duration can hold, so Longest stands for
-// it and for all that is longer.
+// MaxCount is the largest number that AM accepts for a duration, in any unit. That many minutes
+// would overflow time.Duration, so such durations are capped at MaxDuration.
 const MaxCount = math.MaxInt32
 
-// Longest is as good as for ever: what ends so much later than now still has a
-// time in nanoseconds since 1970, which many records hold.
-const Longest = 200 * 365 * 24 * time.Hour
+// MaxDuration represents "forever". It is small enough that now plus MaxDuration still fits in
+// int64 Unix nanoseconds, the format in which many records store times.
+const MaxDuration = 200 * 365 * 24 * time.Hour
 
-// Duration is count units of time.
+// Duration returns count times unit, capped at MaxDuration.
 func Duration(count int64, unit time.Duration) time.Duration {
-	return time.Duration(min(count, int64(Longest/unit))) * unit
+	return time.Duration(min(count, int64(MaxDuration/unit))) * unit
 }
 
-// Count is d in whole units, rounded up; MaxCount for what is not below Longest.
-func Count(d, unit time.Duration) int64 {
-	if d >= Longest {
+// CountUnits returns d as a number of units, rounded up. It returns MaxCount if d is MaxDuration or
+// longer.
+func CountUnits(d, unit time.Duration) int64 {
+	if d >= MaxDuration {
 		return MaxCount
 	}
 	n := int64(d / unit)
@@ -161,8 +162,8 @@ func Count(d, unit time.Duration) int64 {
 	return n
 }
 
-// Marshal writes v on one line, as it is: "<" and "&" are not escaped, for
-// these texts go into files and JSON bodies, never into a page.
+// Marshal encodes v as single-line JSON without HTML escaping. The result is for files and JSON
+// bodies, and must not be embedded in HTML.
 func Marshal(v any) ([]byte, error) {
 	var b bytes.Buffer
 	encoder := json.NewEncoder(&b)
@@ -173,14 +174,14 @@ func Marshal(v any) ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-// Bare writes an object without the members that belong to the store or to the API, and with
-// its _type only where that is kept.
-func Bare(members map[string]json.RawMessage, keepType bool) ([]byte, error) {
+// MarshalWithoutMetadata encodes a JSON object after deleting _id, _rev and _outcomes from fields,
+// which the store and the API generate. It also deletes _type unless keepType is set.
+func MarshalWithoutMetadata(fields map[string]json.RawMessage, keepType bool) ([]byte, error) {
 	for _, name := range []string{"_id", "_rev", "_outcomes"} {
-		delete(members, name)
+		delete(fields, name)
 	}
 	if !keepType {
-		delete(members, "_type")
+		delete(fields, "_type")
 	}
-	return Marshal(members)
+	return Marshal(fields)
 }

@@ -1,6 +1,7 @@
-// Package filter reads the language of CREST's query filters: comparisons of attributes
-// with "eq", "co", "sw", "lt", "le", "gt" and "ge", "pr" for those that are there, "true" and
-// "false", joined by "and", "or", "!" and parentheses. It is pure.
+// Package filter parses and evaluates the query filters of ForgeRock Common REST (CREST). A filter
+// compares attributes with "eq", "co", "sw", "lt", "le", "gt" and "ge", tests for presence with
+// "pr", or is "true" or "false". Filters combine with "and", "or", "!" and parentheses. The package
+// does no I/O.
 package filter
 
 import (
@@ -9,76 +10,78 @@ import (
 	"strings"
 )
 
-// Record is what a filter judges.
+// Record is an object with attributes that a filter can be evaluated against.
 type Record interface {
-	// Values are those of an attribute. One that fits is enough.
+	// Values returns all values of an attribute. A comparison matches if any one value matches.
 	Values(attribute string) []string
-	// Has reports whether an attribute is there, for "pr".
+	// Has reports whether the record has the attribute, for the presence operator "pr".
 	Has(attribute string) bool
 }
 
-// Filter is one of the types below.
-type Filter interface{ Fits(r Record) bool }
+// Filter is a parsed query filter: an AnyOf, AllOf, Not, Constant, Present or *Comparison.
+type Filter interface{ Matches(r Record) bool }
 
-// What filters are made of.
+// Filter expressions other than comparisons: "or", "and", "!", "true" or "false", and "pr".
 type (
 	AnyOf    []Filter
 	AllOf    []Filter
 	Not      struct{ Filter }
 	Constant bool
-	Present  string // the attribute
+	Present  string // name of the attribute that must be present
 )
 
-// Comparison is an attribute, an operator and a value. Texts compare without case, as a
-// directory does, and as numbers where the filter has a number.
+// Comparison compares an attribute with a value. Strings compare case-insensitively, as in an LDAP
+// directory. If the filter's value is a number, equality and ordering are numeric.
 type Comparison struct {
 	Attribute, Op string
-	Text          string
+	Value         string
 	Number        float64
 	IsNumber      bool
 }
 
-// Fits implements Filter.
-func (f AnyOf) Fits(r Record) bool {
+// Matches reports whether r matches at least one of the subfilters.
+func (f AnyOf) Matches(r Record) bool {
 	for _, part := range f {
-		if part.Fits(r) {
+		if part.Matches(r) {
 			return true
 		}
 	}
 	return false
 }
 
-// Fits implements Filter.
-func (f AllOf) Fits(r Record) bool {
+// Matches reports whether r matches all subfilters.
+func (f AllOf) Matches(r Record) bool {
 	for _, part := range f {
-		if !part.Fits(r) {
+		if !part.Matches(r) {
 			return false
 		}
 	}
 	return true
 }
 
-// Fits implements Filter.
-func (f Not) Fits(r Record) bool { return !f.Filter.Fits(r) }
+// Matches reports whether r does not match the negated filter.
+func (f Not) Matches(r Record) bool { return !f.Filter.Matches(r) }
 
-// Fits implements Filter.
-func (f Constant) Fits(Record) bool { return bool(f) }
+// Matches returns the filter's constant value for every record.
+func (f Constant) Matches(Record) bool { return bool(f) }
 
-// Fits implements Filter.
-func (f Present) Fits(r Record) bool { return r.Has(string(f)) }
+// Matches reports whether r has the attribute.
+func (f Present) Matches(r Record) bool { return r.Has(string(f)) }
 
-// Fits implements Filter.
-func (f *Comparison) Fits(r Record) bool {
-	want := strings.ToLower(f.Text)
+// Matches reports whether any value of the attribute in r satisfies the comparison.
+func (f *Comparison) Matches(r Record) bool {
+	want := strings.ToLower(f.Value)
 	for _, value := range r.Values(f.Attribute) {
-		if f.holds(strings.ToLower(value), want) {
+		if f.matchesValue(strings.ToLower(value), want) {
 			return true
 		}
 	}
 	return false
 }
 
-func (f *Comparison) holds(value, want string) bool {
+// matchesValue applies the comparison operator to one attribute value and the filter's value, want.
+// Both must be in lowercase.
+func (f *Comparison) matchesValue(value, want string) bool {
 	switch f.Op {
 	case "co":
 		return strings.Contains(value, want)
@@ -106,7 +109,7 @@ func (f *Comparison) holds(value, want string) bool {
 	return order >= 0
 }
 
-// Walk visits a filter and all its parts. Whoever gets a comparison may change it.
+// Walk calls visit for f and each of its subfilters, depth first. visit may modify a *Comparison.
 func Walk(f Filter, visit func(Filter)) {
 	visit(f)
 	switch f := f.(type) {
@@ -123,15 +126,15 @@ func Walk(f Filter, visit func(Filter)) {
 	}
 }
 
-// Attributes are those that a filter names.
-func Attributes(f Filter) (all []string) {
+// Attributes returns the names of the attributes that f refers to, possibly with duplicates.
+func Attributes(f Filter) (names []string) {
 	Walk(f, func(part Filter) {
 		switch part := part.(type) {
 		case Present:
-			all = append(all, string(part))
+			names = append(names, string(part))
 		case *Comparison:
-			all = append(all, part.Attribute)
+			names = append(names, part.Attribute)
 		}
 	})
-	return all
+	return names
 }

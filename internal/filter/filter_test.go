@@ -17,7 +17,7 @@ func TestQuoted(t *testing.T) {
 		`"\ux"`: "ux", `"\u12"`: "u12", `"a\\b\/c\d"`: `a\b/cd`,
 	} {
 		f, err := Parse("a eq " + text)
-		if c, ok := f.(*Comparison); err != nil || !ok || c.Text != want {
+		if c, ok := f.(*Comparison); err != nil || !ok || c.Value != want {
 			t.Errorf("%s: %+v, %v", text, f, err)
 		}
 	}
@@ -30,7 +30,7 @@ func TestWhatIsNoFilter(t *testing.T) {
 		`mail eq null`: "a value", `mail eq [1]`: "a value", `mail like "x"`: `"like" is not a comparison operator`, `mail eq "x`: "missing closing quote",
 		"mail eq \"a\nb\"": "JSON", `mail eq "\ud8"x`: `expected "and" or "or"`, "mail eq \"\xff\"": "UTF-8", `true and`: "an attribute", `!`: "an attribute",
 		strings.Repeat("(", 5000): "nested deeper", strings.Repeat("!", 5000) + "true": "nested deeper",
-		strings.Repeat(" ", maxFilter) + "true": "the maximum is",
+		strings.Repeat(" ", maxFilterBytes) + "true": "the maximum is",
 	} {
 		if _, err := Parse(filter); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40s: %v, want %s", filter, err, want)
@@ -53,8 +53,8 @@ func FuzzFilter(f *testing.F) {
 		if err != nil && !strings.Contains(err.Error(), "the maximum is") && !strings.Contains(err.Error(), "nested deeper") {
 			t.Fatal(err)
 		}
-		if err == nil && opposite.Fits(who) == filter.Fits(who) {
-			t.Errorf("%q and its opposite are both %v", text, filter.Fits(who))
+		if err == nil && opposite.Matches(who) == filter.Matches(who) {
+			t.Errorf("%q and its opposite are both %v", text, filter.Matches(who))
 		}
 	})
 }

@@ -9,174 +9,182 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of a filter.
+// Limits on the size of a filter expression.
 const (
-	maxFilter = 16 << 10 // bytes
-	maxDepth  = 32       // parentheses and "!" inside each other
+	maxFilterBytes = 16 << 10
+	maxDepth       = 32 // maximum nesting of parentheses and "!"
 )
 
-// Parse reads a filter. An error says at which byte it stops to be one.
-func Parse(text string) (Filter, error) {
-	if len(text) > maxFilter {
-		return nil, fmt.Errorf("the filter has %d bytes, the maximum is %d", len(text), maxFilter)
+// Parse parses a CREST query filter. A syntax error includes the byte offset at which parsing
+// failed.
+func Parse(s string) (Filter, error) {
+	if len(s) > maxFilterBytes {
+		return nil, fmt.Errorf("the filter has %d bytes, the maximum is %d", len(s), maxFilterBytes)
 	}
-	if !utf8.ValidString(text) {
+	if !utf8.ValidString(s) {
 		return nil, errors.New("the filter is not valid UTF-8")
 	}
-	p := parser{text: text}
-	root, err := p.alternatives(0)
-	if p.space(); err == nil && p.at < len(text) {
+	p := parser{input: s}
+	root, err := p.parseOr(0)
+	if p.skipSpace(); err == nil && p.pos < len(s) {
 		err = errors.New("expected \"and\" or \"or\"")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("at byte %d: %w", p.at, err)
+		return nil, fmt.Errorf("at byte %d: %w", p.pos, err)
 	}
 	return root, nil
 }
 
-// parser reads text from at on.
+// parser is a recursive descent parser for query filters. pos is the offset of the next unread byte
+// of input.
 type parser struct {
-	text string
-	at   int
+	input string
+	pos   int
 }
 
-func (p *parser) space() {
-	for p.at < len(p.text) && strings.IndexByte(" \t\r\n", p.text[p.at]) >= 0 {
-		p.at++
+func (p *parser) skipSpace() {
+	for p.pos < len(p.input) && strings.IndexByte(" \t\r\n", p.input[p.pos]) >= 0 {
+		p.pos++
 	}
 }
 
-// sign takes one character, if that is what comes.
-func (p *parser) sign(c byte) bool {
-	p.space()
-	if p.at == len(p.text) || p.text[p.at] != c {
+// consumeByte skips whitespace, consumes the next byte if it is c, and reports whether it did.
+func (p *parser) consumeByte(c byte) bool {
+	p.skipSpace()
+	if p.pos == len(p.input) || p.input[p.pos] != c {
 		return false
 	}
-	p.at++
+	p.pos++
 	return true
 }
 
-// peek is the next word; it ends at a space, a parenthesis or a quote.
-func (p *parser) peek() string {
-	p.space()
-	rest := p.text[p.at:]
+// peekWord skips whitespace and returns the next word without consuming it. A word ends at
+// whitespace, a parenthesis or a quote.
+func (p *parser) peekWord() string {
+	p.skipSpace()
+	rest := p.input[p.pos:]
 	if end := strings.IndexAny(rest, " \t\r\n()\"'"); end >= 0 {
 		return rest[:end]
 	}
 	return rest
 }
 
-func (p *parser) alternatives(depth int) (Filter, error) {
-	first, err := p.conjunction(depth)
-	all := AnyOf{first}
-	for err == nil && p.peek() == "or" {
-		p.at += len("or")
+// parseOr parses one or more operands joined by "or". depth is the current nesting depth.
+func (p *parser) parseOr(depth int) (Filter, error) {
+	first, err := p.parseAnd(depth)
+	operands := AnyOf{first}
+	for err == nil && p.peekWord() == "or" {
+		p.pos += len("or")
 		var next Filter
-		next, err = p.conjunction(depth)
-		all = append(all, next)
+		next, err = p.parseAnd(depth)
+		operands = append(operands, next)
 	}
-	if len(all) == 1 {
+	if len(operands) == 1 {
 		return first, err
 	}
-	return all, err
+	return operands, err
 }
 
-func (p *parser) conjunction(depth int) (Filter, error) {
-	first, err := p.single(depth)
-	all := AllOf{first}
-	for err == nil && p.peek() == "and" {
-		p.at += len("and")
+// parseAnd parses one or more terms joined by "and". depth is the current nesting depth.
+func (p *parser) parseAnd(depth int) (Filter, error) {
+	first, err := p.parseTerm(depth)
+	operands := AllOf{first}
+	for err == nil && p.peekWord() == "and" {
+		p.pos += len("and")
 		var next Filter
-		next, err = p.single(depth)
-		all = append(all, next)
+		next, err = p.parseTerm(depth)
+		operands = append(operands, next)
 	}
-	if len(all) == 1 {
+	if len(operands) == 1 {
 		return first, err
 	}
-	return all, err
+	return operands, err
 }
 
-func (p *parser) single(depth int) (Filter, error) {
+// parseTerm parses a negation, a parenthesized filter, a constant, a presence test or a comparison.
+func (p *parser) parseTerm(depth int) (Filter, error) {
 	switch {
 	case depth > maxDepth:
 		return nil, fmt.Errorf("nested deeper than %d levels", maxDepth)
-	case p.sign('!'):
-		inner, err := p.single(depth + 1)
+	case p.consumeByte('!'):
+		inner, err := p.parseTerm(depth + 1)
 		return Not{inner}, err
-	case p.sign('('):
-		inner, err := p.alternatives(depth + 1)
-		if err == nil && !p.sign(')') {
+	case p.consumeByte('('):
+		inner, err := p.parseOr(depth + 1)
+		if err == nil && !p.consumeByte(')') {
 			err = errors.New("missing closing parenthesis")
 		}
 		return inner, err
 	}
-	word := p.peek()
+	word := p.peekWord()
 	switch word {
 	case "":
 		return nil, errors.New("expected an attribute name")
 	case "true", "false":
-		p.at += len(word)
+		p.pos += len(word)
 		return Constant(word == "true"), nil
 	}
-	p.at += len(word)
-	attribute := pointer(word)
-	op := p.peek()
+	p.pos += len(word)
+	attribute := decodeJSONPointer(word)
+	op := p.peekWord()
 	switch op {
 	case "pr":
-		p.at += len(op)
+		p.pos += len(op)
 		return Present(attribute), nil
 	case "eq", "co", "sw", "lt", "le", "gt", "ge":
-		p.at += len(op)
-		return p.value(&Comparison{Attribute: attribute, Op: op})
+		p.pos += len(op)
+		return p.parseValue(&Comparison{Attribute: attribute, Op: op})
 	}
 	return nil, fmt.Errorf("%.20q is not a comparison operator", op)
 }
 
-// pointer is the path that a JSON pointer stands for; the slash at its beginning may be
-// missing.
-func pointer(text string) string {
-	return strings.NewReplacer("~1", "/", "~0", "~").Replace(strings.TrimPrefix(text, "/"))
+// decodeJSONPointer converts a JSON pointer (RFC 6901) to an attribute path by unescaping it and
+// removing the optional leading slash.
+func decodeJSONPointer(s string) string {
+	return strings.NewReplacer("~1", "/", "~0", "~").Replace(strings.TrimPrefix(s, "/"))
 }
 
-func (p *parser) value(c *Comparison) (Filter, error) {
-	p.space()
-	if p.at < len(p.text) && (p.text[p.at] == '"' || p.text[p.at] == '\'') {
+// parseValue parses the right-hand side of a comparison (a quoted string, a number or a boolean)
+// and stores it in comparison.
+func (p *parser) parseValue(comparison *Comparison) (Filter, error) {
+	p.skipSpace()
+	if p.pos < len(p.input) && (p.input[p.pos] == '"' || p.input[p.pos] == '\'') {
 		var err error
-		c.Text, err = p.quoted()
-		return c, err
+		comparison.Value, err = p.parseQuotedString()
+		return comparison, err
 	}
-	word := p.peek()
-	c.Text = word
-	c.IsNumber = word != "null" && json.Unmarshal([]byte(word), &c.Number) == nil
-	if !c.IsNumber && word != "true" && word != "false" {
+	word := p.peekWord()
+	comparison.Value = word
+	comparison.IsNumber = word != "null" && json.Unmarshal([]byte(word), &comparison.Number) == nil
+	if !comparison.IsNumber && word != "true" && word != "false" {
 		return nil, errors.New("expected a value: a quoted string, a number, true or false")
 	}
-	p.at += len(word)
-	return c, nil
+	p.pos += len(word)
+	return comparison, nil
 }
 
-// quoted reads a text as JSON has it, in either kind of quotes. A backslash that means
-// nothing to JSON takes the next character as it is.
-func (p *parser) quoted() (string, error) {
-	quote := p.text[p.at]
+// parseQuotedString parses a string in single or double quotes, with JSON escapes. A backslash that
+// does not start a JSON escape makes the next character literal.
+func (p *parser) parseQuotedString() (string, error) {
+	quote := p.input[p.pos]
 	inner := strings.Builder{}
-	for at := p.at + 1; at < len(p.text); at++ {
-		switch c := p.text[at]; {
+	for i := p.pos + 1; i < len(p.input); i++ {
+		switch c := p.input[i]; {
 		case c == quote:
-			var text string
-			if json.Unmarshal([]byte(`"`+inner.String()+`"`), &text) != nil {
+			var s string
+			if json.Unmarshal([]byte(`"`+inner.String()+`"`), &s) != nil {
 				return "", errors.New("not a valid JSON string")
 			}
-			p.at = at + 1
-			return text, nil
+			p.pos = i + 1
+			return s, nil
 		case c == '"':
 			inner.WriteString(`\"`)
-		case c == '\\' && at+1 < len(p.text):
-			at++
-			if known := strings.IndexByte(`"\/bfnrt`, p.text[at]) >= 0; known || isUnicode(p.text[at:]) {
+		case c == '\\' && i+1 < len(p.input):
+			i++
+			if known := strings.IndexByte(`"\/bfnrt`, p.input[i]) >= 0; known || isUnicodeEscape(p.input[i:]) {
 				inner.WriteByte(c)
 			}
-			inner.WriteByte(p.text[at])
+			inner.WriteByte(p.input[i])
 		default:
 			inner.WriteByte(c)
 		}
@@ -184,11 +192,12 @@ func (p *parser) quoted() (string, error) {
 	return "", errors.New("missing closing quote")
 }
 
-// isUnicode reports whether a text begins as the \u00fc of JSON does behind its backslash.
-func isUnicode(text string) bool {
-	if len(text) < len("u00fc") || text[0] != 'u' {
+// isUnicodeEscape reports whether s, the input after a backslash, starts with "u" and four
+// hexadecimal digits.
+func isUnicodeEscape(s string) bool {
+	if len(s) < len("u00fc") || s[0] != 'u' {
 		return false
 	}
-	_, err := strconv.ParseUint(text[1:5], 16, 16)
+	_, err := strconv.ParseUint(s[1:5], 16, 16)
 	return err == nil
 }

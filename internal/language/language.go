@@ -1,5 +1,5 @@
-// Package language has the texts of the pages, and picks the language of a visitor.
-// A language is one file in the folder texts, named by its tag.
+// Package language holds the translations of the HTML pages and selects a visitor's language. Each
+// language is one JSON file in the texts directory, named after its language tag.
 package language
 
 import (
@@ -15,24 +15,25 @@ import (
 	xlanguage "golang.org/x/text/language"
 )
 
-// Language is one of the languages that pages speak.
+// Language is a language that the pages are translated into.
 type Language struct {
 	Tag  string `json:"-"`
-	Name string `json:"name"` // what it calls itself
-	Dir  string `json:"dir"`  // ltr or rtl
+	Name string `json:"name"` // the language's native name, such as "Deutsch"
+	Dir  string `json:"dir"`  // text direction: "ltr" or "rtl"
 	Texts
 }
 
-// Notice says what happened and what to do now.
+// Notice is a two-part message for users: what happened, and what to do next.
 type Notice struct {
 	What string `json:"what"`
 	Do   string `json:"do"`
 }
 
-// Texts are what pages say. Names in braces are filled in.
+// Texts holds the translated strings of the pages. A string can contain placeholders in braces,
+// which Interpolate replaces. See texts/en.json for the wording of each field.
 type Texts struct {
 	SignIn          string `json:"signIn"`
-	To              string `json:"to"` // {host}
+	To              string `json:"to"` // placeholder: {host}
 	Again           string `json:"again"`
 	Continue        string `json:"continue"`
 	Show            string `json:"show"`
@@ -47,7 +48,7 @@ type Texts struct {
 	UseOther        string `json:"useOther"`
 	OtherWay        string `json:"otherWay"`
 	Linked          string `json:"linked"`
-	GoOnAs          string `json:"goOnAs"` // {name}
+	GoOnAs          string `json:"goOnAs"` // placeholder: {name}
 	SignOut         string `json:"signOut"`
 	SignOutAndUse   string `json:"signOutAndUse"`
 	NotYou          string `json:"notYou"`
@@ -73,10 +74,10 @@ type Texts struct {
 	Agree           string `json:"agree"`
 	Allow           string `json:"allow"`
 	Deny            string `json:"deny"`
-	Provider        string `json:"with"` // {name}
+	Provider        string `json:"with"` // placeholder: {name}
 	Language        string `json:"language"`
 	PageLink        string `json:"pageLink"`
-	ReferTo         string `json:"referTo"` // {id}
+	ReferTo         string `json:"referTo"` // placeholder: {id}
 	SignedInAs      string `json:"signedInAs"`
 	Sessions        string `json:"sessions"`
 	SessionsAbout   string `json:"sessionsAbout"`
@@ -97,15 +98,15 @@ type Texts struct {
 	PasskeyDevice   string `json:"passkeyDevice"`
 	AppDevice       string `json:"appDevice"`
 	OtherDevice     string `json:"otherDevice"`
-	CodesLeft       string `json:"codesLeft"` // {n}
+	CodesLeft       string `json:"codesLeft"` // placeholder: {n}
 	NewCodes        string `json:"newCodes"`
 	Remove          string `json:"remove"`
 	RemoveAbout     string `json:"removeAbout"`
 	DeleteAccount   string `json:"deleteAccount"`
 	DeleteAbout     string `json:"deleteAbout"`
-	AsksAccess      string `json:"asksAccess"` // {name}
+	AsksAccess      string `json:"asksAccess"` // placeholder: {name}
 	WhatItGets      string `json:"whatItGets"`
-	EitherWay       string `json:"eitherWay"` // {host}
+	EitherWay       string `json:"eitherWay"` // placeholder: {host}
 	CanTakeBack     string `json:"canTakeBack"`
 	Applications    string `json:"applications"`
 	TakeBack        string `json:"takeBack"`
@@ -119,8 +120,8 @@ type Texts struct {
 	UnfitPassword   Notice `json:"unfitPassword"`
 	NotSignedIn     Notice `json:"notSignedIn"`
 	NoAccess        Notice `json:"noAccess"`
-	LastTries       Notice `json:"lastTries"` // {n}
-	LockedFor       Notice `json:"lockedFor"` // {n}
+	LastTries       Notice `json:"lastTries"` // placeholder: {n}
+	LockedFor       Notice `json:"lockedFor"` // placeholder: {n}
 	Locked          Notice `json:"locked"`
 	TooManyCodes    Notice `json:"tooManyCodes"`
 	Revoked         Notice `json:"revoked"`
@@ -134,7 +135,7 @@ type Texts struct {
 	Mail            Notice `json:"mail"`
 	LinkUsed        Notice `json:"linkUsed"`
 	TooManyDevices  Notice `json:"tooManyDevices"`
-	SignedInOther   Notice `json:"signedInOther"` // {name}
+	SignedInOther   Notice `json:"signedInOther"` // placeholder: {name}
 	NoPage          Notice `json:"noPage"`
 	Busy            Notice `json:"busy"`
 	Broken          Notice `json:"broken"`
@@ -149,61 +150,67 @@ type Texts struct {
 	Deleted         Notice `json:"deleted"`
 	BadApplication  Notice `json:"badApplication"`
 
-	// Rules are the sentences for policies, by AM's names for them.
+	// Rules maps AM's names of validation policies to sentences that explain them to users.
 	Rules map[string]string `json:"rules"`
-	// Scopes are what an application gets by those that OpenID Connect has.
+	// Scopes maps the standard OpenID Connect scopes to their descriptions on the consent page.
 	Scopes map[string]string `json:"scopes"`
-	// Prompts are AM's own prompts, in this language.
+	// Prompts maps AM's built-in English prompts to their translations.
 	Prompts map[string]string `json:"prompts"`
 }
 
-// Fill puts values in the places of a text: name, value, name, value.
-func Fill(text string, values ...string) string {
-	for i := 0; i+1 < len(values); i += 2 {
-		text = strings.ReplaceAll(text, "{"+values[i]+"}", values[i+1])
+// Interpolate replaces each {name} placeholder in template. pairs alternates placeholder names and
+// their values.
+func Interpolate(template string, pairs ...string) string {
+	for i := 0; i+1 < len(pairs); i += 2 {
+		template = strings.ReplaceAll(template, "{"+pairs[i]+"}", pairs[i+1])
 	}
-	return text
+	return template
 }
 
-// Filled is the notice with values in its places.
-func (n Notice) Filled(values ...string) Notice {
-	return Notice{Fill(n.What, values...), Fill(n.Do, values...)}
+// Interpolate returns a copy of the notice with its placeholders replaced. pairs alternates
+// placeholder names and their values.
+func (n Notice) Interpolate(pairs ...string) Notice {
+	return Notice{Interpolate(n.What, pairs...), Interpolate(n.Do, pairs...)}
 }
 
-// Prompt is a prompt or a message in this language, where it is one of AM's own.
-func (l *Language) Prompt(text string) string {
-	plain := strings.TrimRight(text, ":. ")
-	if own, ok := l.Prompts[plain]; ok {
-		return own
+// TranslatePrompt translates one of AM's built-in English prompts or messages. It returns any other
+// text unchanged.
+func (l *Language) TranslatePrompt(text string) string {
+	trimmed := strings.TrimRight(text, ":. ")
+	if translation, ok := l.Prompts[trimmed]; ok {
+		return translation
 	}
-	if n := strings.TrimFunc(plain, func(r rune) bool { return r < '0' || r > '9' }); n != "" { // in a message of ours
-		if own, ok := l.Prompts[strings.Replace(plain, n, "{n}", 1)]; ok {
-			return Fill(own, "n", n)
+	if n := strings.TrimFunc(trimmed, func(r rune) bool { return r < '0' || r > '9' }); n != "" { // Sojourn's messages can contain a number
+		if translation, ok := l.Prompts[strings.Replace(trimmed, n, "{n}", 1)]; ok {
+			return Interpolate(translation, "n", n)
 		}
 	}
-	if plain != "" && plain == strings.ToUpper(plain) { // AM can have some of them so
-		for prompt, own := range l.Prompts {
-			if strings.EqualFold(prompt, plain) {
-				return own
+	if trimmed != "" && trimmed == strings.ToUpper(trimmed) { // AM can be configured to send some prompts in uppercase
+		for prompt, translation := range l.Prompts {
+			if strings.EqualFold(prompt, trimmed) {
+				return translation
 			}
 		}
 	}
 	return text
 }
 
-// Rule is the sentence for a policy.
-func (l *Language) Rule(name string, params map[string]any) string {
+// DescribeRule returns the translated sentence for the named validation policy, with params filled
+// in. It falls back to a generic sentence.
+func (l *Language) DescribeRule(name string, params map[string]any) string {
 	text := l.Rules[name]
 	for param, value := range params {
-		text = strings.ReplaceAll(text, "{"+param+"}", written(value))
+		text = strings.ReplaceAll(text, "{"+param+"}", formatParam(value))
 	}
-	if text == "" || strings.Contains(text, "{") { // or a value that it names is not told
-		return Fill(l.Rules[""], "name", name)
+	if text == "" || strings.Contains(text, "{") { // the policy is unknown, or a parameter is missing
+		return Interpolate(l.Rules[""], "name", name)
 	}
 	return text
 }
 
-func written(value any) string {
+// formatParam formats the JSON value of a policy parameter for display. List items are separated by
+// spaces.
+func formatParam(value any) string {
 	switch v := value.(type) {
 	case string:
 		return v
@@ -211,8 +218,8 @@ func written(value any) string {
 		return strconv.FormatFloat(v, 'f', -1, 64)
 	case []any:
 		texts := make([]string, len(v))
-		for i, one := range v {
-			texts[i] = written(one)
+		for i, item := range v {
+			texts[i] = formatParam(item)
 		}
 		return strings.Join(texts, " ")
 	case nil:
@@ -224,13 +231,13 @@ func written(value any) string {
 //go:embed texts/*.json
 var files embed.FS
 
-// Languages are all that there are, the one for everybody else first.
+// Languages holds all supported languages. The first one in All is the fallback, English.
 type Languages struct {
 	All     []*Language
 	matcher xlanguage.Matcher
 }
 
-// Load reads the languages of the program.
+// Load parses the translation files that are embedded in the binary.
 func Load() (*Languages, error) {
 	entries, err := files.ReadDir("texts")
 	if err != nil {
@@ -251,7 +258,7 @@ func Load() (*Languages, error) {
 		if err != nil {
 			return nil, fmt.Errorf("language %s: %w", l.Tag, err)
 		}
-		if l.Tag == fallback {
+		if l.Tag == fallbackTag {
 			out.All, tags = append([]*Language{l}, out.All...), append([]xlanguage.Tag{tag}, tags...)
 			continue
 		}
@@ -261,68 +268,69 @@ func Load() (*Languages, error) {
 	return &out, nil
 }
 
-const fallback = "en"
+const fallbackTag = "en"
 
-// longest bounds what is read of a browser's list of languages, in bytes.
-const longest = 512
+// maxAcceptLanguageBytes limits how much of an Accept-Language header is parsed.
+const maxAcceptLanguageBytes = 512
 
-// Pick is the language for somebody who asks for these, the strongest wish first. A
-// wish is a tag or a browser's list; an empty one says nothing.
-func (l *Languages) Pick(wishes ...string) *Language {
-	for _, wish := range wishes {
-		if wish == "" {
+// Negotiate returns the supported language for the first preference that matches one, or the
+// fallback language. Each preference is a language tag or an Accept-Language header. Empty
+// preferences are skipped.
+func (l *Languages) Negotiate(preferences ...string) *Language {
+	for _, preference := range preferences {
+		if preference == "" {
 			continue
 		}
-		if len(wish) > longest {
-			wish = wish[:strings.LastIndexByte(wish[:longest], ',')+1]
+		if len(preference) > maxAcceptLanguageBytes {
+			preference = preference[:strings.LastIndexByte(preference[:maxAcceptLanguageBytes], ',')+1]
 		}
-		tags, _, err := xlanguage.ParseAcceptLanguage(strings.ReplaceAll(wish, "_", "-"))
+		tags, _, err := xlanguage.ParseAcceptLanguage(strings.ReplaceAll(preference, "_", "-"))
 		if err != nil || len(tags) == 0 {
 			continue
 		}
-		if _, i, sure := l.matcher.Match(tags...); sure != xlanguage.No {
+		if _, i, confidence := l.matcher.Match(tags...); confidence != xlanguage.No {
 			return l.All[i]
 		}
 	}
 	return l.All[0]
 }
 
-// With is the language with texts of somebody's own in place of ours, as JSON of the
-// form of a language's file.
-func (l *Language) With(texts json.RawMessage) (*Language, error) {
-	if len(texts) == 0 {
+// WithOverrides returns the language with custom strings in place of the built-in ones, without
+// modifying l. overrides is JSON in the format of a translation file.
+func (l *Language) WithOverrides(overrides json.RawMessage) (*Language, error) {
+	if len(overrides) == 0 {
 		return l, nil
 	}
-	own := *l
-	own.Rules, own.Scopes, own.Prompts = nil, nil, nil
-	if err := json.Unmarshal(texts, &own); err != nil {
+	custom := *l
+	custom.Rules, custom.Scopes, custom.Prompts = nil, nil, nil
+	if err := json.Unmarshal(overrides, &custom); err != nil {
 		return l, fmt.Errorf("custom text for language %s: %w", l.Tag, err)
 	}
-	own.Rules, own.Scopes, own.Prompts = over(l.Rules, own.Rules), over(l.Scopes, own.Scopes), over(l.Prompts, own.Prompts)
-	return &own, nil
+	custom.Rules, custom.Scopes, custom.Prompts = mergeMaps(l.Rules, custom.Rules), mergeMaps(l.Scopes, custom.Scopes), mergeMaps(l.Prompts, custom.Prompts)
+	return &custom, nil
 }
 
-// Unknown names the texts of somebody's own that take the place of none of ours, as
-// "busy.wath", sorted. Rules, scopes and prompts may be anybody's.
-func Unknown(texts json.RawMessage) []string {
-	raw, err := files.ReadFile("texts/" + fallback + ".json")
+// UnknownKeys returns the sorted keys in overrides that match no built-in string, such as the typo
+// "busy.wath". Any key is allowed under rules, scopes and prompts.
+func UnknownKeys(overrides json.RawMessage) []string {
+	raw, err := files.ReadFile("texts/" + fallbackTag + ".json")
 	if err != nil {
-		return nil // Load tells
+		return nil // Load reports this error
 	}
-	ours, own := members(raw), members(texts)
+	defaults, custom := parseObject(raw), parseObject(overrides)
 	var unknown []string
-	for name, text := range own {
-		known, there := ours[name]
-		if !there {
+	for name, text := range custom {
+		known, ok := defaults[name]
+		if !ok {
 			unknown = append(unknown, name)
 			continue
 		}
 		if name == "rules" || name == "scopes" || name == "prompts" {
 			continue
 		}
-		parts := members(known)
-		for part := range members(text) {
-			if _, there := parts[part]; !there {
+		parts := parseObject(known)
+		for part := range parseObject(text) {
+			if _, ok := parts[part]; !ok {
 				unknown = append(unknown, name+"."+part)
 			}
 		}
@@ -331,19 +339,20 @@ func Unknown(texts json.RawMessage) []string {
 	return unknown
 }
 
-func members(object json.RawMessage) map[string]json.RawMessage {
-	var all map[string]json.RawMessage
-	if json.Unmarshal(object, &all) != nil {
+// parseObject returns the fields of a JSON object, or nil if the value is not an object.
+func parseObject(object json.RawMessage) map[string]json.RawMessage {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(object, &fields) != nil {
 		return nil
 	}
-	return all
+	return fields
 }
 
-// Tags are the languages that pages speak.
+// Tags returns the language tags of all supported languages.
 func Tags() []string {
 	entries, err := files.ReadDir("texts")
 	if err != nil {
-		return nil // Load tells
+		return nil // Load reports this error
 	}
 	tags := make([]string, len(entries))
 	for i, entry := range entries {
@@ -352,9 +361,11 @@ func Tags() []string {
 	return tags
 }
 
-func over(below, above map[string]string) map[string]string {
-	all := make(map[string]string, len(below)+len(above))
-	maps.Copy(all, below)
-	maps.Copy(all, above)
-	return all
+// mergeMaps returns a new map with the entries of base and overrides. Entries of overrides take
+// precedence.
+func mergeMaps(base, overrides map[string]string) map[string]string {
+	merged := make(map[string]string, len(base)+len(overrides))
+	maps.Copy(merged, base)
+	maps.Copy(merged, overrides)
+	return merged
 }

@@ -82,7 +82,7 @@ func TestPick(t *testing.T) {
 		{"en", []string{"tlh"}},
 		{"de", []string{strings.Repeat("de,", 10_000)}},
 	} {
-		if got := all.Pick(tc.wishes...); got.Tag != tc.want {
+		if got := all.Negotiate(tc.wishes...); got.Tag != tc.want {
 			t.Errorf("%.40q is %s, want %s", tc.wishes, got.Tag, tc.want)
 		}
 	}
@@ -94,11 +94,11 @@ func TestWith(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := all.All[0].With([]byte(`{"signIn":"Log in","busy":{"what":"Later."},"prompts":{"User Name":"Email"}}`))
-	if err != nil || own.SignIn != "Log in" || own.Busy.What != "Later." || own.Busy.Do == "" || own.Prompt("User Name:") != "Email" || own.Prompt("Password") != "Password" {
+	own, err := all.All[0].WithOverrides([]byte(`{"signIn":"Log in","busy":{"what":"Later."},"prompts":{"User Name":"Email"}}`))
+	if err != nil || own.SignIn != "Log in" || own.Busy.What != "Later." || own.Busy.Do == "" || own.TranslatePrompt("User Name:") != "Email" || own.TranslatePrompt("Password") != "Password" {
 		t.Errorf("%+v, %v", own, err)
 	}
-	if again := all.All[0]; again.SignIn != "Sign in" || again.Prompt("User Name") != "User name" {
+	if again := all.All[0]; again.SignIn != "Sign in" || again.TranslatePrompt("User Name") != "User name" {
 		t.Error("the language itself has changed")
 	}
 }
@@ -116,7 +116,7 @@ func TestPrompt(t *testing.T) {
 		"Address 2":                                  "Adresse, zweite Zeile",
 		"Room 12":                                    "Room 12",
 	} {
-		if got := all.Pick("de").Prompt(prompt); got != want {
+		if got := all.Negotiate("de").TranslatePrompt(prompt); got != want {
 			t.Errorf("%q is %q, want %q", prompt, got, want)
 		}
 	}

@@ -1,7 +1,7 @@
-// Package mail is the mails that journeys send: templates as AM's companion
-// product keeps them and frodo exports them, and the messages made of them.
+// Package mail builds the emails that journeys send. It parses email templates, in the format that
+// PingIDM stores and frodo exports, and renders messages from them.
 //
-// The package is pure; package smtp sends.
+// The package does no I/O. Package smtp sends the messages.
 package mail
 
 import (
@@ -18,134 +18,135 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Message is a mail that is ready to be sent. It may hold a link that lets its
-// reader in, so it prints as [redacted].
+// Message is an email or SMS that is ready to be sent. It can contain a login link, so it prints as
+// [redacted].
 type Message struct {
-	// ID names the mail, the same each time the same mail is sent: letters and
-	// digits.
+	// ID is an alphanumeric idempotency key: it stays the same if the same email is sent again.
 	ID string
-	// To is one address without a name, as Mailbox takes it. From is one with or
-	// without, empty for the sender's own.
+	// To is a single address without a display name, as NormalizeAddress accepts it. From may have
+	// a display name, and is empty to use the configured sender.
 	To, From string
 	Subject  string
 	Body     string
-	HTML     bool // the Body's language; else it is plain text
-	// Server is one that the journey names, with its own sender; zero: that of the
-	// deployment.
+	HTML     bool // Body is HTML instead of plain text
+	// Server is an SMTP server and sender address that the journey specifies. The zero value
+	// selects the server that the operator configured.
 	Server Server
-	// Webhook is one of Realm that passes the message on, to a telephone's number for
-	// instance; empty for a mail.
+	// Webhook names a webhook in Realm that delivers the message, for example as an SMS. It is
+	// empty for email.
 	Realm, Webhook string
 	// Account, if set, identifies the user account whose hourly limit the message counts against,
 	// instead of the recipient's. Other accounts with the same address then cannot use up that limit.
 	Account string
 }
 
-// Server is a mail server of a journey's own.
+// Server is an SMTP server that a journey specifies instead of the configured one.
 type Server struct {
 	Host     string
-	Port     int // zero is the usual one
+	Port     int // zero selects the default port for the TLS mode
 	User     string
 	Password Secret
 	TLS      string // "starttls", "tls" or "none"
-	From     string // who sends
+	From     string // the sender address
 }
 
-// UnsentError says why no mail at all can be sent in this way, for the operator.
-type UnsentError struct{ Text string }
+// PermanentError reports a send failure that must not be retried, such as a missing SMTP
+// configuration. Its reason is meant for the operator.
+type PermanentError struct{ Reason string }
 
-func (e *UnsentError) Error() string { return e.Text }
+func (e *PermanentError) Error() string { return e.Reason }
 
 func (Message) String() string       { return redact.Mark }
 func (Message) GoString() string     { return redact.Mark }
 func (Message) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// Limits in bytes, but for the number of languages.
+// Limits on addresses, messages and templates.
 const (
-	MaxAddress   = 254       // RFC 5321, section 4.5.3.1.3
-	maxSubject   = 500       // of a message
-	maxTexts     = 64        // languages of a template
-	maxValue     = 2000      // of one value in a message
-	maxTemplate  = 256 << 10 // of one text of a template
-	maxName      = 128
-	maxVariables = 1000 // of one text
+	MaxAddressBytes  = 254 // RFC 5321, section 4.5.3.1.3
+	maxSubjectBytes  = 500
+	maxLanguages     = 64        // translations per template
+	maxValueBytes    = 2000      // per value substituted into a message
+	maxTemplateBytes = 256 << 10 // per subject or body of a template
+	maxNameBytes     = 128
+	maxPlaceholders  = 1000 // per subject or body of a template
 )
 
-// errMailbox says no more: an address is not for the log.
-var errMailbox = errors.New("not a single valid email address")
+// errInvalidAddress does not quote the address, because email addresses must not reach the log.
+var errInvalidAddress = errors.New("not a single valid email address")
 
-// Mailbox reads an address as people type it and returns it as mail servers take
-// it: without the space around it, and with the domain in ASCII. A name beside it
-// is refused, so that nothing but an address comes out of a user's profile, and so
-// is a second address.
-func Mailbox(text string) (string, error) {
-	text = strings.TrimFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
-	a, err := netmail.ParseAddress(text)
-	if err != nil || !printable(text) {
-		return "", errMailbox
+// NormalizeAddress converts an email address that a user typed to the form that SMTP servers
+// accept: without surrounding whitespace, and with an ASCII domain (IDNA). It rejects display names
+// and address lists, so that a user's profile can only supply a single address.
+func NormalizeAddress(s string) (string, error) {
+	s = strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+	a, err := netmail.ParseAddress(s)
+	if err != nil || !isPrintable(s) {
+		return "", errInvalidAddress
 	}
 	at := strings.LastIndexByte(a.Address, '@')
 	local, domain := a.Address[:at], a.Address[at+1:]
-	if text != a.Address && text != bare(a.Address) && text != `"`+local+`"@`+domain {
-		return "", errMailbox
+	if s != a.Address && s != quoteLocalPart(a.Address) && s != `"`+local+`"@`+domain {
+		return "", errInvalidAddress
 	}
-	if strings.ContainsFunc(domain, beyondASCII) {
+	if strings.ContainsFunc(domain, isNonASCII) {
 		if domain, err = idna.Lookup.ToASCII(domain); err != nil {
-			return "", errMailbox
+			return "", errInvalidAddress
 		}
 	}
-	if text = bare(local + "@" + domain); len(text) > MaxAddress {
-		return "", errMailbox
+	if s = quoteLocalPart(local + "@" + domain); len(s) > MaxAddressBytes {
+		return "", errInvalidAddress
 	}
-	return text, nil
+	return s, nil
 }
 
-// bare is an address with its first part in quotes if it needs them.
-func bare(address string) string {
-	text := (&netmail.Address{Address: address}).String()
-	return text[1 : len(text)-1]
+// quoteLocalPart returns an email address with its local part quoted if RFC 5322 requires it.
+func quoteLocalPart(address string) string {
+	s := (&netmail.Address{Address: address}).String()
+	return s[1 : len(s)-1]
 }
 
-func beyondASCII(r rune) bool { return r > unicode.MaxASCII }
+func isNonASCII(r rune) bool { return r > unicode.MaxASCII }
 
-// International reports whether an address has letters beyond ASCII before the @,
-// as only some servers take them (RFC 6531). It is one that Mailbox returned.
-func International(address string) bool { return strings.ContainsFunc(address, beyondASCII) }
+// IsInternational reports whether an address from NormalizeAddress has non-ASCII characters before
+// the @. Such addresses require a server that supports SMTPUTF8 (RFC 6531).
+func IsInternational(address string) bool { return strings.ContainsFunc(address, isNonASCII) }
 
-// Sender reads a From, "Name <a@example.com>" or an address alone.
-func Sender(text string) (name, address string, err error) {
-	if !printable(text) {
+// ParseSender parses a From header value, either "Name <a@example.com>" or a bare address.
+func ParseSender(from string) (name, address string, err error) {
+	if !isPrintable(from) {
 		return "", "", errors.New("the address contains a control character")
 	}
-	a, err := netmail.ParseAddress(text)
+	a, err := netmail.ParseAddress(from)
 	if err != nil {
-		return "", "", fmt.Errorf("expected an address such as Accounts <no-reply@example.com>, got %.100q", text)
+		return "", "", fmt.Errorf("expected an address such as Accounts <no-reply@example.com>, got %.100q", from)
 	}
-	address, err = Mailbox(bare(a.Address))
+	address, err = NormalizeAddress(quoteLocalPart(a.Address))
 	return a.Name, address, err
 }
 
-func printable(text string) bool {
-	return utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return unicode.IsControl(r) || r == '\u2028' || r == '\u2029' })
+func isPrintable(s string) bool {
+	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return unicode.IsControl(r) || r == '\u2028' || r == '\u2029' })
 }
 
-// line makes one line of a text, for a header.
-func line(text string) string {
-	text = strings.Map(func(r rune) rune {
+// sanitizeLine makes s safe for an email header. It replaces control characters with spaces,
+// collapses whitespace and truncates the result to maxSubjectBytes.
+func sanitizeLine(s string) string {
+	s = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || r == '\u2028' || r == '\u2029' || r == utf8.RuneError {
 			return ' '
 		}
 		return r
-	}, text)
-	return cut(strings.Join(strings.Fields(text), " "), maxSubject)
+	}, s)
+	return truncate(strings.Join(strings.Fields(s), " "), maxSubjectBytes)
 }
 
-func cut(text string, n int) string {
-	if len(text) <= n {
-		return text
+// truncate shortens s to at most maxBytes without splitting a UTF-8 character.
+func truncate(s string, maxBytes int) string {
+	if len(s) <= maxBytes {
+		return s
 	}
-	for n > 0 && !utf8.RuneStart(text[n]) {
-		n--
+	for maxBytes > 0 && !utf8.RuneStart(s[maxBytes]) {
+		maxBytes--
 	}
-	return text[:n]
+	return s[:maxBytes]
 }

@@ -22,7 +22,7 @@ const registration = `{"_id":"emailTemplate/registration","defaultLocale":"en","
 
 func decode(t testing.TB, text string) mail.Template {
 	t.Helper()
-	template, err := mail.Decode(json.RawMessage(text))
+	template, err := mail.DecodeTemplate(json.RawMessage(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func in(locale string) func(map[string]string) string {
 func TestMessage(t *testing.T) {
 	template := decode(t, registration)
 	values := map[string]any{"givenName": "Ann <b>&\"'", "resumeURI": mail.Secret("https://a.example/?x=1&y=2")}
-	m := template.Message("ann@example.com", in("en"), values)
+	m := template.Render("ann@example.com", in("en"), values)
 	if want := "Welcome Ann <b>&\"'"; m.Subject != want {
 		t.Errorf("subject %q, want %q", m.Subject, want)
 	}
@@ -44,11 +44,11 @@ func TestMessage(t *testing.T) {
 	if m.Body != want || !m.HTML || m.To != "ann@example.com" || m.From != "" {
 		t.Errorf("message %q, HTML %v, to %q, from %q", m.Body, m.HTML, m.To, m.From)
 	}
-	if m = template.Message("a@b.example", in("fr"), values); m.Body != "<p>Ann &lt;b&gt;&amp;&#34;&#39;</p>" {
+	if m = template.Render("a@b.example", in("fr"), values); m.Body != "<p>Ann &lt;b&gt;&amp;&#34;&#39;</p>" {
 		t.Errorf("three braces: %q", m.Body)
 	}
 	plain := decode(t, `{"mimeType":"text/plain","subject":{"en":"{{object.n}} {{object.b}} {{object.l}} {{object.o.x}} {{object.none}}."},"html":{"en":"{{object.s}}"}}`)
-	m = plain.Message("a@b.example", in("en"), map[string]any{
+	m = plain.Render("a@b.example", in("en"), map[string]any{
 		"n": 1.5, "b": true, "l": []any{"x", 2.0}, "o": map[string]any{"x": "y"}, "s": "<a>\r\n.\r\nb",
 	})
 	if m.Subject != "1.5 true x, 2 y ." || m.Body != "<a> . b" {
@@ -80,9 +80,9 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			_, err := mail.Decode(json.RawMessage(tt.text))
+			_, err := mail.DecodeTemplate(json.RawMessage(tt.text))
 			var fault *mail.TemplateError
-			if !errors.As(err, &fault) || fault.Member != tt.member {
+			if !errors.As(err, &fault) || fault.Field != tt.member {
 				t.Errorf("got %v, want a fault of %s", err, tt.member)
 			}
 		})
@@ -101,7 +101,7 @@ func TestMailbox(t *testing.T) {
 		"ann@example.com, bob@example.com": "", "ann@example.com\r\nBcc: bob@example.com": "", "ann@exam\nple.com": "",
 		"ann@example.com(x)": "", "g:ann@example.com;": "", "ann@mün chen.example": "", strings.Repeat("a", 250) + "@b.example": "",
 	} {
-		if got, err := mail.Mailbox(text); got != want || (err == nil) != (want != "") {
+		if got, err := mail.NormalizeAddress(text); got != want || (err == nil) != (want != "") {
 			t.Errorf("Mailbox(%q) = %q, %v; want %q", text, got, err, want)
 		}
 	}
@@ -110,7 +110,7 @@ func TestMailbox(t *testing.T) {
 		`"Konten, München" <nie@münchen.example>`: {"Konten, München", "nie@xn--mnchen-3ya.example"},
 		"": {}, "Accounts": {}, "a@b.example, c@d.example": {}, "A <a@b.example>\r\nX: y": {},
 	} {
-		if name, address, err := mail.Sender(text); name != want[0] || address != want[1] || (err == nil) != (want[1] != "") {
+		if name, address, err := mail.ParseSender(text); name != want[0] || address != want[1] || (err == nil) != (want[1] != "") {
 			t.Errorf("Sender(%q) = %q, %q, %v", text, name, address, err)
 		}
 	}
@@ -129,7 +129,7 @@ func TestConditions(t *testing.T) {
 		"{{#unless object.none}}1{{else}}2{{/unless}}{{! a comment }}{{!-- with {{braces}} --}}":               "1",
 		"{{~#if object.name~}} 1 {{~/if~}}":                                                                    " 1 ",
 	} {
-		m := decode(t, fmt.Sprintf(`{"subject":{"en":"x"},"message":{"en":%q}}`, text)).Message("a@b.example", in("en"), values)
+		m := decode(t, fmt.Sprintf(`{"subject":{"en":"x"},"message":{"en":%q}}`, text)).Render("a@b.example", in("en"), values)
 		if m.Body != want {
 			t.Errorf("%s: %q, want %q", text, m.Body, want)
 		}
@@ -140,8 +140,8 @@ func TestFrom(t *testing.T) {
 	for from, want := range map[string]string{
 		`\"ID Cloud Admin\" <>`: "", "Admin < >": "", "&{esv.account.mail.from}": "&{esv.account.mail.from}",
 	} {
-		if got := decode(t, `{"from":"`+from+`","subject":{"en":"x"},"message":{"en":"x"}}`); got.From != want || got.Pending() != (want != "") {
-			t.Errorf("%s: %q, pending %v", from, got.From, got.Pending())
+		if got := decode(t, `{"from":"`+from+`","subject":{"en":"x"},"message":{"en":"x"}}`); got.From != want || got.HasUnresolvedSender() != (want != "") {
+			t.Errorf("%s: %q, pending %v", from, got.From, got.HasUnresolvedSender())
 		}
 	}
 }
@@ -153,7 +153,7 @@ func TestValuesStayTexts(t *testing.T) {
 	template := decode(t, `{"subject":{"en":"Hi {{object.v}}"},"message":{"en":"<a href=\"{{object.v}}\">x</a>"}}`)
 	rapid.Check(t, func(t *rapid.T) {
 		v := rapid.OneOf(rapid.String(), rapid.StringOf(rapid.SampledFrom([]rune("<>\"'&{}\r\n\x00\u2028a")))).Draw(t, "value")
-		m := template.Message("a@b.example", in("en"), map[string]any{"v": v})
+		m := template.Render("a@b.example", in("en"), map[string]any{"v": v})
 		inside := strings.TrimSuffix(strings.TrimPrefix(m.Body, before), after)
 		if strings.ContainsAny(inside, `<>"'`) || html.UnescapeString(inside) != v {
 			t.Fatalf("%q became %q", v, m.Body)
@@ -169,11 +169,11 @@ func FuzzDecode(f *testing.F) {
 	f.Add(`{"subject":{"en":"{{#if object.a}}{{object.a}}{{else if object.b}}x{{/if}}"},"message":{"en":"{{!-- x --}}"}}`)
 	f.Add(`{"mimeType":"text/plain","subject":{"en":"{{object.a}}"},"html":{"en":"{{{object.b.c}}}"}}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		template, err := mail.Decode(json.RawMessage(text))
+		template, err := mail.DecodeTemplate(json.RawMessage(text))
 		if err != nil {
 			return
 		}
-		m := template.Message("a@b.example", in("en"), map[string]any{"a": "<\r\n>", "givenName": "<\r\n>"})
+		m := template.Render("a@b.example", in("en"), map[string]any{"a": "<\r\n>", "givenName": "<\r\n>"})
 		if strings.ContainsAny(m.Subject, "\r\n") {
 			t.Fatalf("the subject is %q", m.Subject)
 		}

@@ -13,37 +13,36 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Template is a mail without its values. In its texts "{{object.name}}" stands
-// for a value, and "{{#if object.name}}" begins a condition; there is no way to put a
-// value in unescaped.
+// Template is an email template. In its subjects and bodies, "{{object.name}}" is a placeholder and
+// "{{#if object.name}}" starts a conditional block. Substituted values are always escaped.
 type Template struct {
 	Enabled bool
-	// From is empty for the sender's own. One with a placeholder has yet to get its value.
+	// From is the sender address, or empty to use the configured one. It may contain a
+	// configuration placeholder that is not resolved yet.
 	From string
-	// DefaultLocale is the language for readers whose own is not there.
+	// DefaultLocale is the language to use if the template has no translation for the recipient.
 	DefaultLocale string
-	// Subjects and Bodies are by language.
+	// Subjects and Bodies are keyed by language.
 	Subjects, Bodies map[string]string
 	HTML             bool
 }
 
-// TemplateError says what is wrong with a template, and where.
-type TemplateError struct{ Member, Detail string }
+// TemplateError reports which field of an email template is invalid, and why.
+type TemplateError struct{ Field, Detail string }
 
-func (e *TemplateError) Error() string { return "email template: " + e.Member + ": " + e.Detail }
+func (e *TemplateError) Error() string { return "email template: " + e.Field + ": " + e.Detail }
 
-// CheckName says what a template cannot be called.
-func CheckName(name string) error {
-	if name == "" || len(name) > maxName || !printable(name) || strings.ContainsAny(name, "/\\") {
-		return &TemplateError{"_id", fmt.Sprintf("the name must have 1 to %d bytes and no slashes or control characters", maxName)}
+// CheckTemplateName returns a *TemplateError if name is not a valid name for an email template.
+func CheckTemplateName(name string) error {
+	if name == "" || len(name) > maxNameBytes || !isPrintable(name) || strings.ContainsAny(name, "/\\") {
+		return &TemplateError{"_id", fmt.Sprintf("the name must have 1 to %d bytes and no slashes or control characters", maxNameBytes)}
 	}
 	return nil
 }
 
-// Decode reads a template in the form in which IDM shows it and frodo exports
-// it. Members that mean nothing here, such as styles, are passed over. Every
-// error is a *TemplateError.
-func Decode(raw json.RawMessage) (Template, error) {
+// DecodeTemplate parses and validates an email template in the JSON format that PingIDM returns and
+// frodo exports. It ignores unsupported fields such as styles. Every error is a *TemplateError.
+func DecodeTemplate(raw json.RawMessage) (Template, error) {
 	var t struct {
 		Enabled       *bool             `json:"enabled"`
 		From          string            `json:"from"`
@@ -56,8 +55,8 @@ func Decode(raw json.RawMessage) (Template, error) {
 	if err := json.Unmarshal(raw, &t); err != nil {
 		return Template{}, &TemplateError{"template", "subject, message and html must be objects of strings by language, and enabled must be true or false"}
 	}
-	// message is html with the styles written into it; older templates have no
-	// html, and some new ones no message.
+	// Prefer the JSON field "message", which is the field "html" with its styles inlined. Older
+	// templates lack "html", and some new ones lack "message".
 	out := Template{
 		Enabled: t.Enabled == nil || *t.Enabled, From: strings.TrimSpace(t.From), DefaultLocale: t.DefaultLocale,
 		Subjects: t.Subject, Bodies: t.Message, HTML: cmp.Or(t.MimeType, "text/html") == "text/html",
@@ -65,22 +64,24 @@ func Decode(raw json.RawMessage) (Template, error) {
 	if len(out.Bodies) == 0 {
 		out.Bodies = t.HTML
 	}
-	if nobody.MatchString(out.From) {
+	if emptyAddressPattern.MatchString(out.From) {
 		out.From = ""
 	}
-	return out, out.check(t.MimeType)
+	return out, out.validate(t.MimeType)
 }
 
-// nobody is a sender with a name and no address.
-var nobody = regexp.MustCompile(`^[^<>@]*<\s*>$`)
+// emptyAddressPattern matches a sender that has a display name but no address, such as "Support
+// <>".
+var emptyAddressPattern = regexp.MustCompile(`^[^<>@]*<\s*>$`)
 
-// Pending reports whether the sender is one that operators set, as "&{esv.mail.from}", and that
-// has no value.
-func (t Template) Pending() bool { return strings.Contains(t.From, "&{") }
+// HasUnresolvedSender reports whether From still contains a configuration placeholder, such as
+// "&{esv.mail.from}", for which the operator has set no value.
+func (t Template) HasUnresolvedSender() bool { return strings.Contains(t.From, "&{") }
 
-func (t Template) check(mimeType string) error {
-	if t.From != "" && !t.Pending() {
-		if _, _, err := Sender(t.From); err != nil {
+// validate checks the template's sender, its MIME type, and the syntax of each subject and body.
+func (t Template) validate(mimeType string) error {
+	if t.From != "" && !t.HasUnresolvedSender() {
+		if _, _, err := ParseSender(t.From); err != nil {
 			return &TemplateError{"from", err.Error()}
 		}
 	}
@@ -91,38 +92,37 @@ func (t Template) check(mimeType string) error {
 		name  string
 		texts map[string]string
 	}{{"subject", t.Subjects}, {"message", t.Bodies}} {
-		if len(m.texts) == 0 || len(m.texts) > maxTexts {
-			return &TemplateError{m.name, fmt.Sprintf("must have 1 to %d languages", maxTexts)}
+		if len(m.texts) == 0 || len(m.texts) > maxLanguages {
+			return &TemplateError{m.name, fmt.Sprintf("must have 1 to %d languages", maxLanguages)}
 		}
 		for _, locale := range slices.Sorted(maps.Keys(m.texts)) {
-			if err := checkText(m.texts[locale]); err != nil {
-				return &TemplateError{m.name + "." + cut(locale, 20), err.Error()}
+			if err := checkTemplateText(m.texts[locale]); err != nil {
+				return &TemplateError{m.name + "." + truncate(locale, 20), err.Error()}
 			}
 		}
 	}
 	return nil
 }
 
-// Secret is a value that prints as [redacted], such as a link that lets its
-// holder in.
+// Secret is a string that prints as [redacted], such as a login link.
 type Secret string
 
 func (Secret) String() string { return redact.Mark }
 
 func (Secret) GoString() string { return redact.Mark }
 
-// Message makes a mail to an address, which has been checked. choose picks the
-// best text for the reader, and values are what "object" means: texts, numbers,
-// truth values, lists and objects of those. What is not there is empty. A value
-// can neither begin a header nor an element.
-func (t Template) Message(to string, choose func(texts map[string]string) string, values map[string]any) Message {
+// Render builds a message for the already validated address to. localize selects the best
+// translation for the recipient. values holds the JSON values that placeholders refer to as
+// "object", and a missing value renders as empty. Values are escaped, so they cannot inject headers
+// or HTML.
+func (t Template) Render(to string, localize func(translations map[string]string) string, values map[string]any) Message {
 	root := map[string]any{"object": values}
 	m := Message{To: to, From: t.From, HTML: t.HTML}
-	m.Subject = line(fill(choose(t.Subjects), root, func(v string) string { return v }))
+	m.Subject = sanitizeLine(renderText(localize(t.Subjects), root, func(v string) string { return v }))
 	if t.HTML {
-		m.Body = fill(choose(t.Bodies), root, html.EscapeString)
+		m.Body = renderText(localize(t.Bodies), root, html.EscapeString)
 	} else {
-		m.Body = fill(choose(t.Bodies), root, line)
+		m.Body = renderText(localize(t.Bodies), root, sanitizeLine)
 	}
 	return m
 }

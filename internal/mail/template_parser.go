@@ -7,63 +7,66 @@ import (
 	"strings"
 )
 
-// reader is told what a text is made of, in order. Of a condition only what applies is told.
-type reader struct {
-	literal, value func(text string)
-	holds          func(path string) bool
+// templateParser parses a template's subject or body and calls its callbacks for each literal and
+// placeholder, in order. It skips the inactive branches of conditional blocks.
+type templateParser struct {
+	onLiteral, onPlaceholder func(text string)
+	isTrue                   func(path string) bool
 }
 
-// condition is one that a text is inside of.
-type condition struct {
-	tag    string // "if" or "unless"
-	around bool   // what stands around it applies
-	taken  bool   // one of its parts has applied
-	last   bool   // its {{else}} was there
-	now    bool   // the part at hand applies
+// conditionBlock is the parser's state for one open {{#if}} or {{#unless}} block.
+type conditionBlock struct {
+	tag          string // "if" or "unless"
+	parentActive bool   // the enclosing block is being rendered
+	branchTaken  bool   // a branch of this block has already matched
+	sawElse      bool   // the final {{else}} has been seen
+	active       bool   // the current branch is being rendered
 }
 
-// read takes a text apart: "{{object.name}}" is a value, "{{#if object.name}}…{{else}}…{{/if}}" a
-// condition, "{{#unless …}}" its contrary, "{{! … }}" a comment. There is nothing else.
-func (r reader) read(text string) error {
-	var open []condition
-	applies := func() bool { return len(open) == 0 || open[len(open)-1].now }
+// parse walks a template text and calls the parser's callbacks. It supports only this subset of
+// Handlebars: placeholders "{{object.name}}", conditionals "{{#if
+// object.name}}…{{else}}…{{/if}}" and "{{#unless …}}", and comments "{{! … }}".
+func (p templateParser) parse(text string) error {
+	var stack []conditionBlock
+	isActive := func() bool { return len(stack) == 0 || stack[len(stack)-1].active }
 	for count := 0; ; count++ {
 		before, rest, more := strings.Cut(text, "{{")
-		if applies() {
-			r.literal(before)
+		if isActive() {
+			p.onLiteral(before)
 		}
 		switch {
-		case !more && len(open) > 0:
-			return fmt.Errorf("{{#%s}} is not closed", open[len(open)-1].tag)
+		case !more && len(stack) > 0:
+			return fmt.Errorf("{{#%s}} is not closed", stack[len(stack)-1].tag)
 		case !more:
 			return nil
-		case count > maxVariables:
-			return fmt.Errorf("more than %d placeholders", maxVariables)
+		case count > maxPlaceholders:
+			return fmt.Errorf("more than %d placeholders", maxPlaceholders)
 		}
 		tag, after, closed := cutTag(rest)
 		text = after
 		switch words := strings.Fields(tag); {
 		case !closed, len(words) == 0:
-			return unknownTag(tag)
+			return unsupportedTagError(tag)
 		case strings.HasPrefix(tag, "!"):
-		case len(words) == 1 && words[0] != "else" && isPath(words[0]):
-			if applies() {
-				r.value(words[0])
+		case len(words) == 1 && words[0] != "else" && isValuePath(words[0]):
+			if isActive() {
+				p.onPlaceholder(words[0])
 			}
 		default:
 			var err error
-			if open, err = r.condition(open, words); err != nil {
-				return fmt.Errorf("%w: %w", unknownTag(tag), err)
+			if stack, err = p.applyConditionTag(stack, words); err != nil {
+				return fmt.Errorf("%w: %w", unsupportedTagError(tag), err)
 			}
 		}
 	}
 }
 
-// cutTag returns what stands in the braces that a text begins in, and what comes behind them.
+// cutTag splits text, which starts just after an opening "{{", into the tag's content and the text
+// after its closing braces. closed is false if the closing braces are missing.
 func cutTag(text string) (tag, after string, closed bool) {
 	braces := "}}"
 	switch {
-	case strings.HasPrefix(text, "{"): // unescaped elsewhere; here it is as any other
+	case strings.HasPrefix(text, "{"): // Handlebars leaves {{{value}}} unescaped, but Sojourn escapes it too
 		text, braces = text[1:], "}}}"
 	case strings.HasPrefix(text, "!--"):
 		braces = "--}}"
@@ -72,8 +75,8 @@ func cutTag(text string) (tag, after string, closed bool) {
 	return strings.TrimSpace(strings.Trim(tag, "~")), after, closed
 }
 
-func unknownTag(tag string) error {
-	return fmt.Errorf("{{%s}} is not supported: use a placeholder such as {{object.givenName}} or a condition such as {{#if object.givenName}}", cut(tag, 50))
+func unsupportedTagError(tag string) error {
+	return fmt.Errorf("{{%s}} is not supported: use a placeholder such as {{object.givenName}} or a condition such as {{#if object.givenName}}", truncate(tag, 50))
 }
 
 var (
@@ -81,41 +84,41 @@ var (
 	errNotOpen   = errors.New("no matching condition is open")
 )
 
-// condition begins, goes on with or ends one.
-func (r reader) condition(open []condition, words []string) ([]condition, error) {
-	around := len(open) == 0 || open[len(open)-1].now
+// applyConditionTag handles an #if, #unless, else or closing tag, given as its words, and returns
+// the updated stack of open blocks.
+func (p templateParser) applyConditionTag(stack []conditionBlock, words []string) ([]conditionBlock, error) {
+	parentActive := len(stack) == 0 || stack[len(stack)-1].active
 	switch word := words[0]; word {
 	case "#if", "#unless":
-		if len(words) != 2 || !isPath(words[1]) {
+		if len(words) != 2 || !isValuePath(words[1]) {
 			return nil, errCondition
 		}
-		now := around && r.holds(words[1]) == (word == "#if")
-		return append(open, condition{tag: word[1:], around: around, taken: now, now: now}), nil
+		active := parentActive && p.isTrue(words[1]) == (word == "#if")
+		return append(stack, conditionBlock{tag: word[1:], parentActive: parentActive, branchTaken: active, active: active}), nil
 	case "else":
-		if len(open) == 0 || open[len(open)-1].last {
+		if len(stack) == 0 || stack[len(stack)-1].sawElse {
 			return nil, errNotOpen
 		}
-		c := &open[len(open)-1]
-		c.last, c.now = len(words) == 1, c.around && !c.taken
-		if !c.last {
-			if len(words) != 3 || words[1] != "if" || !isPath(words[2]) {
+		c := &stack[len(stack)-1]
+		c.sawElse, c.active = len(words) == 1, c.parentActive && !c.branchTaken
+		if !c.sawElse {
+			if len(words) != 3 || words[1] != "if" || !isValuePath(words[2]) {
 				return nil, errCondition
 			}
-			c.now = c.now && r.holds(words[2])
+			c.active = c.active && p.isTrue(words[2])
 		}
-		c.taken = c.taken || c.now
-		return open, nil
+		c.branchTaken = c.branchTaken || c.active
+		return stack, nil
 	case "/if", "/unless":
-		if len(words) == 1 && len(open) > 0 && open[len(open)-1].tag == word[1:] {
-			return open[:len(open)-1], nil
+		if len(words) == 1 && len(stack) > 0 && stack[len(stack)-1].tag == word[1:] {
+			return stack[:len(stack)-1], nil
 		}
 	}
 	return nil, errNotOpen
 }
 
-// isPath reports whether a name is one of a value: words with dots between
-// them.
-func isPath(name string) bool {
+// isValuePath reports whether name is a dot-separated path such as object.givenName.
+func isValuePath(name string) bool {
 	for part := range strings.SplitSeq(name, ".") {
 		if part == "" || strings.Trim(part, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") != "" {
 			return false
@@ -124,30 +127,35 @@ func isPath(name string) bool {
 	return true
 }
 
-func checkText(text string) error {
-	if len(text) > maxTemplate {
-		return fmt.Errorf("longer than %d bytes", maxTemplate)
+// checkTemplateText checks the size and syntax of a template's subject or body.
+func checkTemplateText(text string) error {
+	if len(text) > maxTemplateBytes {
+		return fmt.Errorf("longer than %d bytes", maxTemplateBytes)
 	}
-	return reader{func(string) {}, func(string) {}, func(string) bool { return true }}.read(text)
+	return templateParser{func(string) {}, func(string) {}, func(string) bool { return true }}.parse(text)
 }
 
-func fill(text string, root map[string]any, escape func(string) string) string {
+// renderText renders a template's subject or body with the values in root, passing each value
+// through escape.
+func renderText(text string, root map[string]any, escape func(string) string) string {
 	var b strings.Builder
-	r := reader{
-		literal: func(text string) { b.WriteString(text) },
-		value:   func(path string) { b.WriteString(escape(cut(shown(lookup(root, path)), maxValue))) },
-		holds:   func(path string) bool { return holds(lookup(root, path)) },
+	p := templateParser{
+		onLiteral: func(text string) { b.WriteString(text) },
+		onPlaceholder: func(path string) {
+			b.WriteString(escape(truncate(formatValue(lookupValue(root, path)), maxValueBytes)))
+		},
+		isTrue: func(path string) bool { return isTruthy(lookupValue(root, path)) },
 	}
-	// A template is checked when it is decoded; what cannot be read is left out.
-	_ = r.read(text)
+	// The template was validated when it was decoded. On a syntax error, the rest is omitted.
+	_ = p.parse(text)
 	return b.String()
 }
 
-// lookup finds a value by its path. An attribute inside another one may have a name of its own, as
-// users have "preferences/updates".
-func lookup(at any, path string) any {
+// lookupValue returns the value at a dot-separated path below current, or nil. It also finds nested
+// attributes that are stored under a flat key, such as a user's "preferences/updates".
+func lookupValue(current any, path string) any {
 	for path != "" {
-		object, ok := at.(map[string]any)
+		object, ok := current.(map[string]any)
 		if !ok {
 			return nil
 		}
@@ -156,14 +164,14 @@ func lookup(at any, path string) any {
 		}
 		var part string
 		part, path, _ = strings.Cut(path, ".")
-		at = object[part]
+		current = object[part]
 	}
-	return at
+	return current
 }
 
-// holds reports whether a value counts as true: not when it is absent, empty, zero or false,
-// which users have as a text.
-func holds(value any) bool {
+// isTruthy reports whether value satisfies a template condition. Missing, empty, zero and false
+// values do not, and neither does the string "false", which is how user attributes store booleans.
+func isTruthy(value any) bool {
 	switch v := value.(type) {
 	case bool:
 		return v
@@ -172,11 +180,13 @@ func holds(value any) bool {
 	case map[string]any:
 		return true
 	}
-	text := shown(value)
-	return text != "" && text != "false"
+	s := formatValue(value)
+	return s != "" && s != "false"
 }
 
-func shown(value any) string {
+// formatValue formats a JSON value or Secret for an email. List items are separated by commas, and
+// objects are rendered as empty.
+func formatValue(value any) string {
 	switch v := value.(type) {
 	case string:
 		return v
@@ -187,9 +197,9 @@ func shown(value any) string {
 	case float64:
 		return strconv.FormatFloat(v, 'f', -1, 64)
 	case []any:
-		parts := make([]string, 0, min(len(v), maxTexts))
-		for _, part := range v[:min(len(v), maxTexts)] {
-			parts = append(parts, shown(part))
+		parts := make([]string, 0, min(len(v), maxLanguages))
+		for _, part := range v[:min(len(v), maxLanguages)] {
+			parts = append(parts, formatValue(part))
 		}
 		return strings.Join(parts, ", ")
 	}

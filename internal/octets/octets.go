@@ -1,5 +1,6 @@
-// Package octets writes and reads the values of which commands, records and messages are made.
-// Each value has one encoding and no other is read: what equals in bytes equals in meaning.
+// Package octets implements the binary encoding of store commands, records and messages between
+// members. The encoder is deterministic: it writes each value in exactly one way, so encoded values
+// can be compared byte for byte. The decoder rejects overlong varints and unknown flags.
 package octets
 
 import (
@@ -14,414 +15,442 @@ import (
 	"time"
 )
 
-// Form is a value on its way into bytes, or out of them. A type has one function that passes
-// its fields in their order, and so says for both ways how it is written: what one release
-// writes is what the next one reads. While it writes nothing that was passed is changed.
+// Codec is either an encoder or a decoder. Each serializable type has one function that serializes
+// its fields in order. That function defines both directions of the format, so the next release
+// reads what this one writes. Encoding never modifies the serialized values.
 //
-// After the first fault nothing more is read, and Err tells the fault. A Form never reads beyond
-// its input, and allocates little more than that holds.
-type Form struct {
-	// Version and Kind are the type's own to set, where its fields depend on them.
+// Errors are sticky: after the first error, a decoder reads nothing more and Err returns that
+// error. A decoder never reads past its input, and allocates little more than the size of the
+// input.
+type Codec struct {
+	// Version and Kind are scratch fields for callers. A type whose encoded fields depend on its
+	// format version or kind stores those here.
 	Version, Kind byte
 
-	bytes      []byte // those that were written, or are left to read
-	writes     bool
-	err, fault error
-	// shared, when not empty, is text that ends as bytes does: texts are then parts of it.
+	buf          []byte // the output so far, or the input that is left to decode
+	encoding     bool
+	err, baseErr error
+	// shared, if not empty, is a string copy of the input that ends where buf ends. Decoded strings
+	// are then substrings of shared and need no allocation.
 	shared string
-	depth  int // of the JSON value that is being passed
+	depth  int // nesting depth of the JSON value being serialized
 }
 
-// Blank returns a form that writes behind b. Its faults, those of values that cannot be
-// written, wrap fault.
-func Blank(b []byte, fault error) Form { return Form{bytes: b, fault: fault, writes: true} }
+// NewEncoder returns a Codec that appends to b. Its errors, for values that cannot be encoded, wrap
+// baseErr.
+func NewEncoder(b []byte, baseErr error) Codec {
+	return Codec{buf: b, baseErr: baseErr, encoding: true}
+}
 
-// Filled returns a form that reads data, whose faults wrap fault.
-func Filled(data []byte, fault error) Form { return Form{bytes: data, fault: fault} }
+// NewDecoder returns a Codec that decodes data. Its errors wrap baseErr.
+func NewDecoder(data []byte, baseErr error) Codec { return Codec{buf: data, baseErr: baseErr} }
 
-// Writes reports whether the value is on its way into bytes.
-func (f *Form) Writes() bool { return f.writes }
+// IsEncoding reports whether c is an encoder rather than a decoder.
+func (c *Codec) IsEncoding() bool { return c.encoding }
 
-// Bytes shows those that were written, or are left to read.
-func (f *Form) Bytes() []byte { return f.bytes }
+// Bytes returns an encoder's output so far, or a decoder's remaining input.
+func (c *Codec) Bytes() []byte { return c.buf }
 
-// Err is the first fault, nil while there is none.
-func (f *Form) Err() error { return f.err }
+// Err returns the first encoding or decoding error, or nil.
+func (c *Codec) Err() error { return c.err }
 
-// Done reports the first fault, or that bytes are left over.
-func (f *Form) Done() error {
-	if f.err == nil && len(f.bytes) > 0 {
-		f.Fail("%d bytes left over", len(f.bytes))
+// Finish ends decoding. It returns the first error, or an error if unread input remains.
+func (c *Codec) Finish() error {
+	if c.err == nil && len(c.buf) > 0 {
+		c.Fail("%d bytes left over", len(c.buf))
 	}
-	return f.err
+	return c.err
 }
 
-// Fail notes a fault, unless there is one already, and ends the input.
-func (f *Form) Fail(format string, args ...any) {
-	f.Abort(fmt.Errorf("%w: %s", f.fault, fmt.Sprintf(format, args...)))
+// Fail records a formatted error that wraps the codec's base error, unless an error is already
+// recorded. A decoder also discards its remaining input.
+func (c *Codec) Fail(format string, args ...any) {
+	c.Abort(fmt.Errorf("%w: %s", c.baseErr, fmt.Sprintf(format, args...)))
 }
 
-// Abort is Fail with an error that says all.
-func (f *Form) Abort(err error) {
-	if f.err == nil {
-		f.err = err
+// Abort is like Fail, but records err as it is, without wrapping the base error.
+func (c *Codec) Abort(err error) {
+	if c.err == nil {
+		c.err = err
 	}
-	if !f.writes {
-		f.bytes = nil
+	if !c.encoding {
+		c.buf = nil
 	}
 }
 
-// Share makes all texts from here on parts of one string: for values with many texts, which are
-// kept or dropped together.
-func (f *Form) Share() { f.shared = string(f.bytes) }
+// ShareStrings makes all strings decoded from now on share one allocation. Use it for values with
+// many strings that have the same lifetime.
+func (c *Codec) ShareStrings() { c.shared = string(c.buf) }
 
-// Pass passes values, each given by its address. Numbers take 1 to 10 bytes, truth values and
-// bytes one; a text has its length before it, and an instant is exact to the nanosecond. The length
-// of a list or map is one more than its size, and zero for nil; maps are sorted. Numbers in a JSON
-// value stay int or float64, and what has none of the types below travels as its JSON.
-func (f *Form) Pass(all ...any) {
-	for _, v := range all {
+// Serialize encodes or decodes values, each of which must be a pointer to a supported type. It
+// panics for other types. The format is:
+//
+//   - Integers are varints of 1 to 10 bytes. A bool or a byte takes one byte.
+//   - A string is prefixed with its length. A time has nanosecond precision.
+//   - A slice or map is prefixed with its length plus one, or with zero if it is nil. Map keys are
+//     sorted.
+//   - An any holds a JSON value. Its numbers keep their type, int or float64, and a value of any
+//     other Go type is encoded as JSON.
+func (c *Codec) Serialize(values ...any) {
+	for _, v := range values {
 		switch v := v.(type) {
 		case *byte:
-			if f.writes {
-				f.bytes = append(f.bytes, *v)
-			} else if b := f.Take(1); b != nil {
+			if c.encoding {
+				c.buf = append(c.buf, *v)
+			} else if b := c.ReadN(1); b != nil {
 				*v = b[0]
 			}
 		case *bool:
-			f.PassFlags(v)
+			c.SerializeFlags(v)
 		case *uint32:
 			n := uint64(*v)
-			if f.number(&n); n > math.MaxUint32 {
-				f.Fail("%d is too large", n)
-			} else if !f.writes {
+			if c.serializeUvarint(&n); n > math.MaxUint32 {
+				c.Fail("%d is too large", n)
+			} else if !c.encoding {
 				*v = uint32(n)
 			}
 		case *uint64:
-			f.number(v)
+			c.serializeUvarint(v)
 		case *int:
-			signed(f, v)
+			serializeVarint(c, v)
 		case *int64:
-			signed(f, v)
+			serializeVarint(c, v)
 		case *time.Duration:
-			signed(f, v)
+			serializeVarint(c, v)
 		case *float64:
 			bits := math.Float64bits(*v)
-			if f.PassUint64(&bits); !f.writes {
+			if c.SerializeUint64(&bits); !c.encoding {
 				*v = math.Float64frombits(bits)
 			}
 		case *time.Time:
-			seconds, nanos := v.Unix(), uint64(v.Nanosecond()) //nolint:gosec // never below zero
-			if f.Pass(&seconds, &nanos); nanos >= 1e9 {
-				f.Fail("invalid value")
-			} else if !f.writes {
+			seconds, nanos := v.Unix(), uint64(v.Nanosecond()) //nolint:gosec // nanoseconds are never negative
+			if c.Serialize(&seconds, &nanos); nanos >= 1e9 {
+				c.Fail("invalid value")
+			} else if !c.encoding {
 				*v = time.Unix(seconds, int64(nanos)).UTC()
 			}
 		case *string:
-			f.text(v)
-		case *[]byte: // a copy of what is read
-			if n, some := f.size(len(*v), *v != nil); f.writes {
-				f.bytes = append(f.bytes, *v...)
-			} else if some {
-				*v = append(make([]byte, 0, n), f.Take(n)...)
+			c.serializeString(v)
+		case *[]byte: // decoded bytes are copied from the input
+			if n, present := c.serializeLength(len(*v), *v != nil); c.encoding {
+				c.buf = append(c.buf, *v...)
+			} else if present {
+				*v = append(make([]byte, 0, n), c.ReadN(n)...)
 			}
 		case *[]int:
-			list(f, v)
+			serializeSlice(c, v)
 		case *[]string:
-			list(f, v)
+			serializeSlice(c, v)
 		case *[]any:
-			list(f, v)
+			serializeSlice(c, v)
 		case *map[string]string:
-			table(f, v)
+			serializeMap(c, v)
 		case *map[string][]string:
-			table(f, v)
+			serializeMap(c, v)
 		case *map[string]any:
-			table(f, v)
+			serializeMap(c, v)
 		case *any:
-			f.value(v)
+			c.serializeAny(v)
 		default:
 			panic("octets: no encoding for " + reflect.TypeOf(v).String())
 		}
 	}
 }
 
-// PassBytes passes as many bytes as b has.
-func (f *Form) PassBytes(b []byte) {
-	if f.writes {
-		f.bytes = append(f.bytes, b...)
+// SerializeBytes encodes or decodes exactly len(b) bytes, without a length prefix.
+func (c *Codec) SerializeBytes(b []byte) {
+	if c.encoding {
+		c.buf = append(c.buf, b...)
 	} else {
-		copy(b, f.Take(len(b)))
+		copy(b, c.ReadN(len(b)))
 	}
 }
 
-// PassUint64 passes numbers of eight bytes each, the highest first.
-func (f *Form) PassUint64(all ...*uint64) {
-	for _, v := range all {
-		if f.writes {
-			f.bytes = binary.BigEndian.AppendUint64(f.bytes, *v)
-		} else if b := f.Take(8); b != nil {
+// SerializeUint64 encodes or decodes each value as eight bytes in big-endian order.
+func (c *Codec) SerializeUint64(values ...*uint64) {
+	for _, v := range values {
+		if c.encoding {
+			c.buf = binary.BigEndian.AppendUint64(c.buf, *v)
+		} else if b := c.ReadN(8); b != nil {
 			*v = binary.BigEndian.Uint64(b)
 		}
 	}
 }
 
-// PassFlags passes truth values as the bits of one byte, the first as the lowest.
-func (f *Form) PassFlags(all ...*bool) {
+// SerializeFlags encodes or decodes booleans as the bits of one byte, starting with the least
+// significant bit. The decoder rejects unknown bits.
+func (c *Codec) SerializeFlags(flags ...*bool) {
 	var b byte
-	for i, v := range all {
+	for i, v := range flags {
 		if *v {
 			b |= 1 << i
 		}
 	}
-	if f.Pass(&b); b>>len(all) != 0 {
-		f.Fail("unknown flags in %x", b)
+	if c.Serialize(&b); b>>len(flags) != 0 {
+		c.Fail("unknown flags in %x", b)
 	}
-	for i, v := range all {
-		if !f.writes {
+	for i, v := range flags {
+		if !c.encoding {
 			*v = b&(1<<i) != 0
 		}
 	}
 }
 
-// PassRest passes all that follows. What is read belongs to the input.
-func (f *Form) PassRest(v *[]byte) {
-	if f.writes {
-		f.bytes = append(f.bytes, *v...)
+// SerializeRest encodes *v without a length prefix, or decodes all remaining input into *v. The
+// decoded slice aliases the input.
+func (c *Codec) SerializeRest(v *[]byte) {
+	if c.encoding {
+		c.buf = append(c.buf, *v...)
 	} else {
-		*v, f.bytes = f.bytes, nil
+		*v, c.buf = c.buf, nil
 	}
 }
 
-// PassPart passes bytes with their length before them. What is read belongs to the input.
-func (f *Form) PassPart(v *[]byte) {
+// SerializePart encodes or decodes a length-prefixed byte slice. The decoded slice aliases the
+// input.
+func (c *Codec) SerializePart(v *[]byte) {
 	n := uint64(len(*v))
-	if f.number(&n); f.writes {
-		f.bytes = append(f.bytes, *v...)
+	if c.serializeUvarint(&n); c.encoding {
+		c.buf = append(c.buf, *v...)
 	} else {
-		*v = f.Take(int(min(n, math.MaxInt))) //nolint:gosec // bounded
+		*v = c.ReadN(int(min(n, math.MaxInt))) //nolint:gosec // capped at MaxInt
 	}
 }
 
-// Take reads the next n bytes, which belong to the input.
-func (f *Form) Take(n int) []byte {
-	if n < 0 || n > len(f.bytes) {
-		f.Fail("expected %d bytes, but only %d remain", n, len(f.bytes))
+// ReadN consumes the next n bytes of input and returns a slice that aliases them. If fewer remain,
+// it records an error and returns nil.
+func (c *Codec) ReadN(n int) []byte {
+	if n < 0 || n > len(c.buf) {
+		c.Fail("expected %d bytes, but only %d remain", n, len(c.buf))
 		return nil
 	}
-	b := f.bytes[:n:n]
-	f.bytes = f.bytes[n:]
+	b := c.buf[:n:n]
+	c.buf = c.buf[n:]
 	return b
 }
 
-func (f *Form) text(v *string) {
-	if f.writes {
-		f.bytes = append(binary.AppendUvarint(f.bytes, uint64(len(*v))), *v...)
+// serializeString encodes or decodes a length-prefixed string.
+func (c *Codec) serializeString(v *string) {
+	if c.encoding {
+		c.buf = append(binary.AppendUvarint(c.buf, uint64(len(*v))), *v...)
 		return
 	}
 	var n uint64
-	f.number(&n)
-	b := f.Take(int(min(n, math.MaxInt))) //nolint:gosec // bounded
-	if f.shared == "" {
+	c.serializeUvarint(&n)
+	b := c.ReadN(int(min(n, math.MaxInt))) //nolint:gosec // capped at MaxInt
+	if c.shared == "" {
 		*v = string(b)
 		return
 	}
-	end := len(f.shared) - len(f.bytes)
-	*v = f.shared[end-len(b) : end]
+	end := len(c.shared) - len(c.buf)
+	*v = c.shared[end-len(b) : end]
 }
 
-// number passes a number in its shortest form.
-func (f *Form) number(v *uint64) {
-	if f.writes {
-		f.bytes = binary.AppendUvarint(f.bytes, *v)
+// serializeUvarint encodes or decodes an unsigned varint. The decoder accepts only the shortest
+// encoding of a number.
+func (c *Codec) serializeUvarint(v *uint64) {
+	if c.encoding {
+		c.buf = binary.AppendUvarint(c.buf, *v)
 		return
 	}
-	if b := f.bytes; len(b) > 0 && b[0] < 0x80 { // as most lengths
-		*v, f.bytes = uint64(b[0]), b[1:]
+	if b := c.buf; len(b) > 0 && b[0] < 0x80 { // fast path: most lengths fit in one byte
+		*v, c.buf = uint64(b[0]), b[1:]
 		return
 	}
-	n, size := binary.Uvarint(f.bytes)
-	if size <= 0 || size > 1 && f.bytes[size-1] == 0 {
-		f.Fail("invalid number")
+	n, size := binary.Uvarint(c.buf)
+	if size <= 0 || size > 1 && c.buf[size-1] == 0 {
+		c.Fail("invalid number")
 		n, size = 0, 0
 	}
-	*v, f.bytes = n, f.bytes[size:]
+	*v, c.buf = n, c.buf[size:]
 }
 
-// signed is number for those that may be negative.
-func signed[T ~int | ~int64](f *Form, v *T) {
-	n := uint64(*v)<<1 ^ uint64(*v>>63) //nolint:gosec // as binary.AppendVarint has it
-	if f.number(&n); !f.writes {
-		*v = T(n>>1) ^ -T(n&1) //nolint:gosec // as above
+// serializeVarint encodes or decodes a signed integer as a zigzag varint.
+func serializeVarint[T ~int | ~int64](c *Codec, v *T) {
+	n := uint64(*v)<<1 ^ uint64(*v>>63) //nolint:gosec // zigzag encoding, as in binary.AppendVarint
+	if c.serializeUvarint(&n); !c.encoding {
+		*v = T(n>>1) ^ -T(n&1) //nolint:gosec // zigzag decoding, as in binary.Varint
 	}
 }
 
-// Count passes how many items follow, each of at least size bytes. More than the input can hold,
-// or most, are refused.
-func (f *Form) Count(n *int, most, size int) {
-	count := uint64(*n) //nolint:gosec // a length
-	if f.number(&count); f.writes {
+// SerializeCount encodes or decodes the number of items that follow. The decoder rejects a count
+// above limit, or one that the remaining input cannot hold at minItemBytes per item.
+func (c *Codec) SerializeCount(n *int, limit, minItemBytes int) {
+	count := uint64(*n) //nolint:gosec // a length is never negative
+	if c.serializeUvarint(&count); c.encoding {
 		return
 	}
-	if count > uint64(most) || count > uint64(len(f.bytes)/size) { //nolint:gosec // limits are positive
-		f.Fail("too many items: %d", count)
+	if count > uint64(limit) || count > uint64(len(c.buf)/minItemBytes) { //nolint:gosec // limits are positive
+		c.Fail("too many items: %d", count)
 		count = 0
 	}
-	*n = int(count) //nolint:gosec // at most most
+	*n = int(count) //nolint:gosec // count does not exceed limit
 }
 
-// size passes the length of what may be nil. Each of its items takes a byte at least.
-func (f *Form) size(n int, some bool) (int, bool) {
+// serializeLength encodes or decodes the length of a slice or map that may be nil, and returns the
+// length and whether the value is non-nil. The decoder rejects a length above the number of
+// remaining bytes.
+func (c *Codec) serializeLength(n int, present bool) (int, bool) {
 	var size uint64
-	if some {
-		size = uint64(n) + 1 //nolint:gosec // a length
+	if present {
+		size = uint64(n) + 1 //nolint:gosec // a length is never negative
 	}
-	if f.number(&size); size == 0 {
+	if c.serializeUvarint(&size); size == 0 {
 		return 0, false
 	}
-	if !f.writes && size-1 > uint64(len(f.bytes)) {
-		f.Fail("invalid value")
+	if !c.encoding && size-1 > uint64(len(c.buf)) {
+		c.Fail("invalid value")
 		return 0, false
 	}
-	return int(size - 1), true //nolint:gosec // bounded above
+	return int(size - 1), true //nolint:gosec // size is bounded by a slice length
 }
 
-// room is for how many items a list is made at most before they have been read: one that claims
-// many must have them.
-const room = 64
+// maxPreallocItems limits the capacity that the decoder allocates for a slice or map up front, so
+// that a forged length cannot cause a large allocation.
+const maxPreallocItems = 64
 
-// List passes a list of a type's own, as Pass does others.
-func List[T any](f *Form, all *[]T, pass func(*Form, *T)) {
-	if n, some := f.size(len(*all), *all != nil); some {
-		Items(f, all, n, pass)
+// SerializeList encodes or decodes a slice of any type, in the same format as Serialize. It calls
+// serialize for each item.
+func SerializeList[T any](c *Codec, items *[]T, serialize func(*Codec, *T)) {
+	if n, present := c.serializeLength(len(*items), *items != nil); present {
+		SerializeItems(c, items, n, serialize)
 	}
 }
 
-// Items passes n items, whose number was passed before.
-func Items[T any](f *Form, all *[]T, n int, pass func(*Form, *T)) {
-	if !f.writes {
-		*all = make([]T, 0, min(n, room))
+// SerializeItems encodes or decodes n items without a length prefix. The caller must have
+// serialized n already.
+func SerializeItems[T any](c *Codec, items *[]T, n int, serialize func(*Codec, *T)) {
+	if !c.encoding {
+		*items = make([]T, 0, min(n, maxPreallocItems))
 	}
-	for i := 0; i < n && f.err == nil; i++ {
-		if !f.writes {
-			*all = append(*all, *new(T))
+	for i := 0; i < n && c.err == nil; i++ {
+		if !c.encoding {
+			*items = append(*items, *new(T))
 		}
-		pass(f, &(*all)[i])
+		serialize(c, &(*items)[i])
 	}
 }
 
-// Optional passes what there may be.
-func Optional[T any](f *Form, v **T, pass func(*Form, *T)) {
-	some := *v != nil
-	if f.Pass(&some); some {
-		pass(f, Made(v))
+// SerializeOptional encodes or decodes a pointer that may be nil, as a presence flag followed by
+// the value.
+func SerializeOptional[T any](c *Codec, v **T, serialize func(*Codec, *T)) {
+	present := *v != nil
+	if c.Serialize(&present); present {
+		serialize(c, AllocIfNil(v))
 	}
 }
 
-// Made is what v points to, which is new when it is read.
-func Made[T any](v **T) *T {
+// AllocIfNil returns *v, first pointing it to a new zero value if it is nil, as it is during
+// decoding.
+func AllocIfNil[T any](v **T) *T {
 	if *v == nil {
 		*v = new(T)
 	}
 	return *v
 }
 
-func list[T any](f *Form, all *[]T) {
-	n, some := f.size(len(*all), *all != nil)
-	if some && !f.writes {
-		*all = make([]T, 0, min(n, room))
+// serializeSlice encodes or decodes a slice whose item type Serialize supports.
+func serializeSlice[T any](c *Codec, items *[]T) {
+	n, present := c.serializeLength(len(*items), *items != nil)
+	if present && !c.encoding {
+		*items = make([]T, 0, min(n, maxPreallocItems))
 	}
-	for i := 0; i < n && f.err == nil; i++ {
-		if !f.writes {
-			*all = append(*all, *new(T))
+	for i := 0; i < n && c.err == nil; i++ {
+		if !c.encoding {
+			*items = append(*items, *new(T))
 		}
-		f.Pass(&(*all)[i])
+		c.Serialize(&(*items)[i])
 	}
 }
 
-func table[V any](f *Form, all *map[string]V) {
-	n, some := f.size(len(*all), *all != nil)
-	if !some {
+// serializeMap encodes or decodes a map with string keys. The encoder sorts the keys.
+func serializeMap[V any](c *Codec, m *map[string]V) {
+	n, present := c.serializeLength(len(*m), *m != nil)
+	if !present {
 		return
 	}
-	var value, none V // one place in memory for all
-	if f.writes {
+	var value, zero V // reused for all entries, to allocate only once
+	if c.encoding {
 		if n == 0 {
 			return
 		}
-		for _, key := range slices.Sorted(maps.Keys(*all)) {
-			f.text(&key)
-			value = (*all)[key]
-			f.Pass(&value)
+		for _, key := range slices.Sorted(maps.Keys(*m)) {
+			c.serializeString(&key)
+			value = (*m)[key]
+			c.Serialize(&value)
 		}
 		return
 	}
-	*all = make(map[string]V, min(n, room))
-	for i := 0; i < n && f.err == nil; i++ {
+	*m = make(map[string]V, min(n, maxPreallocItems))
+	for i := 0; i < n && c.err == nil; i++ {
 		var key string
-		f.text(&key)
-		value = none
-		f.Pass(&value)
-		(*all)[key] = value
+		c.serializeString(&key)
+		value = zero
+		c.Serialize(&value)
+		(*m)[key] = value
 	}
 }
 
-// ErrDepth says that a value nests deeper than maxDepth, which no client's does.
+// ErrDepth is returned when a JSON value to encode is nested deeper than maxDepth. Values from
+// clients never are.
 var ErrDepth = errors.New("a value is nested too deeply")
 
 const maxDepth = 1000
 
-// What the byte before a JSON value says of it.
+// Type tags. One tag byte precedes each encoded JSON value.
 const (
 	valueNil = iota
 	valueFalse
 	valueTrue
-	valueText
+	valueString
 	valueFloat
 	valueInt
 	valueList
-	valueTexts
+	valueStrings
 	valueMap
 	valueJSON
 )
 
-func (f *Form) value(v *any) {
-	if f.depth++; f.depth > maxDepth {
-		if f.writes {
-			f.Abort(ErrDepth)
+// serializeAny encodes or decodes a JSON value as a type tag followed by its content.
+func (c *Codec) serializeAny(v *any) {
+	if c.depth++; c.depth > maxDepth {
+		if c.encoding {
+			c.Abort(ErrDepth)
 		}
-		f.Fail("invalid value")
+		c.Fail("invalid value")
 		return
 	}
-	defer func() { f.depth-- }()
-	of := kindOf(*v)
-	switch f.Pass(&of); of {
+	defer func() { c.depth-- }()
+	kind := kindOf(*v)
+	switch c.Serialize(&kind); kind {
 	case valueNil:
 	case valueFalse, valueTrue:
-		if !f.writes {
-			*v = of == valueTrue
+		if !c.encoding {
+			*v = kind == valueTrue
 		}
-	case valueText:
-		is, _ := (*v).(string) // not inside: most values are texts, and this one needs no memory
-		if f.text(&is); !f.writes {
-			*v = is
+	case valueString:
+		value, _ := (*v).(string) // strings are the common case, so avoid the allocation in serializeAs
+		if c.serializeString(&value); !c.encoding {
+			*v = value
 		}
 	case valueFloat:
-		inside[float64](f, v)
+		serializeAs[float64](c, v)
 	case valueInt:
-		inside[int](f, v)
+		serializeAs[int](c, v)
 	case valueList:
-		inside[[]any](f, v)
-	case valueTexts:
-		inside[[]string](f, v)
+		serializeAs[[]any](c, v)
+	case valueStrings:
+		serializeAs[[]string](c, v)
 	case valueMap:
-		inside[map[string]any](f, v)
+		serializeAs[map[string]any](c, v)
 	case valueJSON:
-		f.json(v)
+		c.serializeJSON(v)
 	default:
-		f.Fail("invalid value")
+		c.Fail("invalid value")
 	}
 }
 
+// kindOf returns the type tag for the JSON value v.
 func kindOf(v any) byte {
 	switch v := v.(type) {
 	case nil:
@@ -432,7 +461,7 @@ func kindOf(v any) byte {
 		}
 		return valueFalse
 	case string:
-		return valueText
+		return valueString
 	case float64:
 		return valueFloat
 	case int:
@@ -440,36 +469,38 @@ func kindOf(v any) byte {
 	case []any:
 		return valueList
 	case []string:
-		return valueTexts
+		return valueStrings
 	case map[string]any:
 		return valueMap
 	}
 	return valueJSON
 }
 
-// inside passes a value of a known type.
-func inside[T any](f *Form, v *any) {
-	is, _ := (*v).(T)
-	if f.Pass(&is); !f.writes {
-		*v = is
+// serializeAs encodes or decodes an interface value whose dynamic type is T.
+func serializeAs[T any](c *Codec, v *any) {
+	value, _ := (*v).(T)
+	if c.Serialize(&value); !c.encoding {
+		*v = value
 	}
 }
 
-func (f *Form) json(v *any) {
+// serializeJSON encodes or decodes a value as length-prefixed JSON. It is the fallback for Go types
+// that have no type tag.
+func (c *Codec) serializeJSON(v *any) {
 	var body []byte
-	if f.writes {
+	if c.encoding {
 		var err error
 		if body, err = json.Marshal(*v); err != nil {
-			f.Abort(err)
+			c.Abort(err)
 			return
 		}
 	}
-	if f.Pass(&body); f.writes {
+	if c.Serialize(&body); c.encoding {
 		return
 	}
-	var is any
-	if json.Unmarshal(body, &is) != nil {
-		f.Fail("invalid value")
+	var value any
+	if json.Unmarshal(body, &value) != nil {
+		c.Fail("invalid value")
 	}
-	*v = is
+	*v = value
 }

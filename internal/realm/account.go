@@ -7,64 +7,71 @@ import (
 	"time"
 )
 
-// Account says what people may do with their own account.
-type Account struct {
-	// Fresh is how long after they have shown who they are people may do what matters: remove
-	// a device, get new recovery codes, delete the account. Zero: at any time.
-	Fresh time.Duration
-	// StrongestLogin requires the strongest login that the account can do for changes to its password,
-	// email address, authenticators, recovery codes and linked providers.
+// AccountPolicy specifies what users may do with their own account (self-service).
+type AccountPolicy struct {
+	// MaxAuthAge is how long after authenticating a user may take sensitive actions: remove a
+	// device, generate recovery codes or delete the account. Zero means no limit.
+	MaxAuthAge time.Duration
+	// StrongestLogin requires the strongest login that the account supports before changes to its
+	// password, email address, authenticators, recovery codes or linked identity providers.
 	StrongestLogin bool
-	// Notifications emails users when one of those settings changes.
+	// Notifications emails users when their password, email address, authenticators, recovery codes
+	// or linked identity providers change.
 	Notifications bool
-	// Attributes are those of the own profile that they may change.
-	Attributes []string
-	// Deletable lets them delete the account.
+	// EditableAttributes lists the profile attributes that users may change themselves.
+	EditableAttributes []string
+	// Deletable allows users to delete their own account.
 	Deletable bool
 }
 
-// DefaultAccount is what holds in a realm that says nothing of it.
-func DefaultAccount() Account {
-	return Account{
-		Fresh:          15 * time.Minute,
-		StrongestLogin: true,
-		Notifications:  true,
-		Attributes:     []string{"cn", "displayName", "givenName", "preferredLanguage", "sn", "telephoneNumber"},
+// DefaultAccountPolicy returns the self-service policy of a realm that configures none.
+func DefaultAccountPolicy() AccountPolicy {
+	return AccountPolicy{
+		MaxAuthAge:         15 * time.Minute,
+		StrongestLogin:     true,
+		Notifications:      true,
+		EditableAttributes: []string{"cn", "displayName", "givenName", "preferredLanguage", "sn", "telephoneNumber"},
 	}
 }
 
-// Stale reports whether people have to show again who they are before what matters.
-func (a Account) Stale(proved, now time.Time) bool { return a.Fresh > 0 && now.Sub(proved) >= a.Fresh }
-
-// Changes reports whether people may change an attribute of their own profile. An earlier release may
-// have stored a list that is refused today. Who could write the own links would be anybody at an identity provider.
-func (a Account) Changes(attribute string) bool {
-	return slices.Contains(a.Attributes, attribute) && CheckOwnAttribute(attribute) == nil && !strings.EqualFold(attribute, "aliasList")
+// NeedsReauth reports whether a user who last authenticated at authTime must authenticate again
+// before a sensitive action.
+func (a AccountPolicy) NeedsReauth(authTime, now time.Time) bool {
+	return a.MaxAuthAge > 0 && now.Sub(authTime) >= a.MaxAuthAge
 }
 
-// Reaches reports whether an attribute says where somebody is sent codes and links.
-func Reaches(attribute string) bool {
+// AllowsEdit reports whether users may change the attribute in their own profile. It revalidates
+// the attribute, because an earlier release may have stored a list that is no longer allowed.
+// aliasList is never editable, because users could then link their account to any identity at an
+// identity provider.
+func (a AccountPolicy) AllowsEdit(attribute string) bool {
+	return slices.Contains(a.EditableAttributes, attribute) && CheckEditableAttribute(attribute) == nil && !strings.EqualFold(attribute, "aliasList")
+}
+
+// IsContactAttribute reports whether a profile attribute holds an email address or phone number to
+// which codes and links are sent.
+func IsContactAttribute(attribute string) bool {
 	return slices.Contains([]string{"mail", "mobile", "telephonenumber"}, strings.ToLower(attribute))
 }
 
-// Credential reports whether an attribute is one by which somebody logs in: a password, and
-// what AM keeps of devices and of answers to questions.
-func Credential(attribute string) bool {
+// IsCredentialAttribute reports whether a profile attribute holds login credentials: a password, or
+// AM's data on MFA devices and security answers.
+func IsCredentialAttribute(attribute string) bool {
 	return slices.Contains([]string{
 		"userpassword", "password", "authpassword", "unicodepwd", "kbainfo", "iplanet-am-user-password-reset-question-answer",
 		"oathdeviceprofiles", "pushdeviceprofiles", "webauthndeviceprofiles", "deviceprintprofiles", "bounddevices",
 	}, strings.ToLower(attribute))
 }
 
-// CheckOwnAttribute refuses an attribute that nobody may change of themselves: one by which
-// people log in or are administered.
-func CheckOwnAttribute(attribute string) error {
+// CheckEditableAttribute returns an error if users must never edit the attribute in their own
+// profile, because it controls login or administration.
+func CheckEditableAttribute(attribute string) error {
 	name := strings.ToLower(attribute)
-	administers := slices.Contains([]string{
+	isAdministrative := slices.Contains([]string{
 		"", "uid", "username", "realm", "dn", "universalid", "objectclass", "inetuserstatus", "entryuuid", "createtimestamp",
 		"memberof", "ismemberof", "deviceprofiles", "agenttype", "thingtype", "thingkeys", "retrylimitnodecount",
 	}, name) || strings.HasSuffix(name, "2faenabled") || slices.ContainsFunc([]string{"_", "iplanet-am-", "pwd", "ds-", "nsrole", "sojourn"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
-	if administers || Credential(name) {
+	if isAdministrative || IsCredentialAttribute(name) {
 		return fmt.Errorf("%.80q controls login or administration, so users cannot be allowed to edit it", attribute)
 	}
 	return nil

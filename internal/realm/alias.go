@@ -11,15 +11,15 @@ import (
 	"golang.org/x/net/idna"
 )
 
-// MaxAliases and maxAlias bound the aliases of a realm, and one of them in bytes.
+// Limits on the number of aliases per realm and on the length of an alias.
 const (
-	MaxAliases = 64
-	maxAlias   = 255
+	MaxAliases    = 64
+	maxAliasBytes = 255
 )
 
-// CheckAlias says why a text can be no alias of a realm.
+// CheckAlias returns an error if alias is not a valid realm alias.
 func CheckAlias(alias string) error {
-	if aliasKey(alias) == "" || len(alias) > maxAlias || strings.ContainsFunc(alias, func(r rune) bool {
+	if aliasKey(alias) == "" || len(alias) > maxAliasBytes || strings.ContainsFunc(alias, func(r rune) bool {
 		return r == '/' || !unicode.IsPrint(r)
 	}) {
 		return fmt.Errorf("%.80q is not a valid alias: use a name such as customers or a host name such as login.example.com", alias)
@@ -27,16 +27,15 @@ func CheckAlias(alias string) error {
 	return nil
 }
 
-// aliasKey is what texts have in common that mean one alias: a host may come with its
-// port, in any letter case, with a dot at its end, and in letters beyond ASCII or as
-// DNS writes them. It is empty for what is none; a longer text is not looked at, for
-// writing it as DNS does takes time in proportion to its square.
-func aliasKey(text string) string {
-	if len(text) > maxAlias+len(":65535") {
+// aliasKey returns the canonical form of a realm alias for comparison: lowercase, without a port or
+// trailing dot, and in Punycode. It returns "" for overlong input, because Punycode encoding takes
+// quadratic time.
+func aliasKey(alias string) string {
+	if len(alias) > maxAliasBytes+len(":65535") {
 		return ""
 	}
-	name := text
-	if host := strings.TrimRight(text, "0123456789"); strings.HasSuffix(host, ":") {
+	name := alias
+	if host := strings.TrimRight(alias, "0123456789"); strings.HasSuffix(host, ":") {
 		name = host[:len(host)-1]
 	}
 	name = strings.TrimSuffix(strings.ToLower(name), ".")
@@ -48,82 +47,83 @@ func aliasKey(text string) string {
 	return name
 }
 
-// Aliases are the other names of realms. The zero value has none.
-type Aliases struct{ of map[string]Name }
+// Aliases resolves the alternative names and host names of realms. The zero value has no aliases.
+type Aliases struct{ byKey map[string]Name }
 
-// NewAliases makes them of the documents of kind KindRealm. A realm's own name wins
-// over an alias, and one that two realms have means neither: claimed names them.
-func NewAliases(documents []Document) (_ Aliases, claimed []string) {
+// NewAliases builds the alias index from documents of kind KindRealm. A realm's name takes
+// precedence over an alias. An alias that two realms claim resolves to neither, and is returned in
+// ambiguous.
+func NewAliases(documents []Document) (_ Aliases, ambiguous []string) {
 	taken := map[string]bool{string(Root): true}
 	for _, d := range documents {
 		taken[strings.ToLower(d.ID)] = true
 	}
-	of := map[string]Name{}
-	twice := map[string]bool{}
+	byKey := map[string]Name{}
+	duplicates := map[string]bool{}
 	for _, d := range documents {
 		for _, alias := range AliasesOf(d) {
 			key := aliasKey(alias)
 			if name, err := Parse(key); err == nil && taken[string(name)] {
 				continue
 			}
-			if other, there := of[key]; there && other != Name(d.ID) {
-				twice[key] = true
+			if other, ok := byKey[key]; ok && other != Name(d.ID) {
+				duplicates[key] = true
 			}
-			of[key] = Name(d.ID)
+			byKey[key] = Name(d.ID)
 		}
 	}
-	for key := range twice {
-		delete(of, key)
+	for key := range duplicates {
+		delete(byKey, key)
 	}
-	for _, d := range documents { // no alias begins with a slash
-		of[d.ID] = Name(d.ID)
-		if key := string(Name(d.ID).Key()); of[key] == "" {
-			of[key] = Name(d.ID)
+	for _, d := range documents { // index realm paths too; aliases never start with a slash
+		byKey[d.ID] = Name(d.ID)
+		if key := string(Name(d.ID).Key()); byKey[key] == "" {
+			byKey[key] = Name(d.ID)
 		}
 	}
-	return Aliases{of}, slices.Sorted(maps.Keys(twice))
+	return Aliases{byKey}, slices.Sorted(maps.Keys(duplicates))
 }
 
-// AliasesOf are those that a document of kind KindRealm lists.
+// AliasesOf returns the aliases that a document of kind KindRealm lists.
 func AliasesOf(d Document) []string {
 	var body struct {
 		Aliases []string `json:"aliases"`
 	}
-	_ = json.Unmarshal(d.Body, &body) // what cannot be read lists none
+	_ = json.Unmarshal(d.Body, &body) // an invalid document has no aliases
 	return body.Aliases
 }
 
-// Realm returns the realm that text, a name or a host, is an alias of, and for a path
-// the realm whose name means the same (Name.Key).
-func (a Aliases) Realm(text string) (Name, bool) {
-	if len(a.of) == 0 {
+// Resolve returns the realm for an alias, which is a name or a host. For a path, which starts with
+// a slash, it returns the realm with the same Name.Key.
+func (a Aliases) Resolve(aliasOrPath string) (Name, bool) {
+	if len(a.byKey) == 0 {
 		return "", false
 	}
-	if text != "" && text[0] == '/' {
-		name, ok := a.of[text]
+	if aliasOrPath != "" && aliasOrPath[0] == '/' {
+		name, ok := a.byKey[aliasOrPath]
 		if !ok {
-			name, ok = a.of[string(Name(text).Key())]
+			name, ok = a.byKey[string(Name(aliasOrPath).Key())]
 		}
 		return name, ok
 	}
-	name, ok := a.of[aliasKey(text)]
+	name, ok := a.byKey[aliasKey(aliasOrPath)]
 	return name, ok
 }
 
-// Claimed finds the first of the names that a realm is to have which is an alias of
-// another one, and that realm; both are empty when there is none.
-func Claimed(by Name, names []string, realms []Document) (name string, other Name) {
+// FindAliasConflict checks whether one of names, which the realm owner wants to use, is already an
+// alias of another realm. It returns the first such name and that realm, or empty values.
+func FindAliasConflict(owner Name, names []string, realmDocs []Document) (alias string, other Name) {
 	wanted := make(map[string]string, len(names))
-	for _, text := range names {
-		wanted[aliasKey(text)] = text
+	for _, s := range names {
+		wanted[aliasKey(s)] = s
 	}
-	for _, d := range realms {
-		if Name(d.ID) == by {
+	for _, d := range realmDocs {
+		if Name(d.ID) == owner {
 			continue
 		}
 		for _, alias := range AliasesOf(d) {
-			if text, there := wanted[aliasKey(alias)]; there {
-				return text, Name(d.ID)
+			if s, ok := wanted[aliasKey(alias)]; ok {
+				return s, Name(d.ID)
 			}
 		}
 	}

@@ -29,16 +29,16 @@ func TestAliases(t *testing.T) {
 		"xn--mnchen-3ya.example": "/alpha", "MÜNCHEN.example:443": "/alpha",
 		"both.example": "", "gamma": "", "alpha": "", "root": "", "/": "", "": "", "[::1]:8080": "", "login.example.com:x": "", "example.com": "",
 	} {
-		if got, ok := all.Realm(text); got != want || ok != (want != "") {
+		if got, ok := all.Resolve(text); got != want || ok != (want != "") {
 			t.Errorf("%q: %q, %t, want %q", text, got, ok, want)
 		}
 	}
 	for _, text := range []string{strings.Repeat("ü", 1<<20), strings.Repeat("a", 1<<20)} {
-		if got, ok := all.Realm(text); ok {
+		if got, ok := all.Resolve(text); ok {
 			t.Errorf("%d bytes are an alias of %s", len(text), got)
 		}
 	}
-	if _, ok := (realm.Aliases{}).Realm("x"); ok {
+	if _, ok := (realm.Aliases{}).Resolve("x"); ok {
 		t.Error("an alias out of nothing")
 	}
 }
@@ -56,7 +56,7 @@ func TestClaimed(t *testing.T) {
 		{"/beta", []string{"partners"}, "", ""},
 		{"/gamma", nil, "", ""},
 	} {
-		if name, other := realm.Claimed(c.by, c.names, others); name != c.name || other != c.other {
+		if name, other := realm.FindAliasConflict(c.by, c.names, others); name != c.name || other != c.other {
 			t.Errorf("%s with %q: %q of %q", c.by, c.names, name, other)
 		}
 	}

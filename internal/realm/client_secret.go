@@ -18,47 +18,48 @@ import (
 	"sojourn/internal/redact"
 )
 
-// SecretHash is a client's secret as it is kept: "rounds$salt$digest", of PBKDF2-SHA256 or without
-// rounds of SHA-256 alone. It prints as [redacted].
+// SecretHash is the stored hash of an OAuth client secret, in the format "rounds$salt$digest". The
+// digest is PBKDF2-SHA256, or a single salted SHA-256 if rounds is 0. A SecretHash prints as
+// [redacted].
 type SecretHash string
 
 func (SecretHash) String() string { return redact.Mark }
 
-// GoString is that of String, as is LogValue.
+// GoString hides the hash from the %#v verb.
 func (SecretHash) GoString() string { return redact.Mark }
 
-// LogValue is described at GoString.
+// LogValue hides the hash from slog output.
 func (SecretHash) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
 const (
-	// guessable is below how many bytes a secret may be one that people have thought of. Those that
-	// programs make are longer, and nobody finds them by trying: these need no work factor, and
-	// each request of their client is spared one.
-	guessable  = 20
-	slowRounds = 20_000
-	maxSecret  = 1024
+	// minStrongSecretBytes is the length from which a client secret is assumed to be randomly
+	// generated. Such a secret cannot be brute-forced, so it is hashed without a work factor, which
+	// speeds up each token request. Shorter secrets are hashed with PBKDF2.
+	minStrongSecretBytes = 20
+	pbkdf2Rounds         = 20_000
+	maxSecretBytes       = 1024
 )
 
-// CheckClientSecret reports whether a text can be a client's secret.
+// CheckClientSecret returns an error if secret is not acceptable as an OAuth client secret.
 func CheckClientSecret(secret string) error {
 	switch {
 	case secret == "":
 		return errors.New("a secret is required")
-	case len(secret) > maxSecret:
-		return fmt.Errorf("the secret must not be longer than %d bytes", maxSecret)
+	case len(secret) > maxSecretBytes:
+		return fmt.Errorf("the secret must not be longer than %d bytes", maxSecretBytes)
 	case !utf8.ValidString(secret) || strings.ContainsFunc(secret, unicode.IsControl):
 		return errors.New("the secret must be valid UTF-8 without control characters")
 	}
 	return nil
 }
 
-// HashClientSecret makes what is kept of a secret. The salt is random.
+// HashClientSecret hashes an OAuth client secret for storage. The salt must be random.
 func HashClientSecret(secret string, salt [16]byte) (SecretHash, error) {
 	rounds := 0
-	if len(secret) < guessable {
-		rounds = slowRounds
+	if len(secret) < minStrongSecretBytes {
+		rounds = pbkdf2Rounds
 	}
-	digest, err := digestOf(secret, salt[:], rounds)
+	digest, err := computeSecretDigest(secret, salt[:], rounds)
 	if err != nil {
 		return "", fmt.Errorf("hash client secret: %w", err)
 	}
@@ -66,7 +67,9 @@ func HashClientSecret(secret string, salt [16]byte) (SecretHash, error) {
 	return SecretHash(strconv.Itoa(rounds) + "$" + b64(salt[:]) + "$" + b64(digest)), nil
 }
 
-func digestOf(secret string, salt []byte, rounds int) ([]byte, error) {
+// computeSecretDigest hashes secret with PBKDF2-SHA256, or with a single salted SHA-256 if rounds
+// is 0.
+func computeSecretDigest(secret string, salt []byte, rounds int) ([]byte, error) {
 	if rounds > 0 {
 		return pbkdf2.Key(sha256.New, secret, salt, rounds, sha256.Size)
 	}
@@ -74,32 +77,36 @@ func digestOf(secret string, salt []byte, rounds int) ([]byte, error) {
 	return sum[:], nil
 }
 
-// Of reports whether a hash was made of a secret.
-func (h SecretHash) Of(secret string) bool {
+// Verify reports whether h is the hash of secret, using a constant-time comparison.
+func (h SecretHash) Verify(secret string) bool {
 	parts := strings.Split(string(h), "$")
-	if len(parts) != 3 || len(secret) > maxSecret {
+	if len(parts) != 3 || len(secret) > maxSecretBytes {
 		return false
 	}
 	rounds, err := strconv.Atoi(parts[0])
 	salt, saltErr := base64.RawStdEncoding.DecodeString(parts[1])
 	want, wantErr := base64.RawStdEncoding.DecodeString(parts[2])
-	if errors.Join(err, saltErr, wantErr) != nil || rounds < 0 || rounds > slowRounds || len(want) != sha256.Size {
+	if errors.Join(err, saltErr, wantErr) != nil || rounds < 0 || rounds > pbkdf2Rounds || len(want) != sha256.Size {
 		return false
 	}
-	got, err := digestOf(secret, salt, rounds)
+	got, err := computeSecretDigest(secret, salt, rounds)
 	return err == nil && subtle.ConstantTimeCompare(got, want) == 1
 }
 
-// guessable reports whether a hash is of a secret that people may have thought of.
-func (h SecretHash) guessable() bool { return h != "" && !strings.HasPrefix(string(h), "0$") }
+// isGuessable reports whether h is the hash of a short secret, which a person may have chosen.
+func (h SecretHash) isGuessable() bool { return h != "" && !strings.HasPrefix(string(h), "0$") }
 
-// Guessable reports whether somebody who tries often enough may find a secret of the client's.
-func (c *Client) Guessable() bool { return c.Secret.guessable() || c.OldSecret.guessable() }
+// HasGuessableSecret reports whether the client's current or previous secret is short enough to be
+// brute-forced.
+func (c *Client) HasGuessableSecret() bool {
+	return c.Secret.isGuessable() || c.OldSecret.isGuessable()
+}
 
-// Proves reports whether a secret is the client's at a time. Public clients have none.
-func (c *Client) Proves(secret string, now time.Time) bool {
+// VerifySecret reports whether secret is the client's current secret, or its previous one if that
+// has not expired at now. It returns false for public clients.
+func (c *Client) VerifySecret(secret string, now time.Time) bool {
 	if c.Public {
 		return false
 	}
-	return c.Secret.Of(secret) || now.Before(c.OldUntil) && c.OldSecret.Of(secret)
+	return c.Secret.Verify(secret) || now.Before(c.OldSecretExpiry) && c.OldSecret.Verify(secret)
 }

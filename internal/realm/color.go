@@ -7,34 +7,35 @@ import (
 	"strings"
 )
 
-// Colour is an opaque colour of the web: red, green, blue.
-type Colour [3]byte
+// Color is an opaque sRGB color: red, green and blue.
+type Color [3]byte
 
-// The grounds that the login page has in its two modes, and the contrast that text on
-// them needs (WCAG 2.2, AA).
+// Background colors of the login page in light and dark mode.
 var (
-	lightGround = Colour{0xff, 0xff, 0xff} //nolint:gochecknoglobals // a constant that Go cannot spell
-	darkGround  = Colour{0x1c, 0x1b, 0x18} //nolint:gochecknoglobals // as above
+	lightBackground = Color{0xff, 0xff, 0xff} //nolint:gochecknoglobals // Go has no array constants
+	darkBackground  = Color{0x1c, 0x1b, 0x18} //nolint:gochecknoglobals // Go has no array constants
 )
 
-const legible = 4.5
+// minContrast is the minimum contrast ratio for text (WCAG 2.2, level AA).
+const minContrast = 4.5
 
-// ParseColour reads #rgb and #rrggbb.
-func ParseColour(text string) (Colour, error) {
-	digits, ok := strings.CutPrefix(strings.TrimSpace(text), "#")
+// ParseColor parses a CSS color of the form #rgb or #rrggbb.
+func ParseColor(s string) (Color, error) {
+	digits, ok := strings.CutPrefix(strings.TrimSpace(s), "#")
 	if len(digits) == 3 {
 		digits = string([]byte{digits[0], digits[0], digits[1], digits[1], digits[2], digits[2]})
 	}
 	raw, err := hex.DecodeString(digits)
-	if !ok || err != nil || len(raw) != len(Colour{}) {
-		return Colour{}, fmt.Errorf("%.40q is not a valid color: use the form #17604f", text)
+	if !ok || err != nil || len(raw) != len(Color{}) {
+		return Color{}, fmt.Errorf("%.40q is not a valid color: use the form #17604f", s)
 	}
-	return Colour(raw), nil
+	return Color(raw), nil
 }
 
-func (c Colour) String() string { return "#" + hex.EncodeToString(c[:]) }
+func (c Color) String() string { return "#" + hex.EncodeToString(c[:]) }
 
-func (c Colour) luminance() float64 {
+// luminance returns the color's relative luminance as WCAG defines it, from 0 to 1.
+func (c Color) luminance() float64 {
 	linear := func(b byte) float64 {
 		v := float64(b) / 255
 		if v <= 0.04045 {
@@ -45,70 +46,71 @@ func (c Colour) luminance() float64 {
 	return 0.2126*linear(c[0]) + 0.7152*linear(c[1]) + 0.0722*linear(c[2])
 }
 
-// Contrast is that of two colours, from 1 to 21.
-func (c Colour) Contrast(other Colour) float64 {
+// Contrast returns the WCAG contrast ratio of two colors, from 1 to 21.
+func (c Color) Contrast(other Color) float64 {
 	a, b := c.luminance(), other.luminance()
 	return (max(a, b) + 0.05) / (min(a, b) + 0.05)
 }
 
-// toward mixes a part of another colour in.
-func (c Colour) toward(other Colour, part float64) Colour {
+// mix blends c with other. A fraction of 0 returns c, and 1 returns other.
+func (c Color) mix(other Color, fraction float64) Color {
 	for i := range c {
-		c[i] = byte(math.Round(float64(c[i]) + (float64(other[i])-float64(c[i]))*part))
+		c[i] = byte(math.Round(float64(c[i]) + (float64(other[i])-float64(c[i]))*fraction))
 	}
 	return c
 }
 
-// legibleOn is the nearest colour toward another that can be read on a ground.
-func (c Colour) legibleOn(ground, toward Colour) Colour {
-	for part := 0.0; part < 1; part += 0.02 {
-		if mixed := c.toward(toward, part); mixed.Contrast(ground) >= legible {
+// ensureContrast shifts c toward target just far enough to reach minContrast against background.
+func (c Color) ensureContrast(background, target Color) Color {
+	for fraction := 0.0; fraction < 1; fraction += 0.02 {
+		if mixed := c.mix(target, fraction); mixed.Contrast(background) >= minContrast {
 			return mixed
 		}
 	}
-	return toward
+	return target
 }
 
-// Accent is the colour of links and of the first button, with what goes with it, on the
-// light page and on the dark one.
-type Accent struct{ Colour, Over, Text Colour }
+// Accent holds the colors of links and the primary button for one color scheme: the base color, its
+// hover variant, and the button's text color.
+type Accent struct{ Color, Hover, Text Color }
 
-// Accents are made of the one colour that a theme names.
-func (c Colour) Accents() (light, dark Accent) {
-	black, white := Colour{}, Colour{0xff, 0xff, 0xff}
-	light = Accent{Colour: c, Over: c.toward(black, 0.2), Text: white}
-	on := c.lit().legibleOn(darkGround, white)
-	return light, Accent{Colour: on, Over: on.toward(white, 0.25), Text: on.toward(black, 0.88).legibleOn(on, black)}
+// Accents derives the light mode and dark mode colors from c, the theme's accent color.
+func (c Color) Accents() (light, dark Accent) {
+	black, white := Color{}, Color{0xff, 0xff, 0xff}
+	light = Accent{Color: c, Hover: c.mix(black, 0.2), Text: white}
+	darkAccent := c.lighten().ensureContrast(darkBackground, white)
+	return light, Accent{Color: darkAccent, Hover: darkAccent.mix(white, 0.25), Text: darkAccent.mix(black, 0.88).ensureContrast(darkAccent, black)}
 }
 
-// lit is the same hue as bright as it takes on a dark ground: white mixed in would make it
-// grey.
-func (c Colour) lit() Colour {
-	const bright = 0.67 // lightness
+// lighten returns a color with the same hue that is bright enough for a dark background. It raises
+// the HSL lightness, because mixing in white would make the color gray.
+func (c Color) lighten() Color {
+	const lightness = 0.67 // target HSL lightness, from 0 to 1
 	high, low := float64(max(c[0], c[1], c[2])), float64(min(c[0], c[1], c[2]))
 	middle := (high + low) / 2
-	if high == low || middle >= bright*255 {
-		return c.toward(Colour{0xff, 0xff, 0xff}, bright)
+	if high == low || middle >= lightness*255 {
+		return c.mix(Color{0xff, 0xff, 0xff}, lightness)
 	}
-	vivid := 0.8 * (high - low) / min(high+low, 510-high-low) // saturation, a little less than it had
-	chroma := (1 - math.Abs(2*bright-1)) * vivid * 255
+	saturation := 0.8 * (high - low) / min(high+low, 510-high-low) // 80% of the original HSL saturation
+	chroma := (1 - math.Abs(2*lightness-1)) * saturation * 255
 	for i := range c {
-		c[i] = byte(math.Round(bright*255 + chroma*((float64(c[i])-middle)/(high-low))))
+		c[i] = byte(math.Round(lightness*255 + chroma*((float64(c[i])-middle)/(high-low))))
 	}
 	return c
 }
 
-// CheckAccent refuses a colour whose text cannot be read, and names one that passes.
-func CheckAccent(text string) error {
-	if text == "" {
+// CheckAccent returns an error if s is not a color or has too little contrast against white. The
+// error suggests a similar color that passes. An empty string is valid.
+func CheckAccent(s string) error {
+	if s == "" {
 		return nil
 	}
-	c, err := ParseColour(text)
+	c, err := ParseColor(s)
 	if err != nil {
 		return err
 	}
-	if has := c.Contrast(lightGround); has < legible {
-		return fmt.Errorf("%s has a contrast ratio of %.1f against white, but text needs %.1f: try %s", c, has, legible, c.legibleOn(lightGround, Colour{}))
+	if contrast := c.Contrast(lightBackground); contrast < minContrast {
+		return fmt.Errorf("%s has a contrast ratio of %.1f against white, but text needs %.1f: try %s", c, contrast, minContrast, c.ensureContrast(lightBackground, Color{}))
 	}
 	return nil
 }

@@ -9,79 +9,84 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// Deployment are the settings that all realms share: how cookies are made, and
-// how the API treats requests. Its defaults are those of the process; documents
-// of the whole deployment override them at once on every member.
+// Deployment holds the settings that all realms share: cookie attributes, and how the API handles
+// requests. The process configuration provides the defaults. Global settings documents override
+// them, with immediate effect on every member.
 type Deployment struct {
 	Cookies Cookies
-	// NoCSRFFilter turns the X-Requested-With rule off (csrfFilterEnabled=false).
+	// NoCSRFFilter disables the CSRF check that requires an X-Requested-With header (AM:
+	// csrfFilterEnabled=false).
 	NoCSRFFilter bool
-	// DefaultVersion answers a request without Accept-API-Version (defaultVersion).
+	// DefaultVersion selects the API version for requests without an Accept-API-Version header (AM:
+	// defaultVersion).
 	DefaultVersion DefaultVersion
-	// Site is the origin at which clients reach this server, empty when the
-	// configuration does not say (http.publicURL).
-	Site string
-	// Origins are the sites of others whose pages may call the API with credentials
+	// PublicOrigin is the origin at which clients reach this server. It is empty if http.publicURL
+	// is not configured.
+	PublicOrigin string
+	// CORSOrigins lists the other origins whose pages may call the API with credentials
 	// (http.origins).
-	Origins []string
-	// Console is where a login leads when nobody has said where: below the server's own path.
-	Console string
-	// Locale is what login pages are told to speak when a browser asks for
-	// nothing (the Platform service's locale).
+	CORSOrigins []string
+	// ConsolePath is the redirect target after a login if no other is specified. It is below the
+	// server's base path.
+	ConsolePath string
+	// Locale is the default language that is reported to login pages, for browsers that request
+	// none (AM: the Platform service's locale).
 	Locale string
-	// MaxGoto is the longest goto parameter in bytes, at most MaxURL
-	// (org.forgerock.openam.redirecturlvalidator.maxUrlLength).
-	MaxGoto int
-	// TrustsTransactionID takes X-ForgeRock-TransactionId from requests
-	// (org.forgerock.http.TrustTransactionHeader).
+	// MaxGotoBytes is the maximum length of the goto parameter, at most MaxURLBytes (AM:
+	// org.forgerock.openam.redirecturlvalidator.maxUrlLength).
+	MaxGotoBytes int
+	// TrustsTransactionID accepts the X-ForgeRock-TransactionId header of requests (AM:
+	// org.forgerock.http.TrustTransactionHeader).
 	TrustsTransactionID bool
-	// ValidatesUsers is told to login pages: they compare a session's user with
-	// the one they know (org.forgerock.openam.xui.user.session.validation.enabled).
+	// ValidatesUsers is reported to login pages, and asks them to verify that a session belongs to
+	// the expected user (AM: org.forgerock.openam.xui.user.session.validation.enabled).
 	ValidatesUsers bool
 }
 
-// DefaultDeployment has AM's defaults.
+// DefaultDeployment returns AM's defaults for the settings that all realms share.
 func DefaultDeployment() Deployment {
 	return Deployment{
 		Cookies: Cookies{
 			Name: "iPlanetDirectoryPro", HTTPOnly: true, SameSite: SameSiteOff, LBName: "amlbcookie", LBValue: "01",
 		},
-		Console:        "/am/console",
+		ConsolePath:    "/am/console",
 		Locale:         "en_US",
-		MaxGoto:        MaxURL,
+		MaxGotoBytes:   MaxURLBytes,
 		ValidatesUsers: true,
 	}
 }
 
-// DefaultVersion says which resource version a request gets that names none
-// (AM's global REST setting defaultVersion).
+// DefaultVersion selects the API resource version for a request that specifies none (AM's global
+// REST setting defaultVersion).
 type DefaultVersion int
 
-// The three settings of AM. None refuses such a request.
+// The values of AM's defaultVersion setting. VersionNone rejects requests that specify no version.
 const (
-	Latest DefaultVersion = iota
-	Oldest
-	None
+	VersionLatest DefaultVersion = iota
+	VersionOldest
+	VersionNone
 )
 
-// Cookies says how cookies are named and marked (am-contract section 4.3).
+// Cookies holds the names and attributes of the session cookie and the load balancer cookie.
 type Cookies struct {
-	// Name of the session cookie, and of the header that may stand for it.
+	// Name is the name of the session cookie, and of the header that can carry the session token
+	// instead.
 	Name string
-	// Secure and HTTPOnly mark both cookies.
+	// Secure and HTTPOnly set these attributes on the session cookie and the load balancer cookie.
 	Secure, HTTPOnly bool
 	SameSite         SameSite
-	// Domains get one cookie each; none makes host-only cookies.
+	// Domains lists the cookie domains. Each cookie is set once per domain, or as a host-only
+	// cookie if the list is empty.
 	Domains []string
-	// LBName and LBValue are the load balancer cookie. A member may have a value
-	// of its own.
+	// LBName and LBValue are the name and value of the load balancer cookie. The value can differ
+	// between members.
 	LBName, LBValue string
 }
 
-// SameSite is the attribute of that name, by AM's word for it.
+// SameSite is the value of a cookie's SameSite attribute, as AM spells it.
 type SameSite string
 
-// What AM offers. SameSiteOff writes no attribute.
+// The SameSite values that AM supports. SameSiteOff omits the attribute.
 const (
 	SameSiteOff    SameSite = "off"
 	SameSiteLax    SameSite = "lax"
@@ -89,13 +94,14 @@ const (
 	SameSiteNone   SameSite = "none"
 )
 
-// Equal reports whether both make the same cookies.
+// Equal reports whether c and other produce identical cookies.
 func (c Cookies) Equal(other Cookies) bool {
 	return c.Name == other.Name && c.Secure == other.Secure && c.HTTPOnly == other.HTTPOnly && c.SameSite == other.SameSite &&
 		c.LBName == other.LBName && c.LBValue == other.LBValue && slices.Equal(c.Domains, other.Domains)
 }
 
-// Check says what browsers, or readers of headers, would not understand.
+// Check returns an error if the cookie settings are malformed, or if browsers would reject the
+// cookies.
 func (c Cookies) Check() error {
 	switch c.SameSite {
 	case SameSiteOff, SameSiteLax, SameSiteStrict:
@@ -106,8 +112,8 @@ func (c Cookies) Check() error {
 	default:
 		return fmt.Errorf("SameSite %q is not one of off, lax, strict, none", c.SameSite)
 	}
-	for _, text := range append([]string{c.Name, c.LBName, c.LBValue}, c.Domains...) {
-		if err := CheckToken(text); err != nil {
+	for _, s := range append([]string{c.Name, c.LBName, c.LBValue}, c.Domains...) {
+		if err := CheckCookieToken(s); err != nil {
 			return err
 		}
 	}
@@ -117,53 +123,55 @@ func (c Cookies) Check() error {
 	return errors.Join(c.CheckName(c.Name), c.CheckName(c.LBName))
 }
 
-// CheckName says why browsers would drop a cookie of this name with these marks: some
-// names promise what must then be so, in any case of letters (RFC 6265bis section 4.1.3).
+// CheckName returns an error if browsers would reject a cookie with this name and the attributes of
+// c. Name prefixes such as __Host- and __Secure- require certain attributes (RFC 6265bis, section
+// 4.1.3).
 func (c Cookies) CheckName(name string) error {
-	promise := PromiseOf(name)
+	required := CookiePrefixRequirements(name)
 	switch {
-	case promise.Secure && !c.Secure:
+	case required.Secure && !c.Secure:
 		return fmt.Errorf("browsers reject a cookie named %s unless it is Secure", name)
-	case promise.HTTPOnly && !c.HTTPOnly:
+	case required.HTTPOnly && !c.HTTPOnly:
 		return fmt.Errorf("browsers reject a cookie named %s unless it is HttpOnly", name)
-	case promise.Host && len(c.Domains) > 0:
+	case required.HostOnly && len(c.Domains) > 0:
 		return fmt.Errorf("browsers reject a cookie named %s if it has a domain", name)
 	}
 	return nil
 }
 
-// Promise is what the name of a cookie says of it.
-type Promise struct {
+// CookieRequirements lists the attributes that a cookie must have because of its name prefix.
+type CookieRequirements struct {
 	Secure, HTTPOnly bool
-	// Host is for a cookie of the host alone: without a domain, and with the path "/".
-	Host bool
+	// HostOnly requires a cookie without a Domain attribute and with the path "/".
+	HostOnly bool
 }
 
-// PromiseOf reads the beginning of a name.
-func PromiseOf(name string) Promise {
+// CookiePrefixRequirements returns the attributes that browsers require of a cookie whose name
+// starts with a prefix such as __Host- or __Secure-. Prefixes are case-insensitive.
+func CookiePrefixRequirements(name string) CookieRequirements {
 	name = strings.ToLower(name)
 	switch {
 	case strings.HasPrefix(name, "__host-http-"):
-		return Promise{Secure: true, HTTPOnly: true, Host: true}
+		return CookieRequirements{Secure: true, HTTPOnly: true, HostOnly: true}
 	case strings.HasPrefix(name, "__host-"):
-		return Promise{Secure: true, Host: true}
+		return CookieRequirements{Secure: true, HostOnly: true}
 	case strings.HasPrefix(name, "__http-"):
-		return Promise{Secure: true, HTTPOnly: true}
+		return CookieRequirements{Secure: true, HTTPOnly: true}
 	}
-	return Promise{Secure: strings.HasPrefix(name, "__secure-")}
+	return CookieRequirements{Secure: strings.HasPrefix(name, "__secure-")}
 }
 
-// maxToken bounds a cookie's name, value or domain, in bytes.
-const maxToken = 256
+// maxCookieTokenBytes limits the length of a cookie's name, value or domain.
+const maxCookieTokenBytes = 256
 
-// CheckToken takes tokens of RFC 9110: what cookie names, values and domains of
-// ours are made of.
-func CheckToken(text string) error {
-	if text == "" || len(text) > maxToken {
-		return fmt.Errorf("%.80q is not allowed in a cookie: use 1 to %d characters", text, maxToken)
+// CheckCookieToken returns an error unless s is an HTTP token (RFC 9110) that can be used as a
+// cookie name, value or domain.
+func CheckCookieToken(s string) error {
+	if s == "" || len(s) > maxCookieTokenBytes {
+		return fmt.Errorf("%.80q is not allowed in a cookie: use 1 to %d characters", s, maxCookieTokenBytes)
 	}
-	if !httpguts.ValidHeaderFieldName(text) {
-		return fmt.Errorf("%.80q contains characters that are not allowed in a cookie", text)
+	if !httpguts.ValidHeaderFieldName(s) {
+		return fmt.Errorf("%.80q contains characters that are not allowed in a cookie", s)
 	}
 	return nil
 }

@@ -1,8 +1,7 @@
-// Package realm says what a realm is: its name and aliases, its settings, and where its
-// users may be sent.
+// Package realm defines a realm (a tenant): its name and aliases, its settings and OAuth clients,
+// and the validation of its redirect URLs.
 //
-// A realm is a slash path: "/" is the top level, "/alpha" a realm below it,
-// "/alpha/eu" one below that. Trees, identities and settings belong to exactly
-// one realm; nothing is inherited from a parent realm. How settings are read from
-// documents is said in package settings.
+// A realm's name is a path: "/" is the top-level realm, "/alpha" is below it, and "/alpha/eu" is
+// below that. Journeys, users and settings belong to exactly one realm, and nothing is inherited
+// from a parent realm. Package settings reads the settings from configuration documents.
 package realm

@@ -6,44 +6,45 @@ import (
 	"fmt"
 )
 
-// DocumentKind is what a Document configures.
+// DocumentKind identifies what a Document configures.
 type DocumentKind string
 
-// Kinds of documents. The body of each is the JSON that AM's configuration API
-// sends and takes for it, without _id and _rev.
+// Kinds of configuration documents. A document's body is the JSON that AM's configuration API uses
+// for that kind, without _id and _rev.
 const (
-	KindRealm    DocumentKind = "realm"    // a realm exists; ID is its name; kept under Root
-	KindSettings DocumentKind = "settings" // package settings says what is in them
-	KindGlobal   DocumentKind = "global"   // settings of the whole deployment, kept under Root
+	KindRealm    DocumentKind = "realm"    // declares a realm; ID is the realm's name; stored under Root
+	KindSettings DocumentKind = "settings" // a realm's settings, as defined in package settings
+	KindGlobal   DocumentKind = "global"   // settings for all realms; stored under Root
 	KindTree     DocumentKind = "tree"     // ID is the tree's name
 	KindNode     DocumentKind = "node"     // ID is the node's UUID; the body keeps _type
 	KindScript   DocumentKind = "script"   // ID is the script's UUID
 
 	KindEmailTemplate DocumentKind = "emailTemplate" // ID is the template's name
 	KindWebhook       DocumentKind = "webhook"       // ID is the webhook's name
-	KindClient        DocumentKind = "client"        // ID is what an application calls itself, see Client
+	KindClient        DocumentKind = "client"        // ID is the OAuth client_id; see Client
 
-	KindIdentityProvider DocumentKind = "identityProvider" // ID is the provider's name; the body keeps _type
+	KindIdentityProvider DocumentKind = "identityProvider" // ID is the identity provider's name; the body keeps _type
 )
 
-// Unset stands in a document where it names no script or tree, as in AM.
+// Unset is AM's marker value for "no script" or "no journey" in a document.
 const Unset = "[Empty]"
 
-// OwnKinds are the kinds of documents that configure a realm and are kept in it.
-func OwnKinds() []DocumentKind {
+// RealmScopedKinds returns the kinds of documents that configure a realm and are stored in that
+// realm.
+func RealmScopedKinds() []DocumentKind {
 	return []DocumentKind{KindTree, KindNode, KindScript, KindWebhook, KindEmailTemplate, KindClient, KindIdentityProvider, KindSettings}
 }
 
-// Kinds of documents that the cluster keeps for itself, under Root but for
-// KindVersion. They configure nothing: no API shows or takes them. What the first
-// two hold is said in package runs, what the third holds in package catalog.
+// Kinds of documents that hold internal cluster state. No API returns or accepts them. All except
+// KindVersion are stored under Root. Package runs defines the bodies of KindIncarnation and
+// KindBootstrap, and package catalog the body of KindVersion.
 const (
-	KindRun      DocumentKind = "run"      // which process uses a data folder; ID is the folder's
-	KindFounding DocumentKind = "founding" // with whom a journey was begun anew; ID is the journey's
-	// KindVersion is a version of a realm's tree that journeys began on, current
-	// or replaced; ID is the version.
+	KindIncarnation DocumentKind = "run"      // which process uses a data directory; ID is the directory's ID
+	KindBootstrap   DocumentKind = "founding" // the new replica set of a login whose original replicas are all gone; ID is the journey ID
+	// KindVersion is a current or replaced version of a journey definition on which logins have
+	// started. Its ID is the version.
 	KindVersion DocumentKind = "version"
-	KindKeys    DocumentKind = "keys" // the generations of keys for a purpose, which is its ID; see package clientside
+	KindKeys    DocumentKind = "keys" // the key generations for one purpose; ID is the purpose; see package clientside
 )
 
 // IDs of the settings documents.
@@ -53,61 +54,64 @@ const (
 	// DocumentProperties is AM's Session Property Whitelist service.
 	DocumentProperties = "amSessionPropertyWhitelist"
 	DocumentValidation = "validation"
-	// DocumentProvider is AM's OAuth2 Provider service. A realm without this document has none.
+	// DocumentProvider is AM's OAuth2 Provider service. A realm without this document issues no
+	// tokens.
 	DocumentProvider = "oauth-oidc"
-	// DocumentSojourn has what AM has no setting for.
+	// DocumentSojourn holds the settings that exist only in Sojourn and not in AM.
 	DocumentSojourn  = "sojourn"
 	DocumentPlatform = "platform"
 	DocumentREST     = "rest"
-	// The properties of AM's server-default.
+	// These documents hold AM's default server properties (server-default).
 	DocumentServerSession  = "server-session"
 	DocumentServerSecurity = "server-security"
 	DocumentServerAdvanced = "server-advanced"
 )
 
-// MaxDocument bounds a document's body, in bytes.
-const MaxDocument = 1 << 20
+// MaxDocumentBytes limits the size of a document's body.
+const MaxDocumentBytes = 1 << 20
 
-// Document is one piece of a realm's configuration, as it is stored.
+// Document is one stored item of a realm's configuration, such as a journey, script or OAuth
+// client.
 type Document struct {
 	Kind  DocumentKind
 	Realm Name
 	ID    string
-	// Rev changes with every write; a decimal number, as AM shows it.
+	// Rev is the document's revision, a decimal number as in AM. It changes with every write.
 	Rev  string
 	Body json.RawMessage
 }
 
-// Write is one of several writes that are made together: a document is stored as a
-// whole, whatever its Rev says, or with Delete it is removed if it is there.
-type Write struct {
+// DocumentWrite is one operation in a batch of writes. It replaces the whole document regardless of
+// Rev or, if Delete is set, removes the document if it exists.
+type DocumentWrite struct {
 	Document
 
 	Delete bool
 }
 
-// Getter returns a document, ErrNoDocument when there is none.
-type Getter func(kind DocumentKind, r Name, id string) (Document, error)
+// DocumentGetter returns a stored document, or ErrNoDocument if it does not exist.
+type DocumentGetter func(kind DocumentKind, realmName Name, id string) (Document, error)
 
-// What a document store reports beside its answers.
+// Errors that a document store returns.
 var (
 	ErrNoDocument = errors.New("no such document")
-	// ErrConflict says that a precondition on the revision did not hold.
+	// ErrConflict is returned when a write's Precondition is not met.
 	ErrConflict = errors.New("the document was changed concurrently")
 )
 
-// Precondition of a write: the zero value asks for none.
+// Precondition makes a document write conditional, for optimistic locking. The zero value writes
+// unconditionally.
 type Precondition struct {
-	// IfMatch wants the stored revision to be this one; "*" any.
+	// IfMatch is the revision that the stored document must have. "*" matches any revision.
 	IfMatch string
-	// IfNoneMatch wants no document to be there.
+	// IfNoneMatch requires that the document does not exist yet.
 	IfNoneMatch bool
 }
 
-// SettingError says that a settings document holds what it cannot hold.
+// SettingError reports an invalid value in a configuration document.
 type SettingError struct {
-	// Document is the document's ID; Attribute is the dotted path in it
-	// ("dynamic.maxIdleTime"), empty when it is not JSON.
+	// Document is the document's ID. Attribute is the dotted path of the invalid value, such as
+	// "dynamic.maxIdleTime", or empty if the whole document is invalid.
 	Document, Attribute string
 	Detail              string
 }

@@ -12,111 +12,109 @@ import (
 	"unicode/utf8"
 )
 
-// MaxURL is the longest URL, in bytes, that a client may ask to be sent to (AM:
+// MaxURLBytes is the maximum length of a redirect URL that a client may request (AM:
 // org.forgerock.openam.redirecturlvalidator.maxUrlLength).
-const MaxURL = 2000
+const MaxURLBytes = 2000
 
-// maxAsking bounds the address at which an application asks for its user, in bytes: all
-// that it wants back is in there.
-const maxAsking = 8 << 10
+// maxAuthorizeURLBytes limits a redirect back to the OAuth authorization endpoint. It is larger
+// than MaxURLBytes because the URL holds the whole authorization request.
+const maxAuthorizeURLBytes = 8 << 10
 
-// GotoAllowed reports whether a client may be sent to target after a journey in a
-// realm with these settings: where GotoPatterns lead, and anywhere on the site at
-// which the configuration says that clients reach this server.
-func (s *Settings) GotoAllowed(target string) bool {
-	return len(target) <= s.Deployment.MaxGoto && (GotoAllowed(s.GotoPatterns, target) || OnSite(s.Deployment.Site, target)) || Authorizes(target)
+// AllowsGoto reports whether a user may be redirected to target after a login in this realm. target
+// must be a relative URL, match GotoPatterns, or be on the server's public origin.
+func (s *Settings) AllowsGoto(target string) bool {
+	return len(target) <= s.Deployment.MaxGotoBytes && (IsGotoAllowed(s.GotoPatterns, target) || IsSameOrigin(s.Deployment.PublicOrigin, target)) || IsAuthorizeURL(target)
 }
 
-// Authorizes reports whether target is where applications ask for their users on this site,
-// without its origin. Whoever logs in for one comes back to it, however long it is.
-func Authorizes(target string) bool {
+// IsAuthorizeURL reports whether target is a relative URL of this server's OAuth authorization
+// endpoint. A login may return to such a URL even if it exceeds the usual goto length limit.
+func IsAuthorizeURL(target string) bool {
 	path, _, _ := strings.Cut(target, "?")
-	return len(target) <= maxAsking && strings.Contains(path, "/oauth2/") && strings.HasSuffix(path, "/authorize") &&
-		clean(target) && withinSite(target)
+	return len(target) <= maxAuthorizeURLBytes && strings.Contains(path, "/oauth2/") && strings.HasSuffix(path, "/authorize") &&
+		hasOnlySafeURLChars(target) && isSafeRelativeURL(target)
 }
 
-// OnSite reports whether target is an absolute URL of a site. That is an origin,
-// "https://login.example.com", or the host and port alone, as a request names them:
-// then http and https are both meant, for behind a proxy nobody else knows.
-func OnSite(site, target string) bool {
-	u, ok := readTarget(target)
+// IsSameOrigin reports whether target is an absolute URL on origin, such as
+// "https://login.example.com". origin may also be just a host and port, as in a Host header. Then
+// both http and https match, because the scheme is unknown behind a proxy.
+func IsSameOrigin(origin, target string) bool {
+	u, ok := parseTarget(target)
 	if !ok || u.scheme == "" {
 		return false
 	}
-	if !strings.Contains(site, "://") {
-		site = u.scheme + "://" + site
+	if !strings.Contains(origin, "://") {
+		origin = u.scheme + "://" + origin
 	}
-	own, ok := readTarget(site)
-	return ok && own == location{u.scheme, u.host, u.port, "/", ""}
+	originURL, ok := parseTarget(origin)
+	return ok && originURL == parsedURL{u.scheme, u.host, u.port, "/", ""}
 }
 
-// GotoAllowed reports whether a client may be sent to target: a reference within
-// this site ("/profile", "?a=b", "#top"), or an absolute http or https URL that one
-// of the patterns lists. Absolute URLs of this site are OnSite's. A reference that
-// begins otherwise is refused: behind "https://login.example.co" both "m/x" and
-// "@evil.example" name another host.
+// IsGotoAllowed prevents open redirects. It reports whether target is a relative URL that starts
+// with "/", "?" or "#", or an absolute http or https URL that matches one of patterns. Use
+// IsSameOrigin for absolute URLs of this server. Other relative URLs are rejected: appended to
+// "https://login.example.co", both "m/x" and "@evil.example" would change the host.
 //
-// What browsers and servers read in different ways is refused, listed or not:
-// control characters, spaces, backslashes, "//host", other schemes, user names
-// before the host, dot segments, encoded slashes in front of a host, and all
-// above MaxURL (am-contract section 5.6). A pattern that cannot be read allows
-// nothing.
-func GotoAllowed(patterns []string, target string) bool {
-	u, ok := readTarget(target)
+// URLs that browsers and servers parse differently are always rejected: those with control
+// characters, spaces, backslashes, "//host", other schemes, user info, dot segments or encoded
+// slashes before a host. So are URLs longer than MaxURLBytes. An invalid pattern matches nothing.
+func IsGotoAllowed(patterns []string, target string) bool {
+	u, ok := parseTarget(target)
 	switch {
 	case !ok:
 		return false
 	case u.scheme == "":
-		return withinSite(target)
+		return isSafeRelativeURL(target)
 	}
-	return slices.ContainsFunc(patterns, func(text string) bool {
-		p, err := parsePattern(text)
+	return slices.ContainsFunc(patterns, func(s string) bool {
+		p, err := parseGotoPattern(s)
 		return err == nil && p.matches(u)
 	})
 }
 
-// CheckGotoPattern says what is wrong with an entry of validGotoDestinations.
+// CheckGotoPattern returns an error if pattern is not a valid entry for validGotoDestinations, the
+// redirect allowlist.
 func CheckGotoPattern(pattern string) error {
-	_, err := parsePattern(pattern)
+	_, err := parseGotoPattern(pattern)
 	return err
 }
 
-// location is an absolute URL in the parts that patterns compare: scheme and
-// host in lower case, the port always there, path and query as they were sent.
-// query has its question mark. The fragment, which no server sees, is left out.
-type location struct{ scheme, host, port, path, query string }
+// parsedURL holds the parts of an absolute URL that patterns are matched against. The scheme and
+// host are lowercase, the port is always set, and the path and query are as sent. The query
+// includes its "?". The fragment is omitted, because servers never see it.
+type parsedURL struct{ scheme, host, port, path, query string }
 
-// readTarget takes a URL apart; a relative one only as far as its scheme.
-func readTarget(text string) (location, bool) {
-	if text == "" || len(text) > MaxURL || !clean(text) {
-		return location{}, false
+// parseTarget parses a redirect URL and reports whether it is well formed and unambiguous. For a
+// relative URL it returns the zero parsedURL, and the caller must check the path.
+func parseTarget(target string) (parsedURL, bool) {
+	if target == "" || len(target) > MaxURLBytes || !hasOnlySafeURLChars(target) {
+		return parsedURL{}, false
 	}
-	u, err := url.Parse(text)
+	u, err := url.Parse(target)
 	if err != nil || u.Opaque != "" || u.User != nil {
-		return location{}, false
+		return parsedURL{}, false
 	}
 	if u.Scheme == "" && u.Host == "" {
-		return location{}, true
+		return parsedURL{}, true
 	}
-	l := location{scheme: u.Scheme, host: strings.ToLower(u.Hostname()), port: u.Port(), path: u.EscapedPath()}
+	parsed := parsedURL{scheme: u.Scheme, host: strings.ToLower(u.Hostname()), port: u.Port(), path: u.EscapedPath()}
 	if u.RawQuery != "" || u.ForceQuery {
-		l.query = "?" + u.RawQuery
+		parsed.query = "?" + u.RawQuery
 	}
-	if l.port == "" && !strings.HasSuffix(u.Host, ":") {
-		l.port = defaultPort(u.Scheme)
+	if parsed.port == "" && !strings.HasSuffix(u.Host, ":") {
+		parsed.port = defaultPort(u.Scheme)
 	}
-	l.path = cmp.Or(l.path, "/")
-	ok := defaultPort(l.scheme) != "" && validHost(l.host) && validPort(l.port) && plainPath(l.path)
-	return l, ok
+	parsed.path = cmp.Or(parsed.path, "/")
+	ok := defaultPort(parsed.scheme) != "" && isValidHost(parsed.host) && isValidPort(parsed.port) && hasNoDotSegments(parsed.path)
+	return parsed, ok
 }
 
-// clean refuses what is taken out, trimmed or turned round by some readers of
-// URLs and not by others.
-func clean(text string) bool {
-	if !utf8.ValidString(text) {
+// hasOnlySafeURLChars reports whether s is valid UTF-8 without whitespace, backslashes or
+// unprintable characters. URL parsers differ in whether they strip or rewrite those characters.
+func hasOnlySafeURLChars(s string) bool {
+	if !utf8.ValidString(s) {
 		return false
 	}
-	for _, r := range text {
+	for _, r := range s {
 		if r == '\\' || r == utf8.RuneError || unicode.IsSpace(r) || !unicode.IsPrint(r) {
 			return false
 		}
@@ -124,10 +122,11 @@ func clean(text string) bool {
 	return true
 }
 
-// CheckURL says why a setting cannot be the URL that somebody is sent to.
-func CheckURL(text string) error {
-	if len(text) > MaxURL || !clean(text) {
-		return fmt.Errorf("%.200q is not a URL of at most %d bytes", text, MaxURL)
+// CheckURL returns an error if s, a URL from the settings, is too long or contains unsafe
+// characters.
+func CheckURL(s string) error {
+	if len(s) > MaxURLBytes || !hasOnlySafeURLChars(s) {
+		return fmt.Errorf("%.200q is not a URL of at most %d bytes", s, MaxURLBytes)
 	}
 	return nil
 }
@@ -142,12 +141,10 @@ func defaultPort(scheme string) string {
 	return ""
 }
 
-// validHost takes names of ASCII letters, digits, hyphens, underscores and dots, and
-// IP addresses. A name with other letters has an ASCII form that it must be
-// written in, and an address the form that browsers give it: they read
-// "0x7f.1" as 127.0.0.1, so a pattern would be compared with another host than
-// they go to.
-func validHost(host string) bool {
+// isValidHost reports whether host is a lowercase ASCII host name or an IP address in canonical
+// form. Other spellings are rejected because browsers rewrite them (for example "0x7f.1" to
+// 127.0.0.1), so the allowlist would check a different host than the browser visits.
+func isValidHost(host string) bool {
 	if strings.Contains(host, ":") {
 		a, err := netip.ParseAddr(host)
 		return err == nil && a.Zone() == "" && !a.Is4In6() && a.String() == host
@@ -156,16 +153,16 @@ func validHost(host string) bool {
 		strings.Contains(host, "..") || host[0] == '.' {
 		return false
 	}
-	if last := host[strings.LastIndexByte(strings.TrimSuffix(host, "."), '.')+1:]; !numeric(last) {
+	if last := host[strings.LastIndexByte(strings.TrimSuffix(host, "."), '.')+1:]; !isNumericLabel(last) {
 		return true
 	}
 	_, err := netip.ParseAddr(host)
 	return err == nil
 }
 
-// numeric reports whether a host that ends in this label is an address to
-// browsers: a number, or one in hexadecimal.
-func numeric(label string) bool {
+// isNumericLabel reports whether a DNS label is a decimal or hexadecimal number. Browsers parse a
+// host that ends in such a label as an IPv4 address.
+func isNumericLabel(label string) bool {
 	label = strings.TrimSuffix(label, ".")
 	if digits, ok := strings.CutPrefix(label, "0x"); ok {
 		return strings.Trim(digits, "0123456789abcdef") == ""
@@ -173,12 +170,13 @@ func numeric(label string) bool {
 	return strings.Trim(label, "0123456789") == ""
 }
 
-func validPort(port string) bool {
+func isValidPort(port string) bool {
 	return port != "" && len(port) <= 5 && strings.Trim(port, "0123456789") == "" && port[0] != '0'
 }
 
-// plainPath refuses paths that lead elsewhere once somebody tidies them up.
-func plainPath(path string) bool {
+// hasNoDotSegments reports whether path is free of "." and ".." segments, including percent-encoded
+// ones. Normalizing such segments would change where the path leads.
+func hasNoDotSegments(path string) bool {
 	for segment := range strings.SplitSeq(path, "/") {
 		switch decoded := strings.NewReplacer("%2e", ".", "%2E", ".").Replace(segment); decoded {
 		case ".", "..":
@@ -188,67 +186,69 @@ func plainPath(path string) bool {
 	return true
 }
 
-// withinSite judges a relative reference: it must stay one for every reader,
-// also for one that decodes it first, for one that leaves a broken escape as it
-// is, and for one that puts it behind the host.
-func withinSite(text string) bool {
-	path, _, _ := strings.Cut(text, "#")
+// isSafeRelativeURL reports whether the relative URL ref stays on this site however it is
+// processed: unchanged, percent-decoded (with invalid escapes left in place), or appended to the
+// host.
+func isSafeRelativeURL(ref string) bool {
+	path, _, _ := strings.Cut(ref, "#")
 	path, _, _ = strings.Cut(path, "?")
-	if path != "" && path[0] != '/' || !plainPath(path) {
+	if path != "" && path[0] != '/' || !hasNoDotSegments(path) {
 		return false
 	}
-	for range 3 { // as it is, for a proxy, for the page behind it
-		if strings.Contains(path, "//") || strings.ContainsFunc(path, unsafe) {
+	for range 3 { // check the path as sent, as decoded by a proxy, and as decoded again by the application
+		if strings.Contains(path, "//") || strings.ContainsFunc(path, isUnsafePathRune) {
 			return false
 		}
-		path = unescape(path)
+		path = percentDecode(path)
 	}
 	return true
 }
 
-// unescape decodes what can be decoded, as browsers do.
-func unescape(text string) string {
-	if !strings.Contains(text, "%") {
-		return text
+// percentDecode decodes the valid percent escapes in s and leaves invalid ones unchanged, as
+// browsers do.
+func percentDecode(s string) string {
+	if !strings.Contains(s, "%") {
+		return s
 	}
-	out := make([]byte, 0, len(text))
-	for i := 0; i < len(text); i++ {
-		if text[i] == '%' && i+2 < len(text) {
-			if c, err := strconv.ParseUint(text[i+1:i+3], 16, 8); err == nil {
+	out := make([]byte, 0, len(s))
+	for i := 0; i < len(s); i++ {
+		if s[i] == '%' && i+2 < len(s) {
+			if c, err := strconv.ParseUint(s[i+1:i+3], 16, 8); err == nil {
 				out = append(out, byte(c))
 				i += 2
 				continue
 			}
 		}
-		out = append(out, text[i])
+		out = append(out, s[i])
 	}
 	return string(out)
 }
 
-// unsafe are control characters, backslashes, and what some readers take for a
-// slash or a backslash.
-func unsafe(r rune) bool {
+// isUnsafePathRune reports whether r is a control character, a backslash, or a fullwidth slash or
+// backslash, which some URL parsers treat as a separator.
+func isUnsafePathRune(r rune) bool {
 	return r == '\\' || r == '\uff0f' || r == '\uff3c' || unicode.IsControl(r)
 }
 
-// pattern is an entry of validGotoDestinations in its parts. In host, path and
-// query "*" stands for any text, "-*-" for any without a slash; neither crosses
-// into the next part, so that "*" never reaches over a question mark.
-type pattern struct{ scheme, host, port, path, query string }
+// gotoPattern is a parsed entry of validGotoDestinations. In the host, path and query, "*" matches
+// any string and "-*-" matches any string without a slash. Each part is matched separately, so a
+// wildcard in the path never matches the query.
+type gotoPattern struct{ scheme, host, port, path, query string }
 
-// parsePattern reads "https://app.example.com:443/*?*". Without a port the
-// scheme's own is meant, without a path "/", without a question mark no query.
-func parsePattern(text string) (pattern, error) {
-	fault := func(detail string) (pattern, error) {
-		return pattern{}, fmt.Errorf("URL pattern %.200q: %s", text, detail)
+// parseGotoPattern parses a URL pattern such as "https://app.example.com:443/*?*". The port
+// defaults to the scheme's port and the path to "/". A pattern without "?" matches only URLs
+// without a query.
+func parseGotoPattern(s string) (gotoPattern, error) {
+	invalid := func(detail string) (gotoPattern, error) {
+		return gotoPattern{}, fmt.Errorf("URL pattern %.200q: %s", s, detail)
 	}
-	if len(text) > MaxURL || !clean(text) || strings.Contains(text, "#") {
-		return fault("it is too long, or contains a space, a backslash, a fragment or a control character")
+	if len(s) > MaxURLBytes || !hasOnlySafeURLChars(s) || strings.Contains(s, "#") {
+		return invalid("it is too long, or contains a space, a backslash, a fragment or a control character")
 	}
-	scheme, rest, ok := strings.Cut(text, "://")
-	p := pattern{scheme: strings.ToLower(scheme)}
-	if !ok || !glob(p.scheme, "http") && !glob(p.scheme, "https") {
-		return fault("it must start with http:// or https://")
+	scheme, rest, ok := strings.Cut(s, "://")
+	p := gotoPattern{scheme: strings.ToLower(scheme)}
+	if !ok || !matchGlob(p.scheme, "http") && !matchGlob(p.scheme, "https") {
+		return invalid("it must start with http:// or https://")
 	}
 	end := strings.IndexAny(rest, "/?")
 	if end < 0 {
@@ -258,13 +258,13 @@ func parsePattern(text string) (pattern, error) {
 	p.host, p.port = authority, ""
 	if i := strings.LastIndexByte(authority, ':'); i > strings.LastIndexByte(authority, ']') {
 		p.host, p.port = authority[:i], authority[i+1:]
-		if p.port != "*" && !validPort(p.port) {
-			return fault("the port must be a number or *")
+		if p.port != "*" && !isValidPort(p.port) {
+			return invalid("the port must be a number or *")
 		}
 	}
 	p.host = strings.Trim(p.host, "[]")
-	if !validHost(strings.ReplaceAll(p.host, "*", "x")) {
-		return fault("it needs a host: an ASCII host name or an IP address, with * as a wildcard")
+	if !isValidHost(strings.ReplaceAll(p.host, "*", "x")) {
+		return invalid("it needs a host: an ASCII host name or an IP address, with * as a wildcard")
 	}
 	if i := strings.IndexByte(rest, '?'); i >= 0 {
 		rest, p.query = rest[:i], rest[i:]
@@ -275,40 +275,40 @@ func parsePattern(text string) (pattern, error) {
 	return p, nil
 }
 
-func (p pattern) matches(l location) bool {
+func (p gotoPattern) matches(target parsedURL) bool {
 	port := p.port
 	if port == "" {
-		port = defaultPort(l.scheme)
+		port = defaultPort(target.scheme)
 	}
-	return glob(p.scheme, l.scheme) && glob(p.host, l.host) && glob(port, l.port) &&
-		glob(p.path, l.path) && glob(p.query, l.query)
+	return matchGlob(p.scheme, target.scheme) && matchGlob(p.host, target.host) && matchGlob(port, target.port) &&
+		matchGlob(p.path, target.path) && matchGlob(p.query, target.query)
 }
 
-// glob compares text with a pattern of "*" and "-*-". It takes time in
-// proportion to the product of their lengths, whatever they hold.
-func glob(pattern, text string) bool {
-	// reached[i]: the pattern so far fits the first i bytes of text.
-	reached := make([]bool, len(text)+1)
-	reached[0] = true
+// matchGlob reports whether s matches pattern, in which "*" matches any string and "-*-" any string
+// without a slash. It does not backtrack, and takes O(len(pattern) * len(s)) time for any input.
+func matchGlob(pattern, s string) bool {
+	// matched[i] is true if the part of the pattern consumed so far matches s[:i].
+	matched := make([]bool, len(s)+1)
+	matched[0] = true
 	for len(pattern) > 0 {
 		switch {
 		case strings.HasPrefix(pattern, "-*-"):
 			pattern = pattern[3:]
-			for i := range len(text) {
-				reached[i+1] = reached[i+1] || reached[i] && text[i] != '/'
+			for i := range len(s) {
+				matched[i+1] = matched[i+1] || matched[i] && s[i] != '/'
 			}
 		case pattern[0] == '*':
 			pattern = pattern[1:]
-			for i := range len(text) {
-				reached[i+1] = reached[i+1] || reached[i]
+			for i := range len(s) {
+				matched[i+1] = matched[i+1] || matched[i]
 			}
 		default:
-			for i := len(text); i > 0; i-- {
-				reached[i] = reached[i-1] && text[i-1] == pattern[0]
+			for i := len(s); i > 0; i-- {
+				matched[i] = matched[i-1] && s[i-1] == pattern[0]
 			}
-			reached[0] = false
+			matched[0] = false
 			pattern = pattern[1:]
 		}
 	}
-	return reached[len(text)]
+	return matched[len(s)]
 }

@@ -42,7 +42,7 @@ func TestGotoAttacks(t *testing.T) {
 	for _, a := range attacks(t) {
 		t.Run(a.Why, func(t *testing.T) {
 			for _, target := range a.URLs {
-				if got := realm.GotoAllowed(a.Patterns, target); got != a.Allowed {
+				if got := realm.IsGotoAllowed(a.Patterns, target); got != a.Allowed {
 					t.Errorf("GotoAllowed(%q, %q) = %v", a.Patterns, target, got)
 				}
 			}
@@ -127,10 +127,10 @@ var pages = [...]string{"https://site.example/am/XUI/?realm=/", "http://site.exa
 
 // check says what is wrong with a target that realm.GotoAllowed allows.
 func (b *browser) check(patterns []string, target string) error {
-	if !realm.GotoAllowed(patterns, target) {
+	if !realm.IsGotoAllowed(patterns, target) {
 		return nil
 	}
-	within := realm.GotoAllowed(nil, target)
+	within := realm.IsGotoAllowed(nil, target)
 	for _, page := range pages {
 		site, err := b.read(page, page)
 		if err != nil {
@@ -221,7 +221,7 @@ func TestGotoAsBrowsersRead(t *testing.T) {
 	allowed := 0
 	for _, a := range attacks(t) {
 		for _, target := range a.URLs {
-			if realm.GotoAllowed(a.Patterns, target) {
+			if realm.IsGotoAllowed(a.Patterns, target) {
 				allowed++
 			}
 			if err := b.check(a.Patterns, target); err != nil {

@@ -23,7 +23,7 @@ func TestAuthorizes(t *testing.T) {
 		"/am/..\\evil.example/oauth2/authorize":                              false,
 		"/am/oauth2/x?goto=/authorize#" + strings.Repeat("a", 7000):          false,
 	} {
-		if settings.GotoAllowed(target) != want {
+		if settings.AllowsGoto(target) != want {
 			t.Errorf("%.80s: allowed is not %v", target, want)
 		}
 	}
@@ -77,8 +77,8 @@ func TestGotoAllowed(t *testing.T) {
 		{"pattern that cannot be read", []string{"*", "https://", "https://a b/*"}, "https://a.example/", false},
 
 		{"empty", app, "", false},
-		{"too long", app, "/" + strings.Repeat("a", realm.MaxURL), false},
-		{"as long as may be", app, "/" + strings.Repeat("a", realm.MaxURL-1), true},
+		{"too long", app, "/" + strings.Repeat("a", realm.MaxURLBytes), false},
+		{"as long as may be", app, "/" + strings.Repeat("a", realm.MaxURLBytes-1), true},
 		{"scheme-relative", app, "//evil.example", false},
 		{"scheme-relative, listed host", app, "//app.example.com/", false},
 		{"three slashes", app, "///evil.example", false},
@@ -138,7 +138,7 @@ func TestGotoAllowed(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := realm.GotoAllowed(tt.patterns, tt.url); got != tt.want {
+			if got := realm.IsGotoAllowed(tt.patterns, tt.url); got != tt.want {
 				t.Errorf("GotoAllowed(%q, %q) = %v", tt.patterns, tt.url, got)
 			}
 		})
@@ -165,7 +165,7 @@ func TestCheckGotoPattern(t *testing.T) {
 		{"space", "https://app.example.com/ *", false},
 		{"fragment", "https://app.example.com/#*", false},
 		{"line feed", "https://app.example.com/\n", false},
-		{"too long", "https://app.example.com/" + strings.Repeat("a", realm.MaxURL), false},
+		{"too long", "https://app.example.com/" + strings.Repeat("a", realm.MaxURLBytes), false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -184,13 +184,13 @@ func FuzzGotoAllowed(f *testing.F) {
 	}
 	base := &url.URL{Scheme: "https", Host: "site.example", Path: "/am/"}
 	f.Fuzz(func(t *testing.T, text string) {
-		if realm.GotoAllowed([]string{"https://a.example/*"}, text) && !realm.GotoAllowed(nil, text) {
+		if realm.IsGotoAllowed([]string{"https://a.example/*"}, text) && !realm.IsGotoAllowed(nil, text) {
 			u, err := url.Parse(text)
 			if err != nil || u.Host != "a.example" && !strings.EqualFold(u.Host, "a.example") && u.Port() != "443" || u.User != nil {
 				t.Fatalf("%q is allowed and is not on the listed host", text)
 			}
 		}
-		if !realm.GotoAllowed(nil, text) {
+		if !realm.IsGotoAllowed(nil, text) {
 			return
 		}
 		texts := []string{text}
@@ -221,10 +221,10 @@ func TestGotoLiteral(t *testing.T) {
 	})
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := address.Draw(t, "pattern"), address.Draw(t, "url")
-		if !realm.GotoAllowed([]string{a}, a) {
+		if !realm.IsGotoAllowed([]string{a}, a) {
 			t.Fatalf("%s does not allow itself", a)
 		}
-		if a != b && realm.GotoAllowed([]string{a}, b) {
+		if a != b && realm.IsGotoAllowed([]string{a}, b) {
 			t.Fatalf("%s allows %s", a, b)
 		}
 	})
@@ -232,19 +232,19 @@ func TestGotoLiteral(t *testing.T) {
 
 func TestOnSite(t *testing.T) {
 	s := realm.DefaultSettings()
-	s.Deployment.Site = "https://login.example.com"
+	s.Deployment.PublicOrigin = "https://login.example.com"
 	for target, want := range map[string]bool{
 		"https://login.example.com/app?x=1#y": true, "https://LOGIN.example.com:443": true, "/app": true,
 		"http://login.example.com/": false, "https://login.example.com:8443/": false, "https://login.example.com.evil.example/": false,
 		"https://login.example.com@evil.example/": false, "//login.example.com/": false, "https://login.example.com/../x": false,
-		"https://login.example.com/" + strings.Repeat("a", realm.MaxURL): false,
+		"https://login.example.com/" + strings.Repeat("a", realm.MaxURLBytes): false,
 	} {
-		if got := s.GotoAllowed(target); got != want {
+		if got := s.AllowsGoto(target); got != want {
 			t.Errorf("%.60s: %t", target, got)
 		}
 	}
 	for _, host := range []string{"", "a b", "evil.example/x", "x@evil.example", "evil.example?", "login.example.com\\"} {
-		if realm.OnSite(host, "https://evil.example/") || realm.OnSite(host, "https://login.example.com/") {
+		if realm.IsSameOrigin(host, "https://evil.example/") || realm.IsSameOrigin(host, "https://login.example.com/") {
 			t.Errorf("%q is a site", host)
 		}
 	}

@@ -15,52 +15,57 @@ import (
 	"sojourn/internal/redact"
 )
 
-// IdentityProvider is somebody else at whom users sign in, by OpenID Connect or OAuth 2.0: a
-// document of KindIdentityProvider, as in AM's Social Identity Provider Service.
+// IdentityProvider is an external UsesOpenID Connect or OAuth 2.0 provider through which users can
+// sign in. It is stored as a document of KindIdentityProvider, in the format of AM's Social
+// Identity Provider Service.
 type IdentityProvider struct {
-	// Name is its id in the realm, and Type AM's name for its sort, such as googleConfig.
+	// Name is the identity provider's ID in the realm. Type is AM's provider type, such as
+	// googleConfig.
 	Name, Type string
 	Disabled   bool
-	// Look is what clients show of it, AM's uiConfig.
-	Look map[string]string
+	// UIConfig holds display settings for login pages, such as the button label (AM: uiConfig).
+	UIConfig map[string]string
 
 	ClientID string
-	// Secret may be a placeholder, which is replaced whenever it is needed. With Team and Key it is a
-	// private key of Apple's, by which secrets are made.
-	Secret    ProviderSecret
-	Team, Key string
-	Basic     bool // the secret goes into a header, and not into the form
+	// Secret is the client secret, or a placeholder that is resolved on each use. If TeamID and
+	// KeyID are set, Secret is the Apple private key that signs client secrets.
+	Secret        ProviderSecret
+	TeamID, KeyID string
+	BasicAuth     bool // send the client secret with HTTP Basic authentication instead of in the form
 
-	// Issuer is what its ID tokens say, or a regular expression for that where Issuers is set.
-	Issuer  string
-	Issuers bool
-	// Discovery tells those of the addresses that are empty. Introspection says whom Facebook has given a token.
-	Discovery, Authorization, Token, UserInfo, Keys, Introspection string
+	// Issuer is the expected iss claim of ID tokens, or a regular expression for it if
+	// IssuerIsRegexp is set.
+	Issuer         string
+	IssuerIsRegexp bool
+	// The identity provider's endpoints. The document at DiscoveryURL supplies those that are
+	// empty. IntrospectionURL is used to check to whom Facebook issued a token.
+	DiscoveryURL, AuthorizationURL, TokenURL, UserInfoURL, JWKSURL, IntrospectionURL string
 
-	// ReturnTo is where it sends people back to, empty for this server's page.
-	ReturnTo       string
-	Scopes, Levels []string
-	Delimiter      string // of scopes
-	PKCE           bool
-	Posts          bool // it sends people back by a form
-	// NativeNonce says that applications on phones pass a nonce on.
+	// RedirectURI is where the identity provider sends users back to. Empty selects this server's
+	// page.
+	RedirectURI       string
+	Scopes, ACRValues []string
+	ScopeDelimiter    string
+	PKCE              bool
+	FormPost          bool // the identity provider responds with response_mode=form_post
+	// NativeNonce indicates that native mobile apps pass the nonce on to the identity provider.
 	NativeNonce bool
 	// TrustEmail treats an email address as verified if the provider sends no email_verified claim.
 	TrustEmail bool
 
-	// Subject is the member of a profile that says for good who somebody is. Script is the id of one that
-	// makes a profile of the usual form, empty for none.
-	Subject, Script string
+	// SubjectField is the profile field that permanently identifies a user. TransformScript is the
+	// ID of the script that normalizes the profile, or empty.
+	SubjectField, TransformScript string
 }
 
-// ProviderSecret prints as [redacted].
+// ProviderSecret is the client secret for an identity provider. It prints as [redacted].
 type ProviderSecret string
 
 func (ProviderSecret) String() string       { return redact.Mark }
 func (ProviderSecret) GoString() string     { return redact.Mark }
 func (ProviderSecret) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// Types of identity providers that have a template.
+// Identity provider types, by their names in AM. ProviderTemplate has their defaults.
 const (
 	TypeApple     = "appleConfig"
 	TypeFacebook  = "facebookConfig"
@@ -71,23 +76,28 @@ const (
 	TypeOIDC      = "oidcConfig"
 )
 
-// LocalLogin stands among identity providers for a login here.
+// LocalLogin is the pseudo-provider name that stands for a local login in a list of identity
+// providers.
 const LocalLogin = "localAuthentication"
 
-// Title is what people call the provider.
-func (p *IdentityProvider) Title() string { return cmp.Or(p.Look["buttonDisplayName"], p.Name) }
-
-// OpenID reports whether the provider must bring an ID token.
-func (p *IdentityProvider) OpenID() bool {
-	return (p.Type == TypeApple || slices.Contains(p.Scopes, "openid")) && (p.Discovery != "" || p.Keys != "")
+// DisplayName returns the name that users see for the identity provider.
+func (p *IdentityProvider) DisplayName() string {
+	return cmp.Or(p.UIConfig["buttonDisplayName"], p.Name)
 }
 
-// IdentityProviders are those of a realm, by their names.
+// UsesOpenID reports whether the identity provider uses UsesOpenID Connect, and so must return an
+// ID token.
+func (p *IdentityProvider) UsesOpenID() bool {
+	return (p.Type == TypeApple || slices.Contains(p.Scopes, "openid")) && (p.DiscoveryURL != "" || p.JWKSURL != "")
+}
+
+// IdentityProviders lists a realm's identity providers, sorted by name.
 type IdentityProviders []*IdentityProvider
 
-// Named is the one of a name that people may sign in at, nil for none.
-func (all IdentityProviders) Named(name string) *IdentityProvider {
-	for _, p := range all {
+// FindEnabled returns the identity provider with the given name, or nil if it does not exist or is
+// disabled.
+func (providers IdentityProviders) FindEnabled(name string) *IdentityProvider {
+	for _, p := range providers {
 		if p.Name == name && !p.Disabled {
 			return p
 		}
@@ -95,260 +105,279 @@ func (all IdentityProviders) Named(name string) *IdentityProvider {
 	return nil
 }
 
-// Link is what an account has whose owner is somebody at the provider, as in AM.
-func (p *IdentityProvider) Link(subject string) string { return p.Name + "-" + subject }
+// LinkID returns the value that links a local account to subject at this identity provider:
+// "<provider name>-<subject>", as in AM.
+func (p *IdentityProvider) LinkID(subject string) string { return p.Name + "-" + subject }
 
-// Of is the provider of a link, nil for none. Where the name of one begins as another's links do, it is
-// the one with the longer name.
-func (all IdentityProviders) Of(link string) (found *IdentityProvider) {
-	for _, p := range all {
-		if strings.HasPrefix(link, p.Link("")) && (found == nil || len(p.Name) > len(found.Name)) {
+// FindByLink returns the identity provider that an account link (see LinkID) belongs to, or nil. If
+// several provider names match the start of link, the longest one wins.
+func (providers IdentityProviders) FindByLink(link string) (found *IdentityProvider) {
+	for _, p := range providers {
+		if strings.HasPrefix(link, p.LinkID("")) && (found == nil || len(p.Name) > len(found.Name)) {
 			found = p
 		}
 	}
 	return found
 }
 
-// ProviderTemplate is what holds for a provider of a type unless its document says otherwise.
+// ProviderTemplate returns the default settings for an identity provider of type typ. The
+// provider's document overrides them.
 func ProviderTemplate(typ string) IdentityProvider {
-	p := IdentityProvider{Type: typ, Delimiter: " ", PKCE: true, NativeNonce: true, Subject: "sub"}
+	p := IdentityProvider{Type: typ, ScopeDelimiter: " ", PKCE: true, NativeNonce: true, SubjectField: "sub"}
 	title := ""
 	switch typ {
 	case TypeGoogle:
 		title, p.Issuer, p.Scopes = "Google", "https://accounts.google.com", []string{"openid", "profile", "email"}
 	case TypeApple:
-		title, p.Issuer, p.Scopes, p.Posts, p.PKCE = "Apple", "https://appleid.apple.com", []string{"name", "email"}, true, false
-	case TypeMicrosoft: // by Graph, as AM does: its id is the same for all applications, where that of an ID token is not
-		title, p.Subject, p.Scopes, p.UserInfo = "Microsoft", "id", []string{"User.Read"}, "https://graph.microsoft.com/v1.0/me"
-		p.Authorization, p.Token = MicrosoftTenant("common")
+		title, p.Issuer, p.Scopes, p.FormPost, p.PKCE = "Apple", "https://appleid.apple.com", []string{"name", "email"}, true, false
+	case TypeMicrosoft: // use the Graph API, as AM does: unlike an ID token's subject, its user ID is the same for all applications
+		title, p.SubjectField, p.Scopes, p.UserInfoURL = "Microsoft", "id", []string{"User.Read"}, "https://graph.microsoft.com/v1.0/me"
+		p.AuthorizationURL, p.TokenURL = MicrosoftEndpoints("common")
 	case TypeGitHub:
-		title, p.Subject, p.Scopes, p.UserInfo = "GitHub", "id", []string{"read:user", "user:email"}, "https://api.github.com/user"
-		p.Authorization, p.Token = "https://github.com/login/oauth/authorize", "https://github.com/login/oauth/access_token"
+		title, p.SubjectField, p.Scopes, p.UserInfoURL = "GitHub", "id", []string{"read:user", "user:email"}, "https://api.github.com/user"
+		p.AuthorizationURL, p.TokenURL = "https://github.com/login/oauth/authorize", "https://github.com/login/oauth/access_token"
 	case TypeFacebook:
-		title, p.Subject, p.Scopes = "Facebook", "id", []string{"public_profile", "email"}
-		p.Authorization, p.Token = "https://www.facebook.com/dialog/oauth", "https://graph.facebook.com/oauth/access_token"
-		p.UserInfo, p.Introspection = "https://graph.facebook.com/me?fields=id,name,picture,email,first_name,last_name", "https://graph.facebook.com/debug_token"
+		title, p.SubjectField, p.Scopes = "Facebook", "id", []string{"public_profile", "email"}
+		p.AuthorizationURL, p.TokenURL = "https://www.facebook.com/dialog/oauth", "https://graph.facebook.com/oauth/access_token"
+		p.UserInfoURL, p.IntrospectionURL = "https://graph.facebook.com/me?fields=id,name,picture,email,first_name,last_name", "https://graph.facebook.com/debug_token"
 	case TypeOIDC:
-		p.Scopes, p.Basic = []string{"openid", "profile", "email"}, true
+		p.Scopes, p.BasicAuth = []string{"openid", "profile", "email"}, true
 	}
 	if title != "" {
-		p.TrustEmail = true // these providers verify the addresses that they report
-		p.Look = map[string]string{"buttonDisplayName": title}
+		p.TrustEmail = true // these providers verify the email addresses that they report
+		p.UIConfig = map[string]string{"buttonDisplayName": title}
 	}
 	return p
 }
 
-// MicrosoftTenant has the addresses of a tenant of Microsoft's.
-func MicrosoftTenant(name string) (authorization, token string) {
-	at := "https://login.microsoftonline.com/" + url.PathEscape(name) + "/oauth2/v2.0/"
-	return at + "authorize", at + "token"
+// MicrosoftEndpoints returns the OAuth endpoints of a Microsoft Entra ID tenant.
+func MicrosoftEndpoints(tenant string) (authorizationURL, tokenURL string) {
+	base := "https://login.microsoftonline.com/" + url.PathEscape(tenant) + "/oauth2/v2.0/"
+	return base + "authorize", base + "token"
 }
 
-// ProviderHosts are those that the templates lead to, with their ports: nobody has to list them.
-func ProviderHosts() []string {
+// WellKnownProviderHosts returns the host:port addresses that the built-in provider templates
+// connect to. Operators do not need to add them to the outbound allowlist.
+func WellKnownProviderHosts() []string {
 	return []string{
 		"accounts.google.com:443", "oauth2.googleapis.com:443", "openidconnect.googleapis.com:443", "www.googleapis.com:443", "appleid.apple.com:443",
 		"login.microsoftonline.com:443", "graph.microsoft.com:443", "github.com:443", "api.github.com:443", "graph.facebook.com:443",
 	}
 }
 
-const maxProviderName = 128
+const maxProviderNameBytes = 128
 
-// DecodeIdentityProvider reads a document of KindIdentityProvider, with its _type. Members that it does not
-// know are passed over. Every error is a *SettingError.
+// DecodeIdentityProvider parses and validates a document of KindIdentityProvider, which must
+// include _type. It ignores unknown fields. Every error is a *SettingError.
 func DecodeIdentityProvider(name string, raw json.RawMessage) (*IdentityProvider, error) {
-	members, err := amjson.Object(raw)
+	fields, err := amjson.Object(raw)
 	if err != nil {
 		return nil, &SettingError{Document: name, Detail: "expected an object"}
 	}
-	r := providerReader{name: name, members: members}
+	r := providerReader{name: name, fields: fields}
 	var typ struct {
 		ID string `json:"_id"`
 	}
-	r.read("_type", &typ, "an object with an _id")
+	r.readJSON("_type", &typ, "an object with an _id")
 	p := ProviderTemplate(typ.ID)
 	p.Name = name
-	for attribute, into := range map[string]*string{
-		"clientId": &p.ClientID, ProviderSecretAttribute: (*string)(&p.Secret), "teamId": &p.Team, "keyId": &p.Key, "issuer": &p.Issuer,
-		"scopeDelimiter": &p.Delimiter, "authenticationIdKey": &p.Subject, "transform": &p.Script,
+	for attribute, dst := range map[string]*string{
+		"clientId": &p.ClientID, ProviderSecretAttribute: (*string)(&p.Secret), "teamId": &p.TeamID, "keyId": &p.KeyID, "issuer": &p.Issuer,
+		"scopeDelimiter": &p.ScopeDelimiter, "authenticationIdKey": &p.SubjectField, "transform": &p.TransformScript,
 	} {
-		*into = cmp.Or(r.text(attribute), *into)
+		*dst = cmp.Or(r.readString(attribute), *dst)
 	}
-	for attribute, into := range p.addresses() {
-		*into = cmp.Or(r.text(attribute), *into)
+	for attribute, dst := range p.urlFields() {
+		*dst = cmp.Or(r.readString(attribute), *dst)
 	}
 	enabled := true
-	r.read("enabled", &enabled, "true or false")
-	r.read("enableNativeNonce", &p.NativeNonce, "true or false")
-	r.read("basicAuth", &p.Basic, "true or false")
-	r.read("scopes", &p.Scopes, "a list of strings")
-	r.read("acrValues", &p.Levels, "a list of strings")
-	r.read("uiConfig", &p.Look, "an object of strings")
+	r.readJSON("enabled", &enabled, "true or false")
+	r.readJSON("enableNativeNonce", &p.NativeNonce, "true or false")
+	r.readJSON("basicAuth", &p.BasicAuth, "true or false")
+	r.readJSON("scopes", &p.Scopes, "a list of strings")
+	r.readJSON("acrValues", &p.ACRValues, "a list of strings")
+	r.readJSON("uiConfig", &p.UIConfig, "an object of strings")
 	p.Disabled = !enabled
-	r.either("clientAuthenticationMethod", &p.Basic, "CLIENT_SECRET_BASIC", "CLIENT_SECRET_POST")
-	r.either("pkceMethod", &p.PKCE, "S256", "NONE")
-	r.either("responseMode", &p.Posts, "FORM_POST", "DEFAULT")
-	r.either("issuerComparisonCheckType", &p.Issuers, "REGEX", "EXACT")
-	r.only("jwtRequestParameterOption", "NONE")
-	r.only("userInfoResponseType", "JSON")
-	r.only("encryptedIdTokens", "false")
-	if p.Script == Unset {
-		p.Script = ""
+	r.readChoice("clientAuthenticationMethod", &p.BasicAuth, "CLIENT_SECRET_BASIC", "CLIENT_SECRET_POST")
+	r.readChoice("pkceMethod", &p.PKCE, "S256", "NONE")
+	r.readChoice("responseMode", &p.FormPost, "FORM_POST", "DEFAULT")
+	r.readChoice("issuerComparisonCheckType", &p.IssuerIsRegexp, "REGEX", "EXACT")
+	r.requireValue("jwtRequestParameterOption", "NONE")
+	r.requireValue("userInfoResponseType", "JSON")
+	r.requireValue("encryptedIdTokens", "false")
+	if p.TransformScript == Unset {
+		p.TransformScript = ""
 	}
-	if p.Discovery == "" && p.Keys == "" && p.Issuer != "" && !p.Issuers {
-		p.Discovery = strings.TrimSuffix(p.Issuer, "/") + "/.well-known/openid-configuration"
+	if p.DiscoveryURL == "" && p.JWKSURL == "" && p.Issuer != "" && !p.IssuerIsRegexp {
+		p.DiscoveryURL = strings.TrimSuffix(p.Issuer, "/") + "/.well-known/openid-configuration"
 	}
 	p.TrustEmail = p.TrustEmail && !p.isMultiTenant()
-	r.read("trustEmail", &p.TrustEmail, "true or false")
-	r.judge(&p)
-	if len(r.faults) > 0 {
-		return nil, slices.MinFunc(r.faults, func(a, b *SettingError) int { return strings.Compare(a.Attribute, b.Attribute) })
+	r.readJSON("trustEmail", &p.TrustEmail, "true or false")
+	r.validate(&p)
+	if len(r.errs) > 0 {
+		return nil, slices.MinFunc(r.errs, func(a, b *SettingError) int { return strings.Compare(a.Attribute, b.Attribute) })
 	}
 	return &p, nil
 }
 
-// isMultiTenant reports whether users of any organization can sign in at the provider. The
-// administrator of each can give them any email address.
+// isMultiTenant reports whether users of any organization can sign in at the identity provider.
+// Their email addresses cannot be trusted, because each organization's administrator can set them
+// freely.
 func (p *IdentityProvider) isMultiTenant() bool {
-	return p.Issuers || slices.ContainsFunc([]string{"common", "organizations", "consumers"}, func(tenant string) bool {
-		return strings.Contains(strings.ToLower(p.Authorization+p.Discovery), "login.microsoftonline.com/"+tenant+"/")
+	return p.IssuerIsRegexp || slices.ContainsFunc([]string{"common", "organizations", "consumers"}, func(tenant string) bool {
+		return strings.Contains(strings.ToLower(p.AuthorizationURL+p.DiscoveryURL), "login.microsoftonline.com/"+tenant+"/")
 	})
 }
 
-// addresses are those of a provider, by their attributes.
-func (p *IdentityProvider) addresses() map[string]*string {
+// urlFields returns pointers to the identity provider's URL fields, keyed by JSON attribute name.
+func (p *IdentityProvider) urlFields() map[string]*string {
 	return map[string]*string{
-		"wellKnownEndpoint": &p.Discovery, "authorizationEndpoint": &p.Authorization, "tokenEndpoint": &p.Token, "userInfoEndpoint": &p.UserInfo,
-		"jwksUriEndpoint": &p.Keys, "introspectEndpoint": &p.Introspection, "redirectURI": &p.ReturnTo,
+		"wellKnownEndpoint": &p.DiscoveryURL, "authorizationEndpoint": &p.AuthorizationURL, "tokenEndpoint": &p.TokenURL, "userInfoEndpoint": &p.UserInfoURL,
+		"jwksUriEndpoint": &p.JWKSURL, "introspectEndpoint": &p.IntrospectionURL, "redirectURI": &p.RedirectURI,
 	}
 }
 
+// providerReader reads the attributes of an identity provider document and collects validation
+// errors.
 type providerReader struct {
-	name    string
-	members map[string]json.RawMessage
-	faults  []*SettingError
+	name   string
+	fields map[string]json.RawMessage
+	errs   []*SettingError
 }
 
-func (r *providerReader) fault(attribute, format string, args ...any) {
-	r.faults = append(r.faults, &SettingError{Document: r.name, Attribute: attribute, Detail: fmt.Sprintf(format, args...)})
+func (r *providerReader) addError(attribute, format string, args ...any) {
+	r.errs = append(r.errs, &SettingError{Document: r.name, Attribute: attribute, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (r *providerReader) read(attribute string, into any, needed string) {
-	if raw := r.members[attribute]; !amjson.Absent(raw) && json.Unmarshal(raw, into) != nil && !strings.Contains(string(raw), "&{") {
-		r.fault(attribute, "expected %s", needed)
+// readJSON unmarshals an attribute into dst, if it is present. On failure it records an error that
+// names the expected type, unless the value contains a placeholder.
+func (r *providerReader) readJSON(attribute string, dst any, expected string) {
+	if raw := r.fields[attribute]; !amjson.IsAbsent(raw) && json.Unmarshal(raw, dst) != nil && !strings.Contains(string(raw), "&{") {
+		r.addError(attribute, "expected %s", expected)
 	}
 }
 
-func (r *providerReader) text(attribute string) string {
-	raw := r.members[attribute]
-	if amjson.Absent(raw) {
+// readString returns a string attribute, or "" if it is absent. It records an error if the value is
+// not a string.
+func (r *providerReader) readString(attribute string) string {
+	raw := r.fields[attribute]
+	if amjson.IsAbsent(raw) {
 		return ""
 	}
-	var placed struct {
-		Text string `json:"$string"` // AM's way to say of a placeholder what it stands for
+	var placeholder struct {
+		Text string `json:"$string"` // AM wraps a placeholder in an object that names its type
 	}
-	if json.Unmarshal(raw, &placed) == nil && placed.Text != "" {
-		return placed.Text
+	if json.Unmarshal(raw, &placeholder) == nil && placeholder.Text != "" {
+		return placeholder.Text
 	}
-	text, err := amjson.Text(raw)
+	s, err := amjson.String(raw)
 	if err != nil {
-		r.fault(attribute, "expected a string")
+		r.addError(attribute, "expected a string")
 	}
-	return text
+	return s
 }
 
-// either reads an attribute of which AM has more values than these two.
-func (r *providerReader) either(attribute string, into *bool, yes, no string) {
-	switch text := r.text(attribute); text {
+// readChoice sets *dst according to whether a string attribute equals trueValue or falseValue. It
+// records an error for AM's other values, which Sojourn does not support.
+func (r *providerReader) readChoice(attribute string, dst *bool, trueValue, falseValue string) {
+	switch s := r.readString(attribute); s {
 	case "":
-	case yes, no:
-		*into = text == yes
+	case trueValue, falseValue:
+		*dst = s == trueValue
 	default:
-		r.fault(attribute, "%.40s is not supported: use %s or %s", text, yes, no)
+		r.addError(attribute, "%.40s is not supported: use %s or %s", s, trueValue, falseValue)
 	}
 }
 
-func (r *providerReader) only(attribute, value string) {
-	if text := r.text(attribute); text != "" && text != value {
-		r.fault(attribute, "%.40s is not supported: use %s", text, value)
+// requireValue records an error if the attribute is set to anything but the one supported value.
+func (r *providerReader) requireValue(attribute, supported string) {
+	if s := r.readString(attribute); s != "" && s != supported {
+		r.addError(attribute, "%.40s is not supported: use %s", s, supported)
 	}
 }
 
-func (r *providerReader) judge(p *IdentityProvider) {
+// validate records an error if the identity provider's name, type, required settings or URLs are
+// invalid.
+func (r *providerReader) validate(p *IdentityProvider) {
 	switch {
-	case p.Name == "" || p.Name == LocalLogin || len(p.Name) > maxProviderName || strings.ContainsFunc(p.Name, func(c rune) bool { return c < ' ' || c == '/' || c == 0x7f }):
-		r.fault("_id", "the name must have 1 to %d bytes, must not contain \"/\" and must not be %s", maxProviderName, LocalLogin)
+	case p.Name == "" || p.Name == LocalLogin || len(p.Name) > maxProviderNameBytes || strings.ContainsFunc(p.Name, func(c rune) bool { return c < ' ' || c == '/' || c == 0x7f }):
+		r.addError("_id", "the name must have 1 to %d bytes, must not contain \"/\" and must not be %s", maxProviderNameBytes, LocalLogin)
 	case !strings.HasSuffix(p.Type, "Config"):
-		r.fault("_type", "expected a type such as %s or %s", TypeOIDC, TypeGoogle)
+		r.addError("_type", "expected a type such as %s or %s", TypeOIDC, TypeGoogle)
 	case slices.Contains([]string{"twitterConfig", "weChatConfig", "vkConfig"}, p.Type):
-		r.fault("_type", "%s uses a proprietary protocol: use %s if the identity provider offers OAuth 2.0", p.Type, TypeOAuth2)
+		r.addError("_type", "%s uses a proprietary protocol: use %s if the identity provider offers OAuth 2.0", p.Type, TypeOAuth2)
 	case p.ClientID == "":
-		r.fault("clientId", "a value is required")
-	case (p.Team == "") != (p.Key == ""):
-		r.fault("keyId", "teamId and keyId must be set together")
-	case p.Type == TypeOIDC && !p.OpenID():
-		r.fault("issuer", "OpenID Connect requires the openid scope, and either issuer or wellKnownEndpoint")
-	case p.OpenID() && p.Discovery == "" && p.Issuer == "":
-		r.fault("issuer", "a value is required when jwksUriEndpoint is set")
-	case (!p.OpenID() || p.Discovery == "") && (p.Authorization == "" || p.Token == ""), !p.OpenID() && p.UserInfo == "":
-		r.fault("tokenEndpoint", "authorizationEndpoint, tokenEndpoint and userInfoEndpoint are required without OpenID Connect discovery")
+		r.addError("clientId", "a value is required")
+	case (p.TeamID == "") != (p.KeyID == ""):
+		r.addError("keyId", "teamId and keyId must be set together")
+	case p.Type == TypeOIDC && !p.UsesOpenID():
+		r.addError("issuer", "OpenID Connect requires the openid scope, and either issuer or wellKnownEndpoint")
+	case p.UsesOpenID() && p.DiscoveryURL == "" && p.Issuer == "":
+		r.addError("issuer", "a value is required when jwksUriEndpoint is set")
+	case (!p.UsesOpenID() || p.DiscoveryURL == "") && (p.AuthorizationURL == "" || p.TokenURL == ""), !p.UsesOpenID() && p.UserInfoURL == "":
+		r.addError("tokenEndpoint", "authorizationEndpoint, tokenEndpoint and userInfoEndpoint are required without OpenID Connect discovery")
 	}
-	if _, err := regexp.Compile(p.Issuer); p.Issuers && err != nil {
-		r.fault("issuer", "%v", err)
+	if _, err := regexp.Compile(p.Issuer); p.IssuerIsRegexp && err != nil {
+		r.addError("issuer", "%v", err)
 	}
-	for attribute, address := range p.addresses() {
-		u, err := url.Parse(*address)
-		if *address == "" || strings.Contains(*address, "&{") || attribute == "redirectURI" && err == nil && u.Scheme != "" { // applications have schemes of their own
+	for attribute, rawURL := range p.urlFields() {
+		u, err := url.Parse(*rawURL)
+		if *rawURL == "" || strings.Contains(*rawURL, "&{") || attribute == "redirectURI" && err == nil && u.Scheme != "" { // native apps use custom URI schemes
 			continue
 		}
 		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
-			r.fault(attribute, "%.200q is not an http or https URL", *address)
+			r.addError(attribute, "%.200q is not an http or https URL", *rawURL)
 		}
 	}
 }
 
-// ProviderSecretAttribute is the member of a provider's document that nobody is shown.
+// ProviderSecretAttribute is the attribute of an identity provider document that holds the client
+// secret. The API never returns the secret.
 const ProviderSecretAttribute = "clientSecret"
 
-// ShownProvider is the document of a provider without its secret. A placeholder is none.
-func ShownProvider(body json.RawMessage) (json.RawMessage, error) {
-	members, err := amjson.Object(body)
+// RedactProvider returns an identity provider document without its client secret. A placeholder
+// without a default value is not a secret and is kept.
+func RedactProvider(body json.RawMessage) (json.RawMessage, error) {
+	fields, err := amjson.Object(body)
 	if err != nil {
 		return nil, err
 	}
-	r := providerReader{members: members}
-	if secret := r.text(ProviderSecretAttribute); !strings.HasPrefix(secret, "&{") || strings.ContainsAny(secret, "|") || !strings.HasSuffix(secret, "}") {
-		delete(members, ProviderSecretAttribute)
+	r := providerReader{fields: fields}
+	if secret := r.readString(ProviderSecretAttribute); !strings.HasPrefix(secret, "&{") || strings.ContainsAny(secret, "|") || !strings.HasSuffix(secret, "}") {
+		delete(fields, ProviderSecretAttribute)
 	}
-	return amjson.Marshal(members)
+	return amjson.Marshal(fields)
 }
 
-// StoredProvider is the document of a provider as it takes the place of one before, nil for none. Without
-// a secret it keeps that one's, as no export has it; but not for other servers to get it.
-func StoredProvider(name string, body, before json.RawMessage) (json.RawMessage, error) {
-	now, err := DecodeIdentityProvider(name, body)
+// PrepareProviderForStorage validates an identity provider document and returns the JSON to store.
+// previous is the document that it replaces, or nil. Exports omit the client secret, so a body
+// without one inherits the previous secret, unless the secret would then be sent to a different
+// origin.
+func PrepareProviderForStorage(name string, body, previous json.RawMessage) (json.RawMessage, error) {
+	updated, err := DecodeIdentityProvider(name, body)
 	if err != nil {
 		return nil, err
 	}
-	members, _ := amjson.Object(body) // it was read
-	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool { return strings.HasPrefix(name, ProviderSecretAttribute+"-") })
-	if was, err := DecodeIdentityProvider(name, before); err == nil && now.Secret == "" && was.Secret != "" && was.listSecretOrigins() == now.listSecretOrigins() {
-		if members[ProviderSecretAttribute], err = amjson.Marshal(string(was.Secret)); err != nil {
+	fields, _ := amjson.Object(body) // DecodeIdentityProvider already parsed body
+	maps.DeleteFunc(fields, func(name string, _ json.RawMessage) bool { return strings.HasPrefix(name, ProviderSecretAttribute+"-") })
+	if old, err := DecodeIdentityProvider(name, previous); err == nil && updated.Secret == "" && old.Secret != "" && old.listSecretOrigins() == updated.listSecretOrigins() {
+		if fields[ProviderSecretAttribute], err = amjson.Marshal(string(old.Secret)); err != nil {
 			return nil, err
 		}
 	}
-	return amjson.Bare(members, true)
+	return amjson.MarshalWithoutMetadata(fields, true)
 }
 
-// listSecretOrigins returns the origins that get the secret: that of the token endpoint, or of
-// the discovery document that names it, and that of Facebook's introspection endpoint.
+// listSecretOrigins returns the origins to which the client secret is sent: that of the token
+// endpoint (or of the discovery document that names it), and that of Facebook's introspection
+// endpoint.
 func (p *IdentityProvider) listSecretOrigins() [2]string {
-	origins := [2]string{cmp.Or(p.Token, p.Discovery)}
+	origins := [2]string{cmp.Or(p.TokenURL, p.DiscoveryURL)}
 	if p.Type == TypeFacebook {
-		origins[1] = p.Introspection
+		origins[1] = p.IntrospectionURL
 	}
-	for i, address := range origins {
-		if u, err := url.Parse(address); err == nil && u.Host != "" {
+	for i, rawURL := range origins {
+		if u, err := url.Parse(rawURL); err == nil && u.Host != "" {
 			origins[i] = u.Scheme + "://" + u.Host
 		}
 	}

@@ -40,20 +40,20 @@ func TestProviderSecrets(t *testing.T) {
 		`,"issuer":"https://b.example"`:                                       false,
 		`,"issuer":"https://a.example","tokenEndpoint":"https://b.example/t"`: false,
 	} {
-		stored, err := StoredProvider("p", providerOf(TypeOIDC, more), before)
+		stored, err := PrepareProviderForStorage("p", providerOf(TypeOIDC, more), before)
 		if err != nil || strings.Contains(string(stored), "s3cret") != keeps {
 			t.Errorf("%s: %s, %v", more, stored, err)
 		}
 	}
 	facebook := providerOf(TypeFacebook, `,"clientSecret":"s3cret"`)
 	for more, keeps := range map[string]bool{``: true, `,"introspectEndpoint":"https://b.example/debug"`: false} {
-		stored, err := StoredProvider("p", providerOf(TypeFacebook, more), facebook)
+		stored, err := PrepareProviderForStorage("p", providerOf(TypeFacebook, more), facebook)
 		if err != nil || strings.Contains(string(stored), "s3cret") != keeps {
 			t.Errorf("Facebook%s: %s, %v", more, stored, err)
 		}
 	}
 	for secret, shows := range map[string]bool{"s3cret": false, "&{esv.s3cret}": true, "&{esv.a|s3cret}": false} {
-		shown, err := ShownProvider(providerOf(TypeGoogle, `,"clientSecret":"`+secret+`"`))
+		shown, err := RedactProvider(providerOf(TypeGoogle, `,"clientSecret":"`+secret+`"`))
 		if err != nil || strings.Contains(string(shown), "s3cret") != shows {
 			t.Errorf("%s: %s, %v", secret, shown, err)
 		}
@@ -66,13 +66,13 @@ func TestProviderSecrets(t *testing.T) {
 func FuzzIdentityProvider(f *testing.F) {
 	f.Add(providerOf(TypeOIDC, `,"issuer":"https://a.example","clientSecret":{"$string":"&{a}"},"uiConfig":{"a":"b"}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		stored, err := StoredProvider("p", body, nil)
+		stored, err := PrepareProviderForStorage("p", body, nil)
 		if err != nil {
 			return
 		}
-		shown, err := ShownProvider(stored)
+		shown, err := RedactProvider(stored)
 		if err == nil {
-			_, err = StoredProvider("p", shown, stored)
+			_, err = PrepareProviderForStorage("p", shown, stored)
 		}
 		if err != nil {
 			t.Errorf("%s is not taken back: %v", shown, err)

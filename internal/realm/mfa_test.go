@@ -24,7 +24,7 @@ func TestMFARequired(t *testing.T) {
 		"the whole DN":               {MFA{Groups: []string{"cn=admins,dc=a"}}, User, []string{"CN=Admins,DC=a"}, true, true},
 		"another DN":                 {MFA{Groups: []string{"cn=admins,dc=a"}}, User, []string{"cn=admins,dc=b"}, true, false},
 	} {
-		if ofSome, got := tc.policy.RequiredOfSome(), tc.policy.Required(tc.role, tc.groups); ofSome != tc.ofSome || got != tc.want {
+		if ofSome, got := tc.policy.IsRequiredForAnyUser(), tc.policy.IsRequired(tc.role, tc.groups); ofSome != tc.ofSome || got != tc.want {
 			t.Errorf("%s: required of some %t, of this user %t", name, ofSome, got)
 		}
 	}

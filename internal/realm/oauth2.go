@@ -13,217 +13,233 @@ import (
 	"unicode/utf8"
 )
 
-// Provider says how a realm gives applications tokens (AM's service "oauth-oidc"). A realm
-// without one serves no OAuth 2.0.
+// Provider holds a realm's UsesOpenID provider settings (AM's "oauth-oidc" service), which control
+// how tokens are issued. A realm without them does not serve OAuth 2.0.
 type Provider struct {
-	// CodeLife, AccessLife, RefreshLife and IDTokenLife are how long what is given is good.
-	CodeLife, AccessLife, RefreshLife, IDTokenLife time.Duration
-	// GivesRefresh says that there are refresh tokens, and RenewsRefresh that each is good once.
-	GivesRefresh, RenewsRefresh bool
-	// RefreshGrace is for how long a refresh token that was used gives its successor again:
-	// the answer may have been lost.
-	RefreshGrace time.Duration
-	// Scopes are told by discovery, with what people read of them by locale; "" is any.
+	// The lifetimes of authorization codes and of each kind of token.
+	CodeLifetime, AccessTokenLifetime, RefreshTokenLifetime, IDTokenLifetime time.Duration
+	// IssueRefreshTokens enables refresh tokens. RotateRefreshTokens enables refresh token
+	// rotation, which makes each refresh token single-use.
+	IssueRefreshTokens, RotateRefreshTokens bool
+	// RefreshGracePeriod is how long a used refresh token still returns the same successor, so that
+	// a client can retry after a lost response.
+	RefreshGracePeriod time.Duration
+	// Scopes maps each scope in the discovery document to its descriptions by locale. The locale ""
+	// is the fallback.
 	Scopes map[string]map[string]string
-	// DefaultScopes are those of a request that names none, where the client has none of its own.
+	// DefaultScopes applies if a request specifies no scope and its client has no default scopes.
 	DefaultScopes []string
-	// Claims are told by discovery.
+	// Claims lists the supported claims for the discovery document.
 	Claims []string
 	// StableSubject makes the user's stable ID the subject (sub), instead of the user's name.
 	StableSubject bool
-	// Subname puts the user's name into tokens, beside the subject.
-	Subname bool
-	// ClaimsInIDToken puts the claims of the scopes into ID tokens too, not into userinfo alone.
+	// IncludeSubname adds the user name to tokens as the subname claim.
+	IncludeSubname bool
+	// ClaimsInIDToken adds the claims of the granted scopes to ID tokens. Otherwise only the
+	// userinfo endpoint returns them.
 	ClaimsInIDToken bool
-	// PKCE is of whom a code challenge is asked; of public clients always.
-	PKCE PKCE
-	// Journeys are those that a value of acr_values stands for, and DefaultACR what is asked for
-	// by who asks for none.
-	Journeys   map[string]string
-	DefaultACR []string
-	// SkipsConsent lets clients do without the user's consent, where they say so as well.
-	SkipsConsent bool
-	// ClaimsScript is the id of the script that makes claims, empty for none.
+	// PKCE specifies which clients must send a code challenge. Public clients always must.
+	PKCE PKCEPolicy
+	// ACRJourneys maps each value of acr_values to the journey that it selects. DefaultACR applies
+	// to requests without acr_values.
+	ACRJourneys map[string]string
+	DefaultACR  []string
+	// AllowSkipConsent skips the consent page for clients that have ImpliedConsent set.
+	AllowSkipConsent bool
+	// ClaimsScript is the ID of the script that produces a user's claims, or empty.
 	ClaimsScript string
 }
 
-// StockClaims is the id of the script that makes claims in each new AM. A realm that has none of
-// this id means what it does.
-const StockClaims = "36863ffb-40ec-48b9-94b1-9a99f71cc3b5"
+// DefaultClaimsScriptID is the ID of the OIDC claims script in a new AM installation. If a realm
+// has no script with this ID, Sojourn returns the claims that AM's script would.
+const DefaultClaimsScriptID = "36863ffb-40ec-48b9-94b1-9a99f71cc3b5"
 
-// DefaultProvider has AM's defaults, but for the grace: of a refresh whose answer was lost with
-// its member, the application has nothing but the token that is used up.
+// DefaultProvider returns AM's default UsesOpenID provider settings, except that it adds a refresh
+// grace period. If a member fails before it responds to a refresh, the client has only the used
+// token to retry with.
 func DefaultProvider() Provider {
 	return Provider{
-		CodeLife: 2 * time.Minute, AccessLife: time.Hour, RefreshLife: 7 * 24 * time.Hour, IDTokenLife: time.Hour,
-		GivesRefresh: true, RenewsRefresh: true, RefreshGrace: 10 * time.Second,
-		Subname: true, ClaimsScript: StockClaims,
+		CodeLifetime: 2 * time.Minute, AccessTokenLifetime: time.Hour, RefreshTokenLifetime: 7 * 24 * time.Hour, IDTokenLifetime: time.Hour,
+		IssueRefreshTokens: true, RotateRefreshTokens: true, RefreshGracePeriod: 10 * time.Second,
+		IncludeSubname: true, ClaimsScript: DefaultClaimsScriptID,
 	}
 }
 
-// PKCE is of which clients a provider asks a code challenge.
-type PKCE byte
+// PKCEPolicy specifies which OAuth clients must send a PKCE code challenge.
+type PKCEPolicy byte
 
-// Of public ones each provider does.
+// PKCE policies. Public clients must use PKCE under both.
 const (
-	PublicPKCE PKCE = iota
-	AllPKCE
+	PKCEPublicClients PKCEPolicy = iota
+	PKCEAllClients
 )
 
-// Client is an application that a realm gives tokens (AM's agent of type OAuth2Client).
+// Client is an OAuth client that is registered in a realm (in AM, an agent of type OAuth2Client).
 type Client struct {
 	ID string
 	// StableID and Created distinguish the client from earlier ones with the same ID. Created is zero
 	// for a client that release 0.3.0 stored.
 	StableID string
 	Created  time.Time
-	Name     map[string]string // by locale; "" is any
-	// About is what people read of it, by locale.
-	About map[string]string
-	// Disabled clients are none.
+	Name     map[string]string // display name by locale; "" is the fallback
+	// Description is the client's description for users, by locale.
+	Description map[string]string
+	// Disabled makes the server treat the client as if it did not exist.
 	Disabled bool
-	// Public clients can keep no secret.
+	// Public marks a client that cannot keep a secret, such as a single-page or native app.
 	Public bool
-	// Secret is empty for none. OldSecret is taken as well, until OldUntil.
+	// Secret is the hash of the client secret, or empty. After a secret rotation, OldSecret is also
+	// accepted until OldSecretExpiry.
 	Secret, OldSecret SecretHash
-	OldUntil          time.Time
-	// Redirects are where users may be sent back to, as exact texts. With AnyLoopbackPort the
-	// port of one at this machine is not compared (RFC 8252).
-	Redirects       []string
+	OldSecretExpiry   time.Time
+	// RedirectURIs lists the allowed redirect URIs, which must match exactly. With AnyLoopbackPort,
+	// the port of a loopback URI is ignored (RFC 8252).
+	RedirectURIs    []string
 	AnyLoopbackPort bool
-	// LogoutRedirects are where users may be sent after a logout.
-	LogoutRedirects []string
-	// Origins are those whose pages may ask for tokens.
+	// PostLogoutRedirectURIs lists where users may be redirected after a logout.
+	PostLogoutRedirectURIs []string
+	// Origins lists the origins whose pages may request tokens for this client (CORS).
 	Origins []string
-	// Scopes are all that it may ask for, DefaultScopes what it is given when it names none.
+	// Scopes lists the scopes that the client may request. DefaultScopes applies if it requests
+	// none.
 	Scopes, DefaultScopes []string
-	// Grants are the values of grant_type that it may use.
-	Grants []string
-	// ImpliedConsent: its users are not asked, if the provider lets it.
+	// GrantTypes lists the grant_type values that the client may use.
+	GrantTypes []string
+	// ImpliedConsent skips the consent page, if the UsesOpenID provider settings have
+	// AllowSkipConsent.
 	ImpliedConsent bool
-	// Journey is the one that its users log in by, empty for the realm's.
+	// Journey is the journey that the client's users log in with. Empty selects the realm's
+	// default.
 	Journey string
-	// RequireMFA requires a login with two factors of all its users.
+	// RequireMFA requires multi-factor authentication of all users of this client.
 	RequireMFA bool
-	// DefaultACR and MaxAge are asked for by a request that names none; no MaxAge is zero.
+	// DefaultACR and MaxAge apply to requests without acr_values and max_age. A zero MaxAge means
+	// no limit.
 	DefaultACR []string
 	MaxAge     time.Duration
-	// CodeLife, AccessLife, RefreshLife, IDTokenLife and RefreshGrace: zero is the provider's.
-	CodeLife, AccessLife, RefreshLife, IDTokenLife, RefreshGrace time.Duration
-	// Properties are for scripts that make claims, each "name=value".
+	// These durations override the UsesOpenID provider settings for this client, unless they are
+	// zero.
+	CodeLifetime, AccessTokenLifetime, RefreshTokenLifetime, IDTokenLifetime, RefreshGracePeriod time.Duration
+	// Properties holds custom "name=value" entries for claims scripts.
 	Properties []string
-	// Signing is the algorithm of its ID tokens.
-	Signing string
-	// KeySet are its public keys, as a JWK set or a certificate in PEM; KeysURL is where it
-	// publishes them.
+	// IDTokenAlg is the JWS algorithm that signs the client's ID tokens.
+	IDTokenAlg string
+	// KeySet holds the client's public keys, as a JWK set or a PEM certificate. JWKSURL is where
+	// the client publishes its keys.
 	KeySet  string
-	KeysURL string
-	// Overrides take the place of the provider's settings of the same names; nil: none do.
-	Overrides *Overrides
+	JWKSURL string
+	// Overrides, if not nil, replaces the UsesOpenID provider settings of the same names for this
+	// client.
+	Overrides *ProviderOverrides
 }
 
-// Overrides are what a client may have otherwise than its provider, beside the lives of tokens.
-type Overrides struct {
-	GivesRefresh, RenewsRefresh, SkipsConsent bool
-	// ClaimsScript is the provider's where this is empty.
+// ProviderOverrides holds the UsesOpenID provider settings, other than token lifetimes, that a
+// client can override.
+type ProviderOverrides struct {
+	IssueRefreshTokens, RotateRefreshTokens, AllowSkipConsent bool
+	// ClaimsScript is the ID of the client's claims script. Empty selects the UsesOpenID provider's
+	// script.
 	ClaimsScript string
 }
 
-// DefaultClient has AM's defaults.
+// DefaultClient returns an OAuth client with the given ID and AM's default settings.
 func DefaultClient(id string) Client {
-	return Client{ID: id, Grants: []string{"authorization_code"}, Signing: "RS256"}
+	return Client{ID: id, GrantTypes: []string{"authorization_code"}, IDTokenAlg: "RS256"}
 }
 
-// ErrNoClient says for certain that a realm has no such client.
+// ErrNoClient means that the realm definitely has no such OAuth client, as opposed to a failed
+// lookup.
 var ErrNoClient = errors.New("no such client")
 
-// MaxGrantLife is the longest time for which a refresh token is good, whatever is configured.
-const MaxGrantLife = 366 * 24 * time.Hour
+// MaxGrantLifetime caps the lifetime of a refresh token, regardless of the settings.
+const MaxGrantLifetime = 366 * 24 * time.Hour
 
-// For is the provider as it is for a client, whose own lives and overrides take the place of its
-// settings.
-func (p Provider) For(c *Client) Provider {
+// ForClient returns the UsesOpenID provider settings with the token lifetimes and overrides of
+// client c applied.
+func (p Provider) ForClient(c *Client) Provider {
 	for _, l := range []struct {
-		own time.Duration
-		to  *time.Duration
-	}{{c.CodeLife, &p.CodeLife}, {c.AccessLife, &p.AccessLife}, {c.RefreshLife, &p.RefreshLife}, {c.IDTokenLife, &p.IDTokenLife}, {c.RefreshGrace, &p.RefreshGrace}} {
-		if l.own > 0 {
-			*l.to = l.own
+		override time.Duration
+		dst      *time.Duration
+	}{{c.CodeLifetime, &p.CodeLifetime}, {c.AccessTokenLifetime, &p.AccessTokenLifetime}, {c.RefreshTokenLifetime, &p.RefreshTokenLifetime}, {c.IDTokenLifetime, &p.IDTokenLifetime}, {c.RefreshGracePeriod, &p.RefreshGracePeriod}} {
+		if l.override > 0 {
+			*l.dst = l.override
 		}
 	}
 	if o := c.Overrides; o != nil {
-		p.GivesRefresh, p.RenewsRefresh, p.SkipsConsent = o.GivesRefresh, o.RenewsRefresh, o.SkipsConsent
+		p.IssueRefreshTokens, p.RotateRefreshTokens, p.AllowSkipConsent = o.IssueRefreshTokens, o.RotateRefreshTokens, o.AllowSkipConsent
 		p.ClaimsScript = cmp.Or(o.ClaimsScript, p.ClaimsScript)
 	}
 	return p
 }
 
-// Redirected reports whether users of the client may be sent back to an address: it is one of
-// those that are listed, to the letter.
-func (c *Client) Redirected(to string) bool {
-	if slices.Contains(c.Redirects, to) {
-		return to != ""
+// AllowsRedirectURI reports whether uri exactly matches one of the client's registered redirect
+// URIs. With AnyLoopbackPort, the port of a loopback URI may differ.
+func (c *Client) AllowsRedirectURI(uri string) bool {
+	if slices.Contains(c.RedirectURIs, uri) {
+		return uri != ""
 	}
 	if !c.AnyLoopbackPort {
 		return false
 	}
-	asked, ok := withoutPort(to)
-	return ok && slices.ContainsFunc(c.Redirects, func(listed string) bool {
-		own, ok := withoutPort(listed)
-		return ok && own == asked
+	requested, ok := stripLoopbackPort(uri)
+	return ok && slices.ContainsFunc(c.RedirectURIs, func(registered string) bool {
+		stripped, ok := stripLoopbackPort(registered)
+		return ok && stripped == requested
 	})
 }
 
-// withoutPort is an http address at a number of this machine, without its port.
-func withoutPort(text string) (string, bool) {
-	u, err := url.Parse(text)
+// stripLoopbackPort returns uri without its port. It returns false unless uri is an http URI whose
+// host is a loopback IP address.
+func stripLoopbackPort(uri string) (string, bool) {
+	u, err := url.Parse(uri)
 	if err != nil || u.Scheme != "http" || u.User != nil {
 		return "", false
 	}
 	host, err := netip.ParseAddr(u.Hostname())
-	if err != nil || !host.IsLoopback() || u.String() != text {
+	if err != nil || !host.IsLoopback() || u.String() != uri {
 		return "", false
 	}
 	u.Host = host.String()
 	return u.String(), true
 }
 
-const maxClientID = 255
+const maxClientIDBytes = 255
 
-// CheckClientID reports whether an application can call itself so.
+// CheckClientID returns an error if id is not a valid OAuth client ID.
 func CheckClientID(id string) error {
-	if id == "" || len(id) > maxClientID || !utf8.ValidString(id) || strings.ContainsFunc(id, unicode.IsControl) {
-		return fmt.Errorf("a client ID must have 1 to %d bytes and no control characters", maxClientID)
+	if id == "" || len(id) > maxClientIDBytes || !utf8.ValidString(id) || strings.ContainsFunc(id, unicode.IsControl) {
+		return fmt.Errorf("a client ID must have 1 to %d bytes and no control characters", maxClientIDBytes)
 	}
 	return nil
 }
 
-// CheckRedirect reports whether users can be sent back to an address with an answer for a client.
-func CheckRedirect(text string) error {
-	if strings.Contains(text, "#") {
-		return fmt.Errorf("%.200q has a fragment (#), which a redirect URI must not have", text)
+// CheckRedirectURI returns an error if uri cannot be registered as an OAuth redirect URI.
+func CheckRedirectURI(uri string) error {
+	if strings.Contains(uri, "#") {
+		return fmt.Errorf("%.200q has a fragment (#), which a redirect URI must not have", uri)
 	}
-	return CheckLogoutRedirect(text)
+	return CheckPostLogoutRedirectURI(uri)
 }
 
-// CheckLogoutRedirect reports whether users can be sent to an address of a client.
-func CheckLogoutRedirect(text string) error {
-	if text == "" {
-		return nil // AM's lists have such entries
+// CheckPostLogoutRedirectURI returns an error unless uri is empty or an absolute URI with a safe
+// scheme. Unlike CheckRedirectURI, it allows a fragment.
+func CheckPostLogoutRedirectURI(uri string) error {
+	if uri == "" {
+		return nil // lists exported from AM contain empty entries
 	}
-	if err := CheckURL(text); err != nil {
+	if err := CheckURL(uri); err != nil {
 		return err
 	}
-	u, err := url.Parse(text)
+	u, err := url.Parse(uri)
 	switch {
-	case err != nil || strings.ContainsAny(text, " <>\"\\^`{|}"):
-		return fmt.Errorf("%.200q is not a URL", text)
-	case u.Scheme == "", u.Opaque != "" && strings.Trim(u.Opaque[:1], "0123456789") == "": // example.com:8080
-		return fmt.Errorf("%.200q is not an absolute URI: start it with https:// or the application's custom scheme", text)
+	case err != nil || strings.ContainsAny(uri, " <>\"\\^`{|}"):
+		return fmt.Errorf("%.200q is not a URL", uri)
+	case u.Scheme == "", u.Opaque != "" && strings.Trim(u.Opaque[:1], "0123456789") == "": // also catches example.com:8080, which parses as a scheme and an opaque part
+		return fmt.Errorf("%.200q is not an absolute URI: start it with https:// or the application's custom scheme", uri)
 	case slices.Contains([]string{"javascript", "data", "vbscript", "file", "blob", "about"}, u.Scheme):
-		return fmt.Errorf("%.200q uses a scheme that is not allowed in a redirect URI", text)
+		return fmt.Errorf("%.200q uses a scheme that is not allowed in a redirect URI", uri)
 	case (u.Scheme == "https" || u.Scheme == "http") && u.Hostname() == "":
-		return fmt.Errorf("%.200q has no host", text)
+		return fmt.Errorf("%.200q has no host", uri)
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 )
 
 func TestRedirected(t *testing.T) {
-	c := Client{Redirects: []string{"https://a.example/cb", "com.example.app:/back", "http://127.0.0.1:8000/cb?x=1", "http://[::1]/cb", "http://localhost/cb", ""}}
+	c := Client{RedirectURIs: []string{"https://a.example/cb", "com.example.app:/back", "http://127.0.0.1:8000/cb?x=1", "http://[::1]/cb", "http://localhost/cb", ""}}
 	tests := []struct {
 		to              string
 		exact, anyPorts bool
@@ -38,7 +38,7 @@ func TestRedirected(t *testing.T) {
 		for _, anyPorts := range []bool{false, true} {
 			c.AnyLoopbackPort = anyPorts
 			want := tt.exact && !anyPorts || tt.anyPorts && anyPorts
-			if got := c.Redirected(tt.to); got != want {
+			if got := c.AllowsRedirectURI(tt.to); got != want {
 				t.Errorf("%q with any port %t: %t", tt.to, anyPorts, got)
 			}
 		}
@@ -69,17 +69,17 @@ func TestCheckRedirect(t *testing.T) {
 		"https://" + longHost():          "not a URL of at most",
 		"https://a.example/cb,https://b": "",
 	} {
-		err := CheckRedirect(text)
+		err := CheckRedirectURI(text)
 		if (want == "") != (err == nil) || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%.60q: %v, want %q", text, err, want)
 		}
 	}
-	if err := CheckLogoutRedirect("https://a.example/#/bye"); err != nil { // nothing is added to it
+	if err := CheckPostLogoutRedirectURI("https://a.example/#/bye"); err != nil { // nothing is added to it
 		t.Error(err)
 	}
 }
 
-func longHost() string { return strings.Repeat("a", MaxURL) }
+func longHost() string { return strings.Repeat("a", MaxURLBytes) }
 
 func TestClientSecrets(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -91,7 +91,7 @@ func TestClientSecrets(t *testing.T) {
 		return h
 	}
 	const long, short = "yOsZ4mDtkPbiCTsFV3tDrgWJ", "forgerock"
-	c := Client{Secret: hash(long), OldSecret: hash(short), OldUntil: now.Add(time.Hour)}
+	c := Client{Secret: hash(long), OldSecret: hash(short), OldSecretExpiry: now.Add(time.Hour)}
 	tests := []struct {
 		name, secret string
 		at           time.Time
@@ -105,7 +105,7 @@ func TestClientSecrets(t *testing.T) {
 		{"another case", strings.ToLower(long), now, false},
 	}
 	for _, tt := range tests {
-		if got := c.Proves(tt.secret, tt.at); got != tt.want {
+		if got := c.VerifySecret(tt.secret, tt.at); got != tt.want {
 			t.Errorf("%s: %t", tt.name, got)
 		}
 	}
@@ -113,14 +113,14 @@ func TestClientSecrets(t *testing.T) {
 		t.Error("a short secret has no more work than a long one")
 	}
 	c.Public = true
-	if c.Proves(long, now) {
+	if c.VerifySecret(long, now) {
 		t.Error("a public client has a secret")
 	}
-	if (&Client{}).Proves("", now) {
+	if (&Client{}).VerifySecret("", now) {
 		t.Error("a client without a secret is proved by none")
 	}
 	for _, h := range []SecretHash{"", "1$$", "1$a$b", "x$AAAA$AAAA", "999999999$AAAA$" + SecretHash(strings.Repeat("A", 43))} {
-		if h.Of(long) {
+		if h.Verify(long) {
 			t.Errorf("%q is taken for a hash", string(h))
 		}
 	}
@@ -133,7 +133,7 @@ func BenchmarkProves(b *testing.B) {
 	}
 	c := Client{Secret: h}
 	for b.Loop() {
-		if !c.Proves("yOsZ4mDtkPbiCTsFV3tDrgWJ", time.Time{}) {
+		if !c.VerifySecret("yOsZ4mDtkPbiCTsFV3tDrgWJ", time.Time{}) {
 			b.Fatal("refused")
 		}
 	}
@@ -141,12 +141,12 @@ func BenchmarkProves(b *testing.B) {
 
 func TestProviderForAClient(t *testing.T) {
 	p := DefaultProvider()
-	own := p.For(&Client{AccessLife: time.Minute, RefreshGrace: time.Second})
-	if own.AccessLife != time.Minute || own.RefreshGrace != time.Second || own.CodeLife != p.CodeLife || !own.GivesRefresh || own.ClaimsScript != StockClaims {
+	own := p.ForClient(&Client{AccessTokenLifetime: time.Minute, RefreshGracePeriod: time.Second})
+	if own.AccessTokenLifetime != time.Minute || own.RefreshGracePeriod != time.Second || own.CodeLifetime != p.CodeLifetime || !own.IssueRefreshTokens || own.ClaimsScript != DefaultClaimsScriptID {
 		t.Errorf("got %+v", own)
 	}
-	own = p.For(&Client{Overrides: &Overrides{SkipsConsent: true}})
-	if !own.SkipsConsent || own.GivesRefresh || own.ClaimsScript != StockClaims {
+	own = p.ForClient(&Client{Overrides: &ProviderOverrides{AllowSkipConsent: true}})
+	if !own.AllowSkipConsent || own.IssueRefreshTokens || own.ClaimsScript != DefaultClaimsScriptID {
 		t.Errorf("overridden: %+v", own)
 	}
 }

@@ -1,16 +1,16 @@
 package realm
 
-// Passwords are the rules for a new password, and say what it ends. The zero value takes
-// every password and ends sessions.
-type Passwords struct {
-	// MinLength is the fewest characters that it has.
+// PasswordPolicy holds the rules for new passwords and the effect of a password change. The zero
+// value accepts any password and revokes sessions on a change.
+type PasswordPolicy struct {
+	// MinLength is the minimum password length in characters.
 	MinLength int
-	// Uncommon refuses those that everybody guesses first.
-	Uncommon bool
-	// KeepsSessions leaves the user's sessions and persistent cookies as they are, as AM
-	// does; else only the session lives on in which the password was changed.
-	KeepsSessions bool
+	// RejectCommon rejects the most commonly used passwords.
+	RejectCommon bool
+	// KeepSessions keeps the user's sessions and persistent cookies valid after a password change,
+	// as AM does. Otherwise only the session that changed the password stays valid.
+	KeepSessions bool
 }
 
-// DefaultPasswords are the rules of a realm that has none of its own.
-func DefaultPasswords() Passwords { return Passwords{MinLength: 8, Uncommon: true} }
+// DefaultPasswordPolicy returns the password policy of a realm that configures none.
+func DefaultPasswordPolicy() PasswordPolicy { return PasswordPolicy{MinLength: 8, RejectCommon: true} }

@@ -1,17 +1,17 @@
 package realm
 
-// Questions are the security questions of a realm, which users answer to prove later who
-// they are.
-type Questions struct {
-	// Texts are those to choose from: by an id that stays, and by locale.
+// SecurityQuestions holds a realm's settings for knowledge-based authentication (KBA).
+type SecurityQuestions struct {
+	// Texts holds the questions that users choose from, by stable question ID and then by locale.
 	Texts map[string]map[string]string
-	// Minimum is how many answers a user defines, Asked how many prove who it is.
+	// Minimum is how many questions a user must answer at enrollment. Asked is how many are asked
+	// to verify the user.
 	Minimum, Asked int
 }
 
-// DefaultQuestions are those of a new IDM.
-func DefaultQuestions() Questions {
-	return Questions{
+// DefaultSecurityQuestions returns the security questions of a new PingIDM installation.
+func DefaultSecurityQuestions() SecurityQuestions {
+	return SecurityQuestions{
 		Texts: map[string]map[string]string{
 			"1": {"en": "What's your favorite color?", "en_GB": "What is your favourite colour?", "fr": "Quelle est votre couleur préférée?"},
 			"2": {"en": "Who was your first employer?"},
@@ -21,5 +21,5 @@ func DefaultQuestions() Questions {
 	}
 }
 
-// Needed is how many answers a user must have.
-func (q Questions) Needed() int { return max(q.Minimum, q.Asked) }
+// RequiredAnswers returns how many security answers a user must have stored.
+func (q SecurityQuestions) RequiredAnswers() int { return max(q.Minimum, q.Asked) }

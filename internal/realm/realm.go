@@ -10,47 +10,47 @@ import (
 	"sojourn/internal/stringprep"
 )
 
-// Name is a realm's slash path in canonical form: it starts with a slash, has
-// no empty part and no trailing slash. The zero value is not a realm.
+// Name is a realm's path in canonical form, such as "/alpha/eu". It starts with a slash, and has no
+// empty segment or trailing slash. The zero value is not a valid realm.
 type Name string
 
-// Root is the top level realm. It always exists.
+// Root is the top-level realm. It always exists.
 const Root Name = "/"
 
-// MaxDepth and MaxPart bound a realm path: parts, and bytes in each.
+// Limits on a realm path: the number of segments, and the length of each.
 const (
-	MaxDepth = 8
-	MaxPart  = 64
+	MaxDepth        = 8
+	MaxSegmentBytes = 64
 )
 
-// ErrName says that a text is not a realm path.
+// ErrName is returned for a string that is not a valid realm path.
 var ErrName = errors.New("invalid realm name")
 
-// Parse reads a realm path as people write it: "", "/", "root" and "/root" are
-// the top level; a leading slash is optional. It returns ErrName for anything
-// that could not be a realm: control characters, empty or oversized parts.
-func Parse(text string) (Name, error) {
-	trimmed := strings.Trim(text, "/")
+// Parse converts a realm path from user input to its canonical form. The leading slash is optional,
+// and "", "/", "root" and "/root" all mean the top-level realm. It returns an error that wraps
+// ErrName for invalid characters and for empty, overlong or too many segments.
+func Parse(s string) (Name, error) {
+	trimmed := strings.Trim(s, "/")
 	if trimmed == "" || trimmed == "root" {
 		return Root, nil
 	}
-	parts := strings.Split(strings.TrimPrefix(trimmed, "root/"), "/")
-	if len(parts) > MaxDepth {
-		return "", fmt.Errorf("%w: %q is nested deeper than %d levels", ErrName, text, MaxDepth)
+	segments := strings.Split(strings.TrimPrefix(trimmed, "root/"), "/")
+	if len(segments) > MaxDepth {
+		return "", fmt.Errorf("%w: %q is nested deeper than %d levels", ErrName, s, MaxDepth)
 	}
-	for _, part := range parts {
-		if !validPart(part) {
-			return "", fmt.Errorf("%w: %q", ErrName, text)
+	for _, segment := range segments {
+		if !isValidSegment(segment) {
+			return "", fmt.Errorf("%w: %q", ErrName, s)
 		}
 	}
-	return Name("/" + strings.Join(parts, "/")), nil
+	return Name("/" + strings.Join(segments, "/")), nil
 }
 
-func validPart(part string) bool {
-	if part == "" || len(part) > MaxPart || part == "." || part == ".." {
+func isValidSegment(segment string) bool {
+	if segment == "" || len(segment) > MaxSegmentBytes || segment == "." || segment == ".." {
 		return false
 	}
-	for _, r := range part {
+	for _, r := range segment {
 		switch {
 		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9':
 		case r == '-', r == '_', r == '.', r > 0x7f:
@@ -61,21 +61,20 @@ func validPart(part string) bool {
 	return true
 }
 
-// Key is what names have in common that mean one realm: letters are composed, and
-// marks that nobody sees are left out. New realms have such names. Older ones may have
-// others, and keep them.
+// Key returns the form in which realm names are compared: Unicode NFC, without invisible
+// characters. New realms are created with names in this form, while older realms keep their names.
 func (n Name) Key() Name {
-	return Name(norm.NFC.String(stringprep.Unmarked(string(n))))
+	return Name(norm.NFC.String(stringprep.StripInvisible(string(n))))
 }
 
-// Within reports whether a realm is another one, or below it.
-func (n Name) Within(other Name) bool {
-	key, top := string(n.Key()), string(other.Key())
-	return other == Root || key == top || strings.HasPrefix(key, top+"/")
+// IsWithin reports whether realm n is ancestor itself or one of its descendants.
+func (n Name) IsWithin(ancestor Name) bool {
+	key, ancestorKey := string(n.Key()), string(ancestor.Key())
+	return ancestor == Root || key == ancestorKey || strings.HasPrefix(key, ancestorKey+"/")
 }
 
-// Parts returns the path's parts, none for Root.
-func (n Name) Parts() []string {
+// Segments returns the segments of the realm's path, or nil for Root.
+func (n Name) Segments() []string {
 	if n == Root || n == "" {
 		return nil
 	}

@@ -6,44 +6,46 @@ import (
 	"strings"
 )
 
-// Role is what somebody may do beside looking after the own account: in the realm of that
-// account, and in all below it. Who has one may do what those before it may.
+// Role is a user's administrative permission level. It applies in the user's realm and all realms
+// below it. Each role includes the permissions of the lower roles.
 type Role int
 
-// The roles.
+// Roles, from lowest to highest.
 const (
-	User          Role = iota // nothing
-	Reader                    // see how logins go, who is signed in and how the members are
-	Support                   // help people who cannot log in, but for those who have a role
-	Administrator             // everything
+	User          Role = iota // has no administrative permissions
+	Reader                    // can view logins, sessions and the status of members
+	Support                   // can help users who cannot log in, except users who have a role
+	Administrator             // has all permissions
 )
 
-// roleNames are in the order of the roles.
-var roleNames = [...]string{"user", "reader", "support", "administrator"} //nolint:gochecknoglobals // never changed
+// roleNames is indexed by Role.
+var roleNames = [...]string{"user", "reader", "support", "administrator"} //nolint:gochecknoglobals // read-only table
 
 func (r Role) String() string { return roleNames[r] }
 
-// ParseRole reads what String writes.
-func ParseRole(text string) (Role, error) {
-	if i := slices.Index(roleNames[:], strings.ToLower(text)); i >= 0 {
+// ParseRole returns the role with the name s, ignoring case.
+func ParseRole(s string) (Role, error) {
+	if i := slices.Index(roleNames[:], strings.ToLower(s)); i >= 0 {
 		return Role(i), nil
 	}
-	return User, fmt.Errorf("the role %.40q is not one of %s", text, strings.Join(roleNames[:], ", "))
+	return User, fmt.Errorf("the role %.40q is not one of %s", s, strings.Join(roleNames[:], ", "))
 }
 
-// RoleGroups are the groups whose members have a role, as their profiles name them.
+// RoleGroups lists, for each role, the groups whose members have it. Groups are named as in user
+// profiles.
 type RoleGroups struct{ Administrators, Support, Readers []string }
 
-// Of is the highest role that members of groups have. Names compare without case.
-func (g RoleGroups) Of(groups []string) Role {
-	for _, one := range []struct {
+// HighestRole returns the highest role that membership in groups grants. Group names are compared
+// case-insensitively.
+func (g RoleGroups) HighestRole(groups []string) Role {
+	for _, entry := range []struct {
 		role  Role
 		names []string
 	}{{Administrator, g.Administrators}, {Support, g.Support}, {Reader, g.Readers}} {
-		if slices.ContainsFunc(one.names, func(name string) bool {
+		if slices.ContainsFunc(entry.names, func(name string) bool {
 			return slices.ContainsFunc(groups, func(group string) bool { return strings.EqualFold(name, group) })
 		}) {
-			return one.role
+			return entry.role
 		}
 	}
 	return User

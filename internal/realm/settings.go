@@ -7,159 +7,158 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// Forever is the longest duration of any setting. A time-out that long is none,
-// and AM's API shows it as its largest number.
-const Forever = amjson.Longest
+// Forever is the longest duration that a setting can have. A timeout of this length means no
+// timeout, and the API shows it as AM's largest number.
+const Forever = amjson.MaxDuration
 
-// Settings are the values that an operator may set per realm, with AM's
-// meaning and AM's defaults (am-contract section 5.1). The JSON form is AM's
-// and belongs to the admin API; here each value has its natural Go type.
+// Settings holds the values that an operator can set per realm, with AM's meanings and defaults.
+// Names in parentheses are the corresponding attributes in the admin API. Package settings converts
+// between AM's JSON and this struct.
 type Settings struct {
-	// Enabled is false for a realm that answers no login.
+	// Enabled is false if the realm rejects all logins.
 	Enabled bool
-	// DefaultTree is run when a request names none (core.orgConfig).
+	// DefaultTree is the journey to run when a login request names none (core.orgConfig).
 	DefaultTree string
 
-	// JourneyMaxDuration bounds a journey from its start to its end
+	// JourneyMaxDuration is the time limit for a login from start to end
 	// (trees.authenticationSessionsMaxDuration).
 	JourneyMaxDuration time.Duration
-	// JourneyReplicas is how many members hold a journey in memory, one of
-	// ReplicaCounts; zero leaves it to the process (journeys.replicas of the
-	// document "sojourn": AM has no such setting).
+	// JourneyReplicas is how many members hold each in-memory login, one of ReplicaCounts. Zero
+	// uses the process configuration. AM has no such setting (journeys.replicas in the document
+	// "sojourn").
 	JourneyReplicas int
-	// JourneyStore says where a journey waits between two requests
-	// (trees.authenticationSessionsStateManagement). A journey stays where it
-	// began when this changes.
+	// JourneyStore specifies where a login's state is stored between requests
+	// (trees.authenticationSessionsStateManagement). A change affects only new logins.
 	JourneyStore JourneyStore
-	// Allowlists makes each step carry AM's allowlist claims
-	// (trees.authenticationSessionsWhitelist), on top of the rule that every
-	// step is answered once.
-	Allowlists bool
-	// SuspendDuration is how long a suspended journey can be resumed, unless its
-	// node says so (trees.suspendedAuthenticationTimeout).
+	// AllowlistClaims adds AM's allowlist claims to each login step
+	// (trees.authenticationSessionsWhitelist). Each step can be submitted only once regardless.
+	AllowlistClaims bool
+	// SuspendDuration is how long a suspended login can be resumed, unless the suspending node
+	// overrides it (trees.suspendedAuthenticationTimeout).
 	SuspendDuration time.Duration
-	// ResumesHere lets a suspended journey be resumed only by the browser in which
-	// it was suspended (journeys.resumeElsewhere=false of the document "sojourn":
-	// with AM the link is enough, which may be opened on another device).
-	ResumesHere bool
-	// LoginPage is the page that suspended journeys are resumed at, a URL;
-	// empty for the server's own (general.externalLoginPageUrl).
+	// ResumeInSameBrowser allows only the original browser to resume a suspended login
+	// (journeys.resumeElsewhere=false in the document "sojourn"). In AM, the link works on any
+	// device.
+	ResumeInSameBrowser bool
+	// LoginPage is the URL of a custom login page, at which suspended logins are resumed. Empty
+	// selects the built-in page (general.externalLoginPageUrl).
 	LoginPage string
-	// HidesTokenID makes the existing-session short-cut answer an empty
-	// tokenId (trees.authenticationTreeCookieHttpOnly).
+	// HidesTokenID returns an empty tokenId when a login request already has a valid session
+	// (trees.authenticationTreeCookieHttpOnly).
 	HidesTokenID bool
 
-	// MaxSession, MaxIdle and MaxCaching bound an authenticated session
-	// (dynamic.maxSessionTime, maxIdleTime, maxCachingTime).
+	// MaxSession and MaxIdle are a session's absolute and idle timeouts. MaxCaching is how long
+	// AM's agents may cache a session (dynamic.maxSessionTime, maxIdleTime, maxCachingTime).
 	MaxSession, MaxIdle, MaxCaching time.Duration
-	// TouchInterval is how often at most a session's latest access is written
+	// TouchInterval is the minimum interval between writes of a session's last access time
 	// (general.latestAccessTimeUpdateFrequency).
 	TouchInterval time.Duration
-	// ClientSideSessions makes the sessions of everybody but administrators ones
-	// that their holders keep (general.statelessSessionsEnabled); ClientSide
-	// says how. The latter is global in AM, and a realm's here.
+	// ClientSideSessions enables client-side (stateless) sessions for all users except
+	// administrators (general.statelessSessionsEnabled). ClientSide configures their tokens per
+	// realm, whereas AM does so globally.
 	ClientSideSessions bool
 	ClientSide         ClientSide
-	// Quota bounds the live sessions of one user; its Limit is zero while
-	// quotas are off (quotas.*, dynamic.quotaLimit).
+	// Quota limits the concurrent sessions of each user. Its Limit is zero if quotas are disabled
+	// (quotas.*, dynamic.quotaLimit).
 	Quota Quota
-	// KeepsUpgraded leaves the old session alive when an upgrade has made a new
+	// KeepSessionOnUpgrade keeps the old session valid after step-up authentication creates a new
 	// one (openam.auth.destroy_session_after_upgrade=false).
-	KeepsUpgraded bool
-	// UpgradeReference keeps one XUSRef property through all upgrades of a
-	// session (general.crossUpgradeReferenceFlag).
+	KeepSessionOnUpgrade bool
+	// UpgradeReference keeps the session property XUSRef unchanged across session upgrades
+	// (general.crossUpgradeReferenceFlag).
 	UpgradeReference bool
-	// SessionProperties names the properties that a client may read and write
+	// SessionProperties lists the session properties that API callers may read and write
 	// (sessionPropertyWhitelist).
 	SessionProperties []string
-	// SessionMapping copies attributes of a user's profile into the properties of
-	// a new session (postauthprocess.userAttributeSessionMapping).
-	SessionMapping []Mapping
-	// MaxSessionList is how many sessions one answer lists, SessionListTime how
-	// long they may be looked for (search.maxSessionListSize,
-	// sessionListRetrievalTimeout).
-	MaxSessionList  int
-	SessionListTime time.Duration
-	// NotifiesProperties tells listeners that one of NotifiedProperties has
-	// changed in a session (notifications.*); none named means any.
+	// SessionMapping lists the profile attributes that are copied to properties of each new session
+	// (postauthprocess.userAttributeSessionMapping).
+	SessionMapping []AttributeMapping
+	// MaxSessionList is the maximum number of results of a session query, and SessionListTimeout is
+	// the query's time limit (search.maxSessionListSize, sessionListRetrievalTimeout).
+	MaxSessionList     int
+	SessionListTimeout time.Duration
+	// NotifiesProperties notifies listeners when a session property in NotifiedProperties changes
+	// (notifications.*). An empty list selects all properties.
 	NotifiesProperties bool
 	NotifiedProperties []string
 
-	// ClearsSiteData makes a logout tell the browser to forget what it keeps of
-	// this site (security.addClearSiteDataHeader).
+	// ClearsSiteData adds a Clear-Site-Data header to logout responses
+	// (security.addClearSiteDataHeader).
 	ClearsSiteData bool
 
-	// SuccessURL and FailureURL are the defaults after a journey
-	// (postauthprocess.loginSuccessUrl, loginFailureUrl). An empty FailureURL
-	// means that a failure carries none.
+	// SuccessURL and FailureURL are the default redirect targets after a login
+	// (postauthprocess.loginSuccessUrl, loginFailureUrl). If FailureURL is empty, a failed login
+	// returns no URL.
 	SuccessURL, FailureURL string
-	// GotoPatterns lists where a goto parameter may lead (the Validation
-	// Service's validGotoDestinations). Empty: only relative URLs.
+	// GotoPatterns is the allowlist of redirect URLs for the goto parameter
+	// (validGotoDestinations). If it is empty, only URLs on this site are allowed.
 	GotoPatterns []string
 
-	// ProfileRequired refuses a login whose user has no profile
-	// (userprofile.dynamicProfileCreation "false"; "ignore" clears it).
+	// ProfileRequired fails a login whose user has no profile
+	// (userprofile.dynamicProfileCreation="false").
 	ProfileRequired bool
-	// DefaultAuthLevel is the level a journey starts with
+	// DefaultAuthLevel is the authentication level at which a login starts
 	// (general.defaultAuthLevel).
 	DefaultAuthLevel int
-	// Locale is the language of a journey whose client asks for none
-	// (general.locale).
+	// Locale is the language of a login whose request specifies none (general.locale).
 	Locale string
-	// ZeroPage says from which pages a login may bring its credentials along.
+	// ZeroPage controls zero-page login, in which the first request carries the credentials.
 	ZeroPage ZeroPage
 
 	Lockout Lockout
 	// MFA is the multi-factor authentication policy.
 	MFA MFA
-	// LoginJourneys lists the journeys that may create a session for a user who has none. Empty allows all.
+	// LoginJourneys lists the journeys that may create a session for a user who has none. An empty
+	// list allows all journeys.
 	LoginJourneys []string
-	// Administrators says how those who have a role have to log in, Roles which groups have one.
-	Administrators Administrators
+	// Administrators specifies how users with a role must log in. Roles specifies which groups have
+	// a role.
+	Administrators AdminLoginPolicy
 	Roles          RoleGroups
-	// Passwords are the rules for new ones.
-	Passwords Passwords
-	// Account says what people may do with their own.
-	Account Account
-	// ForwardHeaders are what proxies tell applications of a user beside the name: an
-	// attribute of the profile, or a property of the session, by its header.
-	ForwardHeaders []Mapping
-	// Terms are what users accept.
+	// Passwords is the policy for new passwords.
+	Passwords PasswordPolicy
+	// Account is the self-service policy: what users may do with their own account.
+	Account AccountPolicy
+	// ForwardHeaders lists additional forward auth headers. Each entry maps a profile attribute or
+	// session property to a header name.
+	ForwardHeaders []AttributeMapping
+	// Terms holds the terms and conditions that users must accept.
 	Terms Terms
-	// Questions are those of security.
-	Questions Questions
-	// Consents are whom users may let have their data: names by an id that stays, and by locale.
+	// Questions holds the realm's security questions.
+	Questions SecurityQuestions
+	// Consents holds the names of the parties that users can agree to share data with, by stable ID
+	// and then by locale.
 	Consents map[string]map[string]string
-	// Theme is how the pages look.
+	// Theme is the branding of the realm's pages.
 	Theme Theme
 
-	// Provider gives tokens to applications; nil: the realm has none.
+	// Provider holds the UsesOpenID provider settings, or is nil if the realm issues no tokens.
 	Provider *Provider
-	// IdentityProviders are others at whom users may sign in. Each is a document of its own.
+	// IdentityProviders lists the external providers through which users can sign in. Each is
+	// stored as a separate document.
 	IdentityProviders IdentityProviders
 
-	// Deployment is what all realms share.
+	// Deployment holds the settings that all realms share.
 	Deployment Deployment
 }
 
-// Mapping copies a profile attribute into a session property.
-type Mapping struct{ Attribute, Property string }
+// AttributeMapping maps a profile attribute to a session property or a forward auth header.
+type AttributeMapping struct{ Attribute, Property string }
 
-// ZeroPage says who may send credentials with the first request of a journey
-// (security.zeroPageLogin*). A request that comes from no page, as those of
-// programs do, has no Referer.
+// ZeroPage specifies which requests may use zero-page login, that is, send credentials with the
+// first request of a login (security.zeroPageLogin*). Requests from non-browser clients have no
+// Referer.
 type ZeroPage struct {
-	// Enabled is told to login pages, which then take credentials from their own
-	// address.
+	// Enabled is reported to login pages, which then accept credentials from their URL.
 	Enabled bool
-	// Referrers are the pages that credentials are taken from; empty: from all.
+	// Referrers lists the Referer values that may send credentials. An empty list allows all.
 	Referrers []string
-	// WithoutReferrer takes them from requests without a Referer.
+	// WithoutReferrer accepts credentials from requests that have no Referer header.
 	WithoutReferrer bool
 }
 
-// Allows reports whether credentials are taken from a request with this Referer,
-// empty for none.
+// Allows reports whether a request with this Referer header may use zero-page login. referrer is
+// empty if the header is missing.
 func (z ZeroPage) Allows(referrer string) bool {
 	if referrer == "" {
 		return z.WithoutReferrer
@@ -167,17 +166,17 @@ func (z ZeroPage) Allows(referrer string) bool {
 	return len(z.Referrers) == 0 || slices.Contains(z.Referrers, referrer)
 }
 
-// JourneyStore is where journeys wait between two requests.
+// JourneyStore specifies where the state of a login is stored between requests.
 type JourneyStore byte
 
-// The stores, AM's three.
+// The three login stores, as in AM.
 const (
-	InMemory JourneyStore = iota // in the memory of a set of members
+	InMemory JourneyStore = iota // in the memory of the login's replicas
 	CTS                          // in the replicated token store
-	JWT                          // with the client, inside authId
+	JWT                          // on the client, inside the authId token
 )
 
-// String is AM's name for the store.
+// String returns AM's name for the store.
 func (s JourneyStore) String() string {
 	switch s {
 	case CTS:
@@ -189,27 +188,24 @@ func (s JourneyStore) String() string {
 	return "In-Memory"
 }
 
-// ClientSide is how client-side sessions and journeys are signed, encrypted and
-// ended (stateless.*).
+// ClientSide specifies how the tokens of client-side sessions and logins are signed, encrypted and
+// revoked (stateless.*).
 type ClientSide struct {
 	Signing     Signing
 	Encryption  Encryption
 	Compression bool
-	// Denylists makes the logout of such a session final: without it its token
-	// stays good until its end, as with AM
-	// (openam-session-stateless-enable-session-blacklisting).
-	Denylists bool
+	// DenylistEnabled makes logout revoke a client-side session. Otherwise the token stays valid
+	// until it expires, as in AM (openam-session-stateless-enable-session-blacklisting).
+	DenylistEnabled bool
 }
 
-// Signing is the algorithm that client-side tokens are signed with, by its JOSE
-// name.
+// Signing is the JOSE name of the algorithm that signs client-side tokens.
 type Signing string
 
-// Encryption is how the key of a client-side token's encryption is managed, by
-// AM's name for it.
+// Encryption is AM's name for the JWE key management mode of client-side tokens.
 type Encryption string
 
-// What AM offers (am-contract section 5.1).
+// The signing algorithms and encryption modes that AM supports.
 const (
 	SigningNone Signing = "NONE"
 	HS256       Signing = "HS256"
@@ -226,37 +222,39 @@ const (
 	RSAEncryption  Encryption = "RSA"
 )
 
-// ReplicaCounts are how many members may hold a journey. Even numbers outlive no
-// more losses than the number below.
+// ReplicaCounts returns the allowed numbers of replicas for a login. They are odd, because an even
+// number tolerates no more failures than the odd number below it.
 func ReplicaCounts() []int { return []int{1, 3, 5} }
 
-// Lockout is AM's account lockout (accountlockout.*).
+// Lockout holds the account lockout settings, which protect against brute-force attacks
+// (accountlockout.*).
 type Lockout struct {
-	// Enabled turns counting on (loginFailureLockoutMode).
+	// Enabled turns on the counting of failed password attempts (loginFailureLockoutMode).
 	Enabled bool
-	// Failures within Window lock the account (loginFailureCount,
-	// loginFailureDuration).
+	// Failures is the number of failed attempts within Window that locks the account
+	// (loginFailureCount, loginFailureDuration).
 	Failures int
 	Window   time.Duration
-	// Duration of the lock; zero makes the account inactive until an
-	// administrator activates it (lockoutDuration).
+	// Duration is how long the account stays locked. Zero disables the account until an
+	// administrator enables it (lockoutDuration).
 	Duration time.Duration
-	// Multiplier is applied to Duration for each repeated lock
-	// (lockoutDurationMultiplier). 1 keeps it.
+	// Multiplier is applied to Duration for each repeated lockout. With 1, the duration stays
+	// constant (lockoutDurationMultiplier).
 	Multiplier int
-	// WarnAfter failures a refused login says how many are left; zero never
-	// warns (lockoutWarnUserCount).
+	// WarnAfter is the number of failed attempts after which the user is warned how many remain.
+	// Zero disables the warning (lockoutWarnUserCount).
 	WarnAfter int
 }
 
-// Administrators is what the session of somebody with a role must show, beside the role: that
-// it was made by a journey, empty for any, and at an authentication level.
-type Administrators struct {
+// AdminLoginPolicy specifies how users must have logged in for their role to apply: with Journey
+// (any journey if it is empty), and with at least the authentication level Level.
+type AdminLoginPolicy struct {
 	Journey string
 	Level   int
 }
 
-// DefaultSettings are AM's defaults.
+// DefaultSettings returns the settings of a realm that configures nothing. Most of them are AM's
+// defaults.
 func DefaultSettings() Settings {
 	return Settings{
 		Enabled:            true,
@@ -264,7 +262,7 @@ func DefaultSettings() Settings {
 		JourneyMaxDuration: 5 * time.Minute,
 		SuspendDuration:    5 * time.Minute,
 		HidesTokenID:       true,
-		ClientSide:         ClientSide{Signing: HS256, Encryption: Direct, Denylists: true},
+		ClientSide:         ClientSide{Signing: HS256, Encryption: Direct, DenylistEnabled: true},
 		MaxSession:         120 * time.Minute,
 		MaxIdle:            30 * time.Minute,
 		MaxCaching:         3 * time.Minute,
@@ -272,7 +270,7 @@ func DefaultSettings() Settings {
 		SessionProperties:  []string{"AMCtxId"},
 		ClearsSiteData:     true,
 		MaxSessionList:     120,
-		SessionListTime:    5 * time.Second,
+		SessionListTimeout: 5 * time.Second,
 		SuccessURL:         "/am/console",
 		ProfileRequired:    true,
 		Locale:             "en_US",
@@ -282,28 +280,28 @@ func DefaultSettings() Settings {
 			Window:     5 * time.Minute,
 			Multiplier: 1,
 		},
-		Passwords:  DefaultPasswords(),
-		Account:    DefaultAccount(),
-		Questions:  DefaultQuestions(),
+		Passwords:  DefaultPasswordPolicy(),
+		Account:    DefaultAccountPolicy(),
+		Questions:  DefaultSecurityQuestions(),
 		Deployment: DefaultDeployment(),
 	}
 }
 
-// Quota bounds the live sessions of one user (am-contract section 5.2).
-// Client-side sessions are not counted.
+// Quota limits the concurrent sessions of each user. Client-side sessions are not counted.
 type Quota struct {
-	// Limit is how many there may be, the new one included; zero is no limit.
+	// Limit is the maximum number of sessions per user, including the one being created. Zero means
+	// no limit.
 	Limit  int
 	Action QuotaAction
 }
 
-// QuotaAction is what happens when a new session would be one too many.
+// QuotaAction specifies what happens when a new session would exceed the user's session quota.
 type QuotaAction byte
 
-// The actions, AM's four. The first is AM's default.
+// AM's four session quota actions. The first is the default.
 const (
-	DestroyNextExpiring QuotaAction = iota // end those that would end first
-	DestroyOldest                          // end those that were created first
-	DestroyAllOld                          // end all others
-	DenyAccess                             // make no new one
+	DestroyNextExpiring QuotaAction = iota // end the sessions that would expire first
+	DestroyOldest                          // end the oldest sessions
+	DestroyAllOld                          // end all of the user's other sessions
+	DenyAccess                             // refuse to create the new session
 )

@@ -1,11 +1,11 @@
 package realm
 
-// Terms are the terms and conditions of a realm, as users accept them. There are none while
-// they have no version.
+// Terms holds the terms and conditions that a realm's users accept. If Version is empty, the realm
+// has no terms.
 type Terms struct {
 	Version string
-	// Texts are by locale.
+	// Texts holds the wording of the terms, by locale.
 	Texts map[string]string
-	// Date is when they were written, in ISO 8601; empty when nobody says.
+	// Date is the date of the terms in ISO 8601 format, or empty.
 	Date string
 }

@@ -8,47 +8,49 @@ import (
 	"strings"
 )
 
-// Theme is how the pages of a realm look.
+// Theme holds the branding of a realm's pages.
 type Theme struct {
-	// Name is whose page it is, for the title; empty for none.
+	// Name is the organization or service name for page titles. It may be empty.
 	Name string
-	// Logo is a picture as a data URL, or the path of one on this site.
+	// Logo is an image data URL, or the path of an image on this site.
 	Logo string
-	// Accent is the colour of links and the first button; empty is ours.
+	// Accent is the color of links and the primary button. Empty selects the default.
 	Accent string
-	// Style is a stylesheet that follows ours.
+	// Style is custom CSS that is applied after the built-in stylesheet.
 	Style string
-	// Forgotten and Registration are where those go who have no password, or no
-	// account.
-	Forgotten, Registration string
-	// Links stand under the page.
+	// ForgotPasswordURL and RegistrationURL are the targets of the password reset and sign-up
+	// links.
+	ForgotPasswordURL, RegistrationURL string
+	// Links are shown in the page footer.
 	Links []Link
-	// Texts are by language, by the names that the language's file has.
+	// Texts overrides built-in strings, by language tag. Each value has the format of a translation
+	// file.
 	Texts map[string]json.RawMessage
 }
 
-// Link is a text that leads somewhere.
+// Link is a hyperlink with its label.
 type Link struct{ Text, URL string }
 
-// Bounds of a theme, in bytes: it is a part of every page.
+// Size limits of a theme, which is embedded in every page.
 const (
-	maxLogo  = 16 << 10
-	maxStyle = 16 << 10
+	maxLogoBytes  = 16 << 10
+	maxStyleBytes = 16 << 10
 )
 
-// CheckLogo takes a picture that a page can show without asking another site.
-func CheckLogo(text string) error {
+// CheckLogo returns an error unless logo is empty, an image data URL or a path on this site. Pages
+// must not load images from other sites.
+func CheckLogo(logo string) error {
 	switch {
-	case len(text) > maxLogo:
-		return fmt.Errorf("the image must not be larger than %d KiB, because it is embedded in every page", maxLogo>>10)
-	case text == "", strings.HasPrefix(text, "/") && !strings.HasPrefix(text, "//") && clean(text):
+	case len(logo) > maxLogoBytes:
+		return fmt.Errorf("the image must not be larger than %d KiB, because it is embedded in every page", maxLogoBytes>>10)
+	case logo == "", strings.HasPrefix(logo, "/") && !strings.HasPrefix(logo, "//") && hasOnlySafeURLChars(logo):
 		return nil
 	}
-	kind, data, ok := strings.Cut(text, ",")
-	if !ok || !strings.HasPrefix(kind, "data:image/") {
+	header, data, ok := strings.Cut(logo, ",")
+	if !ok || !strings.HasPrefix(header, "data:image/") {
 		return errors.New("expected an image data URL (data:image/svg+xml;base64,...) or a path on this site")
 	}
-	if strings.HasSuffix(kind, ";base64") {
+	if strings.HasSuffix(header, ";base64") {
 		if _, err := base64.StdEncoding.DecodeString(data); err != nil {
 			return errors.New("the image data URL is not valid base64")
 		}
@@ -56,37 +58,37 @@ func CheckLogo(text string) error {
 	return nil
 }
 
-// CheckStyle takes a stylesheet that stays one inside a page.
-func CheckStyle(text string) error {
-	if len(text) > maxStyle {
-		return fmt.Errorf("the stylesheet must not be larger than %d KiB, because it is embedded in every page", maxStyle>>10)
+// CheckStyle returns an error if css is too large or could break out of an HTML style element.
+func CheckStyle(css string) error {
+	if len(css) > maxStyleBytes {
+		return fmt.Errorf("the stylesheet must not be larger than %d KiB, because it is embedded in every page", maxStyleBytes>>10)
 	}
-	if strings.Contains(text, "</") || strings.Contains(text, "<!--") {
+	if strings.Contains(css, "</") || strings.Contains(css, "<!--") {
 		return errors.New(`a stylesheet must not contain "</" or "<!--"`)
 	}
 	return nil
 }
 
-// CheckLink takes what a page may lead to.
-func CheckLink(text string) error {
-	if text == "" {
+// CheckLink returns an error unless link is empty or an http, https, mailto or relative URL.
+func CheckLink(link string) error {
+	if link == "" {
 		return nil
 	}
-	if err := CheckURL(text); err != nil {
+	if err := CheckURL(link); err != nil {
 		return err
 	}
-	scheme, _, absolute := strings.Cut(text, ":")
+	scheme, _, absolute := strings.Cut(link, ":")
 	if absolute && !strings.ContainsAny(scheme, "/?#") && !strings.EqualFold(scheme, "https") && !strings.EqualFold(scheme, "http") && !strings.EqualFold(scheme, "mailto") {
-		return fmt.Errorf("%.80q must be an http, https, mailto or relative URL", text)
+		return fmt.Errorf("%.80q must be an http, https, mailto or relative URL", link)
 	}
 	return nil
 }
 
-// ParseLink reads "text|URL".
-func ParseLink(text string) (Link, error) {
-	label, to, ok := strings.Cut(text, "|")
-	if !ok || strings.TrimSpace(label) == "" || to == "" {
-		return Link{}, fmt.Errorf("%.80q must have the form text|URL", text)
+// ParseLink parses and validates a link in the form "text|URL".
+func ParseLink(s string) (Link, error) {
+	label, target, ok := strings.Cut(s, "|")
+	if !ok || strings.TrimSpace(label) == "" || target == "" {
+		return Link{}, fmt.Errorf("%.80q must have the form text|URL", s)
 	}
-	return Link{strings.TrimSpace(label), to}, CheckLink(to)
+	return Link{strings.TrimSpace(label), target}, CheckLink(target)
 }

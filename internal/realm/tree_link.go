@@ -8,21 +8,22 @@ import (
 	"strings"
 )
 
-// TreeLinks lead from the pages of a realm to its journeys: a tree says so itself, beside what its
-// editor keeps in uiConfig.
+// TreeLinks holds the links from a realm's pages to its journeys. A journey declares its links in
+// uiConfig, where the journey editor also stores its data.
 type TreeLinks struct {
-	// Login stand under the page to log in at, Account on a user's own account.
+	// Login lists the links on the login page, and Account the links on the user's account page.
 	Login, Account []TreeLink
 }
 
-// TreeLink is a link to a journey, with a text for each language.
+// TreeLink is a link to a journey, with its label in each language.
 type TreeLink struct {
 	Tree  string
 	Texts map[string]string
 }
 
-// Add reads the document of a tree, which may link to itself from several pages.
-func (l *TreeLinks) Add(name string, document json.RawMessage) {
+// Add adds the links that a journey's document declares in uiConfig. It ignores invalid, disabled
+// and inner-only journeys.
+func (l *TreeLinks) Add(treeName string, document json.RawMessage) {
 	var t struct {
 		Enabled   *bool             `json:"enabled"`
 		InnerOnly bool              `json:"innerTreeOnly"`
@@ -34,12 +35,13 @@ func (l *TreeLinks) Add(name string, document json.RawMessage) {
 	for key, links := range map[string]*[]TreeLink{"loginLink": &l.Login, "accountLink": &l.Account} {
 		var texts map[string]string
 		if json.Unmarshal([]byte(t.UI[key]), &texts) == nil && len(texts) > 0 {
-			*links = append(*links, TreeLink{name, texts})
+			*links = append(*links, TreeLink{treeName, texts})
 		}
 	}
 }
 
-// Text is the link's in a language, else in a related one, else in English, else in the first.
+// Text returns the link's label in language. It falls back to the base language, then to English,
+// then to the alphabetically first language.
 func (l TreeLink) Text(language string) string {
 	base, _, _ := strings.Cut(language, "-")
 	if text := cmp.Or(l.Texts[language], l.Texts[base], l.Texts["en"]); text != "" {

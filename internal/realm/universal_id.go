@@ -7,22 +7,21 @@ import (
 	"unicode/utf8"
 )
 
-// ofUsers stands between a user and its realm in a universal id.
-const ofUsers = ",ou=user,"
+// userOUSeparator separates the user from the realm's DN in a universal ID.
+const userOUSeparator = ",ou=user,"
 
-// UniversalID is AM's name for a user across realms, a distinguished name:
-// "id=<name>,ou=user,<realm DN>". AM lower-cases the user's name in it. A capital I
-// with a dot keeps it: İpek and ipek are two users.
+// UniversalID returns AM's cross-realm identifier for a user, the DN "id=<name>,ou=user,<realm
+// DN>". As in AM, the user name is lowercased. A dotted capital I keeps its dot, so İpek and ipek
+// remain different users.
 func (n Name) UniversalID(username, suffix string) string {
-	return "id=" + escapeDN(strings.ToLower(strings.ReplaceAll(username, "İ", "i\u0307"))) + ofUsers + n.DN(suffix)
+	return "id=" + escapeDN(strings.ToLower(strings.ReplaceAll(username, "İ", "i\u0307"))) + userOUSeparator + n.DN(suffix)
 }
 
-// DN is the realm's distinguished name below suffix, as AM writes it in
-// universal ids: the suffix itself for Root, else
-// "o=eu,ou=services,o=alpha,ou=services,<suffix>"; the innermost realm first.
+// DN returns the realm's distinguished name under suffix, as AM writes it in universal IDs. For
+// Root it is suffix itself. For /alpha/eu it is "o=eu,ou=services,o=alpha,ou=services,<suffix>".
 func (n Name) DN(suffix string) string {
 	var b strings.Builder
-	for _, part := range slices.Backward(n.Parts()) {
+	for _, part := range slices.Backward(n.Segments()) {
 		b.WriteString("o=")
 		b.WriteString(escapeDN(part))
 		b.WriteString(",ou=services,")
@@ -31,43 +30,42 @@ func (n Name) DN(suffix string) string {
 	return b.String()
 }
 
-// SameUser reports whether two universal ids are one user's: without case, and
-// however they are escaped. Ids of members of the first protocols have no
-// escapes; the names that they know need none but for "+" and "#".
-func SameUser(a, b string) bool {
-	return strings.EqualFold(a, b) || strings.EqualFold(PlainID(a), PlainID(b))
+// IsSameUser reports whether two universal IDs identify the same user, ignoring case and DN
+// escaping. Members that use the earliest cluster protocol versions send unescaped IDs. In the user
+// names that those versions allow, only "+" and "#" need escaping.
+func IsSameUser(a, b string) bool {
+	return strings.EqualFold(a, b) || strings.EqualFold(UnescapeUniversalID(a), UnescapeUniversalID(b))
 }
 
-// PlainID is a universal id without its escapes. It is what the first protocols
-// between members have in the place of a universal id, and is to be compared,
-// not read.
-func PlainID(id string) string {
-	user, in, ok := strings.Cut(id, ofUsers)
+// UnescapeUniversalID removes the DN escapes from the user name in a universal ID. The earliest
+// cluster protocol versions use this form. The result is only for comparison and must not be
+// parsed.
+func UnescapeUniversalID(id string) string {
+	user, realmDN, ok := strings.Cut(id, userOUSeparator)
 	if !ok || !strings.Contains(user, `\`) {
 		return id
 	}
 	if plain, ok := unescapeDN(user); ok {
-		return plain + ofUsers + in
+		return plain + userOUSeparator + realmDN
 	}
 	return id
 }
 
-// ParseUniversalID reads the user's name out of a universal id, in the case that
-// it has there, and the realm's distinguished name. An id without escapes, where
-// they are due, is read as it is meant.
-func ParseUniversalID(id string) (username, in string, ok bool) {
-	user, in, found := strings.Cut(id, ofUsers)
+// ParseUniversalID splits a universal ID into the unescaped user name, with its case preserved, and
+// the realm's DN. It also accepts IDs whose special characters are not escaped.
+func ParseUniversalID(id string) (username, realmDN string, ok bool) {
+	user, realmDN, found := strings.Cut(id, userOUSeparator)
 	if !found {
-		user, found = strings.CutSuffix(id, strings.TrimSuffix(ofUsers, ","))
+		user, found = strings.CutSuffix(id, strings.TrimSuffix(userOUSeparator, ","))
 	}
 	value, isID := strings.CutPrefix(user, "id=")
 	username, ok = unescapeDN(value)
-	return username, in, ok && found && isID && username != ""
+	return username, realmDN, ok && found && isID && username != ""
 }
 
-// ParseDN reads a realm's distinguished name, with ou=services behind each part
-// or once behind all of them: /alpha/eu for o=eu,o=alpha,ou=services,dc=am, and /
-// for dc=am.
+// ParseDN returns the realm that a distinguished name refers to: /alpha/eu for
+// o=eu,o=alpha,ou=services,dc=am, and / for dc=am. ou=services may follow each realm component or
+// only the last one.
 func ParseDN(dn string) (Name, bool) {
 	var parts []string
 	for part := range splitDN(dn) {
@@ -89,33 +87,33 @@ func ParseDN(dn string) (Name, bool) {
 	return path, err == nil
 }
 
-// splitDN yields the parts of a distinguished name between commas that no
-// backslash stands before.
+// splitDN returns an iterator over the components of a distinguished name, splitting at unescaped
+// commas.
 func splitDN(dn string) func(yield func(string) bool) {
 	return func(yield func(string) bool) {
-		begin := 0
+		start := 0
 		for i := 0; i < len(dn); i++ {
 			switch dn[i] {
 			case '\\':
 				i++
 			case ',':
-				if !yield(dn[begin:i]) {
+				if !yield(dn[start:i]) {
 					return
 				}
-				begin = i + 1
+				start = i + 1
 			}
 		}
-		yield(dn[begin:])
+		yield(dn[start:])
 	}
 }
 
-// specialInDN have a meaning of their own in a distinguished name (RFC 4514,
-// section 2.4). "=" may stand as it is; AM escapes it.
-const specialInDN = `"+,;<=>\`
+// dnSpecialChars are the characters to escape in a distinguished name (RFC 4514, section 2.4). The
+// RFC allows an unescaped "=", but AM escapes it.
+const dnSpecialChars = `"+,;<=>\`
 
-// escapeDN writes a value into a distinguished name.
+// escapeDN escapes an attribute value for use in a distinguished name (RFC 4514).
 func escapeDN(value string) string {
-	if !strings.ContainsAny(value, specialInDN+" #\x00") {
+	if !strings.ContainsAny(value, dnSpecialChars+" #\x00") {
 		return value
 	}
 	var b strings.Builder
@@ -125,7 +123,7 @@ func escapeDN(value string) string {
 		case c == 0:
 			b.WriteString(`\00`)
 			continue
-		case strings.IndexByte(specialInDN, c) >= 0, c == '#' && i == 0, c == ' ' && (i == 0 || i == len(value)-1):
+		case strings.IndexByte(dnSpecialChars, c) >= 0, c == '#' && i == 0, c == ' ' && (i == 0 || i == len(value)-1):
 			b.WriteByte('\\')
 		}
 		b.WriteByte(c)
@@ -133,9 +131,9 @@ func escapeDN(value string) string {
 	return b.String()
 }
 
-// unescapeDN reads a value out of a distinguished name: a backslash stands before
-// a character that is meant as such, or before two hexadecimal digits of a byte.
-// ok is false for anything else, and for what is not UTF-8 then.
+// unescapeDN decodes an attribute value of a distinguished name (RFC 4514). A backslash must
+// precede a special character or two hexadecimal digits. ok is false for other escapes, or if the
+// result is not valid UTF-8.
 func unescapeDN(value string) (plain string, ok bool) {
 	if !strings.Contains(value, `\`) {
 		return value, utf8.ValidString(value)
@@ -148,7 +146,7 @@ func unescapeDN(value string) (plain string, ok bool) {
 		}
 		i++
 		switch {
-		case i < len(value) && strings.IndexByte(specialInDN+" #", value[i]) >= 0:
+		case i < len(value) && strings.IndexByte(dnSpecialChars+" #", value[i]) >= 0:
 			b = append(b, value[i])
 		case i+1 < len(value):
 			octet, err := hex.DecodeString(value[i : i+2])

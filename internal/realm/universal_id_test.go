@@ -41,7 +41,7 @@ func TestUniversalID(t *testing.T) {
 
 // Names that differ for the store do so in universal ids: sessions are owned by them.
 func TestUniversalIDsOfTwoUsers(t *testing.T) {
-	if a, b := Root.UniversalID("İPEK", "ou=am-config"), Root.UniversalID("ipek", "ou=am-config"); SameUser(a, b) {
+	if a, b := Root.UniversalID("İPEK", "ou=am-config"), Root.UniversalID("ipek", "ou=am-config"); IsSameUser(a, b) {
 		t.Errorf("%s and %s are one user", a, b)
 	}
 }
@@ -60,7 +60,7 @@ func TestSameUser(t *testing.T) {
 		"no id":           {"", "id=demo,ou=user,dc=am", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if SameUser(tc.a, tc.b) != tc.want || SameUser(tc.b, tc.a) != tc.want {
+			if IsSameUser(tc.a, tc.b) != tc.want || IsSameUser(tc.b, tc.a) != tc.want {
 				t.Errorf("SameUser(%s, %s) is not %t", tc.a, tc.b, tc.want)
 			}
 		})
@@ -86,7 +86,7 @@ func TestUniversalIDRoundTrip(t *testing.T) {
 		if got, in, ok := ParseUniversalID(id); !ok || got != username || in != "dc=am" {
 			t.Fatalf("%q is written %q and read as %q in %q, %t", username, id, got, in, ok)
 		}
-		if SameUser(id, Root.UniversalID(other, "dc=am")) != strings.EqualFold(username, other) {
+		if IsSameUser(id, Root.UniversalID(other, "dc=am")) != strings.EqualFold(username, other) {
 			t.Fatalf("%q and %q are taken for one user, or not for one", username, other)
 		}
 	})
@@ -101,7 +101,7 @@ func FuzzParseUniversalID(f *testing.F) {
 		if !ok {
 			return
 		}
-		again, _, ok := ParseUniversalID("id=" + escapeDN(username) + ofUsers + in)
+		again, _, ok := ParseUniversalID("id=" + escapeDN(username) + userOUSeparator + in)
 		if !ok || again != username {
 			t.Fatalf("%q is read as %q, and that as %q, %t", id, username, again, ok)
 		}

@@ -11,41 +11,41 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// Webhook is whom to tell that a session has ended (am-contract section 7.7), or who passes on
-// messages to people. In all of its texts "${name}" stands for a property of that session, or for
-// a part of the message.
+// Webhook is an HTTP request that reports the end of a session, or that delivers a message such as
+// an SMS. In its URL, body and headers, "${name}" is replaced with a session property or a field of
+// the message.
 type Webhook struct {
 	// Method is GET, POST or PUT.
 	Method string
-	// URL is http or https. Its scheme and host have no variables: what is in a
-	// session never decides who is called.
+	// URL is an http or https URL. Its scheme and host cannot contain variables, so session data
+	// never controls which server is called (SSRF).
 	URL string
-	// Body is sent as it is once its variables are replaced.
+	// Body is the request body. It is sent unchanged except for variable substitution.
 	Body string
-	// Headers are sent besides those that the request needs.
+	// Headers are sent in addition to the standard request headers.
 	Headers map[string]string
 }
 
-// Limits of a webhook. Sizes are bytes.
+// Limits on a webhook's definition.
 const (
-	maxWebhookURL     = 2 << 10
-	maxWebhookBody    = 64 << 10
-	maxWebhookHeaders = 32
-	maxWebhookHeader  = 4 << 10 // name and value
-	maxWebhookName    = 128
+	maxWebhookURLBytes    = 2 << 10
+	maxWebhookBodyBytes   = 64 << 10
+	maxWebhookHeaders     = 32
+	maxWebhookHeaderBytes = 4 << 10 // for one header's name and value together
+	maxWebhookNameBytes   = 128
 )
 
-// CheckWebhookName says what a webhook cannot be called: sessions keep the names
-// of theirs in one property, with "|" between them.
+// CheckWebhookName returns an error if name is not a valid webhook name. Names cannot contain "|",
+// because a session stores its webhook names in one property, separated by "|".
 func CheckWebhookName(name string) error {
-	if name == "" || len(name) > maxWebhookName || strings.ContainsFunc(name, func(c rune) bool { return c < ' ' || c == '|' || c == '/' || c == 0x7f }) {
-		return &SettingError{Attribute: "_id", Detail: fmt.Sprintf("the name must have 1 to %d bytes and must not contain \"|\" or \"/\"", maxWebhookName)}
+	if name == "" || len(name) > maxWebhookNameBytes || strings.ContainsFunc(name, func(c rune) bool { return c < ' ' || c == '|' || c == '/' || c == 0x7f }) {
+		return &SettingError{Attribute: "_id", Detail: fmt.Sprintf("the name must have 1 to %d bytes and must not contain \"|\" or \"/\"", maxWebhookNameBytes)}
 	}
 	return nil
 }
 
-// DecodeWebhook reads a document of KindWebhook. Members that it does not know
-// are passed over. Every error is a *SettingError.
+// DecodeWebhook parses and validates a document of KindWebhook. It ignores unknown fields. Every
+// error is a *SettingError.
 func DecodeWebhook(raw json.RawMessage) (Webhook, error) {
 	var w struct {
 		Method  string            `json:"method"`
@@ -62,8 +62,8 @@ func DecodeWebhook(raw json.RawMessage) (Webhook, error) {
 	if err := checkWebhookURL(w.URL); err != nil {
 		return Webhook{}, err
 	}
-	if len(w.Body) > maxWebhookBody {
-		return Webhook{}, &SettingError{Attribute: "body", Detail: fmt.Sprintf("longer than %d bytes", maxWebhookBody)}
+	if len(w.Body) > maxWebhookBodyBytes {
+		return Webhook{}, &SettingError{Attribute: "body", Detail: fmt.Sprintf("longer than %d bytes", maxWebhookBodyBytes)}
 	}
 	if len(w.Headers) > maxWebhookHeaders {
 		return Webhook{}, &SettingError{Attribute: "headers", Detail: fmt.Sprintf("more than %d headers", maxWebhookHeaders)}
@@ -76,49 +76,49 @@ func DecodeWebhook(raw json.RawMessage) (Webhook, error) {
 	return Webhook{Method: w.Method, URL: w.URL, Body: w.Body, Headers: w.Headers}, nil
 }
 
-// checkWebhookURL refuses what would leave open who is called, or would be read
-// in two ways.
-func checkWebhookURL(text string) error {
-	wrong := func(detail string) error { return &SettingError{Attribute: "url", Detail: detail} }
-	if len(text) > maxWebhookURL {
-		return wrong(fmt.Sprintf("longer than %d bytes", maxWebhookURL))
+// checkWebhookURL returns an error unless rawURL is an http or https URL with a fixed host that all
+// URL parsers read in the same way.
+func checkWebhookURL(rawURL string) error {
+	invalid := func(detail string) error { return &SettingError{Attribute: "url", Detail: detail} }
+	if len(rawURL) > maxWebhookURLBytes {
+		return invalid(fmt.Sprintf("longer than %d bytes", maxWebhookURLBytes))
 	}
-	if strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c == '\\' || c == 0x7f }) {
-		return wrong("contains a space, a backslash or a control character")
+	if strings.ContainsFunc(rawURL, func(c rune) bool { return c <= ' ' || c == '\\' || c == 0x7f }) {
+		return invalid("contains a space, a backslash or a control character")
 	}
-	u, err := url.Parse(text)
+	u, err := url.Parse(rawURL)
 	switch {
 	case err != nil:
-		return wrong("not a URL")
+		return invalid("not a URL")
 	case u.Scheme != "http" && u.Scheme != "https":
-		return wrong("the scheme must be http or https")
+		return invalid("the scheme must be http or https")
 	case u.Hostname() == "" || u.User != nil || u.Fragment != "" || strings.Contains(u.Host, "$"):
-		return wrong("the URL needs a host without variables, and must not have a user or a fragment")
+		return invalid("the URL needs a host without variables, and must not have a user or a fragment")
 	}
 	return nil
 }
 
 func checkWebhookHeader(name, value string) error {
-	wrong := func(detail string) error { return &SettingError{Attribute: "headers", Detail: detail} }
-	switch lower := strings.ToLower(name); {
+	invalid := func(detail string) error { return &SettingError{Attribute: "headers", Detail: detail} }
+	switch lowerName := strings.ToLower(name); {
 	case name != "" && !httpguts.ValidHeaderFieldName(name):
-		return wrong("invalid HTTP header name")
-	case name == "" || len(name)+len(value) > maxWebhookHeader:
-		return wrong(fmt.Sprintf("a header has an empty name or is longer than %d bytes", maxWebhookHeader))
-	case forbiddenHeader(lower):
-		return wrong(lower + " is set by the HTTP connection and cannot be configured")
+		return invalid("invalid HTTP header name")
+	case name == "" || len(name)+len(value) > maxWebhookHeaderBytes:
+		return invalid(fmt.Sprintf("a header has an empty name or is longer than %d bytes", maxWebhookHeaderBytes))
+	case isForbiddenHeader(lowerName):
+		return invalid(lowerName + " is set by the HTTP connection and cannot be configured")
 	case strings.ContainsFunc(value, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f }):
-		return wrong("control character in the value of " + lower)
+		return invalid("control character in the value of " + lowerName)
 	}
 	return nil
 }
 
-// forbiddenHeader says which header lines are about the connection or the framing
-// of the request, not about its content.
-func forbiddenHeader(lower string) bool {
-	switch lower {
+// isForbiddenHeader reports whether a lowercase header name controls the connection or the
+// request's framing. Webhooks cannot set such headers.
+func isForbiddenHeader(lowerName string) bool {
+	switch lowerName {
 	case "host", "content-length", "transfer-encoding", "connection", "keep-alive", "upgrade", "te", "trailer", "expect":
 		return true
 	}
-	return strings.HasPrefix(lower, "proxy-")
+	return strings.HasPrefix(lowerName, "proxy-")
 }

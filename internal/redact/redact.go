@@ -1,5 +1,5 @@
-// Package redact is what stands in the place of a secret wherever a value is printed.
+// Package redact defines the placeholder that replaces secrets in logs and other printed output.
 package redact
 
-// Mark is the same everywhere, so that it can be searched for.
+// Mark is printed instead of a secret. It is the same everywhere, so that it is easy to search for.
 const Mark = "[redacted]"

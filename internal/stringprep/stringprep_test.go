@@ -19,12 +19,12 @@ func TestUnmarked(t *testing.T) {
 		"accent":            {"a\u0308", "a\u0308"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := Unmarked(tc.text); got != tc.want {
+			if got := StripInvisible(tc.text); got != tc.want {
 				t.Errorf("Unmarked(%+q) = %+q, want %+q", tc.text, got, tc.want)
 			}
 		})
 	}
-	if n := testing.AllocsPerRun(10, func() { _ = Unmarked("bjensen@example.com") }); n != 0 {
+	if n := testing.AllocsPerRun(10, func() { _ = StripInvisible("bjensen@example.com") }); n != 0 {
 		t.Errorf("a plain name costs %v allocations", n)
 	}
 }

@@ -1,3 +1,3 @@
-// Package telemetry is how parts of a member tell of themselves at little cost: how long
-// things take, in histograms, and lines of the log that nobody on the network can flood it with.
+// Package telemetry provides cheap instrumentation: latency histograms, and log rate limiters that
+// stop remote clients from flooding the log.
 package telemetry

@@ -5,11 +5,13 @@ import (
 	"time"
 )
 
-// buckets is how many there are, with the one for all that takes longer than the last bound.
-const buckets = 20
+// numBuckets is the number of histogram buckets, including the overflow bucket for durations above
+// the last bound.
+const numBuckets = 20
 
-// Bounds are the upper ends of all buckets but the last.
-func Bounds() [buckets - 1]time.Duration {
+// BucketBounds returns the inclusive upper bound of each histogram bucket except the overflow
+// bucket.
+func BucketBounds() [numBuckets - 1]time.Duration {
 	const us, ms = time.Microsecond, time.Millisecond
 	return [...]time.Duration{
 		10 * us, 25 * us, 50 * us, 100 * us, 250 * us, 500 * us,
@@ -18,84 +20,84 @@ func Bounds() [buckets - 1]time.Duration {
 	}
 }
 
-// Histogram is counts since the start. Its zero value is ready, and all methods may be
-// called concurrently.
+// Histogram is a latency histogram with fixed buckets that is never reset. The zero value is ready
+// to use, and it is safe for concurrent use.
 type Histogram struct {
 	sum    atomic.Int64
-	counts [buckets]atomic.Uint64
+	counts [numBuckets]atomic.Uint64
 }
 
-// Observe counts something that took d.
+// Observe records one duration in the histogram.
 func (h *Histogram) Observe(d time.Duration) {
 	h.sum.Add(int64(d))
-	h.counts[bucket(d)].Add(1)
+	h.counts[bucketIndex(d)].Add(1)
 }
 
-// bucket finds the first bound that d does not exceed. It steps through their decades: a look
-// at all bounds would copy them first.
-func bucket(d time.Duration) int {
+// bucketIndex returns the index of the first bucket whose upper bound is at least d. It computes
+// the bounds by powers of ten, because calling BucketBounds would copy the whole array.
+func bucketIndex(d time.Duration) int {
 	first := 0
-	for unit := 10 * time.Microsecond; first < buckets-1; unit *= 10 {
+	for unit := 10 * time.Microsecond; first < numBuckets-1; unit *= 10 {
 		switch {
 		case d <= unit:
 			return first
 		case d <= unit*5/2:
-			return min(first+1, buckets-1)
+			return min(first+1, numBuckets-1)
 		case d <= unit*5:
-			return min(first+2, buckets-1)
+			return min(first+2, numBuckets-1)
 		}
 		first += 3
 	}
-	return buckets - 1
+	return numBuckets - 1
 }
 
-// Counts returns what was counted until now.
-func (h *Histogram) Counts() Counts {
-	c := Counts{Sum: time.Duration(h.sum.Load())}
+// Snapshot returns a copy of the histogram's current counts.
+func (h *Histogram) Snapshot() Snapshot {
+	s := Snapshot{Sum: time.Duration(h.sum.Load())}
 	for i := range h.counts {
-		c.Buckets[i] = h.counts[i].Load()
+		s.Buckets[i] = h.counts[i].Load()
 	}
-	return c
+	return s
 }
 
-// Counts are a Histogram's at one time.
-type Counts struct {
+// Snapshot holds the counts of a Histogram at one point in time.
+type Snapshot struct {
 	Sum time.Duration
-	// Buckets has as many as took no longer than the bound of the same place, and
-	// longer than the one before.
-	Buckets [buckets]uint64
+	// Buckets[i] counts the durations above bound i-1 and up to bound i of BucketBounds. The counts
+	// are not cumulative.
+	Buckets [numBuckets]uint64
 }
 
-// Count is how many there are in all.
-func (c *Counts) Count() uint64 {
-	var all uint64
-	for _, n := range c.Buckets {
-		all += n
+// Count returns the total number of observations.
+func (s *Snapshot) Count() uint64 {
+	var total uint64
+	for _, n := range s.Buckets {
+		total += n
 	}
-	return all
+	return total
 }
 
-// Since is what was counted after an earlier moment.
-func (c *Counts) Since(earlier *Counts) Counts {
-	later := *c
-	later.Sum -= earlier.Sum
+// Sub returns the observations that were recorded between the earlier snapshot and s.
+func (s *Snapshot) Sub(earlier *Snapshot) Snapshot {
+	diff := *s
+	diff.Sum -= earlier.Sum
 	for i, n := range earlier.Buckets {
-		later.Buckets[i] -= n
+		diff.Buckets[i] -= n
 	}
-	return later
+	return diff
 }
 
-// Quantile estimates the time that a share of all, from 0 to 1, did not exceed: exact to the
-// bucket, and evenly spread within it. What took longer than the last bound counts as that.
-func (c *Counts) Quantile(share float64) time.Duration {
-	bounds := Bounds()
-	rank, before, lower := share*float64(c.Count()), 0.0, time.Duration(0)
+// Quantile estimates the q-quantile, for q from 0 to 1, by linear interpolation within a bucket.
+// Durations in the overflow bucket count as the last bound.
+func (s *Snapshot) Quantile(q float64) time.Duration {
+	bounds := BucketBounds()
+	rank, before, lower := q*float64(s.Count()), 0.0, time.Duration(0)
 	for i, upper := range bounds {
-		within := float64(c.Buckets[i])
-		if within > 0 && before+within >= rank {
-			return lower + time.Duration((rank-before)/within*float64(upper-lower))
+		inBucket := float64(s.Buckets[i])
+		if inBucket > 0 && before+inBucket >= rank {
+			return lower + time.Duration((rank-before)/inBucket*float64(upper-lower))
 		}
-		before, lower = before+within, upper
+		before, lower = before+inBucket, upper
 	}
 	return lower
 }

@@ -10,14 +10,14 @@ import (
 
 func TestBuckets(t *testing.T) {
 	var h telemetry.Histogram
-	bounds := telemetry.Bounds()
+	bounds := telemetry.BucketBounds()
 	for _, b := range bounds { // each bound is in its own bucket, and a moment more in the next
 		h.Observe(b)
 		h.Observe(b + 1)
 	}
 	h.Observe(0)
 	h.Observe(-time.Second) // a clock that was set back
-	c := h.Counts()
+	c := h.Snapshot()
 	for i, n := range c.Buckets {
 		want := uint64(2)
 		switch i {
@@ -37,18 +37,18 @@ func TestBuckets(t *testing.T) {
 
 func TestQuantile(t *testing.T) {
 	var h telemetry.Histogram
-	empty := h.Counts()
+	empty := h.Snapshot()
 	if got := empty.Quantile(0.5); got != bounds()[len(bounds())-1] && got != 0 {
 		t.Errorf("of nothing: %s", got)
 	}
 	for range 90 {
 		h.Observe(40 * time.Millisecond)
 	}
-	before := h.Counts()
+	before := h.Snapshot()
 	for range 10 {
 		h.Observe(time.Minute)
 	}
-	all := h.Counts()
+	all := h.Snapshot()
 	for _, tc := range []struct {
 		share    float64
 		from, to time.Duration
@@ -62,12 +62,12 @@ func TestQuantile(t *testing.T) {
 			t.Errorf("quantile %g is %s, want %s to %s", tc.share, got, tc.from, tc.to)
 		}
 	}
-	if late := all.Since(&before); late.Count() != 10 || late.Sum != 10*time.Minute {
+	if late := all.Sub(&before); late.Count() != 10 || late.Sum != 10*time.Minute {
 		t.Errorf("later: %d in %s", late.Count(), late.Sum)
 	}
 }
 
-func bounds() []time.Duration { b := telemetry.Bounds(); return b[:] }
+func bounds() []time.Duration { b := telemetry.BucketBounds(); return b[:] }
 
 func TestObserveAllocatesNothing(t *testing.T) {
 	var h telemetry.Histogram
@@ -83,7 +83,7 @@ func TestObserveAllocatesNothing(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if c := h.Counts(); c.Count() != 4101 {
+	if c := h.Snapshot(); c.Count() != 4101 {
 		t.Errorf("%d were counted, want 4101", c.Count())
 	}
 }

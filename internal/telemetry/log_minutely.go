@@ -5,26 +5,28 @@ import (
 	"time"
 )
 
-// most is how many matters are remembered; over it, all are forgotten.
-const remembered = 1024
+// maxMinutelyKeys is how many keys a LogMinutely tracks. When the limit is reached, all keys are
+// forgotten.
+const maxMinutelyKeys = 1024
 
-// Matters were logged a short time ago. The zero value has none.
+// LogMinutely rate-limits log messages to one per key per minute. The zero value is ready to use.
 type LogMinutely struct {
-	mu   sync.Mutex
-	last map[string]time.Time
+	mu         sync.Mutex
+	lastLogged map[string]time.Time
 }
 
-// Due tells whether to log a matter: once a minute.
-func (m *LogMinutely) Due(matter string) bool {
+// ShouldLog reports whether the caller should log the message for key now. It returns true once a
+// minute for each key.
+func (m *LogMinutely) ShouldLog(key string) bool {
 	now := time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if at, ok := m.last[matter]; ok && now.Sub(at) < time.Minute {
+	if at, ok := m.lastLogged[key]; ok && now.Sub(at) < time.Minute {
 		return false
 	}
-	if m.last == nil || len(m.last) >= remembered {
-		m.last = map[string]time.Time{}
+	if m.lastLogged == nil || len(m.lastLogged) >= maxMinutelyKeys {
+		m.lastLogged = map[string]time.Time{}
 	}
-	m.last[matter] = now
+	m.lastLogged[key] = now
 	return true
 }

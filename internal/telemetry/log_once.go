@@ -5,30 +5,32 @@ import (
 	"time"
 )
 
-// atMost is how many matters are logged once in an hour, for anybody can make them up.
-const atMost = 100
+// maxKeysPerHour limits how many distinct keys a LogOnce admits per hour, because remote clients
+// can invent any number of them.
+const maxKeysPerHour = 100
 
-// Once are matters that are logged once. The zero value has none.
+// LogOnce deduplicates log messages by key, so that each is logged once. The zero value is ready to
+// use.
 type LogOnce struct {
-	mu    sync.Mutex
-	told  map[string]struct{}
-	since time.Time
+	mu          sync.Mutex
+	logged      map[string]struct{}
+	windowStart time.Time
 }
 
-// First tells whether to log a matter: when it comes for the first time. Only when
-// too many others came between is it told again.
-func (o *LogOnce) First(matter string) bool {
+// ShouldLog reports whether key is new and should be logged. After maxKeysPerHour distinct keys, it
+// returns false until the hour is over, and then forgets all keys.
+func (o *LogOnce) ShouldLog(key string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if _, known := o.told[matter]; known {
+	if _, known := o.logged[key]; known {
 		return false
 	}
-	if now := time.Now(); len(o.told) == 0 || len(o.told) >= atMost && now.Sub(o.since) >= time.Hour {
-		o.told, o.since = map[string]struct{}{}, now
+	if now := time.Now(); len(o.logged) == 0 || len(o.logged) >= maxKeysPerHour && now.Sub(o.windowStart) >= time.Hour {
+		o.logged, o.windowStart = map[string]struct{}{}, now
 	}
-	if len(o.told) >= atMost {
+	if len(o.logged) >= maxKeysPerHour {
 		return false
 	}
-	o.told[matter] = struct{}{}
+	o.logged[key] = struct{}{}
 	return true
 }

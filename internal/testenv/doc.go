@@ -1,7 +1,7 @@
-// Package testenv is what tests find around them: how much they may take, where they store, and
-// journeys that others have published.
+// Package testenv describes the environment of tests: how long they may run, where they store
+// files, and where they find published third-party journeys.
 //
-// "go test ./..." is for whoever has changed something: it takes short forms. With LONG=1 in the
-// environment, as some steps of ".ci/run" set it, the same tests take their long ones, and those
-// run that have no other: more kills, floods, clusters of real processes.
+// "go test ./..." runs the short form of each test, for quick feedback on a change. With LONG=1 in
+// the environment, which some steps of ".ci/run" set, tests run their long form, and long-only
+// tests run too: more crashes, floods, and clusters of real processes.
 package testenv

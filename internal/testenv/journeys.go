@@ -7,21 +7,22 @@ import (
 	"testing"
 )
 
-// corpusVariable names the folder of the published journeys. Who sets it insists on them.
-const corpusVariable = "CORPUS"
+// corpusEnvVar is the environment variable for the directory of published journeys. If it is set,
+// tests fail when that directory has no journeys.
+const corpusEnvVar = "CORPUS"
 
-// Journeys are files of journeys from a folder of the corpus, "frodo" or "original": those that
-// others have published, where they lie beside the clone, else the project's own, which are of
-// frodo's form.
-func Journeys(t testing.TB, folder string) (files []string, published bool) {
+// JourneyFiles returns the journey files in subdir ("frodo" or "original") of the corpus of
+// published third-party journeys. If no corpus is found, it returns this repository's test
+// journeys, which are in frodo's format, and published is false.
+func JourneyFiles(t testing.TB, subdir string) (files []string, published bool) {
 	t.Helper()
 	root := moduleRoot(t)
-	from, insisted := os.LookupEnv(corpusVariable)
-	if !insisted {
-		from = filepath.Join(root, "..", "shared", "corpus")
+	dir, required := os.LookupEnv(corpusEnvVar)
+	if !required {
+		dir = filepath.Join(root, "..", "shared", "corpus")
 	}
-	from = filepath.Join(from, folder)
-	err := filepath.WalkDir(from, func(path string, _ fs.DirEntry, err error) error {
+	dir = filepath.Join(dir, subdir)
+	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		if err == nil && filepath.Ext(path) == ".json" {
 			files = append(files, path)
 		}
@@ -30,17 +31,18 @@ func Journeys(t testing.TB, folder string) (files []string, published bool) {
 	switch {
 	case len(files) > 0 && err == nil:
 		return files, true
-	case insisted:
-		t.Fatalf("%s: no journeys in %s: %v", corpusVariable, from, err)
+	case required:
+		t.Fatalf("%s: no journeys in %s: %v", corpusEnvVar, dir, err)
 	}
-	t.Logf("no published journeys in %s: using only this repository's journeys", from)
+	t.Logf("no published journeys in %s: using only this repository's journeys", dir)
 	return []string{
 		filepath.Join(root, "cmd", "internal", "e2e", "testdata", "stay.json"),
 		filepath.Join(root, "cmd", "internal", "e2e", "testdata", "steps.json"),
 	}, false
 }
 
-// moduleRoot is the folder of go.mod, above the one that a test runs in.
+// moduleRoot returns the nearest directory, at or above the working directory, that contains
+// go.mod.
 func moduleRoot(t testing.TB) string {
 	t.Helper()
 	dir, err := os.Getwd()

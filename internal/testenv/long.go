@@ -5,33 +5,35 @@ import (
 	"testing"
 )
 
-const longVariable = "LONG"
+const longEnvVar = "LONG"
 
-// Long reports whether long forms are wanted.
-func Long() bool { return os.Getenv(longVariable) != "" && !testing.Short() }
+// Long reports whether tests should run their long form: LONG is set and -short is not.
+func Long() bool { return os.Getenv(longEnvVar) != "" && !testing.Short() }
 
-// OnlyLong is for a test that has no short form, and says why.
-func OnlyLong(t testing.TB, why string) {
+// SkipUnlessLong skips a test that has no short form, with the given reason, unless Long reports
+// true.
+func SkipUnlessLong(t testing.TB, reason string) {
 	t.Helper()
 	if !Long() {
-		t.Skip(why + `: run with LONG=1 or ".ci/run long"`)
+		t.Skip(reason + `: run with LONG=1 or ".ci/run long"`)
 	}
 }
 
-// Size is how often a test does the same: seeds, logins. It heeds LONG alone: with it
-// "LONG=1 .ci/run race", which adds -short, does as much.
-func Size[N any](asked, otherwise N) N {
-	if os.Getenv(longVariable) != "" {
-		return asked
+// ChooseSize returns long if LONG is set and short otherwise, for test sizes such as the number of
+// seeds or logins. It ignores -short, so that "LONG=1 .ci/run race", which passes -short, uses the
+// long size too.
+func ChooseSize[N any](long, short N) N {
+	if os.Getenv(longEnvVar) != "" {
+		return long
 	}
-	return otherwise
+	return short
 }
 
-// Unraced is for a test that has nothing new for the race detector, and says why.
-// "-short", with which the gate runs that, leaves it out; LONG=1 brings it back.
-func Unraced(t testing.TB, why string) {
+// SkipInRaceRun skips a test that adds no coverage for the race detector. It detects CI's race run
+// by the -short flag. LONG=1 runs the test anyway.
+func SkipInRaceRun(t testing.TB, reason string) {
 	t.Helper()
-	if testing.Short() && os.Getenv(longVariable) == "" {
-		t.Skip("skipped with -short: " + why)
+	if testing.Short() && os.Getenv(longEnvVar) == "" {
+		t.Skip("skipped with -short: " + reason)
 	}
 }

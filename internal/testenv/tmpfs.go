@@ -3,26 +3,26 @@ package testenv
 import "os"
 
 const (
-	folder = "/dev/shm"
-	// least is the room that it must have, in bytes: a container's may be 64 MiB. The
-	// tests of one package take some 400 MiB at once, and others run beside them.
-	least = 4 << 30
+	tmpfsDir = "/dev/shm"
+	// minFreeBytes is the free space that tmpfsDir must have. A container may offer only 64 MiB,
+	// while the tests of one package use about 400 MiB and packages run in parallel.
+	minFreeBytes = 4 << 30
 )
 
-// InMemory makes T.TempDir choose folders in memory, for the whole process, if the
-// system has room for that: a flush costs nothing there. It is for TestMain.
+// UseTmpfs makes T.TempDir create directories in memory, where fsync is free, if /dev/shm has
+// enough space. It affects the whole process, so call it from TestMain.
 //
-// A test loses nothing by it that it could see: power cuts are played by copies of
-// files, and a killed process loses no page on a disk either. Members that run as
-// processes of their own, and those of the command line's scripts, stay on the disk.
-func InMemory() {
-	if room(folder) < least {
+// Tests lose no coverage: they simulate power failures by copying files, and a killed process loses
+// no written pages on a disk either. Members that run as separate processes, including those of the
+// CLI's script tests, still use the disk.
+func UseTmpfs() {
+	if freeBytes(tmpfsDir) < minFreeBytes {
 		return
 	}
-	dir, err := os.MkdirTemp(folder, "") // may it be written?
+	dir, err := os.MkdirTemp(tmpfsDir, "") // checks that the directory is writable
 	if err != nil {
 		return
 	}
 	_ = os.Remove(dir)
-	_ = os.Setenv("TMPDIR", folder) // fails for names that are none
+	_ = os.Setenv("TMPDIR", tmpfsDir) // fails only for an invalid variable name
 }

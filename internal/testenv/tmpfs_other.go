@@ -2,5 +2,5 @@
 
 package testenv
 
-// room is none: other systems have no such folder.
-func room(string) uint64 { return 0 }
+// freeBytes returns zero, because only Linux has /dev/shm.
+func freeBytes(string) uint64 { return 0 }

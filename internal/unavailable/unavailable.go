@@ -25,9 +25,9 @@ func (e *Error) Error() string {
 	return "unavailable: " + e.Reason
 }
 
-// OutOfTime converts a context deadline or cancellation to an *Error, so that the client retries.
-// It returns any other error unchanged.
-func OutOfTime(err error) error {
+// FromContextError converts a context deadline or cancellation to an *Error, so that the client
+// retries. It returns any other error unchanged.
+func FromContextError(err error) error {
 	if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
 		return err
 	}

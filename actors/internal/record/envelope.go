@@ -32,7 +32,7 @@ const MaxSize = 4 << 20
 type Message interface {
 	// kind is the second byte; more says that the message needs Version3.
 	kind() (kind byte, more bool)
-	pass(f *octets.Form)
+	pass(f *octets.Codec)
 }
 
 // Start begins a journey that must be kept. The receiver runs the tree's start
@@ -67,15 +67,15 @@ type Answer struct {
 
 func (s *Start) kind() (byte, bool) { return kindStart, s.Request.Transaction != nil }
 
-func (s *Start) pass(f *octets.Form) {
+func (s *Start) pass(f *octets.Codec) {
 	r := &s.Request
-	f.PassBytes(s.ID[:])
-	f.Pass((*string)(&r.Realm), &r.Tree, &r.IndexType, &r.IndexValue)
+	f.SerializeBytes(s.ID[:])
+	f.Serialize((*string)(&r.Realm), &r.Tree, &r.IndexType, &r.IndexValue)
 	passRequest(f, &r.Request)
-	octets.Optional(f, &r.Session, passSession)
-	f.Pass(&r.NoSession, &r.ForceAuth)
+	octets.SerializeOptional(f, &r.Session, passSession)
+	f.Serialize(&r.NoSession, &r.ForceAuth)
 	if f.Version == Version3 {
-		octets.Optional(f, &r.Transaction, passTransaction)
+		octets.SerializeOptional(f, &r.Transaction, passTransaction)
 	}
 }
 
@@ -127,14 +127,14 @@ const (
 
 // Encode writes a message: its version, its kind and its fields.
 func Encode(m Message) ([]byte, error) {
-	f := octets.Blank(make([]byte, 0, 256), ErrMalformed) // room for most
+	f := octets.NewEncoder(make([]byte, 0, 256), ErrMalformed) // room for most
 	var more bool
 	if f.Kind, more = m.kind(); more {
 		f.Version = Version3
 	} else {
 		f.Version = Version
 	}
-	f.Pass(&f.Version, &f.Kind)
+	f.Serialize(&f.Version, &f.Kind)
 	m.pass(&f)
 	err := f.Err()
 	if errors.Is(err, octets.ErrDepth) || err == nil && len(f.Bytes()) > MaxSize {
@@ -154,7 +154,7 @@ func Decode(raw []byte) (Message, error) {
 	case len(raw) < 2:
 		return nil, ErrMalformed
 	}
-	f := octets.Filled(raw[2:], ErrMalformed)
+	f := octets.NewDecoder(raw[2:], ErrMalformed)
 	f.Version, f.Kind = raw[0], raw[1]
 	var m Message
 	switch f.Kind {
@@ -176,7 +176,7 @@ func Decode(raw []byte) (Message, error) {
 		m = &Answer{}
 	}
 	m.pass(&f)
-	if err := f.Done(); err != nil {
+	if err := f.Finish(); err != nil {
 		return nil, err
 	}
 	return m, nil
@@ -225,41 +225,41 @@ func (a *Answer) kind() (kind byte, more bool) {
 		done != nil && (done.Cookies != nil || done.Because != "" || done.Transaction)
 }
 
-func (a *Answer) pass(f *octets.Form) {
+func (a *Answer) pass(f *octets.Codec) {
 	switch f.Kind {
 	case kindError:
 		passError(f, &a.Err)
 	case kindPromised:
-		octets.Made(&a.Promised).pass(f)
+		octets.AllocIfNil(&a.Promised).pass(f)
 	case kindAccepted:
-		counted(f, &a.Accepted, func(f *octets.Form, a *Accepted) {
-			if f.PassFlags(&a.OK, &a.Over, &a.Full); !a.OK {
+		counted(f, &a.Accepted, func(f *octets.Codec, a *Accepted) {
+			if f.SerializeFlags(&a.OK, &a.Over, &a.Full); !a.OK {
 				a.Epoch.Pass(f, nil)
 			}
 		})
 	case kindSurveyed:
-		octets.Made(&a.Surveyed).pass(f)
+		octets.AllocIfNil(&a.Surveyed).pass(f)
 	case kindHeld:
-		if f.Pass(&a.Held); a.Held == nil {
+		if f.Serialize(&a.Held); a.Held == nil {
 			f.Fail("not a value")
 		}
 	case kindStands:
-		f.Pass(octets.Made(&a.Stands))
+		f.Serialize(octets.AllocIfNil(&a.Stands))
 	case kindCarried:
-		if f.Pass(&a.Record); a.Record == nil {
+		if f.Serialize(&a.Record); a.Record == nil {
 			f.Fail("not a value")
 		}
 		fallthrough
 	case kindReply:
 		r := &a.Reply
 		passRef(f, &r.Ref)
-		octets.Optional(f, &r.Ask, func(f *octets.Form, a *journey.Ask) {
-			octets.List(f, &a.Callbacks, callback.Pass)
-			f.Pass(&a.Header, &a.Description, &a.Stage)
+		octets.SerializeOptional(f, &r.Ask, func(f *octets.Codec, a *journey.Ask) {
+			octets.SerializeList(f, &a.Callbacks, callback.Pass)
+			f.Serialize(&a.Header, &a.Description, &a.Stage)
 			passCookies(f, &a.Cookies, &a.Because)
 		})
-		octets.Optional(f, &r.Done, passDone)
-		f.Pass((*string)(&r.Realm), (*string)(&r.Token), &r.Existing)
+		octets.SerializeOptional(f, &r.Done, passDone)
+		f.Serialize((*string)(&r.Realm), (*string)(&r.Token), &r.Existing)
 	default:
 		f.Abort(ErrMalformed)
 	}
@@ -352,40 +352,40 @@ func (a *Accept) LogValue() slog.Value { return slog.StringValue(a.String()) }
 // maxCopies bounds the records of one Accept.
 const maxCopies = 1 << 14
 
-func (a *Advance) pass(f *octets.Form) {
-	f.PassBytes(a.Digest[:])
-	f.Pass((*string)(&a.Asker))
+func (a *Advance) pass(f *octets.Codec) {
+	f.SerializeBytes(a.Digest[:])
+	f.Serialize((*string)(&a.Asker))
 	r := &a.Request
 	passRef(f, &r.Ref)
-	octets.List(f, &r.Answers, func(f *octets.Form, a *callback.Answer) { f.Pass((*string)(&a.Type), &a.Values) })
+	octets.SerializeList(f, &r.Answers, func(f *octets.Codec, a *callback.Answer) { f.Serialize((*string)(&a.Type), &a.Values) })
 	passRequest(f, &r.Request)
-	octets.Optional(f, &r.Session, passSession)
+	octets.SerializeOptional(f, &r.Session, passSession)
 }
 
-func (p *Promise) pass(f *octets.Form) {
-	f.PassBytes(p.ID[:])
+func (p *Promise) pass(f *octets.Codec) {
+	f.SerializeBytes(p.ID[:])
 	p.Epoch.Pass(f, nil)
-	f.Pass(&p.Expires)
+	f.Serialize(&p.Expires)
 }
 
-func (a *Accept) pass(f *octets.Form) {
-	counted(f, &a.Copies, func(f *octets.Form, c *Copy) {
-		f.PassBytes(c.ID[:])
-		f.Pass(&c.Record)
+func (a *Accept) pass(f *octets.Codec) {
+	counted(f, &a.Copies, func(f *octets.Codec, c *Copy) {
+		f.SerializeBytes(c.ID[:])
+		f.Serialize(&c.Record)
 	})
 }
 
 // counted passes at most maxCopies items.
-func counted[T any](f *octets.Form, all *[]T, pass func(*octets.Form, *T)) {
+func counted[T any](f *octets.Codec, all *[]T, pass func(*octets.Codec, *T)) {
 	n := len(*all)
-	f.Count(&n, maxCopies, 1)
-	octets.Items(f, all, n, pass)
+	f.SerializeCount(&n, maxCopies, 1)
+	octets.SerializeItems(f, all, n, pass)
 }
 
-func (p *Promised) pass(f *octets.Form) {
-	f.PassFlags(&p.OK, &p.Over)
+func (p *Promised) pass(f *octets.Codec) {
+	f.SerializeFlags(&p.OK, &p.Over)
 	p.Epoch.Pass(f, nil)
-	f.Pass(&p.Record)
+	f.Serialize(&p.Record)
 }
 
 // Holdings asks the receiver of which journeys it holds anything, as a member asks
@@ -399,8 +399,8 @@ type Heir struct{ ID journey.ID }
 func (*Holdings) kind() (byte, bool) { return kindHoldings, false }
 func (*Heir) kind() (byte, bool)     { return kindHeir, false }
 
-func (*Holdings) pass(*octets.Form) {}
-func (h *Heir) pass(f *octets.Form) { f.PassBytes(h.ID[:]) }
+func (*Holdings) pass(*octets.Codec) {}
+func (h *Heir) pass(f *octets.Codec) { f.SerializeBytes(h.ID[:]) }
 
 // Survey asks the receiver how its journeys stand.
 type Survey struct {
@@ -421,12 +421,12 @@ const maxMember = 64
 
 func (*Survey) kind() (byte, bool) { return kindSurvey, false }
 
-func (s *Survey) pass(f *octets.Form) {
-	if f.Pass((*string)(&s.Leaving)); len(s.Leaving) > maxMember {
+func (s *Survey) pass(f *octets.Codec) {
+	if f.Serialize((*string)(&s.Leaving)); len(s.Leaving) > maxMember {
 		f.Fail("not a value")
 	}
 }
 
-func (s *Surveyed) pass(f *octets.Form) {
-	f.Pass(&s.Waiting, &s.Outstanding, &s.Naming)
+func (s *Surveyed) pass(f *octets.Codec) {
+	f.Serialize(&s.Waiting, &s.Outstanding, &s.Naming)
 }

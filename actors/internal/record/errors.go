@@ -156,23 +156,23 @@ func (f *fault) error() error {
 }
 
 // error passes code, text and, for the types with data, the data.
-func passError(f *octets.Form, err *error) {
+func passError(f *octets.Codec, err *error) {
 	var e fault
-	if f.Writes() {
+	if f.IsEncoding() {
 		e = faultOf(*err)
 	}
-	f.Pass(&e.code, &e.text)
+	f.Serialize(&e.code, &e.text)
 	switch e.code {
 	case codeRefused:
-		f.Pass(&e.reason)
+		f.Serialize(&e.reason)
 	case codeValue:
-		f.Pass(&e.reason, &e.detail)
+		f.Serialize(&e.reason, &e.detail)
 	case codeUnavailable:
-		f.Pass(&e.reason, &e.after, &e.unknown)
+		f.Serialize(&e.reason, &e.after, &e.unknown)
 	case codeFenced:
 		e.epoch.Pass(f, nil)
 	}
-	if f.Writes() {
+	if f.IsEncoding() {
 		return
 	}
 	if *err = e.error(); *err == nil {

@@ -13,15 +13,15 @@ import (
 // Each function below passes the fields of one type. A field that is missing here
 // does not reach the other member; TestEveryFieldCrosses says which.
 
-func passRef(f *octets.Form, r *journey.Ref) {
-	f.PassBytes(r.Journey[:])
-	f.Pass(&r.Step, (*string)(&r.Realm), &r.IndexType, &r.IndexValue, &r.Started, &r.Expires, (*[]byte)(&r.Trace))
+func passRef(f *octets.Codec, r *journey.Ref) {
+	f.SerializeBytes(r.Journey[:])
+	f.Serialize(&r.Step, (*string)(&r.Realm), &r.IndexType, &r.IndexValue, &r.Started, &r.Expires, (*[]byte)(&r.Trace))
 	if f.Version == Version3 {
 		store := byte(r.Store)
-		if f.Pass(&store, &r.Index, (*[]byte)(&r.State)); !f.Writes() {
+		if f.Serialize(&store, &r.Index, (*[]byte)(&r.State)); !f.IsEncoding() {
 			r.Store = realm.JourneyStore(store)
 		}
-		f.PassBytes(r.Allowlist[:])
+		f.SerializeBytes(r.Allowlist[:])
 	}
 }
 
@@ -29,56 +29,56 @@ func refNeedsVersion3(r *journey.Ref) bool {
 	return r.Store != realm.InMemory || r.Index != 0 || r.State != nil || r.Allowlist != [16]byte{}
 }
 
-func passRequest(f *octets.Form, q *node.Request) {
-	f.Pass(&q.Locales, &q.Parameters, (*map[string][]string)(&q.Headers), &q.ClientIP, &q.Session)
+func passRequest(f *octets.Codec, q *node.Request) {
+	f.Serialize(&q.Locales, &q.Parameters, (*map[string][]string)(&q.Headers), &q.ClientIP, &q.Session)
 }
 
-func passSession(f *octets.Form, x *session.Session) {
-	f.PassBytes(x.ID[:])
-	f.Pass((*string)(&x.Principal.Realm), &x.Principal.Username, &x.Principal.UniversalID, &x.Policy.MaxSession, &x.Policy.MaxIdle, &x.Policy.TouchInterval, &x.Created, &x.LastAccess, &x.AuthLevel, &x.Trees)
-	f.PassBytes(x.Journey[:])
-	f.PassFlags(&x.Admin, &x.ClientSide) // 1 alone of members that know no others
-	f.Pass(&x.Properties)
+func passSession(f *octets.Codec, x *session.Session) {
+	f.SerializeBytes(x.ID[:])
+	f.Serialize((*string)(&x.Principal.Realm), &x.Principal.Username, &x.Principal.UniversalID, &x.Policy.MaxSession, &x.Policy.MaxIdle, &x.Policy.TouchInterval, &x.Created, &x.LastAccess, &x.AuthLevel, &x.Trees)
+	f.SerializeBytes(x.Journey[:])
+	f.SerializeFlags(&x.Admin, &x.ClientSide) // 1 alone of members that know no others
+	f.Serialize(&x.Properties)
 }
 
 // done is the end of a journey. Its Err, which is for the operator, keeps its
 // text.
-func passDone(f *octets.Form, d *journey.Done) {
-	f.Pass(&d.Success, &d.URL)
+func passDone(f *octets.Codec, d *journey.Done) {
+	f.Serialize(&d.Success, &d.URL)
 	passSession(f, &d.Session)
 	failed := d.Err != nil
-	if f.Pass(&d.NoSession, &d.Details, &d.PropertyDetails, &d.Message, &d.Lockout, &failed); failed {
+	if f.Serialize(&d.NoSession, &d.Details, &d.PropertyDetails, &d.Message, &d.Lockout, &failed); failed {
 		var why string
 		if d.Err != nil {
 			why = cut(d.Err.Error())
 		}
-		if f.Pass(&why); !f.Writes() {
+		if f.Serialize(&why); !f.IsEncoding() {
 			d.Err = errors.New(why)
 		}
 	}
 	passCookies(f, &d.Cookies, &d.Because)
 	if f.Version == Version3 {
-		f.Pass(&d.Transaction, &d.Quota)
+		f.Serialize(&d.Transaction, &d.Quota)
 	}
 }
 
 // cookies are part of a message of Version3 alone, and so is the reason that is among them.
-func passCookies(f *octets.Form, own *[]node.Cookie, because *node.Reason) {
+func passCookies(f *octets.Codec, own *[]node.Cookie, because *node.Reason) {
 	if f.Version != Version3 {
 		return
 	}
 	all := because.Among(*own)
-	if octets.List(f, &all, node.PassCookie); !f.Writes() {
+	if octets.SerializeList(f, &all, node.PassCookie); !f.IsEncoding() {
 		*because, *own = node.Apart(all)
 	}
 }
 
-func passTransaction(f *octets.Form, t *journey.Transaction) {
+func passTransaction(f *octets.Codec, t *journey.Transaction) {
 	data := any(t.Data)
-	f.PassBytes(t.Key[:])
-	f.Pass(&t.User, &t.Known)
-	f.PassBytes(t.Session[:])
-	if f.Pass(&data); !f.Writes() {
+	f.SerializeBytes(t.Key[:])
+	f.Serialize(&t.User, &t.Known)
+	f.SerializeBytes(t.Session[:])
+	if f.Serialize(&data); !f.IsEncoding() {
 		t.Data, _ = data.(map[string]any)
 	}
 }

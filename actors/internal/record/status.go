@@ -88,7 +88,7 @@ func (b *Status) Encode() []byte {
 	if b.End != nil {
 		room += 8 + len(b.End.URL) + len(b.End.Message) + len(b.End.Token)
 	}
-	f := octets.Blank(make([]byte, 0, room), errStatus)
+	f := octets.NewEncoder(make([]byte, 0, room), errStatus)
 	b.pass(&f)
 	return f.Bytes()
 }
@@ -107,15 +107,15 @@ func KindOf(raw []byte) Kind {
 
 // Decode reads what Encode wrote, in this release or one before.
 func DecodeStatus(raw []byte) (Status, error) {
-	f, b := octets.Filled(raw, errStatus), Status{}
+	f, b := octets.NewDecoder(raw, errStatus), Status{}
 	b.pass(&f)
-	if err := f.Done(); err != nil {
+	if err := f.Finish(); err != nil {
 		return Status{}, err
 	}
 	return b, nil
 }
 
-func (b *Status) pass(f *octets.Form) {
+func (b *Status) pass(f *octets.Codec) {
 	version, expires, replicas := byte(bodyVersion), b.Expires.UnixNano(), byte(b.Replicas) //nolint:gosec // one of few
 	if b.Carried && b.Kind == Waits {
 		version = bodyCarried
@@ -123,27 +123,27 @@ func (b *Status) pass(f *octets.Form) {
 	if b.Taken {
 		replicas |= bodyTaken
 	}
-	f.Pass(&version, (*byte)(&b.Kind), &b.Step)
-	f.PassBytes(b.Digest[:])
-	f.Pass(&expires, &replicas)
-	if !f.Writes() {
+	f.Serialize(&version, (*byte)(&b.Kind), &b.Step)
+	f.SerializeBytes(b.Digest[:])
+	f.Serialize(&expires, &replicas)
+	if !f.IsEncoding() {
 		b.Expires = time.Unix(0, expires).UTC()
 		b.Carried, b.Taken, b.Replicas = version == bodyCarried, replicas&bodyTaken != 0, int(replicas&^bodyTaken)
 	}
 	if b.Taken {
-		f.PassBytes(b.Chosen[:])
+		f.SerializeBytes(b.Chosen[:])
 	}
 	if version == bodyCarried {
-		f.PassBytes(b.Sum[:])
+		f.SerializeBytes(b.Sum[:])
 	}
 	switch {
 	case version != bodyVersion && version != bodyCarried, version == bodyCarried && b.Kind != Waits:
 		f.Fail("version %d of kind %d", version, b.Kind)
 	case b.Kind == Waits, b.Kind == Suspends:
-		f.PassRest(&b.State)
+		f.SerializeRest(&b.State)
 	case b.Kind == Decided, b.Kind == Failed:
 		kept := b.End != nil
-		if f.Pass(&kept); kept {
+		if f.Serialize(&kept); kept {
 			if b.End == nil {
 				b.End = &End{}
 			}
@@ -154,47 +154,47 @@ func (b *Status) pass(f *octets.Form) {
 	}
 }
 
-func (e *End) pass(f *octets.Form) {
+func (e *End) pass(f *octets.Codec) {
 	details, replaced, cookies := e.Details != nil, e.Replaced != "", len(e.Cookies) > 0
-	f.PassFlags(&e.Success, &e.NoSession, &e.Lockout, &details, &replaced, &cookies, &e.Transaction)
-	if f.Pass(&e.URL, &e.Message, (*string)(&e.Token)); details {
+	f.SerializeFlags(&e.Success, &e.NoSession, &e.Lockout, &details, &replaced, &cookies, &e.Transaction)
+	if f.Serialize(&e.URL, &e.Message, (*string)(&e.Token)); details {
 		e.passDetails(f)
 	}
 	if replaced {
-		f.Pass((*string)(&e.Replaced))
+		f.Serialize((*string)(&e.Replaced))
 	}
 	if cookies {
 		e.passCookies(f)
 	}
 }
 
-func (e *End) passDetails(f *octets.Form) {
+func (e *End) passDetails(f *octets.Codec) {
 	n := len(e.Details)
-	if f.Count(&n, math.MaxInt32, 2); f.Writes() {
+	if f.SerializeCount(&n, math.MaxInt32, 2); f.IsEncoding() {
 		for _, name := range slices.Sorted(maps.Keys(e.Details)) {
 			value := e.Details[name]
-			f.Pass(&name, &value)
+			f.Serialize(&name, &value)
 		}
 		return
 	}
 	e.Details = map[string]string{}
 	for range n {
 		var name, value string
-		f.Pass(&name, &value)
+		f.Serialize(&name, &value)
 		e.Details[name] = value
 	}
 }
 
-func (e *End) passCookies(f *octets.Form) {
+func (e *End) passCookies(f *octets.Codec) {
 	var all string
-	if f.Writes() {
+	if f.IsEncoding() {
 		raw, err := json.Marshal(e.Cookies)
 		if err != nil {
 			panic(err) // texts, numbers and flags
 		}
 		all = string(raw)
 	}
-	if f.Pass(&all); !f.Writes() && (json.Unmarshal([]byte(all), &e.Cookies) != nil || len(e.Cookies) == 0) {
+	if f.Serialize(&all); !f.IsEncoding() && (json.Unmarshal([]byte(all), &e.Cookies) != nil || len(e.Cookies) == 0) {
 		f.Fail("no cookies")
 	}
 }

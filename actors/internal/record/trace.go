@@ -45,7 +45,7 @@ func (t Trace) Encode() ([]byte, error) {
 			return nil, err
 		}
 	}
-	f := octets.Blank(make([]byte, 0, 24+17*len(t.Set)+len(t.Tree)+len(request)), errTrace)
+	f := octets.NewEncoder(make([]byte, 0, 24+17*len(t.Set)+len(t.Tree)+len(request)), errTrace)
 	t.pass(&f, nil, request != nil)
 	raw, err := f.Bytes(), f.Err()
 	return append(raw, request...), err
@@ -53,10 +53,10 @@ func (t Trace) Encode() ([]byte, error) {
 
 func DecodeTrace(raw []byte, names register.Names) (Trace, error) {
 	var t Trace
-	f := octets.Filled(raw, errTrace)
+	f := octets.NewDecoder(raw, errTrace)
 	requested := t.pass(&f, names, false)
 	var request []byte
-	if f.PassRest(&request); f.Err() != nil || len(raw) > MaxTrace || requested && json.Unmarshal(request, &t.Request) != nil {
+	if f.SerializeRest(&request); f.Err() != nil || len(raw) > MaxTrace || requested && json.Unmarshal(request, &t.Request) != nil {
 		return t, errTrace
 	}
 	if len(t.Request.Locales) == 0 {
@@ -69,7 +69,7 @@ func DecodeTrace(raw []byte, names register.Names) (Trace, error) {
 }
 
 // pass passes all but the request, of which it says whether there is one.
-func (t *Trace) pass(f *octets.Form, names register.Names, request bool) bool {
+func (t *Trace) pass(f *octets.Codec, names register.Names, request bool) bool {
 	version, flags := byte(1), byte(0)
 	if len(t.Set) > 0 {
 		version = traceVersion
@@ -80,8 +80,8 @@ func (t *Trace) pass(f *octets.Form, names register.Names, request bool) bool {
 	if request {
 		flags |= traceRequest
 	}
-	f.Pass(&version, &flags)
-	f.PassBytes(t.Version[:])
+	f.Serialize(&version, &flags)
+	f.SerializeBytes(t.Version[:])
 	switch version {
 	case 1:
 	case traceVersion:
@@ -89,7 +89,7 @@ func (t *Trace) pass(f *octets.Form, names register.Names, request bool) bool {
 	default:
 		f.Fail("version %d", version)
 	}
-	if f.Pass(&t.Tree); !f.Writes() {
+	if f.Serialize(&t.Tree); !f.IsEncoding() {
 		t.NoSession = flags&traceNoSession != 0
 	}
 	return flags&traceRequest != 0

@@ -21,20 +21,20 @@ const carriedVersion = 1
 var errCarried = errors.New("not what a client carries of a journey")
 
 func (c Carried) Encode() journey.Carried {
-	f := octets.Blank(append(make([]byte, 0, 2+17*len(c.Set)+len(c.State)), carriedVersion), errCarried)
+	f := octets.NewEncoder(append(make([]byte, 0, 2+17*len(c.Set)+len(c.State)), carriedVersion), errCarried)
 	c.Set.Pass(&f, nil)
 	raw := f.Bytes()
 	return append(raw, c.State...)
 }
 
 func DecodeCarried(raw journey.Carried, names register.Names) (*Carried, error) {
-	f, c := octets.Filled(raw, errCarried), &Carried{}
+	f, c := octets.NewDecoder(raw, errCarried), &Carried{}
 	var version byte
-	if f.Pass(&version); version != carriedVersion {
+	if f.Serialize(&version); version != carriedVersion {
 		return nil, errCarried
 	}
 	c.Set.Pass(&f, names)
-	if f.PassRest(&c.State); f.Err() != nil || len(c.Set) == 0 || len(c.State) == 0 {
+	if f.SerializeRest(&c.State); f.Err() != nil || len(c.Set) == 0 || len(c.State) == 0 {
 		return nil, errCarried
 	}
 	return c, nil

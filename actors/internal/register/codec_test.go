@@ -64,7 +64,7 @@ func TestGolden(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	epoch := func(raw string) func() error {
-		return func() error { return read(raw, func(f *octets.Form) { new(Epoch).Pass(f, nil) }) }
+		return func() error { return read(raw, func(f *octets.Codec) { new(Epoch).Pass(f, nil) }) }
 	}
 	set := func(raw string) func() error {
 		return func() error { return read(raw, passed(new(Set))) }
@@ -105,17 +105,17 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-func passed(s *Set) func(*octets.Form) { return func(f *octets.Form) { s.Pass(f, nil) } }
+func passed(s *Set) func(*octets.Codec) { return func(f *octets.Codec) { s.Pass(f, nil) } }
 
-func written(pass func(*octets.Form)) string {
-	f := octets.Blank(nil, ErrMalformed)
+func written(pass func(*octets.Codec)) string {
+	f := octets.NewEncoder(nil, ErrMalformed)
 	pass(&f)
 	raw := f.Bytes()
 	return string(raw)
 }
 
-func read(raw string, pass func(*octets.Form)) error {
-	f := octets.Filled([]byte(raw), ErrMalformed)
+func read(raw string, pass func(*octets.Codec)) error {
+	f := octets.NewDecoder([]byte(raw), ErrMalformed)
 	pass(&f)
 	return f.Err()
 }

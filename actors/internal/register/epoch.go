@@ -111,8 +111,8 @@ func (s Set) majority(had, dead marks) bool {
 }
 
 // Pass passes an epoch: the counter as a varint, the member.
-func (e *Epoch) Pass(f *octets.Form, names Names) {
-	if f.Pass(&e.Counter); e.Counter > maxCounter {
+func (e *Epoch) Pass(f *octets.Codec, names Names) {
+	if f.Serialize(&e.Counter); e.Counter > maxCounter {
 		f.Fail("no room for a later epoch")
 	}
 	passMember(f, &e.Member, names)
@@ -120,9 +120,9 @@ func (e *Epoch) Pass(f *octets.Form, names Names) {
 
 // Pass passes a set: how many as a varint, then the members. A set of more than MaxSet,
 // or one with an empty or a doubled member, is refused; one of none is nil.
-func (s *Set) Pass(f *octets.Form, names Names) {
+func (s *Set) Pass(f *octets.Codec, names Names) {
 	n := uint64(len(*s))
-	if f.Pass(&n); f.Writes() {
+	if f.Serialize(&n); f.IsEncoding() {
 		for i := range *s {
 			passMember(f, &(*s)[i], names)
 		}
@@ -178,8 +178,8 @@ func Member(encoded []byte) placement.MemberID {
 }
 
 // passMember passes an id. With names, one that is read is checked once for each that is new.
-func passMember(f *octets.Form, m *placement.MemberID, names Names) {
-	if f.Writes() {
+func passMember(f *octets.Codec, m *placement.MemberID, names Names) {
+	if f.IsEncoding() {
 		kind := uint64(len(*m)) + textMember
 		raw, short := unhex(*m)
 		switch {
@@ -188,22 +188,22 @@ func passMember(f *octets.Form, m *placement.MemberID, names Names) {
 		case *m == "":
 			kind = noMember
 		}
-		if f.Pass(&kind); short {
-			f.PassBytes(raw[:])
+		if f.Serialize(&kind); short {
+			f.SerializeBytes(raw[:])
 		} else {
-			f.PassBytes([]byte(*m))
+			f.SerializeBytes([]byte(*m))
 		}
 		return
 	}
 	encoded := f.Bytes()
 	var kind uint64
-	switch f.Pass(&kind); kind {
+	switch f.Serialize(&kind); kind {
 	case noMember:
 		return
 	case rawMember:
-		f.Take(rawSize)
+		f.ReadN(rawSize)
 	default:
-		f.Take(int(kind - textMember)) //nolint:gosec // nothing is taken for what is no length
+		f.ReadN(int(kind - textMember)) //nolint:gosec // nothing is taken for what is no length
 	}
 	if f.Err() != nil {
 		return

@@ -161,7 +161,7 @@ func (r *Record) Encode() []byte {
 			room += min(len(m), rawSize) + 2
 		}
 	}
-	f := octets.Blank(make([]byte, 0, room), ErrMalformed)
+	f := octets.NewEncoder(make([]byte, 0, room), ErrMalformed)
 	r.pass(&f, nil)
 	return f.Bytes()
 }
@@ -169,9 +169,9 @@ func (r *Record) Encode() []byte {
 // ReadRecord reads all of raw as what Encode wrote. It copies nothing:
 // the record's body is raw's own bytes, and its members are those of names.
 func ReadRecord(raw []byte, names Names) (*Record, error) {
-	f, r := octets.Filled(raw, ErrMalformed), &Record{}
+	f, r := octets.NewDecoder(raw, ErrMalformed), &Record{}
 	r.pass(&f, names)
-	if err := f.Done(); err != nil {
+	if err := f.Finish(); err != nil {
 		return nil, err
 	}
 	return r, nil
@@ -179,22 +179,22 @@ func ReadRecord(raw []byte, names Names) (*Record, error) {
 
 // pass: version, epoch, Seq, Replicas, Prev, Expires, one more than the body's length
 // (0 for none), the body. Numbers are varints.
-func (r *Record) pass(f *octets.Form, names Names) {
+func (r *Record) pass(f *octets.Codec, names Names) {
 	version := byte(Version)
-	if f.Pass(&version); version != Version {
+	if f.Serialize(&version); version != Version {
 		f.Fail("version %d", version)
 	}
 	r.Epoch.Pass(f, names)
-	f.Pass(&r.Seq)
+	f.Serialize(&r.Seq)
 	r.Replicas.Pass(f, names)
 	r.Prev.Pass(f, names)
 	var size uint64
 	if r.Body != nil {
 		size = uint64(len(r.Body)) + 1
 	}
-	if f.Pass(&r.Expires, &size); f.Writes() {
-		f.PassBytes(r.Body)
+	if f.Serialize(&r.Expires, &size); f.IsEncoding() {
+		f.SerializeBytes(r.Body)
 	} else if size > 0 {
-		r.Body = f.Take(int(size - 1)) //nolint:gosec // nothing is taken for what is no length
+		r.Body = f.ReadN(int(size - 1)) //nolint:gosec // nothing is taken for what is no length
 	}
 }

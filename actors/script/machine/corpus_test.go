@@ -25,7 +25,7 @@ func TestCorpus(t *testing.T) {
 	if testing.Short() {
 		t.Skip("each script runs in several worlds")
 	}
-	files, published := testenv.Journeys(t, "frodo")
+	files, published := testenv.JourneyFiles(t, "frodo")
 	seen := map[string]bool{}
 	reached, all := 0, 0
 	for _, file := range files {

@@ -69,7 +69,7 @@ func (s *places) take(ctx context.Context, text string) (*place, error) {
 	if at < 0 && <-p.given == nil { // it came meanwhile
 		s.leave(p)
 	}
-	return nil, unavailable.OutOfTime(context.Cause(ctx))
+	return nil, unavailable.FromContextError(context.Cause(ctx))
 }
 
 func (s *places) wait(p *place) error {

@@ -139,7 +139,7 @@ func (s *Workers) once(ctx context.Context, j machine.Job, ask machine.Ask) (str
 	if _, lost := errors.AsType[*lostError](err); lost {
 		switch inTime(); {
 		case ctx.Err() != nil:
-			err = unavailable.OutOfTime(context.Cause(ctx))
+			err = unavailable.FromContextError(context.Cause(ctx))
 		case late:
 			err = &script.Error{Text: "stopped at the time limit, after " + s.config.Time.String() + " of computing"}
 		}

@@ -57,14 +57,14 @@ func shownClient(in string, raw json.RawMessage) (oauthClient, error) {
 	if err := json.Unmarshal(raw, &named); err != nil {
 		return oauthClient{}, err
 	}
-	c, err := settings.ReadClient(named.ID, raw)
+	c, err := settings.DecodeAPIClient(named.ID, raw)
 	if err != nil {
 		return oauthClient{}, err
 	}
 	list := func(texts []string) []string { return append([]string{}, texts...) } // no null for none
 	shown := oauthClient{
 		ID: c.ID, Realm: in, Public: c.Public, Status: active,
-		Redirects: list(c.Redirects), LogoutRedirects: list(c.LogoutRedirects), Origins: list(c.Origins), Scopes: list(c.Scopes), Journey: c.Journey,
+		Redirects: list(c.RedirectURIs), LogoutRedirects: list(c.PostLogoutRedirectURIs), Origins: list(c.Origins), Scopes: list(c.Scopes), Journey: c.Journey,
 		RequireMFA: c.RequireMFA, StableID: c.StableID,
 	}
 	if c.Disabled {
@@ -212,8 +212,8 @@ func (w wishes) patch() (clientBody, error) {
 		list              []string
 		check             func(string) error
 	}{
-		{"--redirect", coreClient, "redirectionUris", *w.redirects, realm.CheckRedirect},
-		{"--logout-redirect", openIDClient, "postLogoutRedirectUri", *w.logout, realm.CheckLogoutRedirect},
+		{"--redirect", coreClient, "redirectionUris", *w.redirects, realm.CheckRedirectURI},
+		{"--logout-redirect", openIDClient, "postLogoutRedirectUri", *w.logout, realm.CheckPostLogoutRedirectURI},
 		{"--scope", coreClient, "scopes", *w.scopes, func(string) error { return nil }},
 	} {
 		for _, text := range one.list {

@@ -141,8 +141,8 @@ func provide(ctx context.Context, env Env, c *client.Client, in string, asks boo
 	if err != nil {
 		return fmt.Errorf("read %s of realm %s: %w", realm.DocumentProvider, in, err)
 	}
-	now, err := settings.Layers{Process: realm.DefaultDeployment(), Own: map[string]json.RawMessage{realm.DocumentProvider: raw}}.Settings()
-	if err == nil && !now.Provider.SkipsConsent {
+	now, err := settings.Layers{Process: realm.DefaultDeployment(), Realm: map[string]json.RawMessage{realm.DocumentProvider: raw}}.Settings()
+	if err == nil && !now.Provider.AllowSkipConsent {
 		fmt.Fprintf(env.Stderr, "users will see a consent page, because realm %s requires it. To let clients skip it, run:\n  sojourn realms set %s %s consent.clientsCanSkipConsent=true\n",
 			in, in, realm.DocumentProvider)
 	}

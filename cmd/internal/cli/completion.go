@@ -105,7 +105,7 @@ func valuesOf(name string) cobra.CompletionFunc {
 			return nil, cobra.ShellCompDirectiveFilterDirs
 		}
 	case "SERVICE":
-		return cobra.FixedCompletions(settings.GlobalDocuments(), cobra.ShellCompDirectiveNoFileComp)
+		return cobra.FixedCompletions(settings.GlobalDocumentIDs(), cobra.ShellCompDirectiveNoFileComp)
 	case "PURPOSE":
 		return cobra.FixedCompletions(purposes(), cobra.ShellCompDirectiveNoFileComp)
 	case "KEY=VALUE":

@@ -36,7 +36,7 @@ func (v *visitor) answer(ctx context.Context, step *wire.Step) error {
 		return err
 	}
 	v.given = v.given.Expecting(v.known)
-	f := form.New(step, texts.Pick("en"), v.given)
+	f := form.New(step, texts.Negotiate("en"), v.given)
 	v.say(form.Plain(f.Header))
 	v.say(form.Plain(f.Description))
 	if err := v.cannot(f); err != nil {

@@ -80,7 +80,7 @@ func providersList(env Env, member *command.Member) *cobra.Command {
 			}
 			all := make([]shown, len(found))
 			for i, p := range found {
-				all[i] = shown{p.Name, strings.TrimSuffix(p.Type, "Config"), active, p.ClientID, cmp.Or(p.Issuer, p.Discovery, p.Authorization), cmp.Or(p.ReturnTo, usual)}
+				all[i] = shown{p.Name, strings.TrimSuffix(p.Type, "Config"), active, p.ClientID, cmp.Or(p.Issuer, p.DiscoveryURL, p.AuthorizationURL), cmp.Or(p.RedirectURI, usual)}
 				if p.Disabled {
 					all[i].Status = inactive
 				}
@@ -136,12 +136,12 @@ func tellProviders(ctx context.Context, env Env, c *client.Client, in string, jo
 		case err != nil: // which the report has said
 			continue
 		case slices.ContainsFunc(has, func(own provider) bool { return own.Name == name }):
-			text, p.ReturnTo = "already exists and is not changed", ""
+			text, p.RedirectURI = "already exists and is not changed", ""
 		case p.Secret == "":
 			text += ` and has no client secret: set one with "sojourn providers set"`
 		}
-		if p.ReturnTo != "" {
-			text += "; its redirect URI is " + p.ReturnTo
+		if p.RedirectURI != "" {
+			text += "; its redirect URI is " + p.RedirectURI
 		}
 		fmt.Fprintln(env.Stderr, command.Printable("identity provider "+name+" "+text))
 	}

@@ -52,7 +52,7 @@ func addProviderFlags(env Env, cmd *cobra.Command) (apply func(document map[stri
 			}
 		}
 		if *tenant != "" {
-			document["authorizationEndpoint"], document["tokenEndpoint"] = realm.MicrosoftTenant(*tenant)
+			document["authorizationEndpoint"], document["tokenEndpoint"] = realm.MicrosoftEndpoints(*tenant)
 		}
 		if *title != "" {
 			look, _ := document["uiConfig"].(map[string]any)
@@ -153,7 +153,7 @@ offers the realm's identity providers, run "sojourn journeys add providers".`,
 				return err
 			}
 			fmt.Fprintf(env.Stderr, "added identity provider %s to realm %s; register this redirect URI with it:\n", command.Printable(p.Name), in)
-			fmt.Fprintln(env.Stdout, command.Printable(p.ReturnTo))
+			fmt.Fprintln(env.Stdout, command.Printable(p.RedirectURI))
 			return nil
 		})
 	}
@@ -212,10 +212,10 @@ func storeProvider(ctx context.Context, env Env, c *client.Client, in, name stri
 	if err != nil {
 		return nil, fmt.Errorf("store identity provider %s in realm %s: %w", name, in, err)
 	}
-	if at, err := url.Parse(cmp.Or(p.Token, p.Discovery)); err == nil && !slices.Contains(realm.ProviderHosts(), at.Host+":443") &&
+	if at, err := url.Parse(cmp.Or(p.TokenURL, p.DiscoveryURL)); err == nil && !slices.Contains(realm.WellKnownProviderHosts(), at.Host+":443") &&
 		!strings.HasPrefix(usual, at.Scheme+"://"+strings.Replace(at.Host, "127.0.0.1:", "localhost:", 1)+"/") { // or it is this server
 		fmt.Fprintf(env.Stderr, "the server can contact this identity provider only if scripts.hosts in its configuration lists %s\n", command.Printable(at.Host))
 	}
-	p.ReturnTo = cmp.Or(p.ReturnTo, usual)
+	p.RedirectURI = cmp.Or(p.RedirectURI, usual)
 	return p, nil
 }

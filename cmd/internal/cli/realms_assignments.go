@@ -21,7 +21,7 @@ import (
 // stand for: either one file, or KEY=VALUE pairs.
 func readSettingsArguments(env Env, service string, global bool, args []string) ([]byte, error) {
 	if _, err := os.Stat(args[0]); len(args) == 1 && (err == nil || !strings.Contains(args[0], "=")) {
-		text, err := command.ReadInput(env, args[0], realm.MaxDocument)
+		text, err := command.ReadInput(env, args[0], realm.MaxDocumentBytes)
 		if errors.Is(err, os.ErrNotExist) {
 			return nil, fmt.Errorf("%q is not KEY=VALUE or an existing file: pass KEY=VALUE, a JSON file, or - for standard input", args[0])
 		}

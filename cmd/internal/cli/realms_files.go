@@ -67,7 +67,7 @@ func realmsExport(env Env, member *command.Member) *cobra.Command {
 					switch {
 					case err == nil:
 						all[id] = body
-					case !settings.Optional(id) || !client.IsStatus(err, http.StatusNotFound):
+					case !settings.IsOptional(id) || !client.IsStatus(err, http.StatusNotFound):
 						return fmt.Errorf("read %s of %s: %w", id, args[0], err)
 					}
 				}
@@ -137,7 +137,7 @@ func serversFirst(documents []string) []string {
 }
 
 func readSettings(env Env, path string) (map[string]json.RawMessage, error) {
-	text, err := command.ReadInput(env, path, realm.MaxDocument)
+	text, err := command.ReadInput(env, path, realm.MaxDocumentBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -25,10 +25,10 @@ REALM is a realm path such as / or /alpha, or ` + realmdir.Global + ` for the se
 
 func whose(text string) (realmPath string, documents []string, err error) {
 	if text == realmdir.Global {
-		return client.Global, settings.GlobalDocuments(), nil
+		return client.Global, settings.GlobalDocumentIDs(), nil
 	}
 	realmPath, err = command.Realm(text)
-	return realmPath, settings.Documents(), err
+	return realmPath, settings.RealmDocumentIDs(), err
 }
 
 func oneDocument(args []string) (realmPath, id string, err error) {
@@ -93,7 +93,7 @@ func realmsGet(env Env, member *command.Member) *cobra.Command {
 
 // doesWithout adds to an error of a settings document how a realm comes by it that has none.
 func doesWithout(id string, err error) error {
-	if settings.Optional(id) && client.IsStatus(err, http.StatusNotFound) {
+	if settings.IsOptional(id) && client.IsStatus(err, http.StatusNotFound) {
 		return fmt.Errorf("%w: OpenID Connect is not enabled in this realm; enable it with \"sojourn clients add\", or with \"sojourn realms set --replace\"", err)
 	}
 	return err
@@ -132,7 +132,7 @@ can be nested, as "sojourn realms get" prints it, or use dotted keys such as
 		if err != nil {
 			return err
 		}
-		body, found, unknown, err := settings.Arrange(id, name == client.Global, text)
+		body, found, unknown, err := settings.Normalize(id, name == client.Global, text)
 		if err != nil {
 			return fmt.Errorf("set %s of %s: %w", id, args[0], err)
 		}

@@ -94,13 +94,13 @@ type settingsSection struct {
 func listSettingsSections(ignored bool) []settingsSection {
 	var sections []settingsSection
 	add := func(path, usage string, all []settings.Setting) {
-		if all = slices.DeleteFunc(all, func(s settings.Setting) bool { return s.None != ignored }); len(all) > 0 {
+		if all = slices.DeleteFunc(all, func(s settings.Setting) bool { return s.Ignored != ignored }); len(all) > 0 {
 			sections = append(sections, settingsSection{path, usage, all})
 		}
 	}
-	for _, id := range settings.GlobalDocuments() {
+	for _, id := range settings.GlobalDocumentIDs() {
 		all := slices.DeleteFunc(settings.Reference(), func(s settings.Setting) bool { return s.Document != id })
-		add(settings.DocumentPlace(id), describeService(id), all)
+		add(settings.DocumentPath(id), describeService(id), all)
 	}
 	add("agents/OAuth2Client",
 		"Each [OAuth client](../guides/oauth-clients.md) has these settings. The REST path is `realm-config/agents/OAuth2Client/ID`.",
@@ -110,12 +110,12 @@ func listSettingsSections(ignored bool) []settingsSection {
 
 // describeService returns the sentences that name a service's command and REST paths.
 func describeService(id string) string {
-	path := settings.DocumentPlace(id)
-	if !slices.Contains(settings.Documents(), id) {
+	path := settings.DocumentPath(id)
+	if !slices.Contains(settings.RealmDocumentIDs(), id) {
 		return fmt.Sprintf("These settings are global only. Change the settings in this section with `sojourn realms set @global %s`, or at the REST path `global-config/%s`.", id, path)
 	}
 	text := fmt.Sprintf("Change the settings in this section with `sojourn realms set REALM %s`. The REST paths are `realm-config/%s` and `global-config/%s`.", id, path, path)
-	if within := settings.GlobalWithin(id); within != "" {
+	if within := settings.GlobalWrapperKey(id); within != "" {
 		text += fmt.Sprintf(" Under the REST path `global-config`, the JSON for this service nests the settings in a `%s` object.", within)
 	}
 	return text
@@ -173,13 +173,13 @@ func ignoredSettingsReference() string {
 	b.WriteString(ignoredSettingsIntroduction)
 	for _, section := range listSettingsSections(true) {
 		fmt.Fprintf(&b, "\n## %s\n\n| Ignored settings | Reason |\n| --- | --- |\n", section.path)
-		reasons, byReason := groupSettings(section.settings, func(s settings.Setting) string { return s.About })
+		reasons, byReason := groupSettings(section.settings, func(s settings.Setting) string { return s.Description })
 		for _, reason := range reasons {
 			var names []string
 			for _, s := range byReason[reason] {
 				name := "`" + s.Path + "`"
-				if s.Values != settings.AnyValue {
-					name += " (" + s.Values + ")"
+				if s.AllowedValues != settings.AnyValue {
+					name += " (" + s.AllowedValues + ")"
 				}
 				names = append(names, name)
 			}
@@ -203,17 +203,17 @@ func groupSettings(all []settings.Setting, keyOf func(settings.Setting) string) 
 }
 
 func formatSettingRow(s settings.Setting) string {
-	about := s.About
-	if s.Wide && s.Global {
+	about := s.Description
+	if s.GlobalInAM && s.Global {
 		about += " Global in AM."
 	}
 	if !s.Global {
 		about += " Cannot be set globally."
 	}
 	preset := "`" + string(s.Default) + "`"
-	if s.Process {
+	if s.ProcessDefault {
 		preset += ", unless set in the configuration file"
 	}
 	escape := func(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
-	return fmt.Sprintf("| `%s` | %s | %s | %s |\n", escape(s.Path), escape(preset), escape(s.Values), escape(about))
+	return fmt.Sprintf("| `%s` | %s | %s | %s |\n", escape(s.Path), escape(preset), escape(s.AllowedValues), escape(about))
 }

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestScripts(t *testing.T) {
-	testenv.Unraced(t, "members, bench and chaos are raced in packages of their own")
+	testenv.SkipInRaceRun(t, "members, bench and chaos are raced in packages of their own")
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true, RequireUniqueNames: true,
 		Setup: func(e *testscript.Env) error {

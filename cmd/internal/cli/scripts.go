@@ -97,7 +97,7 @@ func scriptsAt(ctx context.Context, c *client.Client, name string) (map[string]t
 
 // scriptAlone reads a script that is a file of its own.
 func scriptAlone(_ *cobra.Command, env command.Env, _ *command.Member, args []string) (scripts []tree.Script, refused int, err error) {
-	text, err := command.ReadInput(env, args[0], realm.MaxDocument)
+	text, err := command.ReadInput(env, args[0], realm.MaxDocumentBytes)
 	return []tree.Script{{Name: filepath.Base(args[0]), Text: string(text)}}, 0, err
 }
 

@@ -70,7 +70,9 @@ func detailsOf(ctx context.Context, c *client.Client, in, name string) (userDeta
 	if err != nil {
 		return userDetails{}, err
 	}
-	maps.DeleteFunc(who.Attributes, func(name string, _ []string) bool { return realm.Credential(name) || name == "deviceProfiles" })
+	maps.DeleteFunc(who.Attributes, func(name string, _ []string) bool {
+		return realm.IsCredentialAttribute(name) || name == "deviceProfiles"
+	})
 	d := userDetails{user: shownUser(who), Devices: []userDevice{}, CodeLocks: who.CodeLocks}
 	if d.ID, err = c.UserID(ctx, in, who.Name); err != nil {
 		return d, err

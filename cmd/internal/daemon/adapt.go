@@ -135,7 +135,7 @@ func (r resources) givesSecret(ctx context.Context, d realm.Document) bool {
 		return false
 	}
 	was, err := r.Document(ctx, d.Kind, d.Realm, d.ID)
-	return err == nil && settings.SameButSecret(was.Body, d.Body)
+	return err == nil && settings.EqualExceptSecret(was.Body, d.Body)
 }
 
 func (r resources) DeleteDocument(ctx context.Context, kind realm.DocumentKind, in realm.Name, id string, p realm.Precondition) (realm.Document, error) {
@@ -145,7 +145,7 @@ func (r resources) DeleteDocument(ctx context.Context, kind realm.DocumentKind, 
 	return r.Configuration.DeleteDocument(ctx, kind, in, id, p)
 }
 
-func (r resources) WriteDocuments(ctx context.Context, writes []realm.Write) ([]bool, error) {
+func (r resources) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
 	for _, w := range writes {
 		if err := r.Writable(w.Kind); err != nil {
 			return nil, err

@@ -55,7 +55,7 @@ func (a audited) DeleteDocument(ctx context.Context, kind realm.DocumentKind, in
 	return d, err
 }
 
-func (a audited) WriteDocuments(ctx context.Context, writes []realm.Write) ([]bool, error) {
+func (a audited) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
 	before := make([][]byte, len(writes))
 	for i, w := range writes {
 		before[i] = a.before(ctx, w.Kind, w.Realm, w.ID)

@@ -116,7 +116,7 @@ func (d *dispatcher) changed(kind realm.DocumentKind, in realm.Name) {
 	}
 	to.catalog.Invalidate(kind, in)
 	to.keys.Changed(kind)
-	if kind == realm.KindRun || kind == "" {
+	if kind == realm.KindIncarnation || kind == "" {
 		to.registry.Changed()
 	}
 	if kind == "" {

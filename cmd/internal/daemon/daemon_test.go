@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	if slices.Equal(os.Args[1:], []string{workers.Argument}) { // members of tests have scripts, too
 		os.Exit(workers.Main())
 	}
-	testenv.InMemory()
+	testenv.UseTmpfs()
 	flag.Parse()
 	if err := flag.Set("test.parallel", "4"); err != nil { // they wait, whatever the number of processors
 		panic(err)

@@ -107,18 +107,18 @@ func (d *Daemon) seedJourneys(ctx context.Context, below realm.Name) error {
 		return err
 	}
 	body := json.RawMessage(`{"parentPath":"/","active":true,"name":"` + path.Base(string(below)) + `","aliases":[]}`) // as the API stores it
-	writes := []realm.Write{
+	writes := []realm.DocumentWrite{
 		{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(below), Body: body}}, {Document: firstLockout()},
 	}
 	for _, r := range []realm.Name{realm.Root, below} {
-		writes = append(writes, realm.Write{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentValidation, Body: json.RawMessage(devTargets)}})
+		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentValidation, Body: json.RawMessage(devTargets)}})
 		for _, j := range journeys {
 			documents, err := j.Documents(r, nodes.Builtin())
 			if err != nil {
 				return err
 			}
 			for _, one := range documents {
-				writes = append(writes, realm.Write{Document: one})
+				writes = append(writes, realm.DocumentWrite{Document: one})
 			}
 		}
 	}

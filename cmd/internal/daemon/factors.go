@@ -23,7 +23,7 @@ import (
 // may call those of the templates, and this server: one realm may vouch to another.
 func (d *Daemon) openProviders(dial outbound.Dial, port net.Addr) *idp.Providers {
 	c := d.config
-	hosts := slices.Concat(c.Scripts.Hosts, realm.ProviderHosts())
+	hosts := slices.Concat(c.Scripts.Hosts, realm.WellKnownProviderHosts())
 	if own, err := url.Parse(issuingSite(c.Config, port)); err == nil && own.Host != "" {
 		if own.Port() == "" {
 			own.Host += map[string]string{"http": ":80", "https": ":443"}[own.Scheme]

@@ -106,9 +106,9 @@ func (d *Daemon) putFirstJourney(ctx context.Context) (made bool, err error) {
 		return false, err
 	}
 	parts, whole := documents[:len(documents)-1], documents[len(documents)-1] // the tree names the others
-	writes := []realm.Write{{Document: firstLockout()}}
+	writes := []realm.DocumentWrite{{Document: firstLockout()}}
 	for _, one := range parts {
-		writes = append(writes, realm.Write{Document: one})
+		writes = append(writes, realm.DocumentWrite{Document: one})
 	}
 	if _, err := d.store.WriteDocuments(ctx, writes); err != nil {
 		return false, err

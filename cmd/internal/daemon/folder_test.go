@@ -117,7 +117,7 @@ func TestClientsOfAFolder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, err := settings.Client(stored.ID, stored.Body)
+	first, err := settings.DecodeStoredClient(stored.ID, stored.Body)
 	if err != nil || first.Created.IsZero() {
 		t.Fatalf("a new client has no creation time: %+v, %v", first, err)
 	}
@@ -133,8 +133,8 @@ func TestClientsOfAFolder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := settings.Client(d.ID, d.Body)
-		if err != nil || !c.Proves(secret, time.Now()) {
+		c, err := settings.DecodeStoredClient(d.ID, d.Body)
+		if err != nil || !c.VerifySecret(secret, time.Now()) {
 			t.Fatalf("the secret is gone, %v", err)
 		}
 		if c.StableID != first.StableID || !c.Created.Equal(first.Created) {

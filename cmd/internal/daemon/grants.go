@@ -21,7 +21,7 @@ func (d *Daemon) makeGrants(catalog *catalog.Catalog) *grant.Service {
 		Store: d.store, Keys: d.keys.Grants, Current: d.keys.Current, Told: d.granted, Now: time.Now, Rand: rand.Reader,
 		Life: func(ctx context.Context, r realm.Name) (time.Duration, error) {
 			if r == "" { // of a session that its holder keeps and that is ended by its handle
-				return realm.MaxGrantLife, nil
+				return realm.MaxGrantLifetime, nil
 			}
 			life, err := catalog.GrantLife(ctx, r)
 			if errors.Is(err, journey.ErrNoRealm) {

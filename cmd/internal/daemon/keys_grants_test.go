@@ -105,7 +105,7 @@ func TestSigningKeysRotate(t *testing.T) {
 // What applications are given can be opened for as long as any realm lets it live.
 func TestGrantKeysAreKept(t *testing.T) {
 	k := newLagging(t, 1).managers[0]
-	k.cfg.Realms.(*oneRealm).settings.Provider = &realm.Provider{RefreshLife: 100 * 24 * time.Hour}
+	k.cfg.Realms.(*oneRealm).settings.Provider = &realm.Provider{RefreshTokenLifetime: 100 * 24 * time.Hour}
 	all, err := k.Rotate(t.Context(), []string{string(clientside.GrantEncryption)}, nil)
 	if err != nil {
 		t.Fatal(err)

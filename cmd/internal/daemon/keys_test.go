@@ -123,7 +123,7 @@ func (o *oneRealm) GrantLife(context.Context, realm.Name) (time.Duration, error)
 	if o.settings.Provider == nil {
 		return 0, nil
 	}
-	return o.settings.Provider.RefreshLife, nil
+	return o.settings.Provider.RefreshTokenLifetime, nil
 }
 
 func testSecret(t *testing.T) secret.Secret {

@@ -19,14 +19,14 @@ import (
 )
 
 // openMailer starts what sends mails. others leads to the mail servers that journeys name.
-func (d *Daemon) openMailer(others smtp.Others) (effect.Mailer, error) {
+func (d *Daemon) openMailer(others smtp.AllowlistDialer) (effect.Mailer, error) {
 	settings, err := mailServer(d.config.Config)
 	if err != nil {
 		return nil, err
 	}
-	settings.Others, settings.Gateway = others, d.webhooks
+	settings.JourneyDialer, settings.Gateway = others, d.webhooks
 	settings.Log = d.config.part("mail")
-	settings.Members = func() int { return len(d.links.View().Members()) }
+	settings.MemberCount = func() int { return len(d.links.View().Members()) }
 	sender, err := smtp.New(settings)
 	if err != nil {
 		return nil, fmt.Errorf("start email sender: %w", err)
@@ -57,7 +57,7 @@ type writtenMails struct {
 // Send is described at effect.Mailer.
 func (w writtenMails) Send(m mail.Message) error {
 	err := w.Mailer.Send(m)
-	if _, unsent := errors.AsType[*mail.UnsentError](err); !unsent {
+	if _, unsent := errors.AsType[*mail.PermanentError](err); !unsent {
 		return err
 	}
 	if m.To == "" {
@@ -70,13 +70,13 @@ func (w writtenMails) Send(m mail.Message) error {
 // mailServer is how mails are sent. Without a host it says who we are to others.
 func mailServer(all config.Config) (smtp.Config, error) {
 	c := all.Mail
-	settings := smtp.Config{Host: c.Host, Port: c.Port, TLS: smtp.TLS(c.TLS), User: c.User, From: c.From}
-	settings.Name = publicHost(all.HTTP)
+	settings := smtp.Config{Host: c.Host, Port: c.Port, TLS: smtp.TLSMode(c.TLS), User: c.User, From: c.From}
+	settings.HeloName = publicHost(all.HTTP)
 	known, err := authorities(all.CA)
 	if err != nil {
 		return settings, err
 	}
-	settings.Authorities, settings.Known = known, known
+	settings.RootCAs, settings.JourneyRootCAs = known, known
 	if c.Host == "" {
 		return settings, nil
 	}
@@ -88,7 +88,7 @@ func mailServer(all config.Config) (smtp.Config, error) {
 		settings.Password = smtp.Password(password)
 	}
 	if c.CAFile != "" {
-		if settings.Authorities, err = textfile.ReadAuthorities(c.CAFile); err != nil {
+		if settings.RootCAs, err = textfile.ReadAuthorities(c.CAFile); err != nil {
 			return settings, &misconfigured{"mail.caFile", err}
 		}
 	}
@@ -102,7 +102,7 @@ func TryMail(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return err
 	}
-	return smtp.Try(ctx, settings)
+	return smtp.Probe(ctx, settings)
 }
 
 // publicHost is that of the public address, empty where there is none.

@@ -16,7 +16,7 @@ const foundingTime = time.Minute
 // Established reports whether other members have been in the cluster for longer than those
 // who have just founded it: one of their runs is over, or began a while ago.
 func (r *runRegistry) Established(ctx context.Context) (bool, error) {
-	stored, err := r.documents.Documents(ctx, realm.KindRun, realm.Root)
+	stored, err := r.documents.Documents(ctx, realm.KindIncarnation, realm.Root)
 	if err != nil {
 		return false, fmt.Errorf("read process registry: %w", err)
 	}

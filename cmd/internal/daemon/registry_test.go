@@ -148,7 +148,7 @@ func TestRegistry(t *testing.T) {
 
 		// A backup of a time when an earlier run of A was there is restored.
 		old, _ := runs.Folder{}.Begin("a0", time.Now())
-		put(t, r.store, realm.KindRun, "A", old.Encode())
+		put(t, r.store, realm.KindIncarnation, "A", old.Encode())
 		a.want(t, "after a restore", ids{"a1"}, "a0")
 	})
 }
@@ -277,7 +277,7 @@ func TestSweep(t *testing.T) {
 			}
 		}
 		foundings := func() int {
-			all, err := r.store.Documents(ctx, realm.KindFounding, realm.Root)
+			all, err := r.store.Documents(ctx, realm.KindBootstrap, realm.Root)
 			if err != nil {
 				t.Fatal(err)
 			}

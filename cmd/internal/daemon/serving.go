@@ -63,7 +63,7 @@ func (d *Daemon) serverConfig(
 	if c.HTTP.Encrypted() {
 		hsts = c.HTTP.HSTS
 	}
-	operators, err := operate.New(operate.Config{API: handler, Site: deployment(c.Config).Site, Rand: rand.Reader})
+	operators, err := operate.New(operate.Config{API: handler, Site: deployment(c.Config).PublicOrigin, Rand: rand.Reader})
 	if err != nil {
 		return server.Config{}, err
 	}
@@ -102,7 +102,7 @@ func (d *Daemon) pages(handler *api.Handler, catalog *catalog.Catalog) (*page.Pa
 	if err != nil {
 		return nil, fmt.Errorf("derive login page key: %w", err)
 	}
-	return page.New(page.Config{API: handler, Seal: seal, Site: deployment(d.config.Config).Site, TreeLinks: catalog.TreeLinks, Client: catalog.Client, Refused: func(r *api.Request, why error) {
+	return page.New(page.Config{API: handler, Seal: seal, Site: deployment(d.config.Config).PublicOrigin, TreeLinks: catalog.TreeLinks, Client: catalog.Client, Refused: func(r *api.Request, why error) {
 		told := node.Request{Headers: map[string][]string{node.TransactionHeader: {r.TransactionID()}}, ClientIP: r.ClientIP()}
 		d.logins.Book.Refused(logbook.Login{Realm: string(r.Realm)}, &told, why)
 	}})
@@ -116,13 +116,13 @@ func deployment(c config.Config) realm.Deployment {
 		Domains: c.Cookie.Domains, LBName: c.Cookie.LBName, LBValue: c.Cookie.LBValue,
 	}
 	d.TrustsTransactionID = c.HTTP.TrustTransactionID
-	d.Site, _ = wire.ParseOrigin(c.HTTP.PublicURL) // empty for none
+	d.PublicOrigin, _ = wire.ParseOrigin(c.HTTP.PublicURL) // empty for none
 	for _, text := range c.HTTP.Origins {
 		if one, err := wire.ParseOrigin(text); err == nil && !strings.HasSuffix(one, wire.AnyPortOf("")) { // passkeys are of one site
-			d.Origins = append(d.Origins, one)
+			d.CORSOrigins = append(d.CORSOrigins, one)
 		}
 	}
-	d.Console = c.HTTP.Path + "/console"
+	d.ConsolePath = c.HTTP.Path + "/console"
 	return d
 }
 

@@ -312,9 +312,9 @@ func TestEverySettingIsTested(t *testing.T) {
 			}
 		}
 		switch {
-		case setting.None && shown > 0:
+		case setting.Ignored && shown > 0:
 			t.Errorf("%s does nothing, they say, and has a test of what it does", name)
-		case !setting.None && shown != 1:
+		case !setting.Ignored && shown != 1:
 			t.Errorf("%s needs one test of its effect, and has %d", name, shown)
 		case there:
 			source, err := os.ReadFile(filepath.Join("../../..", filepath.FromSlash(place[0])))

@@ -23,7 +23,7 @@ import (
 // a member that is in use. What was acknowledged before the backup began is in
 // it. A file that is no whole backup of this cluster changes nothing.
 func TestBackupRestore(t *testing.T) {
-	testenv.OnlyLong(t, "restores a thousand sessions, several times")
+	testenv.SkipUnlessLong(t, "restores a thousand sessions, several times")
 	const users = 8
 	p := newPlace(t)
 	m := p.start(t)

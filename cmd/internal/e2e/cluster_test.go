@@ -128,7 +128,7 @@ func TestOneMemberUnderLoad(t *testing.T) {
 // TestClusterKills: three members, the leader killed with signal 9, then a
 // follower.
 func TestClusterKills(t *testing.T) {
-	testenv.OnlyLong(t, "takes a quarter of a minute")
+	testenv.SkipUnlessLong(t, "takes a quarter of a minute")
 	after := 3 * time.Second
 	runChaos(t, chaos.Scenario{Name: "kills", Members: 3, Steps: []chaos.Step{
 		{Act: chaos.Calm, Hold: time.Second, Gap: time.Second, Quiet: true},
@@ -164,7 +164,7 @@ func TestClusterScenarios(t *testing.T) {
 // TestClusterPartition cuts off the leader of three members in network
 // namespaces.
 func TestClusterPartition(t *testing.T) {
-	testenv.OnlyLong(t, "takes a quarter of a minute")
+	testenv.SkipUnlessLong(t, "takes a quarter of a minute")
 	all := scenarios(false)
 	at := slices.IndexFunc(all, func(s chaos.Scenario) bool { return s.Name == "isolated leader" })
 	if at < 0 {

@@ -179,7 +179,7 @@ func TestCommandRealms(t *testing.T) {
 // deleted and imported again, they are the same, and users get in through them.
 func TestCommandJourneys(t *testing.T) {
 	s := newShell(t)
-	files, published := testenv.Journeys(t, "frodo")
+	files, published := testenv.JourneyFiles(t, "frodo")
 	if !testenv.Long() { // each is brought in by two processes
 		files, published = files[:min(len(files), 8)], false
 	}

@@ -21,7 +21,7 @@ import (
 // logout is still one. A start that says nothing and has lost something is what
 // this test is for.
 func TestDamagedFolder(t *testing.T) {
-	testenv.OnlyLong(t, "starts a member for each way to damage each file")
+	testenv.SkipUnlessLong(t, "starts a member for each way to damage each file")
 	for name, end := range map[string]func(*member, *testing.T){
 		"after kill -9": (*member).kill,
 		"after SIGTERM": (*member).terminate,

@@ -64,7 +64,7 @@ func (d *desk) askAt(m *member, stdin string, args ...string) string {
 // by one command at any member, after all members were restarted: one in order, one that was
 // killed, and one that was of the release before. What it may do for people takes one command too.
 func TestSupportDesk(t *testing.T) {
-	testenv.OnlyLong(t, "builds another release and starts three members of it")
+	testenv.SkipUnlessLong(t, "builds another release and starts three members of it")
 	old, err := buildReleased()
 	if errors.Is(err, errNoHistory) {
 		t.Skip(err)

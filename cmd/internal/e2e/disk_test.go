@@ -20,7 +20,7 @@ import (
 // acknowledged any more either, and it says so; sessions go on being valid, and
 // the process lives. When space returns, so do logins, and nothing was lost.
 func TestFullDisk(t *testing.T) {
-	testenv.OnlyLong(t, "fills a disk")
+	testenv.SkipUnlessLong(t, "fills a disk")
 	if os.Geteuid() != 0 {
 		t.Skip("needs root to mount a small file system")
 	}
@@ -100,7 +100,7 @@ func TestFullDisk(t *testing.T) {
 // logins run: whatever was being written then, the process lives, every login
 // is answered by a success or by 503, and what was acknowledged stays.
 func TestDiskFillsUnderLoad(t *testing.T) {
-	testenv.OnlyLong(t, "fills a disk")
+	testenv.SkipUnlessLong(t, "fills a disk")
 	if os.Geteuid() != 0 {
 		t.Skip("needs root to mount a small file system")
 	}

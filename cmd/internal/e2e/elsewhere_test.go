@@ -64,7 +64,7 @@ func TestElsewhereInABrowser(t *testing.T) {
 		}
 	}))
 	defer hand.Close()
-	walk := exec.CommandContext(t.Context(), "node", filepath.Join(packages, "elsewhere.mjs"), b.site+"/am", free.URL, hand.URL, cmp.Or(os.Getenv("WAY"), testenv.Size("", "click,plain")))
+	walk := exec.CommandContext(t.Context(), "node", filepath.Join(packages, "elsewhere.mjs"), b.site+"/am", free.URL, hand.URL, cmp.Or(os.Getenv("WAY"), testenv.ChooseSize("", "click,plain")))
 	walk.Stdout, walk.Stderr = t.Output(), t.Output()
 	must(t, walk.Run())
 }

@@ -35,7 +35,7 @@ func another(t *testing.T, seed *member, name string, args ...string) *member {
 // three while it serves; what is written through one is there at all when the
 // call returns; and it may go.
 func TestGrowth(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members")
+	testenv.SkipUnlessLong(t, "starts three members")
 	ctx := t.Context()
 	first := newPlace(t).start(t, "--cluster", "127.0.0.1:0", "--set", unhurried)
 	demo := client.Journey{Username: first.place.seed.User, Password: wire.Password(first.place.seed.Password)}

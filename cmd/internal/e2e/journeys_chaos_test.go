@@ -37,7 +37,7 @@ func kills(t *testing.T, length time.Duration) chaos.Scenario {
 // TestJourneysOutliveKills: no journey is lost or doubled by the loss of a
 // member.
 func TestJourneysOutliveKills(t *testing.T) {
-	testenv.OnlyLong(t, "takes half a minute")
+	testenv.SkipUnlessLong(t, "takes half a minute")
 	judge(t, runTrips(t, kills(t, 24*time.Second)))
 }
 

@@ -131,7 +131,7 @@ func (r *rotating) valid(ctx context.Context) error {
 // operators at other members, and not one request fails. What was begun before
 // all that is ended after it, and after a restart of everything.
 func TestRotationIsNotNoticed(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members, twice")
+	testenv.SkipUnlessLong(t, "starts three members, twice")
 	members := founded(t, 3)
 	clients := make([]*client.Client, len(members))
 	for i, m := range members {

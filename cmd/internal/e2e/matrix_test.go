@@ -278,7 +278,7 @@ func TestStores(t *testing.T) {
 	for _, members := range []int{1, 3} {
 		t.Run(fmt.Sprintf("members=%d", members), func(t *testing.T) {
 			if members > 1 {
-				testenv.OnlyLong(t, "starts three members")
+				testenv.SkipUnlessLong(t, "starts three members")
 			}
 			s := newStage(t, members)
 			for _, of := range storeMatrix() {

@@ -30,7 +30,7 @@ const mib = 1 << 20
 // holds them to the same limit: about 24 MiB are garbage that any load leaves,
 // so that it finds what keeps 33 bytes for a start, and the long form 8.
 func TestMemoryOfStarts(t *testing.T) {
-	testenv.OnlyLong(t, "keeps a quarter of a million logins")
+	testenv.SkipUnlessLong(t, "keeps a quarter of a million logins")
 	const limit = 32 * mib
 	n := pick(1_000_000, 250_000, 50_000)
 	p := newPlace(t)
@@ -62,7 +62,7 @@ func TestMemoryOfStarts(t *testing.T) {
 // and whose password is asked for, costs at most 4 KiB with everything that is
 // kept for it. That they are kept is shown by finishing some of them.
 func TestMemoryOfJourneys(t *testing.T) {
-	testenv.OnlyLong(t, "keeps thousands of journeys")
+	testenv.SkipUnlessLong(t, "keeps thousands of journeys")
 	const limit = 4 << 10
 	n := pick(100_000, 20_000, 20_000)
 	p := newPlace(t)

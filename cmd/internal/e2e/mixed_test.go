@@ -82,7 +82,7 @@ var errNoHistory = errors.New("the repository's history is not here")
 // members are new none does. Users are administered at each member all the while. Then one
 // member goes back.
 func TestMixedVersions(t *testing.T) {
-	testenv.OnlyLong(t, "builds another version and starts three members of it")
+	testenv.SkipUnlessLong(t, "builds another version and starts three members of it")
 	hold := time.Duration(pick(20, 1, 0)) * time.Second
 	for commit, build := range map[string]func() (string, error){previous: buildPrevious, release030: buildRelease030} {
 		t.Run(commit, func(t *testing.T) {

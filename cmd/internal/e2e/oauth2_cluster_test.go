@@ -100,7 +100,7 @@ func (s *signers) login(c *client.Client) (wire.TokenID, error) {
 // A thousand users are signed in while the leader is killed with signal 9. Whoever begins again
 // where no answer came is signed in, and no code gives tokens twice.
 func TestSignInsOutliveTheLeader(t *testing.T) {
-	testenv.OnlyLong(t, "in short sim.TestOneCodeIsOneAnswer crashes a member")
+	testenv.SkipUnlessLong(t, "in short sim.TestOneCodeIsOneAnswer crashes a member")
 	const workers, all = 16, 1000
 	s := newSigners(t, "")
 	session, err := s.login(s.client(0))
@@ -179,7 +179,7 @@ func (s *signers) mayFail(err error) {
 // would log users out and leave what applications were given, they are given nothing, and hear
 // 503. Nothing that they have is lost when a member steps back and forth.
 func TestApplicationsBesideTheReleaseBefore(t *testing.T) {
-	testenv.OnlyLong(t, "builds another release")
+	testenv.SkipUnlessLong(t, "builds another release")
 	old, err := buildRelease(latest)
 	if errors.Is(err, errNoHistory) {
 		t.Skip(err)

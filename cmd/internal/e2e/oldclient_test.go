@@ -13,7 +13,7 @@ import (
 // TestReleasesAdminister: the programs of the releases do all that the first one can on a
 // member of today.
 func TestReleasesAdminister(t *testing.T) {
-	testenv.OnlyLong(t, "builds other versions")
+	testenv.SkipUnlessLong(t, "builds other versions")
 	for commit, build := range map[string]func() (string, error){first: buildFirst, previous: buildPrevious, release030: buildRelease030} {
 		t.Run(commit, func(t *testing.T) {
 			old, err := build()

@@ -27,7 +27,7 @@ import (
 // is told so, and memory stays within a bound that depends on the number of
 // connections, not of requests.
 func TestOverload(t *testing.T) {
-	testenv.OnlyLong(t, "loads the machine for seconds")
+	testenv.SkipUnlessLong(t, "loads the machine for seconds")
 	// With lockout, the rate limit per IP address refuses most of the flood. Without it, the flood
 	// reaches the hash queue.
 	for _, lockout := range []bool{true, false} {

@@ -116,7 +116,7 @@ func shown(step *wire.Step, of callback.Type, name string) string {
 // TestPhones has a phone register for push and bind a key, in each store of journeys. What it answers counts once,
 // while members are killed.
 func TestPhones(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members")
+	testenv.SkipUnlessLong(t, "starts three members")
 	b := newBehind(t)
 	last := b.gateway(t)
 	b.admin(t, "", "journeys", "add", "push")

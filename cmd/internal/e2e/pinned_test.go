@@ -76,7 +76,7 @@ func verdict(version string, reply wire.Reply, err error) error {
 // members are restarted one by one, so that in the end nobody is left who saw the
 // version that a journey began on. Each ends as its version wants.
 func TestPinned(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members")
+	testenv.SkipUnlessLong(t, "starts three members")
 	members := votersOf(t, "", 3)
 	importUsers(t, members[0].client(t), "user", 1)
 	publishPinned(t, members[0].client(t))

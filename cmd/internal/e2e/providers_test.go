@@ -80,7 +80,7 @@ func hanging(t *testing.T) (issuer string, waiting *atomic.Int32) {
 
 // TestOwnProvider has the people of one realm sign in to another, while members are killed.
 func TestOwnProvider(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members")
+	testenv.SkipUnlessLong(t, "starts three members")
 	b := newBehind(t)
 	const password = "Correct-Horse-1"
 	base := b.site + "/am"

@@ -75,7 +75,7 @@ func answerAll(t *testing.T, members []*member, steps []wire.Step, value any) []
 // not grow with its journeys. That two can do without the third is shown by
 // finishing some of them there.
 func TestMemoryOfReplicas(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members")
+	testenv.SkipUnlessLong(t, "starts three members")
 	const limit = 10 << 10
 	n := pick(60_000, 15_000, 0)
 	members := founded(t, 3)
@@ -125,7 +125,7 @@ func TestMemoryOfReplicas(t *testing.T) {
 // goes, 50,000 of them in less than 10 s, and each goes on at the others. When
 // four were there, three have it then: the loss of one more takes none of them.
 func TestDrain(t *testing.T) {
-	testenv.OnlyLong(t, "starts four members")
+	testenv.SkipUnlessLong(t, "starts four members")
 	const limit = 10 * time.Second
 	for count := 3; count <= 4; count++ {
 		t.Run(fmt.Sprint("of ", count), func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 // 100,000 (the long form); the gate has a tenth of the sessions and the same
 // second, or on a slow machine a few times what a member without sessions takes.
 func TestRestartWithManySessions(t *testing.T) {
-	testenv.OnlyLong(t, "measures starts with ten thousand sessions")
+	testenv.SkipUnlessLong(t, "measures starts with ten thousand sessions")
 	const users, limit = 50, time.Second
 	n := pick(100_000, 10_000, 2_000)
 	p := newPlace(t)

@@ -20,7 +20,7 @@ import (
 // is killed, and the realm restored again: then all is as it was, and the realms beside it have noticed
 // nothing.
 func TestRestoreRealmAfterKill(t *testing.T) {
-	testenv.OnlyLong(t, "overwrites two thousand users, and restores them")
+	testenv.SkipUnlessLong(t, "overwrites two thousand users, and restores them")
 	const users = 2000
 	p := newPlace(t)
 	m := p.start(t)

@@ -16,7 +16,7 @@ import (
 // one in each realm. Each step is repeated at another member. Its first attempt must have revoked the
 // user's other logins, but not its own.
 func TestRepeatedPasswordStep(t *testing.T) {
-	testenv.OnlyLong(t, "waits until the calls of a killed member time out")
+	testenv.SkipUnlessLong(t, "waits until the calls of a killed member time out")
 	const journey = "UpdatePasswordAndCall"
 	c, realms := startTestCluster(t, "", 3), listAllRealms()
 	for _, r := range realms {

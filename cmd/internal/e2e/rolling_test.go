@@ -94,7 +94,7 @@ func (m *member) process(t *testing.T) string {
 // a login page that was open before is answered after, though none of the
 // processes that it could know is left.
 func TestEachMemberInTurn(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members, twice each")
+	testenv.SkipUnlessLong(t, "starts three members, twice each")
 	for name, stop := range map[string]func(*testing.T, *member){
 		"killed":  func(t *testing.T, m *member) { m.kill(t) },
 		"drained": func(t *testing.T, m *member) { m.terminate(t) },
@@ -141,7 +141,7 @@ func TestEachMemberInTurn(t *testing.T) {
 // ready, and answers requests for as long as it listens: those journeys too that
 // it has just given away.
 func TestAnswersWhileItLeaves(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members")
+	testenv.SkipUnlessLong(t, "starts three members")
 	members := founded(t, 3)
 	whole(t, members, nil)
 	leaving := members[0]

@@ -17,7 +17,7 @@ import (
 // taken for dead, and journeys of clients that ask the others end as they should,
 // none of them lost, with most steps in well under a second.
 func TestSlowMember(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members")
+	testenv.SkipUnlessLong(t, "starts three members")
 	const (
 		still   = 400 * time.Millisecond // of standing still, and of running
 		limit   = time.Second            // of the 99th percentile of journeys of three steps

@@ -75,7 +75,7 @@ type begunInStores struct {
 // go on at any member, once each, and so do journeys that waited in the store or
 // with their clients.
 func TestKillOfAll(t *testing.T) {
-	testenv.OnlyLong(t, "starts three members")
+	testenv.SkipUnlessLong(t, "starts three members")
 	post := openPostbox(t)
 	p := newPlace(t)
 	members := []*member{p.start(t, append([]string{"--cluster", "127.0.0.1:0"}, post.settings()...)...)}

@@ -121,7 +121,7 @@ func (u *upgradeTest) electLeader(t *testing.T, wanted ...int) {
 // with no additional prompt. Logins and enrollments go to old and new members in turn. As soon as the last
 // member is upgraded, the new rules must apply to the journeys that 0.3.0 has stored.
 func TestUpgradeCluster(t *testing.T) {
-	testenv.OnlyLong(t, "builds release 0.3.0")
+	testenv.SkipUnlessLong(t, "builds release 0.3.0")
 	u := startOldCluster(t, 3)
 	last := u.findLeader(t)
 	a, b := u.listOthers(last)[0], u.listOthers(last)[1]
@@ -173,7 +173,7 @@ func TestUpgradeCluster(t *testing.T) {
 // cannot ask it for its release. It must write nothing that an absent 0.3.0 member cannot read, and must
 // not suspend the new rules for an absent member that was upgraded.
 func TestUpgradeWithMemberDown(t *testing.T) {
-	testenv.OnlyLong(t, "builds release 0.3.0")
+	testenv.SkipUnlessLong(t, "builds release 0.3.0")
 	u := startOldCluster(t, 3)
 	const restarted, other, absent = 0, 1, 2
 	r := upgradeRealms[1] // its waiting logins are in the token store, and outlive any member
@@ -207,7 +207,7 @@ func TestUpgradeWithMemberDown(t *testing.T) {
 // TestUpgradeSingleServer upgrades a server of release 0.3.0, and restores its backup on a new server.
 // Both must accept what 0.3.0 has issued, and apply the new rules from their first request on.
 func TestUpgradeSingleServer(t *testing.T) {
-	testenv.OnlyLong(t, "builds release 0.3.0")
+	testenv.SkipUnlessLong(t, "builds release 0.3.0")
 	u := startOldCluster(t, 1)
 	// survive lists the journey stores whose waiting logins must continue.
 	createAll := func(survive ...string) (rules, others []*upgradeCheck) {

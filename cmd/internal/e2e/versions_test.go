@@ -42,7 +42,7 @@ func buildRaised(t *testing.T) string {
 // further opens the folder of this one, changes and removes what is in it, and
 // opens it again.
 func TestRaisedRecordVersions(t *testing.T) {
-	testenv.OnlyLong(t, "builds another program")
+	testenv.SkipUnlessLong(t, "builds another program")
 	p := newPlace(t)
 	m := p.start(t)
 	c := m.client(t)

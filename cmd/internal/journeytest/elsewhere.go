@@ -33,7 +33,7 @@ const (
 // addProviders gives a realm identity providers of these names.
 func (d documents) addProviders(r realm.Name, names []string) error {
 	for _, name := range names {
-		body, err := realm.StoredProvider(name, []byte(`{"_type":{"_id":"oidcConfig"},"clientId":"case","trustEmail":true,"issuer":"https://provider.example.com"}`), nil)
+		body, err := realm.PrepareProviderForStorage(name, []byte(`{"_type":{"_id":"oidcConfig"},"clientId":"case","trustEmail":true,"issuer":"https://provider.example.com"}`), nil)
 		if err != nil {
 			return fmt.Errorf("providers: %w", err)
 		}

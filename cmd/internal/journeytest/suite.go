@@ -37,7 +37,7 @@ func New(f File, journeys tree.Export) (*Suite, error) {
 		return nil, err
 	}
 	deployment := realm.DefaultDeployment()
-	deployment.Site = origin
+	deployment.PublicOrigin = origin
 	s.catalog = catalog.New(s.documents, nodes.Builtin(), deployment, slog.New(slog.DiscardHandler), noon)
 	return s, nil
 }

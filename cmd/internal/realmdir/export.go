@@ -53,7 +53,7 @@ func Export(ctx context.Context, c *client.Client, dir string, o ExportOptions) 
 	if err != nil {
 		return fmt.Errorf("list realms: %w", err)
 	}
-	global, err := settingsOf(ctx, c, client.Global, "/", settings.FromGlobal, settings.GlobalDocuments())
+	global, err := settingsOf(ctx, c, client.Global, "/", settings.FromGlobal, settings.GlobalDocumentIDs())
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func realmFiles(ctx context.Context, c *client.Client, name string, includeSecre
 	if err != nil {
 		return nil, nil, err
 	}
-	files, err = settingsOf(ctx, c, name, name, settings.FromRealm, settings.Documents())
+	files, err = settingsOf(ctx, c, name, name, settings.FromRealm, settings.RealmDocumentIDs())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -151,7 +151,7 @@ func settingsOf(ctx context.Context, c *client.Client, of, seenFrom string, laye
 	}
 	own := map[string]json.RawMessage{}
 	for _, id := range documents {
-		mayLack := layer == settings.FromRealm && settings.Optional(id) // one that is there may set nothing
+		mayLack := layer == settings.FromRealm && settings.IsOptional(id) // one that is there may set nothing
 		if !set[id] && !mayLack {
 			continue
 		}

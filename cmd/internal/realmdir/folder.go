@@ -26,7 +26,7 @@ import (
 // Store keeps the documents of realms. Writes happen together or not at all.
 type Store interface {
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
-	WriteDocuments(ctx context.Context, writes []realm.Write) ([]bool, error)
+	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error)
 }
 
 // Folder keeps the stored realms as the files of a folder say. The member that leads
@@ -146,14 +146,14 @@ func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 	}
 	changed, removed := 0, 0
 	for _, group := range wanted.groups {
-		var writes []realm.Write
+		var writes []realm.DocumentWrite
 		for _, d := range group {
 			was, there := stored[keyOf(d)]
 			if d.Body, err = f.keepSecrets(d, was.Body); err != nil {
 				return err
 			}
 			if !there || string(was.Body) != string(d.Body) {
-				writes = append(writes, realm.Write{Document: d})
+				writes = append(writes, realm.DocumentWrite{Document: d})
 			}
 		}
 		if _, err := f.store.WriteDocuments(ctx, writes); err != nil {
@@ -163,13 +163,13 @@ func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
 	}
 	kept := keptWith(stored, wanted)
 	for _, kind := range slices.Backward(Kinds()) {
-		var writes []realm.Write
+		var writes []realm.DocumentWrite
 		for key := range stored {
 			if key.kind == kind && !wanted.wanted[key] && !kept[key] && !wanted.closed[key.realm] && !wanted.closed[realm.Name(key.id)] {
-				writes = append(writes, realm.Write{Document: realm.Document{Kind: key.kind, Realm: key.realm, ID: key.id}, Delete: true})
+				writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: key.kind, Realm: key.realm, ID: key.id}, Delete: true})
 			}
 		}
-		slices.SortFunc(writes, func(a, b realm.Write) int { return strings.Compare(b.ID, a.ID) }) // realms below others first
+		slices.SortFunc(writes, func(a, b realm.DocumentWrite) int { return strings.Compare(b.ID, a.ID) }) // realms below others first
 		for some := range slices.Chunk(writes, 500) {
 			if _, err := f.store.WriteDocuments(ctx, some); err != nil {
 				return fmt.Errorf("delete configuration that has no file: %w", err)
@@ -199,14 +199,14 @@ func (f *Folder) keepSecrets(d realm.Document, stored json.RawMessage) (json.Raw
 // the folder says another.
 func withSecret(d realm.Document, before json.RawMessage) (json.RawMessage, error) {
 	if d.Kind == realm.KindIdentityProvider {
-		return realm.StoredProvider(d.ID, d.Body, before)
+		return realm.PrepareProviderForStorage(d.ID, d.Body, before)
 	}
 	if d.Kind != realm.KindClient {
 		return d.Body, nil
 	}
-	w := settings.ClientWrite{Before: before, NewID: uuid.New(), Now: time.Now()}
+	w := settings.ClientWrite{Previous: before, NewID: uuid.New(), Now: time.Now()}
 	_, _ = rand.Read(w.Salt[:]) // it never fails
-	return settings.StoredClient(d.ID, d.Body, w)
+	return settings.PrepareClientForStorage(d.ID, d.Body, w)
 }
 
 // stored are the documents of the realms that are stored or wanted.

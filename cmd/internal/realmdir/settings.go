@@ -81,9 +81,9 @@ func without(object json.RawMessage, names ...string) map[string]json.RawMessage
 // setting keeps a settings document. Services that are none of this server's are
 // passed over, and what frodo and the API add to a document is left out.
 func (r *reader) setting(file string, at place, id string, raw json.RawMessage) error {
-	known, kind := settings.Documents(), realm.KindSettings
+	known, kind := settings.RealmDocumentIDs(), realm.KindSettings
 	if at.global {
-		known, kind = settings.GlobalDocuments(), realm.KindGlobal
+		known, kind = settings.GlobalDocumentIDs(), realm.KindGlobal
 	}
 	if !slices.Contains(known, id) {
 		return nil
@@ -118,11 +118,11 @@ func (r *reader) addSettings() {
 		return found
 	}
 	for _, name := range append([]realm.Name{realm.Root}, slices.Sorted(maps.Keys(r.realms))...) {
-		layers := settings.Layers{Process: r.process, Global: bodies(realm.KindGlobal, realm.Root), Own: bodies(realm.KindSettings, name)}
+		layers := settings.Layers{Process: r.process, Global: bodies(realm.KindGlobal, realm.Root), Realm: bodies(realm.KindSettings, name)}
 		_, err := layers.Settings()
 		for _, fault := range settingFaults(err) {
 			key := documentKey{realm.KindSettings, name, fault.Document}
-			if layers.Own[fault.Document] == nil {
+			if layers.Realm[fault.Document] == nil {
 				key = documentKey{realm.KindGlobal, realm.Root, fault.Document}
 			}
 			bad[key] = true
@@ -140,7 +140,7 @@ func (r *reader) addSettings() {
 			continue
 		}
 		layers := settings.Layers{Process: r.process}
-		if d.body, _ = layers.Stored(key.id, d.body, key.kind == realm.KindGlobal); d.body != nil {
+		if d.body, _ = layers.PrepareForStorage(key.id, d.body, key.kind == realm.KindGlobal); d.body != nil {
 			r.plain[key] = d
 		}
 	}

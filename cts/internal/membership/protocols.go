@@ -24,7 +24,7 @@ func (c *Cluster) refreshProtocols() {
 // readRuns returns a store's entry in the registry of runs, as far as this member has applied the log.
 // It returns false if there is none, or if the state cannot be read: no request is served then.
 func (c *Cluster) readRuns(store string) (runs.Folder, bool) {
-	value, found, err := c.read(record.DocumentKey(realm.KindRun, realm.Root, store))
+	value, found, err := c.read(record.DocumentKey(realm.KindIncarnation, realm.Root, store))
 	if err != nil || !found {
 		return runs.Folder{}, false
 	}

@@ -67,7 +67,7 @@ func copyFile(from, to string) error {
 // leads to the same store; and where the newest state is tried first, as after
 // a crash of the process alone, it is taken only if it is whole.
 func TestPowerCut(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of every open store")
+	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, page = 600, 4096
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -121,7 +121,7 @@ func TestPowerCut(t *testing.T) {
 // is the checkpoint, a hole, and the newest entries with the record that says
 // that all is applied.
 func TestHole(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of every open store")
+	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, at = 150, 20
 	r := rand.New(rand.NewPCG(5, 5)) //nolint:gosec // a test's
 	var logs []*raft.Log
@@ -189,7 +189,7 @@ func TestHole(t *testing.T) {
 // However often keys are overwritten and tables compacted after a checkpoint,
 // the store can be read as it was then.
 func TestCompactionKeepsTheCheckpoint(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of every open store")
+	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, at = 200, 20
 	r := rand.New(rand.NewPCG(6, 6)) //nolint:gosec // a test's
 	var logs []*raft.Log
@@ -222,7 +222,7 @@ func TestCompactionKeepsTheCheckpoint(t *testing.T) {
 // A view that is open for long sees what was there when it was opened, whatever
 // is overwritten, made durable and compacted meanwhile.
 func TestLongView(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of every open store")
+	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	r := rand.New(rand.NewPCG(8, 8)) //nolint:gosec // a test's
 	document := func(i int) *raft.Log {
 		body := fmt.Appendf(nil, "%q", strings.Repeat("z", 300_000+i))

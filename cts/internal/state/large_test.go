@@ -62,7 +62,7 @@ func TestLargestDocument(t *testing.T) {
 	m := mustOpen(t, dir, false)
 	come, _ := crowd(t, 3_000, record.MaxDelete, 1)
 	index := uint64(len(come)) + 1
-	body := fmt.Appendf(nil, "%q", strings.Repeat("x", realm.MaxDocument-2))
+	body := fmt.Appendf(nil, "%q", strings.Repeat("x", realm.MaxDocumentBytes-2))
 	m.ApplyBatch(append(come, entry(t, index, record.PutDocument{Document: realm.Document{
 		Kind: realm.KindTree, Realm: "/", ID: strings.Repeat("i", 256), Rev: "1", Body: body,
 	}})))
@@ -88,7 +88,7 @@ func TestLargestDocument(t *testing.T) {
 // However many keys entries change, one by one or handed over together, all of
 // them are applied, and lead to one store.
 func TestManyChangesAtOnce(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of every open store")
+	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	for _, together := range []int{1, 24} {
 		t.Run(fmt.Sprintf("%d commands an entry", together), func(t *testing.T) {
 			come, leave := crowd(t, 6_000, record.MaxDelete, together)
@@ -116,7 +116,7 @@ func TestManyChangesAtOnce(t *testing.T) {
 // A stop between the Badger transactions of one leaves the store as it was before
 // all of them, and the log leads on from there, in whatever batches it comes.
 func TestStopBetweenParts(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of every open store")
+	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	come, leave := crowd(t, 6_000, record.MaxDelete, 8)
 	reference := mustOpen(t, t.TempDir(), false)
 	reference.ApplyBatch(come)

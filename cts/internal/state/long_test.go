@@ -46,12 +46,12 @@ func stored(t testing.TB, dir string) (total int64) {
 
 // A document that is replaced gives its room back, however large it is.
 func TestReplacedDocumentsGiveTheirRoomBack(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of every open store")
+	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	dir := t.TempDir()
 	m := mustOpen(t, dir, false)
 	for i := range 100 {
 		index := uint64(i + 1) //nolint:gosec // small
-		m.Apply(entry(t, index, putLarge(realm.MaxDocument, i)))
+		m.Apply(entry(t, index, putLarge(realm.MaxDocumentBytes, i)))
 		if i%10 == 9 {
 			m.checkpoint(t, index)
 		}
@@ -77,7 +77,7 @@ func TestReplacedDocumentsGiveTheirRoomBack(t *testing.T) {
 func TestRewrite(t *testing.T) {
 	dir := t.TempDir()
 	m := mustOpen(t, dir, false)
-	m.Apply(entry(t, 1, record.PutIdentity{Identity: identity.Identity{Realm: "/", Name: "demo"}}, putLarge(realm.MaxDocument, 1)))
+	m.Apply(entry(t, 1, record.PutIdentity{Identity: identity.Identity{Realm: "/", Name: "demo"}}, putLarge(realm.MaxDocumentBytes, 1)))
 	m.checkpoint(t, 1)
 	want := m.content(t)
 	if err := m.Close(); err != nil {
@@ -142,8 +142,8 @@ func fillValueLog(t *testing.T, dir string, key []byte, all map[string]string, t
 // Long, short, long again, gone: there is nothing left of what was before, in one
 // entry or in several.
 func TestDocumentsChangeTheirLength(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of every open store")
-	const long, short = realm.MaxDocument, 100
+	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
+	const long, short = realm.MaxDocumentBytes, 100
 	for _, tt := range []struct {
 		name  string
 		sizes []int // 0 for a deletion

@@ -28,7 +28,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testenv.InMemory()
+	testenv.UseTmpfs()
 	goleak.VerifyTestMain(m)
 }
 

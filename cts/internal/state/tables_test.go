@@ -16,7 +16,7 @@ import (
 // were left as they are, and when Badger had begun to. The next time the folder
 // has tables of this release's size.
 func TestLargerTables(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of every open store")
+	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const size, keys = 16 << 20, 200_000
 	options := func(dir string) badger.Options {
 		return badger.DefaultOptions(dir).WithLogger(nil).WithMemTableSize(size).WithValueLogFileSize(size).WithDetectConflicts(false)

@@ -27,7 +27,7 @@ type Documents interface {
 	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error)
 	// WriteDocuments makes writes in one step, if it can, and tells which documents
 	// were there.
-	WriteDocuments(ctx context.Context, writes []realm.Write) (existed []bool, err error)
+	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error)
 	// DeleteDocument removes a document and returns what it was.
 	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
 }

@@ -31,7 +31,7 @@ func (c Config) clients() []api.Operation {
 
 func showClient(wrapped bool) func(*api.Request, realm.Document) (json.RawMessage, error) {
 	return func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
-		shown, err := settings.ShowClient(d.ID, d.Body, wrapped)
+		shown, err := settings.RenderClient(d.ID, d.Body, wrapped)
 		if err != nil {
 			return nil, err
 		}
@@ -46,7 +46,7 @@ func (k documents) putClient(r *api.Request) error {
 	}
 	d := clientOf(r, api.ResourceName(r))
 	d, made, err := k.amend(r, d, func(now json.RawMessage) (json.RawMessage, error) {
-		return k.storedClient(r, d.ID, body, settings.ClientWrite{Before: now})
+		return k.storedClient(r, d.ID, body, settings.ClientWrite{Previous: now})
 	})
 	if err != nil {
 		return err
@@ -67,14 +67,14 @@ func (k documents) changeClient(r *api.Request) error {
 		if err != nil {
 			return api.BadRequest("The oldSecretFor parameter must be a number of seconds")
 		}
-		w.OldUntil = r.Now.Add(time.Duration(seconds) * time.Second) //nolint:gosec // of 31 bits
+		w.OldSecretExpiry = r.Now.Add(time.Duration(seconds) * time.Second) //nolint:gosec // of 31 bits
 	}
 	d := clientOf(r, api.ResourceName(r))
 	d, _, err = k.amend(r, d, func(now json.RawMessage) (json.RawMessage, error) {
 		if now == nil {
 			return nil, realm.ErrNoDocument
 		}
-		w.Before = now
+		w.Previous = now
 		return k.storedClient(r, d.ID, merged(now, patch), w)
 	})
 	return k.shown(r, d, err)
@@ -107,14 +107,14 @@ func clientOf(r *api.Request, id string) realm.Document {
 func (c Config) storedClient(r *api.Request, id string, body json.RawMessage, w settings.ClientWrite) (json.RawMessage, error) {
 	_, _ = rand.Read(w.Salt[:]) // it never fails
 	w.NewID, w.Now = uuid.New(), r.Now
-	stored, err := settings.StoredClient(id, body, w)
-	if err == nil && requiresMFA(stored) && !requiresMFA(w.Before) {
+	stored, err := settings.PrepareClientForStorage(id, body, w)
+	if err == nil && requiresMFA(stored) && !requiresMFA(w.Previous) {
 		err = c.requireUpgrade("MFA for a client")
 	}
 	return stored, err
 }
 
 func requiresMFA(stored json.RawMessage) bool {
-	c, _ := settings.Client("", stored) // invalid attributes count as absent
+	c, _ := settings.DecodeStoredClient("", stored) // invalid attributes count as absent
 	return c.RequireMFA
 }

@@ -27,7 +27,7 @@ func TestClientIdentity(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := settings.Client(d.ID, d.Body)
+		c, err := settings.DecodeStoredClient(d.ID, d.Body)
 		if err != nil {
 			t.Fatal(err)
 		}

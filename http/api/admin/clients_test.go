@@ -147,8 +147,8 @@ func TestClientSecrets(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := settings.Client("a", d.Body)
-		if err != nil || !c.Proves(secret, r.Now) || c.Proves(secret+"x", r.Now) || strings.Contains(string(d.Body), secret) {
+		c, err := settings.DecodeStoredClient("a", d.Body)
+		if err != nil || !c.VerifySecret(secret, r.Now) || c.VerifySecret(secret+"x", r.Now) || strings.Contains(string(d.Body), secret) {
 			t.Errorf("%s: %v, stored as %s", when, err, d.Body)
 		}
 	}
@@ -175,7 +175,7 @@ func TestClientSecrets(t *testing.T) {
 	r.Now = r.Now.Add(time.Minute)
 	if d, err := r.Docs.Document(t.Context(), realm.KindClient, "/alpha", "a"); err != nil {
 		t.Fatal(err)
-	} else if c, err := settings.Client("a", d.Body); err != nil || c.Proves("forgerock", r.Now) {
+	} else if c, err := settings.DecodeStoredClient("a", d.Body); err != nil || c.VerifySecret("forgerock", r.Now) {
 		t.Errorf("the old secret is taken after its end, %v", err)
 	}
 }

@@ -108,7 +108,7 @@ func (c Config) write(r *api.Request, d realm.Document) (realm.Document, bool, e
 }
 
 func (c Config) store(r *api.Request, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
-	if len(d.Body) > realm.MaxDocument {
+	if len(d.Body) > realm.MaxDocumentBytes {
 		return d, false, api.ErrTooLarge
 	}
 	return c.Documents.PutDocument(r.Context(), d, p)
@@ -221,10 +221,10 @@ func (c Config) webhooks() documents {
 // path of our own: AM has none.
 func (c Config) emailTemplates() documents {
 	return c.asWritten(realm.KindEmailTemplate, api.ResourceType{ID: "emailTemplates", Name: "Email Templates", Collection: true}, func(name string, body []byte) error {
-		if err := mail.CheckName(name); err != nil {
+		if err := mail.CheckTemplateName(name); err != nil {
 			return err
 		}
-		_, err := mail.Decode(body)
+		_, err := mail.DecodeTemplate(body)
 		return err
 	})
 }

@@ -32,7 +32,7 @@ func (c Config) providerService(r *api.Request) error {
 }
 
 func showProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
-	shown, err := realm.ShownProvider(d.Body)
+	shown, err := realm.RedactProvider(d.Body)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,9 @@ func (k documents) putProvider(r *api.Request) error {
 		return err
 	}
 	d := realm.Document{Kind: k.kind, Realm: r.Realm, ID: api.ResourceName(r)}
-	d, made, err := k.amend(r, d, func(now json.RawMessage) (json.RawMessage, error) { return realm.StoredProvider(d.ID, body, now) })
+	d, made, err := k.amend(r, d, func(now json.RawMessage) (json.RawMessage, error) {
+		return realm.PrepareProviderForStorage(d.ID, body, now)
+	})
 	if err != nil {
 		return err
 	}

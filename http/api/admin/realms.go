@@ -130,7 +130,7 @@ func newRealm(r *api.Request) (realm.Document, error) {
 	}
 	body.Name = string(realm.Name(body.Name).Key())
 	name, err := realm.Parse(strings.TrimSuffix(string(parent), "/") + "/" + body.Name)
-	if err != nil || body.Name == "" || strings.Contains(body.Name, "/") || name == realm.Root || len(name.Parts()) != len(parent.Parts())+1 {
+	if err != nil || body.Name == "" || strings.Contains(body.Name, "/") || name == realm.Root || len(name.Segments()) != len(parent.Segments())+1 {
 		return realm.Document{}, api.InvalidAttribute("name", "")
 	}
 	active, path := true, string(parent)
@@ -150,7 +150,7 @@ func (c Config) createRealm(r *api.Request) error {
 	if err := c.checkNames(r, d, nil); err != nil {
 		return err
 	}
-	parts := realm.Name(d.ID).Parts()
+	parts := realm.Name(d.ID).Segments()
 	if len(parts) > 1 {
 		parent := "/" + strings.Join(parts[:len(parts)-1], "/")
 		_, err := c.Documents.Document(r.Context(), realm.KindRealm, realm.Root, parent)
@@ -259,7 +259,7 @@ func (c Config) empty(r *api.Request, in realm.Name) error {
 	if err := c.expelAll(r, in); err != nil {
 		return err
 	}
-	for _, kind := range append(realm.OwnKinds(), realm.KindVersion) {
+	for _, kind := range append(realm.RealmScopedKinds(), realm.KindVersion) {
 		documents, err := c.Documents.Documents(r.Context(), kind, in)
 		if err != nil {
 			return err
@@ -367,7 +367,7 @@ func (c Config) checkNames(r *api.Request, d realm.Document, old *realm.Document
 		}
 		added = append(added, strings.TrimPrefix(d.ID, "/"))
 	}
-	if name, other := realm.Claimed(realm.Name(d.ID), added, realms); other != "" {
+	if name, other := realm.FindAliasConflict(realm.Name(d.ID), added, realms); other != "" {
 		return api.Error{Status: http.StatusConflict, Message: name + " is an alias of the realm " + string(other) + ": choose another name, or remove that alias"}
 	}
 	return nil

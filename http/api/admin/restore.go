@@ -84,7 +84,7 @@ type restoring struct {
 
 	before, after map[realm.Name]realm.Document // the realms that there are, and that there will be
 	there         map[documentKey][sha256.Size]byte
-	writes        []realm.Write
+	writes        []realm.DocumentWrite
 	size          int // of writes, in bytes
 }
 
@@ -124,16 +124,16 @@ func (re *restoring) realms() error {
 	if err != nil {
 		return err
 	}
-	outside := slices.DeleteFunc(slices.Clone(all), func(d realm.Document) bool { return realm.Name(d.ID).Within(re.within) })
+	outside := slices.DeleteFunc(slices.Clone(all), func(d realm.Document) bool { return realm.Name(d.ID).IsWithin(re.within) })
 	for _, d := range all {
 		re.before[realm.Name(d.ID)] = d
 	}
-	maps.DeleteFunc(re.before, func(name realm.Name, _ realm.Document) bool { return !name.Within(re.within) })
+	maps.DeleteFunc(re.before, func(name realm.Name, _ realm.Document) bool { return !name.IsWithin(re.within) })
 	var names []string
 	if err := re.eachDocument(func(d realm.Document) error {
 		if d.Kind == realm.KindRealm {
 			names = append(names, d.ID)
-			if realm.Name(d.ID).Within(re.within) {
+			if realm.Name(d.ID).IsWithin(re.within) {
 				re.after[realm.Name(d.ID)] = d
 			}
 		}
@@ -150,14 +150,14 @@ func (re *restoring) realms() error {
 	if _, is := re.before[re.within]; !is && re.user != "" {
 		return &api.ConflictError{Reason: "There is no realm " + string(re.within) + ": restore the whole realm first"}
 	}
-	if parts := re.within.Parts(); len(parts) > 1 {
+	if parts := re.within.Segments(); len(parts) > 1 {
 		parent := "/" + strings.Join(parts[:len(parts)-1], "/")
 		if !slices.ContainsFunc(outside, func(d realm.Document) bool { return d.ID == parent }) {
 			return &api.ConflictError{Reason: "The parent realm " + parent + " does not exist: restore it first"}
 		}
 	}
 	for name, d := range re.after {
-		if alias, other := realm.Claimed(name, realm.AliasesOf(d), outside); other != "" && re.user == "" {
+		if alias, other := realm.FindAliasConflict(name, realm.AliasesOf(d), outside); other != "" && re.user == "" {
 			return &api.ConflictError{Reason: alias + ", an alias of " + string(name) + " in the backup, now belongs to the realm " + string(other) + ": remove the alias from that realm first"}
 		}
 	}
@@ -207,7 +207,7 @@ func (re *restoring) everybody(in realm.Name, show func([]identity.Identity) err
 // ofRealm are the kinds of documents that make a realm. Versions of trees are left alone: journeys
 // that have begun end on them.
 func (re *restoring) ofRealm() []realm.DocumentKind {
-	kinds := realm.OwnKinds()
+	kinds := realm.RealmScopedKinds()
 	if re.within == realm.Root {
 		kinds = append(kinds, realm.KindGlobal)
 	}
@@ -235,7 +235,7 @@ func (re *restoring) documents() error {
 	}
 	for key := range re.there {
 		re.report.Documents.Gone++
-		if err := re.write(realm.Write{Document: realm.Document{Kind: key.kind, Realm: key.in, ID: key.id}, Delete: true}); err != nil {
+		if err := re.write(realm.DocumentWrite{Document: realm.Document{Kind: key.kind, Realm: key.in, ID: key.id}, Delete: true}); err != nil {
 			return err
 		}
 	}
@@ -257,7 +257,7 @@ func (re *restoring) document(d realm.Document) error {
 	default:
 		return nil
 	}
-	return re.write(realm.Write{Document: d})
+	return re.write(realm.DocumentWrite{Document: d})
 }
 
 // Writes that are made together, and so in one step, as far as the store makes them.
@@ -266,7 +266,7 @@ const (
 	maxWritesSize = 2 << 20
 )
 
-func (re *restoring) write(w realm.Write) error {
+func (re *restoring) write(w realm.DocumentWrite) error {
 	if !re.yes {
 		return nil
 	}
@@ -300,7 +300,7 @@ func (re *restoring) appear() error {
 		default:
 			continue
 		}
-		if err := re.write(realm.Write{Document: re.after[name]}); err != nil {
+		if err := re.write(realm.DocumentWrite{Document: re.after[name]}); err != nil {
 			return err
 		}
 	}

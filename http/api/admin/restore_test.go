@@ -60,7 +60,7 @@ func (c *cut) DeleteIdentity(ctx context.Context, r realm.Name, name string) err
 	return c.Users.DeleteIdentity(ctx, r, name)
 }
 
-func (c *cut) WriteDocuments(ctx context.Context, writes []realm.Write) ([]bool, error) {
+func (c *cut) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
 	if err := c.write(); err != nil {
 		return nil, err
 	}

@@ -256,7 +256,7 @@ func (c Config) servesOthers(r *api.Request, id string) error {
 		return api.Error{Status: http.StatusConflict, Message: "The script is used by the OAuth2 provider: remove it from the oauth-oidc settings first"}
 	}
 	for _, p := range r.Settings.IdentityProviders {
-		if strings.EqualFold(p.Script, id) {
+		if strings.EqualFold(p.TransformScript, id) {
 			return api.Error{Status: http.StatusConflict, Message: "The script is used by identity provider " + p.Name + ": change or delete the identity provider first"}
 		}
 	}
@@ -265,7 +265,7 @@ func (c Config) servesOthers(r *api.Request, id string) error {
 		return err
 	}
 	for _, d := range clients {
-		if one, err := settings.Client(d.ID, d.Body); err == nil && one.Overrides != nil && strings.EqualFold(one.Overrides.ClaimsScript, id) {
+		if one, err := settings.DecodeStoredClient(d.ID, d.Body); err == nil && one.Overrides != nil && strings.EqualFold(one.Overrides.ClaimsScript, id) {
 			return api.Error{Status: http.StatusConflict, Message: "The script is used by client " + api.Shorten(d.ID) + ": change or delete the client first"}
 		}
 	}

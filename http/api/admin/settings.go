@@ -36,14 +36,14 @@ func settingsType(id string) any {
 }
 
 func isService(id string) bool {
-	return settings.DocumentPlace(id) == "services/"+id
+	return settings.DocumentPath(id) == "services/"+id
 }
 
 // settings serve the settings documents of realms, or of the whole deployment.
 func (c Config) settings(global bool) []api.Operation {
-	documents := settings.Documents()
+	documents := settings.RealmDocumentIDs()
 	if global {
-		documents = settings.GlobalDocuments()
+		documents = settings.GlobalDocumentIDs()
 	}
 	operations := []api.Operation{
 		{Method: "POST", Path: "services", Action: "nextdescendents", Run: func(r *api.Request) error { return c.allServices(r, documents, global) }},
@@ -51,15 +51,15 @@ func (c Config) settings(global bool) []api.Operation {
 	for _, id := range documents {
 		at := settingsAt{c, id, global}
 		operations = append(operations,
-			api.Operation{Method: "GET", Path: settings.DocumentPlace(id), Run: at.read},
-			api.Operation{Method: "PUT", Path: settings.DocumentPlace(id), Run: at.put},
-			api.Operation{Method: "PATCH", Path: settings.DocumentPlace(id), Run: at.change},
-			api.Operation{Method: "DELETE", Path: settings.DocumentPlace(id), Run: at.reset})
+			api.Operation{Method: "GET", Path: settings.DocumentPath(id), Run: at.read},
+			api.Operation{Method: "PUT", Path: settings.DocumentPath(id), Run: at.put},
+			api.Operation{Method: "PATCH", Path: settings.DocumentPath(id), Run: at.change},
+			api.Operation{Method: "DELETE", Path: settings.DocumentPath(id), Run: at.reset})
 		if isService(id) {
-			operations = append(operations, api.Operation{Method: "POST", Path: settings.DocumentPlace(id), Action: "nextdescendents", Run: noDescendents})
+			operations = append(operations, api.Operation{Method: "POST", Path: settings.DocumentPath(id), Action: "nextdescendents", Run: noDescendents})
 		}
 		if at.optional() {
-			operations = append(operations, api.Operation{Method: "POST", Path: settings.DocumentPlace(id), Action: "create", Run: at.create})
+			operations = append(operations, api.Operation{Method: "POST", Path: settings.DocumentPath(id), Action: "create", Run: at.create})
 		}
 	}
 	if !global {
@@ -78,7 +78,7 @@ type settingsAt struct {
 
 // optional documents are made and removed by operators, and not there before. A realm has all
 // others, whether they are stored or not.
-func (at settingsAt) optional() bool { return !at.global && settings.Optional(at.id) }
+func (at settingsAt) optional() bool { return !at.global && settings.IsOptional(at.id) }
 
 func (at settingsAt) document(r *api.Request) realm.Document {
 	if at.global {
@@ -109,9 +109,9 @@ func (at settingsAt) show(r *api.Request, as string) (body json.RawMessage, rev 
 	}
 	var whole json.RawMessage
 	if at.global {
-		whole, err = layers.GlobalDocument(at.id)
+		whole, err = layers.RenderGlobalDocument(at.id)
 	} else {
-		whole, err = layers.Document(at.id)
+		whole, err = layers.RenderDocument(at.id)
 	}
 	if err != nil {
 		return nil, "", err
@@ -130,7 +130,7 @@ func (c Config) layers(r *api.Request, in realm.Name) (settings.Layers, error) {
 	if layers.Global, err = c.settingsBodies(r, realm.KindGlobal, realm.Root); err != nil {
 		return layers, err
 	}
-	layers.Own, err = c.settingsBodies(r, realm.KindSettings, in)
+	layers.Realm, err = c.settingsBodies(r, realm.KindSettings, in)
 	return layers, err
 }
 
@@ -252,7 +252,7 @@ func (at settingsAt) stored(r *api.Request, body json.RawMessage) (json.RawMessa
 	if err != nil {
 		return nil, api.ErrNotJSON
 	}
-	return settings.Layers{Process: at.Process}.Stored(at.id, plain, at.global)
+	return settings.Layers{Process: at.Process}.PrepareForStorage(at.id, plain, at.global)
 }
 
 // reset removes the document: what is weaker holds again, and one that is optional is gone.
@@ -307,7 +307,7 @@ func (at settingsAt) judge(r *api.Request, body json.RawMessage) error {
 			return err
 		}
 		was, before := now.Settings()
-		in := now.Own
+		in := now.Realm
 		if at.global {
 			in = now.Global
 		}
@@ -386,7 +386,7 @@ func (c Config) inForce(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	all, err := layers.InForce()
+	all, err := layers.EffectiveSettings()
 	if err != nil {
 		return err
 	}

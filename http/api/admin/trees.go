@@ -96,7 +96,7 @@ func (c Config) putJourney(r *api.Request) error {
 		return err
 	}
 	documents = append(providers, documents...)
-	writes := make([]realm.Write, len(documents))
+	writes := make([]realm.DocumentWrite, len(documents))
 	for i, d := range documents {
 		writes[i].Document = d
 	}

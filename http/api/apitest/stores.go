@@ -253,7 +253,7 @@ func (m *Documents) PutDocument(_ context.Context, d realm.Document, p realm.Pre
 	return d, !there, nil
 }
 
-func (m *Documents) WriteDocuments(ctx context.Context, writes []realm.Write) (existed []bool, err error) {
+func (m *Documents) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error) {
 	for _, w := range writes {
 		if w.Delete {
 			_, err := m.DeleteDocument(ctx, w.Kind, w.Realm, w.ID, realm.Precondition{})

@@ -164,13 +164,13 @@ func setCookies(r *api.Request, wanted []node.Cookie) {
 // keepable is a cookie with the marks without which browsers would drop it, as its
 // name or its SameSite wants them; hostOnly says that it must have no domain.
 func keepable(w node.Cookie) (kept node.Cookie, hostOnly bool) {
-	promise := realm.PromiseOf(w.Name)
+	promise := realm.CookiePrefixRequirements(w.Name)
 	w.Secure = w.Secure || promise.Secure || w.SameSite == "none"
 	w.HTTPOnly = w.HTTPOnly || promise.HTTPOnly
-	if promise.Host {
+	if promise.HostOnly {
 		w.Domain, w.Path = "", "/"
 	}
-	return w, promise.Host
+	return w, promise.HostOnly
 }
 
 // line is the header of one cookie in one domain. Unless it says otherwise, it goes

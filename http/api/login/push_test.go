@@ -42,7 +42,7 @@ func TestPush(t *testing.T) {
 		{"refresh", `{"username":"u","mechanismUid":"1","jwt":"t"}`, nil, http.StatusOK, "/ u 1 t\n"},
 		{"authenticate", answer, factor.ErrNotAsked, http.StatusBadRequest, "/ false m t\n"},
 		{"authenticate", answer, factor.ErrNumber, http.StatusBadRequest, "/ false m t\n"},
-		{"authenticate", answer, unavailable.OutOfTime(context.DeadlineExceeded), http.StatusServiceUnavailable, "/ false m t\n"},
+		{"authenticate", answer, unavailable.FromContextError(context.DeadlineExceeded), http.StatusServiceUnavailable, "/ false m t\n"},
 		{"authenticate", `[`, nil, http.StatusBadRequest, ""},
 		{"authenticate", `{"jwt":"` + strings.Repeat("t", 2*factor.MaxToken) + `"}`, nil, http.StatusRequestEntityTooLarge, ""},
 	} {

@@ -116,7 +116,7 @@ func subject(r *api.Request, named session.TokenID) (session.Session, error) {
 		return session.Session{}, errOtherGone
 	case gone:
 		return session.Session{}, api.ErrForbidden
-	case admin, realm.SameUser(caller.Principal.UniversalID, found.Principal.UniversalID):
+	case admin, realm.IsSameUser(caller.Principal.UniversalID, found.Principal.UniversalID):
 		return found, nil
 	}
 	return session.Session{}, api.ErrForbidden

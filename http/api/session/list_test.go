@@ -28,7 +28,7 @@ func TestSessionListTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := apitest.New(t, func(c *apitest.Config) {
 			settings := realm.DefaultSettings()
-			settings.SessionListTime = 7 * time.Second
+			settings.SessionListTimeout = 7 * time.Second
 			c.API.Realms = apitest.Realms{"/alpha": &settings}
 			c.Session.Store = slowList{}
 		})

@@ -168,7 +168,7 @@ func (h *handler) mayEnd(r *api.Request, named []session.Handle) (session.Reason
 		case absent(err):
 		case err != nil:
 			return 0, err
-		case !realm.SameUser(caller.Principal.UniversalID, found.Principal.UniversalID):
+		case !realm.IsSameUser(caller.Principal.UniversalID, found.Principal.UniversalID):
 			if _, err := r.As(found.Principal, realm.Support); err != nil {
 				return 0, err
 			}

@@ -41,7 +41,7 @@ func (h *handler) query(r *api.Request) error {
 	}
 	copy(after[:], last)
 	ctx := r.Context()
-	if d := r.Settings.SessionListTime; d > 0 {
+	if d := r.Settings.SessionListTimeout; d > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, d)
 		defer cancel()
@@ -90,17 +90,17 @@ func (h *handler) readWanted(r *api.Request) (wanted, error) {
 			return w, api.BadRequest(api.Shorten(term.Attribute) + " is not supported in query filter")
 		case term.Op != "eq":
 			return w, api.BadRequest("Only eq is supported in query filter")
-		case term.Text == "":
+		case term.Value == "":
 			return w, api.BadRequest("The " + term.Attribute + " in the query filter must not be empty")
 		case term.Attribute == "username":
-			if w.of.Username, err = api.UserCalled(r.Context(), h.Users, r.Realm, term.Text); err != nil {
+			if w.of.Username, err = api.UserCalled(r.Context(), h.Users, r.Realm, term.Value); err != nil {
 				return w, err
 			}
 		case term.Attribute == "sessionHandle":
-			w.handle = session.Handle(term.Text)
+			w.handle = session.Handle(term.Value)
 		default:
-			if w.of.Realm, err = realm.Parse(term.Text); err != nil {
-				return w, api.InvalidRealm(term.Text)
+			if w.of.Realm, err = realm.Parse(term.Value); err != nil {
+				return w, api.InvalidRealm(term.Value)
 			}
 			if w.of.Realm, err = r.StoredRealm(w.of.Realm); err != nil {
 				return w, err

@@ -217,7 +217,7 @@ func TestFreshLogin(t *testing.T) {
 	ask("in time", token, http.StatusOK, "")
 	r = withDevices(t, func(c *apitest.Config) {
 		settings := realm.DefaultSettings()
-		settings.Account.Fresh = 0
+		settings.Account.MaxAuthAge = 0
 		c.API.Realms = apitest.Realms{"/": &settings, "/alpha": &settings}
 	})
 	token, own = r.Login("/alpha", "bjensen", apitest.WithSecondFactor)

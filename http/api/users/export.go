@@ -81,7 +81,7 @@ func exported(i identity.Identity, secrets bool) wire.User {
 		u.Hash = wire.Password(i.Hash)
 	}
 	maps.DeleteFunc(u.Attributes, func(name string, _ []string) bool {
-		if !secrets && (factor.Belongs(name) || realm.Credential(name)) {
+		if !secrets && (factor.Belongs(name) || realm.IsCredentialAttribute(name)) {
 			return true
 		}
 		if !wire.IsAttribute(name) {

@@ -74,7 +74,7 @@ func (c Config) read(r *api.Request) error {
 // what its user logs in.
 func own(r *api.Request, who identity.Identity) identity.Identity {
 	who.Realm, who.Attributes = r.Realm, maps.Clone(who.Attributes)
-	maps.DeleteFunc(who.Attributes, func(name string, _ []string) bool { return realm.Credential(name) })
+	maps.DeleteFunc(who.Attributes, func(name string, _ []string) bool { return realm.IsCredentialAttribute(name) })
 	return who
 }
 
@@ -125,13 +125,13 @@ func mayChange(r *api.Request, now identity.Identity, u wire.User, changed map[s
 		return api.Lacks(realm.Administrator, r.Realm)
 	}
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
-		if !r.Settings.Account.Changes(name) {
+		if !r.Settings.Account.AllowsEdit(name) {
 			return api.Error{Status: http.StatusForbidden, Message: "Only an administrator can change " + api.Shorten(name)}
 		}
 		if len(changed[name]) > maxOwnValues || slices.ContainsFunc(changed[name], func(value string) bool { return utf8.RuneCountInString(value) > maxOwnValue }) {
 			return api.InvalidAttribute(name, fmt.Sprintf("at most %d values of %d characters are allowed", maxOwnValues, maxOwnValue))
 		}
-		if realm.Reaches(name) {
+		if realm.IsContactAttribute(name) {
 			if err := requireRecentLogin(r); err != nil {
 				return err
 			}

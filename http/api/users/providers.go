@@ -23,8 +23,8 @@ func (c Config) listProviders(r *api.Request) error {
 	var bodies [][]byte
 	all, links := r.Settings.IdentityProviders, who.Links()
 	for _, p := range all {
-		if slices.ContainsFunc(links, func(link string) bool { return all.Of(link) == p }) {
-			body, err := amjson.Marshal(wire.LinkedProvider{ID: p.Name, Name: p.Title()})
+		if slices.ContainsFunc(links, func(link string) bool { return all.FindByLink(link) == p }) {
+			body, err := amjson.Marshal(wire.LinkedProvider{ID: p.Name, Name: p.DisplayName()})
 			if err != nil {
 				return err
 			}
@@ -44,9 +44,9 @@ func (c Config) unlinkProvider(r *api.Request) error {
 		changed := map[string][]string{}
 		for attribute, links := range who.Attributes {
 			for _, link := range links {
-				if p := r.Settings.IdentityProviders.Of(link); identity.HasLinks(attribute) && p != nil && p.Name == api.ResourceName(r) {
+				if p := r.Settings.IdentityProviders.FindByLink(link); identity.HasLinks(attribute) && p != nil && p.Name == api.ResourceName(r) {
 					gone = p
-					changed[attribute] = slices.DeleteFunc(slices.Clone(links), func(one string) bool { return r.Settings.IdentityProviders.Of(one) == p })
+					changed[attribute] = slices.DeleteFunc(slices.Clone(links), func(one string) bool { return r.Settings.IdentityProviders.FindByLink(one) == p })
 				}
 			}
 		}
@@ -58,7 +58,7 @@ func (c Config) unlinkProvider(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	body, err := amjson.Marshal(wire.LinkedProvider{ID: gone.Name, Name: gone.Title()})
+	body, err := amjson.Marshal(wire.LinkedProvider{ID: gone.Name, Name: gone.DisplayName()})
 	if err != nil {
 		return err
 	}

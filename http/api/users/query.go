@@ -62,7 +62,7 @@ func (c Config) query(r *api.Request) error {
 	}
 	filter.Walk(wanted, func(part filter.Filter) {
 		if c, ok := part.(*filter.Comparison); ok && c.Op == "eq" && isUserName(c.Attribute) {
-			c.Text = identity.Key(identity.Unmarked(c.Text))
+			c.Value = identity.Key(identity.Unmarked(c.Value))
 		}
 	})
 	as, err := r.As(session.Principal{Realm: r.Realm}, realm.Reader)
@@ -83,7 +83,7 @@ func (c Config) query(r *api.Request) error {
 		for _, i := range some {
 			after = i.Name
 			i = seen(i, as) // nor does a filter tell what is hidden
-			if wanted.Fits(filterable(i)) {
+			if wanted.Matches(filterable(i)) {
 				found = append(found, i)
 			}
 			if len(found) == size {

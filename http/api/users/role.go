@@ -35,7 +35,7 @@ func seen(who identity.Identity, as realm.Role) identity.Identity {
 	who.Attributes = maps.Clone(who.Attributes)
 	maps.DeleteFunc(who.Attributes, func(name string, _ []string) bool {
 		name = strings.ToLower(name)
-		return realm.Credential(name) || name == strings.ToLower(string(factor.Profiles)) ||
+		return realm.IsCredentialAttribute(name) || name == strings.ToLower(string(factor.Profiles)) ||
 			slices.ContainsFunc([]string{"password", "secret", "key", "token", "credential"}, func(word string) bool { return strings.Contains(name, word) })
 	})
 	return who

@@ -85,7 +85,7 @@ func TestSessionsAfterSupport(t *testing.T) {
 	r, token := desk(t, identity.Identity{})
 	theirs, _ := r.Login("/alpha", "ann")
 	r.Want("asked to keep them", apitest.Asked{Method: "PUT", Path: alpha + "ann?keepSessions=true", Body: body, Cookie: token}, 403, apitest.Lacks("administrator", "in the realm /alpha"))
-	r.Realms["/alpha"].Passwords.KeepsSessions = true
+	r.Realms["/alpha"].Passwords.KeepSessions = true
 	if w := r.Ask(apitest.Asked{Method: "PUT", Path: alpha + "ann", Body: body, Cookie: token}); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}

@@ -160,7 +160,7 @@ func validateGoto(r *api.Request) error {
 		return err
 	}
 	if target == "" || !r.MayGoTo(target) {
-		target = cmp.Or(r.Settings.SuccessURL, r.Settings.Deployment.Console)
+		target = cmp.Or(r.Settings.SuccessURL, r.Settings.Deployment.ConsolePath)
 	}
 	return r.Answer(append(wire.AppendString(append(r.Buf[:0], `{"successURL":`...), target), '}'))
 }

@@ -92,7 +92,7 @@ func (b *builder) judged(f Field, c callback.Callback) Field {
 		if json.Unmarshal([]byte(failed), &r) != nil || r.Requirement == "" {
 			continue
 		}
-		if said := b.lang.Rule(r.Requirement, r.Params); !slices.Contains(f.Faults, said) {
+		if said := b.lang.DescribeRule(r.Requirement, r.Params); !slices.Contains(f.Faults, said) {
 			f.Faults = append(f.Faults, said)
 		}
 	}
@@ -153,6 +153,6 @@ func (b *builder) apply(f *Field, name string, params map[string]any) {
 		return // said when it is broken
 	}
 	if _, known := b.lang.Rules[name]; known {
-		f.Rules = append(f.Rules, b.lang.Rule(name, params))
+		f.Rules = append(f.Rules, b.lang.DescribeRule(name, params))
 	}
 }

@@ -104,7 +104,7 @@ func (b *builder) choice(f Field, c callback.Callback) {
 		chosen, _ = kept.(float64)
 	}
 	for i, choice := range list(c.Out("choices")) {
-		f.Options = append(f.Options, Option{Value: strconv.Itoa(i), Label: b.lang.Prompt(choice), Chosen: i == int(chosen)})
+		f.Options = append(f.Options, Option{Value: strconv.Itoa(i), Label: b.lang.TranslatePrompt(choice), Chosen: i == int(chosen)})
 	}
 	f.As = AsSelect
 	if len(f.Options) <= fewChoices {
@@ -130,7 +130,7 @@ func (b *builder) confirmation(f Field, c callback.Callback) {
 			break
 		}
 		f.DefaultLast = f.DefaultLast || i > 0 && option.Value == int(preset)
-		f.Options = append(f.Options, Option{Value: strconv.Itoa(option.Value), Label: b.lang.Prompt(option.Text), Chosen: option.Value == int(preset), Aside: i > 0})
+		f.Options = append(f.Options, Option{Value: strconv.Itoa(option.Value), Label: b.lang.TranslatePrompt(option.Text), Chosen: option.Value == int(preset), Aside: i > 0})
 	}
 	if f.Beside = b.Wait > 0; f.Beside { // the wait has its own button
 		f.DefaultLast = false
@@ -153,7 +153,7 @@ func (b *builder) note(c callback.Callback) {
 		}
 		return
 	}
-	b.show(Field{As: AsNote, Kind: kind, Text: Clean(b.lang.Prompt(message))})
+	b.show(Field{As: AsNote, Kind: kind, Text: Clean(b.lang.TranslatePrompt(message))})
 }
 
 // showing is a script of AM that shows a text and does nothing else: where to get an app.
@@ -169,7 +169,7 @@ func (b *builder) links(script string) template.HTML {
 	_ = json.Unmarshal([]byte(found[1]), &text) // AM's own is not always quoted well
 	text = strings.NewReplacer("<center>", "", "</center>", "").Replace(text)
 	if at := strings.Index(text, "<a"); at > 0 {
-		text = b.lang.Prompt(strings.TrimSpace(text[:at])) + " " + text[at:]
+		text = b.lang.TranslatePrompt(strings.TrimSpace(text[:at])) + " " + text[at:]
 	}
 	return Clean(text)
 }

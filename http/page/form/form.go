@@ -141,7 +141,7 @@ func New(step *wire.Step, lang *language.Language, given Answers) Form {
 		seen:  map[callback.Type]int{},
 	}
 	b.again = given.Step() && given.kinds == b.Kinds
-	b.Header, b.Description, b.Footer = Clean(lang.Prompt(step.Header)), Clean(step.Description), Clean(b.stage.footer)
+	b.Header, b.Description, b.Footer = Clean(lang.TranslatePrompt(step.Header)), Clean(step.Description), Clean(b.stage.footer)
 	b.Title = Plain(b.Header)
 	b.Submit = cmp.Or(b.stage.submit, lang.Continue)
 	b.prepare()
@@ -182,7 +182,7 @@ func (b *builder) show(f Field) { b.Fields = append(b.Fields, f) }
 
 // add shows the i-th callback.
 func (b *builder) add(i int, c callback.Callback) {
-	f := Field{ID: fieldID(i), Label: b.lang.Prompt(text(c, "prompt"))}
+	f := Field{ID: fieldID(i), Label: b.lang.TranslatePrompt(text(c, "prompt"))}
 	f.Name = f.ID
 	switch c.Type {
 	case callback.Name:
@@ -206,7 +206,7 @@ func (b *builder) add(i int, c callback.Callback) {
 	case callback.PollingWait:
 		b.Wait, _ = strconv.Atoi(text(c, "waitTime"))
 		b.Wait = max(b.Wait, 1)
-		b.show(Field{As: AsNote, Kind: "wait", Text: Clean(b.lang.Prompt(text(c, "message")))})
+		b.show(Field{As: AsNote, Kind: "wait", Text: Clean(b.lang.TranslatePrompt(text(c, "message")))})
 		b.Submit = b.lang.Confirmed
 	case callback.Metadata:
 	case callback.Redirect:

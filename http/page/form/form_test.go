@@ -152,7 +152,7 @@ func TestQuestionsAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := english(t)
-	want := map[string]string{"IDToken2question": l.OtherQuestion, "IDToken3question": l.Choose, "IDToken3answer": l.Rule("REQUIRED", nil)}
+	want := map[string]string{"IDToken2question": l.OtherQuestion, "IDToken3question": l.Choose, "IDToken3answer": l.DescribeRule("REQUIRED", nil)}
 	f := New(&step, l, given)
 	for _, field := range f.Fields {
 		if got := strings.Join(field.Faults, " "); got != want[field.ID] {
@@ -170,7 +170,7 @@ func english(t *testing.T) *language.Language {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return all.Pick("en")
+	return all.Negotiate("en")
 }
 
 func TestClean(t *testing.T) {

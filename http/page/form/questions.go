@@ -15,7 +15,7 @@ func (b *builder) question(f Field, c callback.Callback) {
 	chosen, answer := b.asked(n)
 	pick := f
 	pick.As, pick.ID, pick.Name = AsSelect, f.ID+"question", f.ID+"question"
-	pick.Label = b.lang.Prompt(pick.Label)
+	pick.Label = b.lang.TranslatePrompt(pick.Label)
 	if pick.Label == "" {
 		pick.Label = b.lang.Question
 	}
@@ -42,7 +42,7 @@ func (b *builder) question(f Field, c callback.Callback) {
 			pick.Faults = []string{b.lang.OtherQuestion}
 		}
 		if alike(answer) == "" {
-			reply.Faults = []string{b.lang.Rule("REQUIRED", nil)}
+			reply.Faults = []string{b.lang.DescribeRule("REQUIRED", nil)}
 		}
 	}
 	b.show(pick)

@@ -179,7 +179,7 @@ func TestButtons(t *testing.T) {
 			s := newStage(t)
 			s.people()
 			s.fill("")
-			s.rig.Realms["/"].Passwords.KeepsSessions = true // which is for those who change their own
+			s.rig.Realms["/"].Passwords.KeepSessions = true // which is for those who change their own
 			token, _ := s.rig.Login("/", who)
 			page := s.ask(http.MethodGet, "?user=anna", token, nil).Body.String()
 			if shown := strings.Contains(page, `value="`+do+`"`); shown != may {

@@ -107,7 +107,7 @@ func why(out *api.Reply) string {
 func within(in realm.Name, path string) string {
 	var b strings.Builder
 	b.WriteString("realms/root")
-	for _, part := range in.Parts() {
+	for _, part := range in.Segments() {
 		b.WriteString("/realms/" + url.PathEscape(part))
 	}
 	return b.String() + "/" + path

@@ -12,84 +12,85 @@ import (
 )
 
 const (
-	// loginPause is how long a password that was refused is not shown again in the
-	// same way: servers lock accounts after some.
-	loginPause = 15 * time.Minute
-	loginStage = "SMTP authentication (check mail.user and mail.passwordFile, or the node's credentials)"
+	// authBackoff is how long a SASL mechanism is not retried after the server rejected the
+	// password. Servers lock accounts after repeated failures.
+	authBackoff = 15 * time.Minute
+	authStage   = "SMTP authentication (check mail.user and mail.passwordFile, or the node's credentials)"
 )
 
-// login is what the server has said of our ways to log in. Servers list some that they
-// cannot check a password in, so a refusal counts for one way alone.
-type login struct {
-	turn    chan struct{}       // has room for the one who shows the password
-	good    string              // the way that was taken last
-	refused map[string]*refusal // by way
-	at      time.Time           // of the last refusal
+// authenticator remembers which SASL mechanisms an SMTP server has accepted or rejected. Some
+// servers advertise mechanisms in which they cannot verify passwords, so a rejection applies only
+// to that mechanism.
+type authenticator struct {
+	sem           chan struct{}              // semaphore that allows one authentication attempt at a time
+	lastAccepted  string                     // name of the mechanism that succeeded most recently
+	rejected      map[string]*rejectionError // keyed by mechanism name
+	lastRejection time.Time
 }
 
-// way is one to log in, by its name in RFC 4422's register.
-type way struct {
+// mechanism is a SASL mechanism with its registered name (RFC 4422).
+type mechanism struct {
 	name string
 	auth smtp.Auth
 }
 
-// ways are those that the server offers and the library has. Passwords are shown inside
-// TLS alone: there the plain ways are as good as any, and a server can check a password
-// in them however it stores it.
-func (s *server) ways(c *client) []way {
+// usableMechanisms returns the SASL mechanisms that both sides support, in order of preference, or
+// nil if the connection has no TLS. PLAIN and LOGIN come first: over TLS they are as safe as the
+// others, and they work however the server stores passwords.
+func (s *server) usableMechanisms(c *client) []mechanism {
 	conn, secure := c.conn.(*tls.Conn)
 	if !secure {
 		return nil
 	}
 	state := conn.ConnectionState()
-	user, secret := s.config.User, string(s.config.Password)
-	domain, account, ofWindows := strings.Cut(user, `\`)
-	if !ofWindows {
+	user, password := s.config.User, string(s.config.Password)
+	domain, account, hasDomain := strings.Cut(user, `\`)
+	if !hasDomain {
 		domain, account = "", user
 	}
-	return slices.DeleteFunc([]way{
-		{"PLAIN", smtp.PlainAuth("", user, secret, s.config.Host, false)},
-		{"LOGIN", smtp.LoginAuth(user, secret, s.config.Host, false)},
-		{"SCRAM-SHA-256-PLUS", smtp.ScramSHA256PlusAuth(user, secret, &state)},
-		{"SCRAM-SHA-256", smtp.ScramSHA256Auth(user, secret)},
-		{"SCRAM-SHA-1-PLUS", smtp.ScramSHA1PlusAuth(user, secret, &state)},
-		{"SCRAM-SHA-1", smtp.ScramSHA1Auth(user, secret)},
-		{"CRAM-MD5", smtp.CRAMMD5Auth(user, secret)},
-		{"NTLM", smtp.NTLMAuth(account, secret, domain)},
-	}, func(w way) bool {
-		return !slices.ContainsFunc(c.offers["AUTH"], func(offer string) bool { return strings.EqualFold(offer, w.name) })
+	return slices.DeleteFunc([]mechanism{
+		{"PLAIN", smtp.PlainAuth("", user, password, s.config.Host, false)},
+		{"LOGIN", smtp.LoginAuth(user, password, s.config.Host, false)},
+		{"SCRAM-SHA-256-PLUS", smtp.ScramSHA256PlusAuth(user, password, &state)},
+		{"SCRAM-SHA-256", smtp.ScramSHA256Auth(user, password)},
+		{"SCRAM-SHA-1-PLUS", smtp.ScramSHA1PlusAuth(user, password, &state)},
+		{"SCRAM-SHA-1", smtp.ScramSHA1Auth(user, password)},
+		{"CRAM-MD5", smtp.CRAMMD5Auth(user, password)},
+		{"NTLM", smtp.NTLMAuth(account, password, domain)},
+	}, func(m mechanism) bool {
+		return !slices.ContainsFunc(c.extensions["AUTH"], func(offer string) bool { return strings.EqualFold(offer, m.name) })
 	})
 }
 
-// with shows the password in one way after the other until the server takes it. A way
-// that was refused a moment ago is passed over.
-func (l *login) with(c *client, ways []way) error {
-	l.turn <- struct{}{}
-	defer func() { <-l.turn }()
-	if time.Since(l.at) >= loginPause {
-		clear(l.refused)
+// authenticate tries each SASL mechanism until the server accepts one, starting with the one that
+// last succeeded. It skips rejected mechanisms until authBackoff has passed.
+func (a *authenticator) authenticate(c *client, mechanisms []mechanism) error {
+	a.sem <- struct{}{}
+	defer func() { <-a.sem }()
+	if time.Since(a.lastRejection) >= authBackoff {
+		clear(a.rejected)
 	}
-	if i := slices.IndexFunc(ways, func(w way) bool { return w.name == l.good }); i > 0 {
-		ways[0], ways[i] = ways[i], ways[0]
+	if i := slices.IndexFunc(mechanisms, func(m mechanism) bool { return m.name == a.lastAccepted }); i > 0 {
+		mechanisms[0], mechanisms[i] = mechanisms[i], mechanisms[0]
 	}
-	last := fmt.Errorf("the SMTP server offers no supported authentication mechanism, only %.100q", strings.Join(c.offers["AUTH"], " "))
-	for _, w := range ways {
-		if was := l.refused[w.name]; was != nil {
-			last = was
+	lastErr := fmt.Errorf("the SMTP server offers no supported authentication mechanism, only %.100q", strings.Join(c.extensions["AUTH"], " "))
+	for _, m := range mechanisms {
+		if previous := a.rejected[m.name]; previous != nil {
+			lastErr = previous
 			continue
 		}
-		err := c.refusedAll(loginStage, c.login(w.auth))
-		r, refused := errors.AsType[*refusal](err)
+		err := c.wrapSessionError(authStage, c.authenticate(m.auth))
+		rejection, rejected := errors.AsType[*rejectionError](err)
 		switch {
 		case err == nil:
-			l.good = w.name
+			a.lastAccepted = m.name
 			return nil
-		case !refused:
+		case !rejected:
 			return err
-		case r.code >= 500:
-			l.refused[w.name], l.at = r, time.Now()
+		case rejection.code >= 500:
+			a.rejected[m.name], a.lastRejection = rejection, time.Now()
 		}
-		last = err
+		lastErr = err
 	}
-	return last
+	return lastErr
 }

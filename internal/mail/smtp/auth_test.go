@@ -20,8 +20,8 @@ func TestTLSIsNotOptional(t *testing.T) {
 		server func(*server)
 		sender func(*smtp.Config)
 	}{
-		"the server offers none": {func(*server) {}, func(c *smtp.Config) { c.TLS, c.Authorities = smtp.StartTLS, authorities }},
-		"nobody vouches for it":  {func(s *server) { s.tls = security }, func(c *smtp.Config) { c.TLS, c.Authorities = smtp.StartTLS, others }},
+		"the server offers none": {func(*server) {}, func(c *smtp.Config) { c.TLS, c.RootCAs = smtp.StartTLS, authorities }},
+		"nobody vouches for it":  {func(s *server) { s.tls = security }, func(c *smtp.Config) { c.TLS, c.RootCAs = smtp.StartTLS, others }},
 	} {
 		inBubble(t, name, func(t *testing.T) {
 			server := newServer(t, kind.server)
@@ -44,7 +44,7 @@ func TestTLSIsNotOptional(t *testing.T) {
 		"no sender":               func(c *smtp.Config) { c.From = "" },
 		"two senders":             func(c *smtp.Config) { c.From = "a@b.example, c@d.example" },
 	} {
-		c := smtp.Config{Host: "127.0.0.1", TLS: smtp.None, From: "a@b.example", Log: slog.New(slog.DiscardHandler)}
+		c := smtp.Config{Host: "127.0.0.1", TLS: smtp.NoTLS, From: "a@b.example", Log: slog.New(slog.DiscardHandler)}
 		change(&c)
 		if s, err := smtp.New(c); err == nil {
 			s.Close()
@@ -101,7 +101,7 @@ func TestPasswordIsShownOnce(t *testing.T) {
 // robot logs in.
 func robot(authorities *x509.CertPool) func(*smtp.Config) {
 	return func(c *smtp.Config) {
-		c.TLS, c.Authorities, c.User, c.Password = smtp.StartTLS, authorities, "robot", "s3cret"
+		c.TLS, c.RootCAs, c.User, c.Password = smtp.StartTLS, authorities, "robot", "s3cret"
 	}
 }
 
@@ -182,7 +182,7 @@ func TestGreeting(t *testing.T) {
 					return ""
 				}
 			})
-			sender, out := newSender(t, server, func(c *smtp.Config) { c.Name = site })
+			sender, out := newSender(t, server, func(c *smtp.Config) { c.HeloName = site })
 			send(t, sender, message("a1"))
 			server.wait()
 			whole := name == want || want == "" && (name == "[127.0.0.1]" || strings.Contains(name, ".") && name != site)

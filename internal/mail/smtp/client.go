@@ -15,144 +15,148 @@ import (
 	"github.com/wneessen/go-mail/smtp"
 )
 
-// client is our side of a connection to a mail server.
+// client is the client side of one SMTP connection.
 type client struct {
-	conn   net.Conn
-	text   *textproto.Conn
-	host   string              // the server, as the configuration calls it
-	name   string              // ours, as EHLO says it
-	offers map[string][]string // what the server can do: its keywords in capitals, with their parameters
+	conn       net.Conn
+	text       *textproto.Conn
+	host       string              // the server's host name, as configured
+	heloName   string              // the client's name in EHLO
+	extensions map[string][]string // the server's EHLO keywords in uppercase, with their parameters
 }
 
-// await reads a reply. expect is its code, or the first digits of it.
-func (c *client) await(patience time.Duration, expect int) (code int, text string, err error) {
-	if err := c.conn.SetDeadline(time.Now().Add(patience)); err != nil {
+// readReply reads one SMTP reply within timeout. expectCode is the expected reply code or a prefix
+// of it, such as 25 for 250 to 259.
+func (c *client) readReply(timeout time.Duration, expectCode int) (code int, msg string, err error) {
+	if err := c.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return 0, "", err
 	}
-	return c.text.ReadResponse(expect)
+	return c.text.ReadResponse(expectCode)
 }
 
-// ask sends a line and reads the reply to it.
-func (c *client) ask(expect int, format string, args ...any) (code int, text string, err error) {
-	if err := c.conn.SetDeadline(time.Now().Add(replyTime)); err != nil {
+// sendCommand sends one SMTP command and reads the reply. It returns an error if the reply code
+// does not match expectCode.
+func (c *client) sendCommand(expectCode int, format string, args ...any) (code int, msg string, err error) {
+	if err := c.conn.SetDeadline(time.Now().Add(replyTimeout)); err != nil {
 		return 0, "", err
 	}
 	if err := c.text.PrintfLine(format, args...); err != nil {
 		return 0, "", err
 	}
-	return c.await(replyTime, expect)
+	return c.readReply(replyTimeout, expectCode)
 }
 
-// hello says who we are and hears what the server can do. One that knows no EHLO
-// can do nothing beyond RFC 821.
-func (c *client) hello(name string) error {
-	c.name, c.offers = name, map[string][]string{}
-	_, text, err := c.ask(250, "EHLO %s", name)
+// sendHello sends EHLO and records the server's extensions. It falls back to HELO, without
+// extensions, for a server that only implements RFC 821.
+func (c *client) sendHello(name string) error {
+	c.heloName, c.extensions = name, map[string][]string{}
+	_, msg, err := c.sendCommand(250, "EHLO %s", name)
 	if reply, ok := errors.AsType[*textproto.Error](err); ok && (reply.Code == 500 || reply.Code == 502) {
-		if _, _, older := c.ask(250, "HELO %s", name); older == nil {
+		if _, _, heloErr := c.sendCommand(250, "HELO %s", name); heloErr == nil {
 			return nil
 		}
 	}
 	if err != nil {
 		return err
 	}
-	_, lines, _ := strings.Cut(text, "\n")
+	_, lines, _ := strings.Cut(msg, "\n")
 	for line := range strings.SplitSeq(lines, "\n") {
-		// Servers say "AUTH=LOGIN" to programs that are older than RFC 2554.
+		// Some servers advertise "AUTH=LOGIN" for clients that predate RFC 2554.
 		words := strings.Fields(regexp.MustCompile(`^(?i)AUTH=`).ReplaceAllString(line, "AUTH "))
 		if len(words) > 0 {
 			keyword := strings.ToUpper(words[0])
-			c.offers[keyword] = append(c.offers[keyword], words[1:]...)
+			c.extensions[keyword] = append(c.extensions[keyword], words[1:]...)
 		}
 	}
 	return nil
 }
 
-func (c *client) can(keyword string) bool { _, can := c.offers[keyword]; return can }
+func (c *client) hasExtension(keyword string) bool { _, ok := c.extensions[keyword]; return ok }
 
-// protect turns the connection into one with TLS. What was said before does not count.
-func (c *client) protect(security *tls.Config) error {
-	if _, _, err := c.ask(220, "STARTTLS"); err != nil {
+// startTLS upgrades the connection with STARTTLS. It then repeats EHLO, because the extensions that
+// were advertised in plain text cannot be trusted.
+func (c *client) startTLS(tlsConfig *tls.Config) error {
+	if _, _, err := c.sendCommand(220, "STARTTLS"); err != nil {
 		return err
 	}
-	c.conn = tls.Client(c.conn, security)
+	c.conn = tls.Client(c.conn, tlsConfig)
 	c.text = textproto.NewConn(c.conn)
-	return c.hello(c.name)
+	return c.sendHello(c.heloName)
 }
 
-// login shows the password in one way (RFC 4954). After a refusal another one may be
-// tried.
-func (c *client) login(a smtp.Auth) error {
+// authenticate runs SMTP AUTH (RFC 4954) with one SASL mechanism. If the server rejects it, the
+// caller may try another mechanism on the same connection.
+func (c *client) authenticate(auth smtp.Auth) error {
 	_, secure := c.conn.(*tls.Conn)
-	way, answer, err := a.Start(&smtp.ServerInfo{Name: c.host, TLS: secure, Auth: c.offers["AUTH"]})
+	mechanism, response, err := auth.Start(&smtp.ServerInfo{Name: c.host, TLS: secure, Auth: c.extensions["AUTH"]})
 	if err != nil {
 		return err
 	}
-	line := "AUTH " + way
-	if answer != nil {
-		line += " " + cmp.Or(base64.StdEncoding.EncodeToString(answer), "=")
+	line := "AUTH " + mechanism
+	if response != nil {
+		line += " " + cmp.Or(base64.StdEncoding.EncodeToString(response), "=")
 	}
 	for {
-		code, text, err := c.ask(0, "%s", line)
+		code, msg, err := c.sendCommand(0, "%s", line)
 		if err != nil {
 			return err
 		}
 		switch code {
 		case 235:
-			_, err := a.Next([]byte(text), false)
+			_, err := auth.Next([]byte(msg), false)
 			return err
 		case 334:
-			question, err := base64.StdEncoding.DecodeString(text)
+			challenge, err := base64.StdEncoding.DecodeString(msg)
 			if err == nil {
-				answer, err = a.Next(question, true)
+				response, err = auth.Next(challenge, true)
 			}
-			if err != nil { // its text may have the server's
-				_, text, err = c.ask(501, "*")
-				return cmp.Or[error](err, &textproto.Error{Code: 501, Msg: text})
+			if err != nil { // cancel the exchange and drop err, which may quote the server
+				_, msg, err = c.sendCommand(501, "*")
+				return cmp.Or[error](err, &textproto.Error{Code: 501, Msg: msg})
 			}
-			line = base64.StdEncoding.EncodeToString(answer)
+			line = base64.StdEncoding.EncodeToString(response)
 		default:
-			return &textproto.Error{Code: code, Msg: text}
+			return &textproto.Error{Code: code, Msg: msg}
 		}
 	}
 }
 
-// send gives the server one mail.
-func (c *client) send(e envelope) error {
-	more := ""
-	if e.international { // servers refuse to pass such mails on to those that do not know it
-		more = " BODY=8BITMIME SMTPUTF8"
+// sendMail transmits one email with MAIL, RCPT and DATA.
+func (c *client) sendMail(e envelope) error {
+	params := ""
+	if e.international { // only when needed: servers will not relay such email to servers without SMTPUTF8
+		params = " BODY=8BITMIME SMTPUTF8"
 	}
-	if _, _, err := c.ask(250, "MAIL FROM:<%s>%s", e.from, more); err != nil {
-		return c.refused("the sender", err)
+	if _, _, err := c.sendCommand(250, "MAIL FROM:<%s>%s", e.from, params); err != nil {
+		return c.wrapError("the sender", err)
 	}
-	if _, _, err := c.ask(25, "RCPT TO:<%s>", e.to); err != nil {
-		return c.refused("the recipient", err)
+	if _, _, err := c.sendCommand(25, "RCPT TO:<%s>", e.to); err != nil {
+		return c.wrapError("the recipient", err)
 	}
-	if _, _, err := c.ask(354, "DATA"); err != nil {
-		return c.refused("the message", err)
+	if _, _, err := c.sendCommand(354, "DATA"); err != nil {
+		return c.wrapError("the message", err)
 	}
-	if err := c.conn.SetDeadline(time.Now().Add(lastTime)); err != nil {
+	if err := c.conn.SetDeadline(time.Now().Add(dataTimeout)); err != nil {
 		return err
 	}
-	to := c.text.DotWriter()
-	_, err := e.message.WriteTo(to)
-	if err = errors.Join(err, to.Close()); err == nil {
-		_, _, err = c.await(lastTime, 250)
+	w := c.text.DotWriter()
+	_, err := e.message.WriteTo(w)
+	if err = errors.Join(err, w.Close()); err == nil {
+		_, _, err = c.readReply(dataTimeout, 250)
 	}
-	return c.refused("the message", err)
+	return c.wrapError("the message", err)
 }
 
-// quit is a courtesy: what counts has been said.
+// quit sends QUIT and ignores errors, because the outcome of the SMTP session is already known.
 func (c *client) quit() {
-	if c.conn.SetDeadline(time.Now().Add(dialTime)) == nil && c.text.PrintfLine("QUIT") == nil {
-		_, _, _ = c.await(dialTime, 221)
+	if c.conn.SetDeadline(time.Now().Add(dialTimeout)) == nil && c.text.PrintfLine("QUIT") == nil {
+		_, _, _ = c.readReply(dialTimeout, 221)
 	}
 }
 
-// refused says at which stage an error came; a reply of the server becomes a refusal.
-// Servers that dislike our greeting, or want a login, often say so at a later command.
-func (c *client) refused(stage string, err error) error {
+// wrapError adds the protocol stage to err and converts a negative SMTP reply to a *rejectionError.
+// It also guesses the real cause from the reply text, because servers often reject the EHLO name or
+// demand authentication only at a later command.
+func (c *client) wrapError(stage string, err error) error {
 	reply, ok := errors.AsType[*textproto.Error](err)
 	if !ok {
 		if err != nil {
@@ -160,25 +164,26 @@ func (c *client) refused(stage string, err error) error {
 		}
 		return err
 	}
-	r := &refusal{stage: stage, code: reply.Code, status: regexp.MustCompile(`^[245]\.\d{1,3}\.\d{1,3}\b`).FindString(reply.Msg)}
-	words := regexp.MustCompile(`<[^>]*>|\S*@\S*`).ReplaceAllString(reply.Msg, "") // addresses may have any
-	says := func(pattern string) bool { return regexp.MustCompile(`(?i)\b(` + pattern + `)\b`).MatchString(words) }
+	rejection := &rejectionError{stage: stage, code: reply.Code, status: regexp.MustCompile(`^[245]\.\d{1,3}\.\d{1,3}\b`).FindString(reply.Msg)}
+	words := regexp.MustCompile(`<[^>]*>|\S*@\S*`).ReplaceAllString(reply.Msg, "") // remove addresses, which could contain the keywords below
+	mentions := func(pattern string) bool { return regexp.MustCompile(`(?i)\b(` + pattern + `)\b`).MatchString(words) }
 	switch {
-	case says(`helo|ehlo`):
-		r.stage, r.general = fmt.Sprintf("the EHLO name %q (the host of http.publicURL, if set)", c.name), true
-	case r.code == 530, r.code == 534, r.code == 535, r.code == 538, says(`not authenticated|authenticate|authentication (is )?required|auth first|auth command first`):
-		r.stage, r.general = loginStage, true
-	case says(`relay|relaying`):
-		r.stage += ", because the server does not relay for this sender (check mail.user)"
+	case mentions(`helo|ehlo`):
+		rejection.stage, rejection.affectsAll = fmt.Sprintf("the EHLO name %q (the host of http.publicURL, if set)", c.heloName), true
+	case rejection.code == 530, rejection.code == 534, rejection.code == 535, rejection.code == 538, mentions(`not authenticated|authenticate|authentication (is )?required|auth first|auth command first`):
+		rejection.stage, rejection.affectsAll = authStage, true
+	case mentions(`relay|relaying`):
+		rejection.stage += ", because the server does not relay for this sender (check mail.user)"
 	}
-	return r
+	return rejection
 }
 
-// refusedAll is refused at a stage that every mail has to pass.
-func (c *client) refusedAll(stage string, err error) error {
-	err = c.refused(stage, err)
-	if r, ok := errors.AsType[*refusal](err); ok {
-		r.general = true
+// wrapSessionError is like wrapError, for stages that every email goes through, such as EHLO and
+// AUTH. It marks a rejection as affecting all emails.
+func (c *client) wrapSessionError(stage string, err error) error {
+	err = c.wrapError(stage, err)
+	if rejection, ok := errors.AsType[*rejectionError](err); ok {
+		rejection.affectsAll = true
 	}
 	return err
 }

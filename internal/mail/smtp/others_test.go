@@ -33,8 +33,8 @@ func TestServersOfJourneys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := newServer(t, func(*server) {}), newServer(t, func(*server) {})
 		others := listed{theirs, "smtp.example.org:25"}
-		both, out := newSender(t, ours, func(c *smtp.Config) { c.Others = others })
-		alone, _ := newSender(t, ours, func(c *smtp.Config) { c.Host, c.From, c.Others = "", "", others })
+		both, out := newSender(t, ours, func(c *smtp.Config) { c.JourneyDialer = others })
+		alone, _ := newSender(t, ours, func(c *smtp.Config) { c.Host, c.From, c.JourneyDialer = "", "", others })
 
 		m := message("a1")
 		m.Server = mail.Server{Host: "smtp.example.org", Port: 25, TLS: "none", From: "codes@example.org"}
@@ -61,9 +61,9 @@ func TestServersOfJourneys(t *testing.T) {
 			if got := ours.wait(); !strings.Contains(got.from, "<no-reply@example.com>") {
 				t.Errorf("%s: the deployment's server has a mail from %s", id, got.from)
 			}
-			var unsent *mail.UnsentError
+			var unsent *mail.PermanentError
 			for _, to := range []string{m.To, ""} { // who is nobody learns no less
-				if m.To = to; !errors.As(alone.Send(m), &unsent) || !strings.Contains(unsent.Text, "mail.host") {
+				if m.To = to; !errors.As(alone.Send(m), &unsent) || !strings.Contains(unsent.Reason, "mail.host") {
 					t.Errorf("%s: without a server of the deployment: %v", id, unsent)
 				}
 			}
@@ -112,7 +112,7 @@ func TestGateway(t *testing.T) {
 		end  smtp.Metrics
 	}{
 		"taken":   {nil, 1, smtp.Metrics{Sent: 1}},
-		"refused": {&mail.UnsentError{Text: "no"}, 1, smtp.Metrics{Failed: 1}},
+		"refused": {&mail.PermanentError{Reason: "no"}, 1, smtp.Metrics{Failed: 1}},
 		"away":    {errors.New("away"), 4, smtp.Metrics{Failed: 1}},
 	} {
 		inBubble(t, name, func(t *testing.T) {

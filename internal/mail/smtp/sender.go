@@ -1,5 +1,5 @@
-// Package smtp sends mails through a mail server, and has a gateway pass on text messages, which
-// wait in the same queue.
+// Package smtp queues emails and sends them through an SMTP server. SMS messages share the queue
+// and its rate limit, and are delivered by a Gateway.
 package smtp
 
 import (
@@ -20,137 +20,144 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// TLS says how a connection to the server is protected.
-type TLS string
+// TLSMode specifies how the connection to the SMTP server is encrypted.
+type TLSMode string
 
-// The ways. STARTTLS that the server does not offer is an error: nothing is ever
-// sent in the clear unless that is configured.
+// TLS modes. With StartTLS, sending fails if the server does not offer STARTTLS. Email is sent
+// unencrypted only with NoTLS.
 const (
-	StartTLS TLS = "starttls" // port 587 by default
-	Implicit TLS = "tls"      // port 465 by default
-	None     TLS = "none"     // port 25 by default; for a server on this machine
+	StartTLS    TLSMode = "starttls" // port 587 by default
+	ImplicitTLS TLSMode = "tls"      // port 465 by default
+	NoTLS       TLSMode = "none"     // port 25 by default; meant for a server on the local machine
 )
 
-// Config is how mail is sent. Host and From are required together: without them only
-// servers that journeys name are there.
+// Config configures a Sender. Host and From must be set together. Without them, email can only be
+// sent through SMTP servers that journeys specify.
 type Config struct {
 	Host string
-	Port int // zero is that of TLS
-	// User and Password are empty for a server that asks for none. Over a
-	// connection without TLS none are ever sent.
+	Port int // zero selects the default port for the TLS mode
+	// User and Password are empty if the server needs no authentication. They are never sent over a
+	// connection without TLS.
 	User     string
 	Password Password
-	TLS      TLS // empty is StartTLS
-	// Authorities vouch for the server's certificate; nil: the system's.
-	Authorities *x509.CertPool
-	// Known vouch for servers that journeys name; nil: the system's.
-	Known *x509.CertPool
-	// From is the sender of mails whose template names none.
+	TLS      TLSMode // defaults to StartTLS
+	// RootCAs verifies the configured SMTP server's certificate. Nil uses the system's CAs.
+	RootCAs *x509.CertPool
+	// JourneyRootCAs verifies the certificates of SMTP servers that journeys specify. Nil uses the
+	// system's CAs.
+	JourneyRootCAs *x509.CertPool
+	// From is the sender address for emails whose template specifies none.
 	From string
 	Log  *slog.Logger
-	// Name is the domain name of this site, for greetings; empty for none.
-	Name string
-	// Members is how many members send mails, this one among them; nil for one.
-	Members func() int
-	// Dial connects to the server; nil: over the network.
+	// HeloName is this site's domain name for the EHLO command. It may be empty.
+	HeloName string
+	// MemberCount returns the number of cluster members that send email, including this one. Nil
+	// means one member.
+	MemberCount func() int
+	// Dial connects to the SMTP server. Nil uses a net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Others leads to servers that journeys name; nil: to none.
-	Others Others
-	// Gateway passes on messages that are for webhooks; nil: there are none.
+	// JourneyDialer connects to SMTP servers that journeys specify. Nil disallows such servers.
+	JourneyDialer AllowlistDialer
+	// Gateway delivers messages that name a webhook, such as SMS. It may be nil if no message does.
 	Gateway Gateway
 }
 
-// Gateway passes messages on in another way than by mail. A *mail.UnsentError is one that is not
-// to be tried again.
+// Gateway delivers messages by other means than email, such as SMS. If Deliver returns a
+// *mail.PermanentError, the message is not retried.
 type Gateway interface {
 	Deliver(ctx context.Context, m mail.Message) error
 }
 
-// Others connects to servers that are not the operator's choice, but may be called.
-type Others interface {
-	// Covers reports whether the operator lists a host.
+// AllowlistDialer connects to SMTP servers that journey authors specify, if the operator's
+// allowlist includes them. The allowlist prevents SSRF.
+type AllowlistDialer interface {
+	// AllowsHost reports whether the operator's allowlist includes the host and port.
 	Covers(host, port string) bool
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Check says what of a configuration New would refuse.
+// Check returns an error if the SMTP server settings in c are invalid.
 func (c Config) Check() error {
 	_, err := newServer(c)
 	return err
 }
 
-// Password prints as [redacted].
+// Password is an SMTP password. It prints as [redacted].
 type Password string
 
 func (Password) String() string       { return redact.Mark }
 func (Password) GoString() string     { return redact.Mark }
 func (Password) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// Bounds of what waits.
+// Limits of the send queue and its rate limiter.
 const (
-	maxWaiting = 1024 // mails, those that are set aside among them; beyond that Send refuses
-	workers    = 4
-	stopTime   = 5 * time.Second // Close waits that long for what is being sent
-	maxRecent  = 1 << 15         // mails of the last hour that are remembered
-	maxOthers  = 100             // servers of journeys that are remembered
-	// Strangers can have a journey write to somebody. Whoever asks for more than this in
-	// an hour gets no mail, and sees what everybody sees. The members share the number
-	// out among them: each journey is at one that chance has chosen.
-	maxHourly  = 18
-	leastShare = 5
+	maxQueued         = 1024 // includes messages that await a retry; Send fails beyond this
+	numWorkers        = 4
+	shutdownGrace     = 5 * time.Second // how long Close waits for deliveries in progress
+	maxRecent         = 1 << 15         // messages tracked for deduplication and the rate limit
+	maxJourneyServers = 100             // size of the cache of SMTP servers that journeys specify
+	// maxPerRecipientHourly is the cluster-wide rate limit per recipient, because anonymous users
+	// can trigger emails. Further messages are dropped silently. Logins are spread randomly across
+	// members, so each member enforces an equal share of the limit, but at least
+	// minPerMemberHourly.
+	maxPerRecipientHourly = 18
+	minPerMemberHourly    = 5
 )
 
-// pauses are how long a mail waits before it is tried again; after the last it
-// is given up. Whoever asks for a code by a gateway does not wait for long.
-func (l letter) pauses() []time.Duration {
-	all := []time.Duration{time.Second, 5 * time.Second, 30 * time.Second, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 30 * time.Minute}
-	if l.mail.Webhook != "" {
-		return all[:3]
+// retryDelays returns the backoff before each retry. The message is dropped after the last retry
+// fails. Webhook (SMS) messages get fewer retries, because users do not wait long for a code.
+func (q queuedMessage) retryDelays() []time.Duration {
+	delays := []time.Duration{time.Second, 5 * time.Second, 30 * time.Second, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 30 * time.Minute}
+	if q.msg.Webhook != "" {
+		return delays[:3]
 	}
-	return all
+	return delays
 }
 
-// Sender sends mails, each when its turn comes. It is safe for concurrent use.
-// What waits is in memory: it is lost with the process.
+// Sender sends messages asynchronously from a bounded queue, with retries and a rate limit per
+// recipient. It is safe for concurrent use. The queue is in memory, so it is lost when the process
+// exits.
 type Sender struct {
 	config Config
-	server *server // nil for none
+	server *server // the configured SMTP server, or nil
 
-	queue  chan letter     // has room for all that may wait
-	ctx    context.Context // ends with Close
-	cancel context.CancelFunc
-	work   sync.WaitGroup
+	queue   chan queuedMessage // has capacity maxQueued, so sends never block
+	ctx     context.Context    // canceled by Close
+	cancel  context.CancelFunc
+	workers sync.WaitGroup
 
-	closing sync.Once
+	closeOnce sync.Once
 
-	mu     sync.Mutex
-	recent []taken             // of the last hour, the oldest first
-	ids    map[string]struct{} // theirs
-	people map[string]int      // how many of them each recipient gets
-	others map[mail.Server]*server
+	mu              sync.Mutex
+	recent          []acceptedMessage   // messages accepted in the last hour, oldest first
+	recentIDs       map[string]struct{} // IDs of the messages in recent
+	recipientCounts map[string]int      // number of messages in recent per recipient
+	journeyServers  map[mail.Server]*server
 
 	waiting, sent, failed atomic.Int64
 }
 
-type letter struct {
-	mail  mail.Message
-	to    *server // nil for a webhook
-	tries int     // that have failed
+// queuedMessage is a message that awaits delivery or a retry.
+type queuedMessage struct {
+	msg      mail.Message
+	server   *server // nil if a webhook delivers the message
+	failures int     // number of failed delivery attempts
 }
 
-// taken is a mail that was taken over.
-type taken struct {
-	id, to string
-	at     time.Time
+// acceptedMessage records a message that Send queued, for deduplication and the sliding-window rate
+// limit.
+type acceptedMessage struct {
+	id, recipient string
+	at            time.Time
 }
 
-// New starts a sender. It does not connect: a server that is away is no
-// obstacle to a start. Close ends it.
+// New starts a Sender and its workers. It does not connect, so an unreachable SMTP server does not
+// prevent startup. Call Close to stop it.
 func New(c Config) (*Sender, error) {
 	if c.Log == nil {
 		return nil, errors.New("smtp: a logger is required")
 	}
-	s := &Sender{config: c, queue: make(chan letter, maxWaiting), ids: map[string]struct{}{}, people: map[string]int{}, others: map[mail.Server]*server{}}
+	s := &Sender{config: c, queue: make(chan queuedMessage, maxQueued), recentIDs: map[string]struct{}{}, recipientCounts: map[string]int{}, journeyServers: map[mail.Server]*server{}}
 	if c.Host != "" || c.From != "" {
 		var err error
 		if s.server, err = newServer(c); err != nil {
@@ -158,186 +165,190 @@ func New(c Config) (*Sender, error) {
 		}
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	for range workers {
-		s.work.Go(s.run)
+	for range numWorkers {
+		s.workers.Go(s.runWorker)
 	}
 	return s, nil
 }
 
-// Send takes a mail over. The error is a *unavailable.Error when too many
-// wait, and a *mail.UnsentError when there is no server for it. A mail that was taken a
-// moment ago, known by its ID, is not taken again, and one to somebody who has got too
-// many is dropped. One to nobody has the same errors, and goes nowhere.
+// Send queues m for delivery. It returns an *unavailable.Error if the queue is full or closed, and
+// a *mail.PermanentError if no SMTP server is usable. It silently drops a message whose ID was
+// queued recently, or whose recipient has reached the rate limit. A message without a recipient is
+// dropped too, but only after the checks for shutdown and for a usable server.
 func (s *Sender) Send(m mail.Message) error {
 	if err := s.ctx.Err(); err != nil {
 		return &unavailable.Error{Reason: "this member is shutting down", RetryAfter: time.Second}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var through *server
+	var srv *server
 	if m.Webhook == "" {
 		var err error
-		if through, err = s.serverFor(m.Server); err != nil {
+		if srv, err = s.serverFor(m.Server); err != nil {
 			return err
 		}
 	}
 	if m.To == "" {
 		return nil
 	}
-	now, to := time.Now(), cmp.Or(m.Account, person(m.To))
-	s.forget(now)
-	if _, again := s.ids[m.ID]; again || s.people[to] >= s.share() {
+	now, recipient := time.Now(), cmp.Or(m.Account, recipientKey(m.To))
+	s.pruneRecent(now)
+	if _, duplicate := s.recentIDs[m.ID]; duplicate || s.recipientCounts[recipient] >= s.hourlyLimit() {
 		return nil
 	}
-	if s.waiting.Load() >= maxWaiting {
+	if s.waiting.Load() >= maxQueued {
 		return &unavailable.Error{Reason: "the email queue is full", RetryAfter: 5 * time.Second}
 	}
 	s.waiting.Add(1)
-	s.queue <- letter{mail: m, to: through}
-	s.recent = append(s.recent, taken{m.ID, to, now})
-	s.ids[m.ID] = struct{}{}
-	if s.people[to]++; s.people[to] == s.share() {
-		s.config.Log.Warn("email rate limit reached for a recipient: further emails are blocked for up to an hour", "mails", s.people[to])
+	s.queue <- queuedMessage{msg: m, server: srv}
+	s.recent = append(s.recent, acceptedMessage{m.ID, recipient, now})
+	s.recentIDs[m.ID] = struct{}{}
+	if s.recipientCounts[recipient]++; s.recipientCounts[recipient] == s.hourlyLimit() {
+		s.config.Log.Warn("email rate limit reached for a recipient: further emails are blocked for up to an hour", "mails", s.recipientCounts[recipient])
 	}
 	return nil
 }
 
-// serverFor is the server that a journey names, where the operator lists it, else that of the
-// deployment: who may write journeys must not thereby reach each host of the operator's network.
-func (s *Sender) serverFor(named mail.Server) (*server, error) {
-	if named.Host == "" {
+// serverFor returns the SMTP server that a journey requested if it is on the operator's allowlist,
+// and otherwise the configured server. This prevents SSRF: journey authors must not reach arbitrary
+// hosts in the operator's network. The caller must hold s.mu.
+func (s *Sender) serverFor(requested mail.Server) (*server, error) {
+	if requested.Host == "" {
 		if s.server == nil {
-			return nil, &mail.UnsentError{Text: "no SMTP server is configured: set mail.host"}
+			return nil, &mail.PermanentError{Reason: "no SMTP server is configured: set mail.host"}
 		}
 		return s.server, nil
 	}
-	if known := s.others[named]; known != nil {
-		return known, nil
+	if cached := s.journeyServers[requested]; cached != nil {
+		return cached, nil
 	}
-	other, err := newServer(Config{
-		Host: named.Host, Port: named.Port, User: named.User, Password: Password(named.Password), TLS: TLS(named.TLS), From: named.From, Name: s.config.Name, Authorities: s.config.Known,
+	srv, err := newServer(Config{
+		Host: requested.Host, Port: requested.Port, User: requested.User, Password: Password(requested.Password), TLS: TLSMode(requested.TLS), From: requested.From, HeloName: s.config.HeloName, RootCAs: s.config.JourneyRootCAs,
 	})
-	if err == nil && (s.config.Others == nil || !s.config.Others.Covers(named.Host, other.port())) {
-		err = fmt.Errorf("%.200s is not listed in scripts.hosts", other.address)
+	if err == nil && (s.config.JourneyDialer == nil || !s.config.JourneyDialer.Covers(requested.Host, srv.port())) {
+		err = fmt.Errorf("%.200s is not listed in scripts.hosts", srv.address)
 	}
 	switch {
 	case err == nil:
-		other.config.Dial = s.config.Others.DialContext
+		srv.config.Dial = s.config.JourneyDialer.DialContext
 	case s.server == nil:
-		return nil, &mail.UnsentError{Text: fmt.Sprintf("cannot use the SMTP server that the journey specifies (%v), and mail.host is not set", err)}
-	case strings.EqualFold(named.Host, s.config.Host):
-		other = s.server
+		return nil, &mail.PermanentError{Reason: fmt.Sprintf("cannot use the SMTP server that the journey specifies (%v), and mail.host is not set", err)}
+	case strings.EqualFold(requested.Host, s.config.Host):
+		srv = s.server
 	default:
 		s.config.Log.Warn("cannot use the SMTP server that a journey specifies: sending through mail.host instead", "err", err)
-		other = s.server
+		srv = s.server
 	}
-	if len(s.others) == maxOthers {
-		clear(s.others)
+	if len(s.journeyServers) == maxJourneyServers {
+		clear(s.journeyServers)
 	}
-	s.others[named] = other
-	return other, nil
+	s.journeyServers[requested] = srv
+	return srv, nil
 }
 
-// forget drops what is older than an hour, and beyond what is remembered.
-func (s *Sender) forget(now time.Time) {
+// pruneRecent removes messages older than an hour from the rate limit window, and evicts the oldest
+// ones if the window is full. The caller must hold s.mu.
+func (s *Sender) pruneRecent(now time.Time) {
 	for len(s.recent) > 0 && (len(s.recent) >= maxRecent || now.Sub(s.recent[0].at) >= time.Hour) {
 		oldest := s.recent[0]
 		s.recent = s.recent[1:]
-		delete(s.ids, oldest.id)
-		if s.people[oldest.to]--; s.people[oldest.to] == 0 {
-			delete(s.people, oldest.to)
+		delete(s.recentIDs, oldest.id)
+		if s.recipientCounts[oldest.recipient]--; s.recipientCounts[oldest.recipient] == 0 {
+			delete(s.recipientCounts, oldest.recipient)
 		}
 	}
 }
 
-// share is how many mails one person may get from this member in an hour.
-func (s *Sender) share() int {
-	if s.config.Members == nil {
-		return maxHourly
+// hourlyLimit returns how many messages this member may send to one recipient per hour.
+func (s *Sender) hourlyLimit() int {
+	if s.config.MemberCount == nil {
+		return maxPerRecipientHourly
 	}
-	return max(maxHourly/max(s.config.Members(), 1), leastShare)
+	return max(maxPerRecipientHourly/max(s.config.MemberCount(), 1), minPerMemberHourly)
 }
 
-// person is whom an address belongs to, as far as it shows: ann+shop@example.com is ann.
-func person(address string) string {
+// recipientKey returns the rate limit key for an address: the lowercase address without a "+tag"
+// suffix. For example, Ann+shop@example.com becomes ann@example.com.
+func recipientKey(address string) string {
 	at := strings.LastIndexByte(address, '@')
 	name, _, _ := strings.Cut(address[:max(at, 0)], "+")
 	return strings.ToLower(name + address[max(at, 0):])
 }
 
-// Metrics counts mails.
+// Metrics holds the queue length and delivery counters of a Sender.
 type Metrics struct {
 	Waiting      int64
-	Sent, Failed int64 // since the start
+	Sent, Failed int64 // totals since the Sender started
 }
 
-// Metrics reads the counters.
+// Metrics returns the current queue length and delivery counters.
 func (s *Sender) Metrics() Metrics {
 	return Metrics{Waiting: s.waiting.Load(), Sent: s.sent.Load(), Failed: s.failed.Load()}
 }
 
-// Close takes no more mails, gives what is being sent a moment, and says how
-// many were not sent.
+// Close stops accepting messages, waits up to shutdownGrace for deliveries in progress, and logs
+// how many queued messages were not sent.
 func (s *Sender) Close() {
-	s.closing.Do(func() {
+	s.closeOnce.Do(func() {
 		s.cancel()
-		s.work.Wait()
+		s.workers.Wait()
 		if n := s.waiting.Load(); n > 0 {
 			s.config.Log.Warn("queued emails were not sent before shutdown", "mails", n)
 		}
 	})
 }
 
-func (s *Sender) run() {
+// runWorker delivers queued messages until the Sender is closed.
+func (s *Sender) runWorker() {
 	for s.ctx.Err() == nil {
 		select {
 		case <-s.ctx.Done():
 			return
-		case l := <-s.queue:
-			s.deliver(l)
+		case q := <-s.queue:
+			s.deliver(q)
 		}
 	}
 }
 
-// deliver tries to send a mail. When the server is away or says so the mail is set
-// aside for a while, out of the way of the others.
-func (s *Sender) deliver(l letter) {
-	err := s.try(l)
-	final, refused := errors.AsType[*refusal](err)
-	_, unsent := errors.AsType[*mail.UnsentError](err)
-	by := "webhook " + l.mail.Webhook
-	if l.to != nil {
-		by = l.to.config.Host
+// deliver makes one attempt to send a message. After a temporary failure, it requeues the message
+// with a backoff, so that the worker is free for other messages.
+func (s *Sender) deliver(q queuedMessage) {
+	err := s.attemptDelivery(q)
+	rejection, rejected := errors.AsType[*rejectionError](err)
+	_, permanent := errors.AsType[*mail.PermanentError](err)
+	via := "webhook " + q.msg.Webhook
+	if q.server != nil {
+		via = q.server.config.Host
 	}
-	switch all := l.pauses(); {
+	switch delays := q.retryDelays(); {
 	case err == nil:
 		s.waiting.Add(-1)
 		s.sent.Add(1)
-	case l.tries < len(all) && !unsent && (!refused || !final.final()):
-		pause := all[l.tries]
-		l.tries++
+	case q.failures < len(delays) && !permanent && (!rejected || !rejection.isPermanent()):
+		delay := delays[q.failures]
+		q.failures++
 		level := slog.LevelWarn
-		if refused && final.general && final.code >= 500 { // until somebody mends it
+		if rejected && rejection.affectsAll && rejection.code >= 500 { // all emails fail until the operator fixes the cause
 			level = slog.LevelError
 		}
-		s.config.Log.Log(context.Background(), level, "cannot send email: will retry", "server", by, "in", pause, "err", err)
-		// After Close nobody takes it: it is among those that Close counts.
-		time.AfterFunc(pause, func() { s.queue <- l })
+		s.config.Log.Log(context.Background(), level, "cannot send email: will retry", "server", via, "in", delay, "err", err)
+		// After Close, the requeued message stays in the queue. Close counts it as unsent.
+		time.AfterFunc(delay, func() { s.queue <- q })
 	default:
 		s.waiting.Add(-1)
 		s.failed.Add(1)
-		s.config.Log.Error("cannot send email: giving up", "server", by, "err", err)
+		s.config.Log.Error("cannot send email: giving up", "server", via, "err", err)
 	}
 }
 
-// try sends a mail over a connection of its own. One that has begun when Close
-// is called has a moment to end.
-func (s *Sender) try(l letter) error {
+// attemptDelivery sends a message through the gateway or over a new SMTP connection. If the Sender
+// is closed meanwhile, the attempt is canceled after shutdownGrace.
+func (s *Sender) attemptDelivery(q queuedMessage) error {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(s.ctx))
 	defer cancel()
-	defer context.AfterFunc(s.ctx, func() { time.AfterFunc(stopTime, cancel) })()
-	if l.to == nil {
-		return s.config.Gateway.Deliver(ctx, l.mail)
+	defer context.AfterFunc(s.ctx, func() { time.AfterFunc(shutdownGrace, cancel) })()
+	if q.server == nil {
+		return s.config.Gateway.Deliver(ctx, q.msg)
 	}
-	return l.to.take(ctx, l.mail)
+	return q.server.sendMessage(ctx, q.msg)
 }

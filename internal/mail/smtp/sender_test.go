@@ -51,7 +51,7 @@ func newSender(t testing.TB, s *server, change func(*smtp.Config)) (*smtp.Sender
 	t.Helper()
 	out := &log{}
 	c := smtp.Config{
-		Host: "127.0.0.1", TLS: smtp.None, From: "Accounts <no-reply@example.com>",
+		Host: "127.0.0.1", TLS: smtp.NoTLS, From: "Accounts <no-reply@example.com>",
 		Log: slog.New(slog.NewTextHandler(io.MultiWriter(out, t.Output()), nil)),
 	}
 	if s != nil {
@@ -87,12 +87,12 @@ func TestSend(t *testing.T) {
 		},
 		"TLS": {
 			func(s *server) { s.tls, s.implicit = security, true },
-			func(c *smtp.Config) { c.TLS, c.Authorities = smtp.Implicit, authorities }, "",
+			func(c *smtp.Config) { c.TLS, c.RootCAs = smtp.ImplicitTLS, authorities }, "",
 		},
 		"TLS with a password": {
 			func(s *server) { s.tls, s.implicit, s.user = security, true, "robot s3cret" },
 			func(c *smtp.Config) {
-				c.TLS, c.Authorities, c.User, c.Password = smtp.Implicit, authorities, "robot", "s3cret"
+				c.TLS, c.RootCAs, c.User, c.Password = smtp.ImplicitTLS, authorities, "robot", "s3cret"
 			}, "robot s3cret",
 		},
 	} {
@@ -255,8 +255,8 @@ func TestTry(t *testing.T) {
 					return tt.refusal
 				}
 			})
-			err := smtp.Try(t.Context(), smtp.Config{
-				Host: "127.0.0.1", From: "a@b.example", User: "robot", Authorities: tt.authorities, Name: "login.example.com", Dial: server.dial,
+			err := smtp.Probe(t.Context(), smtp.Config{
+				Host: "127.0.0.1", From: "a@b.example", User: "robot", RootCAs: tt.authorities, HeloName: "login.example.com", Dial: server.dial,
 			})
 			if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("%v, want %q", err, tt.want)
@@ -297,7 +297,7 @@ func TestNobodyIsFlooded(t *testing.T) {
 			server := newServer(t, func(*server) {})
 			sender, out := newSender(t, server, func(c *smtp.Config) {
 				if members > 0 {
-					c.Members = func() int { return members }
+					c.MemberCount = func() int { return members }
 				}
 			})
 			for hour := range int64(2) {

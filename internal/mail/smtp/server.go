@@ -20,37 +20,39 @@ import (
 	"sojourn/internal/mail"
 )
 
-// How long the server may take (RFC 5321, section 4.5.3.2). Whoever gives up
-// sooner sends a mail again that was taken.
+// SMTP timeouts (RFC 5321, section 4.5.3.2). With shorter ones, the client could resend an email
+// that the server has already accepted.
 const (
-	dialTime  = 10 * time.Second // to a connection, with its TLS
-	replyTime = 5 * time.Minute  // to the reply to a command
-	lastTime  = 10 * time.Minute // from the end of a mail to the word that it is taken
+	dialTimeout  = 10 * time.Second // for connecting, including an implicit TLS handshake
+	replyTimeout = 5 * time.Minute  // for the reply to a command
+	dataTimeout  = 10 * time.Minute // for sending the message body, and again for the server to accept it
 )
 
+// server holds the connection settings and authentication state for one SMTP server.
 type server struct {
-	config   Config
-	address  string
-	security *tls.Config
-	login    *login
+	config    Config
+	address   string
+	tlsConfig *tls.Config
+	auth      *authenticator
 }
 
+// newServer validates the SMTP settings in c and applies their defaults. It does not connect.
 func newServer(c Config) (*server, error) {
-	if _, _, err := mail.Sender(c.From); err != nil {
+	if _, _, err := mail.ParseSender(c.From); err != nil {
 		return nil, fmt.Errorf("smtp: from: %w", err)
 	}
 	port := c.Port
-	usual := map[TLS]int{StartTLS: 587, Implicit: 465, None: 25}
+	defaultPorts := map[TLSMode]int{StartTLS: 587, ImplicitTLS: 465, NoTLS: 25}
 	c.TLS = cmp.Or(c.TLS, StartTLS)
 	switch {
 	case c.Host == "":
 		return nil, errors.New("smtp: a host is required")
-	case usual[c.TLS] == 0:
+	case defaultPorts[c.TLS] == 0:
 		return nil, fmt.Errorf("smtp: %q is not one of starttls, tls, none", c.TLS)
-	case c.TLS == None && c.User != "":
+	case c.TLS == NoTLS && c.User != "":
 		return nil, errors.New("smtp: authentication requires TLS")
 	case port == 0:
-		port = usual[c.TLS]
+		port = defaultPorts[c.TLS]
 	case port < 0 || port > 65535:
 		return nil, fmt.Errorf("smtp: %d is not a valid port", port)
 	}
@@ -58,135 +60,141 @@ func newServer(c Config) (*server, error) {
 		c.Dial = new(net.Dialer).DialContext
 	}
 	return &server{
-		config: c, address: net.JoinHostPort(c.Host, strconv.Itoa(port)), login: &login{turn: make(chan struct{}, 1), refused: map[string]*refusal{}},
-		security: &tls.Config{ServerName: c.Host, RootCAs: c.Authorities, MinVersion: tls.VersionTLS12},
+		config: c, address: net.JoinHostPort(c.Host, strconv.Itoa(port)), auth: &authenticator{sem: make(chan struct{}, 1), rejected: map[string]*rejectionError{}},
+		tlsConfig: &tls.Config{ServerName: c.Host, RootCAs: c.RootCAs, MinVersion: tls.VersionTLS12},
 	}, nil
 }
 
 func (s *server) port() string { _, port, _ := net.SplitHostPort(s.address); return port }
 
-// refusal is what the server, or its lack of something, says against a mail. Its
-// text has no word of the server's, which may quote addresses and the mail.
-type refusal struct {
-	stage   string
-	code    int    // 0: the server has not said it
-	status  string // as "5.1.1", if the server gave one (RFC 3463)
-	general bool   // it is not about this mail: none is taken until somebody mends what is wrong
+// rejectionError reports that the SMTP server rejected an email, or that the email cannot be sent
+// to it. The error message never includes the server's reply text, which may quote addresses or
+// content.
+type rejectionError struct {
+	stage      string
+	code       int    // SMTP reply code, or 0 if the client detected the problem
+	status     string // enhanced status code such as "5.1.1" (RFC 3463), if any
+	affectsAll bool   // every email will fail until the configuration or the server is fixed
 }
 
-func (r *refusal) Error() string {
-	if r.code == 0 {
-		return r.stage
+func (e *rejectionError) Error() string {
+	if e.code == 0 {
+		return e.stage
 	}
-	return strings.TrimSpace(fmt.Sprintf("%s: refused with code %d %s", r.stage, r.code, r.status))
+	return strings.TrimSpace(fmt.Sprintf("%s: refused with code %d %s", e.stage, e.code, e.status))
 }
 
-// final reports whether another try would end in the same way.
-func (r *refusal) final() bool { return !r.general && (r.code == 0 || r.code >= 500) }
+// isPermanent reports whether a retry is pointless. Rejections that affect all emails are not
+// permanent, because the operator can fix their cause.
+func (e *rejectionError) isPermanent() bool { return !e.affectsAll && (e.code == 0 || e.code >= 500) }
 
-// take gives the server a mail, over a connection that ends with ctx. After nil
-// the mail is the server's, however the connection ends.
-func (s *server) take(ctx context.Context, m mail.Message) error {
+// sendMessage delivers m over a new SMTP connection, which is closed if ctx is canceled. A nil
+// result means that the server accepted the email, even if QUIT failed afterward.
+func (s *server) sendMessage(ctx context.Context, m mail.Message) error {
 	m.From = cmp.Or(m.From, s.config.From)
-	e, err := seal(m)
+	env, err := newEnvelope(m)
 	if err != nil {
 		return err
 	}
-	c, err := s.open(ctx)
+	c, err := s.openSession(ctx)
 	if err != nil {
 		return err
 	}
-	defer c.conn.Close() //nolint:errcheck // what counts has been said
+	defer c.conn.Close() //nolint:errcheck // the delivery result is already known
 	defer context.AfterFunc(ctx, func() { _ = c.conn.Close() })()
 	if s.config.User != "" {
-		if err := s.login.with(c, s.ways(c)); err != nil {
+		if err := s.auth.authenticate(c, s.usableMechanisms(c)); err != nil {
 			return err
 		}
 	}
-	if e.international && !c.can("SMTPUTF8") {
-		return &refusal{stage: "an address has non-ASCII characters before the @, but the server does not support SMTPUTF8"}
+	if env.international && !c.hasExtension("SMTPUTF8") {
+		return &rejectionError{stage: "an address has non-ASCII characters before the @, but the server does not support SMTPUTF8"}
 	}
-	if err := c.send(e); err != nil {
+	if err := c.sendMail(env); err != nil {
 		return err
 	}
 	c.quit()
 	return nil
 }
 
-// Try says why a server would take no mails, as far as it shows without a password.
-func Try(ctx context.Context, c Config) error {
+// Probe checks that the configured SMTP server is reachable and completes the EHLO and TLS
+// handshakes. It does not authenticate or send an email.
+func Probe(ctx context.Context, c Config) error {
 	s, err := newServer(c)
 	if err != nil {
 		return err
 	}
-	to, err := s.open(ctx)
+	session, err := s.openSession(ctx)
 	if err != nil {
 		return err
 	}
-	to.quit()
-	_ = to.conn.Close()
+	session.quit()
+	_ = session.conn.Close()
 	return nil
 }
 
-// open comes to the point where the server may be shown a password.
-func (s *server) open(ctx context.Context) (*client, error) {
+// openSession connects to the SMTP server and completes the handshake. The returned client is ready
+// for AUTH.
+func (s *server) openSession(ctx context.Context) (*client, error) {
 	conn, err := s.connect(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	c := &client{conn: conn, text: textproto.NewConn(conn), host: s.config.Host}
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	if err := s.greet(c); err != nil {
+	if err := s.handshake(c); err != nil {
 		_ = conn.Close()
 		return nil, err
 	}
 	return c, nil
 }
 
+// connect dials the SMTP server and, in ImplicitTLS mode, completes the TLS handshake.
 func (s *server) connect(ctx context.Context) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTime)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	conn, err := s.config.Dial(ctx, "tcp", s.address)
-	if err != nil || s.config.TLS != Implicit {
+	if err != nil || s.config.TLS != ImplicitTLS {
 		return conn, err
 	}
-	secure := tls.Client(conn, s.security)
+	secure := tls.Client(conn, s.tlsConfig)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	return secure, nil
 }
 
-// greet says who we are, inside TLS if that is configured.
-func (s *server) greet(c *client) error {
-	if _, _, err := c.await(replyTime, 220); err != nil {
-		return c.refusedAll("greeting", err)
+// handshake reads the server's greeting, sends EHLO, and runs STARTTLS if it is configured.
+func (s *server) handshake(c *client) error {
+	if _, _, err := c.readReply(replyTimeout, 220); err != nil {
+		return c.wrapSessionError("greeting", err)
 	}
-	name := greeting(s.config.Name, c.conn.LocalAddr())
-	if err := c.hello(name); err != nil {
-		return c.refusedAll("EHLO "+name, err)
+	name := chooseHeloName(s.config.HeloName, c.conn.LocalAddr())
+	if err := c.sendHello(name); err != nil {
+		return c.wrapSessionError("EHLO "+name, err)
 	}
 	if s.config.TLS != StartTLS {
 		return nil
 	}
-	if !c.can("STARTTLS") {
+	if !c.hasExtension("STARTTLS") {
 		return errors.New("the SMTP server does not offer STARTTLS, so nothing was sent: check mail.tls and mail.port")
 	}
-	return c.refusedAll("STARTTLS", c.protect(s.security))
+	return c.wrapSessionError("STARTTLS", c.startTLS(s.tlsConfig))
 }
 
-// greeting is a name that servers take in EHLO (RFC 5321, section 4.1.1.1): that of the
-// site, or this machine's if it is whole, as none is in a container; else our address.
-func greeting(site string, from net.Addr) string {
-	machine, _ := os.Hostname()
-	for _, name := range []string{site, machine} {
+// chooseHeloName returns a valid EHLO argument (RFC 5321, section 4.1.1.1): siteName or else the
+// machine's host name, if fully qualified. Otherwise, as is usual in containers, it returns
+// localAddr as an address literal.
+func chooseHeloName(siteName string, localAddr net.Addr) string {
+	hostname, _ := os.Hostname()
+	for _, name := range []string{siteName, hostname} {
 		name, err := idna.Lookup.ToASCII(strings.TrimSuffix(name, "."))
 		if err == nil && strings.Contains(name, ".") && net.ParseIP(name) == nil {
 			return name
 		}
 	}
 	ip := net.IPv4(127, 0, 0, 1)
-	if tcp, ok := from.(*net.TCPAddr); ok {
+	if tcp, ok := localAddr.(*net.TCPAddr); ok {
 		ip = tcp.IP
 	}
 	if ip.To4() == nil {
@@ -195,26 +203,27 @@ func greeting(site string, from net.Addr) string {
 	return "[" + ip.String() + "]"
 }
 
-// envelope is a mail and its way.
+// envelope is a MIME message with its SMTP sender and recipient.
 type envelope struct {
 	from, to      string
 	international bool
 	message       *gomail.Msg
 }
 
-func seal(m mail.Message) (envelope, error) {
-	name, from, err := mail.Sender(m.From)
+// newEnvelope validates the addresses of m and builds its MIME message.
+func newEnvelope(m mail.Message) (envelope, error) {
+	name, from, err := mail.ParseSender(m.From)
 	if err != nil {
-		return envelope{}, &refusal{stage: "the sender is " + err.Error()}
+		return envelope{}, &rejectionError{stage: "the sender is " + err.Error()}
 	}
-	to, err := mail.Mailbox(m.To)
+	to, err := mail.NormalizeAddress(m.To)
 	if err != nil {
-		return envelope{}, &refusal{stage: "the recipient is " + err.Error()}
+		return envelope{}, &rejectionError{stage: "the recipient is " + err.Error()}
 	}
 	message := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	sender, err := netmail.ParseAddress(from)
 	if err = errors.Join(err, message.To(to)); err != nil {
-		return envelope{}, &refusal{stage: "the addresses are not valid in an email header"}
+		return envelope{}, &rejectionError{stage: "the addresses are not valid in an email header"}
 	}
 	sender.Name = name
 	message.FromMailAddress(sender)
@@ -222,10 +231,10 @@ func seal(m mail.Message) (envelope, error) {
 	message.SetDate()
 	message.SetMessageIDWithValue(m.ID + from[strings.LastIndexByte(from, '@'):])
 	message.SetGenHeader("Auto-Submitted", "auto-generated")
-	kind := gomail.TypeTextPlain
+	contentType := gomail.TypeTextPlain
 	if m.HTML {
-		kind = gomail.TypeTextHTML
+		contentType = gomail.TypeTextHTML
 	}
-	message.SetBodyString(kind, m.Body)
-	return envelope{from, to, mail.International(from) || mail.International(to), message}, nil
+	message.SetBodyString(contentType, m.Body)
+	return envelope{from, to, mail.IsInternational(from) || mail.IsInternational(to), message}, nil
 }

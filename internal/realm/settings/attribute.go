@@ -14,31 +14,33 @@ import (
 	"sojourn/internal/realm"
 )
 
-// attribute is one value of a settings document: where it stands, how it is read
-// into settings and shown, and what the reference says of it.
+// attribute defines one setting of a settings document: its JSON path, how it is decoded and
+// encoded, and its text in the reference documentation.
 type attribute struct {
-	group, name string // group is empty for an attribute at the top
-	read        func(json.RawMessage) error
-	show        func() any
-	// values says what may be written, about what it does, or why it does
-	// nothing when none is set.
-	values, about string
-	none          bool
-	// list attributes are lists of texts; a single text is a list with one.
-	list bool
-	// secret attributes are stored, but shown as null.
+	group, name string // group is empty for a top-level attribute
+	decode      func(json.RawMessage) error
+	encode      func() any
+	// allowedValues and description are for the reference documentation. If the attribute is
+	// ignored, description explains why it has no effect.
+	allowedValues, description string
+	ignored                    bool
+	// isList marks an attribute that holds a list of strings. A single string counts as a
+	// one-element list.
+	isList bool
+	// secret marks an attribute whose value the API always shows as null.
 	secret bool
-	// wide attributes are those of the whole deployment in AM. A realm may have
-	// its own all the same, and then its document shows them.
-	wide bool
-	// unknown names what stands in a value and means nothing; nil: all does.
-	unknown func(json.RawMessage) []string
-	// process attributes have their default from the process configuration.
-	process bool
-	// unit is what the number of a duration counts; zero for other attributes.
+	// globalInAM marks an attribute that AM has only globally. Sojourn also accepts it per realm,
+	// but a realm's document shows it only if it is set there.
+	globalInAM bool
+	// unknownKeys, if not nil, returns the unrecognized keys inside the attribute's value.
+	unknownKeys func(json.RawMessage) []string
+	// processDefault marks an attribute whose default comes from the process configuration.
+	processDefault bool
+	// unit is the time unit of a duration attribute, and zero for other attributes.
 	unit time.Duration
 }
 
+// path returns the attribute's dotted path in its document, such as "dynamic.maxIdleTime".
 func (a attribute) path() string {
 	if a.group == "" {
 		return a.name
@@ -46,199 +48,215 @@ func (a attribute) path() string {
 	return a.group + "." + a.name
 }
 
-func (a attribute) does(about string) attribute {
-	a.about = about
+func (a attribute) withDescription(description string) attribute {
+	a.description = description
 	return a
 }
 
-// idle says why an attribute that is judged does nothing.
-func (a attribute) idle(why string) attribute {
-	a.about, a.none = why, true
+// markIgnored documents that the attribute has no effect, and why. Its value is still validated.
+func (a attribute) markIgnored(reason string) attribute {
+	a.description, a.ignored = reason, true
 	return a
 }
 
-// none is an attribute that is kept and shown, and does nothing here.
-func none(group, name string, preset any, why string) attribute {
+// ignoredAttr defines an AM setting that has no effect in Sojourn. Its value is stored and returned
+// without validation. reason is the explanation for the reference documentation.
+func ignoredAttr(group, name string, defaultValue any, reason string) attribute {
 	return attribute{
-		group: group, name: name, none: true, values: AnyValue, about: why,
-		read: func(json.RawMessage) error { return nil },
-		show: func() any { return preset },
+		group: group, name: name, ignored: true, allowedValues: AnyValue, description: reason,
+		decode: func(json.RawMessage) error { return nil },
+		encode: func() any { return defaultValue },
 	}
 }
 
-// hidden is none, and never shown.
-func hidden(group, name, why string) attribute {
-	a := none(group, name, nil, why)
-	a.secret, a.values = true, "secret"
+// ignoredSecretAttr is like ignoredAttr, for a secret that the API never returns.
+func ignoredSecretAttr(group, name, reason string) attribute {
+	a := ignoredAttr(group, name, nil, reason)
+	a.secret, a.allowedValues = true, "secret"
 	return a
 }
 
-// wide marks attributes as those of the whole deployment.
-func wide(all ...attribute) []attribute {
-	for i := range all {
-		all[i].wide = true
+// markGlobalInAM marks attrs as settings that AM has only globally and not per realm.
+func markGlobalInAM(attrs ...attribute) []attribute {
+	for i := range attrs {
+		attrs[i].globalInAM = true
 	}
-	return all
+	return attrs
 }
 
-// ofProcess marks attributes whose default is the process configuration's.
-func ofProcess(all ...attribute) []attribute {
-	for i := range all {
-		all[i].process = true
+// markProcessDefault marks attrs as settings whose defaults come from the process configuration.
+func markProcessDefault(attrs ...attribute) []attribute {
+	for i := range attrs {
+		attrs[i].processDefault = true
 	}
-	return all
+	return attrs
 }
 
-// value is an attribute that read makes a value of, which show writes again; nil for
-// one that is written as it is.
-func value[T any](group, name, values string, to *T, read func(json.RawMessage) (T, error), show func(T) any) attribute {
+// newAttribute defines a setting that is bound to *dst. decode parses and validates its JSON value,
+// and encode converts *dst back for display. If encode is nil, *dst is shown as it is.
+// allowedValues is text for the reference documentation.
+func newAttribute[T any](group, name, allowedValues string, dst *T, decode func(json.RawMessage) (T, error), encode func(T) any) attribute {
 	return attribute{
-		group: group, name: name, values: values,
-		read: func(raw json.RawMessage) error {
-			value, err := read(raw)
+		group: group, name: name, allowedValues: allowedValues,
+		decode: func(raw json.RawMessage) error {
+			value, err := decode(raw)
 			if err == nil {
-				*to = value
+				*dst = value
 			}
 			return err
 		},
-		show: func() any {
-			if show == nil {
-				return *to
+		encode: func() any {
+			if encode == nil {
+				return *dst
 			}
-			return show(*to)
+			return encode(*dst)
 		},
 	}
 }
 
-func flag(group, name string, to *bool) attribute {
-	return value(group, name, "`true`, `false`", to, amjson.Flag, nil)
+func boolAttr(group, name string, dst *bool) attribute {
+	return newAttribute(group, name, "`true`, `false`", dst, amjson.Bool, nil)
 }
 
-func not(group, name string, to *bool) attribute {
-	read := func(raw json.RawMessage) (bool, error) {
-		flag, err := amjson.Flag(raw)
-		return !flag, err
+// negatedBoolAttr defines a boolean setting whose opposite is stored in *dst.
+func negatedBoolAttr(group, name string, dst *bool) attribute {
+	decode := func(raw json.RawMessage) (bool, error) {
+		b, err := amjson.Bool(raw)
+		return !b, err
 	}
-	return value(group, name, "`true`, `false`", to, read, func(flag bool) any { return !flag })
+	return newAttribute(group, name, "`true`, `false`", dst, decode, func(b bool) any { return !b })
 }
 
-// choice is one of some texts, in any case, each of which stands for a value.
+// choice is one option of an enumerated setting: its case-insensitive name and its Go value.
 type choice[T any] struct {
-	text  string
+	name  string
 	value T
 }
 
-func choices[T comparable](group, name string, to *T, all ...choice[T]) attribute {
-	names := make([]string, len(all))
-	for i, c := range all {
-		names[i] = c.text
+// enumAttr defines a setting that must be the name of one of options, ignoring case. It stores the
+// option's value in *dst.
+func enumAttr[T comparable](group, name string, dst *T, options ...choice[T]) attribute {
+	names := make([]string, len(options))
+	for i, c := range options {
+		names[i] = c.name
 	}
-	read := func(raw json.RawMessage) (none T, err error) {
-		text, err := amjson.Text(raw)
+	decode := func(raw json.RawMessage) (zero T, err error) {
+		s, err := amjson.String(raw)
 		if err != nil {
-			return none, err
+			return zero, err
 		}
-		for _, c := range all {
-			if strings.EqualFold(c.text, text) {
+		for _, c := range options {
+			if strings.EqualFold(c.name, s) {
 				return c.value, nil
 			}
 		}
-		return none, fmt.Errorf("%.80q is not one of %s", text, strings.Join(names, ", "))
+		return zero, fmt.Errorf("%.80q is not one of %s", s, strings.Join(names, ", "))
 	}
-	return value(group, name, "`"+strings.Join(names, "`, `")+"`", to, read, func(now T) any {
-		for _, c := range all {
-			if c.value == now {
-				return c.text
+	return newAttribute(group, name, "`"+strings.Join(names, "`, `")+"`", dst, decode, func(current T) any {
+		for _, c := range options {
+			if c.value == current {
+				return c.name
 			}
 		}
 		return nil
 	})
 }
 
-func whole(group, name string, to *int, low int64) attribute {
-	a := between(group, name, to, low, math.MaxInt32)
-	a.values = fmt.Sprintf("integer, at least %d", low)
+// intAttr defines an integer setting that must be at least low.
+func intAttr(group, name string, dst *int, low int64) attribute {
+	a := intRangeAttr(group, name, dst, low, math.MaxInt32)
+	a.allowedValues = fmt.Sprintf("integer, at least %d", low)
 	return a
 }
 
-func between(group, name string, to *int, low, high int64) attribute {
-	read := func(raw json.RawMessage) (int, error) {
-		n, err := amjson.Whole(raw, low, high)
+// intRangeAttr defines an integer setting that must be from low to high, inclusive.
+func intRangeAttr(group, name string, dst *int, low, high int64) attribute {
+	decode := func(raw json.RawMessage) (int, error) {
+		n, err := amjson.Int(raw, low, high)
 		return int(n), err
 	}
-	return value(group, name, fmt.Sprintf("integer, %d to %d", low, high), to, read, nil)
+	return newAttribute(group, name, fmt.Sprintf("integer, %d to %d", low, high), dst, decode, nil)
 }
 
-// digits is a number that AM shows as a text.
-func digits(a attribute, to *int) attribute {
-	a.show = func() any { return strconv.Itoa(*to) }
+// encodeIntAsString changes the integer attribute a so that *dst is shown as a JSON string, as AM
+// does for some settings.
+func encodeIntAsString(a attribute, dst *int) attribute {
+	a.encode = func() any { return strconv.Itoa(*dst) }
 	return a
 }
 
-// count is a duration as a number of units.
-func count(group, name string, to *time.Duration, unit time.Duration, low int64) attribute {
+// durationAttr defines a duration setting that is written as a number of units (seconds or
+// minutes), which must be at least low.
+func durationAttr(group, name string, dst *time.Duration, unit time.Duration, low int64) attribute {
 	units := "seconds"
 	if unit == time.Minute {
 		units = "minutes"
 	}
-	read := func(raw json.RawMessage) (time.Duration, error) {
-		n, err := amjson.Units(raw, low)
+	decode := func(raw json.RawMessage) (time.Duration, error) {
+		n, err := amjson.DurationUnits(raw, low)
 		return amjson.Duration(n, unit), err
 	}
-	a := value(group, name, fmt.Sprintf("%s, at least %d", units, low), to, read, func(d time.Duration) any { return amjson.Count(d, unit) })
+	a := newAttribute(group, name, fmt.Sprintf("%s, at least %d", units, low), dst, decode, func(d time.Duration) any { return amjson.CountUnits(d, unit) })
 	a.unit = unit
 	return a
 }
 
-func text(group, name string, to *string, values string, check func(string) error) attribute {
-	return value(group, name, values, to, func(raw json.RawMessage) (string, error) {
-		text, err := amjson.Text(raw)
+// stringAttr defines a string setting that is validated by check and stored in *dst.
+func stringAttr(group, name string, dst *string, allowedValues string, check func(string) error) attribute {
+	return newAttribute(group, name, allowedValues, dst, func(raw json.RawMessage) (string, error) {
+		s, err := amjson.String(raw)
 		if err == nil {
-			err = check(text)
+			err = check(s)
 		}
-		return text, err
+		return s, err
 	}, nil)
 }
 
-func list(raw json.RawMessage, check func(string) error) ([]string, error) {
-	texts, err := amjson.Texts(raw)
-	for _, text := range texts {
+// decodeStringList decodes a JSON list of strings and validates each one with check, which may be
+// nil.
+func decodeStringList(raw json.RawMessage, check func(string) error) ([]string, error) {
+	items, err := amjson.Strings(raw)
+	for _, s := range items {
 		if err == nil && check != nil {
-			err = check(text)
+			err = check(s)
 		}
 	}
-	return texts, err
+	return items, err
 }
 
-func texts(group, name string, to *[]string, check func(string) error) attribute {
-	read := func(raw json.RawMessage) ([]string, error) { return list(raw, check) }
-	a := value(group, name, "list of strings", to, read, func(texts []string) any { return append([]string{}, texts...) })
-	a.list = true
+// stringListAttr defines a setting that is a list of strings. check, if not nil, validates each
+// entry.
+func stringListAttr(group, name string, dst *[]string, check func(string) error) attribute {
+	decode := func(raw json.RawMessage) ([]string, error) { return decodeStringList(raw, check) }
+	a := newAttribute(group, name, "list of strings", dst, decode, func(items []string) any { return append([]string{}, items...) })
+	a.isList = true
 	return a
 }
 
-func treeName(group, name string, to *string) attribute {
-	return value(group, name, "journey name", to, func(raw json.RawMessage) (string, error) {
-		text, err := amjson.Text(raw)
+// journeyNameAttr defines a setting that names a journey. AM's "[Empty]" marker leaves *dst
+// unchanged.
+func journeyNameAttr(group, name string, dst *string) attribute {
+	return newAttribute(group, name, "journey name", dst, func(raw json.RawMessage) (string, error) {
+		s, err := amjson.String(raw)
 		switch {
-		case err == nil && text == "":
+		case err == nil && s == "":
 			return "", errors.New("a journey name is required")
-		case text == realm.Unset:
-			return *to, nil
+		case s == realm.Unset:
+			return *dst, nil
 		}
-		return text, err
+		return s, err
 	}, nil)
 }
 
-// oneURL is a list of URLs of which the first counts, as for AM; an empty list
-// means the URL given.
-func oneURL(group, name string, to *string, empty string) attribute {
-	read := func(raw json.RawMessage) (string, error) {
-		texts, err := list(raw, realm.CheckURL)
-		texts = slices.DeleteFunc(texts, func(text string) bool { return text == "" })
-		return append(texts, empty)[0], err
+// firstURLAttr defines a setting that is a list of URLs of which only the first is used, as in AM.
+// An empty list selects fallback.
+func firstURLAttr(group, name string, dst *string, fallback string) attribute {
+	decode := func(raw json.RawMessage) (string, error) {
+		items, err := decodeStringList(raw, realm.CheckURL)
+		items = slices.DeleteFunc(items, func(s string) bool { return s == "" })
+		return append(items, fallback)[0], err
 	}
-	return value(group, name, "list of URLs (only the first is used)", to, read, func(url string) any {
+	return newAttribute(group, name, "list of URLs (only the first is used)", dst, decode, func(url string) any {
 		if url == "" {
 			return []string{}
 		}
@@ -246,17 +264,17 @@ func oneURL(group, name string, to *string, empty string) attribute {
 	})
 }
 
-// profile is AM's user profile mode: "false" (the profile must be there),
-// "ignore", and two modes that create profiles, where none is refused either.
-func profile(group, name string, required *bool) attribute {
-	read := func(raw json.RawMessage) (bool, error) {
-		mode, err := amjson.Text(raw)
+// profileModeAttr defines AM's user profile mode setting. Only the mode "false" requires users to
+// have a profile. "ignore" and the two modes in which AM creates profiles do not.
+func profileModeAttr(group, name string, required *bool) attribute {
+	decode := func(raw json.RawMessage) (bool, error) {
+		mode, err := amjson.String(raw)
 		if err == nil && !slices.Contains([]string{"false", "ignore", "true", "createAlias"}, mode) {
 			err = fmt.Errorf("%.40q is not one of false, ignore, true, createAlias", mode)
 		}
 		return mode == "false", err
 	}
-	return value(group, name, "`false`, `ignore`, `true`, `createAlias`", required, read, func(required bool) any {
+	return newAttribute(group, name, "`false`, `ignore`, `true`, `createAlias`", required, decode, func(required bool) any {
 		if required {
 			return "false"
 		}
@@ -264,16 +282,17 @@ func profile(group, name string, required *bool) attribute {
 	})
 }
 
-// replicas is how many members hold a journey; null leaves it to the process.
-func replicas(group, name string, to *int) attribute {
-	read := func(raw json.RawMessage) (int, error) {
-		n, err := amjson.Whole(raw, math.MinInt32, math.MaxInt32)
+// replicasAttr defines the setting for the number of replicas of a login. JSON null (zero in *dst)
+// selects the process configuration's value.
+func replicasAttr(group, name string, dst *int) attribute {
+	decode := func(raw json.RawMessage) (int, error) {
+		n, err := amjson.Int(raw, math.MinInt32, math.MaxInt32)
 		if err == nil && !slices.Contains(realm.ReplicaCounts(), int(n)) {
 			err = fmt.Errorf("%d is not one of 1, 3, 5", n)
 		}
 		return int(n), err
 	}
-	return value(group, name, "`1`, `3`, `5` or `null`", to, read, func(n int) any {
+	return newAttribute(group, name, "`1`, `3`, `5` or `null`", dst, decode, func(n int) any {
 		if n == 0 {
 			return nil
 		}

@@ -9,32 +9,34 @@ import (
 	"sojourn/internal/realm"
 )
 
-// clientDocument is what AM calls the applications that get tokens.
+// clientDocument is AM's agent type for OAuth clients.
 const clientDocument = "OAuth2Client"
 
 const (
-	coreClient     = "coreOAuth2ClientConfig"
-	advancedClient = "advancedOAuth2ClientConfig"
-	openIDClient   = "coreOpenIDClientConfig"
-	signingClient  = "signEncOAuth2ClientConfig"
-	umaClient      = "coreUmaClientConfig"
-	overrides      = "overrideOAuth2ClientConfig"
-	secretOfClient = "userpassword"
+	// The attribute groups of an OAuth client's document, as AM names them.
+	groupClientCore       = "coreOAuth2ClientConfig"
+	groupClientAdvanced   = "advancedOAuth2ClientConfig"
+	groupClientOpenID     = "coreOpenIDClientConfig"
+	groupClientSigning    = "signEncOAuth2ClientConfig"
+	groupClientUMA        = "coreUmaClientConfig"
+	groupClientOverrides  = "overrideOAuth2ClientConfig"
+	attributeClientSecret = "userpassword"
 )
 
-// clientDraft is a client in the making.
-type clientDraft struct {
+// clientBuilder collects an OAuth client's attributes during decoding, including those that only
+// affect realm.Client in combination.
+type clientBuilder struct {
 	realm.Client
-	secrets     string // as they are stored
-	shortName   map[string]string
-	maxAge      time.Duration
-	asksAge     bool
-	keys        keyLocation
-	keySet      string
-	keysURL     string
-	certificate string
-	overrides   realm.Overrides
-	overridden  bool
+	secrets          string // the secret hashes in their stored format; see parseStoredSecrets
+	shortName        map[string]string
+	maxAge           time.Duration
+	maxAgeEnabled    bool
+	keyLocation      keyLocation
+	keySet           string
+	keysURL          string
+	certificate      string
+	overrides        realm.ProviderOverrides
+	overridesEnabled bool
 }
 
 type keyLocation byte
@@ -45,116 +47,124 @@ const (
 	keysInCertificate
 )
 
-func newClientDraft(id string) *clientDraft {
+// newClientBuilder returns a builder that holds the default settings of the OAuth client id.
+func newClientBuilder(id string) *clientBuilder {
 	p := realm.DefaultProvider()
 	c := realm.DefaultClient(id)
-	c.StableID = derivedClientID(id)
-	return &clientDraft{
+	c.StableID = deriveStableID(id)
+	return &clientBuilder{
 		Client: c, maxAge: 10 * time.Minute,
-		overrides: realm.Overrides{GivesRefresh: p.GivesRefresh, RenewsRefresh: p.RenewsRefresh},
+		overrides: realm.ProviderOverrides{IssueRefreshTokens: p.IssueRefreshTokens, RotateRefreshTokens: p.RotateRefreshTokens},
 	}
 }
 
-// clientAttributes are those of a client, bound to d.
-func clientAttributes(d *clientDraft) []attribute {
-	secret := value(coreClient, secretOfClient, "string", &d.secrets, amjson.Text, func(string) any { return nil }).
-		does("The client secret. Sojourn stores only a hash and never returns it. If you omit the secret or send `null`, it stays unchanged.")
+// clientAttributes returns all attributes of an OAuth client, bound to b.
+func clientAttributes(b *clientBuilder) []attribute {
+	secret := newAttribute(groupClientCore, attributeClientSecret, "string", &b.secrets, amjson.String, func(string) any { return nil }).
+		withDescription("The client secret. Sojourn stores only a hash and never returns it. If you omit the secret or send `null`, it stays unchanged.")
 	secret.secret = true
 	return slices.Concat([]attribute{
 		secret,
-		choices(coreClient, "clientType", &d.Public, choice[bool]{"Confidential", false}, choice[bool]{"Public", true}).
-			does("A confidential client authenticates with a secret or a key. A public client cannot keep a secret and must use PKCE."),
-		choices(coreClient, "status", &d.Disabled, choice[bool]{"Active", false}, choice[bool]{"Inactive", true}).
-			does("An inactive client is treated as if it did not exist."),
-		texts(coreClient, "redirectionUris", &d.Redirects, realm.CheckRedirect).
-			does("The allowed redirect URIs. A request must match one of them exactly."),
-		flag(coreClient, "loopbackInterfaceRedirection", &d.AnyLoopbackPort).
-			does("Allows any port in redirect URIs on `127.0.0.1` or `[::1]`, for native applications."),
-		localeTexts(coreClient, "clientName", &d.Name).
-			does("The client's display name, which users see."),
-		firstParts(coreClient, "scopes", &d.Scopes).
-			does("The scopes that the client may request."),
-		firstParts(coreClient, "defaultScopes", &d.DefaultScopes).
-			does("The scopes that the client gets when it requests none."),
-		count(coreClient, "authorizationCodeLifetime", &d.CodeLife, time.Second, 0).does("The authorization code lifetime for this client. 0 uses the OpenID provider setting."),
-		count(coreClient, "accessTokenLifetime", &d.AccessLife, time.Second, 0).does("The access token lifetime for this client. 0 uses the OpenID provider setting."),
-		lasting(coreClient, "refreshTokenLifetime", &d.RefreshLife, 0).does("The refresh token lifetime for this client. 0 uses the OpenID provider setting."),
-		none(coreClient, "agentgroup", nil, "Sojourn has no client groups."),
-		none(coreClient, "secretLabelIdentifier", nil, "A client secret is stored with its client, not in a secret store."),
-	}, advancedOfClient(d), openIDOfClient(d), keysOfClient(d), overridesOfClient(d), ownClientAttributes(d))
+		enumAttr(groupClientCore, "clientType", &b.Public, choice[bool]{"Confidential", false}, choice[bool]{"Public", true}).
+			withDescription("A confidential client authenticates with a secret or a key. A public client cannot keep a secret and must use PKCE."),
+		enumAttr(groupClientCore, "status", &b.Disabled, choice[bool]{"Active", false}, choice[bool]{"Inactive", true}).
+			withDescription("An inactive client is treated as if it did not exist."),
+		stringListAttr(groupClientCore, "redirectionUris", &b.RedirectURIs, realm.CheckRedirectURI).
+			withDescription("The allowed redirect URIs. A request must match one of them exactly."),
+		boolAttr(groupClientCore, "loopbackInterfaceRedirection", &b.AnyLoopbackPort).
+			withDescription("Allows any port in redirect URIs on `127.0.0.1` or `[::1]`, for native applications."),
+		localizedStringAttr(groupClientCore, "clientName", &b.Name).
+			withDescription("The client's display name, which users see."),
+		nameListAttr(groupClientCore, "scopes", &b.Scopes).
+			withDescription("The scopes that the client may request."),
+		nameListAttr(groupClientCore, "defaultScopes", &b.DefaultScopes).
+			withDescription("The scopes that the client gets when it requests none."),
+		durationAttr(groupClientCore, "authorizationCodeLifetime", &b.CodeLifetime, time.Second, 0).withDescription("The authorization code lifetime for this client. 0 uses the OpenID provider setting."),
+		durationAttr(groupClientCore, "accessTokenLifetime", &b.AccessTokenLifetime, time.Second, 0).withDescription("The access token lifetime for this client. 0 uses the OpenID provider setting."),
+		lifetimeAttr(groupClientCore, "refreshTokenLifetime", &b.RefreshTokenLifetime, 0).withDescription("The refresh token lifetime for this client. 0 uses the OpenID provider setting."),
+		ignoredAttr(groupClientCore, "agentgroup", nil, "Sojourn has no client groups."),
+		ignoredAttr(groupClientCore, "secretLabelIdentifier", nil, "A client secret is stored with its client, not in a secret store."),
+	}, clientAdvancedAttributes(b), clientOpenIDAttributes(b), clientKeyAttributes(b), clientOverrideAttributes(b), clientSojournAttributes(b))
 }
 
-func advancedOfClient(d *clientDraft) []attribute {
+// clientAdvancedAttributes returns the attributes of an OAuth client's advancedOAuth2ClientConfig
+// group, bound to b.
+func clientAdvancedAttributes(b *clientBuilder) []attribute {
 	return slices.Concat([]attribute{
-		localeTexts(advancedClient, "name", &d.shortName).does("A display name that overrides `clientName`."),
-		localeTexts(advancedClient, "descriptions", &d.About).does("The description of the client, which users see."),
-		texts(advancedClient, "grantTypes", &d.Grants, nil).
-			does("The grant types that the client may use: `authorization_code`, `refresh_token` and `client_credentials`. Other values are ignored."),
-		flag(advancedClient, "isConsentImplied", &d.ImpliedConsent).
-			does("Skips the consent page for this client. Requires `clientsCanSkipConsent` in the OpenID provider settings."),
-		texts(advancedClient, "javascriptOrigins", &d.Origins, nil).
-			does("The origins, such as `https://app.example.com`, whose pages may request tokens for this client (CORS)."),
-		texts(advancedClient, "customProperties", &d.Properties, nil).
-			does("Values that a claims script reads from `clientProperties`. Each entry is `name=value`, `list[0]=value` or `map[key]=value`."),
-		count(advancedClient, "refreshTokenGracePeriod", &d.RefreshGrace, time.Second, 0).does("The refresh token grace period for this client. 0 uses the OpenID provider setting."),
-		orEmpty(advancedClient, "treeName", "journey name, or `"+realm.Unset+"` for the realm's default", &d.Journey).
-			does("The journey that users of this client must complete, in addition to any journey that `acr_values` selects."),
-		none(advancedClient, "tokenEndpointAuthMethod", "client_secret_basic", "A client may use any authentication method for which it has credentials."),
-		none(advancedClient, "responseTypes", strings.Split("code,token,id_token,code token,token id_token,code id_token,code token id_token,device_code,device_code id_token", ","), "Only the `code` response type is supported."),
-		none(advancedClient, "subjectType", "public", "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
-		none(advancedClient, "sectorIdentifierUri", "", "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
-		none(advancedClient, "mixUpMitigation", false, "Mix-up mitigation is always on: authorization responses include the issuer (`iss`)."),
-	}, unused(advancedClient, "This client metadata is informational. Sojourn does not use it.", map[string]any{
+		localizedStringAttr(groupClientAdvanced, "name", &b.shortName).withDescription("A display name that overrides `clientName`."),
+		localizedStringAttr(groupClientAdvanced, "descriptions", &b.Description).withDescription("The description of the client, which users see."),
+		stringListAttr(groupClientAdvanced, "grantTypes", &b.GrantTypes, nil).
+			withDescription("The grant types that the client may use: `authorization_code`, `refresh_token` and `client_credentials`. Other values are ignored."),
+		boolAttr(groupClientAdvanced, "isConsentImplied", &b.ImpliedConsent).
+			withDescription("Skips the consent page for this client. Requires `clientsCanSkipConsent` in the OpenID provider settings."),
+		stringListAttr(groupClientAdvanced, "javascriptOrigins", &b.Origins, nil).
+			withDescription("The origins, such as `https://app.example.com`, whose pages may request tokens for this client (CORS)."),
+		stringListAttr(groupClientAdvanced, "customProperties", &b.Properties, nil).
+			withDescription("Values that a claims script reads from `clientProperties`. Each entry is `name=value`, `list[0]=value` or `map[key]=value`."),
+		durationAttr(groupClientAdvanced, "refreshTokenGracePeriod", &b.RefreshGracePeriod, time.Second, 0).withDescription("The refresh token grace period for this client. 0 uses the OpenID provider setting."),
+		optionalNameAttr(groupClientAdvanced, "treeName", "journey name, or `"+realm.Unset+"` for the realm's default", &b.Journey).
+			withDescription("The journey that users of this client must complete, in addition to any journey that `acr_values` selects."),
+		ignoredAttr(groupClientAdvanced, "tokenEndpointAuthMethod", "client_secret_basic", "A client may use any authentication method for which it has credentials."),
+		ignoredAttr(groupClientAdvanced, "responseTypes", strings.Split("code,token,id_token,code token,token id_token,code id_token,code token id_token,device_code,device_code id_token", ","), "Only the `code` response type is supported."),
+		ignoredAttr(groupClientAdvanced, "subjectType", "public", "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
+		ignoredAttr(groupClientAdvanced, "sectorIdentifierUri", "", "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
+		ignoredAttr(groupClientAdvanced, "mixUpMitigation", false, "Mix-up mitigation is always on: authorization responses include the issuer (`iss`)."),
+	}, ignoredAttrs(groupClientAdvanced, "This client metadata is informational. Sojourn does not use it.", map[string]any{
 		"clientUri": []string{}, "logoUri": []string{}, "policyUri": []string{}, "tosURI": []string{}, "contacts": []string{},
 		"softwareIdentity": "", "softwareVersion": "",
-	}), unused(advancedClient, "Request URIs, pushed authorization requests (PAR), token exchange and dynamic client registration are not supported.", map[string]any{
+	}), ignoredAttrs(groupClientAdvanced, "Request URIs, pushed authorization requests (PAR), token exchange and dynamic client registration are not supported.", map[string]any{
 		"requestUris": []string{}, "require_pushed_authorization_requests": false, "tokenExchangeAuthLevel": 0, "updateAccessToken": "",
 	}))
 }
 
-func openIDOfClient(d *clientDraft) []attribute {
+// clientOpenIDAttributes returns an OAuth client's OpenID Connect and UMA attributes, bound to b.
+func clientOpenIDAttributes(b *clientBuilder) []attribute {
 	return []attribute{
-		count(openIDClient, "jwtTokenLifetime", &d.IDTokenLife, time.Second, 0).does("The ID token lifetime for this client. 0 uses the OpenID provider setting."),
-		texts(openIDClient, "postLogoutRedirectUri", &d.LogoutRedirects, realm.CheckLogoutRedirect).
-			does("The allowed post-logout redirect URIs. A request must match one of them exactly."),
-		texts(openIDClient, "defaultAcrValues", &d.DefaultACR, nil).does("The `acr_values` to use when a request of this client specifies none."),
-		flag(openIDClient, "defaultMaxAgeEnabled", &d.asksAge).does("Applies `defaultMaxAge` to requests that have no `max_age` parameter."),
-		count(openIDClient, "defaultMaxAge", &d.maxAge, time.Second, 1).does("The maximum time since the user's last login. After that time, the user must log in again. Requires `defaultMaxAgeEnabled`."),
-		none(openIDClient, "claims", []string{}, "A client gets the claims of its scopes."),
-		none(openIDClient, "clientSessionUri", nil, "OpenID Connect session management (the check session iframe) is not supported."),
-		none(openIDClient, "backchannel_logout_uri", nil, "Back-channel logout is not supported."),
-		none(openIDClient, "backchannel_logout_session_required", false, "Back-channel logout is not supported."),
-		none(umaClient, "claimsRedirectionUris", []string{}, "UMA is not supported."),
+		durationAttr(groupClientOpenID, "jwtTokenLifetime", &b.IDTokenLifetime, time.Second, 0).withDescription("The ID token lifetime for this client. 0 uses the OpenID provider setting."),
+		stringListAttr(groupClientOpenID, "postLogoutRedirectUri", &b.PostLogoutRedirectURIs, realm.CheckPostLogoutRedirectURI).
+			withDescription("The allowed post-logout redirect URIs. A request must match one of them exactly."),
+		stringListAttr(groupClientOpenID, "defaultAcrValues", &b.DefaultACR, nil).withDescription("The `acr_values` to use when a request of this client specifies none."),
+		boolAttr(groupClientOpenID, "defaultMaxAgeEnabled", &b.maxAgeEnabled).withDescription("Applies `defaultMaxAge` to requests that have no `max_age` parameter."),
+		durationAttr(groupClientOpenID, "defaultMaxAge", &b.maxAge, time.Second, 1).withDescription("The maximum time since the user's last login. After that time, the user must log in again. Requires `defaultMaxAgeEnabled`."),
+		ignoredAttr(groupClientOpenID, "claims", []string{}, "A client gets the claims of its scopes."),
+		ignoredAttr(groupClientOpenID, "clientSessionUri", nil, "OpenID Connect session management (the check session iframe) is not supported."),
+		ignoredAttr(groupClientOpenID, "backchannel_logout_uri", nil, "Back-channel logout is not supported."),
+		ignoredAttr(groupClientOpenID, "backchannel_logout_session_required", false, "Back-channel logout is not supported."),
+		ignoredAttr(groupClientUMA, "claimsRedirectionUris", []string{}, "UMA is not supported."),
 	}
 }
 
-func keysOfClient(d *clientDraft) []attribute {
+// clientKeyAttributes returns an OAuth client's signing, encryption and public key attributes,
+// bound to b.
+func clientKeyAttributes(b *clientBuilder) []attribute {
 	return slices.Concat([]attribute{
-		signing(signingClient, "idTokenSignedResponseAlg", &d.Signing).
-			does("The signing algorithm for the client's ID tokens: `RS256`, `PS256` or `ES256`. Any other value selects `RS256`."),
-		choices(signingClient, "publicKeyLocation", &d.keys, choice[keyLocation]{"jwks_uri", keysByURL}, choice[keyLocation]{"jwks", keysInSet}, choice[keyLocation]{"x509", keysInCertificate}).
-			does("The source of the client's public keys for `private_key_jwt` authentication: `jwksUri`, `jwkSet` or `clientJwtPublicKey`, respectively."),
-		orNull(text(signingClient, "jwksUri", &d.keysURL, "URL", realm.CheckURL), &d.keysURL).does("The URL at which the client publishes its public keys (JWKS)."),
-		keySet(signingClient, "jwkSet", &d.keySet).does("The client's public keys."),
-		orNull(text(signingClient, "clientJwtPublicKey", &d.certificate, "PEM certificate", checkCertificate), &d.certificate).does("A certificate that contains the client's public key."),
-		none(signingClient, "tokenEndpointAuthSigningAlgorithm", "RS256", "Client assertions signed with RS256, PS256 or ES256 are always accepted."),
-		none(signingClient, "jwksCacheTimeout", 3600000, "Sojourn fetches the client's keys again when it needs a key that is not cached."),
-		none(signingClient, "jwkStoreCacheMissCacheTime", 60000, "Sojourn fetches the client's keys again when it needs a key that is not cached."),
-	}, unused(signingClient, "Signed or encrypted responses and encrypted ID tokens are not supported.", map[string]any{
+		signingAlgAttr(groupClientSigning, "idTokenSignedResponseAlg", &b.IDTokenAlg).
+			withDescription("The signing algorithm for the client's ID tokens: `RS256`, `PS256` or `ES256`. Any other value selects `RS256`."),
+		enumAttr(groupClientSigning, "publicKeyLocation", &b.keyLocation, choice[keyLocation]{"jwks_uri", keysByURL}, choice[keyLocation]{"jwks", keysInSet}, choice[keyLocation]{"x509", keysInCertificate}).
+			withDescription("The source of the client's public keys for `private_key_jwt` authentication: `jwksUri`, `jwkSet` or `clientJwtPublicKey`, respectively."),
+		encodeEmptyAsNull(stringAttr(groupClientSigning, "jwksUri", &b.keysURL, "URL", realm.CheckURL), &b.keysURL).withDescription("The URL at which the client publishes its public keys (JWKS)."),
+		jwkSetAttr(groupClientSigning, "jwkSet", &b.keySet).withDescription("The client's public keys."),
+		encodeEmptyAsNull(stringAttr(groupClientSigning, "clientJwtPublicKey", &b.certificate, "PEM certificate", checkCertificate), &b.certificate).withDescription("A certificate that contains the client's public key."),
+		ignoredAttr(groupClientSigning, "tokenEndpointAuthSigningAlgorithm", "RS256", "Client assertions signed with RS256, PS256 or ES256 are always accepted."),
+		ignoredAttr(groupClientSigning, "jwksCacheTimeout", 3600000, "Sojourn fetches the client's keys again when it needs a key that is not cached."),
+		ignoredAttr(groupClientSigning, "jwkStoreCacheMissCacheTime", 60000, "Sojourn fetches the client's keys again when it needs a key that is not cached."),
+	}, ignoredAttrs(groupClientSigning, "Signed or encrypted responses and encrypted ID tokens are not supported.", map[string]any{
 		"userinfoResponseFormat": "JSON", "userinfoSignedResponseAlg": nil, "userinfoEncryptedResponseAlg": nil, "userinfoEncryptedResponseEncryptionAlgorithm": "A128CBC-HS256",
 		"tokenIntrospectionResponseFormat": "JSON", "tokenIntrospectionSignedResponseAlg": "RS256",
 		"tokenIntrospectionEncryptedResponseAlg": "RSA-OAEP-256", "tokenIntrospectionEncryptedResponseEncryptionAlgorithm": "A128CBC-HS256",
 		"authorizationResponseSigningAlgorithm": "RS256", "authorizationResponseEncryptionAlgorithm": nil, "authorizationResponseEncryptionMethod": nil,
 		"idTokenEncryptionEnabled": false, "idTokenEncryptionAlgorithm": "RSA-OAEP-256", "idTokenEncryptionMethod": "A128CBC-HS256", "idTokenPublicEncryptionKey": nil,
-	}), unused(signingClient, "Request objects (JAR) are not supported.", map[string]any{
+	}), ignoredAttrs(groupClientSigning, "Request objects (JAR) are not supported.", map[string]any{
 		"requestParameterSignedAlg": nil, "requestParameterEncryptedAlg": nil, "requestParameterEncryptedEncryptionAlgorithm": "A128CBC-HS256",
-	}), unused(signingClient, "Mutual TLS (mTLS) client authentication and certificate-bound tokens are not supported.", map[string]any{
+	}), ignoredAttrs(groupClientSigning, "Mutual TLS (mTLS) client authentication and certificate-bound tokens are not supported.", map[string]any{
 		"mTLSSubjectDN": nil, "mTLSTrustedCert": nil, "mTLSCertificateBoundAccessTokens": false,
 	}))
 }
 
-func overridesOfClient(d *clientDraft) []attribute {
-	o := &d.overrides
+// clientOverrideAttributes returns the attributes with which an OAuth client overrides the OpenID
+// provider settings, bound to b.
+func clientOverrideAttributes(b *clientBuilder) []attribute {
+	o := &b.overrides
 	classes, scripts := map[string]any{}, map[string]any{}
 	for kind, class := range map[string]any{
 		"validateScope":                 "org.forgerock.oauth2.core.plugins.registry.DefaultScopeValidator",
@@ -166,13 +176,13 @@ func overridesOfClient(d *clientDraft) []attribute {
 	classes["accessTokenModificationPluginType"], scripts["accessTokenModificationScript"] = "PROVIDER", realm.Unset
 	scripts["accessTokenMayActScript"], scripts["oidcMayActScript"] = realm.Unset, realm.Unset
 	return slices.Concat([]attribute{
-		flag(overrides, "providerOverridesEnabled", &d.overridden).does("Makes the settings in `overrideOAuth2ClientConfig` override the OpenID provider settings for this client."),
-		flag(overrides, "issueRefreshToken", &o.GivesRefresh).does("Issues refresh tokens to this client. Requires `providerOverridesEnabled`."),
-		flag(overrides, "issueRefreshTokenOnRefreshedToken", &o.RenewsRefresh).does("Enables refresh token rotation for this client. Requires `providerOverridesEnabled`."),
-		flag(overrides, "clientsCanSkipConsent", &o.SkipsConsent).does("Lets this client skip the consent page if it has `isConsentImplied`. Requires `providerOverridesEnabled`."),
-		scriptID(overrides, "oidcClaimsScript", &o.ClaimsScript).does("The script that produces the claims for this client. If unset, the OpenID provider's script is used. Requires `providerOverridesEnabled`."),
-	}, unused(overrides, "Sojourn does not run Java classes.", classes), unused(overrides, "Of AM's OAuth 2.0 scripts, only the OIDC claims script is supported.", scripts),
-		unused(overrides, "These overrides have no effect. See the OpenID provider settings of the same names.", map[string]any{
+		boolAttr(groupClientOverrides, "providerOverridesEnabled", &b.overridesEnabled).withDescription("Makes the settings in `overrideOAuth2ClientConfig` override the OpenID provider settings for this client."),
+		boolAttr(groupClientOverrides, "issueRefreshToken", &o.IssueRefreshTokens).withDescription("Issues refresh tokens to this client. Requires `providerOverridesEnabled`."),
+		boolAttr(groupClientOverrides, "issueRefreshTokenOnRefreshedToken", &o.RotateRefreshTokens).withDescription("Enables refresh token rotation for this client. Requires `providerOverridesEnabled`."),
+		boolAttr(groupClientOverrides, "clientsCanSkipConsent", &o.AllowSkipConsent).withDescription("Lets this client skip the consent page if it has `isConsentImplied`. Requires `providerOverridesEnabled`."),
+		scriptIDAttr(groupClientOverrides, "oidcClaimsScript", &o.ClaimsScript).withDescription("The script that produces the claims for this client. If unset, the OpenID provider's script is used. Requires `providerOverridesEnabled`."),
+	}, ignoredAttrs(groupClientOverrides, "Sojourn does not run Java classes.", classes), ignoredAttrs(groupClientOverrides, "Of AM's OAuth 2.0 scripts, only the OIDC claims script is supported.", scripts),
+		ignoredAttrs(groupClientOverrides, "These overrides have no effect. See the OpenID provider settings of the same names.", map[string]any{
 			"oidcClaimsPluginType": "PROVIDER", "statelessTokensEnabled": false, "usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes",
 			"tokenEncryptionEnabled": false, "enableRemoteConsent": false, "remoteConsentServiceId": nil, "overrideableOIDCClaims": []string{},
 			"useForceAuthnForMaxAge": false, "useForceAuthnForPromptLogin": false, "customLoginUrlTemplate": nil,

@@ -17,108 +17,111 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Client reads a client as it is stored. What is at fault counts as absent.
-func Client(id string, stored json.RawMessage) (*realm.Client, error) {
-	d := newClientDraft(id)
-	err := errors.Join(d.document(stored).read()...)
-	if len(d.shortName) > 0 {
-		d.Name = d.shortName
+// DecodeStoredClient decodes an OAuth client from its stored document. It always returns a client:
+// invalid attributes keep their defaults and are reported in the error.
+func DecodeStoredClient(id string, stored json.RawMessage) (*realm.Client, error) {
+	b := newClientBuilder(id)
+	err := errors.Join(b.document(stored).decode()...)
+	if len(b.shortName) > 0 {
+		b.Name = b.shortName
 	}
-	if d.asksAge {
-		d.MaxAge = d.maxAge
+	if b.maxAgeEnabled {
+		b.MaxAge = b.maxAge
 	}
-	switch d.keys {
+	switch b.keyLocation {
 	case keysByURL:
-		d.KeysURL = d.keysURL
+		b.JWKSURL = b.keysURL
 	case keysInSet:
-		d.KeySet = d.keySet
+		b.KeySet = b.keySet
 	case keysInCertificate:
-		d.KeySet = d.certificate
+		b.KeySet = b.certificate
 	}
-	for _, list := range []*[]string{&d.Redirects, &d.LogoutRedirects} { // AM's lists have empty entries
-		*list = slices.DeleteFunc(*list, func(address string) bool { return address == "" })
+	for _, list := range []*[]string{&b.RedirectURIs, &b.PostLogoutRedirectURIs} { // lists exported from AM contain empty entries
+		*list = slices.DeleteFunc(*list, func(uri string) bool { return uri == "" })
 	}
-	for i, origin := range d.Origins { // as browsers tell theirs
-		d.Origins[i] = strings.ToLower(strings.TrimSuffix(origin, "/"))
+	for i, origin := range b.Origins { // normalize to the form of a browser's Origin header
+		b.Origins[i] = strings.ToLower(strings.TrimSuffix(origin, "/"))
 	}
-	if d.overridden {
-		d.Overrides = &d.overrides
+	if b.overridesEnabled {
+		b.Overrides = &b.overrides
 	}
-	d.Secret, d.OldSecret, d.OldUntil = secretsIn(d.secrets)
-	return &d.Client, err
+	b.Secret, b.OldSecret, b.OldSecretExpiry = parseStoredSecrets(b.secrets)
+	return &b.Client, err
 }
 
-func (d *clientDraft) document(raw json.RawMessage) document {
-	return document{clientDocument, "", raw, clientAttributes(d)}
+func (b *clientBuilder) document(raw json.RawMessage) document {
+	return document{clientDocument, "", raw, clientAttributes(b)}
 }
 
-// secretsIn are a client's secrets as one text: the hash, and while another one is still taken its
-// hash and the second until which it is.
-func secretsIn(text string) (now, old realm.SecretHash, until time.Time) {
-	parts := strings.Fields(text)
+// parseStoredSecrets parses a client's stored secret hashes. The format is "<hash>", or "<hash>
+// <old hash> <expiry in Unix seconds>" after a secret rotation.
+func parseStoredSecrets(stored string) (current, old realm.SecretHash, oldExpiry time.Time) {
+	parts := strings.Fields(stored)
 	if len(parts) == 3 {
 		if seconds, err := strconv.ParseInt(parts[2], 10, 64); err == nil {
-			old, until = realm.SecretHash(parts[1]), time.Unix(seconds, 0).UTC()
+			old, oldExpiry = realm.SecretHash(parts[1]), time.Unix(seconds, 0).UTC()
 		}
 	}
 	if len(parts) > 0 {
-		now = realm.SecretHash(parts[0])
+		current = realm.SecretHash(parts[0])
 	}
-	return now, old, until
+	return current, old, oldExpiry
 }
 
-// ClientWrite holds what StoredClient needs in addition to the request's body.
+// ClientWrite holds what PrepareClientForStorage needs in addition to the request's body.
 type ClientWrite struct {
-	// Before is the client as it is stored, if it is.
-	Before json.RawMessage
-	// Salt is random.
+	// Previous is the currently stored document of the client, or nil for a new client.
+	Previous json.RawMessage
+	// Salt is a random salt for hashing a new client secret.
 	Salt [16]byte
-	// OldUntil is until when the secret of before is taken beside a new one; zero: no longer.
-	OldUntil time.Time
-	// NewID is a random UUID and Now is the time, for a client that is new.
+	// OldSecretExpiry is the time until which the previous secret stays valid if the secret
+	// changes. Zero invalidates it immediately.
+	OldSecretExpiry time.Time
+	// NewID, a random UUID, and Now become the stable ID and the creation time of a new client.
 	NewID uuid.UUID
 	Now   time.Time
 }
 
-// StoredClient is a client as it is to be stored: its values plain, whichever of AM's shapes they
-// came in, and the hash of its secret, which is that of before when it has none.
-func StoredClient(id string, body json.RawMessage, w ClientWrite) (json.RawMessage, error) {
+// PrepareClientForStorage validates an OAuth client in either of AM's JSON formats and returns the
+// document to store, with unwrapped values and a hashed secret. If body has no secret, the previous
+// one is kept.
+func PrepareClientForStorage(id string, body json.RawMessage, w ClientWrite) (json.RawMessage, error) {
 	if err := realm.CheckClientID(id); err != nil {
 		return nil, &realm.SettingError{Document: clientDocument, Attribute: "_id", Detail: err.Error()}
 	}
-	groups, err := clientGroups(body)
+	groups, err := parseClientGroups(body)
 	if err != nil {
 		return nil, err
 	}
-	core := groups[coreClient]
-	secrets, err := w.secrets(core[secretOfClient])
+	core := groups[groupClientCore]
+	secrets, err := w.secretsToStore(core[attributeClientSecret])
 	if err != nil {
 		return nil, err
 	}
-	delete(core, secretOfClient)
-	identity, err := w.identity(groups[ownConfig][attributeStableID])
+	delete(core, attributeClientSecret)
+	identity, err := w.identityAttributes(groups[groupSojourn][attributeStableID])
 	if err != nil {
 		return nil, err
 	}
-	if w.Before != nil {
-		delete(groups[ownConfig], attributeStableID)
+	if w.Previous != nil {
+		delete(groups[groupSojourn], attributeStableID)
 	}
-	delete(groups[ownConfig], attributeCreated)
+	delete(groups[groupSojourn], attributeCreated)
 	plain, err := amjson.Marshal(groups)
 	if err != nil {
 		return nil, err
 	}
-	d := newClientDraft(id).document(plain)
-	if faults := d.read(); len(faults) > 0 {
-		return nil, errors.Join(faults...)
+	d := newClientBuilder(id).document(plain)
+	if errs := d.decode(); len(errs) > 0 {
+		return nil, errors.Join(errs...)
 	}
-	shown, err := d.show(true, clientAttributes(newClientDraft(id)))
+	rendered, err := d.render(true, clientAttributes(newClientBuilder(id)))
 	if err != nil {
 		return nil, err
 	}
-	stored, err := asShown(plain, shown)
+	stored, err := normalizeAsRendered(plain, rendered)
 	if err == nil {
-		stored, err = withAttributes(stored, ownConfig, identity)
+		stored, err = withAttributes(stored, groupSojourn, identity)
 	}
 	if err != nil || secrets == "" {
 		return stored, err
@@ -127,50 +130,52 @@ func StoredClient(id string, body json.RawMessage, w ClientWrite) (json.RawMessa
 	if err != nil {
 		return nil, err
 	}
-	return withAttributes(stored, coreClient, map[string]json.RawMessage{secretOfClient: hashes})
+	return withAttributes(stored, groupClientCore, map[string]json.RawMessage{attributeClientSecret: hashes})
 }
 
-// clientGroups takes a client apart, and the values out of what AM wraps them in.
-func clientGroups(body json.RawMessage) (map[string]map[string]json.RawMessage, error) {
-	fault := func(attribute string, err error) error {
+// parseClientGroups parses an OAuth client's JSON into its attributes by group, and removes AM's
+// {"inherited", "value"} wrappers.
+func parseClientGroups(body json.RawMessage) (map[string]map[string]json.RawMessage, error) {
+	settingErr := func(attribute string, err error) error {
 		return &realm.SettingError{Document: clientDocument, Attribute: attribute, Detail: err.Error()}
 	}
-	if err := amjson.Check(body, realm.MaxDocument); err != nil {
-		return nil, fault("", err)
+	if err := amjson.Check(body, realm.MaxDocumentBytes); err != nil {
+		return nil, settingErr("", err)
 	}
 	top, err := amjson.Object(body)
 	if err != nil {
-		return nil, fault("", err)
+		return nil, settingErr("", err)
 	}
-	for _, name := range []string{"_id", "_rev", "_type", "_provider"} { // the last is frodo's
+	for _, name := range []string{"_id", "_rev", "_type", "_provider"} { // _provider is added by frodo exports
 		delete(top, name)
 	}
-	known := map[string]string{} // in small letters
-	for _, a := range clientAttributes(newClientDraft("")) {
+	known := map[string]string{} // maps lowercase names to their correct paths
+	for _, a := range clientAttributes(newClientBuilder("")) {
 		known[strings.ToLower(a.group)] = a.group
 		known[strings.ToLower(a.name)] = a.path()
 	}
-	groups := map[string]map[string]json.RawMessage{coreClient: {}}
+	groups := map[string]map[string]json.RawMessage{groupClientCore: {}}
 	for _, name := range slices.Sorted(maps.Keys(top)) {
-		if place, there := known[strings.ToLower(name)]; there && place != name {
-			return nil, fault(name, fmt.Errorf("wrong position or spelling: write it as %s", place))
+		if canonical, ok := known[strings.ToLower(name)]; ok && canonical != name {
+			return nil, settingErr(name, fmt.Errorf("wrong position or spelling: write it as %s", canonical))
 		}
-		members, err := amjson.Object(top[name])
+		fields, err := amjson.Object(top[name])
 		if err != nil {
-			return nil, fault(name, err)
+			return nil, settingErr(name, err)
 		}
-		for attribute, value := range members {
-			members[attribute] = unwrapped(value)
+		for attribute, value := range fields {
+			fields[attribute] = unwrapInherited(value)
 		}
-		if members != nil {
-			groups[name] = members
+		if fields != nil {
+			groups[name] = fields
 		}
 	}
 	return groups, nil
 }
 
-// unwrapped is the value in {"inherited":false,"value":X}, or what is no such thing.
-func unwrapped(raw json.RawMessage) json.RawMessage {
+// unwrapInherited returns X from AM's wrapper {"inherited":false,"value":X}, and any other value
+// unchanged.
+func unwrapInherited(raw json.RawMessage) json.RawMessage {
 	var wrapped map[string]json.RawMessage
 	if json.Unmarshal(raw, &wrapped) != nil || wrapped["inherited"] == nil {
 		return raw
@@ -181,68 +186,71 @@ func unwrapped(raw json.RawMessage) json.RawMessage {
 	return json.RawMessage("null")
 }
 
-// secrets are what is stored of the secret that a client is given.
-func (w ClientWrite) secrets(given json.RawMessage) (string, error) {
-	before := newClientDraft("")
-	before.document(w.Before).read() // faults are those of an earlier release
-	if amjson.Absent(given) {
-		return before.secrets, nil
+// secretsToStore returns the secret hashes to store for a client that is written with newSecret, in
+// the format of parseStoredSecrets. An absent, empty or unchanged secret keeps the previous hashes.
+func (w ClientWrite) secretsToStore(newSecret json.RawMessage) (string, error) {
+	previous := newClientBuilder("")
+	previous.document(w.Previous).decode() // ignore errors in a document that an earlier release stored
+	if amjson.IsAbsent(newSecret) {
+		return previous.secrets, nil
 	}
-	secret, err := amjson.Text(given)
+	secret, err := amjson.String(newSecret)
 	if err == nil && secret != "" {
 		err = realm.CheckClientSecret(secret)
 	}
 	if err != nil {
-		return "", &realm.SettingError{Document: clientDocument, Attribute: coreClient + "." + secretOfClient, Detail: err.Error()}
+		return "", &realm.SettingError{Document: clientDocument, Attribute: groupClientCore + "." + attributeClientSecret, Detail: err.Error()}
 	}
-	old, _, _ := secretsIn(before.secrets)
-	if secret == "" || secret == before.secrets || old.Of(secret) { // the second is in what was made of Before
-		return before.secrets, nil
+	old, _, _ := parseStoredSecrets(previous.secrets)
+	if secret == "" || secret == previous.secrets || old.Verify(secret) { // a body derived from w.Previous contains the stored hashes as its secret
+		return previous.secrets, nil
 	}
 	hash, err := realm.HashClientSecret(secret, w.Salt)
-	if old == "" || w.OldUntil.IsZero() {
+	if old == "" || w.OldSecretExpiry.IsZero() {
 		return string(hash), err
 	}
-	return fmt.Sprintf("%s %s %d", string(hash), string(old), w.OldUntil.Unix()), err
+	return fmt.Sprintf("%s %s %d", string(hash), string(old), w.OldSecretExpiry.Unix()), err
 }
 
-// withAttributes returns a document with more attributes in a group. It skips absent values.
-func withAttributes(stored json.RawMessage, group string, attributes map[string]json.RawMessage) (json.RawMessage, error) {
-	maps.DeleteFunc(attributes, func(_ string, value json.RawMessage) bool { return amjson.Absent(value) })
+// withAttributes returns the JSON document doc with attributes added to group. It skips missing and
+// null values.
+func withAttributes(doc json.RawMessage, group string, attributes map[string]json.RawMessage) (json.RawMessage, error) {
+	maps.DeleteFunc(attributes, func(_ string, value json.RawMessage) bool { return amjson.IsAbsent(value) })
 	if len(attributes) == 0 {
-		return stored, nil
+		return doc, nil
 	}
-	top, err := amjson.Object(stored)
+	top, err := amjson.Object(doc)
 	if err != nil {
 		return nil, err
 	}
 	if top == nil {
 		top = map[string]json.RawMessage{}
 	}
-	all, err := amjson.Object(top[group])
+	merged, err := amjson.Object(top[group])
 	if err != nil {
 		return nil, err
 	}
-	if all == nil {
-		all = map[string]json.RawMessage{}
+	if merged == nil {
+		merged = map[string]json.RawMessage{}
 	}
-	maps.Copy(all, attributes)
-	if top[group], err = amjson.Marshal(all); err != nil {
+	maps.Copy(merged, attributes)
+	if top[group], err = amjson.Marshal(merged); err != nil {
 		return nil, err
 	}
 	return amjson.Marshal(top)
 }
 
-// SameButSecret reports whether two stored clients differ in nothing but their secrets.
-func SameButSecret(a, b json.RawMessage) bool {
-	one, err := ShowClient("", a, false)
-	other, otherErr := ShowClient("", b, false)
-	return errors.Join(err, otherErr) == nil && bytes.Equal(one, other)
+// EqualExceptSecret reports whether two stored OAuth clients are equal apart from their secrets.
+func EqualExceptSecret(a, b json.RawMessage) bool {
+	renderedA, err := RenderClient("", a, false)
+	renderedB, errB := RenderClient("", b, false)
+	return errors.Join(err, errB) == nil && bytes.Equal(renderedA, renderedB)
 }
 
-// ReadClient reads a client as the configuration API shows it, in either shape.
-func ReadClient(id string, shown json.RawMessage) (*realm.Client, error) {
-	groups, err := clientGroups(shown)
+// DecodeAPIClient decodes an OAuth client from a response of the configuration API, with wrapped or
+// plain values.
+func DecodeAPIClient(id string, body json.RawMessage) (*realm.Client, error) {
+	groups, err := parseClientGroups(body)
 	if err != nil {
 		return nil, err
 	}
@@ -250,28 +258,29 @@ func ReadClient(id string, shown json.RawMessage) (*realm.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Client(id, plain)
+	return DecodeStoredClient(id, plain)
 }
 
-// ShowClient is what the configuration API shows of a stored client: every attribute, and no
-// secret. AM wraps the values of a single one, and has those of a list plain.
-func ShowClient(id string, stored json.RawMessage, wrapped bool) (json.RawMessage, error) {
-	shown, err := newClientDraft(id).document(stored).show(true, clientAttributes(newClientDraft("")))
+// RenderClient returns a stored OAuth client as the configuration API shows it: with every
+// attribute, but without the secret. If wrapped is set, values use the {"inherited", "value"}
+// format, which AM uses for a single client but not in lists.
+func RenderClient(id string, stored json.RawMessage, wrapped bool) (json.RawMessage, error) {
+	rendered, err := newClientBuilder(id).document(stored).render(true, clientAttributes(newClientBuilder("")))
 	if err != nil || !wrapped {
-		return shown, err
+		return rendered, err
 	}
 	groups := map[string]map[string]any{}
-	if err := json.Unmarshal(shown, &groups); err != nil {
+	if err := json.Unmarshal(rendered, &groups); err != nil {
 		return nil, err
 	}
-	type value struct {
+	type inheritable struct {
 		Inherited bool `json:"inherited"`
 		Value     any  `json:"value,omitempty"`
 	}
-	for name, members := range groups {
-		for attribute, now := range members {
-			if name != overrides && attribute != secretOfClient && attribute != "agentgroup" {
-				members[attribute] = value{Value: now}
+	for name, fields := range groups {
+		for attribute, v := range fields {
+			if name != groupClientOverrides && attribute != attributeClientSecret && attribute != "agentgroup" {
+				fields[attribute] = inheritable{Value: v}
 			}
 		}
 	}

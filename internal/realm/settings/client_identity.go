@@ -9,8 +9,9 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// ownConfig is the group of Sojourn's own attributes in AM's documents for clients and providers.
-const ownConfig = "sojournConfig"
+// groupSojourn is the attribute group for Sojourn's extensions to AM's OAuth client and OpenID
+// provider documents.
+const groupSojourn = "sojournConfig"
 
 // Attributes that distinguish a client from earlier clients with the same name.
 const (
@@ -18,43 +19,46 @@ const (
 	attributeCreated  = "created"
 )
 
-func ownClientAttributes(d *clientDraft) []attribute {
-	id := text(ownConfig, attributeStableID, &d.StableID, "UUID", uuid.Validate).
-		does("Identifies the client in its tokens. A new client gets the value that you specify, or a random one. The value never changes afterward.")
-	created := value(ownConfig, attributeCreated, "set by the server", &d.Created, readTime, func(time.Time) any { return nil }).
-		does("The time at which the client was created. Tokens issued before that time are invalid. The API never returns this value.")
+// clientSojournAttributes returns the OAuth client attributes that exist only in Sojourn and not in
+// AM, bound to b.
+func clientSojournAttributes(b *clientBuilder) []attribute {
+	id := stringAttr(groupSojourn, attributeStableID, &b.StableID, "UUID", uuid.Validate).
+		withDescription("Identifies the client in its tokens. A new client gets the value that you specify, or a random one. The value never changes afterward.")
+	created := newAttribute(groupSojourn, attributeCreated, "set by the server", &b.Created, decodeTime, func(time.Time) any { return nil }).
+		withDescription("The time at which the client was created. Tokens issued before that time are invalid. The API never returns this value.")
 	created.secret = true
 	return []attribute{
-		flag(ownConfig, "requireMfa", &d.RequireMFA).does("Requires MFA for users of this client. Users who have no second factor are asked to enroll one."),
+		boolAttr(groupSojourn, "requireMfa", &b.RequireMFA).withDescription("Requires MFA for users of this client. Users who have no second factor are asked to enroll one."),
 		id, created,
 	}
 }
 
-func readTime(raw json.RawMessage) (t time.Time, err error) {
+func decodeTime(raw json.RawMessage) (t time.Time, err error) {
 	err = json.Unmarshal(raw, &t)
 	return t.UTC(), err
 }
 
-// derivedClientID returns the stable ID of a client that release 0.3.0 stored without one.
-func derivedClientID(name string) string {
-	if name == "" {
+// deriveStableID returns a deterministic stable ID for an OAuth client that release 0.3.0 stored
+// without one.
+func deriveStableID(clientID string) string {
+	if clientID == "" {
 		return ""
 	}
-	return uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:client:"+name)).String()
+	return uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:client:"+clientID)).String()
 }
 
-// identity returns the stable ID and the creation time to store, by attribute name. An existing client
-// keeps what it has. A new client accepts the ID of an export, but never its creation time: importing a
-// removed client must not revive its tokens.
-func (w ClientWrite) identity(givenID json.RawMessage) (map[string]json.RawMessage, error) {
-	if w.Before != nil {
-		stored, _ := newClientDraft("").document(w.Before).contents() // an invalid document has neither
-		own := stored.groups[ownConfig]
-		return map[string]json.RawMessage{attributeStableID: own[attributeStableID], attributeCreated: own[attributeCreated]}, nil
+// identityAttributes returns the stable ID and the creation time to store for an OAuth client, by
+// attribute name. An existing client keeps its values. A new client may take its stable ID from an
+// export, but never its creation time: importing a deleted client must not revive its tokens.
+func (w ClientWrite) identityAttributes(requestedID json.RawMessage) (map[string]json.RawMessage, error) {
+	if w.Previous != nil {
+		stored, _ := newClientBuilder("").document(w.Previous).parse() // an invalid document has no stable ID or creation time
+		attrs := stored.groups[groupSojourn]
+		return map[string]json.RawMessage{attributeStableID: attrs[attributeStableID], attributeCreated: attrs[attributeCreated]}, nil
 	}
 	created, err := amjson.Marshal(w.Now.UTC())
-	if err == nil && amjson.Absent(givenID) {
-		givenID, err = amjson.Marshal(w.NewID)
+	if err == nil && amjson.IsAbsent(requestedID) {
+		requestedID, err = amjson.Marshal(w.NewID)
 	}
-	return map[string]json.RawMessage{attributeStableID: givenID, attributeCreated: created}, err
+	return map[string]json.RawMessage{attributeStableID: requestedID, attributeCreated: created}, err
 }

@@ -25,13 +25,13 @@ pwtkThvAqjfOt5oTZAIhAKls5BRDnYDHYrLuF2FNAMXRRYCsEepZqGBEJ9vmRbgn
 func TestClientValues(t *testing.T) {
 	stored := func(body string) json.RawMessage {
 		t.Helper()
-		raw, err := settings.StoredClient("app", []byte(body), settings.ClientWrite{})
+		raw, err := settings.PrepareClientForStorage("app", []byte(body), settings.ClientWrite{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return raw
 	}
-	got, err := settings.Client("app", stored(`{
+	got, err := settings.DecodeStoredClient("app", stored(`{
 		"coreOAuth2ClientConfig":{"clientType":"public","status":"Inactive","redirectionUris":["https://a.example/cb",""],"loopbackInterfaceRedirection":"true",
 			"clientName":["App","de|Anwendung"],"scopes":["openid","email|en|Your mail","email|de|Ihre Post"],"defaultScopes":["openid"],
 			"authorizationCodeLifetime":30,"accessTokenLifetime":"60","refreshTokenLifetime":-1},
@@ -45,13 +45,13 @@ func TestClientValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := &realm.Client{
-		ID: "app", StableID: "6f9619ff-8b86-4011-b42d-00c04fc964ff", RequireMFA: true, Public: true, Disabled: true, Redirects: []string{"https://a.example/cb"}, AnyLoopbackPort: true,
-		Name: map[string]string{"": "App", "de": "Anwendung"}, About: map[string]string{"en": "For work"},
-		Scopes: []string{"openid", "email"}, DefaultScopes: []string{"openid"}, Grants: []string{"authorization_code", "refresh_token"},
-		CodeLife: 30 * time.Second, AccessLife: time.Minute, RefreshLife: realm.Forever, IDTokenLife: 90 * time.Second, RefreshGrace: 5 * time.Second,
-		ImpliedConsent: true, Origins: []string{"https://a.example"}, Journey: "Strong", Properties: []string{"tier=gold"}, LogoutRedirects: []string{"https://a.example/#/bye"},
-		DefaultACR: []string{"mfa"}, MaxAge: 20 * time.Second, Signing: "ES256", KeysURL: "https://a.example/keys",
-		Overrides: &realm.Overrides{RenewsRefresh: true, SkipsConsent: true},
+		ID: "app", StableID: "6f9619ff-8b86-4011-b42d-00c04fc964ff", RequireMFA: true, Public: true, Disabled: true, RedirectURIs: []string{"https://a.example/cb"}, AnyLoopbackPort: true,
+		Name: map[string]string{"": "App", "de": "Anwendung"}, Description: map[string]string{"en": "For work"},
+		Scopes: []string{"openid", "email"}, DefaultScopes: []string{"openid"}, GrantTypes: []string{"authorization_code", "refresh_token"},
+		CodeLifetime: 30 * time.Second, AccessTokenLifetime: time.Minute, RefreshTokenLifetime: realm.Forever, IDTokenLifetime: 90 * time.Second, RefreshGracePeriod: 5 * time.Second,
+		ImpliedConsent: true, Origins: []string{"https://a.example"}, Journey: "Strong", Properties: []string{"tier=gold"}, PostLogoutRedirectURIs: []string{"https://a.example/#/bye"},
+		DefaultACR: []string{"mfa"}, MaxAge: 20 * time.Second, IDTokenAlg: "ES256", JWKSURL: "https://a.example/keys",
+		Overrides: &realm.ProviderOverrides{RotateRefreshTokens: true, AllowSkipConsent: true},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
@@ -62,9 +62,9 @@ func TestClientValues(t *testing.T) {
 		"a certificate":      {`"publicKeyLocation":"x509","clientJwtPublicKey":` + quoted(certificate), certificate, ""},
 		"none":               {``, "", ""},
 	} {
-		got, err := settings.Client("app", stored(`{"signEncOAuth2ClientConfig":{`+tt.keys+`}}`))
-		if err != nil || got.KeySet != tt.set || got.KeysURL != tt.url {
-			t.Errorf("%s: %q, %q, %v", name, got.KeySet, got.KeysURL, err)
+		got, err := settings.DecodeStoredClient("app", stored(`{"signEncOAuth2ClientConfig":{`+tt.keys+`}}`))
+		if err != nil || got.KeySet != tt.set || got.JWKSURL != tt.url {
+			t.Errorf("%s: %q, %q, %v", name, got.KeySet, got.JWKSURL, err)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func TestClientFaults(t *testing.T) {
 		`{"signEncOAuth2ClientConfig":{"clientJwtPublicKey":"MIIB"}}`:          "not a PEM certificate",
 		`{"coreOpenIDClientConfig":{"postLogoutRedirectUri":["javascript:"]}}`: "not allowed in a redirect URI",
 	} {
-		_, err := settings.StoredClient("app", []byte(body), settings.ClientWrite{})
+		_, err := settings.PrepareClientForStorage("app", []byte(body), settings.ClientWrite{})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", body, err, want)
 		}
@@ -101,24 +101,24 @@ func FuzzClient(f *testing.F) {
 	f.Add(`{"coreOAuth2ClientConfig":{"userpassword":"secret","scopes":["a|b"],"clientName":["en|A"],"refreshTokenLifetime":"-1"}}`)
 	f.Add(`{"signEncOAuth2ClientConfig":{"jwkSet":{"inherited":false,"value":{"keys":[{"kty":"EC"}]}}},"coreUmaClientConfig":{"x":{"inherited":true}}}`)
 	f.Fuzz(func(t *testing.T, body string) {
-		stored, err := settings.StoredClient("app", []byte(body), settings.ClientWrite{})
+		stored, err := settings.PrepareClientForStorage("app", []byte(body), settings.ClientWrite{})
 		if err != nil {
 			return
 		}
-		first, err := settings.Client("app", stored)
+		first, err := settings.DecodeStoredClient("app", stored)
 		if err != nil {
 			t.Fatalf("what was taken is at fault: %v", err)
 		}
 		for _, wrapped := range []bool{true, false} {
-			shown, err := settings.ShowClient("app", stored, wrapped)
+			shown, err := settings.RenderClient("app", stored, wrapped)
 			if err != nil {
 				t.Fatal(err)
 			}
-			again, err := settings.StoredClient("app", shown, settings.ClientWrite{Before: stored, Salt: [16]byte{1}})
+			again, err := settings.PrepareClientForStorage("app", shown, settings.ClientWrite{Previous: stored, Salt: [16]byte{1}})
 			if err != nil {
 				t.Fatalf("what is shown is not taken: %v", err)
 			}
-			second, err := settings.Client("app", again)
+			second, err := settings.DecodeStoredClient("app", again)
 			if err != nil || !reflect.DeepEqual(bare(*second), bare(*first)) {
 				t.Fatalf("got %+v, %v\nwant %+v", second, err, first)
 			}
@@ -128,10 +128,10 @@ func FuzzClient(f *testing.F) {
 
 // bare makes what is empty nil.
 func bare(c realm.Client) realm.Client {
-	for _, list := range []*[]string{&c.Redirects, &c.LogoutRedirects, &c.Origins, &c.Properties, &c.Scopes, &c.DefaultScopes, &c.Grants, &c.DefaultACR} {
+	for _, list := range []*[]string{&c.RedirectURIs, &c.PostLogoutRedirectURIs, &c.Origins, &c.Properties, &c.Scopes, &c.DefaultScopes, &c.GrantTypes, &c.DefaultACR} {
 		*list = slices.Clip(append([]string{}, *list...))
 	}
-	for _, texts := range []*map[string]string{&c.Name, &c.About} {
+	for _, texts := range []*map[string]string{&c.Name, &c.Description} {
 		all := map[string]string{}
 		maps.Copy(all, *texts)
 		*texts = all

@@ -1,8 +1,9 @@
-// Package settings says what operators can set for a realm, and what is in force.
+// Package settings defines what operators can configure for a realm, and computes the effective
+// settings.
 //
-// Settings are attributes of AM's configuration documents. Each has its place, default,
-// values and effect in one line of a table (authentication.go, session.go,
-// deployment.go); reading, showing and explaining them all go by these tables. Layers
-// lays a realm's documents over those of the whole deployment, the process and AM's
-// defaults, and gives realm.Settings.
+// Settings are attributes of AM's configuration documents. One table row (see authentication.go,
+// session.go and deployment.go) defines each setting's path, default, allowed values and effect.
+// Decoding, the API's output and the reference documentation all use these tables. Layers merges
+// AM's defaults, the process configuration, the global documents and a realm's documents into
+// realm.Settings.
 package settings

@@ -11,117 +11,125 @@ import (
 	"sojourn/internal/realm"
 )
 
-// document is a settings document and what its attributes mean.
+// document is the JSON of a settings document together with the definitions of its attributes.
 type document struct {
 	id         string
-	within     string // the member that holds the attributes; empty for the top
+	wrapperKey string // JSON key under which the attributes are nested, or empty if they are top-level
 	raw        json.RawMessage
 	attributes []attribute
 }
 
-func (d document) fault(attribute string, err error) error {
+func (d document) settingError(attribute string, err error) error {
 	return &realm.SettingError{Document: d.id, Attribute: attribute, Detail: err.Error()}
 }
 
-// contents is a document taken apart: the attributes at the top, and those of
-// the groups that it should have. around are the members beside the attributes.
-type contents struct {
-	around, top map[string]json.RawMessage
-	groups      map[string]map[string]json.RawMessage
+// parsedDocument is a settings document split into its top-level attributes and its known groups.
+// If the document has a wrapperKey, outer holds the object around the attributes.
+type parsedDocument struct {
+	outer, top map[string]json.RawMessage
+	groups     map[string]map[string]json.RawMessage
 }
 
-func (d document) contents() (contents, error) {
-	c := contents{groups: map[string]map[string]json.RawMessage{}}
+// parse splits the document's JSON into top-level attributes and groups, without decoding their
+// values.
+func (d document) parse() (parsedDocument, error) {
+	c := parsedDocument{groups: map[string]map[string]json.RawMessage{}}
 	if len(d.raw) == 0 {
 		return c, nil
 	}
-	if err := amjson.Check(d.raw, realm.MaxDocument); err != nil {
-		return c, d.fault("", err)
+	if err := amjson.Check(d.raw, realm.MaxDocumentBytes); err != nil {
+		return c, d.settingError("", err)
 	}
 	var err error
 	if c.top, err = amjson.Object(d.raw); err != nil {
-		return c, d.fault("", err)
+		return c, d.settingError("", err)
 	}
-	if d.within != "" {
-		c.around = c.top
-		if c.top, err = amjson.Object(c.around[d.within]); err != nil {
-			return c, d.fault(d.within, err)
+	if d.wrapperKey != "" {
+		c.outer = c.top
+		if c.top, err = amjson.Object(c.outer[d.wrapperKey]); err != nil {
+			return c, d.settingError(d.wrapperKey, err)
 		}
 	}
-	var faults []error
+	var errs []error
 	for _, a := range d.attributes {
 		if _, seen := c.groups[a.group]; seen || a.group == "" {
 			continue
 		}
 		if c.groups[a.group], err = amjson.Object(c.top[a.group]); err != nil {
-			faults = append(faults, d.fault(a.group, err))
+			errs = append(errs, d.settingError(a.group, err))
 		}
 	}
-	return c, errors.Join(faults...)
+	return c, errors.Join(errs...)
 }
 
-func (c contents) value(a attribute) json.RawMessage {
+// value returns the raw JSON of attribute a, or nil if the document does not set it.
+func (c parsedDocument) value(a attribute) json.RawMessage {
 	if a.group == "" {
 		return c.top[a.name]
 	}
 	return c.groups[a.group][a.name]
 }
 
-func (d document) read() []error {
-	c, err := d.contents()
+// decode decodes each attribute that the document sets into the field that it is bound to. It
+// returns one error for each invalid attribute.
+func (d document) decode() []error {
+	c, err := d.parse()
 	if err != nil {
 		return []error{err}
 	}
-	var faults []error
+	var errs []error
 	for _, a := range d.attributes {
 		raw := c.value(a)
-		if amjson.Absent(raw) {
+		if amjson.IsAbsent(raw) {
 			continue
 		}
-		if err := a.read(raw); err != nil {
-			faults = append(faults, d.fault(a.path(), err))
+		if err := a.decode(raw); err != nil {
+			errs = append(errs, d.settingError(a.path(), err))
 		}
 	}
-	return faults
+	return errs
 }
 
-// errInMemory is what AM says of its stores: only journeys may be in memory.
+// errInMemory rejects in-memory storage for sessions. As in AM, only logins can be stored in
+// memory.
 var errInMemory = errors.New("in-memory storage is not supported for authenticated sessions: they are stored in the token store (CTS) or client-side " +
 	"(general.statelessSessionsEnabled); only journeys can be stored in memory (trees.authenticationSessionsStateManagement)")
 
-// inMemory finds attempts to keep authenticated sessions in memory: AM's word
-// for it, in any spelling, as the value of whatever concerns sessions but of the
-// store of journeys.
-func (d document) inMemory() []error {
+// checkInMemorySessions returns an error for each attempt to store authenticated sessions in
+// memory. It looks for AM's value "In-Memory", in any spelling, in all session-related attributes
+// except the login store.
+func (d document) checkInMemorySessions() []error {
 	if d.id != realm.DocumentAuthentication && d.id != realm.DocumentSession {
 		return nil
 	}
-	c, err := d.contents()
+	c, err := d.parse()
 	if err != nil {
-		return nil // read has told
+		return nil // decode reports this error
 	}
-	var faults []error
-	look := func(path string, members map[string]json.RawMessage) {
-		for _, name := range slices.Sorted(maps.Keys(members)) {
-			word, err := amjson.Text(members[name])
+	var errs []error
+	checkFields := func(prefix string, fields map[string]json.RawMessage) {
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			word, err := amjson.String(fields[name])
 			if err != nil || !strings.EqualFold(strings.NewReplacer("-", "", "_", "", " ", "").Replace(word), "inmemory") {
 				continue
 			}
-			concerns := d.id == realm.DocumentSession || strings.Contains(strings.ToLower(name), "session")
-			if path+name != "trees.authenticationSessionsStateManagement" && concerns {
-				faults = append(faults, d.fault(path+name, errInMemory))
+			aboutSessions := d.id == realm.DocumentSession || strings.Contains(strings.ToLower(name), "session")
+			if prefix+name != "trees.authenticationSessionsStateManagement" && aboutSessions {
+				errs = append(errs, d.settingError(prefix+name, errInMemory))
 			}
 		}
 	}
-	look("", c.top)
+	checkFields("", c.top)
 	for _, group := range slices.Sorted(maps.Keys(c.groups)) {
-		look(group+".", c.groups[group])
+		checkFields(group+".", c.groups[group])
 	}
-	return faults
+	return errs
 }
 
-func (d document) unknown() []string {
-	c, err := d.contents()
+// unknownAttributes returns the fields of the document that match no known attribute, each as
+// "document ID: path".
+func (d document) unknownAttributes() []string {
+	c, err := d.parse()
 	if err != nil {
 		return nil
 	}
@@ -131,8 +139,8 @@ func (d document) unknown() []string {
 	}
 	var names []string
 	for _, a := range d.attributes {
-		if value := c.value(a); a.unknown != nil && value != nil {
-			for _, inner := range a.unknown(value) {
+		if value := c.value(a); a.unknownKeys != nil && value != nil {
+			for _, inner := range a.unknownKeys(value) {
 				names = append(names, d.id+": "+a.path()+"."+inner)
 			}
 		}
@@ -150,56 +158,57 @@ func (d document) unknown() []string {
 	return names
 }
 
-// show writes the document with every attribute that it has; global is set for
-// one of the whole deployment. fresh are the same attributes of other settings,
-// which are read into to learn what a stored text is taken for.
-func (d document) show(global bool, fresh []attribute) (json.RawMessage, error) {
-	c, err := d.contents()
+// render returns the document as the API shows it, with current values for the attributes that it
+// does not set. global marks a global document. scratch must be the same attributes bound to
+// throwaway settings; render decodes stored numbers and booleans into them to normalize their
+// spelling.
+func (d document) render(global bool, scratch []attribute) (json.RawMessage, error) {
+	c, err := d.parse()
 	if err != nil {
 		return nil, err
 	}
-	out := values(c.top)
-	for group, members := range c.groups {
-		if out[group] = values(members); len(members) == 0 {
+	out := nonNullFields(c.top)
+	for group, fields := range c.groups {
+		if out[group] = nonNullFields(fields); len(fields) == 0 {
 			delete(out, group)
 		}
 	}
 	for i, a := range d.attributes {
 		value := any(nil)
 		switch stored := c.value(a); {
-		case amjson.Absent(stored) && a.wide && !global:
+		case amjson.IsAbsent(stored) && a.globalInAM && !global:
 			continue
-		case amjson.Absent(stored), a.secret:
-			value = a.show()
-		case !a.none && fresh[i].read(stored) == nil:
-			if value = fresh[i].show(); !plain(value) {
+		case amjson.IsAbsent(stored), a.secret:
+			value = a.encode()
+		case !a.ignored && scratch[i].decode(stored) == nil:
+			if value = scratch[i].encode(); !isNumberOrBool(value) {
 				continue
 			}
 		default:
 			continue
 		}
-		to := out
+		dst := out
 		if a.group != "" {
 			inner, ok := out[a.group].(map[string]any)
 			if !ok {
 				inner = map[string]any{}
 				out[a.group] = inner
 			}
-			to = inner
+			dst = inner
 		}
-		to[a.name] = value
+		dst[a.name] = value
 	}
-	if d.within != "" {
-		outer := values(c.around)
-		outer[d.within] = out
+	if d.wrapperKey != "" {
+		outer := nonNullFields(c.outer)
+		outer[d.wrapperKey] = out
 		out = outer
 	}
 	return amjson.Marshal(out)
 }
 
-// plain reports whether an attribute is a number or a flag, which people and AM's
-// exports write in many ways.
-func plain(value any) bool {
+// isNumberOrBool reports whether value is an integer or a boolean. Users and AM's exports spell
+// those in many ways, so they are normalized.
+func isNumberOrBool(value any) bool {
 	switch value.(type) {
 	case int, int64, bool:
 		return true
@@ -207,55 +216,54 @@ func plain(value any) bool {
 	return false
 }
 
-func values(members map[string]json.RawMessage) map[string]any {
-	out := make(map[string]any, len(members))
-	for name, raw := range members {
-		if !amjson.Absent(raw) {
+func nonNullFields(fields map[string]json.RawMessage) map[string]any {
+	out := make(map[string]any, len(fields))
+	for name, raw := range fields {
+		if !amjson.IsAbsent(raw) {
 			out[name] = raw
 		}
 	}
 	return out
 }
 
-// Stored is a settings document as it is to be stored: without what would never be
-// shown, which is AM's secrets, that mean nothing here and would be legible to
-// whoever has the store or a backup; and with numbers and flags as every release
-// reads them. With global it is one of the whole deployment.
-func (l Layers) Stored(id string, body json.RawMessage, global bool) (json.RawMessage, error) {
-	alone := map[string]json.RawMessage{id: body}
-	var shown json.RawMessage
+// PrepareForStorage returns the settings document to store for body. It removes AM's secrets, which
+// Sojourn does not use and which would be readable in the store and in backups. It also normalizes
+// numbers and booleans to the form that every release can read. global marks a global document.
+func (l Layers) PrepareForStorage(id string, body json.RawMessage, global bool) (json.RawMessage, error) {
+	docs := map[string]json.RawMessage{id: body}
+	var rendered json.RawMessage
 	var err error
 	if global {
-		shown, err = Layers{Process: l.Process, Global: alone}.GlobalDocument(id)
+		rendered, err = Layers{Process: l.Process, Global: docs}.RenderGlobalDocument(id)
 	} else {
-		shown, err = Layers{Process: l.Process, Own: alone}.Document(id)
+		rendered, err = Layers{Process: l.Process, Realm: docs}.RenderDocument(id)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return asShown(body, shown)
+	return normalizeAsRendered(body, rendered)
 }
 
-// asShown takes each value that is there as it is shown, at any depth. Members
-// that are shown as null are left out.
-func asShown(written, shown json.RawMessage) (json.RawMessage, error) {
-	var members, seen map[string]json.RawMessage
-	if json.Unmarshal(written, &members) != nil || json.Unmarshal(shown, &seen) != nil {
-		return shown, nil // no object
+// normalizeAsRendered replaces each value in the JSON written with its counterpart in rendered,
+// recursively. It removes the fields that are rendered as null.
+func normalizeAsRendered(written, rendered json.RawMessage) (json.RawMessage, error) {
+	var fields, renderedFields map[string]json.RawMessage
+	if json.Unmarshal(written, &fields) != nil || json.Unmarshal(rendered, &renderedFields) != nil {
+		return rendered, nil // not a JSON object, so use the rendered value
 	}
-	for name, value := range members {
-		as, there := seen[name]
-		if string(as) == "null" {
-			delete(members, name)
+	for name, value := range fields {
+		renderedValue, ok := renderedFields[name]
+		if string(renderedValue) == "null" {
+			delete(fields, name)
 			continue
 		}
-		if !there || amjson.Absent(value) {
+		if !ok || amjson.IsAbsent(value) {
 			continue
 		}
 		var err error
-		if members[name], err = asShown(value, as); err != nil {
+		if fields[name], err = normalizeAsRendered(value, renderedValue); err != nil {
 			return nil, err
 		}
 	}
-	return amjson.Marshal(members)
+	return amjson.Marshal(fields)
 }

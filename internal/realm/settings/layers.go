@@ -9,16 +9,15 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Documents are the ids of a realm's settings documents, GlobalDocuments those
-// of the whole deployment's.
-func Documents() []string { return ids(places(false)) }
+// RealmDocumentIDs returns the IDs of the settings documents that a realm can have.
+func RealmDocumentIDs() []string { return documentIDs(documentSpecs(false)) }
 
-// GlobalDocuments are the ids of the settings documents of the whole deployment.
-func GlobalDocuments() []string { return ids(places(true)) }
+// GlobalDocumentIDs returns the IDs of the global settings documents, which apply to all realms.
+func GlobalDocumentIDs() []string { return documentIDs(documentSpecs(true)) }
 
-// DocumentPlace is where AM's API serves a settings document, below realm-config
-// or global-config.
-func DocumentPlace(id string) string {
+// DocumentPath returns the URL path at which AM's API serves a settings document, relative to
+// realm-config or global-config.
+func DocumentPath(id string) string {
 	switch id {
 	case realm.DocumentAuthentication:
 		return "authentication"
@@ -32,221 +31,227 @@ func DocumentPlace(id string) string {
 	return "services/" + id
 }
 
-func ids(all []place) []string {
-	names := make([]string, len(all))
-	for i, p := range all {
-		names[i] = p.id
+func documentIDs(specs []documentSpec) []string {
+	names := make([]string, len(specs))
+	for i, spec := range specs {
+		names[i] = spec.id
 	}
 	return names
 }
 
-// place is where a settings document stands.
-type place struct {
+// documentSpec describes one kind of settings document: its ID, layout and attributes.
+type documentSpec struct {
 	id string
-	// within is the member that holds the attributes; empty for the top.
-	within     string
-	attributes func(*draft) []attribute
+	// wrapperKey is the JSON key under which the attributes are nested, or empty if they are
+	// top-level.
+	wrapperKey string
+	attributes func(*builder) []attribute
 }
 
-// places lists the documents of a realm, or of the whole deployment, the weaker
-// before the stronger; "authentication" is the first.
-func places(global bool) []place {
+// documentSpecs lists the global or the per-realm settings documents. Later documents override
+// earlier ones. "authentication" is always first.
+func documentSpecs(global bool) []documentSpec {
 	if global {
 		const defaults = "defaults"
-		return []place{
-			{realm.DocumentAuthentication, defaults, authentication},
-			{realm.DocumentSession, "", session},
-			{realm.DocumentProperties, defaults, propertyList},
-			{realm.DocumentValidation, defaults, validation},
-			{realm.DocumentProvider, defaults, provider},
-			{realm.DocumentSojourn, defaults, own},
-			{realm.DocumentPlatform, "", platform},
-			{realm.DocumentREST, "", api},
-			{realm.DocumentServerSession, "", serverSession},
-			{realm.DocumentServerSecurity, "", serverSecurity},
-			{realm.DocumentServerAdvanced, "", serverAdvanced},
+		return []documentSpec{
+			{realm.DocumentAuthentication, defaults, authenticationAttributes},
+			{realm.DocumentSession, "", sessionAttributes},
+			{realm.DocumentProperties, defaults, propertyAllowlistAttributes},
+			{realm.DocumentValidation, defaults, validationAttributes},
+			{realm.DocumentProvider, defaults, providerAttributes},
+			{realm.DocumentSojourn, defaults, sojournAttributes},
+			{realm.DocumentPlatform, "", platformAttributes},
+			{realm.DocumentREST, "", restAttributes},
+			{realm.DocumentServerSession, "", serverSessionAttributes},
+			{realm.DocumentServerSecurity, "", serverSecurityAttributes},
+			{realm.DocumentServerAdvanced, "", serverAdvancedAttributes},
 		}
 	}
-	return []place{
-		{realm.DocumentAuthentication, "", authentication},
-		{realm.DocumentSession, "", sessionAndProperties},
-		{realm.DocumentProperties, "", propertyList},
-		{realm.DocumentValidation, "", validation},
-		{realm.DocumentProvider, "", provider},
-		{realm.DocumentSojourn, "", own},
+	return []documentSpec{
+		{realm.DocumentAuthentication, "", authenticationAttributes},
+		{realm.DocumentSession, "", realmSessionAttributes},
+		{realm.DocumentProperties, "", propertyAllowlistAttributes},
+		{realm.DocumentValidation, "", validationAttributes},
+		{realm.DocumentProvider, "", providerAttributes},
+		{realm.DocumentSojourn, "", sojournAttributes},
 	}
 }
 
-// Optional reports whether a realm has a settings document only after somebody has made it, and
-// does without what it is about until then.
-func Optional(id string) bool { return id == realm.DocumentProvider }
+// IsOptional reports whether a realm has the settings document id only after it is explicitly
+// created. Until then, the feature that the document configures is disabled.
+func IsOptional(id string) bool { return id == realm.DocumentProvider }
 
-func (l Layers) has(id string) bool { return !Optional(id) || !amjson.Absent(l.Own[id]) }
+func (l Layers) hasDocument(id string) bool { return !IsOptional(id) || !amjson.IsAbsent(l.Realm[id]) }
 
-// sessionAndProperties are a realm's attributes of the document "session", where
-// the list of session properties stood once.
-func sessionAndProperties(d *draft) []attribute {
-	older := propertyList(d)
-	for i := range older {
-		older[i].about = "The older location of the session property allowlist. The list in `" + realm.DocumentProperties + "` takes precedence."
+// realmSessionAttributes returns the attributes of a realm's "session" document, including the
+// session property allowlist, which used to be stored there.
+func realmSessionAttributes(b *builder) []attribute {
+	legacy := propertyAllowlistAttributes(b)
+	for i := range legacy {
+		legacy[i].description = "The older location of the session property allowlist. The list in `" + realm.DocumentProperties + "` takes precedence."
 	}
-	return append(session(d), wide(older...)...)
+	return append(sessionAttributes(b), markGlobalInAM(legacy...)...)
 }
 
-// Layers are what a realm's settings are made of, the weakest first: AM's
-// defaults, the process, documents of the whole deployment, documents of the
-// realm. Documents go by their ids; each may be absent, and so may each
-// attribute.
+// Layers holds the sources of a realm's settings. From lowest to highest precedence, they are AM's
+// defaults, the process configuration, the global documents and the realm's documents. Documents
+// are keyed by ID. Any document or attribute may be absent.
 type Layers struct {
-	Process     realm.Deployment
-	Global, Own map[string]json.RawMessage
+	Process       realm.Deployment
+	Global, Realm map[string]json.RawMessage
 }
 
-// Settings reads the settings. All faults are reported at once, joined, each a
-// *SettingError that says what the attribute allows. What is at fault counts as
-// absent, so that the settings are good ones in any case. Attributes without a
-// meaning here are not judged.
+// Settings merges the layers into the realm's effective settings. The result is always usable,
+// because invalid values are treated as absent. The error joins one *realm.SettingError for each
+// invalid value. Most attributes without an effect are not validated.
 func (l Layers) Settings() (realm.Settings, error) {
-	d, faults := l.read()
-	return d.Settings, errors.Join(faults...)
+	b, errs := l.merge()
+	return b.Settings, errors.Join(errs...)
 }
 
-func (l Layers) read() (*draft, []error) {
-	d := newDraft(l.Process)
-	faults := d.layer(places(true), l.Global)
-	faults = append(faults, d.layer(places(false), l.Own)...)
-	if l.has(realm.DocumentProvider) {
-		p := d.provider
-		if d.claimsByClass {
-			p.ClaimsScript = ""
+// merge applies the global documents and then the realm's documents to the defaults. It returns the
+// result and all validation errors.
+func (l Layers) merge() (*builder, []error) {
+	b := newBuilder(l.Process)
+	errs := b.applyLayer(documentSpecs(true), l.Global)
+	errs = append(errs, b.applyLayer(documentSpecs(false), l.Realm)...)
+	if l.hasDocument(realm.DocumentProvider) {
+		provider := b.provider
+		if b.claimsFromJavaClass {
+			provider.ClaimsScript = ""
 		}
-		d.Provider = &p
+		b.Provider = &provider
 	}
-	return d, faults
+	return b, errs
 }
 
-// Unknown names the attributes of the documents that nobody knows, AM included,
-// as "document: path", sorted within each. They are kept.
-func (l Layers) Unknown() []string {
+// UnknownAttributes returns the attributes that neither Sojourn nor AM knows, each as "document ID:
+// path" and sorted per document. Such attributes are still stored.
+func (l Layers) UnknownAttributes() []string {
 	var unknown []string
-	d := newDraft(l.Process)
-	for _, p := range places(true) {
-		unknown = append(unknown, p.open(d, l.Global).unknown()...)
+	b := newBuilder(l.Process)
+	for _, spec := range documentSpecs(true) {
+		unknown = append(unknown, spec.bind(b, l.Global).unknownAttributes()...)
 	}
-	for _, p := range places(false) {
-		unknown = append(unknown, p.open(d, l.Own).unknown()...)
+	for _, spec := range documentSpecs(false) {
+		unknown = append(unknown, spec.bind(b, l.Realm).unknownAttributes()...)
 	}
 	return unknown
 }
 
-// Document is what the configuration API shows of a realm's settings document:
-// every attribute, as stored where it has a value there, else as it is in force,
-// else, where it has no meaning here, by AM's default. Secrets are shown as null.
-// ErrNoDocument means that there is none with this id, or that the realm does without.
-func (l Layers) Document(id string) (json.RawMessage, error) {
-	if !l.has(id) {
+// RenderDocument returns a realm's settings document as the configuration API shows it. Each
+// attribute has its stored value, or else its effective value, or AM's default if it has no effect.
+// Secrets are null. It returns realm.ErrNoDocument for an unknown ID, or for an optional document
+// that the realm lacks.
+func (l Layers) RenderDocument(id string) (json.RawMessage, error) {
+	if !l.hasDocument(id) {
 		return nil, realm.ErrNoDocument
 	}
-	d, _ := l.read()
-	return show(d, places(false), id, l.Own, false)
+	b, _ := l.merge()
+	return renderDocument(b, documentSpecs(false), id, l.Realm, false)
 }
 
-// GlobalDocument is Document for those of the whole deployment.
-func (l Layers) GlobalDocument(id string) (json.RawMessage, error) {
-	d, _ := Layers{Process: l.Process, Global: l.Global}.read()
-	return show(d, places(true), id, l.Global, true)
+// RenderGlobalDocument is like RenderDocument, for a global settings document.
+func (l Layers) RenderGlobalDocument(id string) (json.RawMessage, error) {
+	b, _ := Layers{Process: l.Process, Global: l.Global}.merge()
+	return renderDocument(b, documentSpecs(true), id, l.Global, true)
 }
 
-func show(d *draft, all []place, id string, stored map[string]json.RawMessage, global bool) (json.RawMessage, error) {
-	for _, p := range all {
-		if p.id == id {
-			return p.open(d, stored).show(global, p.attributes(newDraft(d.Deployment)))
+// renderDocument renders the stored settings document id for the API, with the values in b for the
+// attributes that it does not set.
+func renderDocument(b *builder, specs []documentSpec, id string, stored map[string]json.RawMessage, global bool) (json.RawMessage, error) {
+	for _, spec := range specs {
+		if spec.id == id {
+			return spec.bind(b, stored).render(global, spec.attributes(newBuilder(b.Deployment)))
 		}
 	}
 	return nil, realm.ErrNoDocument
 }
 
-func (p place) open(d *draft, stored map[string]json.RawMessage) document {
-	return document{p.id, p.within, stored[p.id], p.attributes(d)}
+// bind returns the stored document for spec, with its attributes bound to the fields of b.
+func (spec documentSpec) bind(b *builder, stored map[string]json.RawMessage) document {
+	return document{spec.id, spec.wrapperKey, stored[spec.id], spec.attributes(b)}
 }
 
-// draft is settings in the making. Some of AM's attributes make one setting
-// together.
-type draft struct {
+// builder collects a realm's settings during decoding, including the AM attributes that only affect
+// realm.Settings in combination.
+type builder struct {
 	realm.Settings
-	quotas     bool // they are switched on
-	quotaLimit int
-	unsigned   bool // client-side tokens may do without a signature
+	quotasEnabled bool // quotaLimit applies only if this is set
+	quotaLimit    int
+	allowUnsigned bool // client-side tokens may be unsigned
 
-	provider      realm.Provider // for a realm that has one
-	claimsByClass bool           // a Java class makes the claims
+	provider            realm.Provider // used only if the realm has OpenID provider settings
+	claimsFromJavaClass bool           // the claims plugin type is JAVA, so no claims script runs
 }
 
-func newDraft(process realm.Deployment) *draft {
-	d := &draft{Settings: realm.DefaultSettings(), quotaLimit: 5, provider: realm.DefaultProvider()}
-	d.Deployment, d.SuccessURL = process, process.Console
-	return d
+// newBuilder returns a builder that holds the default settings and the process configuration.
+func newBuilder(process realm.Deployment) *builder {
+	b := &builder{Settings: realm.DefaultSettings(), quotaLimit: 5, provider: realm.DefaultProvider()}
+	b.Deployment, b.SuccessURL = process, process.ConsolePath
+	return b
 }
 
-// layer reads the documents of one layer over what is there.
-func (d *draft) layer(all []place, stored map[string]json.RawMessage) []error {
-	before := *d
-	var faults []error
-	for _, p := range all {
-		opened := p.open(d, stored)
-		faults = append(faults, opened.inMemory()...)
-		faults = append(faults, opened.read()...)
+// applyLayer decodes the stored documents of one layer (global or realm) over the current settings,
+// and returns all validation errors.
+func (b *builder) applyLayer(specs []documentSpec, stored map[string]json.RawMessage) []error {
+	before := *b
+	var errs []error
+	for _, spec := range specs {
+		doc := spec.bind(b, stored)
+		errs = append(errs, doc.checkInMemorySessions()...)
+		errs = append(errs, doc.decode()...)
 	}
-	return append(faults, d.settle(&before, all, stored)...)
+	return append(errs, b.reconcile(&before, specs, stored)...)
 }
 
-// settle judges attributes together, takes back what does not fit, and draws
-// from them what they mean together.
-func (d *draft) settle(before *draft, all []place, stored map[string]json.RawMessage) []error {
-	var faults []error
-	fault := func(document, attribute, detail string) {
-		faults = append(faults, &realm.SettingError{Document: document, Attribute: attribute, Detail: detail})
+// reconcile validates the settings that depend on each other, after a layer was applied, and
+// computes derived settings. It clamps an invalid combination or resets it to the values in before.
+func (b *builder) reconcile(before *builder, specs []documentSpec, stored map[string]json.RawMessage) []error {
+	var errs []error
+	addError := func(document, attribute, detail string) {
+		errs = append(errs, &realm.SettingError{Document: document, Attribute: attribute, Detail: detail})
 	}
 	const suspended = "trees.suspendedAuthenticationTimeout"
-	if d.SuspendDuration > d.JourneyMaxDuration {
-		if set, err := all[0].open(d, stored).contents(); err == nil && !amjson.Absent(set.groups["trees"]["suspendedAuthenticationTimeout"]) {
-			fault(realm.DocumentAuthentication, suspended, fmt.Sprintf(
-				"it must not exceed the maximum duration of a journey, which is %s (trees.authenticationSessionsMaxDuration)", d.JourneyMaxDuration))
+	if b.SuspendDuration > b.JourneyMaxDuration {
+		if set, err := specs[0].bind(b, stored).parse(); err == nil && !amjson.IsAbsent(set.groups["trees"]["suspendedAuthenticationTimeout"]) {
+			addError(realm.DocumentAuthentication, suspended, fmt.Sprintf(
+				"it must not exceed the maximum duration of a journey, which is %s (trees.authenticationSessionsMaxDuration)", b.JourneyMaxDuration))
 		}
-		d.SuspendDuration = d.JourneyMaxDuration
+		b.SuspendDuration = b.JourneyMaxDuration
 	}
 	const signing = "stateless.statelessSigningType"
-	switch c := d.ClientSide; {
+	switch c := b.ClientSide; {
 	case c.Signing == realm.SigningNone && c.Encryption == realm.EncryptionNone:
-		fault(realm.DocumentSession, signing, "signing and encryption cannot both be NONE, because anyone could forge a session")
-		d.ClientSide = before.ClientSide
+		addError(realm.DocumentSession, signing, "signing and encryption cannot both be NONE, because anyone could forge a session")
+		b.ClientSide = before.ClientSide
 	case c.Signing == realm.SigningNone && c.Encryption == realm.RSAEncryption:
-		fault(realm.DocumentSession, signing, "NONE cannot be combined with RSA encryption, because anyone with the public key could forge a session")
-		d.ClientSide = before.ClientSide
-	case c.Signing == realm.SigningNone && !d.unsigned:
-		fault(realm.DocumentSession, signing, "NONE requires org.forgerock.openam.session.stateless.signing.allownone to be true")
-		d.ClientSide = before.ClientSide
+		addError(realm.DocumentSession, signing, "NONE cannot be combined with RSA encryption, because anyone with the public key could forge a session")
+		b.ClientSide = before.ClientSide
+	case c.Signing == realm.SigningNone && !b.allowUnsigned:
+		addError(realm.DocumentSession, signing, "NONE requires org.forgerock.openam.session.stateless.signing.allownone to be true")
+		b.ClientSide = before.ClientSide
 	}
-	if err := d.Deployment.Cookies.Check(); err != nil {
-		if d.Deployment.Cookies.SameSite == realm.SameSiteNone {
-			fault(realm.DocumentServerAdvanced, "com.sun.identity.cookie.samesite", err.Error())
+	if err := b.Deployment.Cookies.Check(); err != nil {
+		if b.Deployment.Cookies.SameSite == realm.SameSiteNone {
+			addError(realm.DocumentServerAdvanced, "com.sun.identity.cookie.samesite", err.Error())
 		} else {
-			fault(realm.DocumentServerSecurity, groupCookie+".com.iplanet.am.cookie.name", err.Error())
+			addError(realm.DocumentServerSecurity, groupCookie+".com.iplanet.am.cookie.name", err.Error())
 		}
-		d.Deployment.Cookies = before.Deployment.Cookies
+		b.Deployment.Cookies = before.Deployment.Cookies
 	}
-	if d.Quota.Limit = 0; d.quotas {
-		d.Quota.Limit = d.quotaLimit
+	if b.Quota.Limit = 0; b.quotasEnabled {
+		b.Quota.Limit = b.quotaLimit
 	}
-	return faults
+	return errs
 }
 
-// GlobalWithin is the member of a document of the whole deployment that holds its
-// attributes; empty for the top.
-func GlobalWithin(id string) string {
-	for _, p := range places(true) {
-		if p.id == id {
-			return p.within
+// GlobalWrapperKey returns the JSON key under which a global document's attributes are nested, or
+// "" if they are top-level.
+func GlobalWrapperKey(id string) string {
+	for _, spec := range documentSpecs(true) {
+		if spec.id == id {
+			return spec.wrapperKey
 		}
 	}
 	return ""

@@ -195,14 +195,14 @@ func TestSamples(t *testing.T) {
 	for _, s := range settings.Reference() {
 		key := s.Document + " " + s.Path
 		known[key] = true
-		if !s.None && len(samples[key]) == 0 {
+		if !s.Ignored && len(samples[key]) == 0 {
 			t.Errorf("no samples for %s", key)
 		}
-		if s.About == "" || s.Values == "" {
+		if s.Description == "" || s.AllowedValues == "" {
 			t.Errorf("%s is not explained", key)
 		}
-		if !strings.HasSuffix(s.About, ".") {
-			t.Errorf("the description of %s is not a sentence: %q", key, s.About)
+		if !strings.HasSuffix(s.Description, ".") {
+			t.Errorf("the description of %s is not a sentence: %q", key, s.Description)
 		}
 	}
 	for key := range samples {
@@ -219,7 +219,7 @@ func TestLayers(t *testing.T) {
 		global, own := written{}, written{}
 		for _, s := range settings.Reference() {
 			key := s.Document + " " + s.Path
-			if s.None {
+			if s.Ignored {
 				continue
 			}
 			if s.Global && rapid.Bool().Draw(t, key+" globally") {
@@ -229,7 +229,7 @@ func TestLayers(t *testing.T) {
 				own[key] = rapid.SampledFrom(samples[key]).Draw(t, key)
 			}
 		}
-		l := settings.Layers{Process: realm.DefaultDeployment(), Global: global.documents(true), Own: own.documents(false)}
+		l := settings.Layers{Process: realm.DefaultDeployment(), Global: global.documents(true), Realm: own.documents(false)}
 		first, err := l.Settings()
 		if err != nil {
 			if _, ok := errors.AsType[*realm.SettingError](err); !ok {
@@ -237,18 +237,18 @@ func TestLayers(t *testing.T) {
 			}
 			return // what does not fit together has its own tests
 		}
-		if unknown := l.Unknown(); len(unknown) > 0 {
+		if unknown := l.UnknownAttributes(); len(unknown) > 0 {
 			t.Fatalf("not known: %q", unknown)
 		}
-		again := settings.Layers{Process: l.Process, Global: map[string]json.RawMessage{}, Own: map[string]json.RawMessage{}}
-		for _, id := range settings.GlobalDocuments() {
-			if again.Global[id], err = l.GlobalDocument(id); err != nil {
+		again := settings.Layers{Process: l.Process, Global: map[string]json.RawMessage{}, Realm: map[string]json.RawMessage{}}
+		for _, id := range settings.GlobalDocumentIDs() {
+			if again.Global[id], err = l.RenderGlobalDocument(id); err != nil {
 				t.Fatal(err)
 			}
 		}
-		for _, id := range settings.Documents() {
-			if again.Own[id], err = l.Document(id); errors.Is(err, realm.ErrNoDocument) && l.Own[id] == nil {
-				delete(again.Own, id)
+		for _, id := range settings.RealmDocumentIDs() {
+			if again.Realm[id], err = l.RenderDocument(id); errors.Is(err, realm.ErrNoDocument) && l.Realm[id] == nil {
+				delete(again.Realm, id)
 			} else if err != nil {
 				t.Fatal(err)
 			}
@@ -266,7 +266,7 @@ func TestLayers(t *testing.T) {
 
 // model compares what is in force with what was written, attribute by attribute.
 func model(t *rapid.T, l settings.Layers, global, own written) {
-	all, err := l.InForce()
+	all, err := l.EffectiveSettings()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -324,7 +324,7 @@ func plain(s realm.Settings) realm.Settings {
 		s.Provider = p
 	}
 	for _, list := range []*[]string{
-		&p.DefaultScopes, &p.Claims, &p.DefaultACR, &s.SessionProperties, &s.GotoPatterns, &s.NotifiedProperties, &s.ZeroPage.Referrers, &s.Deployment.Cookies.Domains, &s.Account.Attributes,
+		&p.DefaultScopes, &p.Claims, &p.DefaultACR, &s.SessionProperties, &s.GotoPatterns, &s.NotifiedProperties, &s.ZeroPage.Referrers, &s.Deployment.Cookies.Domains, &s.Account.EditableAttributes,
 		&s.Roles.Administrators, &s.Roles.Support, &s.Roles.Readers, &s.MFA.Groups, &s.LoginJourneys,
 	} {
 		if len(*list) == 0 {
@@ -343,7 +343,7 @@ func FuzzLayers(f *testing.F) {
 	f.Fuzz(func(t *testing.T, id, own, global string) {
 		l := settings.Layers{
 			Process: realm.DefaultDeployment(),
-			Own:     map[string]json.RawMessage{id: []byte(own)}, Global: map[string]json.RawMessage{id: []byte(global)},
+			Realm:   map[string]json.RawMessage{id: []byte(own)}, Global: map[string]json.RawMessage{id: []byte(global)},
 		}
 		first, err := l.Settings()
 		if first.JourneyMaxDuration <= 0 || first.MaxSession <= 0 || first.Deployment.Cookies.Check() != nil {
@@ -352,10 +352,10 @@ func FuzzLayers(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if !slices.Contains(settings.Documents(), id) {
+		if !slices.Contains(settings.RealmDocumentIDs(), id) {
 			return
 		}
-		if l.Own[id], err = l.Document(id); err != nil {
+		if l.Realm[id], err = l.RenderDocument(id); err != nil {
 			t.Fatal(err)
 		}
 		again, err := l.Settings()
@@ -423,7 +423,7 @@ func TestWhatAttributesMeanTogether(t *testing.T) {
 			"session":         []byte(`{"quotas":{"iplanet-am-session-enable-session-constraint":"ON"},"dynamic":{"quotaLimit":9}}`),
 			"server-advanced": []byte(`{"org.forgerock.openam.session.stateless.signing.allownone":"true"}`),
 		},
-		Own: map[string]json.RawMessage{
+		Realm: map[string]json.RawMessage{
 			"session":        []byte(`{"dynamic":{"quotaLimit":2},"sessionPropertyWhitelist":["old"],"stateless":{"statelessSigningType":"NONE"}}`),
 			"authentication": []byte(`{"trees":{"authenticationSessionsMaxDuration":2},"postauthprocess":{"userAttributeSessionMapping":["mail|user.mail"]}}`),
 		},
@@ -437,15 +437,15 @@ func TestWhatAttributesMeanTogether(t *testing.T) {
 	want.SessionProperties = []string{"old"}
 	want.ClientSide.Signing = realm.SigningNone
 	want.JourneyMaxDuration, want.SuspendDuration = 2*time.Minute, 2*time.Minute
-	want.SessionMapping = []realm.Mapping{{Attribute: "mail", Property: "user.mail"}}
+	want.SessionMapping = []realm.AttributeMapping{{Attribute: "mail", Property: "user.mail"}}
 	if !reflect.DeepEqual(s, want) {
 		t.Errorf("got %+v\nwant %+v", s, want)
 	}
-	l.Own["amSessionPropertyWhitelist"] = []byte(`{"sessionPropertyWhitelist":["new"]}`)
+	l.Realm["amSessionPropertyWhitelist"] = []byte(`{"sessionPropertyWhitelist":["new"]}`)
 	if s, err = l.Settings(); err != nil || !slices.Equal(s.SessionProperties, []string{"new"}) {
 		t.Errorf("properties %q, %v", s.SessionProperties, err)
 	}
-	if s, err = (settings.Layers{Process: l.Process, Own: l.Own}).Settings(); err == nil || s.Quota.Limit != 0 {
+	if s, err = (settings.Layers{Process: l.Process, Realm: l.Realm}).Settings(); err == nil || s.Quota.Limit != 0 {
 		t.Errorf("a quota of %d while quotas are off, %v", s.Quota.Limit, err)
 	}
 }
@@ -461,7 +461,7 @@ func TestProcessLayer(t *testing.T) {
 	if err != nil || s.Deployment.Cookies.Name != "theirs" || s.Deployment.Cookies.LBValue != "07" {
 		t.Errorf("%+v, %v", s.Deployment.Cookies, err)
 	}
-	all, err := l.InForce()
+	all, err := l.EffectiveSettings()
 	if err != nil {
 		t.Fatal(err)
 	}

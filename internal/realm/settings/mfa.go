@@ -11,18 +11,18 @@ import (
 func mfaAttributes(m *realm.MFA) []attribute {
 	const group = "mfa"
 	return []attribute{
-		choices(group, "mode", &m.Mode,
+		enumAttr(group, "mode", &m.Mode,
 			choice[realm.MFAMode]{"journey", realm.MFAJourney}, choice[realm.MFAMode]{"builtIn", realm.MFABuiltIn},
 			choice[realm.MFAMode]{"enrolled", realm.MFAEnrolled}, choice[realm.MFAMode]{"always", realm.MFAAlways}).
-			does("When the server requires MFA. `journey`: each journey decides. `builtIn`: users who have a second factor " +
+			withDescription("When the server requires MFA. `journey`: each journey decides. `builtIn`: users who have a second factor " +
 				"must use it in the built-in journeys. `enrolled`: users who have a second factor must use it in every " +
 				"journey. `always`: every user needs a second factor and is asked to enroll one."),
-		texts(group, "groups", &m.Groups, checkGroupName).
-			does("Members of these groups always need MFA."),
-		choices(group, "role", &m.Role,
+		stringListAttr(group, "groups", &m.Groups, checkGroupName).
+			withDescription("Members of these groups always need MFA."),
+		enumAttr(group, "role", &m.Role,
 			choice[realm.Role]{"none", realm.User}, choice[realm.Role]{realm.Reader.String(), realm.Reader},
 			choice[realm.Role]{realm.Support.String(), realm.Support}, choice[realm.Role]{realm.Administrator.String(), realm.Administrator}).
-			does("Users with this role or a higher one always need MFA."),
+			withDescription("Users with this role or a higher one always need MFA."),
 	}
 }
 

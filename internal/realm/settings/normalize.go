@@ -11,49 +11,48 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Arrange makes a settings document of what people write: names as lists of
-// settings print them, "dynamic.maxIdleTime", go into their groups, and the
-// attributes of a document of the whole deployment to where AM has them. found
-// are the paths of the attributes that it sets, unknown the names that nobody
-// knows, AM included; both sorted.
-func Arrange(id string, global bool, body json.RawMessage) (arranged json.RawMessage, found, unknown []string, err error) {
-	all := places(global)
-	at := slices.IndexFunc(all, func(p place) bool { return p.id == id })
-	if at < 0 {
+// Normalize converts a hand-written settings document to AM's structure. It moves dotted names such
+// as "dynamic.maxIdleTime" into their groups and, for a global document, nests the attributes where
+// AM expects them. It also returns the sorted paths of the attributes that are set (found), and of
+// those that neither Sojourn nor AM knows (unknown).
+func Normalize(id string, global bool, body json.RawMessage) (normalized json.RawMessage, found, unknown []string, err error) {
+	specs := documentSpecs(global)
+	i := slices.IndexFunc(specs, func(p documentSpec) bool { return p.id == id })
+	if i < 0 {
 		return nil, nil, nil, realm.ErrNoDocument
 	}
-	d := all[at].open(newDraft(realm.DefaultDeployment()), nil)
-	if err := amjson.Check(body, realm.MaxDocument); err != nil {
-		return nil, nil, nil, d.fault("", err)
+	d := specs[i].bind(newBuilder(realm.DefaultDeployment()), nil)
+	if err := amjson.Check(body, realm.MaxDocumentBytes); err != nil {
+		return nil, nil, nil, d.settingError("", err)
 	}
 	top, err := amjson.Object(body)
 	if err != nil {
-		return nil, nil, nil, d.fault("", err)
+		return nil, nil, nil, d.settingError("", err)
 	}
-	around := map[string]json.RawMessage{}
+	outer := map[string]json.RawMessage{}
 	for _, name := range []string{"_id", "_rev", "_type"} {
 		delete(top, name)
 	}
-	if inner, ok := top[d.within]; ok && d.within != "" {
-		delete(top, d.within)
-		around = top
+	if inner, ok := top[d.wrapperKey]; ok && d.wrapperKey != "" {
+		delete(top, d.wrapperKey)
+		outer = top
 		if top, err = amjson.Object(inner); err != nil {
-			return nil, nil, nil, d.fault(d.within, err)
+			return nil, nil, nil, d.settingError(d.wrapperKey, err)
 		}
 	}
-	if err := d.group(top); err != nil {
+	if err := d.nestDottedNames(top); err != nil {
 		return nil, nil, nil, err
 	}
 	if d.raw, err = amjson.Marshal(top); err != nil {
 		return nil, nil, nil, err
 	}
-	if d.within != "" {
-		around[d.within] = d.raw
-		if d.raw, err = amjson.Marshal(around); err != nil {
+	if d.wrapperKey != "" {
+		outer[d.wrapperKey] = d.raw
+		if d.raw, err = amjson.Marshal(outer); err != nil {
 			return nil, nil, nil, err
 		}
 	}
-	c, err := d.contents()
+	c, err := d.parse()
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -63,25 +62,25 @@ func Arrange(id string, global bool, body json.RawMessage) (arranged json.RawMes
 			continue
 		}
 		found = append(found, a.path())
-		if err := a.several(value); err != nil {
-			return nil, nil, nil, d.fault(a.path(), err)
+		if err := a.checkAmbiguousList(value); err != nil {
+			return nil, nil, nil, d.settingError(a.path(), err)
 		}
 	}
 	slices.Sort(found)
-	return d.raw, slices.Compact(found), d.unknown(), nil
+	return d.raw, slices.Compact(found), d.unknownAttributes(), nil
 }
 
-// several refuses one text that may be several: "a, b" would be an entry that
-// nothing matches.
-func (a attribute) several(raw json.RawMessage) error {
-	if !a.list || amjson.Shape(raw) != "a string" {
+// checkAmbiguousList returns an error if a list attribute is given one string that looks like
+// several values. "a, b" would otherwise become a single entry that matches nothing.
+func (a attribute) checkAmbiguousList(raw json.RawMessage) error {
+	if !a.isList || amjson.DescribeType(raw) != "a string" {
 		return nil
 	}
-	text, err := amjson.Text(raw)
-	if err != nil || !strings.ContainsAny(text, ",;\n") {
+	s, err := amjson.String(raw)
+	if err != nil || !strings.ContainsAny(s, ",;\n") {
 		return err
 	}
-	parts := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(",; \r\n\t", r) })
+	parts := strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune(",; \r\n\t", r) })
 	list, err := amjson.Marshal(parts)
 	if err != nil {
 		return err
@@ -89,25 +88,26 @@ func (a attribute) several(raw json.RawMessage) error {
 	return fmt.Errorf("%.200s is ambiguous: write %.200s for several values, or [%.200s] for one value", raw, list, raw)
 }
 
-// group moves members with dotted names into their groups.
-func (d document) group(top map[string]json.RawMessage) error {
+// nestDottedNames moves each top-level field with a dotted name, such as "dynamic.maxIdleTime",
+// into the object of its group.
+func (d document) nestDottedNames(top map[string]json.RawMessage) error {
 	for _, a := range d.attributes {
-		value, there := top[a.path()]
-		if a.group == "" || !there {
+		value, ok := top[a.path()]
+		if a.group == "" || !ok {
 			continue
 		}
-		members, err := amjson.Object(top[a.group])
+		fields, err := amjson.Object(top[a.group])
 		if err != nil {
-			return d.fault(a.group, err)
+			return d.settingError(a.group, err)
 		}
-		if _, twice := members[a.name]; twice {
-			return d.fault(a.path(), errors.New("the setting is specified twice"))
+		if _, duplicate := fields[a.name]; duplicate {
+			return d.settingError(a.path(), errors.New("the setting is specified twice"))
 		}
-		if members == nil {
-			members = map[string]json.RawMessage{}
+		if fields == nil {
+			fields = map[string]json.RawMessage{}
 		}
-		members[a.name] = value
-		if top[a.group], err = amjson.Marshal(members); err != nil {
+		fields[a.name] = value
+		if top[a.group], err = amjson.Marshal(fields); err != nil {
 			return err
 		}
 		delete(top, a.path())

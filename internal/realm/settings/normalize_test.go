@@ -38,7 +38,7 @@ func TestArrange(t *testing.T) {
 		"a null takes back": {"session", false, `{"dynamic.maxIdleTime":null}`, `{"dynamic":{"maxIdleTime":null}}`, []string{"dynamic.maxIdleTime"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, found, unknown, err := Arrange(tc.id, tc.global, []byte(tc.body))
+			got, found, unknown, err := Normalize(tc.id, tc.global, []byte(tc.body))
 			if err != nil || string(got) != tc.want || !slices.Equal(found, tc.found) || !slices.Equal(unknown, tc.unknown) {
 				t.Errorf("%s, %q, %q, %v; want %s, %q, %q", got, found, unknown, err, tc.want, tc.found, tc.unknown)
 			}
@@ -46,15 +46,15 @@ func TestArrange(t *testing.T) {
 	}
 	for _, body := range []string{`{"dynamic.maxIdleTime":1,"dynamic":{"maxIdleTime":2}}`, `{"dynamic.maxIdleTime":1,"dynamic":3}`, `[]`, `{`, `{"a":1,"a":2}`} {
 		var wrong *realm.SettingError
-		if got, _, _, err := Arrange("session", false, []byte(body)); !errors.As(err, &wrong) {
+		if got, _, _, err := Normalize("session", false, []byte(body)); !errors.As(err, &wrong) {
 			t.Errorf("%s became %s, %v", body, got, err)
 		}
 	}
-	_, _, _, err := Arrange("validation", false, []byte(`{"validGotoDestinations":"https://a.example/*, https://b.example/*"}`))
+	_, _, _, err := Normalize("validation", false, []byte(`{"validGotoDestinations":"https://a.example/*, https://b.example/*"}`))
 	if err == nil || !strings.Contains(err.Error(), `write ["https://a.example/*","https://b.example/*"] for several values, or ["https://a.example/*, https://b.example/*"]`) {
 		t.Error(err)
 	}
-	if _, _, _, err := Arrange("none", false, []byte(`{}`)); !errors.Is(err, realm.ErrNoDocument) {
+	if _, _, _, err := Normalize("none", false, []byte(`{}`)); !errors.Is(err, realm.ErrNoDocument) {
 		t.Error(err)
 	}
 }
@@ -72,7 +72,7 @@ func TestStored(t *testing.T) {
 		{"authentication", true, `{"defaults":{"accountlockout":{"loginFailureLockoutMode":"True","loginFailureCount":5.0}}}`, `{"defaults":{"accountlockout":{"loginFailureCount":5,"loginFailureLockoutMode":true}}}`},
 		{"authentication", false, `{"security":{"sharedSecret":"s"}}`, `{"security":{}}`},
 	} {
-		if got, err := (Layers{}).Stored(tc.id, []byte(tc.body), tc.global); err != nil || string(got) != tc.want {
+		if got, err := (Layers{}).PrepareForStorage(tc.id, []byte(tc.body), tc.global); err != nil || string(got) != tc.want {
 			t.Errorf("%s became %s, %v; want %s", tc.body, got, err, tc.want)
 		}
 	}

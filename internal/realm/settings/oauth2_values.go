@@ -1,6 +1,6 @@
 package settings
 
-// How AM writes values of providers and clients.
+// This file defines the attribute types for AM's OpenID provider and OAuth client settings.
 
 import (
 	"cmp"
@@ -18,121 +18,129 @@ import (
 	"sojourn/internal/realm"
 )
 
-// orNull shows an empty text as null.
-func orNull(a attribute, text *string) attribute {
-	a.show = func() any {
-		if *text == "" {
+// encodeEmptyAsNull changes the string attribute a so that it is shown as JSON null when *value is
+// empty.
+func encodeEmptyAsNull(a attribute, value *string) attribute {
+	a.encode = func() any {
+		if *value == "" {
 			return nil
 		}
-		return *text
+		return *value
 	}
 	return a
 }
 
-// inLocale takes "text" or "locale|text" apart.
-func inLocale(entry string) (locale, text string) {
-	locale, text, named := strings.Cut(entry, "|")
-	if !named || locale != "" && checkLocale(locale) != nil {
+// splitLocale splits an entry of the form "locale|text". If the entry has no valid locale prefix,
+// the whole entry is the text.
+func splitLocale(entry string) (locale, text string) {
+	locale, text, hasLocale := strings.Cut(entry, "|")
+	if !hasLocale || locale != "" && checkLocale(locale) != nil {
 		return "", entry
 	}
 	return locale, text
 }
 
-// localeTexts is a list of "text" or "locale|text".
-func localeTexts(group, name string, to *map[string]string) attribute {
-	read := func(raw json.RawMessage) (map[string]string, error) {
-		list, err := amjson.Texts(raw)
+// localizedStringAttr defines a setting that is a list of "text" or "locale|text" entries, stored
+// in *dst by locale.
+func localizedStringAttr(group, name string, dst *map[string]string) attribute {
+	decode := func(raw json.RawMessage) (map[string]string, error) {
+		list, err := amjson.Strings(raw)
 		if err != nil || len(list) == 0 {
 			return nil, err
 		}
-		all := map[string]string{}
+		byLocale := map[string]string{}
 		for _, entry := range list {
-			if locale, text := inLocale(entry); text != "" {
-				all[locale] = text
+			if locale, text := splitLocale(entry); text != "" {
+				byLocale[locale] = text
 			}
 		}
-		return all, nil
+		return byLocale, nil
 	}
-	return value(group, name, "list of `text` or `locale|text`", to, read, func(all map[string]string) any { return shownTexts("", all) })
+	return newAttribute(group, name, "list of `text` or `locale|text`", dst, decode, func(byLocale map[string]string) any { return formatLocalized("", byLocale) })
 }
 
-// shownTexts writes texts by locale, each behind what begins it.
-func shownTexts(begin string, all map[string]string) []string {
+// formatLocalized converts translations to AM's "locale|text" entries, sorted by locale, and
+// prepends prefix to each.
+func formatLocalized(prefix string, byLocale map[string]string) []string {
 	list := []string{}
-	for _, locale := range slices.Sorted(maps.Keys(all)) {
-		list = append(list, begin+strings.TrimPrefix(locale+"|"+all[locale], "|"))
+	for _, locale := range slices.Sorted(maps.Keys(byLocale)) {
+		list = append(list, prefix+strings.TrimPrefix(locale+"|"+byLocale[locale], "|"))
 	}
 	return list
 }
 
-// scopeValues is how AM writes scopes and claims.
-const scopeValues = "list of `name`, `name|text` or `name|locale|text`"
+// scopeListFormat documents AM's format for lists of scopes and claims.
+const scopeListFormat = "list of `name`, `name|text` or `name|locale|text`"
 
-// scopes are texts by scope and locale.
-func scopes(group, name string, to *map[string]map[string]string) attribute {
-	read := func(raw json.RawMessage) (map[string]map[string]string, error) {
-		list, err := amjson.Texts(raw)
+// scopeDescriptionsAttr defines a setting that lists scopes with optional descriptions, stored in
+// *dst by scope and then by locale.
+func scopeDescriptionsAttr(group, name string, dst *map[string]map[string]string) attribute {
+	decode := func(raw json.RawMessage) (map[string]map[string]string, error) {
+		list, err := amjson.Strings(raw)
 		if err != nil || len(list) == 0 {
 			return nil, err
 		}
-		all := map[string]map[string]string{}
+		byScope := map[string]map[string]string{}
 		for _, entry := range list {
 			scope, rest, described := strings.Cut(entry, "|")
 			if scope == "" {
 				continue
 			}
-			if all[scope] == nil {
-				all[scope] = map[string]string{}
+			if byScope[scope] == nil {
+				byScope[scope] = map[string]string{}
 			}
 			if described {
-				locale, text := inLocale(rest)
-				all[scope][locale] = text
+				locale, text := splitLocale(rest)
+				byScope[scope][locale] = text
 			}
 		}
-		return all, nil
+		return byScope, nil
 	}
-	a := value(group, name, scopeValues, to, read, func(all map[string]map[string]string) any {
+	a := newAttribute(group, name, scopeListFormat, dst, decode, func(byScope map[string]map[string]string) any {
 		list := []string{}
-		for _, scope := range slices.Sorted(maps.Keys(all)) {
-			if len(all[scope]) == 0 {
+		for _, scope := range slices.Sorted(maps.Keys(byScope)) {
+			if len(byScope[scope]) == 0 {
 				list = append(list, scope)
 			}
-			list = append(list, shownTexts(scope+"|", all[scope])...)
+			list = append(list, formatLocalized(scope+"|", byScope[scope])...)
 		}
 		return list
 	})
-	a.list = true
+	a.isList = true
 	return a
 }
 
-// firstParts are names in the order in which they are written, each perhaps with a text.
-func firstParts(group, name string, to *[]string) attribute {
-	a := texts(group, name, to, nil)
-	a.values = scopeValues
-	a.read = func(raw json.RawMessage) error {
-		list, err := amjson.Texts(raw)
+// nameListAttr defines a setting that lists scopes or claims as "name" or "name|description". It
+// stores only the names in *dst, in order and without duplicates.
+func nameListAttr(group, name string, dst *[]string) attribute {
+	a := stringListAttr(group, name, dst, nil)
+	a.allowedValues = scopeListFormat
+	a.decode = func(raw json.RawMessage) error {
+		list, err := amjson.Strings(raw)
 		if err != nil {
 			return err
 		}
-		var first []string
+		var names []string
 		for _, entry := range list {
 			scope, _, _ := strings.Cut(entry, "|")
 			if strings.ContainsAny(scope, " \t\r\n\"\\") {
 				return fmt.Errorf("%.80q is not a valid name: put each name in a separate list entry", scope)
 			}
-			if scope != "" && !slices.Contains(first, scope) {
-				first = append(first, scope)
+			if scope != "" && !slices.Contains(names, scope) {
+				names = append(names, scope)
 			}
 		}
-		*to = first
+		*dst = names
 		return nil
 	}
 	return a
 }
 
-func signing(group, name string, to *string) attribute {
-	return value(group, name, "JWS algorithm", to, func(raw json.RawMessage) (string, error) {
-		algorithm, err := amjson.Text(raw)
+// signingAlgAttr defines a setting for a JWS algorithm. Values other than RS256, PS256 and ES256
+// select RS256.
+func signingAlgAttr(group, name string, dst *string) attribute {
+	return newAttribute(group, name, "JWS algorithm", dst, func(raw json.RawMessage) (string, error) {
+		algorithm, err := amjson.String(raw)
 		if err == nil && !slices.Contains([]string{"RS256", "PS256", "ES256"}, algorithm) {
 			algorithm = "RS256"
 		}
@@ -140,15 +148,16 @@ func signing(group, name string, to *string) attribute {
 	}, nil)
 }
 
-// keySet is a JWK set, as a text or as it is.
-func keySet(group, name string, to *string) attribute {
-	return orNull(value(group, name, "JWK set, as a string or an object", to, func(raw json.RawMessage) (string, error) {
-		if amjson.Shape(raw) == "a string" {
-			text, err := amjson.Text(raw)
-			if err != nil || strings.TrimSpace(text) == "" {
+// jwkSetAttr defines a setting that holds a JWK set, either as a JSON object or as a string that
+// contains one.
+func jwkSetAttr(group, name string, dst *string) attribute {
+	return encodeEmptyAsNull(newAttribute(group, name, "JWK set, as a string or an object", dst, func(raw json.RawMessage) (string, error) {
+		if amjson.DescribeType(raw) == "a string" {
+			s, err := amjson.String(raw)
+			if err != nil || strings.TrimSpace(s) == "" {
 				return "", err
 			}
-			raw = json.RawMessage(text)
+			raw = json.RawMessage(s)
 		}
 		var set struct {
 			Keys []struct {
@@ -159,15 +168,16 @@ func keySet(group, name string, to *string) attribute {
 			return "", errors.New(`not a valid JWK set: expected {"keys":[{"kty":...}]}`)
 		}
 		return string(raw), nil
-	}, nil), to)
+	}, nil), dst)
 }
 
-// checkCertificate takes what has one in PEM, or nothing.
-func checkCertificate(text string) error {
-	if text == "" {
+// checkCertificate returns an error unless certPEM is empty or contains a PEM-encoded X.509
+// certificate.
+func checkCertificate(certPEM string) error {
+	if certPEM == "" {
 		return nil
 	}
-	block, _ := pem.Decode([]byte(text))
+	block, _ := pem.Decode([]byte(certPEM))
 	if block == nil {
 		return errors.New("not a PEM certificate: expected -----BEGIN CERTIFICATE-----")
 	}
@@ -175,59 +185,61 @@ func checkCertificate(text string) error {
 	return err
 }
 
-// lasting is a life in seconds, of which -1 is one without an end.
-func lasting(group, name string, to *time.Duration, low int64) attribute {
-	read := func(raw json.RawMessage) (time.Duration, error) {
-		if n, err := amjson.Whole(raw, -1, -1); err == nil && n == -1 {
+// lifetimeAttr defines a token lifetime setting in seconds, which must be at least low, or -1 for
+// no expiry.
+func lifetimeAttr(group, name string, dst *time.Duration, low int64) attribute {
+	decode := func(raw json.RawMessage) (time.Duration, error) {
+		if n, err := amjson.Int(raw, -1, -1); err == nil && n == -1 {
 			return realm.Forever, nil
 		}
-		n, err := amjson.Units(raw, low)
+		n, err := amjson.DurationUnits(raw, low)
 		return amjson.Duration(n, time.Second), err
 	}
-	a := value(group, name, fmt.Sprintf("seconds, at least %d, or -1 for no expiry", low), to, read, func(d time.Duration) any {
+	a := newAttribute(group, name, fmt.Sprintf("seconds, at least %d, or -1 for no expiry", low), dst, decode, func(d time.Duration) any {
 		if d == realm.Forever {
 			return -1
 		}
-		return amjson.Count(d, time.Second)
+		return amjson.CountUnits(d, time.Second)
 	})
 	a.unit = time.Second
 	return a
 }
 
-// journeys are texts by name.
-func journeys(group, name string, to *map[string]string) attribute {
-	read := func(raw json.RawMessage) (map[string]string, error) {
-		members, err := amjson.Object(raw)
-		if err != nil || len(members) == 0 {
+// journeyMapAttr defines a setting that is a JSON object with journey names as its values.
+func journeyMapAttr(group, name string, dst *map[string]string) attribute {
+	decode := func(raw json.RawMessage) (map[string]string, error) {
+		fields, err := amjson.Object(raw)
+		if err != nil || len(fields) == 0 {
 			return nil, err
 		}
-		all := map[string]string{}
-		for _, name := range slices.Sorted(maps.Keys(members)) {
-			if all[name], err = amjson.Text(members[name]); err != nil {
+		journeys := map[string]string{}
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			if journeys[name], err = amjson.String(fields[name]); err != nil {
 				return nil, fmt.Errorf("%.80q: %w", name, err)
 			}
 		}
-		return all, nil
+		return journeys, nil
 	}
-	return value(group, name, "object with journey names as values", to, read, func(all map[string]string) any {
-		if all == nil {
+	return newAttribute(group, name, "object with journey names as values", dst, decode, func(journeys map[string]string) any {
+		if journeys == nil {
 			return map[string]string{}
 		}
-		return all
+		return journeys
 	})
 }
 
-// orEmpty is a name, or AM's word for none.
-func orEmpty(group, name, values string, to *string) attribute {
-	return value(group, name, values, to, func(raw json.RawMessage) (string, error) {
-		text, err := amjson.Text(raw)
-		if strings.EqualFold(text, realm.Unset) {
-			text = ""
+// optionalNameAttr defines a string setting in which AM's "[Empty]" marker stands for the empty
+// string.
+func optionalNameAttr(group, name, allowedValues string, dst *string) attribute {
+	return newAttribute(group, name, allowedValues, dst, func(raw json.RawMessage) (string, error) {
+		s, err := amjson.String(raw)
+		if strings.EqualFold(s, realm.Unset) {
+			s = ""
 		}
-		return text, err
-	}, func(text string) any { return cmp.Or(text, realm.Unset) })
+		return s, err
+	}, func(s string) any { return cmp.Or(s, realm.Unset) })
 }
 
-func scriptID(group, name string, to *string) attribute {
-	return orEmpty(group, name, "script ID, or `"+realm.Unset+"`: none", to)
+func scriptIDAttr(group, name string, dst *string) attribute {
+	return optionalNameAttr(group, name, "script ID, or `"+realm.Unset+"`: none", dst)
 }

@@ -10,50 +10,54 @@ import (
 	"sojourn/internal/realm"
 )
 
-// maxQuestions bounds the security questions that one user answers: each costs a hash.
+// maxQuestions limits the number of security questions per user, because each answer costs a
+// password hash.
 const maxQuestions = 10
 
-// questions are the attributes of the group "questions": security questions.
-func questions(q *realm.Questions) []attribute {
+// questionAttributes returns the attributes of the "questions" group, which configures security
+// questions.
+func questionAttributes(q *realm.SecurityQuestions) []attribute {
 	const group = "questions"
 	return []attribute{
-		textsByID(group, "object", &q.Texts).does("The security questions that users choose from, by ID and language, for example `{\"1\":{\"en\":\"...\"}}`. Answers are stored under the ID."),
-		between(group, "minimum", &q.Minimum, 1, maxQuestions).does("The number of security questions that a user must answer in the KBA Definition node, and must have answered to pass the KBA Decision node."),
-		between(group, "asked", &q.Asked, 1, maxQuestions).does("The number of security questions that the KBA Verification node asks."),
+		translationsByIDAttr(group, "object", &q.Texts).withDescription("The security questions that users choose from, by ID and language, for example `{\"1\":{\"en\":\"...\"}}`. Answers are stored under the ID."),
+		intRangeAttr(group, "minimum", &q.Minimum, 1, maxQuestions).withDescription("The number of security questions that a user must answer in the KBA Definition node, and must have answered to pass the KBA Decision node."),
+		intRangeAttr(group, "asked", &q.Asked, 1, maxQuestions).withDescription("The number of security questions that the KBA Verification node asks."),
 	}
 }
 
-// consents are the attributes of the group "consents": whom users may let have their data.
-func consents(all *map[string]map[string]string) []attribute {
+// consentAttributes returns the attributes of the "consents" group: the parties that users can
+// agree to share data with.
+func consentAttributes(consents *map[string]map[string]string) []attribute {
 	return []attribute{
-		textsByID("consents", "object", all).
-			does("The parties that the Consent Collector node asks users to share data with, by ID and " +
+		translationsByIDAttr("consents", "object", consents).
+			withDescription("The parties that the Consent Collector node asks users to share data with, by ID and " +
 				"language, for example `{\"shop\":{\"en\":\"...\"}}`. Consent is stored under the ID."),
 	}
 }
 
-// textsByID is an attribute "texts" of what has an id, and a text in each language.
-func textsByID(group, wanted string, to *map[string]map[string]string) attribute {
-	read := func(raw json.RawMessage) (map[string]map[string]string, error) {
-		members, err := amjson.Object(raw)
-		if err != nil || len(members) == 0 {
+// translationsByIDAttr defines the "texts" setting of group: a JSON object that maps each ID to its
+// translations by locale.
+func translationsByIDAttr(group, allowedValues string, dst *map[string]map[string]string) attribute {
+	decode := func(raw json.RawMessage) (map[string]map[string]string, error) {
+		fields, err := amjson.Object(raw)
+		if err != nil || len(fields) == 0 {
 			return nil, err
 		}
-		all := make(map[string]map[string]string, len(members))
-		for _, id := range slices.Sorted(maps.Keys(members)) {
-			if all[id], err = translations(members[id]); err != nil {
+		byID := make(map[string]map[string]string, len(fields))
+		for _, id := range slices.Sorted(maps.Keys(fields)) {
+			if byID[id], err = decodeTranslations(fields[id]); err != nil {
 				return nil, fmt.Errorf("%.40s: %w", id, err)
 			}
-			if len(all[id]) == 0 {
+			if len(byID[id]) == 0 {
 				return nil, fmt.Errorf("%.40s: at least one translation is required", id)
 			}
 		}
-		return all, nil
+		return byID, nil
 	}
-	return value(group, "texts", wanted, to, read, func(all map[string]map[string]string) any {
-		if all == nil {
+	return newAttribute(group, "texts", allowedValues, dst, decode, func(byID map[string]map[string]string) any {
+		if byID == nil {
 			return map[string]any{}
 		}
-		return all
+		return byID
 	})
 }

@@ -9,75 +9,77 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Setting is one attribute of a settings document, for reference and for
-// questions about what is in force.
+// Setting describes one attribute of a settings document, for the reference documentation and the
+// CLI.
 type Setting struct {
-	// Document is the document's id, Path the attribute's dotted path in it.
+	// Document is the settings document's ID. Path is the attribute's dotted path in that document.
 	Document, Path string
-	// Global and Realm say where it may be set; Wide that AM has it for the
-	// whole deployment only.
-	Global, Realm, Wide bool
-	// Values says what may be written, About what it does: or, when None is set,
-	// why it does nothing.
-	Values, About string
-	None          bool
-	// Default is in JSON. Process says that the process configuration has it.
-	Default json.RawMessage
-	Process bool
-	// Unit is what the number of a duration counts: seconds or minutes. It is zero for other settings.
+	// Global and Realm indicate whether the setting can be set globally and per realm. GlobalInAM
+	// indicates that AM has it only globally.
+	Global, Realm, GlobalInAM bool
+	// AllowedValues describes the accepted values. Description explains the setting's effect or, if
+	// Ignored is set, why it has none.
+	AllowedValues, Description string
+	Ignored                    bool
+	// Default is the default value as JSON. ProcessDefault indicates that the default comes from
+	// the process configuration.
+	Default        json.RawMessage
+	ProcessDefault bool
+	// Unit is the unit of a duration setting: a second or a minute. It is zero for other settings.
 	Unit time.Duration
 }
 
-// AnyValue is the Values of an ignored setting whose value is stored without validation.
+// AnyValue is the AllowedValues of an ignored setting whose value is stored without validation.
 const AnyValue = "any"
 
-// Reference lists every attribute that has a name here, document by document.
+// Reference describes every known global and realm setting, grouped by document.
 func Reference() []Setting {
-	d := newDraft(realm.DefaultDeployment())
-	var all []Setting
-	at := map[string]int{}
-	for _, p := range places(true) {
-		for _, a := range p.attributes(d) {
-			at[p.id+" "+a.path()] = len(all)
-			all = append(all, a.setting(p.id, true))
+	b := newBuilder(realm.DefaultDeployment())
+	var settings []Setting
+	index := map[string]int{}
+	for _, spec := range documentSpecs(true) {
+		for _, a := range spec.attributes(b) {
+			index[spec.id+" "+a.path()] = len(settings)
+			settings = append(settings, a.toSetting(spec.id, true))
 		}
 	}
-	for _, p := range places(false) {
-		for _, a := range p.attributes(d) {
-			if i, there := at[p.id+" "+a.path()]; there {
-				all[i].Realm = true
+	for _, spec := range documentSpecs(false) {
+		for _, a := range spec.attributes(b) {
+			if i, ok := index[spec.id+" "+a.path()]; ok {
+				settings[i].Realm = true
 			} else {
-				all = append(all, a.setting(p.id, false))
+				settings = append(settings, a.toSetting(spec.id, false))
 			}
 		}
 	}
-	return all
+	return settings
 }
 
-// ClientReference lists every attribute of an application that has a name here.
+// ClientReference describes every known attribute of an OAuth client.
 func ClientReference() []Setting {
-	var all []Setting
-	for _, a := range clientAttributes(newClientDraft("")) {
-		all = append(all, a.setting(clientDocument, true))
+	var settings []Setting
+	for _, a := range clientAttributes(newClientBuilder("")) {
+		settings = append(settings, a.toSetting(clientDocument, true))
 	}
-	return all
+	return settings
 }
 
-func (a attribute) setting(document string, global bool) Setting {
-	preset, err := amjson.Marshal(a.show())
+// toSetting returns the reference entry for the attribute, with its current value as the default.
+func (a attribute) toSetting(document string, global bool) Setting {
+	defaultValue, err := amjson.Marshal(a.encode())
 	if err != nil {
 		panic("realm: the default of " + a.path() + " is not valid JSON: " + err.Error())
 	}
 	return Setting{
-		Document: document, Path: a.path(), Global: global, Realm: !global, Wide: a.wide, Values: a.values, About: a.about,
-		None: a.none, Default: preset, Process: a.process, Unit: a.unit,
+		Document: document, Path: a.path(), Global: global, Realm: !global, GlobalInAM: a.globalInAM, AllowedValues: a.allowedValues, Description: a.description,
+		Ignored: a.ignored, Default: defaultValue, ProcessDefault: a.processDefault, Unit: a.unit,
 	}
 }
 
-// Origin is which layer a setting in force comes from.
+// Origin identifies the layer that a setting's effective value comes from.
 type Origin string
 
-// The layers, the weakest first.
+// The settings layers, from lowest to highest precedence.
 const (
 	FromDefault Origin = "default"
 	FromProcess Origin = "process"
@@ -85,66 +87,68 @@ const (
 	FromRealm   Origin = "realm"
 )
 
-// InForce is a setting of a realm as it is now.
-type InForce struct {
+// EffectiveSetting is the current value of a realm setting and the layer that it comes from.
+type EffectiveSetting struct {
 	Document, Path string
 	Value          json.RawMessage
 	Origin         Origin
 }
 
-// InForce lists the settings of a realm that have a meaning, with the layer that
-// each comes from. Of a document that the realm does without there is what all realms have. A text that a document has beside its meaning, such as a
-// number as a text, is shown by its meaning.
-func (l Layers) InForce() ([]InForce, error) {
-	d, _ := l.read()
-	var all []InForce
-	at := map[string]int{}
-	layer := func(ps []place, stored map[string]json.RawMessage, origin Origin) error {
-		for _, p := range ps {
-			opened := p.open(d, stored)
-			c, err := opened.contents()
+// EffectiveSettings lists the realm's settings that have an effect, each with its normalized value
+// and its origin. For an optional document that the realm lacks, it lists only the values that are
+// set globally.
+func (l Layers) EffectiveSettings() ([]EffectiveSetting, error) {
+	b, _ := l.merge()
+	var settings []EffectiveSetting
+	index := map[string]int{}
+	addLayer := func(specs []documentSpec, stored map[string]json.RawMessage, origin Origin) error {
+		for _, spec := range specs {
+			doc := spec.bind(b, stored)
+			c, err := doc.parse()
 			if err != nil {
-				c = contents{} // it counts as absent
+				c = parsedDocument{} // treat an invalid document as absent
 			}
-			defaults, trial := p.attributes(newDraft(realm.DefaultDeployment())), p.attributes(newDraft(l.Process))
-			for i, a := range opened.attributes {
-				value, was, err := shown(a, defaults[i])
+			defaults, scratch := spec.attributes(newBuilder(realm.DefaultDeployment())), spec.attributes(newBuilder(l.Process))
+			for i, a := range doc.attributes {
+				value, defaultValue, err := marshalValues(a, defaults[i])
 				if err != nil {
 					return err
 				}
-				key, now := p.id+" "+a.path(), InForce{p.id, a.path(), value, FromDefault}
+				key, setting := spec.id+" "+a.path(), EffectiveSetting{spec.id, a.path(), value, FromDefault}
 				raw := c.value(a)
-				stored := !amjson.Absent(raw) && trial[i].read(raw) == nil
+				stored := !amjson.IsAbsent(raw) && scratch[i].decode(raw) == nil
 				switch {
 				case stored:
-					now.Origin = origin
-				case a.process && string(was) != string(value):
-					now.Origin = FromProcess
+					setting.Origin = origin
+				case a.processDefault && string(defaultValue) != string(value):
+					setting.Origin = FromProcess
 				}
-				switch i, there := at[key]; {
-				case a.none:
-				case there && stored:
-					all[i] = now
-				case !there && (stored || !a.wide || origin == FromGlobal):
-					at[key] = len(all)
-					all = append(all, now)
+				switch i, ok := index[key]; {
+				case a.ignored:
+				case ok && stored:
+					settings[i] = setting
+				case !ok && (stored || !a.globalInAM || origin == FromGlobal):
+					index[key] = len(settings)
+					settings = append(settings, setting)
 				}
 			}
 		}
 		return nil
 	}
-	if err := layer(places(true), l.Global, FromGlobal); err != nil {
+	if err := addLayer(documentSpecs(true), l.Global, FromGlobal); err != nil {
 		return nil, err
 	}
-	err := layer(places(false), l.Own, FromRealm)
-	return slices.DeleteFunc(all, func(now InForce) bool { return now.Origin == FromDefault && !l.has(now.Document) }), err
+	err := addLayer(documentSpecs(false), l.Realm, FromRealm)
+	return slices.DeleteFunc(settings, func(setting EffectiveSetting) bool {
+		return setting.Origin == FromDefault && !l.hasDocument(setting.Document)
+	}), err
 }
 
-// shown is what an attribute shows, and another.
-func shown(a, other attribute) (value, was json.RawMessage, err error) {
-	if value, err = amjson.Marshal(a.show()); err != nil {
+// marshalValues returns the current values of the attributes a and defaultAttr as JSON.
+func marshalValues(a, defaultAttr attribute) (value, defaultValue json.RawMessage, err error) {
+	if value, err = amjson.Marshal(a.encode()); err != nil {
 		return nil, nil, err
 	}
-	was, err = amjson.Marshal(other.show())
-	return value, was, err
+	defaultValue, err = amjson.Marshal(defaultAttr.encode())
+	return value, defaultValue, err
 }

@@ -103,7 +103,7 @@ func TestDecodeSettingsFaults(t *testing.T) {
 		{"a key twice", `{"core":{"orgConfig":"a","orgConfig":"b"}}`, "", "", "", `settings authentication: /core: duplicate key "orgConfig"`},
 		{"two values", "{} {}", "", "", "", "unexpected data after"},
 		{"invalid UTF-8", "{\"a\":\"\xff\"}", "", "", "", "not valid UTF-8"},
-		{"too large", `{"a":"` + strings.Repeat("a", realm.MaxDocument) + `"}`, "", "", "", "larger than"},
+		{"too large", `{"a":"` + strings.Repeat("a", realm.MaxDocumentBytes) + `"}`, "", "", "", "larger than"},
 		{"too deep", strings.Repeat(`{"a":`, 70) + "1" + strings.Repeat("}", 70), "", "", "", "deeper than 64 levels"},
 	}
 	for _, tt := range tests {
@@ -128,7 +128,7 @@ func TestDecodeSettingsFaults(t *testing.T) {
 func TestUnknownSettings(t *testing.T) {
 	got := layers(stored(
 		`{"_id":"","_rev":"1","trees":{"suspendedAuthenticationTimeout":9,"zzz":1,"aaa":1},"newGroup":{"a":1}}`,
-		`{"quota":1,"dynamic":{"quotaLimit":2}}`, "", `{"journeys":{"replicas":1,"copies":1}}`)).Unknown()
+		`{"quota":1,"dynamic":{"quotaLimit":2}}`, "", `{"journeys":{"replicas":1,"copies":1}}`)).UnknownAttributes()
 	want := []string{"authentication: newGroup", "authentication: trees.aaa", "authentication: trees.zzz", "session: quota", "sojourn: journeys.copies"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -137,7 +137,7 @@ func TestUnknownSettings(t *testing.T) {
 
 func TestAuthenticationDocument(t *testing.T) {
 	t.Run("defaults", func(t *testing.T) {
-		got, err := layers(nil).Document(realm.DocumentAuthentication)
+		got, err := layers(nil).RenderDocument(realm.DocumentAuthentication)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -159,7 +159,7 @@ func TestAuthenticationDocument(t *testing.T) {
 	})
 	t.Run("stored values stay", func(t *testing.T) {
 		stored := `{"general":{"locale":"de","ours":{"a":[1]}},"security":{"sharedSecret":"hush"},"trees":{"suspendedAuthenticationTimeout":null}}`
-		raw, err := layers(map[string]json.RawMessage{"authentication": []byte(stored)}).Document(realm.DocumentAuthentication)
+		raw, err := layers(map[string]json.RawMessage{"authentication": []byte(stored)}).RenderDocument(realm.DocumentAuthentication)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,7 +175,7 @@ func TestAuthenticationDocument(t *testing.T) {
 		}
 	})
 	t.Run("not JSON", func(t *testing.T) {
-		if raw, err := layers(map[string]json.RawMessage{"authentication": []byte("[")}).Document(realm.DocumentAuthentication); err == nil {
+		if raw, err := layers(map[string]json.RawMessage{"authentication": []byte("[")}).RenderDocument(realm.DocumentAuthentication); err == nil {
 			t.Errorf("got %s", raw)
 		}
 	})
@@ -193,5 +193,5 @@ func stored(auth, session, validation, own string) map[string]json.RawMessage {
 
 // layers are those of a realm with these documents, under nothing but defaults.
 func layers(own map[string]json.RawMessage) settings.Layers {
-	return settings.Layers{Process: realm.DefaultDeployment(), Own: own}
+	return settings.Layers{Process: realm.DefaultDeployment(), Realm: own}
 }

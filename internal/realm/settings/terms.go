@@ -11,66 +11,71 @@ import (
 	"sojourn/internal/realm"
 )
 
-// terms are the attributes of the group "terms": what users accept.
-func terms(t *realm.Terms) []attribute {
+// termsAttributes returns the attributes of the "terms" group, which holds the terms and
+// conditions.
+func termsAttributes(t *realm.Terms) []attribute {
 	const group = "terms"
 	return []attribute{
-		text(group, "version", &t.Version, "string", checkTitle).
-			does("The current version of the terms and conditions, used by the Accept Terms and Conditions and " +
+		stringAttr(group, "version", &t.Version, "string", checkNameLength).
+			withDescription("The current version of the terms and conditions, used by the Accept Terms and Conditions and " +
 				"the Terms and Conditions Decision nodes. If empty, the realm has no terms."),
-		termsTexts(group, "texts", &t.Texts).does("The text of the terms and conditions by language, for example `{\"en\":\"...\"}`."),
-		text(group, "date", &t.Date, "date, such as `2026-03-01` or `2026-03-01T12:00:00Z`", checkDate).does("The date of the terms and conditions, as reported to login pages and SDKs."),
+		termsTextsAttr(group, "texts", &t.Texts).withDescription("The text of the terms and conditions by language, for example `{\"en\":\"...\"}`."),
+		stringAttr(group, "date", &t.Date, "date, such as `2026-03-01` or `2026-03-01T12:00:00Z`", checkDate).withDescription("The date of the terms and conditions, as reported to login pages and SDKs."),
 	}
 }
 
-func checkDate(text string) error {
-	for _, form := range []string{time.DateOnly, time.RFC3339} {
-		if _, err := time.Parse(form, text); err == nil {
+// checkDate returns an error unless date is empty, a date such as 2026-03-01, or an RFC 3339
+// timestamp.
+func checkDate(date string) error {
+	for _, layout := range []string{time.DateOnly, time.RFC3339} {
+		if _, err := time.Parse(layout, date); err == nil {
 			return nil
 		}
 	}
-	if text == "" {
+	if date == "" {
 		return nil
 	}
-	return fmt.Errorf("%.40q is not a valid date: use a value such as 2026-03-01 or 2026-03-01T12:00:00Z", text)
+	return fmt.Errorf("%.40q is not a valid date: use a value such as 2026-03-01 or 2026-03-01T12:00:00Z", date)
 }
 
-// maxTerms bounds a text of the terms, in bytes: a journey keeps what it has asked, and its
-// token must hold that.
-const maxTerms = 64 << 10
+// maxTermsBytes limits each translation of the terms and conditions. A login stores the text that
+// it showed, and the text must fit in the login's token.
+const maxTermsBytes = 64 << 10
 
-func termsTexts(group, name string, to *map[string]string) attribute {
-	read := func(raw json.RawMessage) (map[string]string, error) {
-		all, err := translations(raw)
-		for _, locale := range slices.Sorted(maps.Keys(all)) {
-			if len(all[locale]) > maxTerms {
-				return nil, fmt.Errorf("%s: the text must not be longer than %d KiB", locale, maxTerms>>10)
+// termsTextsAttr defines the setting that holds the text of the terms and conditions by locale.
+func termsTextsAttr(group, name string, dst *map[string]string) attribute {
+	decode := func(raw json.RawMessage) (map[string]string, error) {
+		byLocale, err := decodeTranslations(raw)
+		for _, locale := range slices.Sorted(maps.Keys(byLocale)) {
+			if len(byLocale[locale]) > maxTermsBytes {
+				return nil, fmt.Errorf("%s: the text must not be longer than %d KiB", locale, maxTermsBytes>>10)
 			}
 		}
-		return all, err
+		return byLocale, err
 	}
-	return value(group, name, "object of strings, each at most 64 KiB", to, read, func(all map[string]string) any {
-		if all == nil {
+	return newAttribute(group, name, "object of strings, each at most 64 KiB", dst, decode, func(byLocale map[string]string) any {
+		if byLocale == nil {
 			return map[string]string{}
 		}
-		return all
+		return byLocale
 	})
 }
 
-// translations reads texts by locale; none is nil.
-func translations(raw json.RawMessage) (map[string]string, error) {
-	members, err := amjson.Object(raw)
-	if err != nil || len(members) == 0 {
+// decodeTranslations decodes a JSON object of strings keyed by locale. It returns nil for a missing
+// or empty object.
+func decodeTranslations(raw json.RawMessage) (map[string]string, error) {
+	fields, err := amjson.Object(raw)
+	if err != nil || len(fields) == 0 {
 		return nil, err
 	}
-	all := make(map[string]string, len(members))
-	for _, locale := range slices.Sorted(maps.Keys(members)) {
+	byLocale := make(map[string]string, len(fields))
+	for _, locale := range slices.Sorted(maps.Keys(fields)) {
 		if err := checkLocale(locale); err != nil {
 			return nil, err
 		}
-		if all[locale], err = amjson.Text(members[locale]); err != nil {
+		if byLocale[locale], err = amjson.String(fields[locale]); err != nil {
 			return nil, fmt.Errorf("%s: %w", locale, err)
 		}
 	}
-	return all, nil
+	return byLocale, nil
 }

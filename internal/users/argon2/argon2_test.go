@@ -88,7 +88,7 @@ func TestAgainstCrypto(t *testing.T) {
 		}
 		return b
 	}
-	for n := range testenv.Size(10_000, 60) {
+	for n := range testenv.ChooseSize(10_000, 60) {
 		q := request{
 			password: text(300), salt: text(64), keyLen: 1 + r.Uint32N(200),
 			time: 1 + r.Uint32N(4), memory: r.Uint32N(1 << r.UintN(12)), threads: 1,

@@ -36,7 +36,7 @@ func TestBlocks(t *testing.T) {
 				}
 				return b
 			}
-			for n := range testenv.Size(10_000_000, 10_000) {
+			for n := range testenv.ChooseSize(10_000_000, 10_000) {
 				prev, ref, want := random(), random(), random()
 				p, got := inPlace(&prev), inPlace(&want)
 				switch n % 3 {

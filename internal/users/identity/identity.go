@@ -161,7 +161,7 @@ func (i Identity) Role(groups realm.RoleGroups) realm.Role {
 	role := realm.User
 	for name, values := range i.Attributes {
 		if namesGroups(name) {
-			role = max(role, groups.Of(values))
+			role = max(role, groups.HighestRole(values))
 		}
 	}
 	if own, err := realm.ParseRole(i.first(AttributeRole)); err == nil && own < realm.Administrator {

@@ -74,7 +74,7 @@ func CheckForeign(name string) error {
 // with it: whoever types a name means the one without (RFC 4518, section 2.2).
 // New users have such a name. Older ones may have variation selectors in theirs, so
 // that a user is looked up as the name stands, and then without.
-func Unmarked(name string) string { return stringprep.Unmarked(name) }
+func Unmarked(name string) string { return stringprep.StripInvisible(name) }
 
 // Same reports whether two texts name one user, however they were typed.
 func Same(a, b string) bool { return a == b || Key(Unmarked(a)) == Key(Unmarked(b)) }

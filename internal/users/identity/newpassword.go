@@ -23,14 +23,14 @@ const product = "sojourn"
 
 // CheckNew judges a new password by the rules of its user's realm. name is the user's,
 // empty when it is not known yet. The error is ErrPassword and says what is wrong.
-func CheckNew(password Secret, name string, rules realm.Passwords) error {
+func CheckNew(password Secret, name string, rules realm.PasswordPolicy) error {
 	if err := CheckPassword(password); err != nil {
 		return err
 	}
 	switch n := utf8.RuneCountInString(string(password)); {
 	case n < rules.MinLength:
 		return fmt.Errorf("%w: it is too short, use at least %d characters", ErrPassword, rules.MinLength)
-	case rules.Uncommon && IsCommon(password, name):
+	case rules.RejectCommon && IsCommon(password, name):
 		return fmt.Errorf("%w: it is a common password or the user's name, choose one that is harder to guess", ErrPassword)
 	}
 	return nil

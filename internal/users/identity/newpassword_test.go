@@ -9,11 +9,11 @@ import (
 )
 
 func TestNewPasswords(t *testing.T) {
-	rules := realm.DefaultPasswords()
+	rules := realm.DefaultPasswordPolicy()
 	for name, tt := range map[string]struct {
 		password Secret
 		user     string
-		rules    realm.Passwords
+		rules    realm.PasswordPolicy
 		want     string // is in the error, empty for none
 	}{
 		"a sentence":                      {"Correct horse, 7 of them", "ann", rules, ""},
@@ -21,8 +21,8 @@ func TestNewPasswords(t *testing.T) {
 		"one letter":                      {"a", "ann", rules, "at least 8 characters"},
 		"seven letters of two bytes":      {"äöüäöüä", "ann", rules, "at least 8 characters"},
 		"common":                          {"Password1", "ann", rules, "common password"},
-		"common and short, where allowed": {"dragon", "ann", realm.Passwords{MinLength: 4, Uncommon: true}, "common password"},
-		"common, where allowed":           {"password", "ann", realm.Passwords{MinLength: 8}, ""},
+		"common and short, where allowed": {"dragon", "ann", realm.PasswordPolicy{MinLength: 4, RejectCommon: true}, "common password"},
+		"common, where allowed":           {"password", "ann", realm.PasswordPolicy{MinLength: 8}, ""},
 		"the own name":                    {"Barbara.Jensen", "barbara.jensen", rules, "common password"},
 		"the own name and a year":         {"barbara-2026!", "Barbara", rules, "common password"},
 		"the own name in an address":      {"!bjensen77", "bjensen@example.com", rules, "common password"},
@@ -31,7 +31,7 @@ func TestNewPasswords(t *testing.T) {
 		"digits, and a name of digits":    {"8052630917", "4711", rules, ""},
 		"two lines of the list":           {"password\npassword1", "ann", rules, ""},
 		"none":                            {"", "ann", rules, "it is empty"},
-		"none, without rules":             {"", "ann", realm.Passwords{}, "it is empty"},
+		"none, without rules":             {"", "ann", realm.PasswordPolicy{}, "it is empty"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			err := CheckNew(tt.password, tt.user, tt.rules)

@@ -93,7 +93,7 @@ func (c Config) narrow(f filter.Filter) string {
 			return "(" + name + "=*)"
 		}
 	case *filter.Comparison:
-		name, value := attribute(f.Attribute), ldap.EscapeFilter(f.Text)
+		name, value := attribute(f.Attribute), ldap.EscapeFilter(f.Value)
 		if !c.holds(name) || f.IsNumber || value == "" {
 			return anybody
 		}

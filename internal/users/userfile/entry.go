@@ -102,10 +102,10 @@ func texts(raw json.RawMessage) ([]string, bool) {
 	}
 	values := make([]string, 0, len(list))
 	for _, item := range list {
-		if amjson.Absent(item) { // null is no value
+		if amjson.IsAbsent(item) { // null is no value
 			continue
 		}
-		text, err := amjson.Text(item)
+		text, err := amjson.String(item)
 		if err != nil {
 			return nil, false
 		}

@@ -80,7 +80,7 @@ type HashingMetrics struct {
 
 	// Usual is how long checks took, their wait included, of passwords with a hash as Make gives
 	// them: the same work at all members, whoever logs in where.
-	Usual telemetry.Counts
+	Usual telemetry.Snapshot
 }
 
 // hashTurn is a caller's place in the queue. ready is closed when it is the
@@ -320,7 +320,7 @@ func (h *Hashing) Metrics() HashingMetrics {
 	m := h.counts
 	m.Workers, m.Queue, m.Newcomers = h.workers, h.queue, h.waiting[newcomer].Len()
 	m.Waiting = h.waiting[begun].Len() + m.Newcomers
-	m.Usual = h.usual.Counts()
+	m.Usual = h.usual.Snapshot()
 	return m
 }
 

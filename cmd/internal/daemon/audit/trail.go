@@ -140,7 +140,7 @@ func (t *Trail) tell(e Event) {
 
 func (t *Trail) lost(lines int64, err error) {
 	lost := t.Lost.Add(lines)
-	if t.seldom.Due("lost") {
+	if t.seldom.ShouldLog("lost") {
 		t.log.Error("audit events were dropped", "lost", lost, "err", err)
 	}
 }
@@ -187,7 +187,7 @@ func (t *Trail) put(o *outlet, l line) bool {
 }
 
 func (t *Trail) late(err error) {
-	if t.seldom.Due("late") {
+	if t.seldom.ShouldLog("late") {
 		t.log.Warn("syslog is unavailable: audit events are queued", "err", err)
 	}
 }

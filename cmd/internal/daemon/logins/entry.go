@@ -29,7 +29,7 @@ func (e *entry) add(s logbook.Step) {
 	if len(e.steps) == maxSteps {
 		e.steps = slices.Delete(e.steps, maxSteps/2, maxSteps/2+1)
 	}
-	f := octets.Blank(make([]byte, 0, 64+96*len(s.Nodes)), errPacked)
+	f := octets.NewEncoder(make([]byte, 0, 64+96*len(s.Nodes)), errPacked)
 	passStep(&f, &s)
 	packed := f.Bytes() // every value can be written
 	e.steps = append(e.steps, packed)
@@ -43,31 +43,31 @@ func (e *entry) whole(member string) *logbook.Login {
 	l := e.Login
 	l.Steps = make([]logbook.Step, len(e.steps), len(e.steps)+1)
 	for i, packed := range e.steps {
-		f := octets.Filled(packed, errPacked)
-		f.Share()
+		f := octets.NewDecoder(packed, errPacked)
+		f.ShareStrings()
 		l.Steps[i].Member = member
 		passStep(&f, &l.Steps[i])
 	}
 	return &l
 }
 
-func passStep(f *octets.Form, s *logbook.Step) {
+func passStep(f *octets.Codec, s *logbook.Step) {
 	passTime(f, &s.At)
-	f.Pass(&s.Request, &s.Client, (*string)(&s.Outcome), &s.Reason)
+	f.Serialize(&s.Request, &s.Client, (*string)(&s.Outcome), &s.Reason)
 	nodes := len(s.Nodes)
-	if f.Pass(&nodes); !f.Writes() {
+	if f.Serialize(&nodes); !f.IsEncoding() {
 		s.Nodes = make([]logbook.Node, nodes)
 	}
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
 		passTime(f, &n.At)
-		f.Pass(&n.Tree, &n.ID, &n.Type, &n.Name, &n.Outcome, &n.Reason)
+		f.Serialize(&n.Tree, &n.ID, &n.Type, &n.Name, &n.Outcome, &n.Reason)
 	}
 }
 
-func passTime(f *octets.Form, t *time.Time) {
+func passTime(f *octets.Codec, t *time.Time) {
 	nanos := t.UnixNano()
-	if f.Pass(&nanos); !f.Writes() {
+	if f.Serialize(&nanos); !f.IsEncoding() {
 		*t = time.Unix(0, nanos)
 	}
 }

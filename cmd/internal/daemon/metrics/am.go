@@ -117,7 +117,7 @@ func tasks(r *rows, now, was *Sample) {
 		}
 		for _, of := range [...]struct {
 			outcome  string
-			now, was *telemetry.Counts
+			now, was *telemetry.Snapshot
 		}{{success, &task.Done, &before.Done}, {failure, &task.Refused, &before.Refused}} {
 			r.times(of.now, of.was, task.Token, task.Operation, of.outcome)
 		}

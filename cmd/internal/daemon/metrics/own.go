@@ -103,7 +103,7 @@ func ofClients() []family {
 }
 
 func requests(r *rows, now, _ *Sample) {
-	var none telemetry.Counts
+	var none telemetry.Snapshot
 	for i := range now.Requests {
 		one := &now.Requests[i]
 		for class, code := range [...]string{"2xx", "3xx", "4xx", "5xx"} {
@@ -208,7 +208,7 @@ func ofTheStore() []family {
 		{"sojourn_store_denied_sessions", "Client-side sessions on the denylist, which were revoked before their expiry.", gauge, nil, of(func(s *Sample) float64 { return float64(s.Store.Denied) })},
 		{
 			"sojourn_disk_flush_seconds", "Time to flush raft log entries to this member's disk. Every login waits for the leader's flush.",
-			histogram, nil, func(r *rows, now, _ *Sample) { r.times(&now.Work.Flushes, &telemetry.Counts{}) },
+			histogram, nil, func(r *rows, now, _ *Sample) { r.times(&now.Work.Flushes, &telemetry.Snapshot{}) },
 		},
 		{"sojourn_disk_free_bytes", "Free disk space for the data directory.", gauge, nil, of(func(s *Sample) float64 { return float64(s.Work.DiskFree) })},
 		{"sojourn_disk_level", "Disk space state. 0: enough space. 1: nearly full, so no new data is stored. 2: full, so all writes are rejected.", gauge, nil, of(func(s *Sample) float64 { return float64(s.Store.DiskLevel) })},

@@ -12,7 +12,7 @@ import (
 type Measured struct {
 	// Password is the check of one against a hash as this program makes them, Session the
 	// storing of what comes of it, at the member that leads. Flush is that of the own disk.
-	Password, Session, Flush telemetry.Counts
+	Password, Session, Flush telemetry.Snapshot
 }
 
 // Pace tells how quick a member is.
@@ -27,8 +27,8 @@ type Pace struct {
 func (p *Pace) Medians() (login, flush *float64) {
 	now := p.Measured()
 	was := p.past.since(time.Now(), now)
-	median := func(now, was *telemetry.Counts) *float64 {
-		late := now.Since(was)
+	median := func(now, was *telemetry.Snapshot) *float64 {
+		late := now.Sub(was)
 		if late.Count() == 0 {
 			return nil
 		}

@@ -13,7 +13,7 @@ import (
 func TestPace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passwords, sessions telemetry.Histogram
-		p := Pace{Measured: func() Measured { return Measured{passwords.Counts(), sessions.Counts(), telemetry.Counts{}} }}
+		p := Pace{Measured: func() Measured { return Measured{passwords.Snapshot(), sessions.Snapshot(), telemetry.Snapshot{}} }}
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		go p.Tend(ctx)

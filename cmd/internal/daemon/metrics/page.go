@@ -50,7 +50,7 @@ type row struct {
 	value    float64
 	count    uint64
 	sum      time.Duration
-	lately   telemetry.Counts // for quantiles or buckets
+	lately   telemetry.Snapshot // for quantiles or buckets
 }
 
 func (r *rows) add(labels []string) *row {
@@ -84,9 +84,9 @@ func (r *rows) total(count uint64, labels ...string) {
 }
 
 // times is a row of a histogram or a timer, whose quantiles are those of what came after was.
-func (r *rows) times(now, was *telemetry.Counts, labels ...string) {
+func (r *rows) times(now, was *telemetry.Snapshot, labels ...string) {
 	one := r.add(labels)
-	one.count, one.sum, one.lately = now.Count(), now.Sum, now.Since(was)
+	one.count, one.sum, one.lately = now.Count(), now.Sum, now.Sub(was)
 }
 
 // spent is a row of a timer of which only the sum is known.
@@ -174,7 +174,7 @@ func (p *page) timer(f *family) {
 func (p *page) histogram(f *family) {
 	p.head(f.name, "histogram", f.help)
 	bucket, sum, count := f.name+"_bucket", f.name+"_sum", f.name+"_count"
-	bounds := telemetry.Bounds()
+	bounds := telemetry.BucketBounds()
 	var names [len(bounds)]string
 	for i, bound := range bounds {
 		names[i] = strconv.FormatFloat(bound.Seconds(), 'g', -1, 64)

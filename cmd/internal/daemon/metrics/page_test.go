@@ -15,9 +15,9 @@ import (
 func TestPage(t *testing.T) {
 	var h telemetry.Histogram
 	h.Observe(2 * time.Millisecond)
-	before := h.Counts()
+	before := h.Snapshot()
 	h.Observe(30 * time.Second)
-	all := h.Counts()
+	all := h.Snapshot()
 	for name, tc := range map[string]struct {
 		kind kind
 		sums bool
@@ -77,7 +77,7 @@ n_count{l="x"} 2
 # HELP n_seconds_total What.
 # TYPE n_seconds_total counter
 n_seconds_total{l="x"} 30.002`},
-		"a histogram": {histogram, true, func(r *rows) { r.times(&all, &telemetry.Counts{}, "x") }, `
+		"a histogram": {histogram, true, func(r *rows) { r.times(&all, &telemetry.Snapshot{}, "x") }, `
 # HELP n What.
 # TYPE n histogram
 n_bucket{l="x",le="0.001"} 0

@@ -18,7 +18,7 @@ func fullSample(routes ...string) Sample {
 	for _, d := range []time.Duration{30 * time.Microsecond, 4 * time.Millisecond, 80 * time.Millisecond, time.Minute} {
 		h.Observe(d)
 	}
-	counts := h.Counts()
+	counts := h.Snapshot()
 	s := Sample{
 		Version: "1", ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 9, Failed: 1}}, Median: new(0.04), AuditLost: new(int64), Certificates: map[string]time.Time{"http.tlsCert": time.Unix(1, 0)}, Directories: map[string]ldap.Metrics{"/alpha": {Busy: 1}},
 		Meters: map[string]effect.Measurement{"logins": {Count: 2, Total: time.Second}},
@@ -31,7 +31,7 @@ func fullSample(routes ...string) Sample {
 		s.Work.Tasks = append(s.Work.Tasks, cts.Task{Token: kind, Operation: "read", Done: counts, Refused: counts})
 	}
 	for _, name := range routes {
-		s.Requests = append(s.Requests, server.Requests{Route: name, ByClass: [4]telemetry.Counts{counts, {}, counts, {}}})
+		s.Requests = append(s.Requests, server.Requests{Route: name, ByClass: [4]telemetry.Snapshot{counts, {}, counts, {}}})
 	}
 	return s
 }

@@ -105,7 +105,7 @@ func (e *exporter) ExportSpans(ctx context.Context, all []sdk.ReadOnlySpan) erro
 		}
 	}
 	err := e.send(ctx, export{[]resourceSpans{{described{values(all[0].Resource().Attributes())}, []scopeSpans{{spans}}}}})
-	if err != nil && e.seldom.Due("traces") {
+	if err != nil && e.seldom.ShouldLog("traces") {
 		e.log.Warn("cannot export traces to the collector", "err", err)
 	}
 	return nil // the library would tell its own log

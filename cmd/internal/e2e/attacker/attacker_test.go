@@ -25,7 +25,7 @@ const longRounds = 20
 // other, because they change its MFA policy.
 func TestAttacker(t *testing.T) {
 	if *onlySeed < 0 && *rounds == 0 {
-		testenv.OnlyLong(t, `takes half a minute with -rounds 3, as in ".ci/run faults"`)
+		testenv.SkipUnlessLong(t, `takes half a minute with -rounds 3, as in ".ci/run faults"`)
 	}
 	first, end := 0, cmp.Or(*rounds, longRounds)*len(realms)*deviceMixes
 	if *onlySeed >= 0 {

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 	if slices.Equal(os.Args[1:], []string{workers.Argument}) { // the server runs scripts in copies of this binary
 		os.Exit(workers.Main())
 	}
-	testenv.InMemory()
+	testenv.UseTmpfs()
 	debug.SetGCPercent(400)
 	m.Run()
 }

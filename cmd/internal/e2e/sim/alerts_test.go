@@ -35,7 +35,7 @@ const (
 // it is for, and stays silent when something else does. promtool judges what the members
 // told when they were asked.
 func TestAlerts(t *testing.T) {
-	testenv.Unraced(t, "it is about what members tell")
+	testenv.SkipInRaceRun(t, "it is about what members tell")
 	tool, err := exec.LookPath("promtool")
 	if err != nil {
 		t.Skip(err)

@@ -319,6 +319,6 @@ func TestMain(m *testing.M) {
 	if slices.Equal(os.Args[1:], []string{workers.Argument}) { // members of tests have scripts, too
 		os.Exit(workers.Main())
 	}
-	testenv.InMemory()
+	testenv.UseTmpfs()
 	m.Run()
 }

@@ -24,7 +24,7 @@ const (
 // are started again; and when the sessions would have ended by themselves, nobody
 // keeps anything of them any more.
 func TestDenylist(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of TestSimulatedFaults")
+	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, c *cluster, g *guesser) {
 		must(t, g.clients[0].PutSettings(t.Context(), "/", "authentication", []byte(`{"general":{"statelessSessionsEnabled":true}}`)))
 		must(t, g.clients[0].PutSettings(t.Context(), "/", "session", []byte(`{"dynamic":{"maxSessionTime":1,"maxIdleTime":1}}`)))

@@ -24,7 +24,7 @@ type waiting struct {
 // with the answer on which clients begin again, and sessions when theirs is, at
 // every member.
 func TestTimesOfStores(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of TestSimulatedFaults")
+	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, _ *cluster, g *guesser) {
 		must(t, g.clients[0].PutSettings(t.Context(), "/", "session", []byte(`{"dynamic":{"maxSessionTime":2,"maxIdleTime":2}}`)))
 

@@ -30,7 +30,7 @@ type signer struct {
 // withApp runs a test in a cluster of three that knows an application.
 func withApp(t *testing.T, test func(t *testing.T, s *signer)) {
 	t.Helper()
-	testenv.Unraced(t, "the goroutines are those of TestSimulatedFaults")
+	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThreeWith(t, func(c *config.Config) {
 		c.HTTP.PublicURL = "http://login.example.com"
 		host, _, _ := strings.Cut(c.HTTP.Addr, ":")

@@ -16,7 +16,7 @@ const quietWait = 100 * time.Millisecond
 // TestQuietCluster: who comes after a while without others waits no longer than among many.
 // Leases are renewed seldom then, and nobody may need the next one.
 func TestQuietCluster(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of TestSimulatedFaults")
+	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, c *cluster, g *guesser) {
 		for _, settings := range []string{`{"general":{"statelessSessionsEnabled":false}}`, `{"general":{"statelessSessionsEnabled":true}}`} {
 			must(t, g.clients[0].PutSettings(t.Context(), "/", "authentication", []byte(settings)))

@@ -33,7 +33,7 @@ const (
 // looked; each session that the quota ended is invalid everywhere; and what is left
 // in the end is what AM's action leaves.
 func TestQuota(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of TestSimulatedFaults")
+	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	logins := 500
 	if !testenv.Long() {
 		logins = 60

@@ -62,7 +62,7 @@ func (r *receiver) since(n int) []string {
 // TestWebhooks: whatever ends a session, wherever it was asked for, exactly one
 // member of three calls the session's webhook, once, with the reason.
 func TestWebhooks(t *testing.T) {
-	testenv.Unraced(t, "the goroutines are those of TestSimulatedFaults")
+	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		network := simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
