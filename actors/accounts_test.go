@@ -25,7 +25,7 @@ type accounts struct {
 // anew gives everybody's name to somebody else.
 func (a *accounts) anew(t *testing.T, at time.Time) {
 	t.Helper()
-	made, err := identity.Identity{}.Made(rand.Reader, at)
+	made, err := identity.Identity{}.WithNewID(rand.Reader, at)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,12 +35,12 @@ func (a *accounts) anew(t *testing.T, at time.Time) {
 // Revocation implements revocations.
 func (a *accounts) Revocation(ctx context.Context, r realm.Name, name string) (string, identity.Revocation, error) {
 	who, err := a.Lookup(ctx, r, name)
-	return who.Account(), who.Revocation(), err
+	return who.AccountID(), who.Revocation(), err
 }
 
 // revoke moves the revocation marker, as a password change does.
 func (a *accounts) revoke() {
-	marker := a.now.Load().Revocation().Next(time.Now(), identity.Mark{}, false)
+	marker := a.now.Load().Revocation().Next(time.Now(), identity.Digest{}, false)
 	revoked := identity.Apply(*a.now.Load(), identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker.Values()}})
 	a.now.Store(&revoked)
 }

@@ -47,7 +47,7 @@ func (u *testUsers) Search(_ context.Context, r realm.Name, _, value string) (id
 
 func (u *testUsers) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, guess identity.Guess) (identity.Verdict, identity.Identity, error) {
 	u.checks.Add(1)
-	u.newcomer.Store(userstore.IsNewcomer(ctx))
+	u.newcomer.Store(userstore.IsNewLogin(ctx))
 	if u.panics.Load() {
 		panic("a store that breaks")
 	}
@@ -76,7 +76,7 @@ func (u *testUsers) Authenticate(ctx context.Context, r realm.Name, name string,
 	return identity.Mismatch, who, err
 }
 
-func (u *testUsers) Prove(ctx context.Context, r realm.Name, name string, _ identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
+func (u *testUsers) AuthenticateFactor(ctx context.Context, r realm.Name, name string, _ identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
 	who, err := u.identity(r, name)
 	if ok, _ := check(ctx, who); ok {
 		return identity.Match, who, err

@@ -104,7 +104,7 @@ func (e *envelope) awaitReply() record.Answer {
 func (all *Journeys) askActor(ctx context.Context, r request) record.Answer {
 	stepCtx := all.running.Until(r.options().Until)
 	if r.options().Newcomer {
-		stepCtx = userstore.AsNewcomer(stepCtx)
+		stepCtx = userstore.WithNewLogin(stepCtx)
 	}
 	id, _ := r.target()
 	e := newEnvelope(stepCtx, id, r) //nolint:contextcheck // the step outlives the client

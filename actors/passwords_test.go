@@ -19,7 +19,7 @@ func newUserstore(t *testing.T) (*userstore.Embedded, identity.Secret) {
 	t.Helper()
 	const secret = "correct horse"
 	cheap := password.Params{Memory: 8, Time: 1, Threads: 1}
-	hash, err := password.Make(secret, cheap, rand.Reader)
+	hash, err := password.Hash(secret, cheap, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,12 +27,12 @@ func newUserstore(t *testing.T) (*userstore.Embedded, identity.Secret) {
 	if err := store.PutIdentity(t.Context(), identity.Identity{Realm: realm.Root, Name: "demo", Hash: hash}, true); err != nil {
 		t.Fatal(err)
 	}
-	hashing, err := userstore.NewHashing(userstore.HashingConfig{Params: cheap, Rand: rand.Reader})
+	hashing, err := userstore.NewHashPool(userstore.HashPoolConfig{Params: cheap, Rand: rand.Reader})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(hashing.Close)
-	users, err := userstore.NewEmbedded(userstore.EmbeddedConfig{Users: store, Hashing: hashing, Rand: rand.Reader})
+	users, err := userstore.NewEmbedded(userstore.EmbeddedConfig{Users: store, HashPool: hashing, Rand: rand.Reader})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -96,7 +96,7 @@ func (c *counted) in(name realm.Name) *RealmContents {
 func (c *counted) count(holds any) {
 	switch v := holds.(type) {
 	case identity.Identity:
-		if v.Realm != identity.Strangers {
+		if v.Realm != identity.PseudoRealm {
 			c.in(v.Realm).Users++
 		}
 	case session.Session:

@@ -96,19 +96,19 @@ func TestPlacesWithTheReleaseBefore(t *testing.T) {
 			c.old = old
 			c.mu.Unlock()
 			time.Sleep(time.Second)
-			guess := identity.Mark{byte(i + 1)}
+			guess := identity.Digest{byte(i + 1)}
 			var who identity.Identity
 			for _, change := range []identity.Change{
-				identity.Reserve{Journey: guess, Run: 1, At: time.Now(), Policy: realm.Lockout{Enabled: true, Failures: 5, Window: time.Minute}, Place: "192.0.2.1"},
-				identity.Settle{Journey: guess, Run: 1, Verdict: identity.Right, Until: time.Now().Add(time.Minute), Place: "192.0.2.1"},
+				identity.ReservePermit{Journey: guess, Run: 1, At: time.Now(), Policy: realm.Lockout{Enabled: true, Failures: 5, Window: time.Minute}, Place: "192.0.2.1"},
+				identity.SettlePermit{Journey: guess, Run: 1, Verdict: identity.Correct, Until: time.Now().Add(time.Minute), Place: "192.0.2.1"},
 			} {
 				var err error
 				if who, err = users.UpdateIdentity(t.Context(), realm.Root, "demo", change); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if known := len(who.Known) > 0; known != (old == nil) {
-				t.Errorf("with members of protocols %v the user is known at %v", old, who.Known)
+			if known := len(who.KnownAddresses) > 0; known != (old == nil) {
+				t.Errorf("with members of protocols %v the user is known at %v", old, who.KnownAddresses)
 			}
 		}
 	})

@@ -13,7 +13,7 @@ import (
 )
 
 func changeOf(key int, until time.Time, c identity.Change) identity.Once {
-	return identity.Once{Key: identity.Mark{byte(key >> 8), byte(key)}, Until: until, Change: c}
+	return identity.Once{Key: identity.Digest{byte(key >> 8), byte(key)}, Until: until, Change: c}
 }
 
 func (m *member) update(t *testing.T, c identity.Change) identity.Identity {

@@ -29,7 +29,7 @@ func (s *Directory) PutIdentity(ctx context.Context, i identity.Identity, create
 
 // Verifiable refuses a hash by which some member could log nobody in.
 func (s *Directory) Verifiable(h identity.Hash) error {
-	if password.Newest(h) && !s.calls.AllSpeak(wrappedHashes) {
+	if password.NeedsWrapSupport(h) && !s.calls.AllSpeak(wrappedHashes) {
 		return replication.ErrOlder()
 	}
 	return nil
@@ -46,7 +46,7 @@ func (s *Directory) UpdateIdentity(ctx context.Context, r realm.Name, name strin
 			return identity.Identity{}, err
 		}
 	}
-	if m, is := c.(identity.Matched); is {
+	if m, is := c.(identity.CompareAndSet); is {
 		if err := s.Verifiable(m.Hash); err != nil {
 			return identity.Identity{}, err
 		}
@@ -60,7 +60,7 @@ func (s *Directory) UpdateIdentity(ctx context.Context, r realm.Name, name strin
 
 // passedOver says that a leader of an earlier release has left out what it does not know.
 func passedOver(c identity.Change, now identity.Identity) error {
-	if m, is := c.(identity.Matched); is && m.Admin != nil && now.Administers() != *m.Admin {
+	if m, is := c.(identity.CompareAndSet); is && m.Admin != nil && now.IsAdmin() != *m.Admin {
 		return replication.ErrOlder()
 	}
 	return nil
@@ -164,13 +164,13 @@ type verdict struct {
 // identity's lock.
 func (s *Directory) judge(o record.UpdateIdentity) (verdict, error) {
 	now, err := s.identity(o.Realm, o.Name)
-	if o.Realm == identity.Strangers && errors.Is(err, identity.ErrNotFound) {
+	if o.Realm == identity.PseudoRealm && errors.Is(err, identity.ErrNotFound) {
 		now, err = identity.Identity{Realm: o.Realm, Name: o.Name}, nil
 	}
 	if err != nil {
 		return verdict{}, err
 	}
-	if m, is := o.Change.(identity.Matched); is && !m.Holds(now) {
+	if m, is := o.Change.(identity.CompareAndSet); is && !m.Matches(now) {
 		return verdict{}, realm.ErrConflict
 	}
 	once, keyed := o.Change.(identity.Once)
@@ -187,18 +187,18 @@ func (s *Directory) judge(o record.UpdateIdentity) (verdict, error) {
 		}
 		if made {
 			var ok bool
-			if d.after, ok = once.Recall(now, kept); ok {
+			if d.after, ok = once.Replay(now, kept); ok {
 				return d, nil
 			}
 		}
 	}
 	d.after = identity.Apply(now, change)
 	d.shows = d.shows || d.after.Failures != now.Failures // a lock that ends
-	if reserve, is := change.(identity.Reserve); is && reserve.Permission(d.after) != identity.Granted {
+	if reserve, is := change.(identity.ReservePermit); is && reserve.Result(d.after) != identity.PermitGranted {
 		return d, nil
 	}
 	d.write = record.PutIdentity{Identity: d.after}
-	if kept, ok := once.Kept(d.after); keyed && ok {
+	if kept, ok := once.RecordResult(d.after); keyed && ok {
 		d.write = record.ChangeIdentity{
 			Key: once.Key, Minute: record.Minute(once.Until) + 1, Kept: kept, Identity: d.after,
 		}
@@ -213,10 +213,10 @@ func (s *Directory) placed(c identity.Change) identity.Change {
 		return c
 	}
 	switch c := c.(type) {
-	case identity.Reserve:
+	case identity.ReservePermit:
 		c.Place = ""
 		return c
-	case identity.Settle:
+	case identity.SettlePermit:
 		c.Place = ""
 		return c
 	}
@@ -226,7 +226,7 @@ func (s *Directory) placed(c identity.Change) identity.Change {
 // atLeader reports whether only the leader ever reads what a change leaves.
 func atLeader(c identity.Change) bool {
 	switch c.(type) {
-	case identity.Reserve, identity.Settle:
+	case identity.ReservePermit, identity.SettlePermit:
 		return true
 	default:
 		return false

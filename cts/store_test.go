@@ -94,7 +94,7 @@ func BenchmarkCountLogin(b *testing.B) {
 			for b.Loop() {
 				var c identity.Change = identity.CountLogin{}
 				if n++; once {
-					key := identity.Mark{}
+					key := identity.Digest{}
 					binary.BigEndian.PutUint64(key[:], n*0x9E3779B97F4A7C15)
 					c = identity.Once{Key: key, Until: until, Change: c}
 				}

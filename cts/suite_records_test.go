@@ -156,7 +156,7 @@ func (s *suite) changesOnce(t *testing.T) {
 	until := s.clock.Now().Add(time.Minute)
 	once := func(key byte, c identity.Change) identity.Identity {
 		t.Helper()
-		now, err := s.UpdateIdentity(t.Context(), "/", "Demo", identity.Once{Key: identity.Mark{key}, Until: until, Change: c})
+		now, err := s.UpdateIdentity(t.Context(), "/", "Demo", identity.Once{Key: identity.Digest{key}, Until: until, Change: c})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -167,7 +167,7 @@ func (s *suite) changesOnce(t *testing.T) {
 		askers.Go(func() {
 			for key := range byte(5) {
 				_, err := s.UpdateIdentity(t.Context(), "/", "demo",
-					identity.Once{Key: identity.Mark{100, key}, Until: until, Change: identity.CountLogin{}})
+					identity.Once{Key: identity.Digest{100, key}, Until: until, Change: identity.CountLogin{}})
 				if err != nil {
 					t.Error(err)
 				}

@@ -53,7 +53,7 @@ func Diff(before, after identity.Identity) Changes {
 		if changed(string(kind)) {
 			c.compareDevices(kind, before.Values(string(kind)), after.Values(string(kind)))
 		}
-		if kind.Recovers() && changed(kind.Choice()) && slices.Contains(after.Values(kind.Choice()), factor.Declined) {
+		if kind.HasRecoveryCodes() && changed(kind.ChoiceAttribute()) && slices.Contains(after.Values(kind.ChoiceAttribute()), factor.Declined) {
 			c.OptOut = c.OptOut || HasSecondFactor(before)
 		}
 	}

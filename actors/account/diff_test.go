@@ -44,9 +44,9 @@ func TestDiff(t *testing.T) {
 			account.Changes{Added: []factor.Kind{factor.Bound}, Removed: []factor.Kind{factor.Bound}},
 		},
 		"a new phone":                    {user(), user(string(factor.Push), phone), account.Changes{Added: []factor.Kind{factor.Push}}},
-		"opting out of an app":           {withApp, user(apps, app, factor.OATH.Choice(), factor.Declined), account.Changes{OptOut: true}},
-		"opting out without a device":    {user(), user(factor.OATH.Choice(), factor.Declined), account.Changes{}},
-		"opting in with a second factor": {withApp, user(apps, app, factor.OATH.Choice(), factor.Chosen), account.Changes{}},
+		"opting out of an app":           {withApp, user(apps, app, factor.OATH.ChoiceAttribute(), factor.Declined), account.Changes{OptOut: true}},
+		"opting out without a device":    {user(), user(factor.OATH.ChoiceAttribute(), factor.Declined), account.Changes{}},
+		"opting in with a second factor": {withApp, user(apps, app, factor.OATH.ChoiceAttribute(), factor.Chosen), account.Changes{}},
 	} {
 		got := account.Diff(tc.before, tc.after)
 		if !reflect.DeepEqual(got, tc.want) || got.NeedStrongestLogin() == reflect.DeepEqual(tc.want, account.Changes{}) {

@@ -53,7 +53,7 @@ type Editor struct {
 type Edit struct {
 	// Change holds the new attributes, status, administrator flag and precomputed hash. If its Seen is
 	// set and the account no longer matches it, Apply returns realm.ErrConflict.
-	Change identity.Matched
+	Change identity.CompareAndSet
 	// Password is a new password in clear text. The caller has checked it against the password policy.
 	Password identity.Secret
 	// Current, if set, is verified before Password is stored.
@@ -76,10 +76,10 @@ type Actor struct {
 	// Cause is recorded for the sessions that the edit ends. Cause.By names the actor in the audit log.
 	Cause session.Cause
 	// Login identifies the login in progress that makes the edit, if one does. Tracking is its audit ID.
-	Login    identity.Mark
+	Login    identity.Digest
 	Tracking string
 	// Step identifies the edit within that login. It is the same when the login repeats its step.
-	Step identity.Mark
+	Step identity.Digest
 	// Transaction is the request's transaction ID.
 	Transaction string
 	// Session is the actor's own session, which the edit does not end.
@@ -130,7 +130,7 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	for range maxAttempts {
 		op.edit.Change.Attributes = by.TrackUnverifiedEmail(before, edit.Change.Attributes)
 		after, err := op.attempt(ctx, before)
-		if !errors.Is(err, realm.ErrConflict) || edit.Change.Seen != (identity.Mark{}) {
+		if !errors.Is(err, realm.ErrConflict) || edit.Change.Seen != (identity.Digest{}) {
 			return after, err
 		}
 		if before, err = e.Users.Lookup(ctx, r, name); err != nil {
@@ -155,7 +155,7 @@ type operation struct {
 // attempt makes the edit if the account is still in the state before.
 func (op *operation) attempt(ctx context.Context, before identity.Identity) (identity.Identity, error) {
 	change := op.edit.Change
-	if change.Seen != (identity.Mark{}) && !change.Holds(before) {
+	if change.Seen != (identity.Digest{}) && !change.Matches(before) {
 		return identity.Identity{}, realm.ErrConflict
 	}
 	changes := Diff(before, identity.Apply(before, change))
@@ -184,7 +184,7 @@ func (op *operation) attempt(ctx context.Context, before identity.Identity) (ide
 // user's sessions. That run may have created the login's session since, which must not be ended.
 func (op *operation) completedEarlier(ctx context.Context, who identity.Identity) (bool, error) {
 	marker := who.Revocation()
-	if op.Sessions == nil || op.by.Step == (identity.Mark{}) || marker.Step != op.by.Step {
+	if op.Sessions == nil || op.by.Step == (identity.Digest{}) || marker.Step != op.by.Step {
 		return false, nil
 	}
 	return op.Sessions.EndedSince(ctx, op.realm, who.Name, marker.Logins)
@@ -238,7 +238,7 @@ func (op *operation) withMarker(attributes map[string][]string, who identity.Ide
 // writeEmbedded stores the edit and the revocation marker in one compare-and-set.
 func (op *operation) writeEmbedded(ctx context.Context, before identity.Identity, changes Changes, revoked revocation) (identity.Identity, error) {
 	change := op.edit.Change
-	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Seen == (identity.Mark{}) && change.Admin == nil {
+	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Seen == (identity.Digest{}) && change.Admin == nil {
 		return op.writeUnconditionally(ctx, before, change)
 	}
 	if op.edit.Password != "" {
@@ -261,9 +261,9 @@ func (op *operation) writeEmbedded(ctx context.Context, before identity.Identity
 		}
 	}
 	change.At = op.Now()
-	change.Seen = before.Shown(change.At)
+	change.Seen = before.Fingerprint(change.At)
 	after, err := op.Users.Update(ctx, op.realm, before.Name, change)
-	if err == nil && change.Hash != "" && after.MustChange() && !identity.Apply(before, change).MustChange() {
+	if err == nil && change.Hash != "" && after.MustChangePassword() && !identity.Apply(before, change).MustChangePassword() {
 		// A leader of release 0.2.0 does not clear the flag with the old password.
 		return op.Users.Update(ctx, op.realm, before.Name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: nil}})
 	}
@@ -272,9 +272,9 @@ func (op *operation) writeEmbedded(ctx context.Context, before identity.Identity
 
 // writeUnconditionally stores the parts of a change one after the other, so that concurrent edits of
 // a profile do not conflict.
-func (op *operation) writeUnconditionally(ctx context.Context, who identity.Identity, change identity.Matched) (identity.Identity, error) {
+func (op *operation) writeUnconditionally(ctx context.Context, who identity.Identity, change identity.CompareAndSet) (identity.Identity, error) {
 	var err error
-	for _, part := range change.Each() {
+	for _, part := range change.Changes() {
 		if who, err = op.Users.Update(ctx, op.realm, who.Name, part); err != nil {
 			return identity.Identity{}, err
 		}
@@ -313,7 +313,7 @@ func (op *operation) preparePassword(ctx context.Context, who identity.Identity)
 func (op *operation) writeDirectory(ctx context.Context, before identity.Identity, _ Changes, revoked revocation) (identity.Identity, error) {
 	change, who := op.edit.Change, before
 	var err error
-	if revoked != revokeNothing && (op.edit.Password != "" || len(change.Each()) > 0) && op.edit.Current == nil {
+	if revoked != revokeNothing && (op.edit.Password != "" || len(change.Changes()) > 0) && op.edit.Current == nil {
 		// Cookies and grants stay valid until the directory has accepted the edit.
 		if who, err = op.moveMarker(ctx, who, revokeLogins); err != nil {
 			return identity.Identity{}, err
@@ -323,11 +323,11 @@ func (op *operation) writeDirectory(ctx context.Context, before identity.Identit
 		if who, err = op.writeDirectoryPassword(ctx, who); err != nil {
 			return identity.Identity{}, err
 		}
-		change.Seen = identity.Mark{} // the directory changes attributes with the password
+		change.Seen = identity.Digest{} // the directory changes attributes with the password
 	}
 	var after identity.Identity
-	if change.Seen != (identity.Mark{}) {
-		change.Seen = who.Shown(change.At)
+	if change.Seen != (identity.Digest{}) {
+		change.Seen = who.Fingerprint(change.At)
 		after, err = op.Users.Update(ctx, op.realm, who.Name, change)
 	} else {
 		after, err = op.writeUnconditionally(ctx, who, change)

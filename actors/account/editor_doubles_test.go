@@ -101,15 +101,15 @@ func (w *world) Authenticate(_ context.Context, _ realm.Name, _ string, password
 }
 
 func (w *world) Update(_ context.Context, _ realm.Name, _ string, c identity.Change) (identity.Identity, error) {
-	matched, conditional := c.(identity.Matched)
+	matched, conditional := c.(identity.CompareAndSet)
 	parts := []identity.Change{c}
 	if conditional {
-		parts = matched.Each()
+		parts = matched.Changes()
 	}
 	if err := w.call("write " + describeChanges(parts)); err != nil {
 		return identity.Identity{}, err
 	}
-	if conditional && !matched.Holds(w.who) {
+	if conditional && !matched.Matches(w.who) {
 		return identity.Identity{}, realm.ErrConflict
 	}
 	w.who = identity.Apply(w.who, c)
@@ -186,6 +186,6 @@ func attributes(pairs ...string) map[string][]string {
 	return all
 }
 
-func setAttributes(pairs ...string) identity.Matched {
-	return identity.Matched{Attributes: attributes(pairs...)}
+func setAttributes(pairs ...string) identity.CompareAndSet {
+	return identity.CompareAndSet{Attributes: attributes(pairs...)}
 }

@@ -22,7 +22,7 @@ func revokedBy(who identity.Identity) string {
 	switch marker := who.Revocation(); {
 	case marker.RevokesToken(time.Time{}):
 		return "tokens"
-	case marker.RevokesLogin(identity.Mark{}, time.Time{}):
+	case marker.RevokesLogin(identity.Digest{}, time.Time{}):
 		return "logins"
 	}
 	return "nothing"
@@ -30,7 +30,7 @@ func revokedBy(who identity.Identity) string {
 
 // In the embedded store, an edit and its revocation marker are one write.
 func TestEditorRevokes(t *testing.T) {
-	own, inactive := account.Actor{Session: session.ID{1}}, identity.Matched{Status: identity.Inactive}
+	own, inactive := account.Actor{Session: session.ID{1}}, identity.CompareAndSet{Status: identity.Inactive}
 	for name, tc := range map[string]struct {
 		edit           account.Edit
 		by             account.Actor
@@ -43,11 +43,11 @@ func TestEditorRevokes(t *testing.T) {
 		"a password reset":    {account.Edit{Password: "new"}, account.Actor{}, "hash, end stored, write hash+marker+status, end all", "tokens"},
 		"a password change":   {changePassword("old"), own, "verify, hash, end stored but one, write hash+marker+status, end all but one", "tokens"},
 		"keeping sessions":    {account.Edit{Password: "new"}, account.Actor{KeepSessions: true}, "hash, write hash+marker+status", "logins"},
-		"an imported hash":    {account.Edit{Change: identity.Matched{Hash: "other"}}, account.Actor{Bulk: true}, "write hash+marker", "tokens"},
+		"an imported hash":    {account.Edit{Change: identity.CompareAndSet{Hash: "other"}}, account.Actor{Bulk: true}, "write hash+marker", "tokens"},
 		"disabling":           {account.Edit{Change: inactive}, own, "write marker+status, close", "tokens"},
 		"a lockout":           {account.Edit{Change: inactive, Lock: true}, own, "write status", "nothing"},
 		"ending all sessions": {account.Edit{Revoke: true}, own, "write marker, end all but one", "tokens"},
-		"a forged marker":     {account.Edit{Change: setAttributes("sn", "D", identity.AttributeRevocation, "1 1 "+identity.Mark{}.String())}, own, "write sn", "nothing"},
+		"a forged marker":     {account.Edit{Change: setAttributes("sn", "D", identity.AttributeRevocation, "1 1 "+identity.Digest{}.String())}, own, "write sn", "nothing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := embeddedWorld()
@@ -63,11 +63,11 @@ func TestEditorRevokes(t *testing.T) {
 }
 
 func TestEditorSparesTheLoginThatEdits(t *testing.T) {
-	w, login := embeddedWorld(), identity.Mark{1}
+	w, login := embeddedWorld(), identity.Digest{1}
 	if err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Login: login}); err != nil {
 		t.Fatal(err)
 	}
-	if marker := w.who.Revocation(); marker.RevokesLogin(login, time.Time{}) || !marker.RevokesLogin(identity.Mark{2}, time.Time{}) {
+	if marker := w.who.Revocation(); marker.RevokesLogin(login, time.Time{}) || !marker.RevokesLogin(identity.Digest{2}, time.Time{}) {
 		t.Errorf("marker %+v", marker)
 	}
 	if e := w.events[0]; e.Before.Hash != "hash of old" || e.After.Hash != "hash of new" || !e.Changes.Password || e.Actor.Login != login {
@@ -79,15 +79,15 @@ func TestEditorSparesTheLoginThatEdits(t *testing.T) {
 // if that run did not get so far.
 func TestRepeatedStepEndsSessionsOnce(t *testing.T) {
 	const whole = "hash, end stored, write hash+marker+status, end all"
-	edit, by := account.Edit{Password: "new"}, account.Actor{Login: identity.Mark{1}, Step: identity.Mark{2}}
+	edit, by := account.Edit{Password: "new"}, account.Actor{Login: identity.Digest{1}, Step: identity.Digest{2}}
 	for name, tc := range map[string]struct {
 		firstFailure error
-		secondStep   identity.Mark
+		secondStep   identity.Digest
 		calls        string
 	}{
 		"completed":    {nil, by.Step, ""},
 		"interrupted":  {errInjected, by.Step, whole},
-		"a later step": {nil, identity.Mark{3}, whole},
+		"a later step": {nil, identity.Digest{3}, whole},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := embeddedWorld()
@@ -179,7 +179,7 @@ func TestEditorConflicts(t *testing.T) {
 	})
 	t.Run("a conditional edit is not retried", func(t *testing.T) {
 		w, change := embeddedWorld(), setAttributes("sn", "E")
-		change.Seen, change.At = w.who.Shown(noon()), noon()
+		change.Seen, change.At = w.who.Fingerprint(noon()), noon()
 		concurrently(w, setAttributes("sn", "D"))
 		for range 2 { // the second finds the conflict before it writes
 			if err := w.apply(t, account.Edit{Change: change}, keep); !errors.Is(err, realm.ErrConflict) {

@@ -19,5 +19,5 @@ func SessionRequirement(s *realm.Settings, who identity.Identity, mixedCluster b
 // Only an LDAP entry can be: its directory does not end sessions when it is deleted.
 func ReplacedSince(who identity.Identity, x session.Session) bool {
 	id := x.Properties[session.PropertyAccount]
-	return id != "" && who.Account() != "" && id != who.Account()
+	return id != "" && who.AccountID() != "" && id != who.AccountID()
 }

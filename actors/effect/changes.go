@@ -31,7 +31,7 @@ func (e *Runner) actor(once Once, r realm.Name) account.Actor {
 // edit changes an account on behalf of a journey. A new password must meet the realm's policy.
 func (e *Runner) edit(ctx context.Context, once Once, r realm.Name, name string, edit account.Edit) (identity.Identity, error) {
 	if edit.Password != "" || edit.Current != nil {
-		if err := identity.CheckNew(edit.Password, name, once.Passwords); err != nil {
+		if err := identity.CheckNewPassword(edit.Password, name, once.Passwords); err != nil {
 			return identity.Identity{}, err
 		}
 	}
@@ -58,10 +58,10 @@ func (e *Runner) update(ctx context.Context, once Once, r realm.Name, name strin
 		}
 		return after, err
 	case identity.SetStatus: // the Account Lockout node
-		return e.edit(ctx, once, r, name, account.Edit{Change: identity.Matched{Status: change.Status}, Lock: true})
+		return e.edit(ctx, once, r, name, account.Edit{Change: identity.CompareAndSet{Status: change.Status}, Lock: true})
 	case identity.SetAttributes:
-		return e.edit(ctx, once, r, name, account.Edit{Change: identity.Matched{Attributes: change.Attributes}})
-	case identity.Matched:
+		return e.edit(ctx, once, r, name, account.Edit{Change: identity.CompareAndSet{Attributes: change.Attributes}})
+	case identity.CompareAndSet:
 		return e.edit(ctx, once, r, name, account.Edit{Change: change})
 	}
 	panic(fmt.Sprintf("a node requested an unknown change of type %T", c))
@@ -107,7 +107,7 @@ func (e *Runner) changePassword(ctx context.Context, once Once, r realm.Name, p 
 // create stores a new account, whose password must meet the realm's policy.
 func (e *Runner) create(ctx context.Context, once Once, who identity.Identity, password identity.Secret) (identity.Identity, error) {
 	if password != "" {
-		if err := identity.CheckNew(password, who.Name, once.Passwords); err != nil {
+		if err := identity.CheckNewPassword(password, who.Name, once.Passwords); err != nil {
 			return identity.Identity{}, err
 		}
 	}

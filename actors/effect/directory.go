@@ -13,7 +13,7 @@ import (
 // Directories are those that trees name.
 type Directories interface {
 	// Ask calls f with a directory's users. A *identity.DirectoryError says why that is not asked.
-	Ask(to identity.Directory, f func(users identity.DirectoryRepository) error) error
+	WithRepository(to identity.Directory, f func(users identity.DirectoryRepository) error) error
 }
 
 // bind checks or replaces a password in a directory that counts failures itself. What follows a new
@@ -24,7 +24,7 @@ func (e *Runner) bind(ctx context.Context, once Once, r realm.Name, b node.Bind)
 	}
 	var verdict identity.Verdict
 	var who identity.Identity
-	err := e.config.Directories.Ask(b.To, func(there identity.DirectoryRepository) (err error) {
+	err := e.config.Directories.WithRepository(b.To, func(there identity.DirectoryRepository) (err error) {
 		if b.New == "" {
 			verdict, who, err = there.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
 			return err
@@ -35,7 +35,7 @@ func (e *Runner) bind(ctx context.Context, once Once, r realm.Name, b node.Bind)
 	fault, refused := errors.AsType[*identity.DirectoryError](err)
 	switch {
 	case refused:
-		return node.Bound{Fault: fault.Text}, nil
+		return node.Bound{Fault: fault.Message}, nil
 	case b.New != "" && (errors.Is(err, identity.ErrReadOnly) || errors.Is(err, identity.ErrPassword)):
 		return node.Bound{Verdict: identity.Expired, Refused: true}, nil
 	case err != nil:
@@ -49,7 +49,7 @@ func (e *Runner) bind(ctx context.Context, once Once, r realm.Name, b node.Bind)
 // changeBoundPassword replaces a password in a directory that a tree names. The user's profile, if there
 // is one, is the realm's account of the same name, and the rules for a password change apply to it.
 func (e *Runner) changeBoundPassword(ctx context.Context, once Once, r realm.Name, there identity.DirectoryPasswords, b node.Bind) (identity.Verdict, identity.Identity, error) {
-	if err := identity.CheckNew(b.New, b.User, once.Passwords); err != nil {
+	if err := identity.CheckNewPassword(b.New, b.User, once.Passwords); err != nil {
 		return identity.Match, identity.Identity{}, err
 	}
 	profile, err := e.lookup(ctx, r, node.Lookup{User: b.User})

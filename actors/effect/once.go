@@ -81,7 +81,7 @@ func (o Once) codeGuess(r realm.Name, user string, a identity.Authenticator, pol
 	return identity.Guess{
 		Journey: o.Journey.Mark(), Attempt: identity.Attempt{Step: o.Step, Answers: answers.mark("answers")},
 		Key:   o.mark("guess", string(r), identity.Key(user)),
-		Until: o.Until.Add(rememberFor), Policy: policy, Place: o.place(), Authenticator: a,
+		Until: o.Until.Add(rememberFor), Policy: policy, ClientAddress: o.place(), Authenticator: a,
 	}
 }
 
@@ -89,11 +89,11 @@ func (o Once) place() string {
 	if o.Request == nil {
 		return ""
 	}
-	return identity.PlaceOf(o.Request.ClientIP)
+	return identity.RateLimitKey(o.Request.ClientIP)
 }
 
 // mark is the name of o's effect on something.
-func (o Once) mark(about ...string) identity.Mark {
+func (o Once) mark(about ...string) identity.Digest {
 	b := append(make([]byte, 0, 192), "sojourn effect\x00"...)
 	b = append(b, o.Journey[:]...)
 	b = binary.BigEndian.AppendUint32(b, o.Step)
@@ -104,5 +104,5 @@ func (o Once) mark(about ...string) identity.Mark {
 		b = append(b, text...)
 	}
 	sum := sha256.Sum256(b)
-	return identity.Mark(sum[:16])
+	return identity.Digest(sum[:16])
 }

@@ -87,12 +87,12 @@ func pushKey(r realm.Name, about string) token.ID {
 	return token.ID(sum[:16])
 }
 
-func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.Message) (node.Pushed, error) {
+func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.PushMessage) (node.Pushed, error) {
 	if p == nil {
 		return node.Pushed{Fault: "push notifications are not available"}, nil
 	}
-	m.ID = p.pushID(uuid.UUID(once.mark("push", identity.Key(m.User))), m.Registers)
-	if !m.Registers {
+	m.ID = p.pushID(uuid.UUID(once.mark("push", identity.Key(m.User))), m.IsRegistration)
+	if !m.IsRegistration {
 		if may, err := p.mayAsk(ctx, r, m); err != nil || !may {
 			return node.Pushed{Fault: fmt.Sprintf("rate limit reached: the user approved none of %d push notifications within %v", maxUnapproved, unapprovedFor)}, err
 		}
@@ -105,7 +105,7 @@ func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.Mes
 		return node.Pushed{}, err
 	}
 	pushed := node.Pushed{Message: m, Endpoint: p.config.Base + "/json/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(r), "/"), "/", "/realms/") + "/push/sns/message"}
-	if !m.Registers && m.Answer == "" {
+	if !m.IsRegistration && m.ResponseHash == "" {
 		pushed.Fault = p.send(ctx, r, m)
 	}
 	if ctx.Err() != nil {
@@ -115,14 +115,14 @@ func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.Mes
 }
 
 // send is within the step: a message that waited in memory would go with its member, and its journey wait in vain.
-func (p *Pushes) send(ctx context.Context, r realm.Name, m factor.Message) (fault string) {
+func (p *Pushes) send(ctx context.Context, r realm.Name, m factor.PushMessage) (fault string) {
 	defer p.sending.Add(-1)
 	if p.sending.Add(1) > maxSending {
 		return fmt.Sprintf("%d push notifications are already waiting for the gateway", maxSending)
 	}
 	err := p.config.Gateway(ctx, r, PushGateway, map[string]string{
-		"id": m.ID, "message": m.Signed, "text": m.Text, "user": m.User,
-		"to": m.Device.Member(factor.Address), "service": m.Device.Member(factor.Service), "endpoint": m.Device.Member(factor.Endpoint),
+		"id": m.ID, "message": m.SignedToken, "text": m.Text, "user": m.User,
+		"to": m.Device.ExtraField(factor.FieldPushAddress), "service": m.Device.ExtraField(factor.FieldService), "endpoint": m.Device.ExtraField(factor.FieldEndpoint),
 	})
 	switch {
 	case errors.Is(err, realm.ErrNoDocument):
@@ -140,7 +140,7 @@ type unapproved struct {
 }
 
 // mayAsk counts a message, unless that would be one too many.
-func (p *Pushes) mayAsk(ctx context.Context, r realm.Name, m factor.Message) (may bool, err error) {
+func (p *Pushes) mayAsk(ctx context.Context, r realm.Name, m factor.PushMessage) (may bool, err error) {
 	err = p.count(ctx, r, m.User, func(was unapproved) unapproved {
 		if may = was.Last == m.ID || was.Count < maxUnapproved; !may || was.Last == m.ID {
 			return was
@@ -180,7 +180,7 @@ func (p *Pushes) count(ctx context.Context, r realm.Name, user string, next func
 	return contended("the user's push notification count")
 }
 
-func (p *Pushes) put(ctx context.Context, r realm.Name, m factor.Message, seq uint64) (now token.Token, won bool, err error) {
+func (p *Pushes) put(ctx context.Context, r realm.Name, m factor.PushMessage, seq uint64) (now token.Token, won bool, err error) {
 	id := pushKey(r, m.ID)
 	body, err := json.Marshal(m)
 	if err == nil {
@@ -192,7 +192,7 @@ func (p *Pushes) put(ctx context.Context, r realm.Name, m factor.Message, seq ui
 	return p.config.Tokens.PutToken(ctx, token.Put{Kind: token.Push, ID: id, Seq: seq, Expires: m.Until.Add(answerKept), Body: body})
 }
 
-func (p *Pushes) open(t token.Token) (m factor.Message, err error) {
+func (p *Pushes) open(t token.Token) (m factor.PushMessage, err error) {
 	body, err := p.sealer.Open(t)
 	if err == nil {
 		err = json.Unmarshal(body, &m)
@@ -227,16 +227,16 @@ func (p *Pushes) find(ctx context.Context, r realm.Name, f node.FindPush) (found
 func (p *Pushes) Answer(ctx context.Context, r realm.Name, registers bool, id, signed string) error {
 	_, text, _ := strings.Cut(id, ":")
 	if parsed, err := uuid.Parse(text); err != nil || !hmac.Equal([]byte(p.pushID(parsed, registers)), []byte(id)) {
-		return factor.ErrNotAsked
+		return factor.ErrNoPendingPush
 	}
 	stored, err := p.config.Tokens.Token(ctx, token.Push, pushKey(r, id), 0)
 	for won := false; err == nil; {
-		var was factor.Message
+		var was factor.PushMessage
 		if was, err = p.open(stored); err != nil {
 			break
 		}
-		now, refused := was.Answered(signed, p.config.Now())
-		if now.Answer != was.Answer {
+		now, refused := was.ApplyResponse(signed, p.config.Now())
+		if now.ResponseHash != was.ResponseHash {
 			if stored, won, err = p.put(ctx, r, now, stored.Seq); !won {
 				continue // another answer was faster
 			}
@@ -247,7 +247,7 @@ func (p *Pushes) Answer(ctx context.Context, r realm.Name, registers bool, id, s
 		return refused
 	}
 	if errors.Is(err, token.ErrNotFound) {
-		return factor.ErrNotAsked
+		return factor.ErrNoPendingPush
 	}
 	return err
 }
@@ -259,14 +259,14 @@ func (p *Pushes) Move(ctx context.Context, r realm.Name, user, mechanism, signed
 		if err != nil && !errors.Is(err, identity.ErrNotFound) && !errors.Is(err, identity.ErrAmbiguous) {
 			return err
 		}
-		before, phone, err := factor.Moved(factor.Of(who, factor.Push), mechanism, signed)
+		before, phone, err := factor.VerifyPushRefresh(factor.Devices(who, factor.Push), mechanism, signed)
 		if err != nil || phone.HashPushAddress() == before.HashPushAddress() {
 			return err
 		}
 		if err := p.retireAddress(ctx, r, before, phone); err != nil {
 			return err
 		}
-		change, err := phone.Put(who, factor.Push, p.config.Now())
+		change, err := phone.StoreChange(who, factor.Push, p.config.Now())
 		if err == nil {
 			_, err = p.config.Users.Update(ctx, r, who.Name, change)
 		}
@@ -282,7 +282,7 @@ func (p *Pushes) Move(ctx context.Context, r realm.Name, user, mechanism, signed
 // how a replay shows. The list is not stored with the device, because an AM that shares the
 // LDAP directory rejects devices with unknown fields.
 func (p *Pushes) retireAddress(ctx context.Context, r realm.Name, before, after factor.Device) error {
-	id := pushKey(r, "retired addresses "+before.UUID+" "+before.Member(factor.MechanismID))
+	id := pushKey(r, "retired addresses "+before.UUID+" "+before.ExtraField(factor.FieldMechanismID))
 	for range changeTries {
 		stored, err := p.config.Tokens.LatestToken(ctx, token.Push, id)
 		if err != nil && !errors.Is(err, token.ErrNotFound) {
@@ -290,7 +290,7 @@ func (p *Pushes) retireAddress(ctx context.Context, r realm.Name, before, after 
 		}
 		retired := strings.Fields(string(stored.Body))
 		if slices.Contains(retired, after.HashPushAddress()) {
-			return factor.ErrNotAsked
+			return factor.ErrNoPendingPush
 		}
 		if slices.Contains(retired, before.HashPushAddress()) { // an earlier attempt failed to update the user
 			return nil

@@ -45,9 +45,9 @@ func newPushing(t *testing.T) *pushing {
 
 // ask is a step of a journey, which draws a challenge.
 func (p *pushing) ask(step uint32, challenge string) node.Pushed {
-	m := factor.Message{User: "ann", Challenge: []byte(challenge), Until: time.Now().Add(time.Hour)}
+	m := factor.PushMessage{User: "ann", Challenge: []byte(challenge), Until: time.Now().Add(time.Hour)}
 	m.Device.Secret = factor.Secret(base64.StdEncoding.EncodeToString(p.phone.Secret))
-	m.Signed = p.phone.Sign(map[string]any{"u": "m", "c": base64.StdEncoding.EncodeToString(m.Challenge)})
+	m.SignedToken = p.phone.Sign(map[string]any{"u": "m", "c": base64.StdEncoding.EncodeToString(m.Challenge)})
 	pushed, err := p.push(p.t.Context(), Once{Journey: journey.ID{1}, Step: step}, realm.Root, m)
 	if err != nil {
 		p.t.Fatal(err)
@@ -56,7 +56,7 @@ func (p *pushing) ask(step uint32, challenge string) node.Pushed {
 }
 
 func (p *pushing) says(in realm.Name, sent map[string]string, more map[string]any) error {
-	post, err := p.phone.Answer(sent["id"], sent["message"], more)
+	post, err := p.phone.Respond(sent["id"], sent["message"], more)
 	if err != nil {
 		return err
 	}
@@ -78,11 +78,11 @@ func TestStepThatIsRunAgainSendsTheSameMessage(t *testing.T) {
 func TestOneAnswerCounts(t *testing.T) {
 	p := newPushing(t)
 	p.ask(1, "one")
-	if err := p.says("/other", p.sent[0], nil); !errors.Is(err, factor.ErrNotAsked) {
+	if err := p.says("/other", p.sent[0], nil); !errors.Is(err, factor.ErrNoPendingPush) {
 		t.Errorf("in another realm: %v", err)
 	}
 	p.store.down = true
-	if err := p.says(realm.Root, p.sent[0], nil); err == nil || errors.Is(err, factor.ErrNotAsked) {
+	if err := p.says(realm.Root, p.sent[0], nil); err == nil || errors.Is(err, factor.ErrNoPendingPush) {
 		t.Errorf("while the store is away: %v", err)
 	}
 	p.store.down = false
@@ -125,16 +125,16 @@ func (o *phoneOwner) Lookup(context.Context, realm.Name, string) (identity.Ident
 }
 
 func (o *phoneOwner) Update(_ context.Context, _ realm.Name, _ string, change identity.Change) (identity.Identity, error) {
-	o.who.Attributes = change.(identity.Matched).Attributes
+	o.who.Attributes = change.(identity.CompareAndSet).Attributes
 	return o.who, nil
 }
 
 // A recorded refresh message cannot move a phone back to a device token that it has left.
 func TestRefreshCannotBeReplayed(t *testing.T) {
 	p := newPushing(t)
-	device := factor.Device{UUID: "1"}.With(factor.MechanismID, "m").With(factor.Address, "first")
+	device := factor.Device{UUID: "1"}.WithExtraField(factor.FieldMechanismID, "m").WithExtraField(factor.FieldPushAddress, "first")
 	device.Secret = factor.Secret(base64.StdEncoding.EncodeToString(p.phone.Secret))
-	registered, err := device.Put(identity.Identity{}, factor.Push, time.Now())
+	registered, err := device.StoreChange(identity.Identity{}, factor.Push, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,12 +147,12 @@ func TestRefreshCannotBeReplayed(t *testing.T) {
 		{"second", "second", nil},
 		{"second", "second", nil}, // the phone has lost the response
 		{"third", "third", nil},
-		{"second", "third", factor.ErrNotAsked},
-		{"first", "third", factor.ErrNotAsked}, // as in its registration message
+		{"second", "third", factor.ErrNoPendingPush},
+		{"first", "third", factor.ErrNoPendingPush}, // as in its registration message
 		{"fourth", "fourth", nil},
 	} {
-		err := p.Move(t.Context(), realm.Root, "ann", "m", p.phone.Sign(map[string]any{factor.Address: step.sent}))
-		if stored := factor.Of(owner.who, factor.Push)[0].Member(factor.Address); !errors.Is(err, step.want) || stored != step.stored {
+		err := p.Move(t.Context(), realm.Root, "ann", "m", p.phone.Sign(map[string]any{factor.FieldPushAddress: step.sent}))
+		if stored := factor.Devices(owner.who, factor.Push)[0].ExtraField(factor.FieldPushAddress); !errors.Is(err, step.want) || stored != step.stored {
 			t.Errorf("step %d: the device token is %q, the error %v", i, stored, err)
 		}
 	}

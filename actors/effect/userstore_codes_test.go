@@ -32,7 +32,7 @@ func (a app) Judge(who identity.Identity, attempt string) (bool, identity.Change
 	case a.typed != a.code || len(used) > 0:
 		return false, nil, nil
 	}
-	return true, identity.Matched{Seen: who.Shown(time.Now()), At: time.Now(), Attributes: map[string][]string{"used": {attempt}}}, nil
+	return true, identity.CompareAndSet{Seen: who.Fingerprint(time.Now()), At: time.Now(), Attributes: map[string][]string{"used": {attempt}}}, nil
 }
 
 func totpProof(phone app, lockout realm.Lockout) node.Prove {

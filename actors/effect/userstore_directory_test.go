@@ -123,7 +123,7 @@ func TestUnverifiedEmailOfDirectoryUser(t *testing.T) {
 		{"third@example.com", false, true},
 		{"boss@example.com", false, true},
 	} {
-		edit := account.Edit{Change: identity.Matched{Attributes: map[string][]string{"mail": {step.address}}}}
+		edit := account.Edit{Change: identity.CompareAndSet{Attributes: map[string][]string{"mail": {step.address}}}}
 		if _, err := editor.Apply(t.Context(), realm.Root, "demo", edit, account.Actor{SelfService: step.selfService}); errors.Is(err, identity.ErrReadOnly) != (step.address == "refused@example.com") {
 			t.Fatalf("%s: %v", step.address, err)
 		}

@@ -20,7 +20,7 @@ func TestParallelWrongGuesses(t *testing.T) {
 	const limit = 5
 	g := newGuessers(t, 3)
 	slow := password.Params{Memory: 8 << 10, Time: 2, Threads: 1} // so that checks meet
-	hash, err := password.Make(horse, slow, rand.Reader)
+	hash, err := password.Hash(horse, slow, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,7 @@ func found(t *testing.T, e *effect.Runner, once effect.Once, what any) (identity
 func TestAnAccountIsMadeOnce(t *testing.T) {
 	g := newGuessers(t, 2)
 	first, ok := found(t, g.effects[0], onceOf(1), sam(horse))
-	if !ok || first.Account() == "" || first.Status != identity.Active || first.Attributes["mail"][0] != "sam@example.com" {
+	if !ok || first.AccountID() == "" || first.Status != identity.Active || first.Attributes["mail"][0] != "sam@example.com" {
 		t.Fatalf("made %+v, %v", first, ok)
 	}
 	if _, there := first.Attributes["city"]; there {
@@ -126,7 +126,7 @@ func TestPatchObject(t *testing.T) {
 	for name, refused := range map[string]node.PatchObject{
 		"nobody":         {User: node.Lookup{User: "nobody"}, Object: node.Object{Attributes: city}},
 		"another name":   {User: demo, Object: node.Object{Name: "other", Attributes: city}},
-		"not a password": {User: demo, Object: node.Object{Password: identity.Secret(strings.Repeat("x", identity.MaxPassword+1)), Attributes: city}},
+		"not a password": {User: demo, Object: node.Object{Password: identity.Secret(strings.Repeat("x", identity.MaxPasswordBytes+1)), Attributes: city}},
 	} {
 		if _, ok := found(t, g.effects[0], onceOf(1), refused); ok || g.store.LastUpdate != nil {
 			t.Errorf("%s: %v, written as %+v", name, ok, g.store.LastUpdate)
@@ -154,7 +154,7 @@ func TestARepeatedStepChangesAUserOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	now, told := time.Now(), map[string]int{}
-	device := identity.Matched{Seen: demo.Shown(now), At: now, Attributes: map[string][]string{"webauthnDeviceProfiles": {"{}"}}}
+	device := identity.CompareAndSet{Seen: demo.Fingerprint(now), At: now, Attributes: map[string][]string{"webauthnDeviceProfiles": {"{}"}}}
 	for i := range 4 {
 		editor := editorOf(g.members[i%2])
 		editor.Changed = func(_ context.Context, c account.Event) {

@@ -97,7 +97,7 @@ func TestEmbeddedMustChange(t *testing.T) {
 				t.Fatal(err)
 			}
 			verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", "next", identity.Guess{})
-			if err != nil || verdict != identity.Match || who.MustChange() || len(who.Attributes["sn"]) != 1 {
+			if err != nil || verdict != identity.Match || who.MustChangePassword() || len(who.Attributes["sn"]) != 1 {
 				t.Fatalf("the new one, %s at %T: verdict %d, %v, %+v", name, users, verdict, err, who)
 			}
 		}

@@ -26,7 +26,7 @@ func cheap() password.Params { return password.Params{Memory: 8, Time: 1, Thread
 
 func hashOf(t *testing.T, secret identity.Secret) identity.Hash {
 	t.Helper()
-	h, err := password.Make(secret, cheap(), rand.Reader)
+	h, err := password.Hash(secret, cheap(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,12 +35,12 @@ func hashOf(t *testing.T, secret identity.Secret) identity.Hash {
 
 func newEmbedded(t *testing.T, c userstore.EmbeddedConfig) *userstore.Embedded {
 	t.Helper()
-	hashing, err := userstore.NewHashing(userstore.HashingConfig{Workers: 1, Queue: 4096, Params: cheap(), Rand: rand.Reader})
+	hashing, err := userstore.NewHashPool(userstore.HashPoolConfig{Workers: 1, Queue: 4096, Params: cheap(), Rand: rand.Reader})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(hashing.Close)
-	c.Hashing, c.Rand = hashing, rand.Reader
+	c.HashPool, c.Rand = hashing, rand.Reader
 	e, err := userstore.NewEmbedded(c)
 	if err != nil {
 		t.Fatal(err)
@@ -93,7 +93,7 @@ func (g *guessers) loginBy(ctx context.Context, n int, check any) (identity.Verd
 		result = node.Authenticated(proven)
 	}
 	checked := result.(node.Authenticated)
-	if checked.Verdict == identity.Match || checked.Verdict == identity.Barred {
+	if checked.Verdict == identity.Match || checked.Verdict == identity.MatchButLocked {
 		return checked.Verdict, identity.Identity{}, nil
 	}
 	return checked.Verdict, checked.Identity, nil

@@ -148,7 +148,7 @@ func (v *visit) found(who identity.Identity, err error) (*script.Identity, error
 	switch {
 	case errors.Is(err, identity.ErrNotFound), errors.Is(err, identity.ErrAmbiguous):
 		return nil, nil
-	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrValue):
+	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrInvalidValue):
 		return nil, refused("the user store rejected the change")
 	case err != nil:
 		return nil, err
@@ -177,12 +177,12 @@ func (v *visit) Search(attribute, value string) (*script.Identity, error) {
 
 // Change replaces attributes of a user.
 func (v *visit) Change(name string, attributes map[string][]string) (*script.Identity, error) {
-	change := identity.Matched{Attributes: attributes}
+	change := identity.CompareAndSet{Attributes: attributes}
 	if status, ok := attributes["inetUserStatus"]; ok {
 		if len(attributes) > 1 || len(status) != 1 || status[0] != string(identity.Active) && status[0] != string(identity.Inactive) {
 			return nil, refused("inetUserStatus must be Active or Inactive, and must be changed separately from other attributes")
 		}
-		change = identity.Matched{Status: identity.Status(status[0])}
+		change = identity.CompareAndSet{Status: identity.Status(status[0])}
 	}
 	for attribute := range attributes {
 		if identity.IsSystemAttribute(attribute) || slices.ContainsFunc(beside(), func(name string) bool { return strings.EqualFold(attribute, name) }) {

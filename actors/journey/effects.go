@@ -54,7 +54,7 @@ func (r *run) note(result any) {
 		r.noteGuess(result.Verdict, result.Identity)
 	case node.Proven:
 		r.noteVerdict(result.Verdict, result.Identity, result.UniversalID)
-		if result.Verdict != identity.Match && result.Verdict != identity.Barred {
+		if result.Verdict != identity.Match && result.Verdict != identity.MatchButLocked {
 			r.s.Login.Counted = true
 		}
 	case node.PasswordChanged:
@@ -82,14 +82,14 @@ func (r *run) note(result any) {
 
 // noteVerdict remembers a user whose password or code was correct.
 func (r *run) noteVerdict(v identity.Verdict, who identity.Identity, universalID string) {
-	if v == identity.Match || v == identity.Barred || v == identity.Expired {
+	if v == identity.Match || v == identity.MatchButLocked || v == identity.Expired {
 		r.known = &node.Found{OK: true, Identity: who, UniversalID: universalID}
 	}
 }
 
 // noteGuess remembers a wrong password, which the store has counted.
 func (r *run) noteGuess(v identity.Verdict, who identity.Identity) {
-	if v != identity.Match && v != identity.Barred && v != identity.Expired && r.env.Settings.Lockout.Enabled && !who.InDirectory {
+	if v != identity.Match && v != identity.MatchButLocked && v != identity.Expired && r.env.Settings.Lockout.Enabled && !who.InDirectory {
 		r.s.Login.Counted, r.guessed = true, &who
 	}
 }

@@ -126,7 +126,7 @@ func (r *run) enterStepUp(who identity.Identity, gap account.Gap) error {
 	case !available || len(r.s.Frames) >= maxFrames:
 		return node.Refusal{Reason: node.MFARequired, Text: "a stronger login is required, but cannot be requested at this point"}
 	}
-	if !identity.Same(r.s.Ending.User, who.Name) {
+	if !identity.SameName(r.s.Ending.User, who.Name) {
 		r.s.Ending.User, r.s.Ending.UniversalID = who.Name, ""
 	}
 	r.answers, r.resumed, r.ended, r.s.Paged, r.s.Traced = nil, false, false, nil, true
@@ -198,6 +198,6 @@ func (r *run) lockedOut(who identity.Identity) bool {
 		return false
 	}
 	used := r.s.loginOf(who.Name).Methods
-	spared := used.Has(account.Passkey) || used.Has(account.Password) && slices.Contains(who.Known, identity.PlaceOf(r.request.ClientIP))
+	spared := used.Has(account.Passkey) || used.Has(account.Password) && slices.Contains(who.KnownAddresses, identity.RateLimitKey(r.request.ClientIP))
 	return who.Status == identity.Inactive || !spared
 }

@@ -58,9 +58,9 @@ func (l *Login) pass(f *octets.Codec) {
 }
 
 // Mark identifies the journey in stored records, which must not contain its ID.
-func (id ID) Mark() identity.Mark {
+func (id ID) Mark() identity.Digest {
 	sum := sha256.Sum256(append([]byte("sojourn journey\x00"), id[:]...))
-	return identity.Mark(sum[:16])
+	return identity.Digest(sum[:16])
 }
 
 // errRevoked ends a login that began before its account's latest revocation.
@@ -72,7 +72,7 @@ var errRevoked = node.Refusal{ //nolint:gochecknoglobals // an error value
 // bind makes the login about an account in its present state, with no methods.
 func (l *Login) bind(who identity.Identity) {
 	l.User, l.Methods = identity.Key(who.Name), account.Methods{}
-	l.Seen, l.ID, l.Email = who.Revocation().Logins, who.Account(), emailDigest(who)
+	l.Seen, l.ID, l.Email = who.Revocation().Logins, who.AccountID(), emailDigest(who)
 }
 
 // bindByTime makes the login about an account whose state at a time is not known, with no methods.
@@ -132,7 +132,7 @@ func (s *State) RevokedBy(id ID, name string, marker identity.Revocation) bool {
 // revoked reports whether an account, as stored now, revokes the journey.
 func (s *State) revoked(id ID, who identity.Identity) bool {
 	l, marker := s.loginOf(who.Name), who.Revocation()
-	replaced := l.ID != "" && l.ID != who.Account()
+	replaced := l.ID != "" && l.ID != who.AccountID()
 	emailChanged := l.Email != "" && l.Email != emailDigest(who) && marker.By != id.Mark()
 	return replaced || emailChanged || s.RevokedBy(id, who.Name, marker)
 }
@@ -147,7 +147,7 @@ func (r *run) observe(who identity.Identity) {
 			r.halt = errRevoked
 		}
 	case !l.Methods.IsZero():
-	case r.earlierUser != "" && identity.Same(who.Name, r.earlierUser):
+	case r.earlierUser != "" && identity.SameName(who.Name, r.earlierUser):
 		// An earlier step named this user without reading the account, or ran on release 0.3.0. It may
 		// have authenticated the user in a way that is not recorded.
 		l.bindByTime(who.Name, r.s.began())
@@ -168,7 +168,7 @@ func (r *run) recordVerification() {
 	r.context.Verification = node.Verification{}
 	l := &r.s.Login
 	other := !l.isOf(v.User)
-	read := r.known != nil && identity.Same(r.known.Identity.Name, v.User)
+	read := r.known != nil && identity.SameName(r.known.Identity.Name, v.User)
 	switch {
 	case !other && (!l.Methods.IsZero() || !v.Methods.Has(account.Password)):
 	case read: // a first password is verified against the present account, whatever was revoked before
@@ -187,7 +187,7 @@ func (r *run) recordVerification() {
 }
 
 func hasSession(request *node.Request, name string) bool {
-	return request.Session != nil && identity.Same(request.Session[node.PropertyUser], name)
+	return request.Session != nil && identity.SameName(request.Session[node.PropertyUser], name)
 }
 
 // proof returns what the journey and the request's session together have shown about a user.

@@ -77,9 +77,9 @@ func shown(effect, result any) node.Refusal {
 		case result.Verdict == identity.Locked && result.Identity.Name == "":
 			return noSuchUser()
 		case result.Identity.Status == identity.Inactive &&
-			(result.Verdict == identity.Barred || result.Verdict == identity.Locked && result.Identity.Failures.Locks == 0):
+			(result.Verdict == identity.MatchButLocked || result.Verdict == identity.Locked && result.Identity.Failures.Locks == 0):
 			return node.Refusal{Reason: node.AccountInactive, Text: "the account is inactive"}
-		case result.Verdict == identity.Expired && result.Identity.MustChange():
+		case result.Verdict == identity.Expired && result.Identity.MustChangePassword():
 			return node.Refusal{Reason: node.PasswordExpired, Text: "the password must be changed"}
 		}
 		return judged(result.Verdict)
@@ -141,7 +141,7 @@ func judged(v identity.Verdict) node.Refusal {
 		return noSuchUser()
 	case identity.Expired:
 		return node.Refusal{Reason: node.PasswordExpired, Text: "the password has expired"}
-	case identity.Locked, identity.Barred:
+	case identity.Locked, identity.MatchButLocked:
 		return locked()
 	}
 	return node.Refusal{}
@@ -222,7 +222,7 @@ func (r *run) judge(effect, result any) {
 func ofFound(effect any, result node.Found, was node.Reason) node.Reason {
 	_, looks := effect.(node.Lookup)
 	switch {
-	case errors.Is(result.Refused, identity.ErrTaken):
+	case errors.Is(result.Refused, identity.ErrNameTaken):
 		return node.NameTaken
 	case errors.Is(result.Refused, identity.ErrPassword):
 		return node.UnfitPassword
@@ -241,7 +241,7 @@ func ofVerdict(v identity.Verdict, who identity.Identity) node.Reason {
 		return node.WrongPassword
 	case identity.Expired:
 		return node.PasswordExpired
-	case identity.Locked, identity.Barred:
+	case identity.Locked, identity.MatchButLocked:
 		return refusing(who)
 	}
 	return ""

@@ -8,11 +8,11 @@ import (
 
 // Push keeps a message for a phone to answer, at any member, and has it sent unless the phone is to read it off a code. A
 // step that is run again gets the message of its first run, and sends that again.
-type Push struct{ Message factor.Message }
+type Push struct{ Message factor.PushMessage }
 
 // GoString says whom it is for: the rest is secret.
 func (p Push) GoString() string {
-	return fmt.Sprintf("node.Push{User:%q, Registers:%t, Text:%q}", p.Message.User, p.Message.Registers, p.Message.Text)
+	return fmt.Sprintf("node.Push{User:%q, Registers:%t, Text:%q}", p.Message.User, p.Message.IsRegistration, p.Message.Text)
 }
 
 // String is GoString.
@@ -28,7 +28,7 @@ type FindPush struct {
 // Pushed is a message as it is kept: one without an ID where there is none. Endpoint is where phones answer. Fault says why
 // it was not sent.
 type Pushed struct {
-	Message  factor.Message
+	Message  factor.PushMessage
 	Endpoint string
 	Fault    string
 }

@@ -73,7 +73,7 @@ func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 	// Without a lockout, an account that may not log in goes on as AM lets it:
 	// the end of the tree refuses it, and says why to whoever knew the
 	// password.
-	if checked.Verdict != identity.Match && checked.Verdict != identity.Barred {
+	if checked.Verdict != identity.Match && checked.Verdict != identity.MatchButLocked {
 		return node.Goto(node.False), nil
 	}
 	if n.agents {

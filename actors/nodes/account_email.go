@@ -113,7 +113,7 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 // one. It returns no name if the search now finds another user than the journey's.
 func (n emailSuspend) findUnrecordedRecipient(c *node.Context) string {
 	who, err := findUser(c, n.identityAttribute)
-	if err != nil || !identity.Same(who.Name, c.User()) {
+	if err != nil || !identity.SameName(who.Name, c.User()) {
 		return ""
 	}
 	return who.Name

@@ -108,7 +108,7 @@ func (n identityStoreDecision) Process(c *node.Context) (node.Action, error) {
 	switch said.verdict {
 	case identity.Match:
 		return n.identified(c, said), nil
-	case identity.Locked, identity.Barred:
+	case identity.Locked, identity.MatchButLocked:
 		return node.Goto(storeLocked), nil
 	case identity.Expired:
 		name := cmp.Or(said.name, user)
@@ -178,7 +178,7 @@ func (n identityStoreDecision) change(c *node.Context) (node.Action, error) {
 	case changed.verdict == identity.Match:
 		c.State.PutTransient(node.KeyPassword, renewed)
 		return n.identified(c, changed), nil
-	case changed.verdict == identity.Locked, changed.verdict == identity.Barred:
+	case changed.verdict == identity.Locked, changed.verdict == identity.MatchButLocked:
 		return node.Goto(storeLocked), nil
 	case changed.verdict == identity.Expired:
 		return node.Goto(storeExpired), nil

@@ -86,7 +86,7 @@ func (n createPassword) Process(c *node.Context) (node.Action, error) {
 	switch {
 	case strings.TrimSpace(password) == "", utf8.RuneCountInString(password) < least:
 		return n.ask(fmt.Sprintf("The password needs at least %d characters.", least)), nil
-	case rules.RejectCommon && identity.IsCommon(identity.Secret(password), c.State.Text(node.KeyUsername)):
+	case rules.RejectCommon && identity.IsCommonPassword(identity.Secret(password), c.State.Text(node.KeyUsername)):
 		return n.ask("This password is one of those that are guessed first. Choose another one."), nil
 	case password != confirmed:
 		return n.ask("The passwords do not match."), nil

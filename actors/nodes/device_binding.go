@@ -166,7 +166,7 @@ func (n deviceBinding) Process(c *node.Context) (node.Action, error) {
 }
 
 func (n deviceBinding) full(who identity.Identity) bool {
-	return n.most > 0 && len(factor.Of(who, factor.Bound)) >= n.most
+	return n.most > 0 && len(factor.Devices(who, factor.Bound)) >= n.most
 }
 
 func (n deviceBinding) bind(c *node.Context, found node.Found, signed, name, id string) (node.Action, error) {
@@ -182,15 +182,15 @@ func (n deviceBinding) bind(c *node.Context, found node.Found, signed, name, id 
 	if err != nil {
 		return nil, err
 	}
-	if at := boundAt(factor.Of(found.Identity, factor.Bound), key.KeyID); at != "" { // as when the step is run again
+	if at := boundAt(factor.Devices(found.Identity, factor.Bound), key.KeyID); at != "" { // as when the step is run again
 		device.UUID = at
 	} else if n.full(found.Identity) {
 		return node.Goto(exceeded), nil
 	}
 	if name != "" {
-		device.Name = factor.NameOf(name)
+		device.Name = factor.NormalizeName(name)
 	}
-	device = device.With("deviceId", id)
+	device = device.WithExtraField("deviceId", id)
 	raw, err := key.MarshalJSON()
 	if err == nil {
 		err = json.Unmarshal(raw, &device.Key)

@@ -27,7 +27,7 @@ func decimal(c *node.Config, name, title, preset string, most float64) (float64,
 
 // geofence asks whether a device is near one of some places.
 type geofence struct {
-	places []factor.Place
+	places []factor.Location
 	radius float64 // in kilometres
 }
 
@@ -44,7 +44,7 @@ func geofenceType() node.Type {
 			texts := c.List("locations", "Trusted Locations", node.Required)
 			n.radius, err = decimal(c, "distance", "Geofence Radius (km)", "10", math.MaxFloat64)
 			for _, text := range texts {
-				at, ok := factor.ParsePlace(text)
+				at, ok := factor.ParseLocation(text)
 				if n.places = append(n.places, at); !ok {
 					err = errors.Join(err, fmt.Errorf("locations: %.80q must be a latitude and longitude, such as 52.52,13.405", text))
 				}
@@ -71,8 +71,8 @@ func describeGeofence() node.Help {
 
 func (n geofence) Process(c *node.Context) (node.Action, error) {
 	told, err := collectedProfile(c)
-	at, known := told.Place()
-	return node.Truth(known && slices.ContainsFunc(n.places, func(p factor.Place) bool { return p.From(at) < n.radius })), err
+	at, known := told.Location()
+	return node.Truth(known && slices.ContainsFunc(n.places, func(p factor.Location) bool { return p.DistanceKm(at) < n.radius })), err
 }
 
 // locationMatch asks whether a device is near where it was when its profile was saved.
@@ -112,13 +112,13 @@ func describeLocationMatch() node.Help {
 
 func (n locationMatch) Process(c *node.Context) (node.Action, error) {
 	told, _ := collectedProfile(c) // without one the device is not known
-	at, known := told.Place()
+	at, known := told.Location()
 	if !known || c.User() == "" {
 		return node.Goto(unknownDevice), nil
 	}
 	for _, saved := range factor.ProfilesOf(node.Do(c, node.Lookup{User: c.User()}).Identity) {
-		if was, known := saved.Place(); known && saved.ID() == told.ID() {
-			return node.Truth(was.From(at) < n.radius), nil
+		if was, known := saved.Location(); known && saved.ID() == told.ID() {
+			return node.Truth(was.DistanceKm(at) < n.radius), nil
 		}
 	}
 	return node.Goto(unknownDevice), nil

@@ -28,7 +28,7 @@ func collectedProfile(c *node.Context) (factor.Profile, error) {
 func changeProfiles(c *node.Context, found node.Found, change func([]factor.Profile) []factor.Profile) (bool, error) {
 	for {
 		wanted := change(factor.ProfilesOf(found.Identity))
-		put, err := factor.PutProfiles(found.Identity, wanted, c.Now)
+		put, err := factor.ReplaceProfiles(found.Identity, wanted, c.Now)
 		if err != nil {
 			return false, err
 		}
@@ -37,7 +37,7 @@ func changeProfiles(c *node.Context, found node.Found, change func([]factor.Prof
 		missing := slices.ContainsFunc(wanted, func(p factor.Profile) bool {
 			return !slices.ContainsFunc(stored, func(other factor.Profile) bool { return reflect.DeepEqual(p, other) })
 		})
-		if !now.OK || !missing || now.Identity.Shown(c.Now) == found.Identity.Shown(c.Now) {
+		if !now.OK || !missing || now.Identity.Fingerprint(c.Now) == found.Identity.Fingerprint(c.Now) {
 			return now.OK && !missing, nil
 		}
 		found = now
@@ -120,13 +120,13 @@ func (n deviceMatch) Process(c *node.Context) (node.Action, error) {
 	switch {
 	case at < 0:
 		return node.Goto(unknownDevice), nil
-	case all[at].Used().Add(n.keeps).Before(c.Now):
+	case all[at].LastUsed().Add(n.keeps).Before(c.Now):
 		return node.Goto(node.False), nil
 	}
 	// A store that does not take the date has the profile all the same.
 	_, err = changeProfiles(c, found, func(all []factor.Profile) []factor.Profile {
 		if at := slices.IndexFunc(all, known); at >= 0 {
-			all[at][factor.ProfileUsed] = float64(c.Now.UnixMilli())
+			all[at][factor.ProfileLastUsed] = float64(c.Now.UnixMilli())
 		}
 		return all
 	})
@@ -223,7 +223,7 @@ func (n deviceSave) Process(c *node.Context) (node.Action, error) {
 			all = slices.DeleteFunc(all, same)
 		}
 		all = append(all, n.renew(c, device, told))
-		slices.SortStableFunc(all, func(a, b factor.Profile) int { return a.Used().Compare(b.Used()) })
+		slices.SortStableFunc(all, func(a, b factor.Profile) int { return a.LastUsed().Compare(b.LastUsed()) })
 		return all[max(0, len(all)-n.most):]
 	})
 	if err == nil && !stored {
@@ -234,7 +234,7 @@ func (n deviceSave) Process(c *node.Context) (node.Action, error) {
 
 // renew is a device's profile with what the device tells now.
 func (n deviceSave) renew(c *node.Context, device, told factor.Profile) factor.Profile {
-	device[factor.ProfileID], device[factor.ProfileUsed] = told.ID(), float64(c.Now.UnixMilli())
+	device[factor.ProfileID], device[factor.ProfileLastUsed] = told.ID(), float64(c.Now.UnixMilli())
 	for name, wanted := range map[string]bool{factor.ProfileMetadata: n.metadata, factor.ProfileLocation: n.location} {
 		if value, there := told[name]; there && wanted {
 			device[name] = value
@@ -250,7 +250,7 @@ func (n deviceSave) renew(c *node.Context, device, told factor.Profile) factor.P
 		name, _ = platform["deviceName"].(string)
 	}
 	if name != "" {
-		device[factor.ProfileName] = factor.NameOf(name)
+		device[factor.ProfileName] = factor.NormalizeName(name)
 	}
 	return device
 }

@@ -108,7 +108,7 @@ func (n deviceSigning) Process(c *node.Context) (node.Action, error) {
 		switch {
 		case !found.OK:
 			return n.refuse(c, "INVALID_USER"), nil
-		case len(factor.Of(found.Identity, factor.Bound)) == 0:
+		case len(factor.Devices(found.Identity, factor.Bound)) == 0:
 			return node.Goto(noBound), nil
 		}
 		user = found.UniversalID
@@ -136,7 +136,7 @@ func (n deviceSigning) verify(c *node.Context, signed string) (node.Action, erro
 		name, _, _ = realm.ParseUniversalID(token.said.Subject)
 	}
 	found := node.Do(c, node.Lookup{User: name})
-	devices := factor.Of(found.Identity, factor.Bound)
+	devices := factor.Devices(found.Identity, factor.Bound)
 	own := boundAt(devices, token.signed.Signatures[0].Header.KeyID)
 	at := slices.IndexFunc(devices, func(d factor.Device) bool { return own != "" && d.UUID == own })
 	switch {

@@ -71,10 +71,10 @@ func (p *player) back(query string) {
 
 // ask is what a Push Sender would have left.
 func (p *player) ask(number string) {
-	p.message = factor.Message{ID: "AUTHENTICATE:1", User: "demo", Challenge: []byte("c"), Number: strings.Trim(number, "-"), Until: p.now.Add(p.duration("2m"))}
+	p.message = factor.PushMessage{ID: "AUTHENTICATE:1", User: "demo", Challenge: []byte("c"), Number: strings.Trim(number, "-"), Until: p.now.Add(p.duration("2m"))}
 	p.decode(storedPhone, &p.message.Device)
 	var err error
-	if p.message.Signed, err = p.message.Device.Sign(map[string]string{"u": "m1", "c": base64.StdEncoding.EncodeToString(p.message.Challenge)}); err != nil {
+	if p.message.SignedToken, err = p.message.Device.SignPushToken(map[string]string{"u": "m1", "c": base64.StdEncoding.EncodeToString(p.message.Challenge)}); err != nil {
 		p.t.Fatal(err)
 	}
 	p.add(&p.state.Shared, `{"username":"demo","pushMessageId":"AUTHENTICATE:1"}`)
@@ -109,9 +109,9 @@ func (p *player) elsewhere(name, rest string) any {
 		return node.Scripted{Result: script.Result{Config: json.RawMessage(rest), Shared: w.Shared, Transient: w.Transient, Secure: w.Secure}}
 	case "pushed":
 		p.message = p.last.(node.Push).Message
-		p.message.ID = map[bool]string{true: "REGISTER:1", false: "AUTHENTICATE:1"}[p.message.Registers]
-		if p.message.Signed != "" {
-			claims, err := userPhone().Read(p.message.Signed)
+		p.message.ID = map[bool]string{true: "REGISTER:1", false: "AUTHENTICATE:1"}[p.message.IsRegistration]
+		if p.message.SignedToken != "" {
+			claims, err := userPhone().VerifyMessage(p.message.SignedToken)
 			p.said = fmt.Sprintf("the phone reads %s, %v\n", compact(claims), err)
 		}
 		return node.Pushed{Message: p.message, Endpoint: "https://login.example/push", Fault: rest}
@@ -125,14 +125,14 @@ func userPhone() phonetest.Phone {
 	return phonetest.Phone{Mechanism: "m1", Secret: []byte(strings.Repeat("p", 32))}
 }
 
-func (p *player) phone(does string) factor.Message {
-	var post phonetest.Post
+func (p *player) phone(does string) factor.PushMessage {
+	var post phonetest.Request
 	var err error
 	switch does {
 	case "silent":
 		return p.message
 	case "forgotten":
-		return factor.Message{}
+		return factor.PushMessage{}
 	case "scan", "scan nowhere":
 		for _, c := range p.asked {
 			if code, _ := c.Out("value").(string); code != "" {
@@ -140,10 +140,10 @@ func (p *player) phone(does string) factor.Message {
 			}
 		}
 	default:
-		post, err = userPhone().Answer(p.message.ID, p.message.Signed, map[string]any{"deny": does == "deny", "challengeResponse": does})
+		post, err = userPhone().Respond(p.message.ID, p.message.SignedToken, map[string]any{"deny": does == "deny", "challengeResponse": does})
 	}
-	answered, refused := p.message.Answered(post.Token, p.now)
-	if err != nil || answered.Answer == "" {
+	answered, refused := p.message.ApplyResponse(post.Token, p.now)
+	if err != nil || answered.ResponseHash == "" {
 		p.t.Fatalf("the phone cannot %s: %v, %v", does, err, refused)
 	}
 	return answered

@@ -181,5 +181,5 @@ func (n persistentCookieDecision) good(p node.PersistentCookie, c *node.Context)
 	return p.Realm == c.Realm && p.Key == n.cookie.Key && p.User != "" &&
 		!early && c.Now.Before(p.Expires) && c.Now.Before(p.Ends) &&
 		(!n.enforceIP || p.ClientIP == c.Request.ClientIP) &&
-		(c.Ending.User == "" || identity.Same(p.User, c.Ending.User)) // else it would let in whom a node has found
+		(c.Ending.User == "" || identity.SameName(p.User, c.Ending.User)) // else it would let in whom a node has found
 }

@@ -101,7 +101,7 @@ func isAnswers(attribute string) bool {
 // isSecret reports whether an attribute by its name holds passwords, answers to security
 // questions or secrets of devices: it is never shown, nor stored as it was collected.
 func isSecret(attribute string) bool {
-	return strings.Contains(strings.ToLower(attribute), "password") || isAnswers(attribute) || factor.Shares(attribute)
+	return strings.Contains(strings.ToLower(attribute), "password") || isAnswers(attribute) || factor.HoldsSharedSecrets(attribute)
 }
 
 // status is that of an accountStatus: whatever is not active may not log in.

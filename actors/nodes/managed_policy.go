@@ -151,7 +151,7 @@ func uncommon(username string) policy {
 	return policy{
 		id:          "common-password",
 		requirement: "COMMON_PASSWORD",
-		holds:       func(s string) bool { return !identity.IsCommon(identity.Secret(s), username) },
+		holds:       func(s string) bool { return !identity.IsCommonPassword(identity.Secret(s), username) },
 	}
 }
 

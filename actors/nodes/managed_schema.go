@@ -56,7 +56,7 @@ func isShown(attribute string) bool {
 		"_id", "_rev", "_meta", "consentedMappings", "effectiveApplications", "effectiveAssignments",
 		"effectiveGroups", "effectiveRoles", "lastSync", "memberOfOrgIDs", identity.AttributeAgent,
 	}
-	return !isSecret(attribute) && !slices.Contains(hidden, top) && !identity.IsSystemAttribute(top) && !identity.GivesRole(top) && !identity.HasLinks(top) &&
+	return !isSecret(attribute) && !slices.Contains(hidden, top) && !identity.IsSystemAttribute(top) && !identity.GrantsRole(top) && !identity.IsLinkAttribute(top) &&
 		!strings.HasSuffix(strings.ToLower(top), "deviceprofiles")
 }
 

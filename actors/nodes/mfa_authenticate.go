@@ -137,16 +137,16 @@ func (n authentication) judge(c *node.Context) (node.Action, error) {
 	if outcome := refused(c, answer); outcome != "" {
 		return leave(c, outcome), nil
 	}
-	credential, handle := answer.Used()
+	credential, handle := answer.ClaimedCredential()
 	user := c.User()
 	if n.resident && handle != "" {
-		user = passkey.UserOf(handle)
+		user = passkey.UsernameFromHandle(handle)
 	}
-	if user == "" || c.Ending.User != "" && !identity.Same(user, c.Ending.User) {
+	if user == "" || c.Ending.User != "" && !identity.SameName(user, c.Ending.User) {
 		return leave(c, failed), nil
 	}
 	found := node.Do(c, node.Lookup{User: user})
-	device, _ := factor.Find(factor.Of(found.Identity, factor.WebAuthn), credential)
+	device, _ := factor.FindByCredential(factor.Devices(found.Identity, factor.WebAuthn), credential)
 	party := n.party(c)
 	count, err := party.Authenticate(answer, c.State.Text(keyChallenge), device)
 	if err != nil {
@@ -173,7 +173,7 @@ func (n authentication) accept(c *node.Context, found node.Found, device factor.
 	c.State.PutShared(keyDeviceUUID, device.UUID)
 	c.State.PutShared(keyDeviceName, device.Name)
 	device.SignCount, device.LastAccess = max(count, device.SignCount), c.Now.UnixMilli()
-	change, err := device.Put(found.Identity, factor.WebAuthn, c.Now)
+	change, err := device.StoreChange(found.Identity, factor.WebAuthn, c.Now)
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func credentials(all []factor.Device) (values []any, pieces string) {
 	values = []any{}
 	var texts []string
 	for _, d := range all {
-		id, err := base64.RawURLEncoding.DecodeString(d.Credential)
+		id, err := base64.RawURLEncoding.DecodeString(d.CredentialID)
 		if err != nil || len(id) == 0 {
 			continue
 		}
@@ -47,7 +47,7 @@ func credentials(all []factor.Device) (values []any, pieces string) {
 			signed[i] = int(int8(b)) //nolint:gosec // as AM writes bytes
 		}
 		values = append(values, map[string]any{"type": "public-key", "id": signed})
-		texts = append(texts, `{ "type": "public-key", "id": new Int8Array([`+passkey.Numbers(id)+`]).buffer }`)
+		texts = append(texts, `{ "type": "public-key", "id": new Int8Array([`+passkey.FormatByteList(id)+`]).buffer }`)
 	}
 	return values, strings.Join(texts, ",")
 }
@@ -80,7 +80,7 @@ func context(data map[string]any) string {
 func challengeBytes(data map[string]any) string {
 	text, _ := data["challenge"].(string)
 	raw, _ := base64.StdEncoding.DecodeString(text)
-	return "new Int8Array([" + passkey.Numbers(raw) + "]).buffer"
+	return "new Int8Array([" + passkey.FormatByteList(raw) + "]).buffer"
 }
 
 // Clients of AM read the scripts without running them, by the names of their fields. So the

@@ -36,7 +36,7 @@ const mostSteps = 1000
 // tokenVerifier asks for a code of the user's authenticator app, which is good once. A user
 // without an app and an unknown one have the same outcome.
 type tokenVerifier struct {
-	rule     factor.Rule
+	rule     factor.OTPPolicy
 	recovers bool
 	// storedOnly ignores an app that the journey has not stored yet.
 	storedOnly bool
@@ -49,13 +49,13 @@ func tokenVerifierType() node.Type {
 		Help:     describeTokenVerifier(),
 		Refusals: node.Refusals{unsuccessful: {Reason: node.WrongCode, Text: "wrong authenticator app code"}},
 		New: func(c *node.Config) (node.Node, error) {
-			n := tokenVerifier{rule: factor.Rule{
-				Counted:  c.Text("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
-				Ahead:    min(c.Whole("hotpWindowSize", "HOTP Window Size", node.Default(100), node.AtLeast(1)), mostSteps),
-				Period:   int64(c.Whole("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1))),
-				Steps:    int64(min(c.Whole("totpTimeSteps", "TOTP Time Steps", node.Default(2), node.AtLeast(1)), mostSteps)),
-				Hash:     hashOf(c),
-				MaxDrift: int64(c.Whole("maximumAllowedClockDrift", "TOTP Maximum Allowed Clock Drift", node.Default(5), node.AtLeast(1))),
+			n := tokenVerifier{rule: factor.OTPPolicy{
+				HOTP:        c.Text("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
+				LookAhead:   min(c.Whole("hotpWindowSize", "HOTP Window Size", node.Default(100), node.AtLeast(1)), mostSteps),
+				Period:      int64(c.Whole("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1))),
+				WindowSteps: int64(min(c.Whole("totpTimeSteps", "TOTP Time Steps", node.Default(2), node.AtLeast(1)), mostSteps)),
+				Hash:        hashOf(c),
+				MaxDrift:    int64(c.Whole("maximumAllowedClockDrift", "TOTP Maximum Allowed Clock Drift", node.Default(5), node.AtLeast(1))),
 			}}
 			n.recovers = c.Flag("isRecoveryCodeAllowed", "Allow recovery codes")
 			c.Reads(node.KeyUsername, keyApp)
@@ -164,16 +164,16 @@ func (tokenVerifier) leave(right bool) node.Goto {
 // appCode is a code that somebody has read off an authenticator app.
 type appCode struct {
 	Code identity.Secret
-	Rule factor.Rule
+	Rule factor.OTPPolicy
 	At   time.Time
 }
 
 // Judge looks for the device that shows the code.
 func (p appCode) Judge(who identity.Identity, attempt string) (right bool, change identity.Change, err error) {
-	for _, device := range factor.Of(who, factor.OATH) {
+	for _, device := range factor.Devices(who, factor.OATH) {
 		right, changed := device.UseCode(string(p.Code), attempt, p.Rule, p.At)
 		if changed {
-			change, err = device.Put(who, factor.OATH, p.At)
+			change, err = device.StoreChange(who, factor.OATH, p.At)
 		}
 		if right {
 			return true, change, err

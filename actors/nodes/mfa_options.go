@@ -150,8 +150,8 @@ func (optOut) Process(c *node.Context) (node.Action, error) {
 	if !found.OK {
 		return nil, errNobody
 	}
-	if chosen := firstOf(found.Identity, kind.Choice()); chosen != factor.Declined && (chosen != factor.Chosen || len(factor.Of(found.Identity, kind)) > 0) {
-		node.Do(c, node.Update{User: found.Identity.Name, Change: identity.SetAttributes{Attributes: map[string][]string{kind.Choice(): {factor.Declined}}}})
+	if chosen := firstOf(found.Identity, kind.ChoiceAttribute()); chosen != factor.Declined && (chosen != factor.Chosen || len(factor.Devices(found.Identity, kind)) > 0) {
+		node.Do(c, node.Update{User: found.Identity.Name, Change: identity.SetAttributes{Attributes: map[string][]string{kind.ChoiceAttribute(): {factor.Declined}}}})
 	}
 	return node.Goto(node.Next), nil
 }

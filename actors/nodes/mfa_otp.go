@@ -184,7 +184,7 @@ func (p comparedCode) Judge(identity.Identity, string) (bool, identity.Change, e
 
 func (n oneTimePasswordCollector) matches(c *node.Context, code string) bool {
 	want := c.State.Text(node.KeyOTP)
-	same := subtle.ConstantTimeCompare([]byte(factor.Typed(code)), []byte(factor.Typed(want))) == 1
+	same := subtle.ConstantTimeCompare([]byte(factor.NormalizeCode(code)), []byte(factor.NormalizeCode(want))) == 1
 	if want == "" || !c.State.Has(node.KeyOTPTime) {
 		return false
 	}

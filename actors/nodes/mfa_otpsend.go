@@ -179,14 +179,14 @@ func mailAddress(c *node.Context, attribute string) (to string, stored bool) {
 		c.State.PutTransient(node.KeyEmail, own)
 		to = own
 	}
-	return to, own != "" && strings.EqualFold(to, own) && identity.Same(who.Name, c.User())
+	return to, own != "" && strings.EqualFold(to, own) && identity.SameName(who.Name, c.User())
 }
 
 // phoneAddress is the number of the journey's user, and for a mail the carrier behind it, which
 // the number may have itself. Without one there is nobody to write to.
 func phoneAddress(c *node.Context, attribute, carrierAttribute string, byMail bool) (to string, stored bool) {
 	who, _ := findIdentified(c, "userName")
-	stored = identity.Same(who.Name, c.User())
+	stored = identity.SameName(who.Name, c.User())
 	number, carrier, _ := strings.Cut(firstOf(who, attribute), "@")
 	number = strings.Map(func(r rune) rune {
 		if r >= '0' && r <= '9' || r == '+' {

@@ -83,8 +83,8 @@ func describeCeremonyAttributes() map[string]string {
 // party is who asks for signatures. Where no origins are configured it is the server's own site,
 // the realm's login page and who may call the API with credentials. If the site is not known it is the page that sent the request: one
 // of this server's names itself in the Referer alone.
-func (n ceremony) party(c *node.Context) passkey.Party {
-	p := passkey.Party{Domain: n.domain, Origins: n.origins, Verified: n.verification == "required"}
+func (n ceremony) party(c *node.Context) passkey.RelyingParty {
+	p := passkey.RelyingParty{ID: n.domain, Origins: n.origins, RequireUserVerification: n.verification == "required"}
 	if len(p.Origins) > 0 {
 		return p
 	}
@@ -104,7 +104,7 @@ func (n ceremony) party(c *node.Context) passkey.Party {
 }
 
 // explain tells the operator why what a browser has posted is not taken.
-func explain(c *node.Context, posted passkey.Posted, p passkey.Party) {
+func explain(c *node.Context, posted passkey.Response, p passkey.RelyingParty) {
 	c.Reason = "the passkey's signature is not valid"
 	if at := posted.Origin(); !slices.ContainsFunc(p.Origins, func(o string) bool { return strings.EqualFold(o, at) }) {
 		c.Reason = fmt.Sprintf("the passkey was used at the origin %.200q, but the node accepts only %s: check the node's origins", at, strings.Join(p.Origins, ", "))
@@ -124,7 +124,7 @@ func (n ceremony) ask(data map[string]any, script string, more ...callback.Callb
 }
 
 // posted is what a browser has answered.
-func posted(c *node.Context) (passkey.Posted, error) {
+func posted(c *node.Context) (passkey.Response, error) {
 	at := 0
 	for i, asked := range c.Asked {
 		if asked.Type == callback.HiddenValue {
@@ -133,9 +133,9 @@ func posted(c *node.Context) (passkey.Posted, error) {
 	}
 	text, err := c.Answer(at).Text(0)
 	if err != nil {
-		return passkey.Posted{}, err
+		return passkey.Response{}, err
 	}
-	out, err := passkey.ReadPosted(text)
+	out, err := passkey.ParseResponse(text)
 	if err != nil {
 		return out, &callback.ValueError{Type: callback.HiddenValue, Detail: err.Error()}
 	}
@@ -143,13 +143,13 @@ func posted(c *node.Context) (passkey.Posted, error) {
 }
 
 // refused is the outcome for a browser that has no signature, and empty for one that has.
-func refused(c *node.Context, p passkey.Posted) tree.Outcome {
+func refused(c *node.Context, p passkey.Response) tree.Outcome {
 	switch {
 	case p.Unsupported:
 		return unsupported
-	case p.Fault != "":
-		c.State.PutShared(keyException, p.Fault)
-		c.Reason = fmt.Sprintf("the browser reported a WebAuthn error: %.200q", p.Fault)
+	case p.ClientError != "":
+		c.State.PutShared(keyException, p.ClientError)
+		c.Reason = fmt.Sprintf("the browser reported a WebAuthn error: %.200q", p.ClientError)
 		return faulty
 	}
 	return ""

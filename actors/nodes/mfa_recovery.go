@@ -44,7 +44,7 @@ func (recoveryDisplay) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 || len(codes) == 0 {
 		return node.Goto(node.Next), nil
 	}
-	device := factor.NameOf(c.State.Text(keyRecoveryFor))
+	device := factor.NormalizeName(c.State.Text(keyRecoveryFor))
 	c.State.Remove(keyRecovery)
 	c.State.Remove(keyRecoveryFor)
 	return node.Ask{
@@ -155,7 +155,7 @@ type recoveryCode struct {
 func (p recoveryCode) Judge(who identity.Identity, attempt string) (right bool, change identity.Change, err error) {
 	right, changed, err := factor.UseAccountRecoveryCode(who, string(p.Code), attempt)
 	if len(changed) > 0 {
-		change = identity.Matched{Seen: who.Shown(p.At), At: p.At, Attributes: changed}
+		change = identity.CompareAndSet{Seen: who.Fingerprint(p.At), At: p.At, Attributes: changed}
 	}
 	return right, change, err
 }

@@ -120,7 +120,7 @@ func (n registration) Process(c *node.Context) (node.Action, error) {
 	if !found.OK && !n.postponed {
 		return nil, errNobody
 	}
-	devices := factor.Of(found.Identity, factor.WebAuthn)
+	devices := factor.Devices(found.Identity, factor.WebAuthn)
 	if n.full(devices) {
 		return node.Goto(exceeded), nil
 	}
@@ -156,7 +156,7 @@ func (n registration) offer(c *node.Context, devices []factor.Device) (node.Acti
 		devices = nil
 	}
 	user := c.User()
-	data["userName"], data["displayName"], data["userId"] = user, cmp.Or(c.State.Text(n.displayName), user), passkey.Handle(user)
+	data["userName"], data["displayName"], data["userId"] = user, cmp.Or(c.State.Text(n.displayName), user), passkey.UserHandle(user)
 	data["relyingPartyName"], data["attestationPreference"] = n.site, "none"
 	data["_authenticatorSelection"], data["authenticatorSelection"] = selection, literal(selection)
 	data["_pubKeyCredParams"], data["pubKeyCredParams"] = algorithms, "[ "+strings.Join(pieces, ", ")+" ]"
@@ -188,7 +188,7 @@ func (n registration) register(c *node.Context) (node.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	device.Credential, device.Key, device.SignCount = made.Credential, made.Key, made.SignCount
+	device.CredentialID, device.Key, device.SignCount = made.ID, made.Key, made.SignCount
 	if n.codes {
 		if err := drawCodes(c, &device); err != nil {
 			return nil, err
@@ -201,9 +201,9 @@ func (n registration) register(c *node.Context) (node.Action, error) {
 		return nil, err
 	}
 	if n.tell && outcome == passed { // for later nodes that want to know
-		c.State.PutTransient("webauthnData", answer.Text())
+		c.State.PutTransient("webauthnData", answer.RawData())
 		c.State.PutTransient("webauthnAttestationType", made.Attestation)
-		c.State.PutTransient("webauthnDeviceAaguid", made.Model)
+		c.State.PutTransient("webauthnDeviceAaguid", made.AAGUID)
 	}
 	return leave(c, outcome), nil
 }

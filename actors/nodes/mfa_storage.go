@@ -63,7 +63,7 @@ func describePasskeyStorage() node.Help {
 
 func (n passkeyStorage) Process(c *node.Context) (node.Action, error) {
 	var device factor.Device
-	if json.Unmarshal([]byte(c.State.Text(keyPasskey)), &device) != nil || device.Credential == "" {
+	if json.Unmarshal([]byte(c.State.Text(keyPasskey)), &device) != nil || device.CredentialID == "" {
 		return node.Goto(failed), nil
 	}
 	c.State.Remove(keyPasskey)
@@ -157,7 +157,7 @@ func (deviceBindingStorage) Process(c *node.Context) (node.Action, error) {
 // devicesOf are somebody's devices of a kind. Those from an AM that encrypts them end the journey: who has one must not get
 // another by a password alone.
 func devicesOf(who identity.Identity, kind factor.Kind) ([]factor.Device, error) {
-	all := factor.Of(who, kind)
+	all := factor.Devices(who, kind)
 	if len(all) == 0 && len(who.Values(string(kind))) > 0 {
 		return nil, fmt.Errorf("the user's %s cannot be read: check the LDAP directory's access rules, import them unencrypted, or remove them", kind)
 	}
@@ -167,12 +167,12 @@ func devicesOf(who identity.Identity, kind factor.Kind) ([]factor.Device, error)
 // noteUse notes that a device has let somebody in. A store need not take the date, and nothing is tried again where somebody
 // has changed the user meanwhile: they may have removed the device.
 func noteUse(c *node.Context, who identity.Identity, kind factor.Kind, used factor.Device) error {
-	for _, device := range factor.Of(who, kind) {
+	for _, device := range factor.Devices(who, kind) {
 		if device.UUID != used.UUID {
 			continue
 		}
 		device.LastAccess = c.Now.UnixMilli()
-		change, err := device.Put(who, kind, c.Now)
+		change, err := device.StoreChange(who, kind, c.Now)
 		if err != nil {
 			return err
 		}
@@ -214,8 +214,8 @@ func drawCodes(c *node.Context, device *factor.Device) error {
 func storeDevice(c *node.Context, found node.Found, device factor.Device, kind factor.Kind, most int) (tree.Outcome, error) {
 	outcome := failed
 	for found.OK {
-		others := factor.Of(found.Identity, kind)
-		if slices.ContainsFunc(others, device.Same) {
+		others := factor.Devices(found.Identity, kind)
+		if slices.ContainsFunc(others, device.SameVersion) {
 			c.Verified(found.Identity.Name, enrollmentMethod(kind))
 			return passed, nil
 		}
@@ -224,16 +224,16 @@ func storeDevice(c *node.Context, found node.Found, device factor.Device, kind f
 			outcome = exceeded
 			break
 		}
-		change, err := device.Put(found.Identity, kind, c.Now)
+		change, err := device.StoreChange(found.Identity, kind, c.Now)
 		if err != nil {
 			return failed, err
 		}
 		if kind == factor.OATH || kind == factor.Push {
-			change.Attributes[kind.Choice()] = []string{factor.Chosen}
+			change.Attributes[kind.ChoiceAttribute()] = []string{factor.Chosen}
 		}
 		found = node.Do(c, node.Update{User: found.Identity.Name, Change: change})
 	}
-	if kind.Recovers() {
+	if kind.HasRecoveryCodes() {
 		c.State.Remove(keyRecovery)
 		c.State.Remove(keyRecoveryFor)
 	}

@@ -74,7 +74,7 @@ func (n pushRegistration) Process(c *node.Context) (node.Action, error) {
 	}
 	c.State.Remove(challengeKey(c.ID))
 	switch {
-	case m.Answer == "":
+	case m.ResponseHash == "":
 		return node.Goto(timedOut), nil
 	case !m.Approved:
 		return node.Goto(unsuccessful), nil
@@ -87,10 +87,10 @@ func (n pushRegistration) Process(c *node.Context) (node.Action, error) {
 }
 
 // answerTo reads a message. waits says that the phone has not answered, and still may.
-func answerTo(c *node.Context, id string) (m factor.Message, waits bool) {
+func answerTo(c *node.Context, id string) (m factor.PushMessage, waits bool) {
 	m = node.Do(c, node.FindPush{ID: id}).Message
 	switch {
-	case m.ID == "" || m.Answer != "":
+	case m.ID == "" || m.ResponseHash != "":
 		return m, false
 	case c.Now.After(m.Until):
 		return node.Do(c, node.FindPush{ID: id, Last: true}).Message, false
@@ -118,8 +118,8 @@ func (n pushRegistration) offer(c *node.Context) (node.Action, error) {
 		return nil, err
 	}
 	phone.Secret = factor.Secret(base64.StdEncoding.EncodeToString(drawn[:32]))
-	pushed := node.Do(c, node.Push{Message: factor.Message{
-		Registers: true, User: found.Identity.Name, Device: phone.With(factor.Issuer, n.issuer), Challenge: drawn[32:], Until: c.Now.Add(n.timeout),
+	pushed := node.Do(c, node.Push{Message: factor.PushMessage{
+		IsRegistration: true, User: found.Identity.Name, Device: phone.WithExtraField(factor.FieldIssuer, n.issuer), Challenge: drawn[32:], Until: c.Now.Add(n.timeout),
 	}})
 	if pushed.Message.ID == "" {
 		return nil, errors.New("push: " + pushed.Fault)

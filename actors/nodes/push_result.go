@@ -67,19 +67,19 @@ func (pushResult) Process(c *node.Context) (node.Action, error) {
 	c.State.Remove(keyPush)
 	c.State.Remove(keyPushNumber)
 	switch {
-	case m.Answer == "":
+	case m.ResponseHash == "":
 		return node.Goto(pushExpired), nil
-	case !m.Approved || m.Registers:
+	case !m.Approved || m.IsRegistration:
 		return node.Goto(pushDenied), nil
 	}
 	found := node.Do(c, node.Lookup{User: c.User()})
-	if !identity.Same(found.Identity.Name, m.User) || !slices.ContainsFunc(factor.Of(found.Identity, factor.Push), m.Device.Replaces) {
+	if !identity.SameName(found.Identity.Name, m.User) || !slices.ContainsFunc(factor.Devices(found.Identity, factor.Push), m.Device.Replaces) {
 		c.Reason = "the approving phone is not registered to the user"
 		return node.Goto(pushDenied), nil
 	}
 	identify(c, found.Identity, found.UniversalID)
 	c.Verified(found.Identity.Name, account.Push)
-	c.State.PutShared(keyPushContent, m.Said)
+	c.State.PutShared(keyPushContent, m.ResponseClaims)
 	c.Ending.AddNodeType("AuthenticatorPush")
 	return node.Goto(pushApproved), noteUse(c, found.Identity, factor.Push, m.Device)
 }
@@ -134,7 +134,7 @@ func (n pushWait) Process(c *node.Context) (node.Action, error) {
 	if !asks {
 		return action, err
 	}
-	if id := c.State.Text(keyPush); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Last: true}).Message.Answer != "" {
+	if id := c.State.Text(keyPush); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Last: true}).Message.ResponseHash != "" {
 		return n.leave(c, waitDone), nil
 	}
 	if number := c.State.Text(keyPushNumber); number != "" {

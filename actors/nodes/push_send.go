@@ -107,7 +107,7 @@ func (n pushSender) Process(c *node.Context) (node.Action, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case !n.mandatory && firstOf(who, factor.Push.Choice()) == factor.Declined:
+	case !n.mandatory && firstOf(who, factor.Push.ChoiceAttribute()) == factor.Declined:
 		return node.Goto(pushSkipped), nil
 	case len(phones) == 0:
 		c.State.PutShared(keyMethod, "push")
@@ -122,7 +122,7 @@ func (n pushSender) Process(c *node.Context) (node.Action, error) {
 		return n.fail(c, "TRANSMISSION_FAILURE", errors.New("cannot send the push notification: "+pushed.Fault))
 	}
 	c.State.PutShared(keyPush, m.ID)
-	c.State.PutShared(keyPushPhone, m.Device.Member(factor.MechanismID))
+	c.State.PutShared(keyPushPhone, m.Device.ExtraField(factor.FieldMechanismID))
 	if c.State.Remove(keyPushNumber); m.Number != "" {
 		c.State.PutShared(keyPushNumber, m.Number)
 	}
@@ -139,10 +139,10 @@ func (n pushSender) fail(c *node.Context, word string, err error) (node.Action, 
 }
 
 // message is what a phone is asked. Its claims have AM's letters, and are all texts.
-func (n pushSender) message(c *node.Context, who identity.Identity, phone factor.Device) (m factor.Message, err error) {
+func (n pushSender) message(c *node.Context, who identity.Identity, phone factor.Device) (m factor.PushMessage, err error) {
 	phone.RecoveryCodes = nil
-	m = factor.Message{User: who.Name, Device: phone, Until: c.Now.Add(n.timeout)}
-	m.Text = strings.NewReplacer("{{user}}", who.Name, "{{issuer}}", phone.Member(factor.Issuer)).
+	m = factor.PushMessage{User: who.Name, Device: phone, Until: c.Now.Add(n.timeout)}
+	m.Text = strings.NewReplacer("{{user}}", who.Name, "{{issuer}}", phone.ExtraField(factor.FieldIssuer)).
 		Replace(c.Localise(n.text, "Login attempt from {{user}} at {{issuer}}"))
 	if m.Challenge, err = draw(c, 32, "a challenge"); err != nil {
 		return m, err
@@ -154,7 +154,7 @@ func (n pushSender) message(c *node.Context, who identity.Identity, phone factor
 		}
 	}
 	claims := map[string]string{
-		"u": phone.Member(factor.MechanismID), "d": who.Name, "m": m.Text, "k": n.kind, "p": literal(payload),
+		"u": phone.ExtraField(factor.FieldMechanismID), "d": who.Name, "m": m.Text, "k": n.kind, "p": literal(payload),
 		"c": base64.StdEncoding.EncodeToString(m.Challenge), "l": base64.StdEncoding.EncodeToString([]byte(balancerCookie(c))),
 		"i": strconv.FormatInt(c.Now.UnixMilli(), 10), "t": strconv.Itoa(int(n.timeout / time.Second)),
 	}
@@ -173,7 +173,7 @@ func (n pushSender) message(c *node.Context, who identity.Identity, phone factor
 		slices.Sort(numbers) // so its place tells nothing
 		claims["n"] = strings.Join(numbers, ",")
 	}
-	m.Signed, err = phone.Sign(claims)
+	m.SignedToken, err = phone.SignPushToken(claims)
 	return m, err
 }
 
@@ -182,7 +182,7 @@ func contextOf(c *node.Context) map[string]any {
 	agent := strings.Join(c.Request.Headers["User-Agent"], " ")
 	told := map[string]any{"remoteIp": c.Request.ClientIP, "userAgent": strings.ToValidUTF8(agent[:min(len(agent), 256)], "")}
 	profile, _ := collectedProfile(c) // there need be none
-	if at, known := profile.Place(); known {
+	if at, known := profile.Location(); known {
 		told["location"] = map[string]any{"latitude": at.Latitude, "longitude": at.Longitude}
 	}
 	return told

@@ -43,7 +43,7 @@ func (p *player) result(name, rest string) any {
 		}
 		return bound
 	case "found":
-		if refused, is := map[string]error{"": nil, "several": identity.ErrAmbiguous, "taken": identity.ErrTaken}[rest]; is {
+		if refused, is := map[string]error{"": nil, "several": identity.ErrAmbiguous, "taken": identity.ErrNameTaken}[rest]; is {
 			return node.Found{Refused: refused}
 		}
 		rest, who.InDirectory = strings.CutSuffix(rest, " in a directory")
@@ -122,7 +122,7 @@ func (p *player) judged(rest string) node.Proven {
 		p.t.Fatal(err)
 	}
 	if change != nil {
-		p.said = fmt.Sprintf("stores %v\n", change.(identity.Matched).Attributes)
+		p.said = fmt.Sprintf("stores %v\n", change.(identity.CompareAndSet).Attributes)
 		p.who = identity.Apply(p.who, change)
 	}
 	verdict := identity.Mismatch

@@ -177,7 +177,7 @@ func (n providerHandler) leave(c *node.Context, found node.Found, link string, a
 	known := found.OK || c.Ending.User != ""
 	for _, attribute := range slices.Sorted(maps.Keys(attributes)) {
 		value := attributes[attribute]
-		if attribute != n.name && !identity.HasLinks(attribute) && (!known || !isName(attribute)) && len(texts(value)) > 0 {
+		if attribute != n.name && !identity.IsLinkAttribute(attribute) && (!known || !isName(attribute)) && len(texts(value)) > 0 {
 			c.State.PutTransientAttribute(attribute, value)
 		}
 	}

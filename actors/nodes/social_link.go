@@ -39,7 +39,7 @@ func linkedTo(c *node.Context, link string) (node.Found, error) {
 // signedInElsewhere goes on with the account of somebody whom a provider has vouched for. That is no way for a journey to
 // become that of another user.
 func signedInElsewhere(c *node.Context, found node.Found) (node.Action, error) {
-	if c.Ending.User != "" && !identity.Same(c.Ending.User, found.Identity.Name) {
+	if c.Ending.User != "" && !identity.SameName(c.Ending.User, found.Identity.Name) {
 		return nil, node.Refusal{Reason: node.LinkedElsewhere, Text: "the account at the identity provider is linked to another user"}
 	}
 	identify(c, found.Identity, found.UniversalID)
@@ -67,7 +67,7 @@ func withLink(c *node.Context, o *node.Object, user node.Lookup) bool {
 		o.Attributes[identity.AttributeLinks] = append(links, link)
 	}
 	other, err := linkedTo(c, link)
-	if err != nil || other.OK && !identity.Same(other.Identity.Name, who.Name) {
+	if err != nil || other.OK && !identity.SameName(other.Identity.Name, who.Name) {
 		c.Reason = "the account at the identity provider is linked to another user"
 		return false
 	}

@@ -219,7 +219,7 @@ func (n olderProvider) Process(c *node.Context) (node.Action, error) {
 
 func accountBy(c *node.Context, attribute, value string) (node.Found, error) {
 	switch {
-	case identity.HasLinks(attribute):
+	case identity.IsLinkAttribute(attribute):
 		return linkedTo(c, value)
 	case isName(attribute):
 		return node.Do(c, node.Lookup{User: value}), nil
@@ -279,7 +279,7 @@ func (provision) Process(c *node.Context) (node.Action, error) {
 		made = createAccount(c, o)
 	}
 	switch {
-	case errors.Is(made.Refused, identity.ErrTaken):
+	case errors.Is(made.Refused, identity.ErrNameTaken):
 		return nil, node.Refusal{Reason: node.NotLinked, Text: "cannot create the account: the username is in use"}
 	case !made.OK:
 		return nil, fmt.Errorf("cannot create the account: %w", cmp.Or(made.Refused, errors.New(cmp.Or(c.Reason, "the user store rejected the change"))))

@@ -79,7 +79,7 @@ func (n secondFactorChoice) Process(c *node.Context) (node.Action, error) {
 func usableSecondFactors(who identity.Identity) []string {
 	kinds := map[string]factor.Kind{string(choosePasskey): factor.WebAuthn, string(chooseTOTP): factor.OATH, string(choosePush): factor.Push}
 	return slices.DeleteFunc([]string{string(choosePasskey), string(chooseTOTP), string(choosePush)}, func(outcome string) bool {
-		return len(factor.Of(who, kinds[outcome])) == 0
+		return len(factor.Devices(who, kinds[outcome])) == 0
 	})
 }
 

@@ -123,8 +123,8 @@ func (n thingRegistration) Process(c *node.Context) (node.Action, error) {
 	if len(known[attributeThingType]) == 0 || len(known[attributeThingKeys]) > 0 && !n.rotates {
 		return node.Goto(failed), nil
 	}
-	now := node.Do(c, node.Update{User: found.Identity.Name, Change: identity.Matched{
-		Seen: found.Identity.Shown(c.Now), At: c.Now, Attributes: n.attributes(found.Identity, token, string(keys)),
+	now := node.Do(c, node.Update{User: found.Identity.Name, Change: identity.CompareAndSet{
+		Seen: found.Identity.Fingerprint(c.Now), At: c.Now, Attributes: n.attributes(found.Identity, token, string(keys)),
 	}})
 	if _, stored := thingKey(now.Identity, key.KeyID); !now.OK || !stored {
 		return node.Goto(failed), nil // somebody else was faster
@@ -144,7 +144,7 @@ func (n thingRegistration) attributes(was identity.Identity, t signedToken, keys
 		put(attribute, value)
 	}
 	for claim, attribute := range n.claims {
-		if value := t.all[claim]; value != nil && !identity.GivesRole(attribute) {
+		if value := t.all[claim]; value != nil && !identity.GrantsRole(attribute) {
 			put(attribute, value)
 		}
 	}

@@ -21,7 +21,7 @@ func searchUser(c *node.Context, attribute string) (node.Lookup, bool) {
 	if value = cmp.Or(value, c.State.Text(attribute)); value == "" {
 		signedIn := c.Request.Session[node.PropertyUser]
 		value = cmp.Or(c.State.Text(node.KeyUsername), signedIn)
-		named = named || identity.Same(value, signedIn)
+		named = named || identity.SameName(value, signedIn)
 	}
 	if value == "" {
 		return node.Lookup{}, false
@@ -92,7 +92,7 @@ func acceptProof(c *node.Context, proven node.Proven, m account.Method) (right b
 	switch proven.Verdict {
 	case identity.Locked:
 		return false, errTooManyAttempts
-	case identity.Match, identity.Barred:
+	case identity.Match, identity.MatchButLocked:
 		c.Verified(proven.Identity.Name, m)
 		return true, nil
 	default:

@@ -37,14 +37,14 @@ If you did not, someone else may have access to your account. Change your passwo
 func TestWhoMadeTheChange(t *testing.T) {
 	for name, tc := range map[string]struct {
 		by    string
-		login identity.Mark
+		login identity.Digest
 		want  string
 	}{
-		"own journey":                {realm.Name("/shop").UniversalID("ANN", suffix), identity.Mark{1}, "you, or someone"},
-		"operator":                   {"operator", identity.Mark{}, "an administrator"},
-		"same name in another realm": {realm.Root.UniversalID("ann", suffix), identity.Mark{}, "an administrator"},
-		"another user's journey":     {realm.Name("/shop").UniversalID("bob", suffix), identity.Mark{1}, "an automated sign-in process"},
-		"anonymous journey":          {"", identity.Mark{1}, "an automated sign-in process"},
+		"own journey":                {realm.Name("/shop").UniversalID("ANN", suffix), identity.Digest{1}, "you, or someone"},
+		"operator":                   {"operator", identity.Digest{}, "an administrator"},
+		"same name in another realm": {realm.Root.UniversalID("ann", suffix), identity.Digest{}, "an administrator"},
+		"another user's journey":     {realm.Name("/shop").UniversalID("bob", suffix), identity.Digest{1}, "an automated sign-in process"},
+		"anonymous journey":          {"", identity.Digest{1}, "an automated sign-in process"},
 	} {
 		runWithNotifier(t, name, func(t *testing.T, f *fixture) {
 			e := passwordChange()
@@ -101,7 +101,7 @@ func TestEveryChangeIsTranslated(t *testing.T) {
 				sentence, _, _ := strings.Cut(f.emailFor(t, e).Body, "\n")
 				requireNew(tag, sentence)
 			}
-			for _, e.Actor = range []account.Actor{e.Actor, {}, {Login: identity.Mark{1}}} {
+			for _, e.Actor = range []account.Actor{e.Actor, {}, {Login: identity.Digest{1}}} {
 				_, by, _ := strings.Cut(strings.Split(f.emailFor(t, e).Body, "\n")[5], ": ")
 				requireNew(tag, by)
 			}

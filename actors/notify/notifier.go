@@ -144,7 +144,7 @@ func (n *Notifier) originOf(e account.Event) origin {
 	switch {
 	case realm.IsSameUser(e.Actor.Cause.By, e.After.Realm.UniversalID(e.After.Name, n.config.UserSuffix)):
 		return byUser
-	case e.Actor.Login != identity.Mark{}:
+	case e.Actor.Login != identity.Digest{}:
 		return byJourney
 	}
 	return byAdministrator

@@ -23,9 +23,9 @@ func changes() []identity.Change {
 		8:          identity.SetAttributes{},
 		changeOnce: identity.Once{},
 		10:         identity.CountRetry{},
-		11:         identity.Reserve{},
-		12:         identity.Settle{},
-		13:         identity.Matched{},
+		11:         identity.ReservePermit{},
+		12:         identity.SettlePermit{},
+		13:         identity.CompareAndSet{},
 	}
 }
 

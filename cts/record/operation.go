@@ -159,10 +159,10 @@ func (o Create) order(f *form) Operation {
 // passRelease passes the release of the permit for a correct password.
 func passRelease(f *form, given *UpdateIdentity) *UpdateIdentity {
 	var release UpdateIdentity
-	settle := identity.Settle{Verdict: identity.Right}
+	settle := identity.SettlePermit{Verdict: identity.Correct}
 	if given != nil {
 		release = *given
-		settle, _ = release.Change.(identity.Settle)
+		settle, _ = release.Change.(identity.SettlePermit)
 	}
 	f.Serialize((*string)(&release.Realm), &release.Name, &settle.Place)
 	f.SerializeBytes(settle.Journey[:])

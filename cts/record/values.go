@@ -173,10 +173,10 @@ func AppendIdentity(b []byte, i identity.Identity) ([]byte, error) {
 	if err != nil {
 		return b, fmt.Errorf("encode identity %q: %w", i.Name, err)
 	}
-	if len(i.Later) == 0 {
+	if len(i.UnknownFields) == 0 {
 		return append(b, text...), nil
 	}
-	later, err := json.Marshal(i.Later) // in the order of its names: the same bytes everywhere
+	later, err := json.Marshal(i.UnknownFields) // in the order of its names: the same bytes everywhere
 	if err != nil {
 		return b, fmt.Errorf("encode identity %q: %w", i.Name, err)
 	}
@@ -229,10 +229,10 @@ func decodeIdentity(text []byte) (identity.Identity, error) {
 	if err := json.Unmarshal(text, &i); err != nil {
 		return i, malformed("identity: %v", err)
 	}
-	if err := json.Unmarshal(text, &i.Later); err != nil {
+	if err := json.Unmarshal(text, &i.UnknownFields); err != nil {
 		return i, malformed("identity: %v", err)
 	}
-	maps.DeleteFunc(i.Later, func(name string, _ json.RawMessage) bool { return identityHas(name) })
+	maps.DeleteFunc(i.UnknownFields, func(name string, _ json.RawMessage) bool { return identityHas(name) })
 	return i, nil
 }
 

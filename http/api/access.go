@@ -161,7 +161,7 @@ func (r *Request) As(who session.Principal, needs realm.Role) (realm.Role, error
 
 // IsOf reports whether a session is of the user of that realm and name.
 func IsOf(x session.Session, who session.Principal) bool {
-	return who.Username != "" && x.Principal.Realm == who.Realm && identity.Same(x.Principal.Username, who.Username)
+	return who.Username != "" && x.Principal.Realm == who.Realm && identity.SameName(x.Principal.Username, who.Username)
 }
 
 // NotHelped refuses to let support help a user who has a role.

@@ -368,7 +368,7 @@ func everyRole(in ...realm.Name) (all []identity.Identity) {
 	for _, in := range in {
 		for _, role := range roles() {
 			who := identity.Identity{Realm: in, Name: role, Attributes: map[string][]string{identity.AttributeRole: {strings.ToUpper(role)}}}
-			all = append(all, who.Administering(role == "administrator"))
+			all = append(all, who.WithAdmin(role == "administrator"))
 		}
 	}
 	return all

@@ -18,7 +18,7 @@ type Users interface {
 // UserCalled is the name of the user whom somebody calls so, who need not exist: the
 // name itself, unless marks that nobody sees were pasted with it.
 func UserCalled(ctx context.Context, all Users, in realm.Name, name string) (string, error) {
-	plain := identity.Unmarked(name)
+	plain := identity.StripInvisible(name)
 	if plain == name {
 		return plain, nil
 	}

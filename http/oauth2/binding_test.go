@@ -29,7 +29,7 @@ func (s *stand) setAnns(attribute string, values ...string) {
 }
 
 func (s *stand) moveAnnsMarker(at time.Time, keepTokens bool) {
-	s.setAnns(identity.AttributeRevocation, s.Users.All["/alpha"]["ann"].Revocation().Next(at, identity.Mark{}, keepTokens).Values()...)
+	s.setAnns(identity.AttributeRevocation, s.Users.All["/alpha"]["ann"].Revocation().Next(at, identity.Digest{}, keepTokens).Values()...)
 }
 
 // issued holds one token of each kind.

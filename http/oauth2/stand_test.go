@@ -114,7 +114,7 @@ func (s *stand) revocation(ctx context.Context, r realm.Name, name string) (stri
 	if who.InDirectory {
 		who = who.WithoutID()
 	}
-	return who.Account(), who.Revocation(), err
+	return who.AccountID(), who.Revocation(), err
 }
 
 // Session and Touch are those of api.Sessions.

@@ -66,7 +66,7 @@ func (s *Server) userOf(r *api.Request, g grant.Grant) (user, error) {
 // revokes reports whether a grant for the user's name is from an earlier account, or predates this
 // account's revocation marker.
 func (u user) revokes(g grant.Grant) bool {
-	return g.RevokedBy(u.id, u.Revocation()) || g.UserID == "" && !u.Meant("", g.Given)
+	return g.RevokedBy(u.id, u.Revocation()) || g.UserID == "" && !u.MatchesAccountRef("", g.Given)
 }
 
 // checkRevocation returns grant.ErrToken if the account has revoked a grant. Unlike userOf, it sends no

@@ -24,7 +24,7 @@ func demo() User { return User{Name: "demo", Password: "pw"} }
 
 func verify(t *testing.T, h identity.Hash, secret identity.Secret) Chore {
 	t.Helper()
-	c, err := Verify(password.Crypto{}, h, secret)
+	c, err := Verify(password.StandardArgon2{}, h, secret)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,14 +43,14 @@ func TestSubjects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := password.Make("pw", password.Params{Memory: 8, Time: 1, Threads: 1}, rand.Reader)
+	h, err := password.Hash("pw", password.Params{Memory: 8, Time: 1, Threads: 1}, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
 	plan := Plan{
 		Subjects: []Subject{
 			Echo("echo", echo.Members, body), EchoHash("echo-bcrypt", echo.Members[0], body), EchoLogin("echo-login", echo.Members[0], body), Start(member), Validate("validate", member, demo(), 1), Login("login", member, demo()),
-			ZeroPage("login-zero", member, demo()), Step("step", member), Hash("hash", os.Getpid(), 1, password.Crypto{}, h, "pw"),
+			ZeroPage("login-zero", member, demo()), Step("step", member), Hash("hash", os.Getpid(), 1, password.StandardArgon2{}, h, "pw"),
 		},
 		Concurrency: []int{1, 3}, Rounds: 2, Pace: Pace{Count: 20},
 	}

@@ -107,7 +107,7 @@ func (s *benchServers) subjects(ctx context.Context, f *benchFlags) ([]Subject, 
 	if err != nil {
 		return nil, fmt.Errorf("probe the member: %w", err)
 	}
-	hash, err := password.MakeBy(ctx, password.Crypto{}, s.alone.user.Password, password.DefaultParams(), rand.Reader)
+	hash, err := password.HashWith(ctx, password.StandardArgon2{}, s.alone.user.Password, password.DefaultParams(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("create the baseline hash: %w", err)
 	}

@@ -45,7 +45,7 @@ func LeastHash() (identity.Hash, identity.Secret, error) {
 func Argon2(kernel string) (password.Argon2, error) {
 	c := argon2.Config{Log: slog.New(slog.DiscardHandler)}
 	if kernel != "" {
-		c.Without = slices.DeleteFunc(argon2.Kernels(), func(name string) bool { return name == kernel })
+		c.DisabledKernels = slices.DeleteFunc(argon2.Kernels(), func(name string) bool { return name == kernel })
 	}
 	h := argon2.New(c)
 	if kernel != "" && h.Kernel() != kernel {

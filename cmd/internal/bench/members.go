@@ -96,7 +96,7 @@ func (f *benchFlags) alone(ctx context.Context, program string) (*benchTarget, e
 	if err := Loopback(u.Host); err != nil {
 		return nil, command.Misuse("--server: %w", err)
 	}
-	password, err := command.ReadFile(f.passwordFile, identity.MaxPassword)
+	password, err := command.ReadFile(f.passwordFile, identity.MaxPasswordBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -155,7 +155,9 @@ login. Its rate is compared with subject argon2`,
 		{name: "argon2-avx512", rateOf: plain, make: hashBy("avx512")},
 		{name: "argon2-avx2", rateOf: plain, make: hashBy("avx2"), heading: "argon2-avx512, argon2-avx2", help: `the hash alone with one SIMD implementation. Its rate is compared
 with golang.org/x/crypto (subject argon2-crypto)`},
-		{name: plain, make: func(m *subjectMaker, _ *benchTarget, name string) Subject { return m.verify(name, password.Crypto{}) }},
+		{name: plain, make: func(m *subjectMaker, _ *benchTarget, name string) Subject {
+			return m.verify(name, password.StandardArgon2{})
+		}},
 		{name: "step", sets: usual | beside, own: true, make: step, help: `one step in the middle of a journey: submit a name, a choice or a
 confirmation, and receive the next page`},
 		{name: "cluster-step", sets: beside, cpuOf: "step", make: step, help: `step with each request sent to a different member than the

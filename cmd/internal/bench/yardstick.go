@@ -58,11 +58,11 @@ func echoHandler(log *os.File) (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	hash, err := Verify(password.Crypto{}, cheap, secret)
+	hash, err := Verify(password.StandardArgon2{}, cheap, secret)
 	if err != nil {
 		return nil, err
 	}
-	usual, err := password.Make(secret, password.DefaultParams(), rand.Reader)
+	usual, err := password.Hash(secret, password.DefaultParams(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("create the default hash: %w", err)
 	}

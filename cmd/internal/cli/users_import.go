@@ -179,7 +179,7 @@ func (l *importLines) Read(p []byte) (int, error) {
 			err = l.put(who)
 		}
 		switch {
-		case errors.Is(err, userfile.ErrNobody):
+		case errors.Is(err, userfile.ErrNotUser):
 			l.nobody++
 		case err != nil:
 			l.failed++
@@ -206,7 +206,7 @@ func (l *importLines) tell(to io.Writer) {
 }
 
 func (l *importLines) miss(who userfile.User) {
-	for _, what := range who.Missed {
+	for _, what := range who.NotImported {
 		at := slices.IndexFunc(l.missed, func(m missed) bool { return m.what == what })
 		switch {
 		case at >= 0:
@@ -219,12 +219,12 @@ func (l *importLines) miss(who userfile.User) {
 
 // put makes the line of a user, or none.
 func (l *importLines) put(who userfile.User) error {
-	key := identity.Key(identity.Unmarked(who.Name))
+	key := identity.Key(identity.StripInvisible(who.Name))
 	if first, ok := l.seen[key]; ok {
 		return fmt.Errorf("entry %d: user %s is a duplicate of entry %d", l.entry, who.Name, first)
 	}
 	user := wire.User{Name: who.Name, StableID: who.DirectoryID, Attributes: who.Attributes, Hash: wire.Password(who.Hash), Status: string(who.Status)}
-	if who.Administers() {
+	if who.IsAdmin() {
 		user.Admin = &who.Admin
 		l.admins = append(l.admins, who.Name)
 	}

@@ -21,7 +21,7 @@ func TestAccountLinkInAnotherSessionAsksAgain(t *testing.T) {
 	emails.expect(t, "ann@example.com", notificationSubject)
 
 	step, firstInput := s.begin("UpdateMail", "Cookie", own), regexp.MustCompile(`"IDToken1","value":"[^"]*"`)
-	for _, value := range []string{firstPassword, factor.Generator{Secret: "3132333435"}.Code(time.Now(), 30*time.Second), "lee@example.com"} {
+	for _, value := range []string{firstPassword, factor.Generator{Secret: "3132333435"}.TOTPCode(time.Now(), 30*time.Second), "lee@example.com"} {
 		body := firstInput.ReplaceAllLiteralString(step.text, `"IDToken1","value":"`+value+`"`)
 		step = s.requireOK(s.do(http.MethodPost, below+"/authenticate", body, "Cookie", own))
 	}

@@ -59,7 +59,7 @@ func (a accounts) Candidates(ctx context.Context, in realm.Name, f filter.Filter
 	if !elsewhere {
 		return a.Identities(ctx, in, after, limit)
 	}
-	if name := d.Unread(f); name != "" {
+	if name := d.UnreadAttribute(f); name != "" {
 		return nil, api.BadRequest(d.named() + " can be filtered only by uid, inetUserStatus, " + strings.Join(d.Attributes(), ", ") + ", not by " + api.Shorten(name))
 	}
 	found, err := d.Users(ctx, in, f, after, limit)
@@ -125,11 +125,11 @@ func (d directory) refusal(remedy string) error {
 
 // explained says what would help where the directory does not take a change.
 func (d directory) explained(err error, edit account.Edit) error {
-	if !errors.Is(err, identity.ErrReadOnly) && !errors.Is(err, identity.ErrValue) {
+	if !errors.Is(err, identity.ErrReadOnly) && !errors.Is(err, identity.ErrInvalidValue) {
 		return err
 	}
 	var wanted []string
-	parts := edit.Change.Each()
+	parts := edit.Change.Changes()
 	if edit.Password != "" {
 		parts = append(parts, identity.SetPassword{})
 	}

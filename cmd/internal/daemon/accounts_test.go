@@ -22,10 +22,10 @@ func TestImportedOver(t *testing.T) {
 	account := func() string {
 		t.Helper()
 		who, err := s.store.Identity(t.Context(), where, s.demo.User)
-		if err != nil || who.Account() == "" {
-			t.Fatalf("the account is %q, %v", who.Account(), err)
+		if err != nil || who.AccountID() == "" {
+			t.Fatalf("the account is %q, %v", who.AccountID(), err)
 		}
-		return who.Account()
+		return who.AccountID()
 	}
 	imported := func(password string) {
 		t.Helper()
@@ -70,11 +70,11 @@ func TestImportedHashes(t *testing.T) {
 		}
 		return who.Hash
 	}
-	if !password.Wrapped(stored()) {
+	if !password.IsWrapped(stored()) {
 		t.Error("the hash is stored as it came")
 	}
 	token := s.token()
-	if renewed := stored(); password.Outdated(renewed, s.hashing.Params()) || !s.valid(token) {
+	if renewed := stored(); password.NeedsRehash(renewed, s.hashing.Params()) || !s.valid(token) {
 		t.Errorf("after a login and another import the hash is an old one, or the session is over: %t", !s.valid(token))
 	}
 }
@@ -96,7 +96,7 @@ func TestImportedByTheReleaseBefore(t *testing.T) {
 	line := fmt.Sprintf(`{"username":%q,"_hash":%q}`, s.demo.User, hash)
 	a := s.do(http.MethodPost, below+"/users?_action=import&overwrite=true", line, s.operator()...)
 	who, err := s.store.Identity(t.Context(), where, s.demo.User)
-	if a.member(t, "replaced") != "1" || err != nil || password.Outdated(who.Hash, s.hashing.Params()) || !s.valid(token) {
+	if a.member(t, "replaced") != "1" || err != nil || password.NeedsRehash(who.Hash, s.hashing.Params()) || !s.valid(token) {
 		t.Errorf("import: %s, %v; the session is over, or the old hash is back: %t", a.text, err, !s.valid(token))
 	}
 }

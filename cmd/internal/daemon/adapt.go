@@ -32,7 +32,7 @@ import (
 // passwords. Its errors are those that the API can explain.
 type resources struct {
 	people
-	hashing *userstore.Hashing
+	hashing *userstore.HashPool
 	marks   marks
 	// keeps leaves imported hashes as they are.
 	keeps bool
@@ -60,9 +60,9 @@ func explained(err error) error {
 // PutIdentity tells whether the user was new: it creates first, and replaces
 // only what is there.
 func (r resources) PutIdentity(ctx context.Context, who identity.Identity, createOnly bool) (bool, error) {
-	who, err := who.Made(rand.Reader, time.Now())
+	who, err := who.WithNewID(rand.Reader, time.Now())
 	if err == nil {
-		who.Hash, who.Imported, err = r.imported(ctx, who.Hash)
+		who.Hash, who.ImportedHash, err = r.imported(ctx, who.Hash)
 	}
 	if err != nil {
 		return false, err
@@ -79,7 +79,7 @@ func (r resources) PutIdentity(ctx context.Context, who identity.Identity, creat
 	was, err := r.Identity(ctx, who.Realm, who.Name)
 	switch {
 	case err == nil:
-		who = who.Over(was)
+		who = who.InheritID(was)
 	case !errors.Is(err, identity.ErrNotFound):
 		return false, err
 	}
@@ -87,9 +87,9 @@ func (r resources) PutIdentity(ctx context.Context, who identity.Identity, creat
 }
 
 // imported is a hash as it is stored, with the mark of one that another system has made.
-func (r resources) imported(ctx context.Context, h identity.Hash) (identity.Hash, identity.Mark, error) {
-	if !password.Outdated(h, r.hashing.Params()) {
-		return h, identity.Mark{}, nil
+func (r resources) imported(ctx context.Context, h identity.Hash) (identity.Hash, identity.Digest, error) {
+	if !password.NeedsRehash(h, r.hashing.Params()) {
+		return h, identity.Digest{}, nil
 	}
 	mark := r.marks.of(h)
 	if r.keeps {
@@ -105,19 +105,19 @@ func (r resources) imported(ctx context.Context, h identity.Hash) (identity.Hash
 // marks is the key of the marks by which imported hashes are known again.
 type marks []byte
 
-func (m marks) of(h identity.Hash) identity.Mark {
+func (m marks) of(h identity.Hash) identity.Digest {
 	sum := hmac.New(sha256.New, m)
 	sum.Write([]byte("imported\x00" + string(h)))
-	return identity.Mark(sum.Sum(nil)[:len(identity.Mark{})])
+	return identity.Digest(sum.Sum(nil)[:len(identity.Digest{})])
 }
 
 // Has reports whether a hash is the one of a user, or that by which the user was imported.
 func (r resources) Has(who identity.Identity, h identity.Hash) bool {
-	return h == who.Hash || who.Imported == r.marks.of(h)
+	return h == who.Hash || who.ImportedHash == r.marks.of(h)
 }
 
 func (r resources) Hash(ctx context.Context, password identity.Secret) (identity.Hash, error) {
-	return r.hashing.Make(ctx, password)
+	return r.hashing.Hash(ctx, password)
 }
 
 func (r resources) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
@@ -254,7 +254,7 @@ func (p people) DeleteIdentity(ctx context.Context, r realm.Name, name string) e
 // left of it without marks.
 func unmarked(text string, do func(string) (identity.Identity, error)) (identity.Identity, error) {
 	found, err := do(text)
-	if plain := identity.Unmarked(text); plain != text && errors.Is(err, identity.ErrNotFound) {
+	if plain := identity.StripInvisible(text); plain != text && errors.Is(err, identity.ErrNotFound) {
 		return do(plain)
 	}
 	return found, err

@@ -148,7 +148,7 @@ func changedFields(before, after identity.Identity) []string {
 	if before.Hash != after.Hash {
 		names = append(names, fieldPassword)
 	}
-	if before.Administers() != after.Administers() {
+	if before.IsAdmin() != after.IsAdmin() {
 		names = append(names, "_admin")
 	}
 	slices.Sort(names)

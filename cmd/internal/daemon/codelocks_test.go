@@ -18,13 +18,13 @@ import (
 func (s *site) lockAuthenticator(name string, a identity.Authenticator) {
 	s.t.Helper()
 	guess := identity.Guess{
-		Journey: identity.Mark{1}, Until: time.Now().Add(time.Minute), Authenticator: a,
+		Journey: identity.Digest{1}, Until: time.Now().Add(time.Minute), Authenticator: a,
 		Policy: realm.Lockout{Enabled: true, Failures: 1, Duration: time.Hour},
 	}
 	copy(guess.Key[:], a)
-	prove := s.passwords.Prove
+	prove := s.passwords.AuthenticateFactor
 	if d, ok := s.directories[where.Key()]; ok {
-		prove = userstore.Directory{LDAP: d.Repository, Local: s.passwords}.Prove
+		prove = userstore.Directory{LDAP: d.Repository, Local: s.passwords}.AuthenticateFactor
 	}
 	if _, _, err := prove(s.context(), where, name, guess, func(context.Context, identity.Identity) (bool, error) { return false, nil }); err != nil {
 		s.t.Fatal(err)

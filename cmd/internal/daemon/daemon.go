@@ -76,7 +76,7 @@ type Daemon struct {
 	sessions  *sessions.Service
 	changes   *sessions.Feed
 	argon2    *argon2.Hasher
-	hashing   *userstore.Hashing
+	hashing   *userstore.HashPool
 	passwords *userstore.Embedded // of users in the store
 	logins    logins.Cluster
 	measured  measured
@@ -197,9 +197,9 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	events.to.Store(&listeners{catalog, d.registry, d.keys, d.sessions, d.webhooks})
 
 	// Who logs in, and how.
-	d.argon2 = argon2.New(argon2.Config{Without: c.Argon2.Without, Log: c.part("argon2")})
+	d.argon2 = argon2.New(argon2.Config{DisabledKernels: c.Argon2.Without, Log: c.part("argon2")})
 	d.atEnd(surely(d.argon2.Close))
-	if d.hashing, err = userstore.NewHashing(d.hashingConfig()); err != nil {
+	if d.hashing, err = userstore.NewHashPool(d.hashingConfig()); err != nil {
 		return nil, fmt.Errorf("start the hashing pool: %w", err)
 	}
 	d.atEnd(surely(d.hashing.Close))
@@ -209,7 +209,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	}
 	client := outbound.NewClient(outbound.NewHosts(c.Scripts.Hosts), dial, d.trust())
 	d.atEnd(surely(client.Close))
-	d.others = ldap.NewDirectories(ldap.DirectoriesConfig{Others: client, TLS: d.trust()})
+	d.others = ldap.NewDirectories(ldap.DirectoriesConfig{Allowlist: client, TLS: d.trust()})
 	d.atEnd(surely(d.others.Close))
 	mailer, err := d.openMailer(client)
 	if err != nil {

@@ -33,7 +33,7 @@ const (
 // left.
 func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
 	demo := Demo{Realm: string(realm.Root), Journey: realm.DefaultSettings().DefaultTree, User: demoUser, Password: rand.Text()}
-	hash, err := d.hashing.Make(ctx, identity.Secret(demo.Password))
+	hash, err := d.hashing.Hash(ctx, identity.Secret(demo.Password))
 	if err != nil {
 		return Demo{}, fmt.Errorf("hash the demo password: %w", err)
 	}

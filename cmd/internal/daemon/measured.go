@@ -62,7 +62,7 @@ func (d *Daemon) sample() metrics.Sample {
 // pace is what shows how quick this member is.
 func (d *Daemon) pace() metrics.Measured {
 	work := d.store.Work()
-	m := metrics.Measured{Password: d.hashing.Metrics().Usual, Flush: work.Flushes}
+	m := metrics.Measured{Password: d.hashing.Metrics().VerifyLatency, Flush: work.Flushes}
 	for _, task := range work.Tasks {
 		if task.Token == "session" && task.Operation == "create" {
 			m.Session = task.Done

@@ -75,9 +75,9 @@ func (d *Daemon) sessionsConfig(catalog *catalog.Catalog, foreign sessions.Forei
 	}
 }
 
-func (d *Daemon) hashingConfig() userstore.HashingConfig {
+func (d *Daemon) hashingConfig() userstore.HashPoolConfig {
 	c := d.config
-	return userstore.HashingConfig{
+	return userstore.HashPoolConfig{
 		Workers: c.Limits.HashWorkers, Queue: c.Limits.HashQueue, Argon2: d.argon2, Params: c.Hashing, Rand: rand.Reader,
 	}
 }

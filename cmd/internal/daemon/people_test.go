@@ -37,7 +37,7 @@ func TestNamesAsPeoplePasteThem(t *testing.T) {
 	if a := s.do(http.MethodPost, "/users?_action=create", `{"username":"\u200fPasted"}`, operator...); a.status != http.StatusConflict {
 		t.Errorf("created again: %d %s", a.status, a.text)
 	}
-	hash, err := s.hashing.Make(t.Context(), "Probe-Pass-99")
+	hash, err := s.hashing.Hash(t.Context(), "Probe-Pass-99")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestPasswordsAreTheSameWithoutKernels(t *testing.T) {
 		t.Errorf("kernel %s is used", kernel)
 	}
 	for from, to := range map[*member]*member{with: without, without: with} {
-		hash, err := from.hashing.Make(t.Context(), "Probe-Pass-99")
+		hash, err := from.hashing.Hash(t.Context(), "Probe-Pass-99")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -36,7 +36,7 @@ func (s *site) addUserWithApp(name string) {
 }
 
 func currentCode() string {
-	return factor.Generator{Secret: totpSecret}.Code(time.Now(), 30*time.Second)
+	return factor.Generator{Secret: totpSecret}.TOTPCode(time.Now(), 30*time.Second)
 }
 
 // loginResult signs a user in with the password, and returns what the server does next.

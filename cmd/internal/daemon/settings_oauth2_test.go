@@ -235,7 +235,7 @@ func providerEffects() map[string]func(*testing.T, *site) {
 			}
 		},
 		"oauth-oidc sojournConfig.subject": func(t *testing.T, s *site) {
-			for _, tt := range [][2]string{{"id", s.user(nil).Account()}, {"username", s.demo.User}} {
+			for _, tt := range [][2]string{{"id", s.user(nil).AccountID()}, {"username", s.demo.User}} {
 				s.provider(`{` + skipping + `,"sojournConfig":{"subject":"` + tt[0] + `"}}`)
 				s.provider(`{` + skipping + `}`) // as an import from AM does, which must not change the subject
 				if got := s.tokens().idToken(t)["sub"]; got != tt[1] {

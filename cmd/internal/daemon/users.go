@@ -23,8 +23,8 @@ import (
 // one, but for realms whose users stand in a directory.
 func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 	embedded, err := userstore.NewEmbedded(userstore.EmbeddedConfig{
-		Users: people{d.store}, Hashing: d.hashing, Rand: rand.Reader,
-		Names: d.marks(), Rehash: !d.config.Argon2.KeepImported, Mark: d.marks().of,
+		Users: people{d.store}, HashPool: d.hashing, Rand: rand.Reader,
+		NameKey: d.marks(), Rehash: !d.config.Argon2.KeepImported, DigestImportedHash: d.marks().of,
 	})
 	if err != nil {
 		return userstore.ByRealm{}, fmt.Errorf("open the embedded identity store: %w", err)
@@ -42,7 +42,7 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 			return userstore.ByRealm{}, fmt.Errorf("ldap for realm %s: %w", name, err)
 		}
 		d.atEnd(surely(opened.Close))
-		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, Mixed: d.mixedCluster}
+		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, IsMixedCluster: d.mixedCluster}
 		d.directories[name.Key()] = directory{opened, name, c.Servers}
 	}
 	return users, nil

@@ -42,7 +42,7 @@ func TestElsewhereInABrowser(t *testing.T) {
 	defer broken.Close()
 	var phone phonetest.Phone
 	hand := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var post phonetest.Post
+		var post phonetest.Request
 		value, err := io.ReadAll(r.Body)
 		switch {
 		case err != nil:
@@ -53,7 +53,7 @@ func TestElsewhereInABrowser(t *testing.T) {
 		case r.URL.Path == "/scan":
 			phone, post, err = phonetest.Scan(string(value), "a phone")
 		default:
-			post, err = phone.Answer(last().ID, last().Message, map[string]any{"challengeResponse": string(value)})
+			post, err = phone.Respond(last().ID, last().Message, map[string]any{"challengeResponse": string(value)})
 		}
 		if err == nil && post.URL != "" {
 			_, err = posts(r.Context(), post)

@@ -52,7 +52,7 @@ func (b *behind) gateway(t *testing.T) (last func() pushed) {
 }
 
 // posts sends what a phone says, and reports whether that is taken.
-func posts(ctx context.Context, post phonetest.Post) (bool, error) {
+func posts(ctx context.Context, post phonetest.Request) (bool, error) {
 	body, err := json.Marshal(post)
 	if err != nil {
 		return false, err
@@ -61,7 +61,7 @@ func posts(ctx context.Context, post phonetest.Post) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	in.Header = http.Header{"Content-Type": {"application/json"}, "Accept-Api-Version": {phonetest.Version}, "Cookie": {"amlbcookie=01"}}
+	in.Header = http.Header{"Content-Type": {"application/json"}, "Accept-Api-Version": {phonetest.APIVersion}, "Cookie": {"amlbcookie=01"}}
 	out, err := http.DefaultClient.Do(in)
 	if err != nil {
 		return false, err
@@ -135,7 +135,7 @@ func TestPhones(t *testing.T) {
 const phonePassword = "Correct-Horse-1"
 
 // race sends what phones say at the same time, to all members in turn, and returns which one is taken.
-func (h holder) race(all ...phonetest.Post) (winner int) {
+func (h holder) race(all ...phonetest.Request) (winner int) {
 	h.t.Helper()
 	taken := make([]bool, len(all))
 	var sent sync.WaitGroup
@@ -164,7 +164,7 @@ func (h holder) race(all ...phonetest.Post) (winner int) {
 func (h holder) pushes(b *behind, user string, last func() pushed) (approve func(*wire.Step)) {
 	t := h.t
 	step := h.begin("Push", user, phonePassword)
-	phones, all := make([]phonetest.Phone, 6), make([]phonetest.Post, 6)
+	phones, all := make([]phonetest.Phone, 6), make([]phonetest.Request, 6)
 	for i := range phones {
 		var err error
 		phones[i], all[i], err = phonetest.Scan(shown(step, callback.HiddenValue, "value"), fmt.Sprint("phone", i))
@@ -178,8 +178,8 @@ func (h holder) pushes(b *behind, user string, last func() pushed) (approve func
 		}
 		phone = phones[winner]
 	})
-	says := func(more map[string]any) phonetest.Post {
-		post, err := phone.Answer(last().ID, last().Message, more)
+	says := func(more map[string]any) phonetest.Request {
+		post, err := phone.Respond(last().ID, last().Message, more)
 		must(t, err)
 		return post
 	}

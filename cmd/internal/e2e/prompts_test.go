@@ -109,7 +109,7 @@ func (a *userAgent) fillStep(t *testing.T, asked prompt, step *wire.Step) {
 		if u.passkey == nil {
 			setInput(step, callback.HiddenValue, "ERROR::NotAllowedError:canceled")
 		} else {
-			setInput(step, callback.HiddenValue, u.passkey.Use(parseWebAuthnOptions(t, step)))
+			setInput(step, callback.HiddenValue, u.passkey.Authenticate(parseWebAuthnOptions(t, step)))
 		}
 	case promptPush:
 		a.approvePush(t, step)
@@ -118,7 +118,7 @@ func (a *userAgent) fillStep(t *testing.T, asked prompt, step *wire.Step) {
 	case promptAddPasskey:
 		u.passkey = passkeytest.New(1)
 		u.passkey.ID, u.passkey.Origin, u.passkey.Domain = []byte(u.name), publicURL, publicHost
-		setInput(step, callback.HiddenValue, u.passkey.Make(parseWebAuthnOptions(t, step)))
+		setInput(step, callback.HiddenValue, u.passkey.Register(parseWebAuthnOptions(t, step)))
 	case promptAddPhone:
 		phone, registration, err := phonetest.Scan(shown(step, callback.HiddenValue, "value"), u.name)
 		must(t, err)
@@ -158,12 +158,12 @@ func (a *userAgent) approvePush(t *testing.T, step *wire.Step) {
 		t.Fatalf("the phone of %s has received no push notification", a.user.name)
 	}
 	notification := latest.(pushed)
-	approval, err := a.user.phone.Answer(notification.ID, notification.Message, map[string]any{"challengeResponse": shown(step, callback.HiddenValue, "value")})
+	approval, err := a.user.phone.Respond(notification.ID, notification.Message, map[string]any{"challengeResponse": shown(step, callback.HiddenValue, "value")})
 	must(t, err)
 	a.postFromPhone(t, approval)
 }
 
-func (a *userAgent) postFromPhone(t *testing.T, post phonetest.Post) {
+func (a *userAgent) postFromPhone(t *testing.T, post phonetest.Request) {
 	t.Helper()
 	if status := a.cluster.newAgent(a.user).postJSON(t, post.URL, post); status != http.StatusOK {
 		t.Fatalf("a request of the phone of %s: status %d", a.user.name, status)

@@ -96,5 +96,5 @@ func (a *totpApp) nextCode(t *testing.T) string {
 	if a.drift = a.last - now; a.drift > maxTOTPDrift {
 		t.Fatal("the test has used up the codes of an authenticator app: give the user more apps")
 	}
-	return a.generator.Code(time.Unix(a.last*seconds, 0), totpPeriod)
+	return a.generator.TOTPCode(time.Unix(a.last*seconds, 0), totpPeriod)
 }

@@ -52,20 +52,20 @@ func profile(device, user string) (factor.Kind, string, error) {
 	case thePhone:
 		kind = factor.Push
 		d.Secret = factor.Secret(base64.StdEncoding.EncodeToString(newPhone().Secret))
-		d = d.With(factor.MechanismID, thePhone).With(factor.Address, thePhone)
+		d = d.WithExtraField(factor.FieldMechanismID, thePhone).WithExtraField(factor.FieldPushAddress, thePhone)
 	case thePasskey:
 		kind = factor.WebAuthn
 		challenge := base64.StdEncoding.EncodeToString([]byte("a challenge"))
-		posted, err := passkey.ReadPosted(newPasskey().Make(map[string]any{"challenge": challenge, "userId": passkey.Handle(user)}))
+		posted, err := passkey.ParseResponse(newPasskey().Register(map[string]any{"challenge": challenge, "userId": passkey.UserHandle(user)}))
 		if err != nil {
 			return "", "", err
 		}
 		algorithm, _ := passkey.Algorithm("ES256")
-		made, err := passkey.Party{Origins: []string{origin}}.Register(posted, challenge, []int{algorithm})
+		made, err := passkey.RelyingParty{Origins: []string{origin}}.Register(posted, challenge, []int{algorithm})
 		if err != nil {
 			return "", "", err
 		}
-		d.Credential, d.Key = made.Credential, made.Key
+		d.CredentialID, d.Key = made.ID, made.Key
 	default:
 		return "", "", fmt.Errorf("the device must be %s, %s or %s, not %q", theApp, thePasskey, thePhone, device)
 	}
@@ -78,11 +78,11 @@ func (l *local) use(device string, asked []callback.Callback) (string, error) {
 	if device == theApp {
 		return l.code()
 	}
-	data := map[string]any{"challenge": l.now.Values.Text("web-authn-challenge"), "userId": passkey.Handle(l.user())}
+	data := map[string]any{"challenge": l.now.Values.Text("web-authn-challenge"), "userId": passkey.UserHandle(l.user())}
 	if slices.ContainsFunc(asked, makesPasskey) {
-		return l.world.passkey.Make(data), nil
+		return l.world.passkey.Register(data), nil
 	}
-	return l.world.passkey.Use(data), nil
+	return l.world.passkey.Authenticate(data), nil
 }
 
 // makesPasskey reports whether a page wants a new passkey.
@@ -105,12 +105,12 @@ func (l *local) code() (string, error) {
 	if err == nil && len(text) > 0 {
 		err = json.Unmarshal(text, &app)
 	} else if who, unknown := l.world.users.Lookup(context.Background(), "", l.user()); unknown == nil {
-		if apps := factor.Of(who, factor.OATH); len(apps) > 0 {
+		if apps := factor.Devices(who, factor.OATH); len(apps) > 0 {
 			app = apps[0]
 		}
 	}
 	if err == nil && app.Secret == "" {
 		err = errors.New("the user has no authenticator app")
 	}
-	return app.Code(l.world.now, period), err
+	return app.TOTPCode(l.world.now, period), err
 }

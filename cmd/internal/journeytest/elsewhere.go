@@ -92,7 +92,7 @@ func (w *world) gateway(_ context.Context, _ realm.Name, _ string, values map[st
 // phone does something with the user's.
 func (l *local) phone(ctx context.Context, what string, asked []callback.Callback) (text string, err error) {
 	w := l.world
-	var post phonetest.Post
+	var post phonetest.Request
 	switch number := l.now.Values.Text("pushNumberChallengeKey"); what {
 	case ignored:
 		w.now = w.now.Add(2*time.Minute + time.Second) // what messages last unless their nodes say more
@@ -108,7 +108,7 @@ func (l *local) phone(ctx context.Context, what string, asked []callback.Callbac
 		if what == wrongNumber {
 			number = "0"
 		}
-		post, err = w.phone.Answer(w.pushed["id"], w.pushed["message"], map[string]any{"deny": what == denied, "challengeResponse": number})
+		post, err = w.phone.Respond(w.pushed["id"], w.pushed["message"], map[string]any{"deny": what == denied, "challengeResponse": number})
 	}
 	if err == nil {
 		err = w.pushes.Answer(ctx, l.suite.file.Realm, what == scanned, post.MessageID, post.Token)

@@ -76,16 +76,16 @@ func (u users) Search(_ context.Context, _ realm.Name, attribute, value string) 
 
 func (u users) Authenticate(ctx context.Context, _ realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	key := identity.Key(name)
-	if who := u.all[key]; who.Locked(u.now()) && g.Limited() {
+	if who := u.all[key]; who.Locked(u.now()) && g.NeedsPermit() {
 		return identity.Locked, who, nil
 	}
-	verdict, who, err := u.Prove(ctx, "", name, g, func(_ context.Context, who identity.Identity) (bool, error) {
+	verdict, who, err := u.AuthenticateFactor(ctx, "", name, g, func(_ context.Context, who identity.Identity) (bool, error) {
 		return password != "" && who.Hash == identity.Hash(password), nil
 	})
 	switch {
-	case verdict == identity.Match && who.MustChange():
+	case verdict == identity.Match && who.MustChangePassword():
 		verdict = identity.Expired
-	case verdict == identity.Mismatch && g.Limited():
+	case verdict == identity.Mismatch && g.NeedsPermit():
 		who = identity.Apply(who, identity.CountFailure{At: u.now(), Policy: g.Policy})
 		u.all[key] = who
 	}
@@ -93,7 +93,7 @@ func (u users) Authenticate(ctx context.Context, _ realm.Name, name string, pass
 }
 
 // Prove does not limit wrong codes.
-func (u users) Prove(ctx context.Context, _ realm.Name, name string, _ identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
+func (u users) AuthenticateFactor(ctx context.Context, _ realm.Name, name string, _ identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
 	who, known := u.all[identity.Key(name)]
 	if !known {
 		return identity.Unknown, who, nil
@@ -103,7 +103,7 @@ func (u users) Prove(ctx context.Context, _ realm.Name, name string, _ identity.
 	case err != nil || !ok:
 		return identity.Mismatch, who, err
 	case who.Locked(u.now()):
-		return identity.Barred, who, nil
+		return identity.MatchButLocked, who, nil
 	}
 	return identity.Match, who, nil
 }
@@ -131,7 +131,7 @@ func (u users) Create(_ context.Context, who identity.Identity, password identit
 		return who, err
 	}
 	if _, taken := u.all[identity.Key(who.Name)]; taken {
-		return who, identity.ErrTaken
+		return who, identity.ErrNameTaken
 	}
 	if u.readOnly {
 		return who, identity.ErrReadOnly

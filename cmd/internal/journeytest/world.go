@@ -66,7 +66,7 @@ func newWorld(f *File, c *Case, d documents, programs *catalog.Catalog) (*world,
 	logger := slog.New(slog.NewTextHandler(&w.log, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: brief}))
 	for name, members := range f.users {
 		if slices.Contains(members["devices"], thePasskey) {
-			w.passkey.Handle = passkey.Handle(name)
+			w.passkey.UserHandle = passkey.UserHandle(name)
 		}
 	}
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{

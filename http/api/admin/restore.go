@@ -42,7 +42,7 @@ func (c Config) restoreRealm(r *api.Request) error {
 		return api.BadRequest("The realm parameter must be a realm path, such as /alpha")
 	}
 	re := &restoring{
-		Config: c, r: r, within: within, user: identity.Key(identity.Unmarked(r.Query.Get("user"))), yes: r.Query.Get("yes") == "true",
+		Config: c, r: r, within: within, user: identity.Key(identity.StripInvisible(r.Query.Get("user"))), yes: r.Query.Get("yes") == "true",
 		report: wire.RealmRestore{Realm: string(within), User: r.Query.Get("user")},
 		before: map[realm.Name]realm.Document{}, after: map[realm.Name]realm.Document{}, there: map[documentKey][sha256.Size]byte{},
 	}

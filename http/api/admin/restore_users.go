@@ -162,7 +162,7 @@ func (re *restoring) restored(is *identity.Identity, was identity.Identity) bool
 // sameUser compares all but what each login moves.
 func sameUser(a, b identity.Identity) bool {
 	return a.Name == b.Name && a.Hash == b.Hash && cmp.Or(a.Status, identity.Active) == cmp.Or(b.Status, identity.Active) &&
-		a.Administers() == b.Administers() && a.Account() == b.Account() && maps.EqualFunc(a.Profile(), b.Profile(), slices.Equal)
+		a.IsAdmin() == b.IsAdmin() && a.AccountID() == b.AccountID() && maps.EqualFunc(a.Profile(), b.Profile(), slices.Equal)
 }
 
 // putBack stores a user as the backup has one. Where a session or a persistent cookie could be of
@@ -170,11 +170,11 @@ func sameUser(a, b identity.Identity) bool {
 // a mark has whoever was interrupted find a difference again.
 func (re *restoring) putBack(ctx context.Context, is *identity.Identity, was identity.Identity) error {
 	was.Failures, was.Permits = identity.Failures{}, nil // of that time
-	ends := is != nil && (is.Hash != was.Hash || is.Account() != was.Account() || is.Administers() && !was.Administers() || was.Status == identity.Inactive && is.Status != identity.Inactive)
+	ends := is != nil && (is.Hash != was.Hash || is.AccountID() != was.AccountID() || is.IsAdmin() && !was.IsAdmin() || was.Status == identity.Inactive && is.Status != identity.Inactive)
 	if is != nil { // the marker never moves back
 		marker := is.Revocation()
 		if ends || account.Diff(*is, was).Email {
-			marker = marker.Next(re.r.Now, identity.Mark{}, false)
+			marker = marker.Next(re.r.Now, identity.Digest{}, false)
 		}
 		if marker != (identity.Revocation{}) {
 			was = identity.Apply(was, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker.Values()}})

@@ -17,7 +17,7 @@ type Grants struct {
 
 // Of implements users.Grants.
 func (g *Grants) Of(_ context.Context, r realm.Name, username string) ([]grant.Grant, error) {
-	return slices.DeleteFunc(slices.Clone(g.All), func(one grant.Grant) bool { return one.Realm != r || !identity.Same(one.Username, username) }), nil
+	return slices.DeleteFunc(slices.Clone(g.All), func(one grant.Grant) bool { return one.Realm != r || !identity.SameName(one.Username, username) }), nil
 }
 
 // End implements users.Grants.

@@ -195,11 +195,11 @@ type noJourneys struct{}
 var errNoJourneys = errors.New("no journeys in this test")
 
 func (noJourneys) Answer(context.Context, realm.Name, bool, string, string) error {
-	return factor.ErrNotAsked
+	return factor.ErrNoPendingPush
 }
 
 func (noJourneys) Move(context.Context, realm.Name, string, string, string) error {
-	return factor.ErrNotAsked
+	return factor.ErrNoPendingPush
 }
 
 func (noJourneys) Start(context.Context, journey.StartRequest) (journey.Reply, error) {

@@ -224,7 +224,7 @@ func (m *Sessions) SetProperties(_ context.Context, x session.Session, changes m
 
 func (m *Sessions) SessionsOf(_ context.Context, where realm.Name, username string, after session.ID, limit int) ([]session.Session, error) {
 	return m.list(after, limit, func(s session.Session) bool {
-		return s.Principal.Realm == where && identity.Same(s.Principal.Username, username)
+		return s.Principal.Realm == where && identity.SameName(s.Principal.Username, username)
 	})
 }
 

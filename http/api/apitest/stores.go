@@ -137,7 +137,7 @@ func (m *Users) UpdateIdentity(ctx context.Context, r realm.Name, name string, c
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m, is := c.(identity.Matched); is && !m.Holds(i) {
+	if m, is := c.(identity.CompareAndSet); is && !m.Matches(i) {
 		return i, realm.ErrConflict
 	}
 	i = identity.Apply(i, c)

@@ -37,7 +37,7 @@ func (h *handler) push() api.Endpoint {
 				return api.ErrNotJSON
 			}
 			switch err := do(r, call); {
-			case errors.Is(err, factor.ErrNotAsked), errors.Is(err, factor.ErrNumber):
+			case errors.Is(err, factor.ErrNoPendingPush), errors.Is(err, factor.ErrWrongNumber):
 				return api.BadRequest(err.Error())
 			case err != nil:
 				return err
@@ -50,7 +50,7 @@ func (h *handler) push() api.Endpoint {
 			return h.Phones.Answer(r.Context(), r.Realm, registers, call.MessageID, call.Token)
 		}
 	}
-	return api.Endpoint{Name: "push", Versions: []string{"1.0"}, Form: api.Calls, MaxBody: 2 * factor.MaxToken, Operations: []api.Operation{
+	return api.Endpoint{Name: "push", Versions: []string{"1.0"}, Form: api.Calls, MaxBody: 2 * factor.MaxTokenBytes, Operations: []api.Operation{
 		on("register", answers(true)),
 		on("authenticate", answers(false)),
 		on("refresh", func(r *api.Request, call phoneCall) error {

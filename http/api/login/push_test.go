@@ -40,15 +40,15 @@ func TestPush(t *testing.T) {
 		{"register", answer, nil, http.StatusOK, "/ true m t\n"},
 		{"authenticate", answer, nil, http.StatusOK, "/ false m t\n"},
 		{"refresh", `{"username":"u","mechanismUid":"1","jwt":"t"}`, nil, http.StatusOK, "/ u 1 t\n"},
-		{"authenticate", answer, factor.ErrNotAsked, http.StatusBadRequest, "/ false m t\n"},
-		{"authenticate", answer, factor.ErrNumber, http.StatusBadRequest, "/ false m t\n"},
+		{"authenticate", answer, factor.ErrNoPendingPush, http.StatusBadRequest, "/ false m t\n"},
+		{"authenticate", answer, factor.ErrWrongNumber, http.StatusBadRequest, "/ false m t\n"},
 		{"authenticate", answer, unavailable.FromContextError(context.DeadlineExceeded), http.StatusServiceUnavailable, "/ false m t\n"},
 		{"authenticate", `[`, nil, http.StatusBadRequest, ""},
-		{"authenticate", `{"jwt":"` + strings.Repeat("t", 2*factor.MaxToken) + `"}`, nil, http.StatusRequestEntityTooLarge, ""},
+		{"authenticate", `{"jwt":"` + strings.Repeat("t", 2*factor.MaxTokenBytes) + `"}`, nil, http.StatusRequestEntityTooLarge, ""},
 	} {
 		s := newStand(t)
 		s.phones.fail = tt.fail
-		out := s.do(s.request("/am/json/push/sns/message?_action="+tt.action, tt.body, func(r *http.Request) { r.Header.Set("Accept-API-Version", phonetest.Version) }))
+		out := s.do(s.request("/am/json/push/sns/message?_action="+tt.action, tt.body, func(r *http.Request) { r.Header.Set("Accept-API-Version", phonetest.APIVersion) }))
 
 		if out.Code != tt.status || s.phones.told != tt.told {
 			t.Errorf("%s %.40s, %v: %d %s, told %q", tt.action, tt.body, tt.fail, out.Code, out.Body, s.phones.told)

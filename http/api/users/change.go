@@ -69,7 +69,7 @@ func (c Config) hashOf(ctx context.Context, r *api.Request, name string, u wire.
 	if u.Password == "" {
 		return "", nil
 	}
-	if err := identity.CheckNew(identity.Secret(u.Password), name, r.Settings.Passwords); err != nil {
+	if err := identity.CheckNewPassword(identity.Secret(u.Password), name, r.Settings.Passwords); err != nil {
 		return "", err
 	}
 	return c.Store.Hash(ctx, identity.Secret(u.Password))
@@ -100,7 +100,7 @@ func (c Config) newIdentity(ctx context.Context, r *api.Request, u wire.User) (i
 		}
 		i = i.WithID(id, r.Now)
 	}
-	return i.Administering(u.Admin != nil && *u.Admin), nil
+	return i.WithAdmin(u.Admin != nil && *u.Admin), nil
 }
 
 func (c Config) create(r *api.Request) error {
@@ -180,7 +180,7 @@ func (c Config) put(r *api.Request) error {
 func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exact bool) (identity.Identity, error) {
 	var edit account.Edit
 	if u.Password != "" {
-		if err := identity.CheckNew(identity.Secret(u.Password), found.Name, r.Settings.Passwords); err != nil {
+		if err := identity.CheckNewPassword(identity.Secret(u.Password), found.Name, r.Settings.Passwords); err != nil {
 			return found, err
 		}
 		edit.Password, u.Password = identity.Secret(u.Password), ""
@@ -193,7 +193,7 @@ func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exa
 		return found, api.InvalidAttribute("_admin", "LDAP users become administrators through a group; set roles.administrators")
 	}
 	if edit.Change.Admin != nil || exact {
-		edit.Change.Seen, edit.Change.At = found.Shown(r.Now), r.Now
+		edit.Change.Seen, edit.Change.At = found.Fingerprint(r.Now), r.Now
 	}
 	own, err := callerSession(r)
 	if err != nil {
@@ -207,7 +207,7 @@ func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exa
 	if demoted {
 		edit.Revoke, by.Session = true, session.ID{}
 	}
-	if edit.Password == "" && len(edit.Change.Each()) == 0 && edit.Change.Admin == nil && !demoted {
+	if edit.Password == "" && len(edit.Change.Changes()) == 0 && edit.Change.Admin == nil && !demoted {
 		return found, nil
 	}
 	if found, err = c.Editor.Apply(r.Acting(r.Context()), r.Realm, found.Name, edit, by); err != nil {
@@ -220,7 +220,7 @@ func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exa
 }
 
 // changesTo is the edit that u asks for.
-func (c Config) changesTo(ctx context.Context, r *api.Request, unique *uniqueness, found identity.Identity, u wire.User) (edit identity.Matched, err error) {
+func (c Config) changesTo(ctx context.Context, r *api.Request, unique *uniqueness, found identity.Identity, u wire.User) (edit identity.CompareAndSet, err error) {
 	id, err := takeID(&u)
 	if err != nil {
 		return edit, err
@@ -232,8 +232,8 @@ func (c Config) changesTo(ctx context.Context, r *api.Request, unique *uniquenes
 		return edit, err
 	}
 	hash, err := c.hashOf(ctx, r, found.Name, u)
-	edit = identity.Matched{Hash: hash, Attributes: u.Attributes, Status: identity.Status(u.Status)}
-	if u.Admin != nil && *u.Admin != found.Administers() {
+	edit = identity.CompareAndSet{Hash: hash, Attributes: u.Attributes, Status: identity.Status(u.Status)}
+	if u.Admin != nil && *u.Admin != found.IsAdmin() {
 		edit.Admin = u.Admin
 	}
 	return edit, err
@@ -271,7 +271,7 @@ func (c Config) remove(r *api.Request) error {
 		return realm.ErrConflict
 	}
 	if p.IfMatch != "" && p.IfMatch != "*" {
-		closed := identity.Matched{Seen: found.Shown(r.Now), At: r.Now, Status: identity.Inactive}
+		closed := identity.CompareAndSet{Seen: found.Fingerprint(r.Now), At: r.Now, Status: identity.Inactive}
 		by := account.Actor{Cause: cause(r), Transaction: r.TransactionID(), Bulk: true} // the sessions end below
 		if _, err := c.Editor.Apply(r.Context(), r.Realm, found.Name, account.Edit{Change: closed}, by); err != nil {
 			return err

@@ -49,7 +49,7 @@ func devicesAt(path []string) (devices, error) {
 	}
 	if path[2] == string(wire.RememberedDevice) {
 		return devices{factor.Profiles, factor.ProfileID, factor.ProfileName, map[string]string{
-			factor.ProfileID: "", factor.ProfileName: nothing, factor.ProfileMetadata: `{}`, factor.ProfileLocation: "", factor.ProfileUsed: never,
+			factor.ProfileID: "", factor.ProfileName: nothing, factor.ProfileMetadata: `{}`, factor.ProfileLocation: "", factor.ProfileLastUsed: never,
 		}}, nil
 	}
 	return devices{}, api.NotFound(strings.Join(path, "/"))
@@ -79,7 +79,7 @@ func (d devices) show(one device, id string) (body json.RawMessage, rev string, 
 			told[name] = json.RawMessage(missing)
 		}
 	}
-	if d.kind.Recovers() {
+	if d.kind.HasRecoveryCodes() {
 		var codes []string
 		_ = json.Unmarshal(one["recoveryCodes"], &codes)
 		codes = slices.DeleteFunc(codes, func(code string) bool { return strings.Contains(code, " ") }) // the receipt of one that was used
@@ -213,7 +213,7 @@ func (d devices) without(who identity.Identity, left []string) map[string][]stri
 	if len(left) < len(d.of(who)) {
 		changed[string(d.kind)] = left
 	}
-	if choice := d.kind.Choice(); d.kind.Recovers() && len(who.Attributes[choice]) > 0 {
+	if choice := d.kind.ChoiceAttribute(); d.kind.HasRecoveryCodes() && len(who.Attributes[choice]) > 0 {
 		changed[choice] = nil
 	}
 	return changed
@@ -236,7 +236,7 @@ func (c Config) renameDevice(r *api.Request) error {
 	if strings.TrimSpace(text) == "" {
 		return api.BadRequest(d.name + " is required")
 	}
-	name, err := amjson.Marshal(factor.NameOf(text))
+	name, err := amjson.Marshal(factor.NormalizeName(text))
 	if err != nil {
 		return err
 	}
@@ -260,7 +260,7 @@ func (c Config) recoveryCodes(r *api.Request) error {
 		return err
 	}
 	d, err := devicesAt(r.Path)
-	if err != nil || !d.kind.Recovers() {
+	if err != nil || !d.kind.HasRecoveryCodes() {
 		return cmp.Or(err, error(api.Error{Status: http.StatusNotImplemented, Message: "These devices have no recovery codes"}))
 	}
 	var codes []string
@@ -283,7 +283,7 @@ func (c Config) checkOptOut(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.Answer(fmt.Appendf(r.Buf[:0], `{"result":%t}`, slices.Contains(who.Attributes[d.kind.Choice()], factor.Declined)))
+	return r.Answer(fmt.Appendf(r.Buf[:0], `{"result":%t}`, slices.Contains(who.Attributes[d.kind.ChoiceAttribute()], factor.Declined)))
 }
 
 // optOut has a user do without such a device, or not.
@@ -303,7 +303,7 @@ func (c Config) optOut(r *api.Request) error {
 	if json.Unmarshal(body, &wanted) != nil || wanted.Value == nil {
 		return api.BadRequest(`The body must be {"value":true} or {"value":false}`)
 	}
-	if !d.kind.Recovers() {
+	if !d.kind.HasRecoveryCodes() {
 		return api.Error{Status: http.StatusNotImplemented, Message: "Users cannot opt out of this type of device"}
 	}
 	value := factor.Chosen
@@ -311,7 +311,7 @@ func (c Config) optOut(r *api.Request) error {
 		value = factor.Declined
 	}
 	err = c.edit(r, realm.Administrator, func(identity.Identity) (map[string][]string, error) {
-		return map[string][]string{d.kind.Choice(): {value}}, nil
+		return map[string][]string{d.kind.ChoiceAttribute(): {value}}, nil
 	})
 	if err != nil {
 		return err

@@ -112,16 +112,16 @@ func TestRecoveryCodes(t *testing.T) {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
 	stored := r.Users.All["/alpha"]["bjensen"]
-	for _, other := range slices.Concat(factor.Of(stored, factor.WebAuthn), factor.Of(stored, factor.OATH)) {
+	for _, other := range slices.Concat(factor.Devices(stored, factor.WebAuthn), factor.Devices(stored, factor.OATH)) {
 		if used, _ := other.UseRecoveryCode(answer.Codes[0], "a"); !used || len(other.RecoveryCodes) != 10 {
 			t.Errorf("device %s does not have exactly the new codes: %q", other.UUID, other.RecoveryCodes)
 		}
 	}
-	device := factor.Of(stored, factor.WebAuthn)[0]
+	device := factor.Devices(stored, factor.WebAuthn)[0]
 	if used, _ := device.UseRecoveryCode(answer.Codes[3], "a"); !used || device.Key == nil || device.SignCount != 3 {
 		t.Errorf("%+v does not take a code", device)
 	}
-	change, err := device.Put(r.Users.All["/alpha"]["bjensen"], factor.WebAuthn, r.Now)
+	change, err := device.StoreChange(r.Users.All["/alpha"]["bjensen"], factor.WebAuthn, r.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestDevicesAtOnce(t *testing.T) {
 		store.Users, _ = c.Users.Store.(*apitest.Users)
 		c.Users.Editor.(*account.Editor).Users = &store
 	})
-	added, err := factor.Device{UUID: "w3"}.Put(r.Users.All["/alpha"]["bjensen"], factor.WebAuthn, r.Now)
+	added, err := factor.Device{UUID: "w3"}.StoreChange(r.Users.All["/alpha"]["bjensen"], factor.WebAuthn, r.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +169,7 @@ func TestDevicesAtOnce(t *testing.T) {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
 	who := r.Users.All["/alpha"]["bjensen"]
-	if left := factor.Of(who, factor.WebAuthn); len(left) != 2 || left[0].UUID != "w2" || left[1].UUID != "w3" || len(who.Attributes["sn"]) != 1 {
+	if left := factor.Devices(who, factor.WebAuthn); len(left) != 2 || left[0].UUID != "w2" || left[1].UUID != "w3" || len(who.Attributes["sn"]) != 1 {
 		t.Errorf("stored is %+v", who.Attributes)
 	}
 }

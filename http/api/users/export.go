@@ -74,14 +74,14 @@ func cutShort(r *api.Request, err error) error {
 // exported is a user as an import takes one.
 func exported(i identity.Identity, secrets bool) wire.User {
 	u := wire.User{Name: i.Name, Attributes: maps.Clone(i.Profile()), Status: string(cmp.Or(i.Status, identity.Active))}
-	if i.Administers() {
+	if i.IsAdmin() {
 		u.Admin = new(true)
 	}
 	if secrets {
 		u.Hash = wire.Password(i.Hash)
 	}
 	maps.DeleteFunc(u.Attributes, func(name string, _ []string) bool {
-		if !secrets && (factor.Belongs(name) || realm.IsCredentialAttribute(name)) {
+		if !secrets && (factor.IsDeviceAttribute(name) || realm.IsCredentialAttribute(name)) {
 			return true
 		}
 		if !wire.IsAttribute(name) {

@@ -120,7 +120,7 @@ func (in *importer) store(ctx context.Context, line []byte) (created bool, err e
 	if err := checkUser(u); err != nil {
 		return false, err
 	}
-	if err := identity.CheckName(identity.Unmarked(u.Name)); err != nil {
+	if err := identity.CheckName(identity.StripInvisible(u.Name)); err != nil {
 		return false, err
 	}
 	id, err := takeID(&u)
@@ -174,7 +174,7 @@ func (in *importer) replace(ctx context.Context, old identity.Identity, u wire.U
 	if err := in.unique.checkNew(ctx, next); err != nil {
 		return err
 	}
-	disable := identity.Matched{Seen: old.Shown(in.r.Now), At: in.r.Now, Status: identity.Inactive}
+	disable := identity.CompareAndSet{Seen: old.Fingerprint(in.r.Now), At: in.r.Now, Status: identity.Inactive}
 	if _, err := in.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, in.actor); err != nil {
 		return err
 	}
@@ -208,10 +208,10 @@ func (in *importer) change(ctx context.Context, found identity.Identity, u wire.
 		edit.Status = ""
 	}
 	maps.DeleteFunc(edit.Attributes, func(name string, values []string) bool { return slices.Equal(values, found.Attributes[name]) })
-	if len(edit.Each()) == 0 && edit.Admin == nil {
+	if len(edit.Changes()) == 0 && edit.Admin == nil {
 		return nil
 	}
-	edit.Seen, edit.At = found.Shown(in.r.Now), in.r.Now
+	edit.Seen, edit.At = found.Fingerprint(in.r.Now), in.r.Now
 	if _, err := in.Editor.Apply(ctx, found.Realm, found.Name, account.Edit{Change: edit}, in.actor); err != nil {
 		return err
 	}

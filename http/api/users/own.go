@@ -40,7 +40,7 @@ func (c Config) edit(r *api.Request, needs realm.Role, change func(identity.Iden
 		if err != nil || len(attributes) == 0 {
 			return err
 		}
-		_, err = c.apply(r, who.Name, account.Edit{Change: identity.Matched{Seen: who.Shown(r.Now), At: r.Now, Attributes: attributes}})
+		_, err = c.apply(r, who.Name, account.Edit{Change: identity.CompareAndSet{Seen: who.Fingerprint(r.Now), At: r.Now, Attributes: attributes}})
 		if !errors.Is(err, realm.ErrConflict) {
 			return told(err, as)
 		}

@@ -47,7 +47,7 @@ func (c Config) changePassword(r *api.Request) error {
 	case old == "" || next == "":
 		return api.BadRequest("currentpassword and userpassword are required")
 	}
-	if err := identity.CheckNew(identity.Secret(next), name, r.Settings.Passwords); err != nil {
+	if err := identity.CheckNewPassword(identity.Secret(next), name, r.Settings.Passwords); err != nil {
 		return err
 	}
 	own, err := callerSession(r)
@@ -78,8 +78,8 @@ func answerToken(r *api.Request, token session.TokenID) error {
 // replace stores the new password of who knows the old one. A wrong one is a guess, and
 // counts as a login that failed.
 func (c Config) replace(r *api.Request, name string, old, next identity.Secret) error {
-	guess := identity.Guess{Policy: r.Settings.Lockout, Until: r.Now.Add(guessTime), Place: identity.PlaceOf(r.ClientIP())}
-	for _, mark := range []*identity.Mark{&guess.Journey, &guess.Key} {
+	guess := identity.Guess{Policy: r.Settings.Lockout, Until: r.Now.Add(guessTime), ClientAddress: identity.RateLimitKey(r.ClientIP())}
+	for _, mark := range []*identity.Digest{&guess.Journey, &guess.Key} {
 		if _, err := io.ReadFull(c.Rand, mark[:]); err != nil {
 			return fmt.Errorf("generate an ID for the password attempt: %w", err)
 		}
@@ -91,7 +91,7 @@ func (c Config) replace(r *api.Request, name string, old, next identity.Secret) 
 		return errWrongPassword
 	case !refused:
 		return err
-	case wrong.Verdict == identity.Locked, wrong.Verdict == identity.Barred:
+	case wrong.Verdict == identity.Locked, wrong.Verdict == identity.MatchButLocked:
 		r.Writer.Header()[wire.ReasonHeader] = []string{string(node.AccountLocked)}
 		return errNoPassword
 	}

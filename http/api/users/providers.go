@@ -44,7 +44,7 @@ func (c Config) unlinkProvider(r *api.Request) error {
 		changed := map[string][]string{}
 		for attribute, links := range who.Attributes {
 			for _, link := range links {
-				if p := r.Settings.IdentityProviders.FindByLink(link); identity.HasLinks(attribute) && p != nil && p.Name == api.ResourceName(r) {
+				if p := r.Settings.IdentityProviders.FindByLink(link); identity.IsLinkAttribute(attribute) && p != nil && p.Name == api.ResourceName(r) {
 					gone = p
 					changed[attribute] = slices.DeleteFunc(slices.Clone(links), func(one string) bool { return r.Settings.IdentityProviders.FindByLink(one) == p })
 				}

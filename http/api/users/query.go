@@ -17,8 +17,8 @@ import (
 
 // showUser is a user as the API shows it: never its hash.
 func showUser(r *api.Request, i identity.Identity) wire.User {
-	admin, attributes := i.Administers(), maps.Clone(i.Profile())
-	maps.DeleteFunc(attributes, func(name string, _ []string) bool { return factor.Shares(name) })
+	admin, attributes := i.IsAdmin(), maps.Clone(i.Profile())
+	maps.DeleteFunc(attributes, func(name string, _ []string) bool { return factor.HoldsSharedSecrets(name) })
 	u := wire.User{Name: i.Name, Realm: string(i.Realm), Attributes: attributes, Status: string(i.Status), Admin: &admin}
 	u.Status = cmp.Or(u.Status, string(identity.Active))
 	if role := i.Role(r.Settings.Roles); role > realm.User {
@@ -62,7 +62,7 @@ func (c Config) query(r *api.Request) error {
 	}
 	filter.Walk(wanted, func(part filter.Filter) {
 		if c, ok := part.(*filter.Comparison); ok && c.Op == "eq" && isUserName(c.Attribute) {
-			c.Value = identity.Key(identity.Unmarked(c.Value))
+			c.Value = identity.Key(identity.StripInvisible(c.Value))
 		}
 	})
 	as, err := r.As(session.Principal{Realm: r.Realm}, realm.Reader)
@@ -109,10 +109,10 @@ type filterable identity.Identity
 func (a filterable) Values(field string) []string {
 	switch {
 	case isUserName(field):
-		return []string{a.Name, identity.Key(a.Name), identity.Key(identity.Unmarked(a.Name))}
+		return []string{a.Name, identity.Key(a.Name), identity.Key(identity.StripInvisible(a.Name))}
 	case field == identity.AttributeID && !a.InDirectory:
 		return []string{identity.Identity(a).StableID()}
-	case factor.Shares(field):
+	case factor.HoldsSharedSecrets(field):
 		return nil
 	case field != "inetUserStatus":
 		return a.Attributes[field]

@@ -46,7 +46,7 @@ func seen(who identity.Identity, as realm.Role) identity.Identity {
 func takes(r *api.Request, u wire.User) realm.Role {
 	plain := u.Hash == "" && u.Admin == nil && (u.Status == "" || u.Status == string(identity.Active)) && r.Query.Get("keepSessions") != "true"
 	unlocks := u.Password == "" && len(u.Attributes) == 0
-	resets := u.Password != "" && len(u.Attributes) == 1 && identity.Identity{Attributes: u.Attributes}.MustChange()
+	resets := u.Password != "" && len(u.Attributes) == 1 && identity.Identity{Attributes: u.Attributes}.MustChangePassword()
 	if plain && (unlocks || resets) {
 		return realm.Support
 	}
@@ -57,7 +57,7 @@ func takes(r *api.Request, u wire.User) realm.Role {
 // somebody whom others change meanwhile.
 func (c Config) help(r *api.Request, name string, u wire.User, p realm.Precondition) error {
 	if u.Password != "" {
-		if err := identity.CheckNew(identity.Secret(u.Password), name, r.Settings.Passwords); err != nil {
+		if err := identity.CheckNewPassword(identity.Secret(u.Password), name, r.Settings.Passwords); err != nil {
 			return err
 		}
 	}
@@ -74,7 +74,7 @@ func (c Config) help(r *api.Request, name string, u wire.User, p realm.Precondit
 		}
 		if u.Password != "" {
 			// A directory may take the password and not this, and then it would last.
-			reset := identity.Matched{Seen: found.Shown(r.Now), At: r.Now, Attributes: u.Attributes}
+			reset := identity.CompareAndSet{Seen: found.Fingerprint(r.Now), At: r.Now, Attributes: u.Attributes}
 			if found, err = c.apply(r, found.Name, account.Edit{Change: reset}); errors.Is(err, realm.ErrConflict) {
 				continue
 			}

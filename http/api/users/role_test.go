@@ -61,7 +61,7 @@ func TestWhatSupportChanges(t *testing.T) {
 			t.Errorf("%s: %d %s", body, a.Code, a.Body)
 		}
 		now, gives := r.Users.All["/alpha"]["ann"], want == 200 && strings.Contains(strings.ToLower(body), "password")
-		if now.MustChange() != gives || (now.Hash == "hash of Spring-Horse-8") != gives || len(now.Attributes["mail"]) != 1 || len(now.Attributes["sn"]) != 1 {
+		if now.MustChangePassword() != gives || (now.Hash == "hash of Spring-Horse-8") != gives || len(now.Attributes["mail"]) != 1 || len(now.Attributes["sn"]) != 1 {
 			t.Errorf("%s leaves %+v", body, now)
 		}
 		if _, err := r.Store.Session(t.Context(), theirs); (err != nil) != gives {
@@ -74,7 +74,7 @@ func TestWhatSupportChanges(t *testing.T) {
 func TestSupportLeavesAgentsAlone(t *testing.T) {
 	r, token := desk(t, identity.Identity{Hash: "hash of old", Attributes: map[string][]string{"agentType": {"WebAgent"}}})
 	a := r.Ask(apitest.Asked{Method: "PUT", Path: alpha + "ann", Body: `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`, Cookie: token})
-	if now := r.Users.All["/alpha"]["ann"]; a.Code != 403 || now.Hash != "hash of old" || now.MustChange() {
+	if now := r.Users.All["/alpha"]["ann"]; a.Code != 403 || now.Hash != "hash of old" || now.MustChangePassword() {
 		t.Errorf("%d %s leaves %+v", a.Code, a.Body, now)
 	}
 }

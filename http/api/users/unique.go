@@ -67,7 +67,7 @@ func readDerivedIDs(ctx context.Context, store Store, r realm.Name) (map[string]
 			return names, err
 		}
 		for _, who := range page {
-			if who.Account() == "" {
+			if who.AccountID() == "" {
 				names[who.StableID()] = who.Name
 			}
 		}
@@ -77,7 +77,7 @@ func readDerivedIDs(ctx context.Context, store Store, r realm.Name) (map[string]
 
 // checkNew returns a conflict if another user has the ID or a link of a new account.
 func (q *uniqueness) checkNew(ctx context.Context, who identity.Identity) error {
-	id := strings.ToLower(who.Account())
+	id := strings.ToLower(who.AccountID())
 	if identity.MayBeDerived(id) && id != who.DerivedID() { // a search does not find an ID that is not stored
 		names, err := q.derived()
 		if err != nil {
@@ -94,10 +94,10 @@ func (q *uniqueness) checkNew(ctx context.Context, who identity.Identity) error 
 }
 
 func (q *uniqueness) checkID(ctx context.Context, who identity.Identity) error {
-	if who.Account() == "" { // the store generates one
+	if who.AccountID() == "" { // the store generates one
 		return nil
 	}
-	return q.claim(ctx, who.Name, "ID", who.Account(), identity.AttributeID)
+	return q.claim(ctx, who.Name, "ID", who.AccountID(), identity.AttributeID)
 }
 
 // checkLinks returns a conflict if attributes add a link to a user that another user has.
@@ -121,7 +121,7 @@ func (q *uniqueness) claim(ctx context.Context, name, kind, value string, attrib
 		switch {
 		case errors.Is(err, identity.ErrAmbiguous):
 			return errTaken(kind, value, "another user")
-		case err == nil && !identity.Same(other.Name, name):
+		case err == nil && !identity.SameName(other.Name, name):
 			return errTaken(kind, value, "user "+other.Name)
 		case err != nil && !errors.Is(err, identity.ErrNotFound):
 			return err
@@ -130,7 +130,7 @@ func (q *uniqueness) claim(ctx context.Context, name, kind, value string, attrib
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	key := [2]string{kind, identity.Key(value)}
-	if other, taken := q.claimed[key]; taken && !identity.Same(other, name) {
+	if other, taken := q.claimed[key]; taken && !identity.SameName(other, name) {
 		return errTaken(kind, value, "user "+other)
 	}
 	q.claimed[key] = name

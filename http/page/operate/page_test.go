@@ -170,7 +170,7 @@ func TestButtons(t *testing.T) {
 			"unlock":   func(s *stage) bool { return !s.user("anna").Locked(time.Now()) },
 			"sessions": func(s *stage) bool { return !s.signedIn("anna") },
 			"password": func(s *stage) bool {
-				return s.user("anna").Hash != "x" && s.user("anna").MustChange() && !s.signedIn("anna")
+				return s.user("anna").Hash != "x" && s.user("anna").MustChangePassword() && !s.signedIn("anna")
 			},
 			"device": func(s *stage) bool {
 				return !strings.Contains(strings.Join(s.user("anna").Attributes["webauthnDeviceProfiles"], ""), "Yubi")

@@ -184,7 +184,7 @@ func (s *stage) fill(scene string) {
 func (s *stage) people() {
 	s.lock("anna")
 	s.add("/", "annabel", "")
-	s.add("/", "chief", "administrator", func(who *identity.Identity) { *who = who.Administering(true) })
+	s.add("/", "chief", "administrator", func(who *identity.Identity) { *who = who.WithAdmin(true) })
 	s.add("/", "helper", "support")
 	s.add("/", "wall", "reader")
 	s.add("/alpha", "local", "support")

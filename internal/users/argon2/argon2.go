@@ -12,49 +12,50 @@ import (
 	"golang.org/x/crypto/argon2"
 )
 
-// Names of kernels.
+// The names of the kernels, which are assembly implementations of Argon2's compression function.
 const (
 	AVX512 = "avx512"
 	AVX2   = "avx2"
 )
 
-// Kernels are the names of all kernels, whatever this processor has.
+// Kernels returns the names of all assembly implementations, including those that this CPU does not
+// support.
 func Kernels() []string { return []string{AVX512, AVX2} }
 
-// Config sets up a Hasher.
+// Config configures a Hasher.
 type Config struct {
-	// Without names kernels that are not used. With all of them golang.org/x/crypto
-	// does the work.
-	Without []string
-	// Log is told which kernel is used, and which had to be left out. Required.
+	// DisabledKernels names the assembly implementations that must not be used. If all are
+	// disabled, golang.org/x/crypto is used.
+	DisabledKernels []string
+	// Log receives the selected implementation and any self-test failures. Required.
 	Log *slog.Logger
 }
 
-// Hasher derives keys, one for each core at a time: more would only take the caches
-// from each other. Whoever comes then waits. Any number of goroutines may use it.
+// Hasher derives Argon2 keys. It runs at most one derivation per core, because more would only
+// compete for CPU caches; further callers wait. It is safe for concurrent use.
 type Hasher struct {
-	kernel  *kernel // nil: golang.org/x/crypto
-	memory  *memory
-	network *network
-	every   time.Duration // how far apart pauses are at least
+	kernel        *kernel // nil if golang.org/x/crypto is used instead of assembly
+	memory        *bufferPool
+	poller        *netPoller
+	yieldInterval time.Duration // minimum time that a hash runs before it yields to other goroutines
 }
 
-// pauseEvery is as long as others wait for a hash without noticing, and as rare as their
-// bursts may be: each finds the caches cold, and leaves them so. With half a millisecond
-// a login costs a tenth more.
-const pauseEvery = 2 * time.Millisecond
+// defaultYieldInterval is how often a hash yields the CPU. It is short enough that other requests
+// do not notice the wait, and long enough to limit the cache misses that each switch causes. With
+// 0.5 ms, a login costs 10% more.
+const defaultYieldInterval = 2 * time.Millisecond
 
-// New takes the fastest kernel that this processor has and that proves itself, which
-// takes some milliseconds.
+// New returns a Hasher that uses the fastest assembly implementation that this CPU supports and
+// that passes a self-test. The self-test takes a few milliseconds.
 func New(c Config) *Hasher { return newHasher(c, kernels()) }
 
-func newHasher(c Config, from []*kernel) *Hasher {
-	h := &Hasher{memory: newMemory(runtime.GOMAXPROCS(0)), network: newNetwork(), every: pauseEvery}
-	for _, k := range from {
-		if slices.Contains(c.Without, k.name) {
+func newHasher(c Config, candidates []*kernel) *Hasher {
+	h := &Hasher{memory: newBufferPool(runtime.GOMAXPROCS(0)), poller: newNetPoller(), yieldInterval: defaultYieldInterval}
+	for _, k := range candidates {
+		if slices.Contains(c.DisabledKernels, k.name) {
 			continue
 		}
-		if err := k.prove(); err != nil {
+		if err := k.selfTest(); err != nil {
 			c.Log.Error("an optimized Argon2 implementation failed its self-test on this CPU and is disabled", "kernel", k.name, "err", err)
 			continue
 		}
@@ -65,7 +66,8 @@ func newHasher(c Config, from []*kernel) *Hasher {
 	return h
 }
 
-// Kernel is the name of the kernel in use, empty for golang.org/x/crypto.
+// Kernel returns the name of the assembly implementation in use, or "" if golang.org/x/crypto is
+// used.
 func (h *Hasher) Kernel() string {
 	if h.kernel == nil {
 		return ""
@@ -73,33 +75,34 @@ func (h *Hasher) Kernel() string {
 	return h.kernel.name
 }
 
-// Close gives the memory back that no hash uses, and the rest when its hash is done.
+// Close frees all idle buffers. Buffers that are in use are freed when their hash completes.
 func (h *Hasher) Close() {
 	h.memory.close()
-	h.network.close()
+	h.poller.close()
 }
 
-// IDKey derives the key of keyLen bytes that golang.org/x/crypto/argon2.IDKey does: time
-// passes over memory KiB, in as many lanes as there are threads. It works on all lanes
-// itself. Parameters that cannot be are an error, as is the end of ctx while it waits
-// for a core.
+// IDKey derives the same Argon2id key as golang.org/x/crypto/argon2.IDKey. memory is in KiB. The
+// assembly implementations compute all lanes on the calling goroutine. IDKey returns an error if
+// the parameters are invalid, or if ctx ends while it waits for a core.
 func (h *Hasher) IDKey(ctx context.Context, password, salt []byte, time, memory uint32, threads uint8, keyLen uint32) ([]byte, error) {
 	return h.derive(ctx, variantID, password, salt, params{time, memory, threads}, keyLen)
 }
 
-// Key is IDKey with argon2i, for hashes of other systems.
+// Key is like IDKey but uses Argon2i. It is needed for hashes imported from other systems.
 func (h *Hasher) Key(ctx context.Context, password, salt []byte, time, memory uint32, threads uint8, keyLen uint32) ([]byte, error) {
 	return h.derive(ctx, variantI, password, salt, params{time, memory, threads}, keyLen)
 }
 
+// derive validates the parameters, waits for a free core, and computes an Argon2 key with the
+// selected implementation.
 func (h *Hasher) derive(ctx context.Context, v variant, password, salt []byte, p params, keyLen uint32) ([]byte, error) {
 	if err := p.check(keyLen); err != nil {
 		return nil, err
 	}
-	if err := h.memory.begin(ctx); err != nil {
+	if err := h.memory.acquireSlot(ctx); err != nil {
 		return nil, err
 	}
-	defer h.memory.end()
+	defer h.memory.releaseSlot()
 	if h.kernel == nil {
 		derive := argon2.IDKey
 		if v == variantI {
@@ -108,44 +111,44 @@ func (h *Hasher) derive(ctx context.Context, v variant, password, salt []byte, p
 		return derive(password, salt, p.time, p.memory, p.threads, keyLen), nil
 	}
 	d := newDerivation(h.kernel, v, p)
-	piece, err := h.memory.take(d.blocks())
+	buf, err := h.memory.get(d.blockCount())
 	if err != nil {
 		return nil, err
 	}
-	defer h.memory.put(piece)
+	defer h.memory.put(buf)
 	resumed := time.Now()
-	d.pause = func() {
-		if time.Since(resumed) >= h.every {
-			h.pause()
+	d.yield = func() {
+		if time.Since(resumed) >= h.yieldInterval {
+			h.yield()
 			resumed = time.Now()
 		}
 	}
-	return d.derive(piece.blocks, input{password: password, salt: salt}, keyLen), nil
+	return d.derive(buf.blocks, input{password: password, salt: salt}, keyLen), nil
 }
 
-// pause lets those go first who have less to do: they would wait for the scheduler to
-// interrupt a hash, which takes it 10 ms.
-func (h *Hasher) pause() {
-	if h.memory.busy() { // else an idle core looks after the network
-		h.network.look()
+// yield lets other goroutines run during a hash. They would otherwise wait up to 10 ms for the
+// scheduler to preempt it.
+func (h *Hasher) yield() {
+	if h.memory.allSlotsBusy() { // if any core is idle, the Go runtime polls the network by itself
+		h.poller.poll()
 	}
 	runtime.Gosched()
 }
 
 const (
-	// maxMemory is 2 GiB, the most that RFC 9106 recommends, in KiB.
-	maxMemory = 2 << 20
-	maxKey    = 1 << 20
+	// maxMemoryKiB is 2 GiB, the largest memory cost that RFC 9106 recommends.
+	maxMemoryKiB = 2 << 20
+	maxKeyBytes  = 1 << 20
 )
 
 func (p params) check(keyLen uint32) error {
 	switch {
 	case p.time < 1, p.threads < 1:
 		return fmt.Errorf("argon2: %d passes with %d threads: both must be at least 1", p.time, p.threads)
-	case p.memory > maxMemory:
-		return fmt.Errorf("argon2: %d KiB of memory, the maximum is %d", p.memory, maxMemory)
-	case keyLen < 1 || keyLen > maxKey:
-		return fmt.Errorf("argon2: key length is %d bytes, must be 1 to %d", keyLen, maxKey)
+	case p.memory > maxMemoryKiB:
+		return fmt.Errorf("argon2: %d KiB of memory, the maximum is %d", p.memory, maxMemoryKiB)
+	case keyLen < 1 || keyLen > maxKeyBytes:
+		return fmt.Errorf("argon2: key length is %d bytes, must be 1 to %d", keyLen, maxKeyBytes)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func TestExamples(t *testing.T) {
 			variantID: "0d640df58d78766c08c037a34a8b53c9d01ef0452d75b65eb52520e96b01e659",
 		} {
 			d := newDerivation(k, v, params{time: 3, memory: 32, threads: 4})
-			if got := hex.EncodeToString(d.derive(make([]block, d.blocks()), in, 32)); got != want {
+			if got := hex.EncodeToString(d.derive(make([]block, d.blockCount()), in, 32)); got != want {
 				t.Errorf("%s, variant %d: %s, want %s", k.name, v, got, want)
 			}
 		}
@@ -189,7 +189,7 @@ func TestKernelsAreTurnedOff(t *testing.T) {
 				want = k.name
 			}
 		}
-		h := New(Config{Without: without, Log: slog.New(slog.DiscardHandler)})
+		h := New(Config{DisabledKernels: without, Log: slog.New(slog.DiscardHandler)})
 		defer h.Close()
 		if got := h.Kernel(); got != want {
 			t.Errorf("without %v: kernel %q, want %q", without, got, want)
@@ -213,10 +213,10 @@ func TestAtOnce(t *testing.T) {
 						t.Errorf("%s: %+v: %x, %v; want %x", name, q, got, err, want)
 					}
 					h.memory.mu.Lock()
-					free := append([]*piece(nil), h.memory.free...)
+					free := append([]*buffer(nil), h.memory.free...)
 					h.memory.mu.Unlock()
 					for _, p := range free {
-						h.memory.drop(p)
+						h.memory.freeIfIdle(p)
 					}
 				}
 			})
@@ -240,7 +240,7 @@ func TestOthersHaveTheirTurn(t *testing.T) {
 		}
 	})
 	for name, h := range all {
-		h.every = 0
+		h.yieldInterval = 0
 		before := turns.Load()
 		if _, err := h.IDKey(ctx, []byte("password"), []byte("somesalt"), 2, 256, 1, 32); err != nil {
 			t.Error(err)
@@ -256,8 +256,8 @@ func TestOthersHaveTheirTurn(t *testing.T) {
 func TestContextEndsTheWait(t *testing.T) {
 	h := New(Config{Log: slog.New(slog.DiscardHandler)})
 	defer h.Close()
-	for range cap(h.memory.turns) {
-		if err := h.memory.begin(t.Context()); err != nil {
+	for range cap(h.memory.slots) {
+		if err := h.memory.acquireSlot(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -267,7 +267,7 @@ func TestContextEndsTheWait(t *testing.T) {
 	if _, err := h.IDKey(ctx, []byte("password"), []byte("somesalt"), 1, 64, 1, 32); !errors.Is(err, gone) {
 		t.Errorf("with all cores taken: %v", err)
 	}
-	h.memory.end()
+	h.memory.releaseSlot()
 	for range 20 { // nobody has to wait
 		if _, err := h.IDKey(ctx, []byte("password"), []byte("somesalt"), 1, 64, 1, 32); err != nil {
 			t.Fatalf("with a core that is free: %v", err)

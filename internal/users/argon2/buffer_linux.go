@@ -10,45 +10,47 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const hugePage = 2 << 20
+const hugePageBytes = 2 << 20
 
-// newPiece maps whole huge pages.
-func newPiece(blocks int) (*piece, error) {
-	size := (blocks*blockSize + hugePage - 1) &^ (hugePage - 1)
-	// One more, since the kernel need not begin with a whole one. It stays untouched.
-	raw, err := unix.Mmap(-1, 0, size+hugePage, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
+// newBuffer maps anonymous memory for the given number of blocks, rounded up and aligned to huge
+// pages.
+func newBuffer(blocks int) (*buffer, error) {
+	size := (blocks*blockSize + hugePageBytes - 1) &^ (hugePageBytes - 1)
+	// Map one extra huge page, because the mapping may not be aligned to one. The excess is never
+	// touched.
+	raw, err := unix.Mmap(-1, 0, size+hugePageBytes, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
 		return nil, fmt.Errorf("argon2: map %d MiB of memory: %w", size>>20, err)
 	}
-	start := unsafe.Pointer(unsafe.SliceData(raw)) //nolint:gosec // of memory that is mapped
-	skip := -uintptr(start) % hugePage
-	// Both are wishes: without them hashes are slower, and core dumps larger.
+	start := unsafe.Pointer(unsafe.SliceData(raw)) //nolint:gosec // the pointer refers to the memory that was just mapped
+	skip := -uintptr(start) % hugePageBytes
+	// Both madvise calls are only hints. If they fail, hashing is slower and core dumps are larger.
 	_ = unix.Madvise(raw[skip:][:size], unix.MADV_HUGEPAGE)
 	_ = unix.Madvise(raw, unix.MADV_DONTDUMP)
-	reserved := reserve(int64(size))
-	return &piece{
-		blocks: unsafe.Slice((*block)(unsafe.Add(start, skip)), size/blockSize), //nolint:gosec // all of it within raw
+	reserved := reserveMemory(int64(size))
+	return &buffer{
+		blocks: unsafe.Slice((*block)(unsafe.Add(start, skip)), size/blockSize), //nolint:gosec // the slice lies entirely within the mapping
 		free: func() {
-			reserve(-reserved)
-			_ = unix.Munmap(raw) // fails for what is not mapped alone
+			reserveMemory(-reserved)
+			_ = unix.Munmap(raw) // fails only for memory that is not mapped
 		},
 	}, nil
 }
 
-// limit is held by who changes the runtime's memory limit.
-var limit sync.Mutex //nolint:gochecknoglobals // there is one limit for the process
+// memoryLimitMu serializes changes to the Go runtime's memory limit.
+var memoryLimitMu sync.Mutex //nolint:gochecknoglobals // the memory limit is global to the process
 
-// reserve takes bytes off the runtime's memory limit, if there is one, and says how
-// many: half of what is left at most, or the collector would do nothing but collect.
-// Less than none gives them back.
-func reserve(bytes int64) int64 {
-	limit.Lock()
-	defer limit.Unlock()
-	now := debug.SetMemoryLimit(-1)
-	if now == math.MaxInt64 {
+// reserveMemory lowers the Go runtime's memory limit, if one is set, to account for memory outside
+// the heap. It returns the amount subtracted, which is at most half of the current limit so that
+// the garbage collector does not run constantly. A negative argument raises the limit again.
+func reserveMemory(bytes int64) int64 {
+	memoryLimitMu.Lock()
+	defer memoryLimitMu.Unlock()
+	current := debug.SetMemoryLimit(-1)
+	if current == math.MaxInt64 {
 		return 0
 	}
-	bytes = min(bytes, now/2)
-	debug.SetMemoryLimit(now - bytes)
+	bytes = min(bytes, current/2)
+	debug.SetMemoryLimit(current - bytes)
 	return bytes
 }

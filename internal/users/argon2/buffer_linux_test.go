@@ -18,7 +18,7 @@ func TestMemoryLimit(t *testing.T) {
 		{12 << 20, 6 << 20, 3 << 20},
 	} {
 		debug.SetMemoryLimit(tt.limit)
-		m := newMemory(2)
+		m := newBufferPool(2)
 		one := take(t, m, size/blockSize)
 		if got := debug.SetMemoryLimit(-1); got != tt.one {
 			t.Errorf("of %d the heap may have %d beside a piece, want %d", tt.limit, got, tt.one)

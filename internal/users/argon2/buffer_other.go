@@ -2,7 +2,8 @@
 
 package argon2
 
-// newPiece is memory of Go's heap, which counts and collects it.
-func newPiece(blocks int) (*piece, error) {
-	return &piece{blocks: make([]block, blocks), free: func() {}}, nil
+// newBuffer allocates the blocks on the Go heap, so the garbage collector accounts for them and
+// frees them.
+func newBuffer(blocks int) (*buffer, error) {
+	return &buffer{blocks: make([]block, blocks), free: func() {}}, nil
 }

@@ -1,38 +1,37 @@
-// Package argon2 derives keys from passwords (RFC 9106), as golang.org/x/crypto/argon2
-// does and byte for byte the same, in a fifth of its time.
+// Package argon2 implements the Argon2 key derivation function (RFC 9106). Its output is identical
+// to that of golang.org/x/crypto/argon2, and it takes a fifth of the time.
 //
-// What makes it fast are kernels in assembly for AVX-512 and AVX2, and memory that is
-// kept from one hash to the next. Where a processor has neither, golang.org/x/crypto
-// does the work. It has assembly for SSE4.1 and LoongArch; for ARM there is no
-// well-kept package in Go that uses NEON.
+// The speed comes from kernels (assembly implementations of the compression function) for AVX-512
+// and AVX2, and from reusing memory between hashes. On other CPUs the package falls back to
+// golang.org/x/crypto, which has assembly for SSE4.1 and LoongArch. There is no well-maintained Go
+// implementation that uses NEON on ARM.
 //
-// # What guards the kernels
+// # Self-test
 //
-// A wrong kernel would lock users out, or store hashes that nothing else verifies. So
-// New compares the keys of each with those of golang.org/x/crypto before it is used,
-// leaves out one that differs, and says so in the log; [Config].Without turns kernels
-// off by name. The tests compare millions of random blocks and thousands of random
-// parameters, with every kernel that the processor has. They have run on AMD's Zen 5
-// alone: on Intel's processors and older ones of AMD the comparison at the start is what
-// stands between a fault and the users.
+// A faulty kernel would lock users out, or store hashes that no other implementation can verify.
+// New therefore compares each kernel's output with golang.org/x/crypto before using it, and logs
+// and skips a kernel that differs. [Config].DisabledKernels turns kernels off by name. The tests
+// compare millions of random blocks and thousands of random parameter sets, for every kernel that
+// the CPU supports. They have run only on AMD Zen 5, so on Intel and older AMD CPUs the self-test
+// at startup is the only protection.
 //
-// # Others
+// # Scheduling
 //
-// A hash that takes a core for milliseconds would keep short work waiting. Every 2 ms it
-// lets those go first who can run, and every 4 ms, when all cores hash, those whose
-// connections have something for them as well: Go's runtime looks at these only when a
-// core has nothing to do, or 10 to 20 ms have passed.
+// A hash occupies a core for milliseconds, which would delay short requests. It therefore yields to
+// runnable goroutines every 2 ms. When all cores are hashing, it also makes the Go runtime poll the
+// network every 4 ms. The runtime would otherwise poll only when a core is idle, or every 10 to 20
+// ms.
 //
 // # Memory
 //
-// Each core has one piece, in huge pages where the system has them, outside of Go's
-// heap: a new one for each hash would cost a quarter of its time and bring a collection
-// of garbage every few logins. A piece goes back to the system when it was not used for
-// half a minute. What is held is taken off the runtime's memory limit (GOMEMLIMIT),
-// so that process and container keep to theirs.
+// Each core has one reusable buffer outside the Go heap, in huge pages if the system has them.
+// Allocating a buffer for each hash would cost a quarter of the hash's time and trigger a garbage
+// collection every few logins. A buffer is returned to the system after 30 seconds without use. Its
+// size is subtracted from the runtime's memory limit (GOMEMLIMIT), so that the process and its
+// container stay within their limits.
 //
-// Memory is not wiped after a hash, which would take 8 % more time. Whoever can read
-// it can try passwords of that one login without paying for the hash, until the next
-// hash overwrites it or it goes back. But who can read this process's memory finds the
-// password itself, in what is left of the request. Pieces stay out of core dumps.
+// Buffers are not wiped after a hash, which would take 8% more time. An attacker who can read a
+// buffer can test guesses for that one password cheaply, until the buffer is reused or freed.
+// However, an attacker who can read the process's memory can also find the password itself in the
+// remains of the request. Buffers are excluded from core dumps.
 package argon2

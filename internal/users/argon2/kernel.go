@@ -7,35 +7,35 @@ import (
 	"golang.org/x/crypto/argon2"
 )
 
-// kernel is the compression function G of RFC 9106 for one kind of processor. It
-// does as it is told without looking: the caller answers for every block being there.
+// kernel implements the compression function G of RFC 9106 for one instruction set. It does no
+// bounds checks, so the caller must ensure that every block exists.
 type kernel struct {
 	name string
-	// fill makes out of prev and ref, which may be out as well, and XORs into it what
-	// out had if xor is set. It asks the memory for next, which a later call will read.
+	// fill computes G(prev, ref) and stores it in out, or XORs it into out if xor is set. The
+	// inputs may alias out. It prefetches next, which a later call will read.
 	fill func(out, prev, ref, next *block, xor bool)
-	// chain makes n blocks of a lone lane, out and those that follow, each from the
-	// one before and from one that its first word picks. The first may refer to count
-	// blocks, up to the one with index last (which counts on where the lane of size
-	// blocks starts again), and each further one to one more.
+	// chain computes n consecutive blocks, starting at out, in a single lane of size blocks. Each
+	// block depends on the previous block and on a reference block that the previous block's first
+	// word selects. The first block's reference window has count blocks and ends at index last,
+	// modulo size. The window grows by one with each block.
 	chain func(out, prev, lane *block, n, count, last, size uint64, xor bool)
 }
 
-// burst is how many blocks a call of chain makes. Nothing interrupts it, and a
-// collection of garbage may have to wait for it: some 8 µs.
-const burst = 64
+// maxChainBlocks limits the blocks that one call of kernel.chain computes. Assembly cannot be
+// preempted, so this limits the delay for the garbage collector to about 8 µs.
+const maxChainBlocks = 64
 
-var errWrong = errors.New("its output differs from that of golang.org/x/crypto")
+var errSelfTestFailed = errors.New("its output differs from that of golang.org/x/crypto")
 
-// prove compares keys with those of golang.org/x/crypto, which takes a millisecond.
-// The parameters let all parts of a kernel work.
-func (k *kernel) prove() error {
+// selfTest checks that the kernel derives the same keys as golang.org/x/crypto. Its parameters
+// exercise all parts of the kernel, and it takes about a millisecond.
+func (k *kernel) selfTest() error {
 	password, salt := []byte("correct horse battery staple"), []byte("sixteen bytes...")
 	for _, p := range []params{{time: 2, memory: 1024, threads: 1}, {time: 2, memory: 64, threads: 2}} {
 		d := newDerivation(k, variantID, p)
-		got := d.derive(make([]block, d.blocks()), input{password: password, salt: salt}, 32)
+		got := d.derive(make([]block, d.blockCount()), input{password: password, salt: salt}, 32)
 		if !bytes.Equal(got, argon2.IDKey(password, salt, p.time, p.memory, p.threads, 32)) {
-			return errWrong
+			return errSelfTestFailed
 		}
 	}
 	return nil

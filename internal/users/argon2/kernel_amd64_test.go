@@ -19,7 +19,7 @@ func processBlockXOR(out, in1, in2 *block)
 // inPlace is a block with its words in the order of kernels.
 func inPlace(b *block) (out block) {
 	for word := range uint32(blockWords) {
-		out[place(word)] = b[word]
+		out[wordIndex(word)] = b[word]
 	}
 	return out
 }

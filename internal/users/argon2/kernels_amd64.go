@@ -2,7 +2,8 @@ package argon2
 
 import "golang.org/x/sys/cpu"
 
-// kernels are those that this processor and its system can run, the fastest first.
+// kernels returns the assembly implementations that this CPU and operating system support, fastest
+// first.
 func kernels() []*kernel {
 	var all []*kernel
 	if cpu.X86.HasAVX512F {

@@ -9,98 +9,102 @@ import (
 )
 
 const (
-	// idle is how long a piece is kept for the next hash.
-	idle = 30 * time.Second
-	// maxKept is the largest piece that is kept, in blocks: 64 MiB, RFC 9106's second
-	// recommendation. Others' hashes may want more, once.
-	maxKept = 64 << 10
+	// bufferIdleTimeout is how long an unused buffer is retained for the next hash.
+	bufferIdleTimeout = 30 * time.Second
+	// maxPooledBlocks is the size of the largest buffer that is reused: 64 MiB, the second
+	// recommended option of RFC 9106. Larger buffers, for imported hashes, are freed after use.
+	maxPooledBlocks = 64 << 10
 )
 
-// memory is what hashes work in: one piece for each that may be at work.
-type memory struct {
-	turns chan struct{} // has an element for each hash at work
+// bufferPool limits the number of concurrent hashes and reuses their memory buffers.
+type bufferPool struct {
+	slots chan struct{} // semaphore with one element per running hash
 
 	mu     sync.Mutex
-	free   []*piece // the one used last at the end: caches may still have it
+	free   []*buffer // idle buffers, used as a stack because the last one may still be in the CPU cache
 	closed bool
 }
 
-// piece may hold anything. After free nobody may touch it.
-type piece struct {
-	blocks []block
-	free   func()
-	unused *time.Timer
+// buffer is the working memory for one hash. Its initial contents are undefined, and it must not be
+// accessed after free is called.
+type buffer struct {
+	blocks    []block
+	free      func()
+	idleTimer *time.Timer
 }
 
-func newMemory(pieces int) *memory { return &memory{turns: make(chan struct{}, pieces)} }
+func newBufferPool(slots int) *bufferPool { return &bufferPool{slots: make(chan struct{}, slots)} }
 
-// begin waits for the caller's turn, and end passes it on.
-func (m *memory) begin(ctx context.Context) error {
+// acquireSlot waits until another hash may run, or until ctx ends. After a successful call, the
+// caller must call releaseSlot.
+func (pool *bufferPool) acquireSlot(ctx context.Context) error {
 	select {
-	case m.turns <- struct{}{}: // even if ctx has ended: nobody has to wait
+	case pool.slots <- struct{}{}: // take a free slot even if ctx has ended, since no wait is needed
 		return nil
 	default:
 	}
 	select {
-	case m.turns <- struct{}{}:
+	case pool.slots <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("argon2: wait for a core: %w", context.Cause(ctx))
 	}
 }
 
-func (m *memory) end() { <-m.turns }
+func (pool *bufferPool) releaseSlot() { <-pool.slots }
 
-// busy reports whether every piece is at work.
-func (m *memory) busy() bool { return len(m.turns) == cap(m.turns) }
+// allSlotsBusy reports whether the maximum number of hashes is running.
+func (pool *bufferPool) allSlotsBusy() bool { return len(pool.slots) == cap(pool.slots) }
 
-// take gives a piece of so many blocks at least.
-func (m *memory) take(blocks int) (*piece, error) {
-	m.mu.Lock()
-	var p *piece
-	if n := len(m.free); n > 0 {
-		p = m.free[n-1]
-		m.free = m.free[:n-1]
-		p.unused.Stop()
+// get returns a buffer with at least the given number of blocks, reusing an idle one if possible.
+func (pool *bufferPool) get(blocks int) (*buffer, error) {
+	pool.mu.Lock()
+	var buf *buffer
+	if n := len(pool.free); n > 0 {
+		buf = pool.free[n-1]
+		pool.free = pool.free[:n-1]
+		buf.idleTimer.Stop()
 	}
-	m.mu.Unlock()
-	if p != nil && len(p.blocks) >= blocks {
-		return p, nil
+	pool.mu.Unlock()
+	if buf != nil && len(buf.blocks) >= blocks {
+		return buf, nil
 	}
-	if p != nil {
-		p.free()
+	if buf != nil {
+		buf.free()
 	}
-	return newPiece(blocks)
+	return newBuffer(blocks)
 }
 
-func (m *memory) put(p *piece) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.closed || len(p.blocks) > maxKept {
-		p.free()
+// put returns a buffer to the pool for reuse, or frees it if it is too large or the pool is closed.
+func (pool *bufferPool) put(buf *buffer) {
+	pool.mu.Lock()
+	defer pool.mu.Unlock()
+	if pool.closed || len(buf.blocks) > maxPooledBlocks {
+		buf.free()
 		return
 	}
-	p.unused = time.AfterFunc(idle, func() { m.drop(p) })
-	m.free = append(m.free, p)
+	buf.idleTimer = time.AfterFunc(bufferIdleTimeout, func() { pool.freeIfIdle(buf) })
+	pool.free = append(pool.free, buf)
 }
 
-// drop frees a piece unless a hash has it.
-func (m *memory) drop(p *piece) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if i := slices.Index(m.free, p); i >= 0 {
-		m.free = slices.Delete(m.free, i, i+1)
-		p.free()
+// freeIfIdle removes a buffer from the pool and frees it, unless a hash has taken it in the
+// meantime.
+func (pool *bufferPool) freeIfIdle(buf *buffer) {
+	pool.mu.Lock()
+	defer pool.mu.Unlock()
+	if i := slices.Index(pool.free, buf); i >= 0 {
+		pool.free = slices.Delete(pool.free, i, i+1)
+		buf.free()
 	}
 }
 
-func (m *memory) close() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.closed = true
-	for _, p := range m.free {
-		p.unused.Stop()
-		p.free()
+func (pool *bufferPool) close() {
+	pool.mu.Lock()
+	defer pool.mu.Unlock()
+	pool.closed = true
+	for _, buf := range pool.free {
+		buf.idleTimer.Stop()
+		buf.free()
 	}
-	m.free = nil
+	pool.free = nil
 }

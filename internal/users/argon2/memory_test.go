@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-func (m *memory) pieces() int {
+func (m *bufferPool) pieces() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.free)
 }
 
-func take(t *testing.T, m *memory, blocks int) *piece {
+func take(t *testing.T, m *bufferPool, blocks int) *buffer {
 	t.Helper()
-	p, err := m.take(blocks)
+	p, err := m.get(blocks)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,12 +29,12 @@ func take(t *testing.T, m *memory, blocks int) *piece {
 // when no hash has used it for a while.
 func TestMemoryIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := newMemory(2)
+		m := newBufferPool(2)
 		first, second := take(t, m, 64), take(t, m, 64)
 		m.put(first)
 		m.put(second)
 		for range 3 {
-			time.Sleep(idle / 2)
+			time.Sleep(bufferIdleTimeout / 2)
 			p := take(t, m, 32)
 			if p != second {
 				t.Error("another piece than the last one")
@@ -45,7 +45,7 @@ func TestMemoryIsKept(t *testing.T) {
 		if n := m.pieces(); n != 1 {
 			t.Errorf("%d pieces are kept while one is used", n)
 		}
-		time.Sleep(idle)
+		time.Sleep(bufferIdleTimeout)
 		synctest.Wait()
 		if n := m.pieces(); n != 0 {
 			t.Errorf("%d pieces are kept while none is used", n)
@@ -54,21 +54,21 @@ func TestMemoryIsKept(t *testing.T) {
 }
 
 func TestLargeMemoryIsNotKept(t *testing.T) {
-	m := newMemory(1)
+	m := newBufferPool(1)
 	defer m.close()
 	m.put(take(t, m, 64))
-	m.put(take(t, m, maxKept)) // in place of the small one
+	m.put(take(t, m, maxPooledBlocks)) // in place of the small one
 	if n := m.pieces(); n != 1 {
 		t.Errorf("%d pieces, want 1", n)
 	}
-	m.put(take(t, m, maxKept+1))
+	m.put(take(t, m, maxPooledBlocks+1))
 	if n := m.pieces(); n != 0 {
 		t.Errorf("%d pieces, want none", n)
 	}
 }
 
 func TestClosedMemoryIsGivenBack(t *testing.T) {
-	m := newMemory(2)
+	m := newBufferPool(2)
 	used, unused := take(t, m, 64), take(t, m, 64)
 	m.put(unused)
 	m.close()

@@ -9,63 +9,62 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// network has the runtime look after its connections while every core hashes. It would
-// do so every 10 to 20 ms then, and runtime.Gosched does not change that: it lets those
-// go first who can run already. But the runtime looks before a core falls idle, and so
-// does it when a goroutine waits and no other can run. look waits for a counter in the
-// kernel that it has just increased, and goes on at once.
-type network struct {
-	every   time.Duration // how far apart looks are at least
-	mu      sync.Mutex    // held by who looks
-	looked  time.Time
-	counter *os.File // nil where the kernel has none: nobody looks
-	raw     syscall.RawConn
+// netPoller makes the Go runtime poll its network connections while all cores are hashing. A busy
+// runtime polls only every 10 to 20 ms, and runtime.Gosched does not trigger a poll. However, the
+// runtime does poll when a goroutine blocks and no other is runnable. The poll method therefore
+// blocks on an eventfd that it has just signaled, which wakes it again immediately.
+type netPoller struct {
+	interval time.Duration // minimum time between polls
+	mu       sync.Mutex    // held by the goroutine that is polling
+	lastPoll time.Time
+	eventFD  *os.File // nil if the system has no eventfd, which disables polling
+	raw      syscall.RawConn
 }
 
 const (
-	// lookEvery is how far apart looks are. What comes in between is worked together,
-	// which costs less than one by one.
-	lookEvery = 4 * time.Millisecond
-	// lookTime is how long one takes at most, when others always can run.
-	lookTime = time.Millisecond
+	// pollInterval is the minimum time between network polls. Requests that arrive in between are
+	// handled as a batch, which is cheaper than one by one.
+	pollInterval = 4 * time.Millisecond
+	// pollTimeout limits the wait for a poll when other goroutines are always runnable.
+	pollTimeout = time.Millisecond
 )
 
-func newNetwork() *network {
-	n := &network{every: lookEvery}
+func newNetPoller() *netPoller {
+	n := &netPoller{interval: pollInterval}
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
 	if err != nil {
 		return n
 	}
-	n.counter = os.NewFile(uintptr(fd), "eventfd")
-	n.raw, _ = n.counter.SyscallConn() // fails for no file alone
+	n.eventFD = os.NewFile(uintptr(fd), "eventfd")
+	n.raw, _ = n.eventFD.SyscallConn() // fails only for a nil file
 	return n
 }
 
-// look returns when those can run for whom a connection has something, unless another
-// look was a moment ago.
-func (n *network) look() {
-	if n.counter == nil || !n.mu.TryLock() {
+// poll blocks briefly so that the Go runtime wakes the goroutines whose connections are ready. It
+// does nothing if another poll is running or ran recently.
+func (n *netPoller) poll() {
+	if n.eventFD == nil || !n.mu.TryLock() {
 		return
 	}
 	defer n.mu.Unlock()
 	now := time.Now()
-	if now.Sub(n.looked) < n.every || n.counter.SetReadDeadline(now.Add(lookTime)) != nil {
+	if now.Sub(n.lastPoll) < n.interval || n.eventFD.SetReadDeadline(now.Add(pollTimeout)) != nil {
 		return
 	}
-	n.looked = now
-	increased := false
-	_ = n.raw.Read(func(fd uintptr) (done bool) { // an error is the end of lookTime, or of the file
-		if increased {
+	n.lastPoll = now
+	signaled := false
+	_ = n.raw.Read(func(fd uintptr) (done bool) { // an error only means that pollTimeout expired or the eventfd was closed
+		if signaled {
 			return true
 		}
-		increased = true
-		_, err := unix.Write(int(fd), []byte{1, 0, 0, 0, 0, 0, 0, 0}) //nolint:gosec // it was an int
+		signaled = true
+		_, err := unix.Write(int(fd), []byte{1, 0, 0, 0, 0, 0, 0, 0}) //nolint:gosec // the descriptor was originally an int
 		return err != nil
 	})
 }
 
-func (n *network) close() {
-	if n.counter != nil {
-		_ = n.counter.Close() // who looks goes on
+func (n *netPoller) close() {
+	if n.eventFD != nil {
+		_ = n.eventFD.Close() // closing the eventfd also unblocks a poll in progress
 	}
 }

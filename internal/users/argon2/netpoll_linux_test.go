@@ -39,7 +39,7 @@ func TestNetworkHasItsTurn(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, h := range hashers(t) {
-		h.every, h.network.every = 0, 0
+		h.yieldInterval, h.poller.interval = 0, 0
 		before := rounds.Load()
 		const passes = 50
 		if _, err := h.IDKey(t.Context(), []byte("password"), []byte("somesalt"), passes, 64, 1, 32); err != nil {

@@ -2,11 +2,12 @@
 
 package argon2
 
-// network leaves it to the runtime when it looks at its connections.
-type network struct{}
+// netPoller does nothing on systems other than Linux, where network polling is left to the Go
+// runtime.
+type netPoller struct{}
 
-func newNetwork() *network { return &network{} }
+func newNetPoller() *netPoller { return &netPoller{} }
 
-func (*network) look() {}
+func (*netPoller) poll() {}
 
-func (*network) close() {}
+func (*netPoller) close() {}

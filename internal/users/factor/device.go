@@ -11,8 +11,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Kind is a sort of device: the attribute of an identity that has one text of JSON for each
-// device, as AM writes them.
+// Kind is a type of device. Its value is the name of the user attribute that stores such devices,
+// one JSON document per device, in AM's format.
 type Kind string
 
 // The kinds of devices.
@@ -20,58 +20,66 @@ const (
 	WebAuthn Kind = "webauthnDeviceProfiles"
 	OATH     Kind = "oathDeviceProfiles"
 	Push     Kind = "pushDeviceProfiles"
-	Bound    Kind = "boundDevices"   // keys of applications on somebody's phones
-	Profiles Kind = "deviceProfiles" // see Profile
+	Bound    Kind = "boundDevices"   // keys that mobile apps created for device binding
+	Profiles Kind = "deviceProfiles" // remembered browsers and apps; see Profile
 )
 
-// Recovers reports whether devices of the kind have recovery codes, and a Choice.
-func (k Kind) Recovers() bool { return k == WebAuthn || k == OATH || k == Push }
+// HasRecoveryCodes reports whether devices of this kind have recovery codes. The same kinds have a
+// ChoiceAttribute.
+func (k Kind) HasRecoveryCodes() bool { return k == WebAuthn || k == OATH || k == Push }
 
-// Choice is the attribute in which AM keeps whether a user wants a device of the kind: Chosen
-// or Declined, and neither who was not asked.
-func (k Kind) Choice() string { return strings.TrimSuffix(string(k), "DeviceProfiles") + "2faEnabled" }
+// ChoiceAttribute returns the name of the attribute in which AM records whether the user opted in
+// to this kind of device. Its value is Chosen or Declined, and neither if the user has not been
+// asked.
+func (k Kind) ChoiceAttribute() string {
+	return strings.TrimSuffix(string(k), "DeviceProfiles") + "2faEnabled"
+}
 
-// What Choice has, which is not what its name says.
+// The values of a ChoiceAttribute. Although the attribute's name ends in "2faEnabled", "1" means
+// that the user declined.
 const (
 	Declined = "1"
 	Chosen   = "2"
 )
 
-// Shares reports whether an attribute has what devices share with the server: who reads that can
-// make their codes.
-func Shares(attribute string) bool {
+// HoldsSharedSecrets reports whether an attribute contains the shared secrets of OATH or push
+// devices. Read access to it is enough to impersonate those devices.
+func HoldsSharedSecrets(attribute string) bool {
 	return strings.EqualFold(attribute, string(OATH)) || strings.EqualFold(attribute, string(Push))
 }
 
-// Belongs reports whether an attribute says something about somebody's devices.
-func Belongs(attribute string) bool {
+// IsDeviceAttribute reports whether a user attribute stores devices or the user's choice to use
+// them.
+func IsDeviceAttribute(attribute string) bool {
 	return slices.ContainsFunc([]Kind{WebAuthn, OATH, Push, Bound, Profiles}, func(k Kind) bool {
-		return strings.EqualFold(attribute, string(k)) || k.Recovers() && strings.EqualFold(attribute, k.Choice())
+		return strings.EqualFold(attribute, string(k)) || k.HasRecoveryCodes() && strings.EqualFold(attribute, k.ChoiceAttribute())
 	})
 }
 
-// Device is what is kept of a device, under AM's names.
+// Device is a stored authenticator. Its JSON field names are the same as in AM.
 type Device struct {
 	UUID       string `json:"uuid"`
 	Name       string `json:"deviceName,omitempty"`
-	Created    int64  `json:"createdDate,omitempty"` // milliseconds since 1970, as LastAccess
+	Created    int64  `json:"createdDate,omitempty"` // Created and LastAccess are Unix times in milliseconds
 	LastAccess int64  `json:"lastAccessDate,omitempty"`
-	// RecoveryCodes are hashes, or AM's codes as they are. A code that was used leaves a receipt
-	// in its place, and so does the last login by an app: AM bears no members of others here.
+	// RecoveryCodes holds hashed recovery codes, or plaintext codes from AM. It also holds the
+	// receipts of used recovery codes and of the last one-time code, because AM cannot read a
+	// device that has additional JSON fields.
 	RecoveryCodes []string `json:"recoveryCodes,omitempty"`
-	// Credential is the credential's id in base64url, Key its public key, and SignCount how
-	// many signatures it has made by its own account. Only WebAuthn devices have them.
-	Credential string `json:"credentialId,omitempty"`
-	Key        *Key   `json:"key,omitempty"`
-	SignCount  uint32 `json:"signCount,omitempty"`
-	// Generator makes the codes of an OATH device.
+	// CredentialID is the WebAuthn credential ID in base64url, Key is its public key, and SignCount
+	// is the signature counter that the authenticator last reported. Only WebAuthn devices have
+	// these fields.
+	CredentialID string `json:"credentialId,omitempty"`
+	Key          *Key   `json:"key,omitempty"`
+	SignCount    uint32 `json:"signCount,omitempty"`
+	// Generator holds the TOTP or HOTP state of an OATH device.
 	Generator
 
-	// Later is what others keep beside all these: it stays with the device.
-	Later map[string]json.RawMessage `json:"-"`
+	// ExtraFields holds all other JSON fields of the stored device, so that updates preserve them.
+	ExtraFields map[string]json.RawMessage `json:"-"`
 }
 
-// Key is a public key as a JSON Web Key, the form in which AM keeps it. Numbers are in
+// Key is a public key in JSON Web Key format, as AM stores it. Its numbers are encoded in
 // base64url.
 type Key struct {
 	ID        string `json:"kid,omitempty"`
@@ -84,126 +92,130 @@ type Key struct {
 	E         string `json:"e,omitempty"`
 }
 
-// plain is a Device without methods.
-type plain Device
+// deviceJSON is a Device without its JSON methods, so that they can use the default encoding
+// without recursion.
+type deviceJSON Device
 
-// UnmarshalJSON reads a device and keeps what it does not know.
+// UnmarshalJSON decodes a device and preserves unknown fields in ExtraFields.
 func (d *Device) UnmarshalJSON(raw []byte) error {
-	var known plain
-	var all, own map[string]json.RawMessage
-	if err := errors.Join(json.Unmarshal(raw, &known), json.Unmarshal(raw, &all)); err != nil {
+	var known deviceJSON
+	var fields, knownFields map[string]json.RawMessage
+	if err := errors.Join(json.Unmarshal(raw, &known), json.Unmarshal(raw, &fields)); err != nil {
 		return err
 	}
 	written, err := json.Marshal(known)
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(written, &own); err != nil {
+	if err := json.Unmarshal(written, &knownFields); err != nil {
 		return err
 	}
-	maps.DeleteFunc(all, func(name string, _ json.RawMessage) bool { return own[name] != nil })
+	maps.DeleteFunc(fields, func(name string, _ json.RawMessage) bool { return knownFields[name] != nil })
 	*d = Device(known)
-	if len(all) > 0 {
-		d.Later = all
+	if len(fields) > 0 {
+		d.ExtraFields = fields
 	}
 	return nil
 }
 
-// MarshalJSON writes what UnmarshalJSON reads.
+// MarshalJSON encodes the device, including its ExtraFields.
 func (d Device) MarshalJSON() ([]byte, error) {
-	own, err := json.Marshal(plain(d))
-	if err != nil || len(d.Later) == 0 {
-		return own, err
+	encoded, err := json.Marshal(deviceJSON(d))
+	if err != nil || len(d.ExtraFields) == 0 {
+		return encoded, err
 	}
-	all := maps.Clone(d.Later)
-	if err := json.Unmarshal(own, &all); err != nil {
+	fields := maps.Clone(d.ExtraFields)
+	if err := json.Unmarshal(encoded, &fields); err != nil {
 		return nil, err
 	}
-	return json.Marshal(all)
+	return json.Marshal(fields)
 }
 
-// Of are somebody's devices of a kind. One that cannot be read is left out.
-func Of(who identity.Identity, kind Kind) []Device {
-	var all []Device
-	for _, text := range who.Attributes[string(kind)] {
-		if d, ok := read(text); ok {
-			all = append(all, d)
+// Devices returns the user's devices of one kind. It skips devices that cannot be parsed.
+func Devices(user identity.Identity, kind Kind) []Device {
+	var devices []Device
+	for _, value := range user.Attributes[string(kind)] {
+		if d, ok := parseDevice(value); ok {
+			devices = append(devices, d)
 		}
 	}
-	return all
+	return devices
 }
 
-func read(text string) (d Device, ok bool) {
-	err := json.Unmarshal([]byte(text), &d)
+func parseDevice(value string) (d Device, ok bool) {
+	err := json.Unmarshal([]byte(value), &d)
 	return d, err == nil && d.UUID != ""
 }
 
-// Put stores a device beside the others of who, in the place of one with its UUID or its
-// credential. The change is made only if nobody has changed who meanwhile.
-func (d Device) Put(who identity.Identity, kind Kind, now time.Time) (identity.Matched, error) {
-	text, err := json.Marshal(d)
+// StoreChange returns the change that adds the device to the user, replacing any device with the
+// same UUID or credential ID. The change fails with a conflict if the user has been modified in the
+// meantime.
+func (d Device) StoreChange(user identity.Identity, kind Kind, now time.Time) (identity.CompareAndSet, error) {
+	value, err := json.Marshal(d)
 	if err != nil {
-		return identity.Matched{}, err
+		return identity.CompareAndSet{}, err
 	}
-	stored := slices.Clone(who.Attributes[string(kind)])
-	at := slices.IndexFunc(stored, func(text string) bool {
-		other, ok := read(text)
+	stored := slices.Clone(user.Attributes[string(kind)])
+	index := slices.IndexFunc(stored, func(value string) bool {
+		other, ok := parseDevice(value)
 		return ok && d.Replaces(other)
 	})
-	if at < 0 {
-		stored = append(stored, string(text))
+	if index < 0 {
+		stored = append(stored, string(value))
 	} else {
-		stored[at] = string(text)
+		stored[index] = string(value)
 	}
-	return identity.Matched{Seen: who.Shown(now), At: now, Attributes: map[string][]string{string(kind): stored}}, nil
+	return identity.CompareAndSet{Seen: user.Fingerprint(now), At: now, Attributes: map[string][]string{string(kind): stored}}, nil
 }
 
-// Replaces reports whether other is the same device, be it as it was.
+// Replaces reports whether d and other are versions of the same device: they have the same UUID or
+// credential ID.
 func (d Device) Replaces(other Device) bool {
-	return other.UUID == d.UUID || d.Credential != "" && other.Credential == d.Credential
+	return other.UUID == d.UUID || d.CredentialID != "" && other.CredentialID == d.CredentialID
 }
 
-// Same reports whether other is d as it is stored.
-func (d Device) Same(other Device) bool {
+// SameVersion reports whether d and other have the same UUID, last access time and recovery codes.
+func (d Device) SameVersion(other Device) bool {
 	return other.UUID == d.UUID && other.LastAccess == d.LastAccess && slices.Equal(other.RecoveryCodes, d.RecoveryCodes)
 }
 
-// Find is the device with a credential.
-func Find(all []Device, credential string) (Device, bool) {
-	at := slices.IndexFunc(all, func(d Device) bool { return d.Credential == credential && credential != "" })
-	if at < 0 {
+// FindByCredential returns the device with the given WebAuthn credential ID.
+func FindByCredential(devices []Device, credentialID string) (Device, bool) {
+	index := slices.IndexFunc(devices, func(d Device) bool { return d.CredentialID == credentialID && credentialID != "" })
+	if index < 0 {
 		return Device{}, false
 	}
-	return all[at], true
+	return devices[index], true
 }
 
-// maxName bounds the name of a device, in characters.
-const maxName = 100
+// maxNameLength is the maximum length of a device name, in characters.
+const maxNameLength = 100
 
-// NameOf is a text as the name of a device: one line, and never empty.
-func NameOf(text string) string {
-	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "")), " ")
-	if letters := []rune(text); len(letters) > maxName {
-		text = string(letters[:maxName])
+// NormalizeName returns a device name as one line of valid UTF-8, truncated to maxNameLength
+// characters. An empty name is replaced by a default.
+func NormalizeName(name string) string {
+	name = strings.Join(strings.Fields(strings.ToValidUTF8(name, "")), " ")
+	if runes := []rune(name); len(runes) > maxNameLength {
+		name = string(runes[:maxNameLength])
 	}
-	if text == "" {
+	if name == "" {
 		return "New Security Key"
 	}
-	return text
+	return name
 }
 
-// Credentials returns what identifies the given stored devices, and their unused recovery codes. A
-// device that cannot be read is identified by its whole text.
+// Credentials returns a set of identifiers for the given JSON-encoded devices, and the set of their
+// unused recovery codes. A device that cannot be parsed is identified by its whole stored value.
 func Credentials(stored []string) (devices, recoveryCodes map[string]bool) {
 	devices, recoveryCodes = map[string]bool{}, map[string]bool{}
-	for _, text := range stored {
-		d, ok := read(text)
+	for _, value := range stored {
+		d, ok := parseDevice(value)
 		if !ok {
-			devices[text] = true
+			devices[value] = true
 			continue
 		}
-		key, _ := json.Marshal(d.Key) // a struct of strings
-		devices[short(d.UUID, d.Credential, string(d.Secret), string(key))] = true
+		key, _ := json.Marshal(d.Key) // cannot fail: Key has only string fields
+		devices[hashStrings(d.UUID, d.CredentialID, string(d.Secret), string(key))] = true
 		for _, code := range d.RecoveryCodes {
 			if !isReceipt(code) {
 				recoveryCodes[code] = true

@@ -1,4 +1,4 @@
-// Package factor knows the devices of users: how those that stand for a second factor are kept in an
-// identity, which recovery codes stand for a lost one, and what is remembered of the devices that
-// somebody logs in with. It is pure.
+// Package factor implements the second factors of a user: how devices are stored in user
+// attributes, TOTP and HOTP verification, the push protocol, and recovery codes. It also stores the
+// profiles of the devices that users log in from. The package does no I/O.
 package factor

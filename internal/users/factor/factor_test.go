@@ -17,17 +17,17 @@ func TestPutKeepsOthers(t *testing.T) {
 	who := identity.Identity{Name: "demo", Attributes: map[string][]string{
 		"mail": {"d@example.com"}, string(factor.WebAuthn): {"sealed", `{"uuid":"1","credentialId":"AQ","later":{"a":[1]}}`, `{"uuid":"2"}`},
 	}}
-	devices := factor.Of(who, factor.WebAuthn)
+	devices := factor.Devices(who, factor.WebAuthn)
 	if len(devices) != 2 {
 		t.Fatalf("read %+v", devices)
 	}
 	devices[0].SignCount = 5
-	for _, d := range []factor.Device{devices[0], {UUID: "3", Credential: "Ag"}, {UUID: "4", Credential: "Ag"}} {
-		change, err := d.Put(who, factor.WebAuthn, now)
+	for _, d := range []factor.Device{devices[0], {UUID: "3", CredentialID: "Ag"}, {UUID: "4", CredentialID: "Ag"}} {
+		change, err := d.StoreChange(who, factor.WebAuthn, now)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !change.Holds(who) {
+		if !change.Matches(who) {
 			t.Fatalf("the change %+v does not hold", change)
 		}
 		who = identity.Apply(who, change)

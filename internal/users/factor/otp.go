@@ -2,7 +2,7 @@ package factor
 
 import (
 	"crypto/hmac"
-	"crypto/sha1" //nolint:gosec // as RFC 4226 has it: nobody can make a second text for a keyed sum
+	"crypto/sha1" //nolint:gosec // RFC 4226 requires HMAC-SHA-1, which SHA-1 collisions do not affect
 	"crypto/sha256"
 	"crypto/sha512"
 	"crypto/subtle"
@@ -19,57 +19,58 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Secret is what an authenticator app and the server share, in hexadecimal digits. It prints
-// as [redacted].
+// Secret is the key that an authenticator app shares with the server, in hexadecimal. It prints as
+// [redacted].
 type Secret string
 
 func (Secret) String() string { return redact.Mark }
 
-// GoString is String.
+// GoString redacts the secret in %#v output.
 func (Secret) GoString() string { return redact.Mark }
 
-// LogValue is String.
+// LogValue redacts the secret in logs.
 func (Secret) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// Generator is what an authenticator app makes codes of, and where it stands.
+// Generator holds the shared secret and the counter or clock state of a TOTP or HOTP authenticator.
 type Generator struct {
 	Secret Secret `json:"sharedSecret,omitempty"`
-	// LastLogin is the time of the last code that was taken, in seconds since 1970, and Drift
-	// how many seconds the device's clock is ahead. Counter is that of the next code.
+	// LastLogin is the Unix time of the last accepted TOTP code. Drift is how many seconds the
+	// device's clock is ahead. Counter is the HOTP counter of the next expected code.
 	LastLogin int64 `json:"lastLogin,omitempty"`
 	Drift     int64 `json:"clockDriftSeconds,omitempty"`
 	Counter   int64 `json:"counter,omitempty"`
-	// Checksum says that codes by a counter have one more digit, and Offset which bytes they
-	// are made of. Without one, which is -1 or 0, the sum says that itself.
+	// Checksum is true if HOTP codes end with a Luhn check digit. Offset is a fixed truncation
+	// offset into the HMAC; -1 and 0 select dynamic truncation (RFC 4226).
 	Checksum bool `json:"checksumDigit,omitempty"`
 	Offset   int  `json:"truncationOffset,omitempty"`
 }
 
-// Rule says which codes are taken.
-type Rule struct {
-	// Counted codes go by a counter (HOTP, RFC 4226), of which Ahead may have been skipped.
-	Counted bool
-	Ahead   int
-	// Others go by the time (TOTP, RFC 6238): Hash names their sum, and a code is good for
-	// Period seconds. So many Steps before and after are taken as well, but no device whose
-	// clock is wrong by more than MaxDrift steps.
-	Hash                    Hash
-	Period, Steps, MaxDrift int64
+// OTPPolicy specifies which one-time codes are accepted.
+type OTPPolicy struct {
+	// HOTP selects counter-based codes (RFC 4226) instead of TOTP. LookAhead is how many HOTP codes
+	// the device may have skipped.
+	HOTP      bool
+	LookAhead int
+	// These fields apply to TOTP (RFC 6238). Hash is the HMAC algorithm, and Period is the time
+	// step in seconds. Codes up to WindowSteps steps early or late are accepted, unless the
+	// device's clock would be off by more than MaxDrift steps.
+	Hash                          Hash
+	Period, WindowSteps, MaxDrift int64
 }
 
-// Hash is a sum by its name in AM.
+// Hash is AM's name for the HMAC algorithm of TOTP codes.
 type Hash string
 
-// The sums of codes.
+// The supported HMAC algorithms for TOTP.
 const (
 	SHA1   Hash = "HMAC_SHA1"
 	SHA256 Hash = "HMAC_SHA256"
 	SHA512 Hash = "HMAC_SHA512"
 )
 
-// Typed is a code without what people, keyboards and clipboards make of it: groups, marks that
-// nobody sees, and the digits of other scripts.
-func Typed(code string) string {
+// NormalizeCode cleans up a code that the user typed or pasted. It removes hyphens, spaces and
+// invisible characters, and converts Arabic and Persian digits to ASCII.
+func NormalizeCode(code string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r == '-', unicode.IsSpace(r), unicode.Is(unicode.Cf, r):
@@ -83,44 +84,47 @@ func Typed(code string) string {
 	}, code)
 }
 
-// milliseconds are more than any time in seconds: the first AMs with devices wrote those.
-const milliseconds = 1e11
+// minMillisTimestamp is the value from which LastLogin is read as milliseconds instead of seconds.
+// Early AM versions stored milliseconds.
+const minMillisTimestamp = 1e11
 
-// UseCode uses a code up, which leaves a receipt for an attempt. It is again true for the same
-// attempt, and changed says whether the device is to be stored.
-func (d *Device) UseCode(code, attempt string, r Rule, now time.Time) (used, changed bool) {
-	code = Typed(code)
-	receipt := receiptOfLogin + short(attempt, code)
-	key, err := d.Secret.key()
+// UseCode verifies a TOTP or HOTP code and consumes it, so that it cannot be replayed. It records a
+// receipt, so a retry with the same attemptID is valid again. If changed is true, the caller must
+// store the device.
+func (d *Device) UseCode(code, attemptID string, policy OTPPolicy, now time.Time) (valid, changed bool) {
+	code = NormalizeCode(code)
+	receipt := otpReceiptPrefix + hashStrings(attemptID, code)
+	key, err := d.Secret.decode()
 	switch {
 	case slices.Contains(d.RecoveryCodes, receipt):
 		return true, false
 	case err != nil, len(key) == 0:
 		return false, false
-	case r.Counted:
-		used = d.countTo(code, key, r)
+	case policy.HOTP:
+		valid = d.verifyHOTP(code, key, policy)
 	default:
-		used = d.stepTo(code, key, r, now.Unix())
+		valid = d.verifyTOTP(code, key, policy, now.Unix())
 	}
-	if used {
-		d.RecoveryCodes = slices.DeleteFunc(slices.Clone(d.RecoveryCodes), func(code string) bool { return strings.HasPrefix(code, receiptOfLogin) })
+	if valid {
+		d.RecoveryCodes = slices.DeleteFunc(slices.Clone(d.RecoveryCodes), func(code string) bool { return strings.HasPrefix(code, otpReceiptPrefix) })
 		d.RecoveryCodes, d.LastAccess = append(d.RecoveryCodes, receipt), now.UnixMilli()
 	}
-	return used, used
+	return valid, valid
 }
 
-// countTo takes a code of a counter that was not there yet.
-func (g *Generator) countTo(code string, key []byte, r Rule) bool {
+// verifyHOTP reports whether code matches a counter in the look-ahead window (RFC 4226). On success
+// it advances the counter past that code.
+func (g *Generator) verifyHOTP(code string, key []byte, policy OTPPolicy) bool {
 	digits := len(code)
 	if g.Checksum {
 		digits--
 	}
-	for counter := g.Counter; counter <= g.Counter+int64(r.Ahead); counter++ {
-		want := number(sha1.New, key, counter, digits, g.Offset)
+	for counter := g.Counter; counter <= g.Counter+int64(policy.LookAhead); counter++ {
+		want := hotp(sha1.New, key, counter, digits, g.Offset)
 		if g.Checksum && want != "" {
-			want += checksum(want)
+			want += luhnDigit(want)
 		}
-		if equal(code, want) {
+		if codesEqual(code, want) {
 			g.Counter = counter + 1
 			return true
 		}
@@ -128,41 +132,45 @@ func (g *Generator) countTo(code string, key []byte, r Rule) bool {
 	return false
 }
 
-// stepTo takes a code of a step of time after the last one.
-func (g *Generator) stepTo(code string, key []byte, r Rule, now int64) bool {
-	sum := map[Hash]func() hash.Hash{SHA256: sha256.New, SHA512: sha512.New}[r.Hash]
-	if sum == nil {
-		sum = sha1.New
+// verifyTOTP reports whether code matches a time step that is within the window and later than the
+// last accepted step (RFC 6238). On success it records the step and the device's clock drift. now
+// is a Unix time.
+func (g *Generator) verifyTOTP(code string, key []byte, policy OTPPolicy, now int64) bool {
+	newHash := map[Hash]func() hash.Hash{SHA256: sha256.New, SHA512: sha512.New}[policy.Hash]
+	if newHash == nil {
+		newHash = sha1.New
 	}
 	last := g.LastLogin
-	if last >= milliseconds {
+	if last >= minMillisTimestamp {
 		last /= 1000
 	}
-	here := now / r.Period
-	device := here + g.Drift/r.Period
-	for away := int64(0); away <= r.Steps; away++ {
-		for _, step := range [...]int64{device + away, device - away} {
-			if step <= last/r.Period || max(step-here, here-step) > r.MaxDrift || !equal(code, number(sum, key, step, len(code), 0)) {
+	serverStep := now / policy.Period
+	deviceStep := serverStep + g.Drift/policy.Period
+	for distance := int64(0); distance <= policy.WindowSteps; distance++ {
+		for _, step := range [...]int64{deviceStep + distance, deviceStep - distance} {
+			if step <= last/policy.Period || max(step-serverStep, serverStep-step) > policy.MaxDrift || !codesEqual(code, hotp(newHash, key, step, len(code), 0)) {
 				continue
 			}
-			g.LastLogin, g.Drift = step*r.Period, (step-here)*r.Period
+			g.LastLogin, g.Drift = step*policy.Period, (step-serverStep)*policy.Period
 			return true
 		}
 	}
 	return false
 }
 
-// Code is what a device by the time shows then, in six digits.
-func (g Generator) Code(at time.Time, period time.Duration) string {
-	key, err := g.Secret.key()
+// TOTPCode returns the six-digit SHA-1 TOTP code for the given time, or "" if the secret is
+// malformed.
+func (g Generator) TOTPCode(at time.Time, period time.Duration) string {
+	key, err := g.Secret.decode()
 	if err != nil {
 		return ""
 	}
-	return number(sha1.New, key, at.Unix()/int64(period/time.Second), 6, 0)
+	return hotp(sha1.New, key, at.Unix()/int64(period/time.Second), 6, 0)
 }
 
-// key is the secret's bytes.
-func (s Secret) key() ([]byte, error) {
+// decode returns the bytes of the hexadecimal secret. It tolerates whitespace and a missing leading
+// zero.
+func (s Secret) decode() ([]byte, error) {
 	digits := strings.Join(strings.Fields(string(s)), "")
 	if len(digits)%2 != 0 {
 		digits = "0" + digits
@@ -170,23 +178,24 @@ func (s Secret) key() ([]byte, error) {
 	return hex.DecodeString(digits)
 }
 
-// number is the code of a counter (RFC 4226, section 5.3); empty for a length that no app has.
-func number(sum func() hash.Hash, key []byte, counter int64, digits, offset int) string {
+// hotp computes the one-time code for a counter (RFC 4226, section 5.3). It returns "" unless
+// digits is 6 or 8.
+func hotp(newHash func() hash.Hash, key []byte, counter int64, digits, offset int) string {
 	if digits != 6 && digits != 8 {
 		return ""
 	}
-	mac := hmac.New(sum, key)
-	mac.Write(binary.BigEndian.AppendUint64(nil, uint64(counter))) //nolint:gosec // the same bits
-	all := mac.Sum(nil)
-	if offset <= 0 || offset > len(all)-5 {
-		offset = int(all[len(all)-1] & 0xf)
+	mac := hmac.New(newHash, key)
+	mac.Write(binary.BigEndian.AppendUint64(nil, uint64(counter))) //nolint:gosec // the conversion preserves the counter's bits
+	digest := mac.Sum(nil)
+	if offset <= 0 || offset > len(digest)-5 {
+		offset = int(digest[len(digest)-1] & 0xf)
 	}
-	code := fmt.Sprintf("%010d", binary.BigEndian.Uint32(all[offset:])&0x7fffffff)
+	code := fmt.Sprintf("%010d", binary.BigEndian.Uint32(digest[offset:])&0x7fffffff)
 	return code[len(code)-digits:]
 }
 
-// checksum is the digit that Luhn's formula puts behind others.
-func checksum(digits string) string {
+// luhnDigit returns the Luhn check digit for a string of decimal digits.
+func luhnDigit(digits string) string {
 	total := 0
 	for i := range digits {
 		digit := int(digits[len(digits)-1-i] - '0')
@@ -198,6 +207,6 @@ func checksum(digits string) string {
 	return string(rune('0' + (10-total%10)%10))
 }
 
-func equal(code, want string) bool {
+func codesEqual(code, want string) bool {
 	return want != "" && subtle.ConstantTimeCompare([]byte(code), []byte(want)) == 1
 }

@@ -20,7 +20,7 @@ func secretOf(size int) factor.Secret {
 func TestCountedCodes(t *testing.T) {
 	d := factor.Device{UUID: "1", Generator: factor.Generator{Secret: secretOf(20)}}
 	for i, code := range strings.Fields("755224 287082 359152 969429 338314 254676 287922 162583 399871 520489") {
-		used, changed := d.UseCode(code, fmt.Sprint(i), factor.Rule{Counted: true}, time.Unix(1, 0))
+		used, changed := d.UseCode(code, fmt.Sprint(i), factor.OTPPolicy{HOTP: true}, time.Unix(1, 0))
 		if !used || !changed || d.Counter != int64(i+1) {
 			t.Errorf("code %d: used %v, changed %v, and the counter is %d", i, used, changed, d.Counter)
 		}
@@ -38,7 +38,7 @@ func TestTimedCodes(t *testing.T) {
 		20000000000: "65353130 77737706 47863826",
 	} {
 		for i, code := range strings.Fields(codes) {
-			rule := factor.Rule{Hash: []factor.Hash{factor.SHA1, factor.SHA256, factor.SHA512}[i], Period: 30}
+			rule := factor.OTPPolicy{Hash: []factor.Hash{factor.SHA1, factor.SHA256, factor.SHA512}[i], Period: 30}
 			d := factor.Device{Generator: factor.Generator{Secret: secretOf([]int{20, 32, 64}[i])}}
 			if used, _ := d.UseCode(code, "a", rule, time.Unix(at, 0)); !used {
 				t.Errorf("%s at %d is refused", code, at)
@@ -51,10 +51,10 @@ func TestTimedCodes(t *testing.T) {
 // the counter 3.
 func TestCodesThatAreTaken(t *testing.T) {
 	const timed, counted, now = "050471", "969429", 1111111111
-	timing := factor.Rule{Period: 30, Steps: 2, MaxDrift: 5}
+	timing := factor.OTPPolicy{Period: 30, WindowSteps: 2, MaxDrift: 5}
 	for name, c := range map[string]struct {
 		code string
-		rule factor.Rule
+		rule factor.OTPPolicy
 		at   int64
 		is   factor.Generator
 		want factor.Generator // zero: refused
@@ -73,13 +73,13 @@ func TestCodesThatAreTaken(t *testing.T) {
 		"last in milliseconds":   {timed, timing, now, factor.Generator{LastLogin: 1111111080123}, factor.Generator{LastLogin: 1111111110}},
 		"another length":         {"4050471", timing, now, factor.Generator{}, factor.Generator{}},
 		"nothing":                {"", timing, now, factor.Generator{}, factor.Generator{}},
-		"counted":                {counted, factor.Rule{Counted: true, Ahead: 3}, now, factor.Generator{}, factor.Generator{Counter: 4}},
-		"counted too far":        {counted, factor.Rule{Counted: true, Ahead: 2}, now, factor.Generator{}, factor.Generator{}},
-		"counted before":         {counted, factor.Rule{Counted: true, Ahead: 3}, now, factor.Generator{Counter: 4}, factor.Generator{}},
-		"with a checksum":        {counted + "0", factor.Rule{Counted: true}, now, factor.Generator{Counter: 3, Checksum: true}, factor.Generator{Counter: 4, Checksum: true}},
-		"a wrong checksum":       {counted + "4", factor.Rule{Counted: true}, now, factor.Generator{Counter: 3, Checksum: true}, factor.Generator{}},
-		"a checksum alone":       {"0", factor.Rule{Counted: true}, now, factor.Generator{Counter: 3, Checksum: true}, factor.Generator{}},
-		"of fixed bytes":         {"339280", factor.Rule{Counted: true}, now, factor.Generator{Offset: 1}, factor.Generator{Counter: 1, Offset: 1}},
+		"counted":                {counted, factor.OTPPolicy{HOTP: true, LookAhead: 3}, now, factor.Generator{}, factor.Generator{Counter: 4}},
+		"counted too far":        {counted, factor.OTPPolicy{HOTP: true, LookAhead: 2}, now, factor.Generator{}, factor.Generator{}},
+		"counted before":         {counted, factor.OTPPolicy{HOTP: true, LookAhead: 3}, now, factor.Generator{Counter: 4}, factor.Generator{}},
+		"with a checksum":        {counted + "0", factor.OTPPolicy{HOTP: true}, now, factor.Generator{Counter: 3, Checksum: true}, factor.Generator{Counter: 4, Checksum: true}},
+		"a wrong checksum":       {counted + "4", factor.OTPPolicy{HOTP: true}, now, factor.Generator{Counter: 3, Checksum: true}, factor.Generator{}},
+		"a checksum alone":       {"0", factor.OTPPolicy{HOTP: true}, now, factor.Generator{Counter: 3, Checksum: true}, factor.Generator{}},
+		"of fixed bytes":         {"339280", factor.OTPPolicy{HOTP: true}, now, factor.Generator{Offset: 1}, factor.Generator{Counter: 1, Offset: 1}},
 	} {
 		d := factor.Device{Generator: c.is}
 		d.Secret = secretOf(20)
@@ -100,7 +100,7 @@ func TestCodesThatAreTaken(t *testing.T) {
 
 // A step that is run again finds its own login, and nobody else does.
 func TestACodeIsUsedOnce(t *testing.T) {
-	rule, now := factor.Rule{Counted: true, Ahead: 9}, time.Unix(1, 0)
+	rule, now := factor.OTPPolicy{HOTP: true, LookAhead: 9}, time.Unix(1, 0)
 	d := factor.Device{UUID: "1", Generator: factor.Generator{Secret: secretOf(20)}}
 	if _, err := d.NewRecoveryCodes(strings.NewReader(strings.Repeat("x", 160))); err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestDevicesOfAM(t *testing.T) {
 	if err := json.Unmarshal([]byte(written), &d); err != nil {
 		t.Fatal(err)
 	}
-	if used, _ := d.UseCode("969429", "a", factor.Rule{Counted: true}, time.Unix(1, 0)); !used {
+	if used, _ := d.UseCode("969429", "a", factor.OTPPolicy{HOTP: true}, time.Unix(1, 0)); !used {
 		t.Error("its code is refused")
 	}
 	for i, c := range []struct {

@@ -8,60 +8,61 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Profile is what a browser or an application has told of the device that somebody logs in with,
-// under AM's names, with all that others have put there. It is no second factor: nothing proves it.
+// Profile is a device fingerprint that a browser or app reported during a login. It uses AM's field
+// names and preserves unknown fields. A profile is not a second factor, because the client can
+// forge it.
 type Profile map[string]any
 
-// Members of a Profile.
+// The JSON field names of a Profile.
 const (
 	ProfileID       = "identifier"
 	ProfileName     = "alias"
-	ProfileUsed     = "lastSelectedDate" // milliseconds since 1970
+	ProfileLastUsed = "lastSelectedDate" // Unix time in milliseconds
 	ProfileMetadata = "metadata"
 	ProfileLocation = "location"
 )
 
-// ID tells the device from others of its user.
+// ID returns the identifier that distinguishes the device from the user's other devices.
 func (p Profile) ID() string {
 	id, _ := p[ProfileID].(string)
 	return id
 }
 
-// Used is when the device was last seen.
-func (p Profile) Used() time.Time {
-	at, _ := p[ProfileUsed].(float64)
-	return time.UnixMilli(int64(at))
+// LastUsed returns when the device was last seen.
+func (p Profile) LastUsed() time.Time {
+	millis, _ := p[ProfileLastUsed].(float64)
+	return time.UnixMilli(int64(millis))
 }
 
-// ProfilesOf are the profiles of somebody's devices. One that cannot be read is left out.
-func ProfilesOf(who identity.Identity) []Profile {
-	var all []Profile
-	for _, text := range who.Attributes[string(Profiles)] {
-		if p, ok := readProfile(text); ok {
-			all = append(all, p)
+// ProfilesOf returns the user's device profiles. It skips profiles that cannot be parsed.
+func ProfilesOf(user identity.Identity) []Profile {
+	var profiles []Profile
+	for _, value := range user.Attributes[string(Profiles)] {
+		if p, ok := parseProfile(value); ok {
+			profiles = append(profiles, p)
 		}
 	}
-	return all
+	return profiles
 }
 
-func readProfile(text string) (p Profile, ok bool) {
-	err := json.Unmarshal([]byte(text), &p)
+func parseProfile(value string) (p Profile, ok bool) {
+	err := json.Unmarshal([]byte(value), &p)
 	return p, err == nil && p.ID() != ""
 }
 
-// PutProfiles stores all in the place of those that ProfilesOf has found. The change is made only if
-// nobody has changed who meanwhile.
-func PutProfiles(who identity.Identity, all []Profile, now time.Time) (identity.Change, error) {
-	texts := slices.DeleteFunc(slices.Clone(who.Attributes[string(Profiles)]), func(text string) bool {
-		_, ok := readProfile(text)
+// ReplaceProfiles returns the change that replaces the user's device profiles, preserving any that
+// cannot be parsed. The change fails with a conflict if the user has been modified in the meantime.
+func ReplaceProfiles(user identity.Identity, profiles []Profile, now time.Time) (identity.Change, error) {
+	values := slices.DeleteFunc(slices.Clone(user.Attributes[string(Profiles)]), func(value string) bool {
+		_, ok := parseProfile(value)
 		return ok
 	})
-	for _, p := range all {
-		text, err := json.Marshal(p)
+	for _, p := range profiles {
+		value, err := json.Marshal(p)
 		if err != nil {
 			return nil, err
 		}
-		texts = append(texts, string(text))
+		values = append(values, string(value))
 	}
-	return identity.Matched{Seen: who.Shown(now), At: now, Attributes: map[string][]string{string(Profiles): texts}}, nil
+	return identity.CompareAndSet{Seen: user.Fingerprint(now), At: now, Attributes: map[string][]string{string(Profiles): values}}, nil
 }

@@ -18,15 +18,15 @@ func TestPutProfiles(t *testing.T) {
 		"mail": {"d@example.com"}, string(factor.Profiles): {plain, "sealed", `{"alias":"nobody's"}`, other},
 	}}
 	all := factor.ProfilesOf(who)
-	if len(all) != 2 || all[0].ID() != "a" || !all[0].Used().Equal(time.UnixMilli(1_799_999_999_123)) || all[1].ID() != "b" {
+	if len(all) != 2 || all[0].ID() != "a" || !all[0].LastUsed().Equal(time.UnixMilli(1_799_999_999_123)) || all[1].ID() != "b" {
 		t.Fatalf("read %+v", all)
 	}
 	all[0][factor.ProfileName] = "Phone"
-	change, err := factor.PutProfiles(who, all[:1], now)
+	change, err := factor.ReplaceProfiles(who, all[:1], now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if matched, ok := change.(identity.Matched); !ok || !matched.Holds(who) {
+	if matched, ok := change.(identity.CompareAndSet); !ok || !matched.Matches(who) {
 		t.Fatalf("the change %+v does not hold", change)
 	}
 	who = identity.Apply(who, change)
@@ -34,7 +34,7 @@ func TestPutProfiles(t *testing.T) {
 	if got := who.Attributes[string(factor.Profiles)]; !slices.Equal(got, want) {
 		t.Errorf("stored\n%s, want\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
-	if change.(identity.Matched).Holds(who) {
+	if change.(identity.CompareAndSet).Matches(who) {
 		t.Error("it holds for a user who has changed")
 	}
 }

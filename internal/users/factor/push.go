@@ -15,69 +15,78 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// A phone for push shares a secret with the server, which it reads off a QR code. Each message to it, and the code,
-// has a challenge; its answer is a token signed with the secret, which has the challenge's HMAC. All of this is as
-// AM's authenticator and the SDKs for Android and iOS have it.
+// Push authentication follows the protocol of AM's authenticator app and its SDKs for Android and
+// iOS. The phone reads a shared secret from a QR code. The QR code and each push message contain a
+// challenge. The phone responds with a JWT that is signed with the secret and contains the HMAC of
+// the challenge.
 
-// Members of a push device beside those that all have. MechanismID is what the phone calls the account, and
-// Address what its maker's service calls the phone.
+// The JSON fields that only push devices have, stored in Device.ExtraFields. FieldMechanismID is
+// the phone's ID for the account. FieldPushAddress is the device token by which the platform's push
+// service addresses the phone.
 const (
-	MechanismID = "deviceMechanismUID"
-	Address     = "deviceId"
-	Endpoint    = "communicationId" // at Amazon's SNS, for devices that come from an AM
-	Service     = "communicationType"
-	Platform    = "deviceType"
-	Issuer      = "issuer"
+	FieldMechanismID = "deviceMechanismUID"
+	FieldPushAddress = "deviceId"
+	FieldEndpoint    = "communicationId" // the Amazon SNS endpoint of a device that was registered with AM
+	FieldService     = "communicationType"
+	FieldPlatform    = "deviceType"
+	FieldIssuer      = "issuer"
 )
 
-// Member is a text among what a device has in Later.
-func (d Device) Member(name string) (text string) {
-	_ = json.Unmarshal(d.Later[name], &text) // empty for none
-	return text
+// ExtraField returns the named string from d.ExtraFields, or "" if there is none.
+func (d Device) ExtraField(name string) (value string) {
+	_ = json.Unmarshal(d.ExtraFields[name], &value) // a missing or non-string field yields ""
+	return value
 }
 
-// With is the device with such a member.
-func (d Device) With(name, text string) Device {
-	later := map[string]json.RawMessage{}
-	maps.Copy(later, d.Later)
-	later[name], _ = json.Marshal(text) // texts can be written
-	d.Later = later
+// WithExtraField returns a copy of the device with the named string set in ExtraFields.
+func (d Device) WithExtraField(name, value string) Device {
+	fields := map[string]json.RawMessage{}
+	maps.Copy(fields, d.ExtraFields)
+	fields[name], _ = json.Marshal(value) // encoding a string cannot fail
+	d.ExtraFields = fields
 	return d
 }
 
-// Message is what a phone is asked, and what has come of that.
-type Message struct {
-	// ID is AM's messageId. Registers says that the phone is to become Device; else it is to approve a login.
-	ID        string `json:"id"`
-	Registers bool   `json:"registers,omitempty"`
-	User      string `json:"user"`
-	Device    Device `json:"device"`
-	Challenge []byte `json:"challenge"`
-	// Number is the one that must be chosen of several, empty where there are none.
+// PushMessage is a registration or login approval request for a phone, together with the phone's
+// response.
+type PushMessage struct {
+	// ID is the messageId of AM's protocol. IsRegistration is true if the message enrolls the phone
+	// as Device, and false if it asks the phone to approve a login.
+	ID             string `json:"id"`
+	IsRegistration bool   `json:"registers,omitempty"`
+	User           string `json:"user"`
+	Device         Device `json:"device"`
+	Challenge      []byte `json:"challenge"`
+	// Number is the number that the user must select on the phone. It is empty if number matching
+	// is off.
 	Number string `json:"number,omitempty"`
-	// Text is what people read, and Signed the token that the phone is sent.
-	Text   string    `json:"text,omitempty"`
-	Signed string    `json:"signed,omitempty"`
-	Until  time.Time `json:"until"`
+	// Text is the message shown to the user. SignedToken is the JWT that is sent to the phone.
+	Text        string    `json:"text,omitempty"`
+	SignedToken string    `json:"signed,omitempty"`
+	Until       time.Time `json:"until"`
 
-	// Answer tells the one that counts from all others; empty before it has come. Said is what that says.
-	Answer   string         `json:"answer,omitempty"`
-	Approved bool           `json:"approved,omitempty"`
-	Said     map[string]any `json:"said,omitempty"`
+	// ResponseHash identifies the accepted response, so that a retry of it is recognized. It is
+	// empty until the phone responds. ResponseClaims are the claims of that response.
+	ResponseHash   string         `json:"answer,omitempty"`
+	Approved       bool           `json:"approved,omitempty"`
+	ResponseClaims map[string]any `json:"said,omitempty"`
 }
 
-// What is wrong with what a phone sends.
+// Errors for a phone's response to a push message.
 var (
-	// ErrNotAsked is a token that no phone has signed which was asked, or one that is too late or not the first.
-	ErrNotAsked = errors.New("no pending push notification matches this response")
-	// ErrNumber is an answer that counts, as a no.
-	ErrNumber = errors.New("the chosen number does not match the displayed number")
+	// ErrNoPendingPush means that a response is not signed by the expected phone, is too late, or
+	// differs from an earlier response.
+	ErrNoPendingPush = errors.New("no pending push notification matches this response")
+	// ErrWrongNumber means that the user selected the wrong number. The response is recorded as a
+	// denial.
+	ErrWrongNumber = errors.New("the chosen number does not match the displayed number")
 )
 
-// MaxToken bounds what a phone signs, in bytes.
-const MaxToken = 8 << 10
+// MaxTokenBytes is the maximum size of a JWT from a phone.
+const MaxTokenBytes = 8 << 10
 
-func (d Device) key() ([]byte, error) {
+// pushKey decodes the shared secret of a push device, which is stored in base64.
+func (d Device) pushKey() ([]byte, error) {
 	key, err := base64.StdEncoding.DecodeString(string(d.Secret))
 	if err != nil || len(key) < sha256.Size {
 		return nil, errors.New("the phone's sharedSecret is not 32 bytes in base64")
@@ -85,9 +94,9 @@ func (d Device) key() ([]byte, error) {
 	return key, nil
 }
 
-// Sign makes a token for the phone.
-func (d Device) Sign(claims map[string]string) (string, error) {
-	key, err := d.key()
+// SignPushToken returns a JWT for the phone, signed with the shared secret (HS256).
+func (d Device) SignPushToken(claims map[string]string) (string, error) {
+	key, err := d.pushKey()
 	if err != nil {
 		return "", err
 	}
@@ -106,92 +115,95 @@ func (d Device) Sign(claims map[string]string) (string, error) {
 	return signed.CompactSerialize()
 }
 
-// said is what a token says that the phone has signed.
-func (d Device) said(token string) (claims map[string]any, err error) {
-	key, err := d.key()
-	if err != nil || len(token) > MaxToken {
-		return nil, ErrNotAsked
+// verifyPushToken verifies a JWT from the phone and returns its claims. Every failure is reported
+// as ErrNoPendingPush.
+func (d Device) verifyPushToken(token string) (claims map[string]any, err error) {
+	key, err := d.pushKey()
+	if err != nil || len(token) > MaxTokenBytes {
+		return nil, ErrNoPendingPush
 	}
 	signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.HS256})
 	if err != nil {
-		return nil, ErrNotAsked
+		return nil, ErrNoPendingPush
 	}
 	payload, err := signed.Verify(key)
 	if err != nil || json.Unmarshal(payload, &claims) != nil {
-		return nil, ErrNotAsked
+		return nil, ErrNoPendingPush
 	}
 	return claims, nil
 }
 
-// Answered is the message after a phone has sent a token. The first answer counts, and the same again changes nothing:
-// a phone may have lost the reply. With ErrNumber the message has changed too.
-func (m Message) Answered(token string, now time.Time) (Message, error) {
-	said, err := m.Device.said(token)
+// ApplyResponse verifies a phone's response token and returns the updated message. Only the first
+// response counts, but the phone may repeat it if our reply was lost. The returned message is also
+// updated if the error is ErrWrongNumber.
+func (m PushMessage) ApplyResponse(token string, now time.Time) (PushMessage, error) {
+	claims, err := m.Device.verifyPushToken(token)
 	if err != nil {
 		return m, err
 	}
-	key, _ := m.Device.key() // it has verified the token
-	sum := hmac.New(sha256.New, key)
-	sum.Write(m.Challenge)
-	response, _ := said["response"].(string)
-	if !hmac.Equal([]byte(response), base64.StdEncoding.AppendEncode(nil, sum.Sum(nil))) {
-		return m, ErrNotAsked
+	key, _ := m.Device.pushKey() // cannot fail: the same key has just verified the token
+	mac := hmac.New(sha256.New, key)
+	mac.Write(m.Challenge)
+	response, _ := claims["response"].(string)
+	if !hmac.Equal([]byte(response), base64.StdEncoding.AppendEncode(nil, mac.Sum(nil))) {
+		return m, ErrNoPendingPush
 	}
-	delete(said, "response")
-	content, err := json.Marshal(said)
+	delete(claims, "response")
+	content, err := json.Marshal(claims)
 	if err != nil {
-		return m, ErrNotAsked
+		return m, ErrNoPendingPush
 	}
-	switch answer := short(string(content)); {
-	case m.Answer == answer:
-	case m.Answer != "" || now.After(m.Until):
-		return m, ErrNotAsked
+	switch responseHash := hashStrings(string(content)); {
+	case m.ResponseHash == responseHash:
+	case m.ResponseHash != "" || now.After(m.Until):
+		return m, ErrNoPendingPush
 	default:
-		m.Answer = answer
+		m.ResponseHash = responseHash
 	}
-	m.Said, m.Approved = said, said["deny"] != true && said["deny"] != "true"
+	m.ResponseClaims, m.Approved = claims, claims["deny"] != true && claims["deny"] != "true"
 	switch {
-	case m.Approved && m.Registers:
-		m.Device = m.Device.reachedAs(said).With(MechanismID, textOf(said["mechanismUid"]))
-		m.Approved = m.Device.Member(MechanismID) != "" && m.Device.Member(Address) != ""
-	case m.Approved && m.Number != "" && fmt.Sprint(said["challengeResponse"]) != m.Number:
+	case m.Approved && m.IsRegistration:
+		m.Device = m.Device.withPushDetails(claims).WithExtraField(FieldMechanismID, stringValue(claims["mechanismUid"]))
+		m.Approved = m.Device.ExtraField(FieldMechanismID) != "" && m.Device.ExtraField(FieldPushAddress) != ""
+	case m.Approved && m.Number != "" && fmt.Sprint(claims["challengeResponse"]) != m.Number:
 		m.Approved = false
-		return m, ErrNumber
+		return m, ErrWrongNumber
 	}
 	return m, nil
 }
 
-// reachedAs is the device with what it says of itself.
-func (d Device) reachedAs(said map[string]any) Device {
-	for _, name := range []string{Address, Service, Platform} {
-		d = d.With(name, cmp.Or(textOf(said[name]), d.Member(name)))
+// withPushDetails returns the device updated with the push address, service and platform that the
+// phone reported in its claims.
+func (d Device) withPushDetails(claims map[string]any) Device {
+	for _, name := range []string{FieldPushAddress, FieldService, FieldPlatform} {
+		d = d.WithExtraField(name, cmp.Or(stringValue(claims[name]), d.ExtraField(name)))
 	}
-	if name := textOf(said["deviceName"]); name != "" && d.Member(MechanismID) == "" { // later it is its owner's to name
-		d.Name = NameOf(name)
+	if name := stringValue(claims["deviceName"]); name != "" && d.ExtraField(FieldMechanismID) == "" { // use the phone's name only at registration, since the user may rename the device later
+		d.Name = NormalizeName(name)
 	}
 	return d
 }
 
-func textOf(value any) string {
-	text, _ := value.(string)
-	return text
+func stringValue(value any) string {
+	s, _ := value.(string)
+	return s
 }
 
-// Moved finds the phone that has signed a refresh message. It returns the phone as it is stored,
-// and with the device token that the message reports.
-func Moved(phones []Device, mechanism, token string) (before, after Device, err error) {
-	at := slices.IndexFunc(phones, func(d Device) bool { return mechanism != "" && d.Member(MechanismID) == mechanism })
-	if at < 0 {
-		return Device{}, Device{}, ErrNotAsked
+// VerifyPushRefresh finds the phone that signed a request to update its push device token. It
+// returns the phone as stored, and with the new device token.
+func VerifyPushRefresh(phones []Device, mechanismID, token string) (before, after Device, err error) {
+	index := slices.IndexFunc(phones, func(d Device) bool { return mechanismID != "" && d.ExtraField(FieldMechanismID) == mechanismID })
+	if index < 0 {
+		return Device{}, Device{}, ErrNoPendingPush
 	}
-	said, err := phones[at].said(token)
-	if err != nil || textOf(said[Address]) == "" {
-		return Device{}, Device{}, ErrNotAsked
+	claims, err := phones[index].verifyPushToken(token)
+	if err != nil || stringValue(claims[FieldPushAddress]) == "" {
+		return Device{}, Device{}, ErrNoPendingPush
 	}
-	return phones[at], phones[at].reachedAs(said), nil
+	return phones[index], phones[index].withPushDetails(claims), nil
 }
 
 // HashPushAddress returns a hash of everything that decides where the phone's messages are sent.
 func (d Device) HashPushAddress() string {
-	return short(d.Member(Address), d.Member(Service), d.Member(Platform))
+	return hashStrings(d.ExtraField(FieldPushAddress), d.ExtraField(FieldService), d.ExtraField(FieldPlatform))
 }

@@ -22,7 +22,7 @@ func withCodes(t *testing.T) (identity.Identity, map[factor.Kind][]string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		change, err := device.Put(who, kind, time.Unix(1, 0))
+		change, err := device.StoreChange(who, kind, time.Unix(1, 0))
 		if err != nil {
 			t.Fatal(err)
 		}

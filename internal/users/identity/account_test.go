@@ -14,7 +14,7 @@ func TestMeant(t *testing.T) {
 	noon := time.Date(2026, 12, 19, 12, 0, 0, 0, time.UTC)
 	made := func(seed byte, at time.Time) identity.Identity {
 		t.Helper()
-		i, err := identity.Identity{Name: "sam", Hash: identity.Hash("$" + string(seed))}.Made(bytes.NewReader(bytes.Repeat([]byte{seed}, 16)), at)
+		i, err := identity.Identity{Name: "sam", Hash: identity.Hash("$" + string(seed))}.WithNewID(bytes.NewReader(bytes.Repeat([]byte{seed}, 16)), at)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -27,22 +27,22 @@ func TestMeant(t *testing.T) {
 		at      time.Time
 		want    bool
 	}{
-		"its own":                             {first, first.Account(), noon, true},
-		"another's":                           {second, first.Account(), noon.Add(2 * time.Hour), false},
+		"its own":                             {first, first.AccountID(), noon, true},
+		"another's":                           {second, first.AccountID(), noon.Add(2 * time.Hour), false},
 		"without an id, before the account":   {second, "", noon, false},
 		"without an id, of its first second":  {first, "", noon, true},
 		"without an id, to one of long ago":   {old, "", noon, true},
-		"with an id, to one that has none":    {old, first.Account(), noon, false},
-		"imported over with another password": {second.Over(first), first.Account(), noon, false},
-		"imported over with the same":         {first.Over(made('a', noon.Add(time.Hour))).Over(first), first.Account(), noon, true},
-		"one of long ago, imported over":      {first.Over(old), "", noon.Add(-time.Hour), true},
+		"with an id, to one that has none":    {old, first.AccountID(), noon, false},
+		"imported over with another password": {second.InheritID(first), first.AccountID(), noon, false},
+		"imported over with the same":         {first.InheritID(made('a', noon.Add(time.Hour))).InheritID(first), first.AccountID(), noon, true},
+		"one of long ago, imported over":      {first.InheritID(old), "", noon.Add(-time.Hour), true},
 	} {
-		if got := tc.of.Meant(tc.account, tc.at); got != tc.want {
+		if got := tc.of.MatchesAccountRef(tc.account, tc.at); got != tc.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}
-	if again, err := first.Made(nil, noon); err != nil || again.Account() != first.Account() {
-		t.Errorf("made twice it is %q, %v", again.Account(), err)
+	if again, err := first.WithNewID(nil, noon); err != nil || again.AccountID() != first.AccountID() {
+		t.Errorf("made twice it is %q, %v", again.AccountID(), err)
 	}
 	if len(first.Attributes) != 2 || first.Profile() != nil {
 		t.Errorf("shown: %v", first.Profile())

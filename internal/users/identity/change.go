@@ -11,44 +11,45 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Change is one edit of an identity. It is decided where the identity is
-// stored, under that identity's lock, and carries its own time, so that it is
-// a function of the stored value alone.
+// Change is one edit of an identity. The store applies it under that identity's lock. A change
+// carries any time that it needs, so its result depends only on the stored identity. Changes are
+// sent between members as JSON, so their field names must not change.
 type Change interface {
 	apply(Identity) Identity
 }
 
-// Apply returns i with c made.
+// Apply returns a copy of the identity with the change applied.
 func Apply(i Identity, c Change) Identity { return c.apply(i) }
 
-// SetStatus activates or inactivates an account. Either ends a running lock: from then on the
-// status is what somebody has decided.
+// SetStatus is a change that activates or deactivates an account. In both cases it ends any
+// lockout, because an explicit decision overrides the failure count.
 type SetStatus struct{ Status Status }
 
-// CountLogin adds one to the login count.
+// CountLogin is a change that increments the user's login count.
 type CountLogin struct{}
 
-// CountFailure notes a refused attempt at a time under a policy, and takes the
-// permit back that its journey has, if any.
+// CountFailure is a change that records a failed login attempt, and locks the account if the
+// policy's threshold is reached. It also releases the permit that the login holds, if any.
 type CountFailure struct {
 	At      time.Time
 	Policy  realm.Lockout
-	Journey Mark `json:",omitzero"`
+	Journey Digest `json:",omitzero"`
 }
 
-// ClearFailures forgets refused attempts and past locks after a success.
+// ClearFailures is a change that resets the failure count and the lockout history after a
+// successful login.
 type ClearFailures struct{}
 
-// SetRetries stores a Retry Limit Decision counter; zero removes it.
+// SetRetries is a change that sets the counter of a Retry Limit Decision node. A count of zero
+// removes the counter.
 type SetRetries struct {
 	Node  string
 	Count int
 }
 
-// CountRetry passes a Retry Limit Decision once: it adds one to the node's
-// counter while that is below Limit, and removes it when it is not. So the
-// counter that it leaves is above zero for a pass that was let through, and
-// zero for one that was not.
+// CountRetry is a change that atomically evaluates a Retry Limit Decision node. It increments the
+// node's counter if that is below Limit, and otherwise removes it. A stored counter above zero
+// therefore means that the retry is allowed.
 type CountRetry struct {
 	Node  string
 	Limit int
@@ -56,23 +57,25 @@ type CountRetry struct {
 
 const maxRetries = 1 << 31
 
-// SetPassword replaces the password's hash, by that of one that need not be changed. Imported is that
-// of an identity, zero for a password that was given here.
+// SetPassword is a change that replaces the password hash and clears a forced password change. If
+// Imported is not zero, it replaces Identity.ImportedHash.
 type SetPassword struct {
 	Hash     Hash
-	Imported Mark `json:",omitzero"`
+	Imported Digest `json:",omitzero"`
 }
 
-// ReplaceHash sets the hash To where From is stored, and changes nothing where
-// the password was changed meanwhile. Imported is for an identity that has none. Chosen says
-// that To is of another password, which its user has chosen.
+// ReplaceHash is a change that stores the hash To only if the stored hash is still From, so it
+// cannot undo a concurrent password change. Imported is stored if Identity.ImportedHash is still
+// zero. Chosen means that To is the hash of a new password that the user chose, which clears a
+// forced password change.
 type ReplaceHash struct {
 	From, To Hash
-	Imported Mark `json:",omitzero"`
-	Chosen   bool `json:",omitempty"`
+	Imported Digest `json:",omitzero"`
+	Chosen   bool   `json:",omitempty"`
 }
 
-// SetAttributes replaces the named attributes; an empty list removes one.
+// SetAttributes is a change that replaces the named attributes. An empty list removes the
+// attribute.
 type SetAttributes struct{ Attributes map[string][]string }
 
 func (c SetStatus) apply(i Identity) Identity {
@@ -89,28 +92,28 @@ func (CountLogin) apply(i Identity) Identity {
 }
 
 func (c CountFailure) apply(i Identity) Identity {
-	n := permitOf(i.Permits, c.Journey)
-	near := n >= 0 && i.Permits[n].Near
-	i.Permits = released(i.Permits, c.Journey)
+	n := permitIndex(i.Permits, c.Journey)
+	fromKnownAddress := n >= 0 && i.Permits[n].FromKnownAddress
+	i.Permits = releasePermit(i.Permits, c.Journey)
 	f := i.Failures
-	if i.Locked(c.At) { // only where the user is known is there something left to count
-		if near {
-			i.Failures.Near++
+	if i.Locked(c.At) { // While the account is locked, only failures from the user's known addresses are counted.
+		if fromKnownAddress {
+			i.Failures.FromKnownAddresses++
 		}
 		return i
 	}
-	if f.within(c.Policy, c.At) == 0 {
-		f.Count, f.Near, f.Since = 0, 0, c.At
+	if f.countInWindow(c.Policy, c.At) == 0 {
+		f.Count, f.FromKnownAddresses, f.Since = 0, 0, c.At
 	}
 	f.Count++
-	if near {
-		f.Near++
+	if fromKnownAddress {
+		f.FromKnownAddresses++
 	}
 	if c.Policy.Failures > 0 && f.Count >= c.Policy.Failures {
 		if c.Policy.Duration == 0 && !i.Admin {
 			i.Status = Inactive
 		} else {
-			f.Until = c.At.Add(lockTime(c.Policy, f.Locks, i.Admin))
+			f.Until = c.At.Add(lockDuration(c.Policy, f.Locks, i.Admin))
 			f.Count = 0
 		}
 		f.Locks++
@@ -119,25 +122,26 @@ func (c CountFailure) apply(i Identity) Identity {
 	return i
 }
 
-// lockTime grows by the multiplier with each earlier lock, to at most a day. One of an
-// administrator ends within an hour, whatever the policy says: nobody could let the last one
-// in again.
-func lockTime(p realm.Lockout, earlier int, admin bool) time.Duration {
-	longest := max(p.Duration, 24*time.Hour)
+// lockDuration returns how long an account is locked. The policy's duration grows by its multiplier
+// with each previous lock, up to one day or the configured duration if that is longer. An
+// administrator is locked for at most an hour, because there may be no other administrator to
+// unlock the account.
+func lockDuration(p realm.Lockout, previousLocks int, admin bool) time.Duration {
+	limit := max(p.Duration, 24*time.Hour)
 	if admin {
-		longest = time.Hour
+		limit = time.Hour
 	}
 	d := p.Duration
 	if d == 0 {
-		return longest
+		return limit
 	}
-	for range earlier {
-		if p.Multiplier <= 1 || d >= longest {
+	for range previousLocks {
+		if p.Multiplier <= 1 || d >= limit {
 			break
 		}
 		d *= time.Duration(p.Multiplier)
 	}
-	return min(d, longest)
+	return min(d, limit)
 }
 
 func (ClearFailures) apply(i Identity) Identity {
@@ -167,16 +171,16 @@ func (c CountRetry) apply(i Identity) Identity {
 }
 
 func (c SetPassword) apply(i Identity) Identity {
-	i = i.settled()
+	i = i.withoutResetFlag()
 	i.Hash = c.Hash
-	if c.Imported != (Mark{}) {
-		i.Imported = c.Imported
+	if c.Imported != (Digest{}) {
+		i.ImportedHash = c.Imported
 	}
 	return i
 }
 
-// settled is i once the password need not be changed any more.
-func (i Identity) settled() Identity {
+// withoutResetFlag returns the identity without the attribute that forces a password change.
+func (i Identity) withoutResetFlag() Identity {
 	if len(i.Attributes[AttributeReset]) > 0 {
 		i = SetAttributes{Attributes: map[string][]string{AttributeReset: nil}}.apply(i)
 	}
@@ -186,11 +190,11 @@ func (i Identity) settled() Identity {
 func (c ReplaceHash) apply(i Identity) Identity {
 	if i.Hash == c.From {
 		if c.Chosen {
-			i = i.settled()
+			i = i.withoutResetFlag()
 		}
 		i.Hash = c.To
-		if i.Imported == (Mark{}) {
-			i.Imported = c.Imported
+		if i.ImportedHash == (Digest{}) {
+			i.ImportedHash = c.Imported
 		}
 	}
 	return i
@@ -211,60 +215,62 @@ func (c SetAttributes) apply(i Identity) Identity {
 	return i
 }
 
-// Matched changes an identity that still shows what its caller has seen: Seen is
-// what Shown returned at At. A store makes it only if it Holds, and else returns
-// realm.ErrConflict. What is empty is not changed.
-type Matched struct {
-	Seen       Mark
+// CompareAndSet is a change that applies only if the identity has not changed since the caller read
+// it (optimistic concurrency). Seen is the Fingerprint that the caller computed at the time At. The
+// store returns realm.ErrConflict unless Matches is true. Empty fields are left unchanged.
+type CompareAndSet struct {
+	Seen       Digest
 	At         time.Time
 	Hash       Hash                `json:",omitempty"`
-	Imported   Mark                `json:",omitzero"` // as in SetPassword
+	Imported   Digest              `json:",omitzero"` // replaces Identity.ImportedHash unless zero
 	Attributes map[string][]string `json:",omitempty"`
 	Status     Status              `json:",omitempty"`
-	// Admin gives the right to administer, or takes it. Earlier releases pass over it:
-	// who asks for it looks at what is stored then.
+	// Admin, if not nil, grants or removes administrator rights. Older releases ignore this field,
+	// so the caller must check the stored result.
 	Admin *bool `json:",omitempty"`
 }
 
-// Holds reports whether i still shows what the caller has seen.
-func (c Matched) Holds(i Identity) bool { return i.Shown(c.At) == c.Seen }
+// Matches reports whether the identity still has the fingerprint that the caller read.
+func (c CompareAndSet) Matches(i Identity) bool { return i.Fingerprint(c.At) == c.Seen }
 
-func (c Matched) apply(i Identity) Identity {
-	for _, one := range c.Each() {
-		i = one.apply(i)
+func (c CompareAndSet) apply(i Identity) Identity {
+	for _, change := range c.Changes() {
+		i = change.apply(i)
 	}
 	if c.Admin != nil {
-		i = i.Administering(*c.Admin)
+		i = i.WithAdmin(*c.Admin)
 	}
 	return i
 }
 
-// Each is what c changes, as changes of their own, but for the right to administer.
-func (c Matched) Each() (all []Change) {
+// Changes returns the parts of c as separate unconditional changes. The Admin field is not
+// included.
+func (c CompareAndSet) Changes() (changes []Change) {
 	if c.Hash != "" {
-		all = append(all, SetPassword{Hash: c.Hash, Imported: c.Imported})
+		changes = append(changes, SetPassword{Hash: c.Hash, Imported: c.Imported})
 	}
 	if len(c.Attributes) > 0 {
-		all = append(all, SetAttributes{Attributes: c.Attributes})
+		changes = append(changes, SetAttributes{Attributes: c.Attributes})
 	}
 	if c.Status != "" {
-		all = append(all, SetStatus{Status: c.Status})
+		changes = append(changes, SetStatus{Status: c.Status})
 	}
-	return all
+	return changes
 }
 
-// Shown sums up what an administrator sees of an identity at now, and its password.
-// Counters, which move with each login, are no part of it; a lock is while it runs.
-func (i Identity) Shown(now time.Time) Mark {
-	shown := Identity{Realm: i.Realm, Name: i.Name, Attributes: i.Attributes, Hash: i.Hash, Status: i.Status, Admin: i.Admin}
-	shown.Status = cmp.Or(shown.Status, Active)
+// Fingerprint returns a hash of the user's name, attributes, password hash, status, Admin flag and
+// any lock in effect at now. CompareAndSet uses it like an ETag. Counters are excluded because
+// every login changes them.
+func (i Identity) Fingerprint(now time.Time) Digest {
+	visible := Identity{Realm: i.Realm, Name: i.Name, Attributes: i.Attributes, Hash: i.Hash, Status: i.Status, Admin: i.Admin}
+	visible.Status = cmp.Or(visible.Status, Active)
 	if now.Before(i.Failures.Until) {
-		shown.Failures.Until = i.Failures.Until.UTC()
+		visible.Failures.Until = i.Failures.Until.UTC()
 	}
-	text, err := json.Marshal(shown)
+	encoded, err := json.Marshal(visible)
 	if err != nil {
 		panic(fmt.Sprintf("cannot encode identity: %v", err))
 	}
-	sum := sha256.Sum256(text)
-	return Mark(sum[:16])
+	sum := sha256.Sum256(encoded)
+	return Digest(sum[:16])
 }

@@ -68,10 +68,10 @@ func TestCountFailure(t *testing.T) {
 func TestLockTimeIsBounded(t *testing.T) {
 	p := realm.Lockout{Duration: time.Hour, Multiplier: 1 << 20}
 	for _, earlier := range []int{0, 1, 2, 10, 1000} {
-		if d := lockTime(p, earlier, false); d < time.Hour || d > 24*time.Hour {
+		if d := lockDuration(p, earlier, false); d < time.Hour || d > 24*time.Hour {
 			t.Fatalf("lock number %d lasts %s", earlier+1, d)
 		}
-		if d := lockTime(realm.Lockout{}, earlier, true); d != time.Hour {
+		if d := lockDuration(realm.Lockout{}, earlier, true); d != time.Hour {
 			t.Fatalf("lock number %d of an administrator lasts %s", earlier+1, d)
 		}
 	}

@@ -28,22 +28,22 @@ func TestCodePolicy(t *testing.T) {
 }
 
 // settleWrong reports a wrong guess as this release does: it counts at once.
-func (g *guesser) settleWrong(s *store, p realm.Lockout, run uint64) Settle {
-	c := Settle{Journey: g.journey, Run: run, Verdict: Wrong, Count: &CountFailure{At: noon(), Policy: p}}
+func (g *guesser) settleWrong(s *store, p realm.Lockout, run uint64) SettlePermit {
+	c := SettlePermit{Journey: g.journey, Run: run, Verdict: Wrong, Count: &CountFailure{At: noon(), Policy: p}}
 	s.update(Once{Key: g.key, Change: c})
 	return c
 }
 
 // A wrong guess turns its permit into a failure, once, so an abandoned login holds no permit.
 func TestSettleCountsAWrongGuessOnce(t *testing.T) {
-	s, policy, g := newStore(), realm.Lockout{Enabled: true, Failures: 3}, guesser{journey: Mark{1}, key: Mark{1}}
+	s, policy, g := newStore(), realm.Lockout{Enabled: true, Failures: 3}, guesser{journey: Digest{1}, key: Digest{1}}
 	g.reserve(s, policy, 1, noon())
 	for range 2 {
-		if c := g.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || s.now.Permits != nil || !c.Counted(s.now) {
+		if c := g.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || s.now.Permits != nil || !c.WasCounted(s.now) {
 			t.Errorf("stored is %+v", s.now)
 		}
 	}
-	if p := g.reserve(s, policy, 2, noon()); p != Known {
+	if p := g.reserve(s, policy, 2, noon()); p != KnownWrong {
 		t.Errorf("the same guess again has the permission %d", p)
 	}
 }
@@ -51,19 +51,19 @@ func TestSettleCountsAWrongGuessOnce(t *testing.T) {
 // A guess whose permit has expired still counts, and does not return the permit of a later check.
 func TestSettleAfterThePermitExpired(t *testing.T) {
 	s, policy := newStore(), realm.Lockout{Enabled: true, Failures: 3}
-	slow, next := guesser{journey: Mark{1}, key: Mark{1}}, guesser{journey: Mark{1}, key: Mark{2}, attempt: Attempt{Step: 2}}
-	slow.reserve(s, policy, 1, noon().Add(-2*CheckTime))
+	slow, next := guesser{journey: Digest{1}, key: Digest{1}}, guesser{journey: Digest{1}, key: Digest{2}, attempt: Attempt{Step: 2}}
+	slow.reserve(s, policy, 1, noon().Add(-2*PermitTTL))
 	next.reserve(s, policy, 2, noon())
-	if slow.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || len(s.now.Permits) != 1 || s.now.Permits[0].Run != 2 {
+	if slow.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || len(s.now.Permits) != 1 || s.now.Permits[0].CheckID != 2 {
 		t.Errorf("stored is %+v", s.now)
 	}
 }
 
 // A leader of release 0.3.0 ignores Count. Counted must show that, so that the guess is counted another way.
 func TestSettleAtAnOlderLeader(t *testing.T) {
-	s, g := newStore(), guesser{journey: Mark{1}, key: Mark{1}}
+	s, g := newStore(), guesser{journey: Digest{1}, key: Digest{1}}
 	g.reserve(s, realm.Lockout{Enabled: true, Failures: 3}, 1, noon())
-	if g.settle(s, 1, Wrong); (Settle{Journey: g.journey}).Counted(s.now) {
+	if g.settle(s, 1, Wrong); (SettlePermit{Journey: g.journey}).WasCounted(s.now) {
 		t.Errorf("it counts as counted: %+v", s.now)
 	}
 }
@@ -80,8 +80,8 @@ func TestEachWrongGuessCounts(t *testing.T) {
 				return
 			}
 			run++
-			g := &guesser{journey: Mark{login}, key: Mark{byte(run)}, attempt: Attempt{Step: uint32(run)}, runs: []uint64{run}}
-			if g.reserve(s, policy, run, noon()) == Granted {
+			g := &guesser{journey: Digest{login}, key: Digest{byte(run)}, attempt: Attempt{Step: uint32(run)}, runs: []uint64{run}}
+			if g.reserve(s, policy, run, noon()) == PermitGranted {
 				running[login] = g
 				checks++
 			}

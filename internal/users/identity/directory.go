@@ -2,36 +2,39 @@ package identity
 
 import "time"
 
-// Directory is an LDAP directory that a tree names. Two with the same fields are one.
+// Directory holds the settings of an LDAP directory that is configured in a journey node. It is
+// comparable: equal values identify the same directory.
 type Directory struct {
-	// Servers are URLs, "ldap://host:389" or "ldaps://host:636", with spaces between them. The first
-	// that answers is asked.
+	// Servers is a space-separated list of URLs, such as "ldap://host:389" or "ldaps://host:636".
+	// The first server that responds is used.
 	Servers  string
 	StartTLS bool
-	// BindDN searches for users, anonymously where it is empty.
+	// BindDN is the service account that searches for users. If it is empty, searches are
+	// anonymous.
 	BindDN       string
 	BindPassword Secret
-	// BaseDN is the entry that Scope begins at; Filter limits what is a user.
+	// BaseDN is the search base. Filter is an LDAP filter that selects which entries are users.
 	BaseDN, Filter string
 	Scope          Scope
-	// NameAttribute gives a user's name. LoginAttributes, with spaces between them, are compared with
-	// what somebody types, beside NameAttribute.
+	// NameAttribute holds the username. LoginAttributes is a space-separated list of further
+	// attributes that the entered username may match.
 	NameAttribute, LoginAttributes string
-	// Timeout is for one operation; zero leaves it to the client.
+	// Timeout limits each LDAP operation. Zero selects the default.
 	Timeout time.Duration
 }
 
-// Scope says which entries may be users.
+// Scope is the LDAP search scope for user entries.
 type Scope int
 
-// Scopes, as those of LDAP.
+// The LDAP search scopes.
 const (
-	Subtree  Scope = iota // the base and all below it
-	OneLevel              // what is directly below it
-	Base                  // the base alone
+	Subtree  Scope = iota // the base entry and all its descendants
+	OneLevel              // the direct children of the base entry
+	Base                  // only the base entry
 )
 
-// DirectoryError says why a directory is not asked: by its settings, or by the operator's.
-type DirectoryError struct{ Text string }
+// DirectoryError reports that an LDAP directory cannot be used, because its settings are invalid or
+// the operator does not allow its host.
+type DirectoryError struct{ Message string }
 
-func (e *DirectoryError) Error() string { return e.Text }
+func (e *DirectoryError) Error() string { return e.Message }

@@ -1,8 +1,8 @@
-// Package identity says who can log in: users, the rules by which failed logins lock
-// their accounts, and the Repository that holds them.
+// Package identity defines users, the account lockout rules, and the Repository interface of user
+// stores.
 //
-// What happens to an account is a Change, which the store makes under the account's
-// lock; Once makes it once, however often a step is run, and a Permit bounds how many
-// passwords are tried at the same time. The package is pure, and the stores live
-// elsewhere. How passwords are hashed is said in package password.
+// Every edit of an account is a Change, which the store applies under the account's lock. Once adds
+// an idempotency key to a change, so that a retried login step applies it only once. A Permit
+// reserves a password attempt, which limits parallel guessing. The package does no I/O; the stores
+// are in other packages. Package password implements password hashing.
 package identity

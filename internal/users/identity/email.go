@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// AttributeUnverifiedEmail lists the email addresses that their user has entered without proving them.
-// All other addresses came from an administrator, an import or an LDAP directory, or were proved.
+// AttributeUnverifiedEmail lists the email addresses that the user entered but has not verified.
+// All other addresses were verified, or came from an administrator, an import or an LDAP directory.
 const AttributeUnverifiedEmail = "sojournUnverifiedMail"
 
 // EmailVerified reports whether an email address of the user counts as verified.

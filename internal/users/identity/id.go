@@ -11,17 +11,18 @@ import (
 // AttributeID is the attribute that holds an account's stable ID, also in user files.
 const AttributeID = attributeID
 
-// StableID returns the ID that applications know the account by. An account of release 0.1.0 has no
-// stored ID, and gets DerivedID. The result is empty for an LDAP user whose ID is not visible.
+// StableID returns the ID by which applications identify the account. An account created by release
+// 0.1.0 has no stored ID and uses DerivedID. The result is empty for an LDAP user whose ID is not
+// readable.
 func (i Identity) StableID() string {
-	if id := i.Account(); id != "" || i.InDirectory {
+	if id := i.AccountID(); id != "" || i.InDirectory {
 		return id
 	}
 	return i.DerivedID()
 }
 
-// DerivedID returns an ID that depends only on the realm and the name. Every account that is created
-// today gets a random ID instead, so a later account with this name has a different one.
+// DerivedID returns a version 5 UUID that depends only on the realm and the username. New accounts
+// get a random ID instead, so a later account with the same name has a different ID.
 func (i Identity) DerivedID() string {
 	return uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:user:"+string(i.Realm.Key())+"\x00"+Key(i.Name))).String()
 }
@@ -32,17 +33,18 @@ func MayBeDerived(id string) bool {
 	return err == nil && parsed.Version() == 5
 }
 
-// WithID returns a new account with an ID that it had elsewhere, created at now.
+// WithID returns the identity with the given account ID, such as one from another system, and with
+// now as its creation time.
 func (i Identity) WithID(id string, now time.Time) Identity {
-	return i.with([]string{id}, []string{now.UTC().Format(createdForm)})
+	return i.withIDAttributes([]string{id}, []string{now.UTC().Format(createdLayout)})
 }
 
-// maxID is the limit that OpenID Connect sets for a subject.
-const maxID = 255
+// maxIDLength is the maximum length of the "sub" claim in OpenID Connect.
+const maxIDLength = 255
 
 // CheckID returns an error unless an ID can be the subject of an ID token.
 func CheckID(id string) error {
-	if id == "" || len(id) > maxID || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	if id == "" || len(id) > maxIDLength || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return errors.New("an ID must have 1 to 255 printable ASCII characters, without spaces")
 	}
 	return nil

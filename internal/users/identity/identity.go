@@ -16,96 +16,101 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Status is what an administrator decided about an account (inetUserStatus).
+// Status says whether an account is enabled. It corresponds to the LDAP attribute inetUserStatus.
 type Status string
 
-// The two statuses. An empty Status counts as Active.
+// The account statuses. An empty Status counts as Active.
 const (
 	Active   Status = "Active"
 	Inactive Status = "Inactive"
 )
 
-// Identity is a stored subject. Names compare without case; Name keeps the
-// spelling it was created with. The fields stand in the order in which they are stored:
-// those that a release brings last, by their names, as the release before stores them.
+// Identity is a stored user account. Names are compared case-insensitively, and Name keeps its
+// original spelling.
+//
+// The field order is the order in the stored JSON. Add new fields last and sorted by JSON name,
+// because that is how the previous release writes the fields that it does not know.
 type Identity struct {
 	Realm      realm.Name          `json:"realm"`
 	Name       string              `json:"name"`
 	Attributes map[string][]string `json:"attributes,omitempty"`
-	// Hash is the password's hash, empty where there is none or a directory keeps it.
+	// Hash is the password hash. It is empty if the user has no password or is in an LDAP
+	// directory.
 	Hash   Hash   `json:"hash,omitempty"`
 	Status Status `json:"status,omitempty"`
-	// Admin may use the administration API of every realm; only an identity of
-	// the root realm can be one.
+	// Admin allows the user to call the administration API of every realm. Only users of the root
+	// realm can have this flag.
 	Admin bool `json:"admin,omitempty"`
-	// LoginCount is how often Increment Login Count saw this user.
+	// LoginCount is how often the user has passed an Increment Login Count node.
 	LoginCount int `json:"loginCount,omitempty"`
-	// Failures counts refused passwords under the realm's lockout.
+	// Failures is the account's lockout state: its failed attempts and any current lock.
 	Failures Failures `json:"failures,omitzero"`
-	// Permits are the password checks under way that the realm's lockout has to
-	// reckon with.
+	// Permits are the password attempts reserved for checks in progress. They count toward the
+	// lockout threshold.
 	Permits []Permit `json:"permits,omitempty"`
-	// Retries holds Retry Limit Decision counters by node id
-	// (retryLimitNodeCount).
+	// Retries holds the counters of Retry Limit Decision nodes by node ID (retryLimitNodeCount in
+	// AM).
 	Retries map[string]int `json:"retries,omitempty"`
-	// Imported tells by which hash of another system the user was brought here last: that
-	// one says nothing new about the password.
-	Imported Mark `json:"imported,omitzero"`
-	// Known are the places that the user gave a right password at under a lockout, the latest
-	// first: others' wrong ones keep nobody out there.
-	Known []string `json:"known,omitempty"`
-	// RealmAdmin may use the administration API of its realm and all below it, which is not
-	// the top level: earlier releases do not know of such, and let none in.
+	// ImportedHash is a digest of the password hash with which the user was last imported.
+	// Importing the same hash again does not count as a password change.
+	ImportedHash Digest `json:"imported,omitzero"`
+	// KnownAddresses lists the client addresses from which the user entered the correct password
+	// while lockout was enabled, newest first. A lock caused by guesses from other addresses does
+	// not apply to these addresses.
+	KnownAddresses []string `json:"known,omitempty"`
+	// RealmAdmin allows the user to call the administration API of the user's realm and its
+	// subrealms. It is never set in the root realm. Older releases ignore the flag and deny access.
 	RealmAdmin bool `json:"realmAdmin,omitempty"`
-	// InDirectory says that the user stands in one, and is not stored here.
+	// InDirectory is true if the user comes from an LDAP directory instead of the embedded store.
 	InDirectory bool `json:"-"`
-	// Later is what a later release has stored beside all these: it stays with the
-	// identity, whatever changes.
-	Later map[string]json.RawMessage `json:"-"`
+	// UnknownFields holds JSON fields written by a newer release. Every change preserves them.
+	UnknownFields map[string]json.RawMessage `json:"-"`
 }
 
-// Failures is the state of an account under lockout.
+// Failures is the lockout state of an account.
 type Failures struct {
-	Count int       `json:"count,omitempty"`
-	Since time.Time `json:"since,omitzero"`  // first failure of the current window
-	Until time.Time `json:"until,omitzero"`  // end of a running lock; zero when none
-	Near  int       `json:"near,omitempty"`  // failures at Known places, also during a lock
-	Locks int       `json:"locks,omitempty"` // locks since the last success, for the multiplier
+	Count              int       `json:"count,omitempty"`
+	Since              time.Time `json:"since,omitzero"`  // time of the first failure in the current counting window
+	Until              time.Time `json:"until,omitzero"`  // end of the current lock, or zero
+	FromKnownAddresses int       `json:"near,omitempty"`  // failures from the user's known addresses, counted even during a lock
+	Locks              int       `json:"locks,omitempty"` // locks since the last successful login; each lengthens the next
 }
 
-// HasPassword reports whether the user can log in with one. A directory does not tell, so all of its users count.
+// HasPassword reports whether the user can log in with a password. It is true for all LDAP users,
+// because a directory does not reveal this.
 func (i Identity) HasPassword() bool { return i.Hash != "" || i.InDirectory }
 
-// Locked reports whether the account is refused at now: inactive, or under a
-// running lock.
+// Locked reports whether logins are refused at now, because the account is inactive or temporarily
+// locked.
 func (i Identity) Locked(now time.Time) bool {
 	return i.Status == Inactive || now.Before(i.Failures.Until)
 }
 
-// LockedOut reports whether it was wrong passwords that made an account inactive, as AM's duration 0
-// has it, and no administrator. Only that lock leaves as many failures behind as a policy allows.
+// LockedOut reports whether the account was deactivated by failed logins (AM's lockout with
+// duration 0) and not by an administrator. Only such a lockout leaves the failure count at the
+// policy's threshold.
 func (i Identity) LockedOut(p realm.Lockout) bool {
 	return i.Status == Inactive && i.Failures.Locks > 0 && p.Failures > 0 && i.Failures.Count >= p.Failures
 }
 
-// Disabled reports whether the account is inactive for another reason than wrong passwords.
+// Disabled reports whether the account is inactive for a reason other than failed logins.
 func (i Identity) Disabled(p realm.Lockout) bool { return i.Status == Inactive && !i.LockedOut(p) }
 
-// Administers reports whether i administers its realm and what is below it.
-func (i Identity) Administers() bool { return i.Admin || i.RealmAdmin }
+// IsAdmin reports whether the user administers the user's realm and its subrealms.
+func (i Identity) IsAdmin() bool { return i.Admin || i.RealmAdmin }
 
-// Administering is i with that right, or without it.
-func (i Identity) Administering(may bool) Identity {
-	i.Admin, i.RealmAdmin = may && i.Realm == realm.Root, may && i.Realm != realm.Root
+// WithAdmin returns the identity with administrator rights for its realm granted or removed.
+func (i Identity) WithAdmin(admin bool) Identity {
+	i.Admin, i.RealmAdmin = admin && i.Realm == realm.Root, admin && i.Realm != realm.Root
 	return i
 }
 
-// AttributeRole has the role of a user who may do more than others and is no administrator. It is
-// an attribute so that every release keeps it.
+// AttributeRole holds the role of a user who has extra permissions but is not an administrator. The
+// role is stored as an attribute so that older releases preserve it.
 const AttributeRole = "sojournRole"
 
-// AttributeAgent marks a user that is an application and no person, as AM's agents are. It has the
-// kind, such as WebAgent.
+// AttributeAgent marks an account that belongs to an application (an agent in AM) and not to a
+// person. It holds the agent type, such as WebAgent.
 const AttributeAgent = "agentType"
 
 // AttributeThing marks a user that is an IoT device, and holds its type.
@@ -114,16 +119,16 @@ const AttributeThing = "thingType"
 // AttributeEmail holds the user's email addresses. Emails go to the first.
 const AttributeEmail = "mail"
 
-// AttributeQuestions is the attribute that holds a user's answers to security questions,
-// each a node.KeptAnswer in JSON.
+// AttributeQuestions holds a user's answers to security questions. Each value is a node.KeptAnswer
+// in JSON.
 const AttributeQuestions = "kbaInfo"
 
 // IsMachine reports whether the account belongs to an agent or an IoT device.
 func (i Identity) IsMachine() bool {
-	return i.first(AttributeAgent) != "" || i.first(AttributeThing) != ""
+	return i.firstValue(AttributeAgent) != "" || i.firstValue(AttributeThing) != ""
 }
 
-// Values returns the values of an attribute, whose name is compared without case.
+// Values returns the values of an attribute. The attribute name is compared case-insensitively.
 func (i Identity) Values(attribute string) []string {
 	values := i.Attributes[attribute]
 	var others []string
@@ -144,91 +149,93 @@ func (i Identity) Groups() []string {
 	return slices.Concat(i.Values("isMemberOf"), i.Values("memberOf"))
 }
 
-// GivesRole reports whether an attribute may give its user a role: nobody chooses it in a form.
-func GivesRole(attribute string) bool {
-	return strings.EqualFold(attribute, AttributeRole) || namesGroups(attribute)
+// GrantsRole reports whether an attribute can give its user a role, directly or through a group.
+// Users must not be able to set such an attribute in a form.
+func GrantsRole(attribute string) bool {
+	return strings.EqualFold(attribute, AttributeRole) || isGroupAttribute(attribute)
 }
 
-func namesGroups(attribute string) bool {
+func isGroupAttribute(attribute string) bool {
 	return strings.EqualFold(attribute, "isMemberOf") || strings.EqualFold(attribute, "memberOf")
 }
 
-// Role is the highest that the user has, alone or as a member of groups.
+// Role returns the user's highest role, whether assigned directly or through a group.
 func (i Identity) Role(groups realm.RoleGroups) realm.Role {
-	if i.Administers() {
+	if i.IsAdmin() {
 		return realm.Administrator
 	}
 	role := realm.User
 	for name, values := range i.Attributes {
-		if namesGroups(name) {
+		if isGroupAttribute(name) {
 			role = max(role, groups.HighestRole(values))
 		}
 	}
-	if own, err := realm.ParseRole(i.first(AttributeRole)); err == nil && own < realm.Administrator {
-		role = max(role, own)
+	if assigned, err := realm.ParseRole(i.firstValue(AttributeRole)); err == nil && assigned < realm.Administrator {
+		role = max(role, assigned)
 	}
 	return role
 }
 
-// Verdict is the outcome of a password check.
+// Verdict is the result of a password check.
 type Verdict int
 
-// Verdicts. Unknown and Mismatch must cost the same time and must not be told
-// apart by what a client sees.
+// The results of a password check. To prevent username enumeration, Unknown and Mismatch must take
+// the same time and look the same to the client.
 const (
-	Mismatch Verdict = iota // a known user, the wrong password
+	Mismatch Verdict = iota // the user exists, but the password is wrong
 	Match
-	Unknown      // no such user
-	Locked       // right or wrong, the store refuses the account
-	Expired      // right password, but the store demands a new one
-	Barred       // right password, but the account is inactive or under a lock
-	Passwordless // a known user who has no password; for clients a Mismatch
+	Unknown        // the user does not exist
+	Locked         // the account is locked, whether or not the password is correct
+	Expired        // the password is correct but must be changed
+	MatchButLocked // the password is correct, but the account is inactive or locked
+	Passwordless   // the user has no password; clients see this as Mismatch
 )
 
-// What a Repository reports beside its answers. Every other error means that
-// the answer is not known.
+// Errors that a Repository returns. Any other error means that the result is unknown.
 var (
 	ErrNotFound    = errors.New("no such identity")
 	ErrAmbiguous   = errors.New("more than one identity matches")
 	ErrUnavailable = errors.New("identity store unavailable")
-	// ErrOverloaded says that the check was refused before any work was done.
+	// ErrOverloaded means that the password check was rejected before any work was done.
 	ErrOverloaded = errors.New("too many password checks waiting")
-	// ErrReadOnly says that the store does not take this change.
+	// ErrReadOnly means that the store does not accept this kind of change.
 	ErrReadOnly = errors.New("identity store is read-only")
-	// ErrValue says that the store's rules forbid a value: it never takes it.
-	ErrValue = errors.New("the identity store does not allow this value")
-	// ErrTaken says that another account has the name.
-	ErrTaken = errors.New("another identity has this name")
+	// ErrInvalidValue means that the store's rules forbid a value, so a retry cannot succeed.
+	ErrInvalidValue = errors.New("the identity store does not allow this value")
+	// ErrNameTaken means that another account already has the username.
+	ErrNameTaken = errors.New("another identity has this name")
 )
 
-// Check judges what somebody gave, by a user as stored. An error means that this is not known.
-type Check func(context.Context, Identity) (bool, error)
+// CheckFunc verifies a submitted credential against the stored user. An error means that the result
+// is unknown.
+type CheckFunc func(context.Context, Identity) (bool, error)
 
-// Repository holds identities. All methods may be called concurrently; a
-// cancelled ctx ends the wait, not necessarily the work.
+// Repository is a user store. Its methods are safe for concurrent use. Canceling ctx makes a method
+// return, but its work may still complete.
 type Repository interface {
-	// Lookup finds a user by name, ErrNotFound when there is none.
+	// Lookup finds a user by name. It returns ErrNotFound if there is no such user.
 	Lookup(ctx context.Context, r realm.Name, name string) (Identity, error)
-	// Search finds the one user whose attribute has value: ErrNotFound for
-	// none, ErrAmbiguous for several.
+	// Search finds the single user whose attribute has the value. It returns ErrNotFound if no user
+	// matches, and ErrAmbiguous if several do.
 	Search(ctx context.Context, r realm.Name, attribute, value string) (Identity, error)
-	// Authenticate checks a password. The Identity is set unless the verdict
-	// is Unknown; it has no name where an unknown user is refused as a locked one. The work
-	// for an unknown user equals that for a wrong password. A store that keeps the realm's failures checks nothing beyond
-	// g's limit: it waits for its turn until ctx ends, and refuses a locked
-	// account as Locked, with work that has nothing to do with its password.
+	// Authenticate verifies a password. An unknown user costs the same work as a wrong password.
+	// The returned Identity is set unless the verdict is Unknown, and has no name if an unknown
+	// username is reported as Locked.
+	//
+	// A store that counts failures itself enforces g's lockout policy: it waits for a permit until
+	// ctx ends, and returns Locked for a locked account without checking the real password.
 	Authenticate(ctx context.Context, r realm.Name, name string, password Secret, g Guess) (Verdict, Identity, error)
-	// Prove is Authenticate for another secret, such as a one-time code, which check verifies. Failed
-	// attempts count against g.Authenticator. check is called with the zero Identity if the result is a
-	// refusal in any case.
-	Prove(ctx context.Context, r realm.Name, name string, g Guess, check Check) (Verdict, Identity, error)
-	// Update applies a change atomically and returns what is stored then.
+	// AuthenticateFactor is like Authenticate for a credential other than the password, such as a
+	// one-time code, which check verifies. Failed attempts count against g.Authenticator. check is
+	// called with the zero Identity if the attempt will be refused regardless of its result.
+	AuthenticateFactor(ctx context.Context, r realm.Name, name string, g Guess, check CheckFunc) (Verdict, Identity, error)
+	// Update applies a change atomically and returns the updated identity.
 	Update(ctx context.Context, r realm.Name, name string, c Change) (Identity, error)
-	// Create stores a new account, which Made has marked, and returns what is stored
-	// then. Without a password it has none. Asked again for the same account it
-	// changes nothing. ErrTaken says that another one has the name; ErrName,
-	// ErrPassword and ErrReadOnly that the store takes no such account.
-	Create(ctx context.Context, who Identity, password Secret) (Identity, error)
+	// Create stores a new account, whose ID was set by WithNewID, and returns the stored identity.
+	// The password may be empty. Create is idempotent for the same account ID. It returns
+	// ErrNameTaken if another account has the name, and ErrName, ErrPassword or ErrReadOnly if the
+	// store rejects the account.
+	Create(ctx context.Context, user Identity, password Secret) (Identity, error)
 }
 
 // DirectoryPasswords writes passwords that an LDAP directory stores. ErrPassword means that the
@@ -241,32 +248,34 @@ type DirectoryPasswords interface {
 	ResetPassword(ctx context.Context, r realm.Name, name string, next Secret) (Identity, error)
 }
 
-// DirectoryRepository holds the users of an LDAP directory. Its methods are as in Repository.
+// DirectoryRepository gives access to the users of an LDAP directory. Its methods behave like those
+// of Repository.
 type DirectoryRepository interface {
 	Lookup(ctx context.Context, r realm.Name, name string) (Identity, error)
 	Search(ctx context.Context, r realm.Name, attribute, value string) (Identity, error)
 	Authenticate(ctx context.Context, r realm.Name, name string, password Secret, g Guess) (Verdict, Identity, error)
 	Update(ctx context.Context, r realm.Name, name string, c Change) (Identity, error)
-	Create(ctx context.Context, who Identity, password Secret) (Identity, error)
+	Create(ctx context.Context, user Identity, password Secret) (Identity, error)
 	DirectoryPasswords
 }
 
-// A name is given anew when its account is gone. What refers to an account says
-// beside the name which one it means. Both attributes are those that directories
-// have for it (RFC 4530, RFC 4512), so that every release keeps them as it keeps
-// any attribute.
+// A username can be reused after its account is deleted, so references to an account also carry its
+// ID. The ID and the creation time are stored in standard LDAP attributes (RFC 4530, RFC 4512),
+// which older releases preserve like any other attribute.
 const (
 	attributeID      = "entryUUID"
-	attributeCreated = "createTimestamp" // UTC, in seconds
-	createdForm      = "20060102150405Z"
+	attributeCreated = "createTimestamp" // account creation time in UTC, to the second
+	createdLayout    = "20060102150405Z"
 )
 
-// AttributeReset has the value TRUE for a user who has to change the password at the next login.
-// It is an attribute, by the name that directories have for it, so that every release keeps it.
+// AttributeReset is "TRUE" for a user who must change the password at the next login. The flag is
+// stored under the usual LDAP attribute name so that older releases preserve it.
 const AttributeReset = "pwdReset"
 
-// MustChange reports whether the user has to change the password before it lets in.
-func (i Identity) MustChange() bool { return strings.EqualFold(i.first(AttributeReset), "TRUE") }
+// MustChangePassword reports whether the user must change the password before a login can succeed.
+func (i Identity) MustChangePassword() bool {
+	return strings.EqualFold(i.firstValue(AttributeReset), "TRUE")
+}
 
 // IsSystemAttribute reports whether only the server writes an attribute: the account's ID, its creation
 // time and its revocation marker.
@@ -274,20 +283,22 @@ func IsSystemAttribute(attribute string) bool {
 	return strings.EqualFold(attribute, attributeID) || strings.EqualFold(attribute, attributeCreated) || strings.EqualFold(attribute, AttributeRevocation)
 }
 
-// Made gives a new account what tells it from every other of its name, unless it
-// brings that.
-func (i Identity) Made(random io.Reader, now time.Time) (Identity, error) {
-	if i.Account() != "" {
+// WithNewID returns the identity with a random account ID and with now as its creation time. An
+// identity that already has an ID is returned unchanged.
+func (i Identity) WithNewID(random io.Reader, now time.Time) (Identity, error) {
+	if i.AccountID() != "" {
 		return i, nil
 	}
 	id, err := uuid.NewRandomFromReader(random)
 	if err != nil {
 		return i, fmt.Errorf("generate account ID: %w", err)
 	}
-	return i.with([]string{id.String()}, []string{now.UTC().Format(createdForm)}), nil
+	return i.withIDAttributes([]string{id.String()}, []string{now.UTC().Format(createdLayout)}), nil
 }
 
-func (i Identity) with(id, created []string) Identity {
+// withIDAttributes returns a copy of the identity with the given account ID and creation time. An
+// empty list removes the attribute.
+func (i Identity) withIDAttributes(id, created []string) Identity {
 	attributes := maps.Clone(i.Attributes)
 	if attributes == nil {
 		attributes = map[string][]string{}
@@ -303,53 +314,56 @@ func (i Identity) with(id, created []string) Identity {
 	return i
 }
 
-// Account tells the account from others that had or will have its name; empty for
-// one that the first release made.
-func (i Identity) Account() string { return i.first(attributeID) }
+// AccountID returns the ID that distinguishes the account from earlier and later accounts with the
+// same name. It is empty for accounts created by release 0.1.0.
+func (i Identity) AccountID() string { return i.firstValue(attributeID) }
 
-func (i Identity) first(attribute string) string {
+// firstValue returns the first value of an attribute, or "" if it has none. The name is
+// case-sensitive.
+func (i Identity) firstValue(attribute string) string {
 	if values := i.Attributes[attribute]; len(values) > 0 {
 		return values[0]
 	}
 	return ""
 }
 
-// Meant reports whether a reference to an account of this name, which was made at a
-// time, is one to this account. One without an id was made by the first release.
-func (i Identity) Meant(account string, at time.Time) bool {
-	own := i.Account()
-	if account != "" || own == "" {
-		return account == own
+// MatchesAccountRef reports whether a reference to this username, such as a cookie, refers to this
+// account and not to a deleted one with the same name. References from release 0.1.0 have no ID,
+// and match unless they are older than the account.
+func (i Identity) MatchesAccountRef(refID string, refCreated time.Time) bool {
+	id := i.AccountID()
+	if refID != "" || id == "" {
+		return refID == id
 	}
-	created, err := time.Parse(createdForm, i.first(attributeCreated))
-	return err != nil || !at.Before(created)
+	created, err := time.Parse(createdLayout, i.firstValue(attributeCreated))
+	return err != nil || !refCreated.Before(created)
 }
 
-// Over is i as it is stored in the place of was. With the same password it is the
-// same account: lists of users are imported again and again.
-func (i Identity) Over(was Identity) Identity {
-	if i.Succeeds(was) {
+// InheritID returns i with the ID and creation time of the account that it overwrites, if both have
+// the same password hash. Importing the same user file again therefore keeps account IDs.
+func (i Identity) InheritID(previous Identity) Identity {
+	if i.IsNewAccount(previous) {
 		return i
 	}
-	return i.with(was.Attributes[attributeID], was.Attributes[attributeCreated])
+	return i.withIDAttributes(previous.Attributes[attributeID], previous.Attributes[attributeCreated])
 }
 
-// Succeeds reports whether i, stored in the place of was, is another account of its
-// name than was.
-func (i Identity) Succeeds(was Identity) bool { return i.Hash != was.Hash }
+// IsNewAccount reports whether overwriting previous with i creates a different account, which is
+// the case if the password hashes differ.
+func (i Identity) IsNewAccount(previous Identity) bool { return i.Hash != previous.Hash }
 
 // Profile returns the attributes without the system attributes.
 func (i Identity) Profile() map[string][]string {
-	if i.Account() == "" && i.first(AttributeRevocation) == "" {
+	if i.AccountID() == "" && i.firstValue(AttributeRevocation) == "" {
 		return i.Attributes
 	}
-	shown := i.with(nil, nil).Attributes
-	delete(shown, AttributeRevocation)
-	if len(shown) == 0 {
+	profile := i.withIDAttributes(nil, nil).Attributes
+	delete(profile, AttributeRevocation)
+	if len(profile) == 0 {
 		return nil
 	}
-	return shown
+	return profile
 }
 
 // WithoutID returns the identity without its stable ID.
-func (i Identity) WithoutID() Identity { return i.with(nil, nil) }
+func (i Identity) WithoutID() Identity { return i.withIDAttributes(nil, nil) }

@@ -5,25 +5,26 @@ import (
 	"strings"
 )
 
-// AttributeLinks says who the owner of an account is at identity providers: see realm.IdentityProvider.Link.
-// Who may write it may let anybody in.
+// AttributeLinks lists the user's accounts at external identity providers, in the format of
+// realm.IdentityProvider.LinkID. Write access to this attribute is enough to take over the account.
 const AttributeLinks = "aliasList"
 
-// LinkAttributes are that, and what an AM without IDM has in its place.
+// LinkAttributes returns the attributes that hold identity provider links: AttributeLinks, and the
+// attribute that AM uses when it runs without IDM.
 func LinkAttributes() []string { return []string{AttributeLinks, "iplanet-am-user-alias-list"} }
 
-// HasLinks reports whether an attribute is one of these.
-func HasLinks(attribute string) bool {
+// IsLinkAttribute reports whether an attribute holds links to identity providers.
+func IsLinkAttribute(attribute string) bool {
 	return slices.ContainsFunc(LinkAttributes(), func(name string) bool { return strings.EqualFold(name, attribute) })
 }
 
-// Links are all that i has.
-func (i Identity) Links() (all []string) {
+// Links returns the user's identity provider links, sorted and without duplicates.
+func (i Identity) Links() (links []string) {
 	for name, values := range i.Attributes {
-		if HasLinks(name) {
-			all = append(all, values...)
+		if IsLinkAttribute(name) {
+			links = append(links, values...)
 		}
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
+	slices.Sort(links)
+	return slices.Compact(links)
 }

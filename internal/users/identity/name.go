@@ -13,28 +13,27 @@ import (
 	"sojourn/internal/stringprep"
 )
 
-// MaxName bounds a user's name, in bytes.
-const MaxName = 255
+// MaxNameBytes is the maximum length of a username.
+const MaxNameBytes = 255
 
-// ErrName says that a text cannot be the name of a user.
+// ErrName means that a string is not a valid username.
 var ErrName = errors.New("invalid user name")
 
-// notInNames lists what would break out of the places a name is written to: a
-// distinguished name ("id=<name>,ou=user,…", where the realm's DN does not
-// escape), a REST path and AM's wildcard search. "+" and "#" stay allowed,
-// since mail addresses are names and carry them.
-const notInNames = `,=<>;"\*/`
+// forbiddenNameChars are the characters that would allow injection where a username is used: in a
+// distinguished name ("id=<name>,ou=user,…", which the realm's DN does not escape), in a REST
+// path and in AM's wildcard search. "+" and "#" are allowed because they occur in email addresses,
+// which are common usernames.
+const forbiddenNameChars = `,=<>;"\*/`
 
-// CheckName reports whether a user may be created under name: 1 to MaxName
-// bytes of UTF-8 without control or invisible characters, without a space at
-// either end and without any of , = < > ; " \ * /. The error is ErrName with
-// the reason.
+// CheckName validates the name of a new user. A name has 1 to MaxNameBytes bytes of UTF-8, with no
+// control or invisible characters, no leading or trailing space, and none of , = < > ; " \ * /. The
+// error wraps ErrName and gives the reason.
 func CheckName(name string) error {
 	switch {
 	case name == "":
 		return fmt.Errorf("%w: it is empty", ErrName)
-	case len(name) > MaxName:
-		return fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrName, len(name), MaxName)
+	case len(name) > MaxNameBytes:
+		return fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrName, len(name), MaxNameBytes)
 	case !utf8.ValidString(name):
 		return fmt.Errorf("%w: it is not UTF-8", ErrName)
 	case name == "." || name == "..":
@@ -46,22 +45,22 @@ func CheckName(name string) error {
 		if !unicode.IsPrint(r) {
 			return fmt.Errorf("%w: %q contains the character %U", ErrName, name, r)
 		}
-		if strings.ContainsRune(notInNames, r) {
+		if strings.ContainsRune(forbiddenNameChars, r) {
 			return fmt.Errorf("%w: %q contains the character %q", ErrName, name, r)
 		}
 	}
 	return nil
 }
 
-// CheckForeign reports whether somebody can log in whom another system calls name:
-// 1 to MaxName bytes of UTF-8 without control characters. The error is not ErrName:
-// it is no fault of who logs in.
-func CheckForeign(name string) error {
+// CheckExternalName validates a username that comes from another system, such as an LDAP directory.
+// It must have 1 to MaxNameBytes bytes of UTF-8 without control characters. The error does not wrap
+// ErrName, because the user who is logging in did not cause it.
+func CheckExternalName(name string) error {
 	switch {
 	case strings.TrimSpace(name) == "":
 		return errors.New("the name is empty")
-	case len(name) > MaxName:
-		return fmt.Errorf("the name has %d bytes, the maximum is %d", len(name), MaxName)
+	case len(name) > MaxNameBytes:
+		return fmt.Errorf("the name has %d bytes, the maximum is %d", len(name), MaxNameBytes)
 	case !utf8.ValidString(name):
 		return errors.New("the name is not valid UTF-8")
 	case strings.ContainsFunc(name, unicode.IsControl):
@@ -70,26 +69,26 @@ func CheckForeign(name string) error {
 	return nil
 }
 
-// Unmarked is name without characters that nobody sees and that are pasted along
-// with it: whoever types a name means the one without (RFC 4518, section 2.2).
-// New users have such a name. Older ones may have variation selectors in theirs, so
-// that a user is looked up as the name stands, and then without.
-func Unmarked(name string) string { return stringprep.StripInvisible(name) }
+// StripInvisible removes the invisible characters that are often pasted along with a username (RFC
+// 4518, section 2.2). New users are stored without them. Older names may contain variation
+// selectors, so a lookup tries the name as typed first, and then the stripped name.
+func StripInvisible(name string) string { return stringprep.StripInvisible(name) }
 
-// Same reports whether two texts name one user, however they were typed.
-func Same(a, b string) bool { return a == b || Key(Unmarked(a)) == Key(Unmarked(b)) }
+// SameName reports whether two usernames identify the same user, ignoring case, Unicode
+// normalization and invisible characters.
+func SameName(a, b string) bool { return a == b || Key(StripInvisible(a)) == Key(StripInvisible(b)) }
 
-// Key is the form under which names are stored and compared: two names with one key
-// are one user. It is part of the store's keys, which every member makes by itself:
-// it must give the same in every release. As a directory's caseIgnoreMatch prepares strings (RFC 4518), it is
-// compatibility-normalised, case-folded, without spaces at the ends and with
-// single spaces inside. Key of a key is that key.
+// Key returns the canonical form of a username, under which users are stored and compared. As for
+// LDAP's caseIgnoreMatch (RFC 4518), the name is NFKC-normalized, case-folded and trimmed, and
+// inner spaces are collapsed. Key is idempotent.
+//
+// Every member computes store keys from the result, so it must be the same in every release.
 func Key(name string) string {
-	if key, ok := plainKey(name); ok {
+	if key, ok := asciiKey(name); ok {
 		return key
 	}
-	// Folding can undo normal form and normal form can undo folding, so both
-	// run until nothing changes; three rounds are more than Unicode needs.
+	// Case folding and NFKC normalization can undo each other, so repeat both until the key is
+	// stable. Unicode needs fewer rounds than this limit.
 	key := name
 	for range 4 {
 		next := norm.NFKC.String(cases.Fold().String(norm.NFKC.String(key)))
@@ -101,9 +100,9 @@ func Key(name string) string {
 	return strings.Join(strings.Fields(key), " ")
 }
 
-// plainKey is Key for names of ASCII letters, digits and signs, which nearly
-// all are.
-func plainKey(name string) (string, bool) {
+// asciiKey is the fast path of Key. It returns false unless the name has only printable ASCII
+// characters and no spaces.
+func asciiKey(name string) (string, bool) {
 	for i := range len(name) {
 		if name[i] <= ' ' || name[i] >= 0x7f {
 			return "", false

@@ -10,49 +10,49 @@ import (
 	"sojourn/internal/realm"
 )
 
-// common are the passwords that are used most, in small letters, each between two line
-// ends: the first 3,000 of eight characters and more, and the first 1,000 of fewer. They
-// are from Mark Burnett's ten million passwords, which he released to the public domain,
-// in the order of zxcvbn-ts (github.com/zxcvbn-ts/zxcvbn, MIT licence).
+// commonPasswords lists the most frequently used passwords in lower case, each with a newline
+// before and after it: the top 3,000 of at least eight characters, and the top 1,000 shorter ones.
+// They come from Mark Burnett's ten million passwords, which he released to the public domain, as
+// ranked by zxcvbn-ts (github.com/zxcvbn-ts/zxcvbn, MIT license).
 //
 //go:embed common.txt
-var common string
+var commonPasswords string
 
-// product is a word that is guessed here sooner than elsewhere.
-const product = "sojourn"
+// productName is rejected as a password because it is an obvious guess on this server.
+const productName = "sojourn"
 
-// CheckNew judges a new password by the rules of its user's realm. name is the user's,
-// empty when it is not known yet. The error is ErrPassword and says what is wrong.
-func CheckNew(password Secret, name string, rules realm.PasswordPolicy) error {
+// CheckNewPassword validates a new password against the realm's password policy. name is the
+// username, or empty if it is not known yet. The error wraps ErrPassword and gives the reason.
+func CheckNewPassword(password Secret, name string, rules realm.PasswordPolicy) error {
 	if err := CheckPassword(password); err != nil {
 		return err
 	}
 	switch n := utf8.RuneCountInString(string(password)); {
 	case n < rules.MinLength:
 		return fmt.Errorf("%w: it is too short, use at least %d characters", ErrPassword, rules.MinLength)
-	case rules.RejectCommon && IsCommon(password, name):
+	case rules.RejectCommon && IsCommonPassword(password, name):
 		return fmt.Errorf("%w: it is a common password or the user's name, choose one that is harder to guess", ErrPassword)
 	}
 	return nil
 }
 
-// IsCommon reports whether a password is among those that are guessed first: the most
-// common ones, and the names of the user and of the product, with or without digits and
-// signs around them.
-func IsCommon(password Secret, name string) bool {
-	text := strings.ToLower(string(password))
-	if !strings.Contains(text, "\n") && strings.Contains(common, "\n"+text+"\n") {
+// IsCommonPassword reports whether a password is easy to guess: it is on the list of common
+// passwords, or it is the username or the product name, optionally surrounded by digits and
+// punctuation.
+func IsCommonPassword(password Secret, name string) bool {
+	lower := strings.ToLower(string(password))
+	if !strings.Contains(lower, "\n") && strings.Contains(commonPasswords, "\n"+lower+"\n") {
 		return true
 	}
 	notLetter := func(r rune) bool { return !unicode.IsLetter(r) }
-	word := strings.TrimFunc(text, notLetter)
+	word := strings.TrimFunc(lower, notLetter)
 	if word == "" {
 		return false
 	}
-	name = strings.ToLower(Unmarked(name))
-	mailbox, _, _ := strings.Cut(name, "@")
-	for _, own := range []string{product, name, mailbox} {
-		if text == own || word == strings.TrimFunc(own, notLetter) {
+	name = strings.ToLower(StripInvisible(name))
+	localPart, _, _ := strings.Cut(name, "@")
+	for _, guessable := range []string{productName, name, localPart} {
+		if lower == guessable || word == strings.TrimFunc(guessable, notLetter) {
 			return true
 		}
 	}

@@ -34,7 +34,7 @@ func TestNewPasswords(t *testing.T) {
 		"none, without rules":             {"", "ann", realm.PasswordPolicy{}, "it is empty"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			err := CheckNew(tt.password, tt.user, tt.rules)
+			err := CheckNewPassword(tt.password, tt.user, tt.rules)
 			if tt.want == "" {
 				if err != nil {
 					t.Error(err)
@@ -53,8 +53,8 @@ func TestNewPasswords(t *testing.T) {
 
 // The list is looked up by lines in small letters.
 func TestCommonPasswords(t *testing.T) {
-	lines := strings.Split(strings.Trim(common, "\n"), "\n")
-	if len(lines) < 3500 || common[0] != '\n' || common[len(common)-1] != '\n' {
+	lines := strings.Split(strings.Trim(commonPasswords, "\n"), "\n")
+	if len(lines) < 3500 || commonPasswords[0] != '\n' || commonPasswords[len(commonPasswords)-1] != '\n' {
 		t.Errorf("%d lines", len(lines))
 	}
 	for _, line := range lines {

@@ -8,111 +8,111 @@ import (
 	"time"
 )
 
-// Mark names something for as long as it is remembered: a journey, a guess, a
-// change. It is drawn from a hash.
-type Mark [16]byte
+// Digest is a 128-bit identifier derived from a hash. It identifies a login, a password guess, a
+// change or a version of an identity.
+type Digest [16]byte
 
-func (m Mark) String() string { return hex.EncodeToString(m[:]) }
+func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 
-// MarshalText writes hexadecimal digits.
-func (m Mark) MarshalText() ([]byte, error) { return hex.AppendEncode(nil, m[:]), nil }
+// MarshalText encodes the digest in hexadecimal.
+func (d Digest) MarshalText() ([]byte, error) { return hex.AppendEncode(nil, d[:]), nil }
 
-// UnmarshalText reads what MarshalText wrote.
-func (m *Mark) UnmarshalText(text []byte) error {
+// UnmarshalText decodes a digest from 32 hexadecimal digits.
+func (d *Digest) UnmarshalText(text []byte) error {
 	raw, err := hex.DecodeString(string(text))
-	if err == nil && len(raw) != len(m) {
+	if err == nil && len(raw) != len(d) {
 		err = hex.ErrLength
 	}
 	if err == nil {
-		copy(m[:], raw)
+		copy(d[:], raw)
 	}
 	return err
 }
 
-// Once is a change that a store makes once: asked again under the same key, it
-// changes nothing and returns what it would have returned the first time, as
-// far as its caller goes by it. The key is remembered until Until, which must
-// be the same each time.
+// Once wraps a change with an idempotency key. If the store receives the same Key again, it changes
+// nothing and returns a result that is equivalent, for the caller, to the first one. The key is
+// retained until Until, which must be the same in every retry.
 //
-// Only what counts is remembered: CountLogin, CountFailure, CountRetry, and a
-// Settle as Wrong. Every other change leaves the same, made once or twice, and
-// costs the store nothing beside itself.
+// Keys are stored only for changes that increment a counter: CountLogin, CountFailure, CountRetry,
+// and SettlePermit with the result Wrong. All other changes are already idempotent and need no
+// extra storage.
 type Once struct {
-	Key    Mark
+	Key    Digest
 	Until  time.Time
 	Change Change
 }
 
 func (c Once) apply(i Identity) Identity { return c.Change.apply(i) }
 
-// recalled is a change that takes notice of its key.
-type recalled interface {
-	// recall is what the change returns when it was made before, kept what it
-	// asked to keep, and now is stored.
-	recall(now Identity, kept []byte) Identity
+// replayable is a change that is not applied again if its idempotency key is already stored.
+type replayable interface {
+	// replay returns the result of a duplicate request, given the current identity and the result
+	// that was recorded with the idempotency key.
+	replay(current Identity, result []byte) Identity
 }
 
-// remembered is a change that leaves its key behind, and what recall needs.
-type remembered interface {
-	recalled
-	kept(after Identity) (kept []byte, ok bool)
+// recordable is a change that stores its idempotency key, together with the data that replay needs.
+type recordable interface {
+	replayable
+	recordResult(after Identity) (result []byte, ok bool)
 }
 
-// Kept is what is to be remembered of c, which left after behind; ok is false
-// when that is nothing, not even its key.
-func (c Once) Kept(after Identity) (kept []byte, ok bool) {
-	if r, is := c.Change.(remembered); is {
-		return r.kept(after)
+// RecordResult returns the data to store with the idempotency key, given the identity after the
+// change. If ok is false, the key need not be stored either.
+func (c Once) RecordResult(after Identity) (result []byte, ok bool) {
+	if r, implements := c.Change.(recordable); implements {
+		return r.recordResult(after)
 	}
 	return nil, false
 }
 
-// Recall is what c returns after its key was found, and what was kept with it.
-// ok is false for a change that is made again nevertheless.
-func (c Once) Recall(now Identity, kept []byte) (i Identity, ok bool) {
-	if r, is := c.Change.(recalled); is {
-		return r.recall(now, kept), true
+// Replay returns the response to a duplicate of c, given the current identity and the result stored
+// with the idempotency key. If ok is false, the caller must apply the change again.
+func (c Once) Replay(current Identity, result []byte) (i Identity, ok bool) {
+	if r, implements := c.Change.(replayable); implements {
+		return r.replay(current, result), true
 	}
-	return now, false
+	return current, false
 }
 
-func (CountLogin) kept(Identity) ([]byte, bool)           { return nil, true }
-func (CountLogin) recall(now Identity, _ []byte) Identity { return now }
+func (CountLogin) recordResult(Identity) ([]byte, bool)       { return nil, true }
+func (CountLogin) replay(current Identity, _ []byte) Identity { return current }
 
-//nolint:unparam // as the interface wants it
-func (c Settle) kept(Identity) ([]byte, bool) { return nil, c.Verdict == Wrong }
+//nolint:unparam // the recordable interface requires both results
+func (c SettlePermit) recordResult(Identity) ([]byte, bool) { return nil, c.Verdict == Wrong }
 
-func (Settle) recall(now Identity, _ []byte) Identity { return now }
+func (SettlePermit) replay(current Identity, _ []byte) Identity { return current }
 
-func (c CountRetry) kept(after Identity) ([]byte, bool) {
+func (c CountRetry) recordResult(after Identity) ([]byte, bool) {
 	return binary.AppendUvarint(nil, uint64(max(after.Retries[c.Node], 0))), true
 }
 
-func (c CountRetry) recall(now Identity, kept []byte) Identity {
-	count, _ := binary.Uvarint(kept)
-	now.Retries = maps.Clone(now.Retries)
-	if now.Retries == nil {
-		now.Retries = map[string]int{}
+func (c CountRetry) replay(current Identity, result []byte) Identity {
+	count, _ := binary.Uvarint(result)
+	current.Retries = maps.Clone(current.Retries)
+	if current.Retries == nil {
+		current.Retries = map[string]int{}
 	}
-	now.Retries[c.Node] = int(min(count, maxRetries)) //nolint:gosec // bounded
-	return now
+	current.Retries[c.Node] = int(min(count, maxRetries)) //nolint:gosec // the count is capped at maxRetries
+	return current
 }
 
-// standing is what a CountFailure left, as the journey's answer tells it.
-type standing struct {
+// lockoutResult is the lockout state after a CountFailure. It is stored as JSON with the
+// idempotency key, so that a retried login step gets the same response.
+type lockoutResult struct {
 	Failures Failures
 	Status   Status
 }
 
-func (CountFailure) kept(after Identity) ([]byte, bool) {
-	kept, err := json.Marshal(standing{after.Failures, after.Status})
-	return kept, err == nil
+func (CountFailure) recordResult(after Identity) ([]byte, bool) {
+	result, err := json.Marshal(lockoutResult{after.Failures, after.Status})
+	return result, err == nil
 }
 
-func (CountFailure) recall(now Identity, kept []byte) Identity {
-	var s standing
-	if json.Unmarshal(kept, &s) == nil {
-		now.Failures, now.Status = s.Failures, s.Status
+func (CountFailure) replay(current Identity, result []byte) Identity {
+	var s lockoutResult
+	if json.Unmarshal(result, &s) == nil {
+		current.Failures, current.Status = s.Failures, s.Status
 	}
-	return now
+	return current
 }

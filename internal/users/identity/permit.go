@@ -9,312 +9,337 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Under a lockout policy, a password or one-time code is checked only with a permit, which is taken in
-// the store before the check. Counted failures and permits together never exceed the limit, so parallel
-// guesses get no more checks than sequential ones. A correct guess returns the permit, a wrong one turns
-// it into a failure, and a permit whose result is lost expires.
+// Under a lockout policy, a password or one-time code is checked only with a permit: an attempt
+// that is reserved in the store before the check. Counted failures and permits together never
+// exceed the lockout threshold, so parallel guesses get no more checks than sequential ones. A
+// correct guess releases the permit, a wrong guess turns it into a failure, and a permit whose
+// result is lost expires.
 //
-// Members of release 0.3.0 count logins, not checks: their Settle has no Count, the permit stays Failed
-// and covers the login's later guesses, and the Failure node turns it into one failure.
+// Members of release 0.3.0 count logins instead of checks. Their SettlePermit has no Count, so the
+// permit stays Failed and covers the login's later guesses, and the Failure node turns it into one
+// failure.
 
-// Strangers is the realm of what guesses at names leave behind that no user has: a store
-// makes an identity there when it is changed first. No realm has this name.
-const Strangers realm.Name = "?"
+// PseudoRealm holds records that are stored like users but are not accounts: failure counters for
+// unknown usernames and one-time codes, and revocation markers of LDAP users. The store creates
+// such a record on its first update. No real realm can have this name.
+const PseudoRealm realm.Name = "?"
 
-// Guess says for which journey, and under which rule, a password is checked.
-// The zero Guess is a check that nothing limits.
+// Guess describes one attempt to enter a password or code: the login that makes it and the lockout
+// policy that applies. The zero Guess is not subject to lockout.
 type Guess struct {
-	Journey Mark
+	Journey Digest
 	Attempt Attempt
-	// Key names the guess: whoever checks the same answers again has the same.
-	// Until is when nobody can any more.
-	Key    Mark
+	// Key is the idempotency key of the guess: a retry with the same answers has the same key.
+	// Until is the time after which no retry is possible.
+	Key    Digest
 	Until  time.Time
 	Policy realm.Lockout
-	// Place is where the guess comes from, as PlaceOf has it; empty: nobody knows.
-	Place string
-	// Authenticator is the counter that a wrong guess counts against.
+	// ClientAddress is the RateLimitKey of the client's IP address, or empty if that is unknown.
+	ClientAddress string
+	// Authenticator selects the failure counter that a wrong guess increments.
 	Authenticator Authenticator
-	// Defer, if set, receives the release of a correct password's permit instead of the store, so that
-	// it can share a log entry with the new session.
+	// Defer, if set, lets the caller release the permit after a correct password, so that the
+	// release can share a Raft log entry with the new session.
 	Defer func(Release)
 }
 
-// Authenticator names a counter of failed attempts. Each account has its own of each.
+// Authenticator names a counter of failed attempts. Each account has a separate counter for each
+// kind of authenticator.
 type Authenticator string
 
-// The counters.
+// The kinds of authenticators, each with a separate failure counter.
 const (
 	PasswordAuthenticator Authenticator = ""
 	TOTPAuthenticator     Authenticator = "totp"
 	RecoveryAuthenticator Authenticator = "recoveryCode"
 	EmailAuthenticator    Authenticator = "emailCode"
 	SMSAuthenticator      Authenticator = "smsCode"
-	// OtherCodeAuthenticator counts one-time codes that were not sent to the account's own address or
-	// number. Entering one of those correctly must not clear the failures of the others.
+	// OtherCodeAuthenticator counts one-time codes that were not sent to the account's own email
+	// address or phone number. Entering such a code correctly must not reset the other counters.
 	OtherCodeAuthenticator Authenticator = "otherCode"
 	QuestionsAuthenticator Authenticator = "questions"
 )
 
-// CodeAuthenticators returns all counters but the password's.
+// CodeAuthenticators returns all kinds of authenticators except the password.
 func CodeAuthenticators() []Authenticator {
 	return []Authenticator{TOTPAuthenticator, RecoveryAuthenticator, EmailAuthenticator, SMSAuthenticator, OtherCodeAuthenticator, QuestionsAuthenticator}
 }
 
 // Limits for one-time codes in realms whose lockout policy is off or more lenient.
 const (
-	maxCodeFailures = 10
-	codeLock        = 5 * time.Minute
+	maxCodeFailures  = 10
+	codeLockDuration = 5 * time.Minute
 )
 
 // CodePolicy returns the lockout policy for one-time codes in a realm. It is always enabled, counts
 // consecutive failures without a time window, and at least doubles each lock: a code has too few digits
 // to allow a steady rate of guesses.
 func CodePolicy(p realm.Lockout) realm.Lockout {
-	codes := realm.Lockout{Enabled: true, Failures: maxCodeFailures, Duration: codeLock, Multiplier: 2}
+	codes := realm.Lockout{Enabled: true, Failures: maxCodeFailures, Duration: codeLockDuration, Multiplier: 2}
 	if p.Enabled && p.Failures > 0 {
 		codes.Failures, codes.Duration, codes.Multiplier = min(p.Failures, maxCodeFailures), cmp.Or(p.Duration, time.Hour), max(p.Multiplier, 2)
 	}
 	return codes
 }
 
-// Release is the pending return of a permit after a correct password.
+// Release is a deferred request to release a permit (a reserved password attempt) after a correct
+// password.
 type Release struct {
 	Realm  realm.Name
 	User   string
-	Settle Settle
-	// Done must be called exactly once. stored reports whether Settle was written. If it was not, Done
-	// writes it in the background.
+	Settle SettlePermit
+	// Done must be called exactly once. stored specifies whether the caller wrote the Settle
+	// change. If it did not, Done writes the change in the background.
 	Done func(stored bool)
 }
 
-// PlaceOf is the part of a client's address that stands for one connection: an IPv6
-// network of 64 bits, in which each device picks addresses of its own, or an IPv4 address.
-func PlaceOf(client string) string {
-	addr, err := netip.ParseAddr(client)
+// RateLimitKey returns the key under which a client's IP address is rate limited: an IPv4 address
+// itself, or the /64 prefix of an IPv6 address, because a client can choose any address in its /64.
+// It returns "" for an invalid address.
+func RateLimitKey(clientIP string) string {
+	addr, err := netip.ParseAddr(clientIP)
 	if err != nil {
 		return ""
 	}
 	if addr = addr.Unmap().WithZone(""); addr.Is4() {
 		return addr.String()
 	}
-	network, _ := addr.Prefix(64) // it has as many bits
+	network, _ := addr.Prefix(64) // cannot fail: an IPv6 address has more than 64 bits
 	return network.String()
 }
 
-// Attempt says which answers of a journey a guess came with: those to a step.
+// Attempt identifies the submission that contained a guess: the step of the login, and a digest of
+// the answers submitted for that step.
 type Attempt struct {
 	Step    uint32 `json:"step"`
-	Answers Mark   `json:"answers"`
+	Answers Digest `json:"answers"`
 }
 
-// follows reports whether a may come after b in the course of one journey: a
-// later step does, and so does another check of the same answers. Other answers
-// to the same step were given beside it.
+// follows reports whether attempt a is a later step of the login than b, or a retry of b. Different
+// answers to the same step are parallel guesses, so neither follows the other.
 func (a Attempt) follows(b Attempt) bool { return a.Step > b.Step || a == b }
 
-// Limited reports whether the check needs a permit.
-func (g Guess) Limited() bool { return g.Policy.Enabled && g.Policy.Failures > 0 }
+// NeedsPermit reports whether lockout is enabled for the guess, so that an attempt must be reserved
+// before the check.
+func (g Guess) NeedsPermit() bool { return g.Policy.Enabled && g.Policy.Failures > 0 }
 
-// Permit is a journey's right to have passwords of one user checked.
+// Permit is a password attempt that one login has reserved for one user. It counts toward the
+// lockout threshold until it is released or expires.
 type Permit struct {
-	Journey Mark `json:"journey"`
+	Journey Digest `json:"journey"`
 	Attempt
-	// Run is the attempt that is under way, zero when none is.
-	Run uint64 `json:"run,omitempty"`
-	// Checks counts what was computed, perhaps, and is not among the failures:
-	// one, and one more for each check whose verdict was lost, and for each of
-	// other answers to the same step.
+	// CheckID identifies the password check in progress, and is zero if there is none.
+	CheckID uint64 `json:"run,omitempty"`
+	// Checks is the number of password checks that may have run but are not counted as failures. It
+	// starts at one, and grows with each check whose result was lost and each parallel guess at the
+	// same step.
 	Checks int `json:"checks"`
-	// Failed says that the journey gave a wrong password.
+	// Failed is true if the login submitted a wrong password that is not yet counted as a failure.
 	Failed bool `json:"failed,omitempty"`
-	// Near says that the guess came from a place that the user is known at.
-	Near  bool      `json:"near,omitempty"`
-	Until time.Time `json:"until"`
+	// FromKnownAddress is true if the guess came from one of the user's KnownAddresses.
+	FromKnownAddress bool      `json:"near,omitempty"`
+	Until            time.Time `json:"until"`
 }
 
-// CheckTime is how long a permit is kept for an attempt that nothing is heard
-// of. A check begins within it, or not at all.
-const CheckTime = time.Minute
+// PermitTTL is how long a permit is retained if no result is reported. A password check must start
+// within this time.
+const PermitTTL = time.Minute
 
-// MaxPermits is how many permits a user has at most, whatever the limit: they
-// are part of a record that has to stay small.
+// MaxPermits limits the permits per user regardless of the lockout threshold, to keep the user's
+// record small.
 const MaxPermits = 256
 
-// maxKnown is how many places a user is known at: an office, a home, a phone.
-const maxKnown = 4
+// maxKnownAddresses limits Identity.KnownAddresses. It is enough for an office, a home and a phone.
+const maxKnownAddresses = 4
 
-// Reserve takes a permit for one attempt at a guess, for CheckTime; Permission
-// tells what came of it. The store makes it under the guess's key (Once), so that a guess that
-// was found wrong needs no second check.
-type Reserve struct {
-	Journey Mark
+// ReservePermit is a change that reserves one password attempt for PermitTTL. Its Result method
+// reports whether that succeeded. The change is wrapped in Once with the guess's key, so a guess
+// that is known to be wrong is not checked again.
+type ReservePermit struct {
+	Journey Digest
 	Attempt Attempt
-	Run     uint64 // of this attempt alone, not zero
+	Run     uint64 // unique, nonzero ID of this password check
 	At      time.Time
 	Policy  realm.Lockout
-	Place   string `json:",omitempty"`
+	// Place is the client address of the guess (see RateLimitKey), or empty if it is unknown.
+	Place string `json:",omitempty"`
 }
 
-// Permission is what came of a Reserve.
-type Permission int
+// ReserveResult is the outcome of a ReservePermit change.
+type ReserveResult int
 
-// Permissions.
+// The outcomes of reserving a password attempt.
 const (
-	Full    Permission = iota // other journeys have all permits: try again
-	Granted                   // check the password
-	Refused                   // the account is locked or inactive
-	Known                     // this guess was found wrong before
+	PermitsExhausted ReserveResult = iota // other logins hold all permits; try again later
+	PermitGranted                         // the caller may check the password
+	PermitRefused                         // the account is locked or inactive
+	KnownWrong                            // the same guess was already checked and was wrong
 )
 
-// Settle records the result of a check. A wrong guess is remembered under the guess's key.
-type Settle struct {
-	Journey Mark
+// SettlePermit is a change that records the result of a password check and ends its reservation. A
+// wrong guess is stored under the guess's idempotency key.
+type SettlePermit struct {
+	Journey Digest
+	// Run is the ID of the password check, as given in ReservePermit.
 	Run     uint64
-	Verdict Settlement
-	// Until is how long the permit of a wrong guess is kept if there is no Count.
+	Verdict CheckResult
+	// Until is when the permit of a wrong guess expires. It applies only if Count is nil.
 	Until time.Time
+	// Place is the client address that a correct password adds to the user's KnownAddresses.
 	Place string `json:",omitempty"`
-	// Count counts a wrong guess as a failure at once. A leader of release 0.3.0 ignores it.
+	// Count, if set, records a wrong guess as a failure immediately. A leader that runs release
+	// 0.3.0 ignores it.
 	Count *CountFailure `json:",omitempty"`
 }
 
-// Counted reports whether the stored identity shows that c's wrong guess was counted.
-func (c Settle) Counted(stored Identity) bool {
-	n := permitOf(stored.Permits, c.Journey)
+// WasCounted reports whether the store counted c's wrong guess as a failure, given the identity
+// after the change. A leader that runs release 0.3.0 only marks the permit as Failed.
+func (c SettlePermit) WasCounted(stored Identity) bool {
+	n := permitIndex(stored.Permits, c.Journey)
 	return n < 0 || !stored.Permits[n].Failed
 }
 
-// Settlement is how an attempt ended.
-type Settlement int
+// CheckResult is the outcome of a password check that held a permit.
+type CheckResult int
 
-// Settlements.
+// The outcomes of a password check.
 const (
-	Undone Settlement = iota // nothing was computed
-	Right
+	NotChecked CheckResult = iota // the password was not verified, so the attempt is not used up
+	Correct
 	Wrong
 )
 
-// near reports whether the guess comes from where the user is known, and is not kept out by
-// an administrator: a lock is for other places then, and this one has a limit of its own.
-func (c Reserve) near(i Identity) bool {
-	return i.Status != Inactive && slices.Contains(i.Known, c.Place)
+// isFromKnownAddress reports whether the guess comes from an address where the user has logged in
+// before, and the account is not inactive. A temporary lock does not block such guesses; they have
+// a separate limit.
+func (c ReservePermit) isFromKnownAddress(i Identity) bool {
+	return i.Status != Inactive && slices.Contains(i.KnownAddresses, c.Place)
 }
 
-func (c Reserve) apply(i Identity) Identity {
-	locked, near := i.Locked(c.At), c.near(i)
-	if locked && !near {
+// apply reserves an attempt for the login. It returns the identity unchanged if the account is
+// locked for this client or no attempts are left.
+func (c ReservePermit) apply(i Identity) Identity {
+	locked, fromKnownAddress := i.Locked(c.At), c.isFromKnownAddress(i)
+	if locked && !fromKnownAddress {
 		return i
 	}
-	permits := running(i.Permits, c.At)
-	// There may be more failures than the policy allows now: the next one locks.
-	held := min(i.Failures.within(c.Policy, c.At), c.Policy.Failures-1) + checks(permits)
+	permits := unexpiredPermits(i.Permits, c.At)
+	// Cap the failures below the threshold, which may have been lowered since they were counted.
+	// One attempt then remains, and its failure locks the account.
+	usedAttempts := min(i.Failures.countInWindow(c.Policy, c.At), c.Policy.Failures-1) + countChecks(permits)
 	if locked {
-		held = i.Failures.Near + checks(slices.DeleteFunc(slices.Clone(permits), func(p Permit) bool { return !p.Near }))
+		usedAttempts = i.Failures.FromKnownAddresses + countChecks(slices.DeleteFunc(slices.Clone(permits), func(p Permit) bool { return !p.FromKnownAddress }))
 	}
-	n := permitOf(permits, c.Journey)
+	n := permitIndex(permits, c.Journey)
 	switch {
-	case n >= 0 && permits[n].Run == c.Run: // granted before
+	case n >= 0 && permits[n].CheckID == c.Run: // this is a retry, and the permit is already granted
 		return i
-	case n >= 0 && permits[n].Failed && permits[n].Run == 0 && c.Attempt.follows(permits[n].Attempt):
-		// The next guess of a journey that will be counted once.
-	case held >= c.Policy.Failures, n < 0 && len(permits) >= MaxPermits:
+	case n >= 0 && permits[n].Failed && permits[n].CheckID == 0 && c.Attempt.follows(permits[n].Attempt):
+		// The login reuses its failed permit for its next guess, because release 0.3.0 counts one
+		// failure per login.
+	case usedAttempts >= c.Policy.Failures, n < 0 && len(permits) >= MaxPermits:
 		return i
-	case n >= 0: // the check before it may have told as much
+	case n >= 0: // the login's previous check may have tested a password too, so it still counts
 		permits[n].Checks++
 	default:
 		permits = append(permits, Permit{Journey: c.Journey, Checks: 1})
 		n = len(permits) - 1
 	}
-	permits[n].Run, permits[n].Attempt, permits[n].Near = c.Run, c.Attempt, near
-	permits[n].Until = later(permits[n].Until, c.At.Add(CheckTime))
+	permits[n].CheckID, permits[n].Attempt, permits[n].FromKnownAddress = c.Run, c.Attempt, fromKnownAddress
+	permits[n].Until = maxTime(permits[n].Until, c.At.Add(PermitTTL))
 	i.Permits = permits
 	return i
 }
 
-// Permission reads from what is stored after c what came of it.
-func (c Reserve) Permission(i Identity) Permission {
-	n := permitOf(i.Permits, c.Journey)
+// Result reports whether the permit was granted, given the identity that the store returned after
+// applying c.
+func (c ReservePermit) Result(i Identity) ReserveResult {
+	n := permitIndex(i.Permits, c.Journey)
 	switch {
 	case n >= 0 && i.Permits[n].Checks == 0:
-		return Known
-	case i.Locked(c.At) && !c.near(i):
-		return Refused
-	case n >= 0 && i.Permits[n].Run == c.Run:
-		return Granted
+		return KnownWrong
+	case i.Locked(c.At) && !c.isFromKnownAddress(i):
+		return PermitRefused
+	case n >= 0 && i.Permits[n].CheckID == c.Run:
+		return PermitGranted
 	case i.Locked(c.At):
-		return Refused
+		return PermitRefused
 	}
-	return Full
+	return PermitsExhausted
 }
 
-// recall tells Permission that the guess is known to be wrong.
-func (c Reserve) recall(now Identity, _ []byte) Identity {
-	now.Permits = []Permit{{Journey: c.Journey}}
-	return now
+// replay handles a guess that was already found wrong. It returns a permit with zero Checks, which
+// Result reports as KnownWrong.
+func (c ReservePermit) replay(current Identity, _ []byte) Identity {
+	current.Permits = []Permit{{Journey: c.Journey}}
+	return current
 }
 
-func (c Settle) apply(i Identity) Identity {
-	n := permitOf(i.Permits, c.Journey)
-	mine := n >= 0 && i.Permits[n].Run == c.Run // else it has expired, or another attempt has it
+// apply ends the check. A wrong guess becomes a failure. A correct guess releases the permit and
+// adds the client address to the user's KnownAddresses.
+func (c SettlePermit) apply(i Identity) Identity {
+	n := permitIndex(i.Permits, c.Journey)
+	ownsPermit := n >= 0 && i.Permits[n].CheckID == c.Run // false if the permit has expired or another check has taken it over
 	if c.Verdict == Wrong && c.Count != nil {
 		count := *c.Count
-		if mine {
+		if ownsPermit {
 			count.Journey = c.Journey
 		}
 		return count.apply(i)
 	}
-	if !mine {
+	if !ownsPermit {
 		return i
 	}
 	permits := slices.Clone(i.Permits)
 	p := &permits[n]
-	p.Run = 0
+	p.CheckID = 0
 	switch c.Verdict {
 	case Wrong:
-		p.Failed, p.Until = true, later(p.Until, c.Until)
-	case Right:
+		p.Failed, p.Until = true, maxTime(p.Until, c.Until)
+	case Correct:
 		p.Checks = 0
-		if p.Near {
-			// The lock was about others. The user's own failures count on: who knows the password
-			// may be guessing at a second factor.
-			i.Failures.Until, i.Failures.Count = time.Time{}, i.Failures.Near
+		if p.FromKnownAddress {
+			// Lift the lock, which guesses from other addresses caused. Keep the failures from
+			// known addresses, because an attacker who has the password may be guessing a second
+			// factor.
+			i.Failures.Until, i.Failures.Count = time.Time{}, i.Failures.FromKnownAddresses
 		}
-		if c.Place != "" && (len(i.Known) == 0 || i.Known[0] != c.Place) {
-			others := slices.DeleteFunc(slices.Clone(i.Known), func(place string) bool { return place == c.Place })
-			i.Known = append([]string{c.Place}, others[:min(len(others), maxKnown-1)]...)
+		if c.Place != "" && (len(i.KnownAddresses) == 0 || i.KnownAddresses[0] != c.Place) {
+			others := slices.DeleteFunc(slices.Clone(i.KnownAddresses), func(address string) bool { return address == c.Place })
+			i.KnownAddresses = append([]string{c.Place}, others[:min(len(others), maxKnownAddresses-1)]...)
 		}
-	case Undone:
-		if !p.Failed { // else the attempt had what the wrong one before it left
+	case NotChecked:
+		if !p.Failed { // a failed permit was reused without incrementing Checks
 			p.Checks--
 		}
 	}
-	i.Permits = spent(permits, n)
+	i.Permits = removeIfUnused(permits, n)
 	return i
 }
 
-func later(a, b time.Time) time.Time {
+func maxTime(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
 	}
 	return a
 }
 
-// released is permits after a journey has come to its end, which makes one of
-// its checks a failure, or none. Those whose verdict was lost stay.
-func released(permits []Permit, journey Mark) []Permit {
-	n := permitOf(permits, journey)
+// releasePermit returns the permits after a login has ended, with one check removed from that
+// login's permit. Checks whose result was lost stay reserved.
+func releasePermit(permits []Permit, journeyID Digest) []Permit {
+	n := permitIndex(permits, journeyID)
 	if n < 0 {
 		return permits
 	}
 	permits = slices.Clone(permits)
-	permits[n].Run, permits[n].Failed = 0, false
+	permits[n].CheckID, permits[n].Failed = 0, false
 	permits[n].Checks--
-	return spent(permits, n)
+	return removeIfUnused(permits, n)
 }
 
-// spent takes the nth permit away when it stands for no check any more.
-func spent(permits []Permit, n int) []Permit {
+// removeIfUnused deletes permits[n] if it no longer reserves any check. It returns nil instead of
+// an empty slice.
+func removeIfUnused(permits []Permit, n int) []Permit {
 	if permits[n].Checks <= 0 {
 		permits = slices.Delete(permits, n, n+1)
 	}
@@ -324,23 +349,25 @@ func spent(permits []Permit, n int) []Permit {
 	return permits
 }
 
-func running(permits []Permit, at time.Time) []Permit {
+func unexpiredPermits(permits []Permit, at time.Time) []Permit {
 	return slices.DeleteFunc(slices.Clone(permits), func(p Permit) bool { return !at.Before(p.Until) })
 }
 
-func permitOf(permits []Permit, journey Mark) int {
-	return slices.IndexFunc(permits, func(p Permit) bool { return p.Journey == journey })
+func permitIndex(permits []Permit, journeyID Digest) int {
+	return slices.IndexFunc(permits, func(p Permit) bool { return p.Journey == journeyID })
 }
 
-func checks(permits []Permit) (n int) {
+// countChecks returns the total number of password attempts that the permits reserve.
+func countChecks(permits []Permit) (n int) {
 	for _, p := range permits {
 		n += p.Checks
 	}
 	return n
 }
 
-// within is how many failures count at a time.
-func (f Failures) within(p realm.Lockout, at time.Time) int {
+// countInWindow returns the number of failures that count toward lockout at the given time. It is
+// zero once the policy's failure window has passed.
+func (f Failures) countInWindow(p realm.Lockout, at time.Time) int {
 	if p.Window > 0 && at.Sub(f.Since) > p.Window {
 		return 0
 	}

@@ -15,20 +15,20 @@ import (
 // what Once asks it to.
 type store struct {
 	now  Identity
-	made map[Mark][]byte
+	made map[Digest][]byte
 }
 
-func newStore() *store { return &store{now: Identity{Name: "demo"}, made: map[Mark][]byte{}} }
+func newStore() *store { return &store{now: Identity{Name: "demo"}, made: map[Digest][]byte{}} }
 
 func (s *store) update(c Change) Identity {
 	once, keyed := c.(Once)
 	if kept, made := s.made[once.Key]; keyed && made {
-		if i, ok := once.Recall(s.now, kept); ok {
+		if i, ok := once.Replay(s.now, kept); ok {
 			return i
 		}
 	}
 	s.now = Apply(s.now, c)
-	if kept, ok := once.Kept(s.now); keyed && ok {
+	if kept, ok := once.RecordResult(s.now); keyed && ok {
 		s.made[once.Key] = kept
 	}
 	return s.now
@@ -36,20 +36,20 @@ func (s *store) update(c Change) Identity {
 
 // guesser is a journey with one guess, which any number of attempts may check.
 type guesser struct {
-	journey, key Mark
+	journey, key Digest
 	attempt      Attempt
 	right        bool
 	runs         []uint64 // granted attempts whose verdict the store has not heard
 	ended        bool
 }
 
-func (g *guesser) reserve(s *store, p realm.Lockout, run uint64, at time.Time) Permission {
-	c := Reserve{Journey: g.journey, Attempt: g.attempt, Run: run, At: at, Policy: p}
-	return c.Permission(s.update(Once{Key: g.key, Change: c}))
+func (g *guesser) reserve(s *store, p realm.Lockout, run uint64, at time.Time) ReserveResult {
+	c := ReservePermit{Journey: g.journey, Attempt: g.attempt, Run: run, At: at, Policy: p}
+	return c.Result(s.update(Once{Key: g.key, Change: c}))
 }
 
-func (g *guesser) settle(s *store, run uint64, verdict Settlement) {
-	s.update(Once{Key: g.key, Change: Settle{Journey: g.journey, Run: run, Verdict: verdict, Until: noon().Add(time.Hour)}})
+func (g *guesser) settle(s *store, run uint64, verdict CheckResult) {
+	s.update(Once{Key: g.key, Change: SettlePermit{Journey: g.journey, Run: run, Verdict: verdict, Until: noon().Add(time.Hour)}})
 }
 
 func (g *guesser) fail(s *store, p realm.Lockout, at time.Time) {
@@ -71,7 +71,7 @@ func TestChecksNeverExceedTheLimit(t *testing.T) {
 		s, at := newStore(), noon()
 		journeys := make([]*guesser, 8)
 		for i := range journeys {
-			journeys[i] = &guesser{journey: Mark{byte(i)}, key: Mark{byte(i), 1}}
+			journeys[i] = &guesser{journey: Digest{byte(i)}, key: Digest{byte(i), 1}}
 		}
 		checked, run := 0, uint64(0)
 		for range rapid.IntRange(1, 60).Draw(rt, "steps") {
@@ -81,14 +81,14 @@ func TestChecksNeverExceedTheLimit(t *testing.T) {
 			case what < 3 && !g.ended:
 				run++
 				switch g.reserve(s, policy, run, at) {
-				case Granted:
+				case PermitGranted:
 					checked++
 					g.runs = append(g.runs, run)
-				case Known:
+				case KnownWrong:
 					if rapid.Bool().Draw(rt, "goes on") {
 						g.fail(s, policy, at)
 					}
-				case Refused, Full:
+				case PermitRefused, PermitsExhausted:
 				}
 			case what == 3 && len(g.runs) > 0:
 				n := rapid.IntRange(0, len(g.runs)-1).Draw(rt, "run")
@@ -97,7 +97,7 @@ func TestChecksNeverExceedTheLimit(t *testing.T) {
 			case what == 4 && len(g.runs) > 0: // its verdict is lost, or late
 				g.fail(s, policy, at)
 			}
-			if held := s.now.Failures.Count + checks(s.now.Permits); s.now.Failures.Until.IsZero() && held > policy.Failures {
+			if held := s.now.Failures.Count + countChecks(s.now.Permits); s.now.Failures.Until.IsZero() && held > policy.Failures {
 				rt.Fatalf("%d held of %d: %+v", held, policy.Failures, s.now)
 			}
 		}
@@ -114,7 +114,7 @@ func TestRightPasswordsAllPass(t *testing.T) {
 		s := newStore()
 		waiting := make([]*guesser, 12)
 		for i := range waiting {
-			waiting[i] = &guesser{journey: Mark{byte(i)}, key: Mark{byte(i), 1}, right: true}
+			waiting[i] = &guesser{journey: Digest{byte(i)}, key: Digest{byte(i), 1}, right: true}
 		}
 		var checking []*guesser
 		for run := uint64(1); len(waiting)+len(checking) > 0; run++ {
@@ -122,17 +122,17 @@ func TestRightPasswordsAllPass(t *testing.T) {
 				n := rapid.IntRange(0, len(waiting)-1).Draw(rt, "who")
 				g := waiting[n]
 				switch p := g.reserve(s, policy, run, noon()); {
-				case p == Granted:
+				case p == PermitGranted:
 					g.runs = []uint64{run}
 					checking = append(checking, g)
 					waiting = append(waiting[:n:n], waiting[n+1:]...)
-				case p != Full || len(checking) < policy.Failures:
+				case p != PermitsExhausted || len(checking) < policy.Failures:
 					rt.Fatalf("%v with %d of %d permits taken", p, len(checking), policy.Failures)
 				}
 				continue
 			}
 			n := rapid.IntRange(0, len(checking)-1).Draw(rt, "done")
-			checking[n].settle(s, checking[n].runs[0], Right)
+			checking[n].settle(s, checking[n].runs[0], Correct)
 			checking = append(checking[:n:n], checking[n+1:]...)
 		}
 		if !reflect.DeepEqual(s.now, Identity{Name: "demo"}) {
@@ -143,8 +143,8 @@ func TestRightPasswordsAllPass(t *testing.T) {
 
 func TestPermits(t *testing.T) {
 	policy := realm.Lockout{Enabled: true, Failures: 2, Window: 5 * time.Minute}
-	one, other := &guesser{journey: Mark{1}, key: Mark{1, 1}}, &guesser{journey: Mark{2}, key: Mark{2, 1}}
-	expect := func(t *testing.T, got, want Permission) {
+	one, other := &guesser{journey: Digest{1}, key: Digest{1, 1}}, &guesser{journey: Digest{2}, key: Digest{2, 1}}
+	expect := func(t *testing.T, got, want ReserveResult) {
 		t.Helper()
 		if got != want {
 			t.Fatalf("permission %d, want %d", got, want)
@@ -152,40 +152,40 @@ func TestPermits(t *testing.T) {
 	}
 	t.Run("a journey keeps its permit for its next guess", func(t *testing.T) {
 		s := newStore()
-		expect(t, one.reserve(s, policy, 1, noon()), Granted)
+		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		one.settle(s, 1, Wrong)
-		expect(t, other.reserve(s, policy, 2, noon()), Granted)
-		next := &guesser{journey: one.journey, key: Mark{1, 2}, attempt: Attempt{Step: 1}}
-		expect(t, next.reserve(s, policy, 3, noon()), Granted)
-		next.settle(s, 3, Right)
+		expect(t, other.reserve(s, policy, 2, noon()), PermitGranted)
+		next := &guesser{journey: one.journey, key: Digest{1, 2}, attempt: Attempt{Step: 1}}
+		expect(t, next.reserve(s, policy, 3, noon()), PermitGranted)
+		next.settle(s, 3, Correct)
 		if len(s.now.Permits) != 1 {
 			t.Errorf("permits = %+v", s.now.Permits)
 		}
 	})
 	t.Run("the next guess pays for what is lost of it", func(t *testing.T) {
 		s := newStore()
-		expect(t, one.reserve(s, policy, 1, noon()), Granted)
+		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		one.settle(s, 1, Wrong)
-		next := &guesser{journey: one.journey, key: Mark{1, 2}, attempt: Attempt{Step: 1}}
-		expect(t, next.reserve(s, policy, 2, noon()), Granted)
-		expect(t, other.reserve(s, policy, 3, noon()), Granted)
-		expect(t, next.reserve(s, policy, 4, noon()), Full)
+		next := &guesser{journey: one.journey, key: Digest{1, 2}, attempt: Attempt{Step: 1}}
+		expect(t, next.reserve(s, policy, 2, noon()), PermitGranted)
+		expect(t, other.reserve(s, policy, 3, noon()), PermitGranted)
+		expect(t, next.reserve(s, policy, 4, noon()), PermitsExhausted)
 	})
 	t.Run("other answers to the same step pay for themselves", func(t *testing.T) {
 		s := newStore()
-		expect(t, one.reserve(s, policy, 1, noon()), Granted)
+		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		one.settle(s, 1, Wrong)
-		same := &guesser{journey: one.journey, key: Mark{1, 2}}
-		expect(t, same.reserve(s, policy, 2, noon()), Granted)
+		same := &guesser{journey: one.journey, key: Digest{1, 2}}
+		expect(t, same.reserve(s, policy, 2, noon()), PermitGranted)
 		same.settle(s, 2, Wrong)
-		if checks(s.now.Permits) != 1 {
+		if countChecks(s.now.Permits) != 1 {
 			t.Errorf("two checks of the same answers: %+v", s.now.Permits)
 		}
-		beside := &guesser{journey: one.journey, key: Mark{1, 3}, attempt: Attempt{Answers: Mark{1}}}
-		expect(t, beside.reserve(s, policy, 3, noon()), Granted)
+		beside := &guesser{journey: one.journey, key: Digest{1, 3}, attempt: Attempt{Answers: Digest{1}}}
+		expect(t, beside.reserve(s, policy, 3, noon()), PermitGranted)
 		beside.settle(s, 3, Wrong)
-		expect(t, one.reserve(s, policy, 4, noon()), Known)
-		expect(t, other.reserve(s, policy, 5, noon()), Full)
+		expect(t, one.reserve(s, policy, 4, noon()), KnownWrong)
+		expect(t, other.reserve(s, policy, 5, noon()), PermitsExhausted)
 		one.fail(s, policy, noon())
 		beside.fail(s, policy, noon())
 		if s.now.Status != Inactive || s.now.Permits != nil {
@@ -195,8 +195,8 @@ func TestPermits(t *testing.T) {
 	t.Run("three wrong guesses of a journey are one failure", func(t *testing.T) {
 		s := newStore()
 		for n := range byte(3) {
-			g := &guesser{journey: Mark{1}, key: Mark{1, n + 1}, attempt: Attempt{Step: uint32(n)}}
-			expect(t, g.reserve(s, policy, uint64(n)+1, noon()), Granted)
+			g := &guesser{journey: Digest{1}, key: Digest{1, n + 1}, attempt: Attempt{Step: uint32(n)}}
+			expect(t, g.reserve(s, policy, uint64(n)+1, noon()), PermitGranted)
 			g.settle(s, uint64(n)+1, Wrong)
 		}
 		one.fail(s, policy, noon())
@@ -206,8 +206,8 @@ func TestPermits(t *testing.T) {
 	})
 	t.Run("a check that was not made costs nothing", func(t *testing.T) {
 		s := newStore()
-		expect(t, one.reserve(s, policy, 1, noon()), Granted)
-		one.settle(s, 1, Undone)
+		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
+		one.settle(s, 1, NotChecked)
 		if s.now.Permits != nil {
 			t.Errorf("permits = %+v", s.now.Permits)
 		}
@@ -215,64 +215,64 @@ func TestPermits(t *testing.T) {
 	t.Run("the same attempt asks again", func(t *testing.T) {
 		s := newStore()
 		for range 5 {
-			expect(t, one.reserve(s, policy, 1, noon()), Granted)
+			expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		}
-		if checks(s.now.Permits) != 1 {
+		if countChecks(s.now.Permits) != 1 {
 			t.Errorf("permits = %+v", s.now.Permits)
 		}
 	})
 	t.Run("a lost verdict is kept until it expires", func(t *testing.T) {
 		s := newStore()
-		expect(t, one.reserve(s, policy, 1, noon()), Granted)
-		expect(t, one.reserve(s, policy, 2, noon()), Granted)
-		expect(t, other.reserve(s, policy, 3, noon()), Full)
+		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
+		expect(t, one.reserve(s, policy, 2, noon()), PermitGranted)
+		expect(t, other.reserve(s, policy, 3, noon()), PermitsExhausted)
 		one.settle(s, 2, Wrong)
 		one.fail(s, policy, noon())
-		expect(t, other.reserve(s, policy, 4, noon().Add(2*time.Minute)), Full)
-		expect(t, other.reserve(s, policy, 5, noon().Add(time.Hour)), Granted)
+		expect(t, other.reserve(s, policy, 4, noon().Add(2*time.Minute)), PermitsExhausted)
+		expect(t, other.reserve(s, policy, 5, noon().Add(time.Hour)), PermitGranted)
 	})
 	t.Run("a check that nothing is heard of is kept for its time", func(t *testing.T) {
 		s := newStore()
-		expect(t, one.reserve(s, policy, 1, noon()), Granted)
-		expect(t, one.reserve(s, policy, 2, noon().Add(time.Second)), Granted)
-		expect(t, other.reserve(s, policy, 3, noon().Add(CheckTime)), Full)
-		expect(t, other.reserve(s, policy, 4, noon().Add(CheckTime+time.Second)), Granted)
+		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
+		expect(t, one.reserve(s, policy, 2, noon().Add(time.Second)), PermitGranted)
+		expect(t, other.reserve(s, policy, 3, noon().Add(PermitTTL)), PermitsExhausted)
+		expect(t, other.reserve(s, policy, 4, noon().Add(PermitTTL+time.Second)), PermitGranted)
 	})
 	t.Run("no more than fit into a record", func(t *testing.T) {
 		s, lax := newStore(), realm.Lockout{Enabled: true, Failures: 1 << 20}
 		for n := range MaxPermits {
-			g := &guesser{journey: Mark{byte(n), byte(n >> 8)}, key: Mark{1, byte(n), byte(n >> 8)}}
-			expect(t, g.reserve(s, lax, 1, noon()), Granted)
+			g := &guesser{journey: Digest{byte(n), byte(n >> 8)}, key: Digest{1, byte(n), byte(n >> 8)}}
+			expect(t, g.reserve(s, lax, 1, noon()), PermitGranted)
 		}
-		more := &guesser{journey: Mark{0xff, 0xff}, key: Mark{2}}
-		expect(t, more.reserve(s, lax, 1, noon()), Full)
+		more := &guesser{journey: Digest{0xff, 0xff}, key: Digest{2}}
+		expect(t, more.reserve(s, lax, 1, noon()), PermitsExhausted)
 	})
 	t.Run("a wrong guess is known to be wrong", func(t *testing.T) {
 		s := newStore()
-		expect(t, one.reserve(s, policy, 1, noon()), Granted)
+		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		one.settle(s, 1, Wrong)
 		one.fail(s, policy, noon())
-		expect(t, one.reserve(s, policy, 2, noon()), Known)
+		expect(t, one.reserve(s, policy, 2, noon()), KnownWrong)
 		if s.now.Permits != nil {
 			t.Errorf("permits = %+v", s.now.Permits)
 		}
 	})
 	t.Run("a locked account gives none", func(t *testing.T) {
 		s := newStore()
-		expect(t, one.reserve(s, policy, 1, noon()), Granted)
+		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		s.update(CountFailure{At: noon(), Policy: policy})
 		s.update(CountFailure{At: noon(), Policy: policy})
-		expect(t, one.reserve(s, policy, 2, noon()), Refused)
-		expect(t, other.reserve(s, policy, 3, noon()), Refused)
+		expect(t, one.reserve(s, policy, 2, noon()), PermitRefused)
+		expect(t, other.reserve(s, policy, 3, noon()), PermitRefused)
 		s.update(SetStatus{Status: Active})
-		expect(t, other.reserve(s, policy, 4, noon()), Granted)
+		expect(t, other.reserve(s, policy, 4, noon()), PermitGranted)
 	})
 	t.Run("failures of an earlier window do not count", func(t *testing.T) {
 		s := newStore()
 		s.update(CountFailure{At: noon(), Policy: policy})
-		expect(t, one.reserve(s, policy, 1, noon().Add(5*time.Minute)), Granted)
-		expect(t, other.reserve(s, policy, 2, noon().Add(5*time.Minute)), Full)
-		expect(t, other.reserve(s, policy, 3, noon().Add(5*time.Minute+time.Second)), Granted)
+		expect(t, one.reserve(s, policy, 1, noon().Add(5*time.Minute)), PermitGranted)
+		expect(t, other.reserve(s, policy, 2, noon().Add(5*time.Minute)), PermitsExhausted)
+		expect(t, other.reserve(s, policy, 3, noon().Add(5*time.Minute+time.Second)), PermitGranted)
 	})
 	t.Run("stored as before while nobody has one", func(t *testing.T) {
 		text, err := json.Marshal(Identity{Realm: "/", Name: "demo"})
@@ -280,7 +280,7 @@ func TestPermits(t *testing.T) {
 			t.Errorf("%s, %v", text, err)
 		}
 		var back Identity
-		want := Identity{Name: "demo", Permits: []Permit{{Journey: Mark{1, 0xab}, Run: 7, Checks: 2, Failed: true, Until: noon()}}}
+		want := Identity{Name: "demo", Permits: []Permit{{Journey: Digest{1, 0xab}, CheckID: 7, Checks: 2, Failed: true, Until: noon()}}}
 		if text, err = json.Marshal(want); err == nil {
 			err = json.Unmarshal(text, &back)
 		}
@@ -294,8 +294,8 @@ func TestPermits(t *testing.T) {
 // holds nobody up.
 func TestALowerLimit(t *testing.T) {
 	i := Identity{Failures: Failures{Count: 3, Since: noon()}}
-	c := Reserve{Journey: Mark{1}, Run: 1, At: noon(), Policy: realm.Lockout{Enabled: true, Failures: 2}}
-	if p := c.Permission(Apply(i, c)); p != Granted {
+	c := ReservePermit{Journey: Digest{1}, Run: 1, At: noon(), Policy: realm.Lockout{Enabled: true, Failures: 2}}
+	if p := c.Result(Apply(i, c)); p != PermitGranted {
 		t.Errorf("permission %d", p)
 	}
 }
@@ -310,39 +310,39 @@ func TestOthersLockNobodyOut(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, n := newStore(), byte(0)
 			s.now.Admin = true
-			try := func(place string, verdict Settlement) Permission {
+			try := func(place string, verdict CheckResult) ReserveResult {
 				n++
-				c := Reserve{Journey: Mark{n}, Run: uint64(n), At: noon(), Policy: policy, Place: place}
-				p := c.Permission(s.update(Once{Key: Mark{n}, Change: c}))
-				if p == Granted {
-					s.update(Once{Key: Mark{n}, Change: Settle{Journey: Mark{n}, Run: uint64(n), Verdict: verdict, Until: noon().Add(time.Hour), Place: place}})
+				c := ReservePermit{Journey: Digest{n}, Run: uint64(n), At: noon(), Policy: policy, Place: place}
+				p := c.Result(s.update(Once{Key: Digest{n}, Change: c}))
+				if p == PermitGranted {
+					s.update(Once{Key: Digest{n}, Change: SettlePermit{Journey: Digest{n}, Run: uint64(n), Verdict: verdict, Until: noon().Add(time.Hour), Place: place}})
 				}
-				if p == Granted && verdict == Right {
+				if p == PermitGranted && verdict == Correct {
 					s.update(ClearFailures{})
 				} else {
-					s.update(CountFailure{At: noon(), Policy: policy, Journey: Mark{n}})
+					s.update(CountFailure{At: noon(), Policy: policy, Journey: Digest{n}})
 				}
 				return p
 			}
 			for i, step := range []struct {
 				place   string
-				verdict Settlement
-				want    Permission
+				verdict CheckResult
+				want    ReserveResult
 			}{
-				{"home", Right, Granted},
-				{"away", Wrong, Granted},
-				{"away", Wrong, Granted},
-				{"home", Wrong, Granted},
-				{"away", Right, Refused},
-				{"home", Right, Granted},
-				{"away", Wrong, Granted},
-				{"away", Wrong, Granted},
-				{"away", Wrong, Granted},
-				{"away", Right, Refused},
-				{"home", Wrong, Granted},
-				{"home", Wrong, Granted},
-				{"home", Wrong, Granted},
-				{"home", Right, Refused},
+				{"home", Correct, PermitGranted},
+				{"away", Wrong, PermitGranted},
+				{"away", Wrong, PermitGranted},
+				{"home", Wrong, PermitGranted},
+				{"away", Correct, PermitRefused},
+				{"home", Correct, PermitGranted},
+				{"away", Wrong, PermitGranted},
+				{"away", Wrong, PermitGranted},
+				{"away", Wrong, PermitGranted},
+				{"away", Correct, PermitRefused},
+				{"home", Wrong, PermitGranted},
+				{"home", Wrong, PermitGranted},
+				{"home", Wrong, PermitGranted},
+				{"home", Correct, PermitRefused},
 			} {
 				if got := try(step.place, step.verdict); got != step.want {
 					t.Fatalf("step %d: %d, want %d; stored %+v", i+1, got, step.want, s.now)
@@ -361,7 +361,7 @@ func TestPlaceOf(t *testing.T) {
 		"203.0.113.7": "203.0.113.7", "::ffff:203.0.113.7": "203.0.113.7", "2001:db8:1:2:3:4:5:6": "2001:db8:1:2::/64",
 		"fe80::1%eth0": "fe80::/64", "": "", "pipe": "",
 	} {
-		if got := PlaceOf(client); got != want {
+		if got := RateLimitKey(client); got != want {
 			t.Errorf("%s: %q, want %q", client, got, want)
 		}
 	}
@@ -372,9 +372,9 @@ func TestPlaceOf(t *testing.T) {
 func TestOnceIsTheSameAgain(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		policy := realm.Lockout{Enabled: true, Failures: 3, Duration: time.Hour, Multiplier: 1}
-		s, told := newStore(), map[Mark]Identity{}
+		s, told := newStore(), map[Digest]Identity{}
 		for range rapid.IntRange(1, 40).Draw(rt, "changes") {
-			key := Mark{rapid.ByteRange(0, 8).Draw(rt, "key")}
+			key := Digest{rapid.ByteRange(0, 8).Draw(rt, "key")}
 			var c Change
 			switch key[0] % 3 {
 			case 0:

@@ -8,53 +8,56 @@ import (
 )
 
 // AttributeRevocation holds the account's revocation marker. The marker is an attribute so that a
-// leader of release 0.3.0 writes it atomically with the other parts of a Matched change.
+// leader of release 0.3.0 writes it atomically with the other parts of a CompareAndSet change.
 const AttributeRevocation = "sojournRevocation"
 
 // Revocation is an account's revocation marker. The zero value means that nothing was ever revoked.
 //
 // A login, cookie or grant records the value of Logins that it saw, and is revoked once the marker
-// has moved past that value, so no clocks are compared. Those that release 0.3.0 created recorded
-// nothing, and use their creation time instead.
+// has moved past that value, so no clocks are compared. Logins, cookies and grants created by
+// release 0.3.0 recorded no value, and use their creation time instead.
 type Revocation struct {
-	// Logins is the time of the latest revocation. It grows with each one, even if clocks differ.
+	// Logins is the time of the latest revocation. It increases with every revocation, even if the
+	// members' clocks differ.
 	Logins time.Time
 	// Tokens is the time of the latest revocation that included remember-me cookies and OAuth grants.
 	// It is behind Logins after a password change that keeps sessions.
 	Tokens time.Time
 	// By identifies the login that caused the latest revocation, and is zero if no login did. That
 	// login may continue, and may repeat its step after a member failure.
-	By Mark
-	// Step identifies the edit of that login, so that a repeated step recognizes it. It may be zero.
-	Step Mark
+	By Digest
+	// Step identifies the account edit that caused the revocation, so that a retried login step can
+	// recognize its own edit. It may be zero.
+	Step Digest
 }
 
 // Revocation returns the account's revocation marker.
 func (i Identity) Revocation() Revocation {
-	text := i.first(AttributeRevocation)
-	if text == "" {
+	value := i.firstValue(AttributeRevocation)
+	if value == "" {
 		return Revocation{}
 	}
-	first, rest, _ := strings.Cut(text, " ") // parsed by hand: each token introspection reads the marker
+	first, rest, _ := strings.Cut(value, " ") // parsed by hand for speed: every token introspection reads the marker
 	second, rest, _ := strings.Cut(rest, " ")
 	by, step, hasStep := strings.Cut(rest, " ")
 	logins, loginsErr := strconv.ParseInt(first, 10, 64)
 	tokens, tokensErr := strconv.ParseInt(second, 10, 64)
 	var r Revocation
 	if loginsErr != nil || tokensErr != nil || r.By.UnmarshalText([]byte(by)) != nil {
-		return Revocation{} // an attribute of the same name that an earlier release accepted from a user file
+		return Revocation{} // not a marker: an older release may have imported an attribute with this name
 	}
 	if hasStep {
-		_ = r.Step.UnmarshalText([]byte(step)) // without it, a repeated step makes its edit again
+		_ = r.Step.UnmarshalText([]byte(step)) // if Step is malformed, a retried login step just repeats its edit
 	}
 	r.Logins, r.Tokens = fromMicroseconds(logins), fromMicroseconds(tokens)
 	return r
 }
 
-// Next returns the marker after one more revocation at now.
-func (r Revocation) Next(now time.Time, by Mark, keepTokens bool) Revocation {
-	r.Logins, r.By = later(now.Truncate(time.Microsecond), r.Logins.Add(time.Microsecond)).UTC(), by
-	r.Step = Mark{}
+// Next returns the marker after another revocation at now, caused by the login by. With keepTokens,
+// remember-me cookies and OAuth grants stay valid.
+func (r Revocation) Next(now time.Time, by Digest, keepTokens bool) Revocation {
+	r.Logins, r.By = maxTime(now.Truncate(time.Microsecond), r.Logins.Add(time.Microsecond)).UTC(), by
+	r.Step = Digest{}
 	if !keepTokens {
 		r.Tokens = r.Logins
 	}
@@ -63,19 +66,21 @@ func (r Revocation) Next(now time.Time, by Mark, keepTokens bool) Revocation {
 
 // Values returns the marker as the values of AttributeRevocation.
 func (r Revocation) Values() []string {
-	text := fmt.Sprintf("%d %d %s", toMicroseconds(r.Logins), toMicroseconds(r.Tokens), r.By)
-	if r.Step != (Mark{}) {
-		text += " " + r.Step.String()
+	value := fmt.Sprintf("%d %d %s", toMicroseconds(r.Logins), toMicroseconds(r.Tokens), r.By)
+	if r.Step != (Digest{}) {
+		value += " " + r.Step.String()
 	}
-	return []string{text}
+	return []string{value}
 }
 
-// RevokesLogin reports whether a login in progress that saw the marker at seen is revoked.
-func (r Revocation) RevokesLogin(login Mark, seen time.Time) bool {
-	return r.Logins.After(seen) && (r.By == Mark{} || r.By != login)
+// RevokesLogin reports whether a login in progress is revoked. seen is the value of Logins that the
+// login recorded. A login is not revoked by a revocation that it caused itself.
+func (r Revocation) RevokesLogin(login Digest, seen time.Time) bool {
+	return r.Logins.After(seen) && (r.By == Digest{} || r.By != login)
 }
 
-// RevokesToken reports whether a remember-me cookie or OAuth grant that saw the marker at seen is revoked.
+// RevokesToken reports whether a remember-me cookie or OAuth grant is revoked. seen is the value of
+// Logins that it recorded when it was issued.
 func (r Revocation) RevokesToken(seen time.Time) bool { return r.Tokens.After(seen) }
 
 func toMicroseconds(t time.Time) int64 {

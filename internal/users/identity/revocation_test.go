@@ -12,16 +12,16 @@ func withMarker(values ...string) Identity {
 // Every later release must read this form.
 func TestRevocationFormat(t *testing.T) {
 	const stored = "2000001 1000000 ab000000000000000000000000000000"
-	marker := Revocation{}.Next(time.Unix(1, 0), Mark{}, false).Next(time.Unix(2, 1999), Mark{0xab}, true)
+	marker := Revocation{}.Next(time.Unix(1, 0), Digest{}, false).Next(time.Unix(2, 1999), Digest{0xab}, true)
 	if got := marker.Values(); len(got) != 1 || got[0] != stored || withMarker(stored).Revocation() != marker {
 		t.Errorf("%+v is written as %q, and read as %+v", marker, got, withMarker(stored).Revocation())
 	}
-	marker.Step = Mark{0xcd}
+	marker.Step = Digest{0xcd}
 	const withStep = stored + " cd000000000000000000000000000000"
 	if got := marker.Values(); got[0] != withStep || withMarker(withStep).Revocation() != marker {
 		t.Errorf("%+v is written as %q, and read as %+v", marker, got, withMarker(withStep).Revocation())
 	}
-	for _, text := range []string{"", "yes", "1 2", "1 2 zz", "1 x " + Mark{}.String()} {
+	for _, text := range []string{"", "yes", "1 2", "1 2 zz", "1 x " + Digest{}.String()} {
 		if got := withMarker(text).Revocation(); got != (Revocation{}) {
 			t.Errorf("%q is read as %+v", text, got)
 		}
@@ -33,13 +33,13 @@ func TestRevocationFormat(t *testing.T) {
 
 // A member whose clock is behind still revokes what saw the marker before.
 func TestRevocationMovesWithAnyClock(t *testing.T) {
-	first := Revocation{}.Next(noon(), Mark{}, false)
+	first := Revocation{}.Next(noon(), Digest{}, false)
 	for _, offset := range []time.Duration{-time.Hour, 0, time.Nanosecond, time.Hour} {
-		next := withMarker(first.Next(noon().Add(offset), Mark{}, false).Values()...).Revocation()
-		if !next.RevokesLogin(Mark{1}, first.Logins) || !next.RevokesToken(first.Logins) {
+		next := withMarker(first.Next(noon().Add(offset), Digest{}, false).Values()...).Revocation()
+		if !next.RevokesLogin(Digest{1}, first.Logins) || !next.RevokesToken(first.Logins) {
 			t.Errorf("offset %s: %+v spares what is older", offset, next)
 		}
-		if next.RevokesLogin(Mark{1}, next.Logins) || next.RevokesToken(next.Logins) {
+		if next.RevokesLogin(Digest{1}, next.Logins) || next.RevokesToken(next.Logins) {
 			t.Errorf("offset %s: %+v revokes what is newer", offset, next)
 		}
 	}
@@ -47,7 +47,7 @@ func TestRevocationMovesWithAnyClock(t *testing.T) {
 
 func TestRevocationExceptions(t *testing.T) {
 	var never time.Time
-	own, other := Mark{1}, Mark{2}
+	own, other := Digest{1}, Digest{2}
 	if none := (Revocation{}); none.RevokesLogin(own, never) || none.RevokesToken(never) {
 		t.Error("an account without a marker revokes something")
 	}
@@ -55,7 +55,7 @@ func TestRevocationExceptions(t *testing.T) {
 	if marker.RevokesLogin(own, never) || !marker.RevokesLogin(other, never) || marker.RevokesToken(never) {
 		t.Errorf("%+v must spare its own login and tokens, and nothing else", marker)
 	}
-	if marker = marker.Next(noon(), Mark{}, false); !marker.RevokesLogin(own, never) || !marker.RevokesLogin(Mark{}, never) {
+	if marker = marker.Next(noon(), Digest{}, false); !marker.RevokesLogin(own, never) || !marker.RevokesLogin(Digest{}, never) {
 		t.Errorf("%+v must spare no login", marker)
 	}
 	if marker = marker.Next(noon(), own, true); !marker.RevokesToken(never) {
@@ -72,8 +72,8 @@ func FuzzRevocation(f *testing.F) {
 		if again := withMarker(marker.Values()...).Revocation(); again != marker {
 			t.Errorf("%+v is read back as %+v", marker, again)
 		}
-		next := withMarker(marker.Next(noon(), Mark{}, false).Values()...).Revocation()
-		if !next.RevokesLogin(Mark{1}, marker.Logins) || !next.RevokesToken(marker.Logins) {
+		next := withMarker(marker.Next(noon(), Digest{}, false).Values()...).Revocation()
+		if !next.RevokesLogin(Digest{1}, marker.Logins) || !next.RevokesToken(marker.Logins) {
 			t.Errorf("after %q, the marker %+v revokes nothing", text, next)
 		}
 	})

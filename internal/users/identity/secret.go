@@ -9,12 +9,11 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Secret is a password on its way to a check. It prints as [redacted].
+// Secret is a plaintext password. It prints as [redacted].
 type Secret string
 
-// Hash is a stored password hash in its textual form, which package password reads:
-// "$argon2id$v=19$…", "$2b$…", "{PBKDF2-HMAC-SHA256}…" and the like. It prints as
-// [redacted].
+// Hash is an encoded password hash in a format that package password parses, such as
+// "$argon2id$v=19$…", "$2b$…" or "{PBKDF2-HMAC-SHA256}…". It prints as [redacted].
 type Hash string
 
 func (Secret) String() string { return redact.Mark }
@@ -31,26 +30,26 @@ func (Hash) GoString() string { return redact.Mark }
 
 func (Hash) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// MaxPassword bounds a password, in bytes. It lets every passphrase through
-// and keeps the work of a check from growing with what a client sends.
-const MaxPassword = 1024
+// MaxPasswordBytes is the maximum length of a password. It allows any realistic passphrase, and
+// limits the hashing work that a client can cause.
+const MaxPasswordBytes = 1024
 
-// ErrPassword says that no hash, or not this store, can hold the password. Its texts
-// have nothing of it.
+// ErrPassword means that a password is malformed, or is rejected by the store or the password
+// policy. Error messages never contain the password.
 var ErrPassword = errors.New("password rejected")
 
-// CheckPassword reports whether a text can be a password at all: 1 to
-// MaxPassword bytes, none of them zero (a zero byte ends the password in other
-// implementations of bcrypt, so that a longer one would match a shorter one).
+// CheckPassword returns an error unless the password has 1 to MaxPasswordBytes bytes and no NUL
+// byte. Other bcrypt implementations truncate at a NUL byte, so a longer password would match a
+// shorter one.
 //
-// A hash is made of the bytes that the client sent, and a directory gets such bytes
-// in a bind. Verification allows for the other ways to write the same letters.
+// Passwords are not normalized: hashes and LDAP binds use the bytes that the client sent. Hash
+// verification also tries the other Unicode normalization forms.
 func CheckPassword(password Secret) error {
 	switch {
 	case password == "":
 		return fmt.Errorf("%w: it is empty", ErrPassword)
-	case len(password) > MaxPassword:
-		return fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrPassword, len(password), MaxPassword)
+	case len(password) > MaxPasswordBytes:
+		return fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrPassword, len(password), MaxPasswordBytes)
 	case strings.IndexByte(string(password), 0) >= 0:
 		return fmt.Errorf("%w: it contains a NUL byte", ErrPassword)
 	}

@@ -8,51 +8,55 @@ import (
 	"sojourn/internal/realm"
 )
 
-// accessSample limits how many users CheckAccess examines.
-const accessSample = 100
+// accessSampleSize limits how many users CheckAccess examines.
+const accessSampleSize = 100
 
 // Access describes the service account's access to users' authenticators and stable IDs.
 type Access struct {
-	// Users is how many users were examined, and WithoutID how many of them show no stable ID.
+	// Users is the number of users examined. WithoutID is how many of them have no readable stable
+	// ID.
 	Users, WithoutID int
 	// SchemaKnown is false if the server does not reveal which attributes it defines. Hidden
 	// attributes cannot be detected then.
 	SchemaKnown bool
-	// Unreadable lists the authenticator attributes that are hidden for at least one of the users.
+	// Unreadable lists the authenticator attributes that the ACL hides for at least one examined
+	// user.
 	Unreadable []string
-	// ReadOnly lists the other authenticator attributes of the schema that are not Writable.
+	// ReadOnly lists the readable authenticator attributes that the schema defines but
+	// Config.Writable does not include.
 	ReadOnly []string
 }
 
-// CheckAccess examines the first users that the server returns. It changes nothing.
+// CheckAccess reports which authenticator attributes the service account can use, based on a sample
+// of users. It does not write to the directory.
 func (d *Repository) CheckAccess(ctx context.Context, r realm.Name) (Access, error) {
 	var schema schemaInfo
 	var users []entry
-	err := d.search.withRetry(ctx, func(c *conn) error {
-		results, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.scope(), accessSample, d.config.Filter, d.config.wanted()...)
-		if isTransient(err) { // a size limit or a refusal to list users leaves a smaller sample
+	err := d.servicePool.doWithRetry(ctx, func(c *conn) error {
+		results, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.searchScope(), accessSampleSize, d.config.Filter, d.config.searchAttributes()...)
+		if isTransient(err) { // other errors, such as a size limit or denied access, only shrink the sample
 			return err
 		}
-		users = d.config.readAll(r, results)
+		users = d.config.parseEntries(r, results)
 		if schema, err = d.loadSchema(ctx, c); err != nil {
 			return err
 		}
 		return d.markUnreadable(ctx, c, users)
 	})
 	if err != nil {
-		return Access{}, fmt.Errorf("examine users: %w", unavailable(err))
+		return Access{}, fmt.Errorf("examine users: %w", wrapUnavailable(err))
 	}
 	access := Access{Users: len(users), SchemaKnown: schema.known}
 	for _, e := range users {
-		if e.who.Account() == "" {
+		if e.user.AccountID() == "" {
 			access.WithoutID++
 		}
 	}
 	for _, name := range schema.defined {
 		switch {
-		case slices.ContainsFunc(users, func(e entry) bool { return contains(e.unreadableAttributes(), name) }):
+		case slices.ContainsFunc(users, func(e entry) bool { return containsFold(e.unreadableAttributes(), name) }):
 			access.Unreadable = append(access.Unreadable, name)
-		case !contains(d.config.Writable, name):
+		case !containsFold(d.config.Writable, name):
 			access.ReadOnly = append(access.ReadOnly, name)
 		}
 	}

@@ -22,10 +22,10 @@ func authenticatorAttributes() []string {
 	return []string{string(factor.OATH), string(factor.WebAuthn), string(factor.Push), string(factor.Bound), identity.AttributeQuestions}
 }
 
-// securityAttributes returns the authenticator attributes and those that belong with them: the
-// users' MFA choices, remembered devices and identity provider links.
+// securityAttributes returns the authenticator attributes and the related ones: the users' MFA
+// choices, remembered devices and identity provider links.
 func securityAttributes() []string {
-	related := []string{factor.OATH.Choice(), factor.WebAuthn.Choice(), factor.Push.Choice(), string(factor.Profiles)}
+	related := []string{factor.OATH.ChoiceAttribute(), factor.WebAuthn.ChoiceAttribute(), factor.Push.ChoiceAttribute(), string(factor.Profiles)}
 	return slices.Concat(authenticatorAttributes(), related, identity.LinkAttributes())
 }
 
@@ -33,12 +33,12 @@ func securityAttributes() []string {
 // configured ones and the writable ones.
 func (c Config) attributesToRead() []string {
 	writable := slices.DeleteFunc(slices.Clone(c.Writable), func(name string) bool {
-		isLock := slices.ContainsFunc(c.locks(), func(l lock) bool { return strings.EqualFold(l.attribute, name) })
+		isLock := slices.ContainsFunc(c.statusAttributes(), func(l statusAttribute) bool { return strings.EqualFold(l.name, name) })
 		return isLock || strings.EqualFold(name, passwordAttribute)
 	})
 	var all []string
 	for _, name := range slices.Concat(profileAttributes(), securityAttributes(), c.Attributes, writable) {
-		if !contains(all, name) && !contains(c.IgnoredAttributes, name) {
+		if !containsFold(all, name) && !containsFold(c.IgnoredAttributes, name) {
 			all = append(all, name)
 		}
 	}
@@ -66,7 +66,7 @@ func canonicalName(description string) string {
 
 // Attributes in which LDAP servers store an entry's stable ID.
 const (
-	uuidAttribute = "entryUUID"  // RFC 4530; also where identity.Identity.Account reads the ID
+	uuidAttribute = "entryUUID"  // RFC 4530; identity.Identity.AccountID reads the same attribute
 	guidAttribute = "objectGUID" // Active Directory
 )
 

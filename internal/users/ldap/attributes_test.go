@@ -100,12 +100,12 @@ func TestAttributeOptions(t *testing.T) {
 	for user, change := range map[string]func(identity.Identity) identity.Change{
 		"demo": func(identity.Identity) identity.Change { return identity.SetAttributes{Attributes: next} },
 		"scarter": func(who identity.Identity) identity.Change {
-			return identity.Matched{Seen: who.Shown(now), At: now, Attributes: next}
+			return identity.CompareAndSet{Seen: who.Fingerprint(now), At: now, Attributes: next}
 		},
 	} {
 		s.addAttributes(user, map[string]string{oath: device, oath + ";lang-en": `{"uuid":"2"}`, "mail;lang-en": "other@example.com"})
 		who := lookUp(t, d, user)
-		if len(factor.Of(who, factor.OATH)) != 2 || len(who.Attributes["mail"]) != 1 {
+		if len(factor.Devices(who, factor.OATH)) != 2 || len(who.Attributes["mail"]) != 1 {
 			t.Errorf("%s has %q", user, who.Attributes)
 		}
 		who, err := d.Update(t.Context(), realm.Root, user, change(who))
@@ -132,8 +132,8 @@ access to attrs=entryUUID by * none`)
 	d := open(t, s.config())
 	for user, want := range map[string]string{"demo": demoID, "BJensen": guidText, "scarter": nsID, "guessed": guidText, "reset": "", "expired": ""} {
 		who := lookUp(t, d, user)
-		if who.Account() != want || who.Attributes["objectGUID"] != nil {
-			t.Errorf("%s has the ID %q, want %q; attributes %q", user, who.Account(), want, who.Attributes)
+		if who.AccountID() != want || who.Attributes["objectGUID"] != nil {
+			t.Errorf("%s has the ID %q, want %q; attributes %q", user, who.AccountID(), want, who.Attributes)
 		}
 	}
 	if access, err := d.CheckAccess(t.Context(), realm.Root); err != nil || access.WithoutID != access.Users-4 {

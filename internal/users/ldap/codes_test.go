@@ -197,11 +197,11 @@ func TestAccountControl(t *testing.T) {
 	}{
 		"66048": {identity.Active, "Inactive", "66050"}, "66050": {identity.Inactive, "Active", "66048"}, "514": {identity.Inactive, "Inactive", "514"},
 	} {
-		e, err := c.read("/", ldap.NewEntry("cn=ann", map[string][]string{"sAMAccountName": {"ann"}, "userAccountControl": {value}}))
-		if err != nil || e.who.Status != want.status {
-			t.Errorf("%s: %+v, %v", value, e.who, err)
+		e, err := c.parseEntry("/", ldap.NewEntry("cn=ann", map[string][]string{"sAMAccountName": {"ann"}, "userAccountControl": {value}}))
+		if err != nil || e.user.Status != want.status {
+			t.Errorf("%s: %+v, %v", value, e.user, err)
 		}
-		c.turn(e, identity.Status(want.to), func(attribute string, values []string) {
+		c.writeStatus(e, identity.Status(want.to), func(attribute string, values []string) {
 			if attribute != "userAccountControl" || !slices.Equal(values, []string{want.now}) {
 				t.Errorf("%s becomes %s: %s %v", value, want.to, attribute, values)
 			}
@@ -216,7 +216,7 @@ func TestAddress(t *testing.T) {
 		"ldaps://ldap.example.com:1636": "ldap.example.com:1636 ldap.example.com true",
 		"ldap://[::1]:1389":             "[::1]:1389 ::1 false",
 	} {
-		hostPort, host, encrypted := address(server)
+		hostPort, host, encrypted := parseServerURL(server)
 		if got := fmt.Sprint(hostPort, " ", host, " ", encrypted); got != want {
 			t.Errorf("address(%s) = %s, want %s", server, got, want)
 		}

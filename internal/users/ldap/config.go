@@ -18,88 +18,85 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Config sets up a Repository.
+// Config configures a Repository.
 type Config struct {
-	// Servers are URLs, "ldap://host:389" or "ldaps://host:636", all of one
-	// directory. The first that answers is used until it fails. Required.
+	// Servers lists the URLs of the directory's replicas, such as "ldap://host:389" or
+	// "ldaps://host:636". The first server that responds is used until it fails. Required.
 	Servers []string
-	// StartTLS turns ldap connections into TLS before anything else is sent.
+	// StartTLS upgrades ldap:// connections to TLS before anything else is sent.
 	StartTLS bool
-	// TLS verifies the servers; nil means the system's roots and TLS 1.2 or
-	// newer. Each server's name is checked against its URL, unless ServerName
-	// is set. A configuration that skips verification is refused.
+	// TLS configures server verification. Nil means the system's CA certificates and TLS 1.2 or
+	// newer. Unless ServerName is set, each certificate is checked against the host in the server's
+	// URL. InsecureSkipVerify is rejected.
 	TLS *tls.Config
-	// Plaintext allows ldap URLs without StartTLS, which send passwords in
-	// clear.
+	// Plaintext allows ldap:// URLs without StartTLS, which send passwords unencrypted.
 	Plaintext bool
 
-	// BindDN is the service account that searches, and writes what is
-	// Writable. Empty means anonymous.
+	// BindDN is the service account that searches for users and updates Writable attributes. Empty
+	// means anonymous access.
 	BindDN string
-	// BindPassword reads the service account's password, for each new connection,
-	// so that it can be changed without a restart. Required with BindDN.
+	// BindPassword returns the service account's password. It is called for each new connection, so
+	// the password can be rotated without a restart. Required if BindDN is set.
 	BindPassword func() (string, error)
 
-	// Dial connects to a server; nil: as the system does.
+	// Dial opens a TCP connection to a server. Nil means net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-	// BaseDN is the entry below which users are. Required.
+	// BaseDN is the search base for user entries. Required.
 	BaseDN string
-	// Scope says how far below.
+	// Scope is the LDAP search scope below BaseDN.
 	Scope identity.Scope
-	// Filter limits which entries are users. Default "(objectClass=person)".
+	// Filter is the LDAP filter that selects user entries. Default "(objectClass=person)".
 	Filter string
-	// NameAttribute gives a user's name. Default "uid".
+	// NameAttribute is the attribute that holds the username. Default "uid".
 	NameAttribute string
-	// LoginAttributes are compared with the name that a user types, beside
-	// NameAttribute. A name that two entries have opens neither. Default none.
+	// LoginAttributes are matched against the entered username in addition to NameAttribute. If the
+	// name matches several entries, the login fails. Default none.
 	LoginAttributes []string
 	// Attributes are read into identities in addition to the defaults: cn, sn, givenName, mail,
-	// telephoneNumber, preferredLanguage, groups, authenticators, identity provider links and what is Writable.
-	// "*" means all user attributes. userPassword is never read.
+	// telephoneNumber, preferredLanguage, groups, authenticators, identity provider links and the
+	// Writable attributes. "*" means all user attributes. userPassword is never read.
 	Attributes []string
 	// IgnoredAttributes are never read, so they count as absent even if the ACL hides them.
 	IgnoredAttributes []string
-	// StatusAttribute holds "Active" or anything else for an account that may
-	// not log in. Default "inetUserStatus". An absent one means active, and
-	// nsAccountLock "true" inactive, whatever it says.
+	// StatusAttribute disables an account if it has any value other than "Active". An absent
+	// attribute means active. nsAccountLock "true" disables the account regardless of this
+	// attribute. Default "inetUserStatus".
 	StatusAttribute string
-	// LockoutDuration is the directory's pwdLockoutDuration: how long an account
-	// is locked after its pwdAccountLockedTime. Zero means until it is reset.
+	// LockoutDuration is the directory's pwdLockoutDuration: how long an account stays locked after
+	// its pwdAccountLockedTime. Zero means until it is unlocked.
 	LockoutDuration time.Duration
-	// Writable are the attributes that Update may change. SetStatus needs the one
-	// by which the directory closes accounts: StatusAttribute, nsAccountLock,
-	// pwdAccountLockedTime, which also ends the directory's own locks, or
-	// userAccountControl. With userPassword, owners may change their passwords.
-	// Default none.
+	// Writable lists the attributes that Update may change. Default none. Including userPassword
+	// allows password changes. identity.SetStatus needs the attribute with which the directory
+	// disables accounts: StatusAttribute, nsAccountLock, userAccountControl, or
+	// pwdAccountLockedTime, which also clears the directory's own lockouts.
 	Writable []string
 
-	// DecoyDN is bound for names that nobody has, so that they cost the
-	// directory's round trip too. An entry with a password that nobody knows
-	// makes the directory hash as well. Default "cn=decoy" below BaseDN, which
-	// need not exist.
+	// DecoyDN is the DN to bind as for unknown usernames, so that they take as many round trips as
+	// real users. If it is a real entry with a random password, the directory also spends the
+	// hashing time. Default "cn=decoy" below BaseDN, which need not exist.
 	DecoyDN string
 
-	// Connections bounds those for searches and changes, and again those for
-	// binds as users. Default 8.
+	// Connections is the size of each of the two connection pools: one for the service account and
+	// one for user binds. Default 8.
 	Connections int
-	// Queue bounds how many requests wait for a connection, for each of the two
-	// kinds. Default 256; more are identity.ErrOverloaded.
+	// Queue limits the requests that wait for a connection in each pool. Further requests fail with
+	// identity.ErrOverloaded. Default 256.
 	Queue int
-	// ConnectTimeout is for one server: connecting, TLS and the service
+	// ConnectTimeout limits connecting to one server, including the TLS handshake and the service
 	// account's bind. Default 5 s.
 	ConnectTimeout time.Duration
-	// Timeout is for one operation, and for waiting for a connection. Default
-	// 10 s.
+	// Timeout limits each LDAP operation, and the wait for a free connection. Default 10 s.
 	Timeout time.Duration
-	// IdleTimeout is how long an unused connection is kept. Default 1 minute.
+	// IdleTimeout is how long an unused connection stays available for reuse. Default 1 minute.
 	IdleTimeout time.Duration
 
 	// Log receives warnings about unreadable attributes. Default: none are logged.
 	Log *slog.Logger
 }
 
-// passwordAttribute is never read, searched or written as an attribute.
+// passwordAttribute is never read, searched or modified directly. Passwords are changed with the
+// Password Modify operation (RFC 3062).
 const passwordAttribute = "userPassword"
 
 func (c Config) withDefaults() Config {
@@ -112,7 +109,7 @@ func (c Config) withDefaults() Config {
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, 5*time.Second)
 	c.Timeout = cmp.Or(c.Timeout, 10*time.Second)
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, time.Minute)
-	if !contains(c.LoginAttributes, c.NameAttribute) {
+	if !containsFold(c.LoginAttributes, c.NameAttribute) {
 		c.LoginAttributes = append([]string{c.NameAttribute}, c.LoginAttributes...)
 	}
 	c.Attributes = c.attributesToRead()
@@ -128,64 +125,66 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
+// check validates the configuration and returns all its errors, joined.
 func (c Config) check() error {
-	var faults []error
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
+	var errs []error
+	addError := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 
 	if len(c.Servers) == 0 {
-		fault("at least one server is required")
+		addError("at least one server is required")
 	}
 	for _, server := range c.Servers {
 		u, err := url.Parse(server)
 		switch {
 		case err != nil || u.Hostname() == "" || u.Scheme != "ldap" && u.Scheme != "ldaps":
-			fault("server %q: expected ldap://host:port or ldaps://host:port", server)
+			addError("server %q: expected ldap://host:port or ldaps://host:port", server)
 		case u.User != nil || u.Path != "" || u.RawQuery != "":
-			fault("server %q: the URL must not have a user, a path or a query", server)
+			addError("server %q: the URL must not have a user, a path or a query", server)
 		case u.Scheme == "ldaps" && c.StartTLS:
-			fault("server %q: ldaps:// already uses TLS, so use startTLS only with ldap://", server)
+			addError("server %q: ldaps:// already uses TLS, so use startTLS only with ldap://", server)
 		case u.Scheme == "ldap" && !c.StartTLS && !c.Plaintext:
-			fault("server %q would receive passwords unencrypted: use ldaps://, set startTLS, or allow it with plaintext", server)
+			addError("server %q would receive passwords unencrypted: use ldaps://, set startTLS, or allow it with plaintext", server)
 		}
 	}
 	if c.TLS.InsecureSkipVerify {
-		fault("TLS certificate verification must not be disabled: add the server's CA to RootCAs instead")
+		addError("TLS certificate verification must not be disabled: add the server's CA to RootCAs instead")
 	}
 	if _, err := ldap.ParseDN(c.BaseDN); err != nil || c.BaseDN == "" {
-		fault("base DN %q is not a distinguished name", c.BaseDN)
+		addError("base DN %q is not a distinguished name", c.BaseDN)
 	}
 	for name, dn := range map[string]string{"bind DN": c.BindDN, "decoy DN": c.DecoyDN} {
 		if _, err := ldap.ParseDN(dn); err != nil {
-			fault("%s %q is not a distinguished name", name, dn)
+			addError("%s %q is not a distinguished name", name, dn)
 		}
 	}
 	if _, err := ldap.CompileFilter(c.Filter); err != nil {
-		fault("filter %q: %w", c.Filter, err)
+		addError("filter %q: %w", c.Filter, err)
 	}
-	faults = append(faults, c.checkAttributeNames()...)
-	if contains(c.LoginAttributes, passwordAttribute) || contains(c.Attributes, passwordAttribute) {
-		fault("%s must not be used as a search or profile attribute", passwordAttribute)
+	errs = append(errs, c.checkAttributeNames()...)
+	if containsFold(c.LoginAttributes, passwordAttribute) || containsFold(c.Attributes, passwordAttribute) {
+		addError("%s must not be used as a search or profile attribute", passwordAttribute)
 	}
-	if contains(c.Writable, c.NameAttribute) {
-		fault("%s holds the user name and cannot be writable", c.NameAttribute)
+	if containsFold(c.Writable, c.NameAttribute) {
+		addError("%s holds the user name and cannot be writable", c.NameAttribute)
 	}
 	switch {
 	case c.BindDN == "":
 	case c.BindPassword == nil:
-		fault("the bind password for %q is required", c.BindDN)
+		addError("the bind password for %q is required", c.BindDN)
 	default:
 		if _, err := c.BindPassword(); err != nil {
-			fault("read the bind password: %w", err)
+			addError("read the bind password: %w", err)
 		}
 	}
 	if c.Connections < 0 || c.Queue < 0 || c.ConnectTimeout < 0 || c.Timeout < 0 || c.IdleTimeout < 0 || c.LockoutDuration < 0 {
-		fault("limits and timeouts must not be negative")
+		addError("limits and timeouts must not be negative")
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// checkAttributeNames returns the errors in the lists of attributes.
-func (c Config) checkAttributeNames() (faults []error) {
+// checkAttributeNames returns an error for each invalid attribute name, and for each attribute that
+// is both ignored and writable.
+func (c Config) checkAttributeNames() (errs []error) {
 	names := slices.Concat([]string{c.NameAttribute, c.StatusAttribute}, c.LoginAttributes, c.Writable, c.IgnoredAttributes)
 	for _, name := range c.Attributes {
 		if name != "*" && !slices.Contains(names, name) {
@@ -193,19 +192,19 @@ func (c Config) checkAttributeNames() (faults []error) {
 		}
 	}
 	for _, name := range names {
-		if !attributeName(name) {
-			faults = append(faults, fmt.Errorf("%q is not a valid attribute name", name))
+		if !isValidAttributeName(name) {
+			errs = append(errs, fmt.Errorf("%q is not a valid attribute name", name))
 		}
 	}
 	for _, name := range c.IgnoredAttributes {
-		if contains(c.Writable, name) {
-			faults = append(faults, fmt.Errorf("%s is both ignored and writable: remove it from one of the lists", name))
+		if containsFold(c.Writable, name) {
+			errs = append(errs, fmt.Errorf("%s is both ignored and writable: remove it from one of the lists", name))
 		}
 	}
-	return faults
+	return errs
 }
 
-func (c Config) scope() int {
+func (c Config) searchScope() int {
 	switch c.Scope {
 	case identity.OneLevel:
 		return ldap.ScopeSingleLevel
@@ -216,8 +215,9 @@ func (c Config) scope() int {
 	return ldap.ScopeWholeSubtree
 }
 
-// address is where to dial a server, and the name to verify.
-func address(server string) (hostPort, host string, encrypted bool) {
+// parseServerURL returns the address to dial, the host name for TLS verification, and whether the
+// URL uses ldaps. It panics if the URL is invalid.
+func parseServerURL(server string) (hostPort, host string, encrypted bool) {
 	u, err := url.Parse(server)
 	if err != nil {
 		panic(fmt.Sprintf("server %q is invalid despite validation: %v", server, err))
@@ -234,9 +234,9 @@ func address(server string) (hostPort, host string, encrypted bool) {
 	return net.JoinHostPort(u.Hostname(), port), u.Hostname(), encrypted
 }
 
-// attributeName reports whether a text is an attribute's short name, without
-// options.
-func attributeName(name string) bool {
+// isValidAttributeName reports whether name is a valid LDAP attribute name without options: a
+// letter followed by letters, digits and hyphens.
+func isValidAttributeName(name string) bool {
 	for i, r := range name {
 		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
 		if !letter && (i == 0 || r != '-' && (r < '0' || r > '9')) {
@@ -246,6 +246,6 @@ func attributeName(name string) bool {
 	return name != ""
 }
 
-func contains(names []string, name string) bool {
+func containsFold(names []string, name string) bool {
 	return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
 }

@@ -13,171 +13,185 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Limits of directories that trees name.
+// Limits for LDAP directories that are configured in journey nodes.
 const (
-	maxDirectories = 64
-	maxConnections = 4           // of each kind
-	unusedFor      = time.Minute // until a directory's connections end
-	mostTimeout    = 30 * time.Second
+	maxDirectories       = 64
+	maxConnections       = 4           // per pool; a directory has one pool for searches and one for user binds
+	directoryIdleTimeout = time.Minute // an unused directory's connections are closed after this time
+	maxTimeout           = 30 * time.Second
 )
 
-// Directories are those that trees name. Each has a Repository while it is asked, which ends when nobody
-// has asked for a minute, as when its tree is gone.
+// Directories is a bounded cache of connections to the LDAP directories that journey nodes specify.
+// It opens a Repository on first use and closes it after a minute without use, for example after
+// the journey is deleted.
 type Directories struct {
 	config DirectoriesConfig
 
 	mu     sync.Mutex
-	open   map[identity.Directory]*named
+	open   map[identity.Directory]*cachedRepository
 	closed bool
 }
 
-// DirectoriesConfig sets up Directories.
+// DirectoriesConfig configures Directories.
 type DirectoriesConfig struct {
-	// Others leads to the servers that may be asked. Required.
-	Others Others
-	// TLS is that of Config.
+	// Allowlist decides which servers a node may connect to, and dials them. Required.
+	Allowlist HostAllowlist
+	// TLS configures server verification for all directories, like Config.TLS.
 	TLS *tls.Config
 }
 
-// Others connects to servers that are not the operator's choice, but may be asked.
-type Others interface {
-	// Covers reports whether the operator lists a host, Names whether by its own name.
+// HostAllowlist restricts the servers that journey nodes can connect to, as protection against
+// server-side request forgery (SSRF).
+type HostAllowlist interface {
+	// AllowsHost reports whether the allowlist matches a host, possibly by a pattern.
 	Covers(host, port string) bool
+	// ListsHostByName reports whether the allowlist contains the exact host name, and not only a
+	// matching pattern.
 	Names(host, port string) bool
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-type named struct {
+type cachedRepository struct {
 	*Repository
 
-	asked  int // by how many now
-	ending *time.Timer
+	refs      int // number of calls that are using the repository
+	idleTimer *time.Timer
 }
 
-// NewDirectories connects to none. Close them when done.
+// NewDirectories returns an empty cache without connecting to any server. The caller must call
+// Close.
 func NewDirectories(c DirectoriesConfig) *Directories {
-	return &Directories{config: c, open: map[identity.Directory]*named{}}
+	return &Directories{config: c, open: map[identity.Directory]*cachedRepository{}}
 }
 
-// Ask calls f with a directory's users. A *identity.DirectoryError says why that is not asked.
-func (d *Directories) Ask(to identity.Directory, f func(identity.DirectoryRepository) error) error {
-	n, err := d.enter(to)
+// WithRepository calls use with the repository for an LDAP directory, and opens it if necessary. It
+// returns an *identity.DirectoryError if the settings are invalid or a host is not allowed.
+func (d *Directories) WithRepository(directory identity.Directory, use func(identity.DirectoryRepository) error) error {
+	cached, err := d.acquire(directory)
 	if err != nil {
 		return err
 	}
-	defer d.leave(to, n)
-	return f(n.Repository)
+	defer d.release(directory, cached)
+	return use(cached.Repository)
 }
 
-func (d *Directories) enter(to identity.Directory) (*named, error) {
+// acquire returns the cached repository for a directory, creating it if needed, and increments its
+// reference count. It returns identity.ErrOverloaded if the cache is full and all entries are in
+// use.
+func (d *Directories) acquire(directory identity.Directory) (*cachedRepository, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
 		return nil, fmt.Errorf("%w: closed", identity.ErrUnavailable)
 	}
-	n := d.open[to]
-	if n == nil {
-		if len(d.open) == maxDirectories && !d.makeRoom() {
+	cached := d.open[directory]
+	if cached == nil {
+		if len(d.open) == maxDirectories && !d.evictIdle() {
 			return nil, identity.ErrOverloaded
 		}
-		c, err := d.settings(to)
+		c, err := d.buildConfig(directory)
 		if err != nil {
 			return nil, err
 		}
 		r, err := New(c)
 		if err != nil {
-			return nil, &identity.DirectoryError{Text: err.Error()}
+			return nil, &identity.DirectoryError{Message: err.Error()}
 		}
-		n = &named{Repository: r}
-		d.open[to] = n
+		cached = &cachedRepository{Repository: r}
+		d.open[directory] = cached
 	}
-	if n.asked++; n.ending != nil {
-		n.ending.Stop()
+	if cached.refs++; cached.idleTimer != nil {
+		cached.idleTimer.Stop()
 	}
-	return n, nil
+	return cached, nil
 }
 
-// makeRoom closes a directory that nobody asks now, if there is one.
-func (d *Directories) makeRoom() bool {
-	for of, n := range d.open {
-		if n.asked == 0 {
-			n.ending.Stop()
-			delete(d.open, of)
-			n.Close()
+// evictIdle closes one cached repository that is not in use, and reports whether it found one. d.mu
+// must be held.
+func (d *Directories) evictIdle() bool {
+	for directory, cached := range d.open {
+		if cached.refs == 0 {
+			cached.idleTimer.Stop()
+			delete(d.open, directory)
+			cached.Close()
 			return true
 		}
 	}
 	return false
 }
 
-func (d *Directories) leave(to identity.Directory, n *named) {
+// release decrements a repository's reference count, and starts its idle timer when the count
+// reaches zero.
+func (d *Directories) release(directory identity.Directory, cached *cachedRepository) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if n.asked--; n.asked == 0 && !d.closed {
-		n.ending = time.AfterFunc(unusedFor, func() { d.end(to, n) })
+	if cached.refs--; cached.refs == 0 && !d.closed {
+		cached.idleTimer = time.AfterFunc(directoryIdleTimeout, func() { d.closeIfIdle(directory, cached) })
 	}
 }
 
-// end closes a directory, unless somebody asks it again.
-func (d *Directories) end(to identity.Directory, n *named) {
+// closeIfIdle removes a repository from the cache and closes it, unless it is in use again.
+func (d *Directories) closeIfIdle(directory identity.Directory, cached *cachedRepository) {
 	d.mu.Lock()
-	over := n.asked == 0 && d.open[to] == n
-	if over {
-		delete(d.open, to)
+	idle := cached.refs == 0 && d.open[directory] == cached
+	if idle {
+		delete(d.open, directory)
 	}
 	d.mu.Unlock()
-	if over {
-		n.Close()
+	if idle {
+		cached.Close()
 	}
 }
 
-// Close waits for what is under way and hangs up.
+// Close waits for operations in progress and closes all connections.
 func (d *Directories) Close() {
 	d.mu.Lock()
 	d.closed = true
 	open := d.open
 	d.open = nil
-	for _, n := range open {
-		if n.ending != nil {
-			n.ending.Stop()
+	for _, cached := range open {
+		if cached.idleTimer != nil {
+			cached.idleTimer.Stop()
 		}
 	}
 	d.mu.Unlock()
-	for _, n := range open {
-		n.Close()
+	for _, cached := range open {
+		cached.Close()
 	}
 }
 
-// settings are those of a directory that the operator lets be asked.
-func (d *Directories) settings(to identity.Directory) (Config, error) {
-	refuse := func(format string, args ...any) (Config, error) {
-		return Config{}, &identity.DirectoryError{Text: fmt.Sprintf(format, args...)}
+// buildConfig converts a node's directory settings to a Config. It returns an
+// *identity.DirectoryError if they are invalid or a server is not on the allowlist. A server
+// without TLS must be listed by its exact name.
+func (d *Directories) buildConfig(directory identity.Directory) (Config, error) {
+	reject := func(format string, args ...any) (Config, error) {
+		return Config{}, &identity.DirectoryError{Message: fmt.Sprintf(format, args...)}
 	}
-	if to.BindDN != "" && to.BindPassword == "" {
-		return refuse("the password of %.200s is missing", to.BindDN)
+	if directory.BindDN != "" && directory.BindPassword == "" {
+		return reject("the password of %.200s is missing", directory.BindDN)
 	}
-	timeout := min(cmp.Or(to.Timeout, 10*time.Second), mostTimeout)
+	timeout := min(cmp.Or(directory.Timeout, 10*time.Second), maxTimeout)
 	c := Config{
-		Servers: strings.Fields(to.Servers), StartTLS: to.StartTLS, Plaintext: true, TLS: d.config.TLS, Dial: d.config.Others.DialContext,
-		BindDN: to.BindDN, BindPassword: func() (string, error) { return string(to.BindPassword), nil },
-		BaseDN: to.BaseDN, Scope: to.Scope, Filter: cmp.Or(to.Filter, "(objectClass=*)"),
-		NameAttribute: to.NameAttribute, LoginAttributes: strings.Fields(to.LoginAttributes), Writable: []string{passwordAttribute},
-		IgnoredAttributes: securityAttributes(), // a node only checks passwords here
+		Servers: strings.Fields(directory.Servers), StartTLS: directory.StartTLS, Plaintext: true, TLS: d.config.TLS, Dial: d.config.Allowlist.DialContext,
+		BindDN: directory.BindDN, BindPassword: func() (string, error) { return string(directory.BindPassword), nil },
+		BaseDN: directory.BaseDN, Scope: directory.Scope, Filter: cmp.Or(directory.Filter, "(objectClass=*)"),
+		NameAttribute: directory.NameAttribute, LoginAttributes: strings.Fields(directory.LoginAttributes), Writable: []string{passwordAttribute},
+		IgnoredAttributes: securityAttributes(), // a node's own directory is only used for passwords, not for second factors
 		Connections:       maxConnections, Timeout: timeout, ConnectTimeout: min(timeout, 5*time.Second),
 	}
 	if err := c.withDefaults().check(); err != nil {
-		return refuse("%v", err)
+		return reject("%v", err)
 	}
 	for _, server := range c.Servers {
-		at, _, encrypted := address(server)
-		host, port, err := net.SplitHostPort(at)
+		hostPort, _, encrypted := parseServerURL(server)
+		host, port, err := net.SplitHostPort(hostPort)
 		switch {
 		case err != nil:
-			return refuse("%v", err)
-		case !d.config.Others.Covers(host, port):
-			return refuse("%.200s is not allowed: add it to scripts.hosts", at)
-		case !encrypted && !to.StartTLS && !d.config.Others.Names(host, port):
-			return refuse("%.200s would receive passwords unencrypted: use LDAPS or START_TLS, or add its exact host name to scripts.hosts", at)
+			return reject("%v", err)
+		case !d.config.Allowlist.Covers(host, port):
+			return reject("%.200s is not allowed: add it to scripts.hosts", hostPort)
+		case !encrypted && !directory.StartTLS && !d.config.Allowlist.Names(host, port):
+			return reject("%.200s would receive passwords unencrypted: use LDAPS or START_TLS, or add its exact host name to scripts.hosts", hostPort)
 		}
 	}
 	return c, nil

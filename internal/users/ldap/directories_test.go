@@ -39,10 +39,10 @@ func (s *slapd) toDirectory() identity.Directory {
 
 func TestDirectories(t *testing.T) {
 	s := startSlapd(t)
-	all := NewDirectories(DirectoriesConfig{Others: listed{s.plain, "~" + s.tls}, TLS: &tls.Config{RootCAs: s.roots, MinVersion: tls.VersionTLS12}})
+	all := NewDirectories(DirectoriesConfig{Allowlist: listed{s.plain, "~" + s.tls}, TLS: &tls.Config{RootCAs: s.roots, MinVersion: tls.VersionTLS12}})
 	t.Cleanup(all.Close)
 	login := func(to identity.Directory, name string) (verdict identity.Verdict, err error) {
-		err = all.Ask(to, func(users identity.DirectoryRepository) error {
+		err = all.WithRepository(to, func(users identity.DirectoryRepository) error {
 			var err error
 			verdict, _, err = users.Authenticate(t.Context(), "/alpha", name, horse, identity.Guess{})
 			return err
@@ -76,7 +76,7 @@ func TestDirectories(t *testing.T) {
 			switch {
 			case tc.err == "" && (err != nil || verdict != tc.want):
 				t.Errorf("verdict %d, %v; want %d", verdict, err, tc.want)
-			case tc.err != "" && (!refused || !strings.Contains(fault.Text, tc.err)):
+			case tc.err != "" && (!refused || !strings.Contains(fault.Message, tc.err)):
 				t.Errorf("%v, want %q", err, tc.err)
 			}
 		})
@@ -89,9 +89,9 @@ func TestDirectories(t *testing.T) {
 // TestDirectoriesEnd: connections end when nobody asks a directory any more, and never under somebody.
 func TestDirectoriesEnd(t *testing.T) {
 	s := startSlapd(t)
-	all := NewDirectories(DirectoriesConfig{Others: listed{s.plain}})
+	all := NewDirectories(DirectoriesConfig{Allowlist: listed{s.plain}})
 	ask := func(to identity.Directory) error {
-		return all.Ask(to, func(users identity.DirectoryRepository) error {
+		return all.WithRepository(to, func(users identity.DirectoryRepository) error {
 			_, err := users.Lookup(t.Context(), "/alpha", "demo")
 			return err
 		})
@@ -101,14 +101,14 @@ func TestDirectoriesEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := all.open[to]
-	all.end(to, first) // as after a minute
-	if len(all.open) != 0 || kept(first.search) != 0 {
-		t.Errorf("%d are open, with %d connections", len(all.open), kept(first.search))
+	all.closeIfIdle(to, first) // as after a minute
+	if len(all.open) != 0 || kept(first.servicePool) != 0 {
+		t.Errorf("%d are open, with %d connections", len(all.open), kept(first.servicePool))
 	}
 
 	// One that is asked outlives the end that comes late, and others make room for each other.
-	err := all.Ask(to, func(users identity.DirectoryRepository) error {
-		all.end(to, all.open[to])
+	err := all.WithRepository(to, func(users identity.DirectoryRepository) error {
+		all.closeIfIdle(to, all.open[to])
 		other := to
 		for n := range 2 * maxDirectories {
 			other.Timeout = time.Duration(n+1) * time.Second

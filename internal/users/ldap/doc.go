@@ -1,20 +1,19 @@
-// Package ldap is an identity.Repository over an LDAP directory.
+// Package ldap implements identity.DirectoryRepository for an LDAP directory.
 //
-// A login is a search for the user's entry by a service account and a bind as
-// that entry. The directory owns the passwords and the rules about them, so
-// lockout after failures, expiry and history are its own (ppolicy and its
-// like); what it says of them in a bind's password policy control becomes the
-// verdict. Whatever keeps the directory from answering is
+// A login uses search-then-bind: a service account searches for the user's entry, and then the
+// password is verified by binding as that entry. The directory enforces lockout, password expiry
+// and password history itself (ppolicy or similar), and the password policy control of the bind
+// response determines the verdict. If the directory cannot be reached, the result is
 // identity.ErrUnavailable or identity.ErrOverloaded, never a verdict.
 //
-// Counters (CountLogin, CountFailure, SetRetries) have no place in a directory
-// and are identity.ErrReadOnly. A change that would change nothing succeeds:
-// ClearFailures of an account without a lock does.
+// Counters (CountLogin, CountFailure, SetRetries) cannot be stored in a directory and fail with
+// identity.ErrReadOnly. A change that has no effect succeeds, such as ClearFailures for an account
+// that is not locked.
 //
-// Authenticators, identity provider links and the entry's stable ID are read
-// whether or not they are writable. An authenticator attribute that the ACL hides
-// is returned with a value that is not a device, so that it never looks absent.
+// Authenticators, identity provider links and the entry's stable ID are read whether or not they
+// are writable. An authenticator attribute that the ACL hides is returned with a value that is not
+// a device, so that it never looks absent.
 //
-// Referrals are not followed and aliases not dereferenced: a login asks the
-// configured servers and no other.
+// Referrals are not followed and aliases are not dereferenced, so a login contacts only the
+// configured servers.
 package ldap

@@ -16,21 +16,22 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// ErrTooMany says that the directory shows the service account no more users at a time.
+// ErrTooMany means that a search matched more users than the directory's size limit allows for the
+// service account.
 var ErrTooMany = errors.New("the LDAP directory's size limit was exceeded")
 
-const pageSize = 500 // entries that the directory is asked for at a time
+const pageSize = 500 // entries per page of a paged search
 
-// Users lists at most limit users in order of their keys, from the first after the one
-// named after. All whom f fits are among them, and perhaps others. Directories have no
-// order of their own: each call reads all that match, and keeps no more than it returns.
+// Users returns up to limit users whose names sort after the given name, ordered by identity.Key.
+// The LDAP search only approximates f, so the caller must filter the result again. LDAP results are
+// unordered, so each call reads all matching entries, but it retains only the first limit.
 func (d *Repository) Users(ctx context.Context, r realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error) {
 	var found []entry
-	err := d.search.withRetry(ctx, func(c *conn) error {
+	err := d.servicePool.doWithRetry(ctx, func(c *conn) error {
 		found = nil
 		page := ldap.NewControlPaging(pageSize)
-		request := ldap.NewSearchRequest(d.config.BaseDN, d.config.scope(), ldap.NeverDerefAliases,
-			0, int(d.config.Timeout/time.Second)+1, false, "(&"+d.config.Filter+d.config.narrow(f)+")", d.config.wanted(), []ldap.Control{page})
+		request := ldap.NewSearchRequest(d.config.BaseDN, d.config.searchScope(), ldap.NeverDerefAliases,
+			0, int(d.config.Timeout/time.Second)+1, false, "(&"+d.config.Filter+d.config.toLDAPFilter(f)+")", d.config.searchAttributes(), []ldap.Control{page})
 		for {
 			var result *ldap.SearchResult
 			err := c.do(ctx, d.config.Timeout, func() (err error) {
@@ -40,12 +41,12 @@ func (d *Repository) Users(ctx context.Context, r realm.Name, f filter.Filter, a
 			if err != nil {
 				return err
 			}
-			for _, e := range d.config.readAll(r, result.Entries) {
-				if identity.Key(e.who.Name) > identity.Key(after) {
+			for _, e := range d.config.parseEntries(r, result.Entries) {
+				if identity.Key(e.user.Name) > identity.Key(after) {
 					found = append(found, e)
 				}
 			}
-			slices.SortStableFunc(found, func(a, b entry) int { return cmp.Compare(identity.Key(a.who.Name), identity.Key(b.who.Name)) })
+			slices.SortStableFunc(found, func(a, b entry) int { return cmp.Compare(identity.Key(a.user.Name), identity.Key(b.user.Name)) })
 			found = slices.Clip(found[:min(limit, len(found))])
 			next, ok := ldap.FindControl(result.Controls, ldap.ControlTypePaging).(*ldap.ControlPaging)
 			if !ok || len(next.Cookie) == 0 {
@@ -58,24 +59,25 @@ func (d *Repository) Users(ctx context.Context, r realm.Name, f filter.Filter, a
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded):
 		return nil, ErrTooMany
 	case err != nil:
-		return nil, fmt.Errorf("list users: %w", unavailable(err))
+		return nil, fmt.Errorf("list users: %w", wrapUnavailable(err))
 	}
 	var users []identity.Identity
 	for _, e := range found {
-		users = append(users, e.who)
+		users = append(users, e.user)
 	}
 	return users, nil
 }
 
-// narrow is a filter of the directory's that fits whomever f fits.
-func (c Config) narrow(f filter.Filter) string {
-	const anybody = "(objectClass=*)"
-	join := func(sign string, parts []filter.Filter) string {
+// toLDAPFilter converts a query filter to an LDAP filter that matches at least the same users.
+// Conditions that LDAP cannot evaluate match every entry.
+func (c Config) toLDAPFilter(f filter.Filter) string {
+	const matchAll = "(objectClass=*)"
+	join := func(operator string, parts []filter.Filter) string {
 		var b strings.Builder
 		for _, part := range parts {
-			b.WriteString(c.narrow(part))
+			b.WriteString(c.toLDAPFilter(part))
 		}
-		return "(" + sign + b.String() + ")"
+		return "(" + operator + b.String() + ")"
 	}
 	attribute := func(name string) string {
 		if name == "_id" || name == "username" || name == "uid" {
@@ -89,13 +91,13 @@ func (c Config) narrow(f filter.Filter) string {
 	case filter.AnyOf:
 		return join("|", f)
 	case filter.Present:
-		if name := attribute(string(f)); c.holds(name) {
+		if name := attribute(string(f)); c.isFilterable(name) {
 			return "(" + name + "=*)"
 		}
 	case *filter.Comparison:
 		name, value := attribute(f.Attribute), ldap.EscapeFilter(f.Value)
-		if !c.holds(name) || f.IsNumber || value == "" {
-			return anybody
+		if !c.isFilterable(name) || f.IsNumber || value == "" {
+			return matchAll
 		}
 		switch f.Op {
 		case "eq":
@@ -106,12 +108,12 @@ func (c Config) narrow(f filter.Filter) string {
 			return "(" + name + "=" + value + "*)"
 		}
 	}
-	return anybody
+	return matchAll
 }
 
-// Unread is an attribute that a filter names and users are not read with, empty for none:
-// nobody would be found by it.
-func (d *Repository) Unread(f filter.Filter) string {
+// UnreadAttribute returns an attribute that the filter uses but that is not read from the
+// directory, so no user could match it. It returns "" if there is no such attribute.
+func (d *Repository) UnreadAttribute(f filter.Filter) string {
 	for _, name := range filter.Attributes(f) {
 		switch name {
 		case "_id", "username", "uid", "inetUserStatus":
@@ -124,8 +126,11 @@ func (d *Repository) Unread(f filter.Filter) string {
 	return ""
 }
 
-// Attributes are those that users are read with.
+// Attributes returns the names of the LDAP attributes that are read into identities.
 func (d *Repository) Attributes() []string { return d.config.Attributes }
 
-// holds reports whether users have an attribute as the directory has it.
-func (c Config) holds(name string) bool { return attributeName(name) && c.shown(name) }
+// isFilterable reports whether an attribute can be used in an LDAP filter: its name is valid, and
+// it is copied into identities.
+func (c Config) isFilterable(name string) bool {
+	return isValidAttributeName(name) && c.exposesAttribute(name)
+}

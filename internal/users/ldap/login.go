@@ -13,69 +13,70 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// admission is what a directory says to a bind.
-type admission int
+// bindResult classifies the directory's response to a user's bind.
+type bindResult int
 
 const (
-	refused    admission = iota // wrong password, or no such entry
-	accepted                    // right password
-	mustChange                  // right password, and nothing is allowed but to change it
-	expired                     // right password, but it is too old to be let in with
-	lockedOut                   // no password is right at present
+	bindRefused    bindResult = iota // the password is wrong, or the entry does not exist
+	bindAccepted                     // the password is correct
+	bindMustChange                   // the bind succeeded, but only a password change is allowed
+	bindExpired                      // the password is correct but has expired, so the bind failed
+	bindLockedOut                    // the account is locked, whatever the password
 )
 
-// Authenticate searches for the user and binds as its entry. A text that no
-// password can be (identity.CheckPassword) is never sent: many directories
-// answer a bind with an empty one with success, as anonymous.
+// Authenticate searches for the user's entry and binds as it. A password that fails
+// identity.CheckPassword is never sent, because many directories treat a bind with an empty
+// password as a successful anonymous bind.
 //
-// An account that the directory, or its entry, calls locked is Locked, with the
-// right password or a wrong one. A password that has expired or must be changed
-// is Expired. A name that several entries have is Unknown, and counted.
+// The verdict is Locked if the bind or the entry shows that the account is locked, whether or not
+// the password is correct. It is Expired if the password has expired or must be changed. A name
+// that matches several entries is Unknown, and is counted in Metrics.
 //
-// Failures are the directory's to count, whose rules hold for all its clients:
-// a Guess limits nothing here. Binds at the same time come to no more checks
-// than the directory allows.
+// The Guess is ignored, because the directory counts failures itself, across all its clients and
+// including concurrent binds.
 func (d *Repository) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
-	return d.login(ctx, r, name, password, nil)
+	return d.searchAndBind(ctx, r, name, password, nil)
 }
 
-// ChangePassword has the directory change the password of a user who is bound
-// with the old one, by RFC 3062, so that the directory's rules for passwords
-// hold: a password that they refuse is identity.ErrPassword. It is
-// identity.ErrReadOnly unless userPassword is among Writable.
+// ChangePassword binds as the user with the old password and changes it with the Password Modify
+// operation (RFC 3062), so the directory's password policy applies. It returns identity.ErrPassword
+// if the policy rejects the new password, and identity.ErrReadOnly unless Config.Writable includes
+// userPassword.
 func (d *Repository) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
-	if !contains(d.config.Writable, passwordAttribute) {
+	if !containsFold(d.config.Writable, passwordAttribute) {
 		return identity.Mismatch, identity.Identity{}, fmt.Errorf("change a password: %w", identity.ErrReadOnly)
 	}
 	changed := false
-	verdict, who, err := d.login(ctx, r, name, old, func(c *conn) error {
-		err := d.changePassword(ctx, c, "", old, next) // of whoever is bound
+	verdict, user, err := d.searchAndBind(ctx, r, name, old, func(c *conn) error {
+		err := d.changePassword(ctx, c, "", old, next) // an empty DN means the bound user
 		changed = err == nil
 		return err
 	})
 	switch {
 	case changed, errors.Is(err, identity.ErrPassword):
-		return identity.Match, who, err
+		return identity.Match, user, err
 	}
-	return verdict, who, err
+	return verdict, user, err
 }
 
-// ResetPassword has the service account set a password by RFC 3062, where userPassword is
-// among Writable.
+// ResetPassword sets a user's password as the service account (RFC 3062). It returns
+// identity.ErrReadOnly unless Config.Writable includes userPassword.
 func (d *Repository) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
-	if !contains(d.config.Writable, passwordAttribute) {
+	if !containsFold(d.config.Writable, passwordAttribute) {
 		return identity.Identity{}, fmt.Errorf("reset a password: %w", identity.ErrReadOnly)
 	}
 	e, err := d.find(ctx, r, name)
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	if err := d.search.with(ctx, func(c *conn) error { return d.changePassword(ctx, c, e.dn, "", next) }); err != nil {
+	if err := d.servicePool.do(ctx, func(c *conn) error { return d.changePassword(ctx, c, e.dn, "", next) }); err != nil {
 		return identity.Identity{}, err
 	}
-	return d.Lookup(ctx, r, e.who.Name)
+	return d.Lookup(ctx, r, e.user.Name)
 }
 
+// changePassword sends a Password Modify request (RFC 3062) for dn, or for the bound user if dn is
+// empty. It returns identity.ErrPassword if the new password is rejected.
 func (d *Repository) changePassword(ctx context.Context, c *conn, dn string, old, next identity.Secret) error {
 	if err := identity.CheckPassword(next); err != nil {
 		return err
@@ -88,31 +89,32 @@ func (d *Repository) changePassword(ctx context.Context, c *conn, dn string, old
 	if ldap.IsErrorWithCode(err, ldap.LDAPResultConstraintViolation) {
 		return fmt.Errorf("%w: the LDAP directory's password policy does not allow it", identity.ErrPassword)
 	}
-	return writeError("change a password", err)
+	return mapWriteError("change a password", err)
 }
 
-// login runs welcome, if any, on the user's own connection, when the account is
-// active and the directory let the user in.
-func (d *Repository) login(ctx context.Context, r realm.Name, name string, password identity.Secret, welcome func(*conn) error) (identity.Verdict, identity.Identity, error) {
+// searchAndBind verifies a password by finding the user's entry and binding as it. If the bind
+// succeeds and the account is active, it calls afterBind, unless that is nil, on the user's
+// connection.
+func (d *Repository) searchAndBind(ctx context.Context, r realm.Name, name string, password identity.Secret, afterBind func(*conn) error) (identity.Verdict, identity.Identity, error) {
 	e, err := d.findOrDecoy(ctx, r, name)
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	said := refused
+	outcome := bindRefused
 	if identity.CheckPassword(password) == nil {
-		err = d.binds.with(ctx, func(c *conn) error {
-			said, err = d.bind(ctx, c, e, password)
-			if err != nil || welcome == nil || said != accepted && said != mustChange || e.decoy() || e.who.Status == identity.Inactive {
+		err = d.bindPool.do(ctx, func(c *conn) error {
+			outcome, err = d.bind(ctx, c, e, password)
+			if err != nil || afterBind == nil || outcome != bindAccepted && outcome != bindMustChange || e.isDecoy() || e.user.Status == identity.Inactive {
 				return err
 			}
-			return welcome(c)
+			return afterBind(c)
 		})
 	}
-	return said.verdict(e, time.Now()), e.seen(said), err
+	return outcome.verdict(e, time.Now()), e.userAfterBind(outcome), err
 }
 
-// findOrDecoy finds a user, or what is bound in place of one that nobody, or
-// more than one, is.
+// findOrDecoy returns the user's entry. If the name matches no entry or several, it returns the
+// decoy entry, so that the login takes as long as one with a wrong password.
 func (d *Repository) findOrDecoy(ctx context.Context, r realm.Name, name string) (entry, error) {
 	e, err := d.find(ctx, r, name)
 	switch {
@@ -122,40 +124,41 @@ func (d *Repository) findOrDecoy(ctx context.Context, r realm.Name, name string)
 		return e, err
 	}
 	if err := d.imitateVerification(ctx); err != nil {
-		return entry{}, fmt.Errorf("search: %w", unavailable(err))
+		return entry{}, fmt.Errorf("search: %w", wrapUnavailable(err))
 	}
 	return entry{dn: d.config.DecoyDN}, nil
 }
 
-func (e entry) decoy() bool { return e.who.Name == "" }
+func (e entry) isDecoy() bool { return e.user.Name == "" }
 
-// seen is the identity after a bind: the directory lets nobody in who is under
-// a lock, so that a lock which the entry still shows is over.
-func (e entry) seen(said admission) identity.Identity {
-	if said == accepted || said == mustChange {
-		e.who.Failures = identity.Failures{}
+// userAfterBind returns the entry's identity. After a successful bind it clears any lockout that
+// the entry still shows, because the directory would have refused a locked account.
+func (e entry) userAfterBind(outcome bindResult) identity.Identity {
+	if outcome == bindAccepted || outcome == bindMustChange {
+		e.user.Failures = identity.Failures{}
 	}
-	return e.who
+	return e.user
 }
 
-// verdict joins what the directory said with what the entry shows.
-func (said admission) verdict(e entry, now time.Time) identity.Verdict {
+// verdict combines the bind result with the account status in the user's entry.
+func (outcome bindResult) verdict(e entry, now time.Time) identity.Verdict {
 	switch {
-	case e.decoy():
+	case e.isDecoy():
 		return identity.Unknown
-	case said == lockedOut, e.who.Status == identity.Inactive, said == refused && e.who.Locked(now):
+	case outcome == bindLockedOut, e.user.Status == identity.Inactive, outcome == bindRefused && e.user.Locked(now):
 		return identity.Locked
-	case said == mustChange, said == expired:
+	case outcome == bindMustChange, outcome == bindExpired:
 		return identity.Expired
-	case said == accepted:
+	case outcome == bindAccepted:
 		return identity.Match
 	}
 	return identity.Mismatch
 }
 
-// bind asks the directory. Results that are about neither password nor account
-// are identity.ErrUnavailable.
-func (d *Repository) bind(ctx context.Context, c *conn, e entry, password identity.Secret) (admission, error) {
+// bind verifies a password with a simple bind as the entry, and requests the password policy
+// control. Result codes that concern neither the password nor the account are returned as
+// identity.ErrUnavailable.
+func (d *Repository) bind(ctx context.Context, c *conn, e entry, password identity.Secret) (bindResult, error) {
 	request := ldap.NewSimpleBindRequest(e.dn, string(password), []ldap.Control{ldap.NewControlBeheraPasswordPolicy()})
 	var result *ldap.SimpleBindResult
 	err := c.do(ctx, d.config.Timeout, func() (err error) {
@@ -165,48 +168,48 @@ func (d *Repository) bind(ctx context.Context, c *conn, e entry, password identi
 	policy := policyError(result)
 	switch {
 	case err == nil && (policy == ldap.BeheraChangeAfterReset || policy == ldap.BeheraPasswordExpired):
-		return mustChange, nil
+		return bindMustChange, nil
 	case err == nil:
-		return accepted, nil
-	case !answered(err):
-		return refused, fmt.Errorf("bind: %w", err)
+		return bindAccepted, nil
+	case !isServerResult(err):
+		return bindRefused, fmt.Errorf("bind: %w", err)
 	case policy == ldap.BeheraAccountLocked:
-		return lockedOut, nil
+		return bindLockedOut, nil
 	case policy == ldap.BeheraPasswordExpired:
-		return expired, nil
-	case ldap.IsErrorWithCode(err, ldap.LDAPResultConstraintViolation): // 389 DS: too many failures
-		return lockedOut, nil
-	case ldap.IsErrorWithCode(err, ldap.LDAPResultUnwillingToPerform) && e.who.Status == identity.Inactive: // nsAccountLock
-		return lockedOut, nil
+		return bindExpired, nil
+	case ldap.IsErrorWithCode(err, ldap.LDAPResultConstraintViolation): // 389 Directory Server returns this code after too many failed binds
+		return bindLockedOut, nil
+	case ldap.IsErrorWithCode(err, ldap.LDAPResultUnwillingToPerform) && e.user.Status == identity.Inactive: // the account is disabled by nsAccountLock
+		return bindLockedOut, nil
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials):
-		return activeDirectory(err), nil
+		return parseActiveDirectoryError(err), nil
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject,
 		ldap.LDAPResultInappropriateAuthentication):
-		return refused, nil
+		return bindRefused, nil
 	}
-	return refused, fmt.Errorf("bind: %w", unavailable(err))
+	return bindRefused, fmt.Errorf("bind: %w", wrapUnavailable(err))
 }
 
-// activeDirectory reads why a bind had invalid credentials. Active Directory has this
-// one result for all that it refuses, and the reason in the text, as one of Windows's
-// error codes: "80090308: LdapErr: DSID-0C0903A9, comment: AcceptSecurityContext
-// error, data 775, v1db1". Nobody is bound then, also not with a password that must be
-// changed.
-func activeDirectory(err error) admission {
-	_, text, ok := strings.Cut(err.Error(), "LdapErr: ")
-	if _, data, found := strings.Cut(text, ", data "); ok && found {
+// parseActiveDirectoryError finds the reason for an invalidCredentials result. Active Directory
+// returns that code for every refused bind, even if the password only has to be changed. The reason
+// is a Windows error code in the message, as in "80090308: LdapErr: DSID-0C0903A9, comment:
+// AcceptSecurityContext error, data 775, v1db1".
+func parseActiveDirectoryError(err error) bindResult {
+	_, detail, ok := strings.Cut(err.Error(), "LdapErr: ")
+	if _, data, found := strings.Cut(detail, ", data "); ok && found {
 		code, _, _ := strings.Cut(data, ",")
 		switch strings.TrimSpace(code) {
 		case "532", "773": // the password has expired, or must be changed
-			return expired
-		case "530", "531", "533", "701", "775": // not at this time, not from here, disabled, expired, locked
-			return lockedOut
+			return bindExpired
+		case "530", "531", "533", "701", "775": // outside logon hours, wrong workstation, account disabled, account expired, account locked
+			return bindLockedOut
 		}
 	}
-	return refused
+	return bindRefused
 }
 
-// policyError is the error in a bind's password policy control, -1 for none.
+// policyError returns the error code from a bind response's password policy control, or -1 if there
+// is none.
 func policyError(result *ldap.SimpleBindResult) int8 {
 	if result == nil {
 		return -1

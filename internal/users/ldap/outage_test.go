@@ -155,10 +155,10 @@ func TestSilentServer(t *testing.T) {
 	t.Run("no place in time", func(t *testing.T) {
 		c := silentConfig(t, addr)
 		d := open(t, c)
-		d.search.wait = 20 * time.Millisecond
-		d.search.places <- struct{}{}
+		d.servicePool.waitTimeout = 20 * time.Millisecond
+		d.servicePool.slots <- struct{}{}
 		_, err := d.Lookup(t.Context(), realm.Root, "demo")
-		<-d.search.places
+		<-d.servicePool.slots
 		if !errors.Is(err, identity.ErrOverloaded) {
 			t.Fatal(err)
 		}

@@ -11,43 +11,41 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// pool keeps connections of one kind for reuse and bounds their number and the
-// waiting for them.
+// pool is a bounded pool of LDAP connections, with a bounded queue of requests that wait for one.
 type pool struct {
-	dialer *dialer
-	places chan struct{} // one in it for each connection in use
-	queue  int64
-	wait   time.Duration
-	keep   time.Duration
+	dialer      *dialer
+	slots       chan struct{} // semaphore with one element per connection in use
+	maxWaiting  int64
+	waitTimeout time.Duration
+	idleTimeout time.Duration
 
 	waiting atomic.Int64
 	refused atomic.Uint64
 
 	mu     sync.Mutex
-	idle   []*conn // the last used at the end
+	idle   []*conn // stack of unused connections, most recently used last
 	closed bool
 }
 
-func newPool(c Config, service bool) *pool {
+func newPool(c Config, bindAsService bool) *pool {
 	return &pool{
-		dialer: &dialer{config: c, service: service},
-		places: make(chan struct{}, c.Connections),
-		queue:  int64(c.Queue),
-		wait:   c.Timeout,
-		keep:   c.IdleTimeout,
+		dialer:      &dialer{config: c, bindAsService: bindAsService},
+		slots:       make(chan struct{}, c.Connections),
+		maxWaiting:  int64(c.Queue),
+		waitTimeout: c.Timeout,
+		idleTimeout: c.IdleTimeout,
 	}
 }
 
-// with runs use on a connection. The error is use's own, ctx's,
-// identity.ErrOverloaded when no connection came free, or
-// identity.ErrUnavailable.
-func (p *pool) with(ctx context.Context, use func(*conn) error) error {
+// do calls use with a pooled connection and returns its error. It returns identity.ErrOverloaded if
+// no connection becomes free, identity.ErrUnavailable if it cannot connect, or ctx's error.
+func (p *pool) do(ctx context.Context, use func(*conn) error) error {
 	return p.withConn(ctx, use, p.get)
 }
 
-// withRetry is with for operations that may be done twice: where a connection
-// that was kept turns out to be dead, a new one is tried.
-func (p *pool) withRetry(ctx context.Context, use func(*conn) error) error {
+// doWithRetry calls use with a pooled connection, and retries once on a new connection if a reused
+// one turns out to be dead. use must be idempotent.
+func (p *pool) doWithRetry(ctx context.Context, use func(*conn) error) error {
 	stale := false
 	err := p.withConn(ctx, func(c *conn) error {
 		err := use(c)
@@ -60,11 +58,13 @@ func (p *pool) withRetry(ctx context.Context, use func(*conn) error) error {
 	return err
 }
 
+// withConn waits for a free slot, calls use with a connection from get, and then returns the
+// connection to the pool.
 func (p *pool) withConn(ctx context.Context, use func(*conn) error, get func(context.Context) (*conn, error)) error {
-	if err := p.enter(ctx); err != nil {
+	if err := p.acquireSlot(ctx); err != nil {
 		return err
 	}
-	defer func() { <-p.places }()
+	defer func() { <-p.slots }()
 	c, err := get(ctx)
 	if err != nil {
 		return err
@@ -73,25 +73,27 @@ func (p *pool) withConn(ctx context.Context, use func(*conn) error, get func(con
 	return use(c)
 }
 
-func (p *pool) enter(ctx context.Context) error {
+// acquireSlot waits until fewer than the maximum number of connections are in use. It returns
+// identity.ErrOverloaded if the queue is full or the wait times out.
+func (p *pool) acquireSlot(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	select {
-	case p.places <- struct{}{}:
+	case p.slots <- struct{}{}:
 		return nil
 	default:
 	}
-	if p.waiting.Add(1) > p.queue {
+	if p.waiting.Add(1) > p.maxWaiting {
 		p.waiting.Add(-1)
 		p.refused.Add(1)
 		return identity.ErrOverloaded
 	}
 	defer p.waiting.Add(-1)
-	timeout := time.NewTimer(p.wait)
+	timeout := time.NewTimer(p.waitTimeout)
 	defer timeout.Stop()
 	select {
-	case p.places <- struct{}{}:
+	case p.slots <- struct{}{}:
 		return nil
 	case <-timeout.C:
 		p.refused.Add(1)
@@ -101,6 +103,8 @@ func (p *pool) enter(ctx context.Context) error {
 	}
 }
 
+// get returns an idle connection, or dials a new one if there is none. It discards connections that
+// are closed or have been idle for too long.
 func (p *pool) get(ctx context.Context) (*conn, error) {
 	for {
 		c, err := p.takeIdle()
@@ -110,13 +114,14 @@ func (p *pool) get(ctx context.Context) (*conn, error) {
 		if c == nil {
 			return p.dialer.dial(ctx)
 		}
-		if !c.IsClosing() && time.Since(c.since) < p.keep {
+		if !c.IsClosing() && time.Since(c.idleSince) < p.idleTimeout {
 			return c, nil
 		}
-		c.hangUp()
+		c.disconnect()
 	}
 }
 
+// takeIdle removes and returns the most recently used idle connection, or nil if there is none.
 func (p *pool) takeIdle() (*conn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -133,23 +138,25 @@ func (p *pool) takeIdle() (*conn, error) {
 }
 
 func (p *pool) put(c *conn) {
-	if !p.keepIdle(c) {
-		c.hangUp()
+	if !p.addIdle(c) {
+		c.disconnect()
 	}
 }
 
-func (p *pool) keepIdle(c *conn) bool {
+// addIdle stores a connection for reuse. It returns false if the connection is broken or the pool
+// is closed.
+func (p *pool) addIdle(c *conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if c.broken || p.closed || c.IsClosing() {
 		return false
 	}
-	c.reused, c.since = true, time.Now()
+	c.reused, c.idleSince = true, time.Now()
 	p.idle = append(p.idle, c)
 	return true
 }
 
-// close refuses what comes, waits for what is under way and hangs up.
+// close rejects new requests, closes all connections and waits for operations in progress.
 func (p *pool) close() {
 	p.mu.Lock()
 	p.closed = true
@@ -157,12 +164,12 @@ func (p *pool) close() {
 	p.idle = nil
 	p.mu.Unlock()
 	for _, c := range idle {
-		c.hangUp()
+		c.disconnect()
 	}
-	for range cap(p.places) {
-		p.places <- struct{}{}
+	for range cap(p.slots) {
+		p.slots <- struct{}{}
 	}
-	for range cap(p.places) {
-		<-p.places
+	for range cap(p.slots) {
+		<-p.slots
 	}
 }

@@ -19,12 +19,12 @@ func kept(p *pool) int {
 // TestPoolKeepsOnlyWhatIsSound: a connection whose operation was cut short may
 // still get the answer to it, or a deadline, and serves nobody else.
 func TestPoolKeepsOnlyWhatIsSound(t *testing.T) {
-	p := open(t, silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))).binds
-	if err := p.with(t.Context(), func(*conn) error { return nil }); err != nil || kept(p) != 1 {
+	p := open(t, silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))).bindPool
+	if err := p.do(t.Context(), func(*conn) error { return nil }); err != nil || kept(p) != 1 {
 		t.Fatalf("kept %d after a request, %v", kept(p), err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	err := p.with(ctx, func(c *conn) error {
+	err := p.do(ctx, func(c *conn) error {
 		return c.do(ctx, time.Minute, func() error { cancel(); return nil })
 	})
 	if err != nil || kept(p) != 0 {
@@ -37,9 +37,9 @@ func TestPoolKeepsOnlyWhatIsSound(t *testing.T) {
 func TestPoolDropsTheOld(t *testing.T) {
 	c := silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))
 	c.IdleTimeout = time.Nanosecond
-	p := open(t, c).binds
+	p := open(t, c).bindPool
 	for range 2 {
-		if err := p.with(t.Context(), func(*conn) error { return nil }); err != nil {
+		if err := p.do(t.Context(), func(*conn) error { return nil }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -51,10 +51,10 @@ func TestPoolDropsTheOld(t *testing.T) {
 // TestPoolCloseWaits closes while a connection is in use: Close waits for it,
 // and it is hung up rather than kept.
 func TestPoolCloseWaits(t *testing.T) {
-	p := open(t, silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))).binds
+	p := open(t, silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))).bindPool
 	entered, release, closed, done := make(chan struct{}), make(chan struct{}), make(chan struct{}), make(chan error, 1)
 	go func() {
-		done <- p.with(t.Context(), func(*conn) error { close(entered); <-release; return nil })
+		done <- p.do(t.Context(), func(*conn) error { close(entered); <-release; return nil })
 	}()
 	<-entered
 	go func() { p.close(); close(closed) }()

@@ -14,52 +14,52 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Repository is a directory's users. It serves any realm that it is asked for
-// with the same users; which realms those are is decided where it is mounted.
+// Repository provides the users of one LDAP directory. It returns the same users for every realm,
+// so the caller decides which realms use it.
 type Repository struct {
-	config Config
-	search *pool // bound as the service account
-	binds  *pool // bound as whoever logged in last
+	config      Config
+	servicePool *pool // connections bound as the service account
+	bindPool    *pool // connections for user binds; each stays bound as its last user
 
 	ambiguous   atomic.Uint64
 	schema      atomic.Pointer[schemaInfo]
-	lastWarning atomic.Int64 // Unix nanoseconds; see warnUnreadable
+	lastWarning atomic.Int64 // time of the last warning from warnUnreadable, in Unix nanoseconds
 }
 
-// Metrics is what a Repository does now and did so far.
+// Metrics holds the gauges and counters of a Repository.
 type Metrics struct {
 	Busy      int    // connections in use
-	Waiting   int    // requests waiting for one
-	Refused   uint64 // requests that waited in vain
-	Opened    uint64 // connections made
-	Failed    uint64 // connections that could not be made
-	Ambiguous uint64 // logins refused since several entries matched the name
+	Waiting   int    // requests waiting for a connection
+	Refused   uint64 // requests rejected because no connection became free
+	Opened    uint64 // connections opened so far
+	Failed    uint64 // failed connection attempts
+	Ambiguous uint64 // logins rejected because several entries matched the username
 }
 
 var _ identity.DirectoryRepository = (*Repository)(nil)
 
-// New checks the configuration and reports all its faults; it does not
-// connect. Close the Repository when done.
+// New returns a Repository, or an error that lists all problems in the configuration. It does not
+// connect to the directory. The caller must call Close.
 func New(c Config) (*Repository, error) {
 	c = c.withDefaults()
 	if err := c.check(); err != nil {
 		return nil, fmt.Errorf("ldap: %w", err)
 	}
-	return &Repository{config: c, search: newPool(c, true), binds: newPool(c, false)}, nil
+	return &Repository{config: c, servicePool: newPool(c, true), bindPool: newPool(c, false)}, nil
 }
 
-// Close waits for what is under way and hangs up. What comes later is
+// Close waits for operations in progress and closes all connections. Later calls fail with
 // identity.ErrUnavailable.
 func (d *Repository) Close() {
-	d.search.close()
-	d.binds.close()
+	d.servicePool.close()
+	d.bindPool.close()
 }
 
-// Metrics counts both kinds of connections together.
+// Metrics returns the totals for both connection pools.
 func (d *Repository) Metrics() Metrics {
 	m := Metrics{Ambiguous: d.ambiguous.Load()}
-	for _, p := range []*pool{d.search, d.binds} {
-		m.Busy += len(p.places)
+	for _, p := range []*pool{d.servicePool, d.bindPool} {
+		m.Busy += len(p.slots)
 		m.Waiting += int(p.waiting.Load())
 		m.Refused += p.refused.Load()
 		m.Opened += p.dialer.opened.Load()
@@ -71,45 +71,49 @@ func (d *Repository) Metrics() Metrics {
 // Lookup finds a user by any of the login attributes.
 func (d *Repository) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
 	e, err := d.find(ctx, r, name)
-	return e.who, err
+	return e.user, err
 }
 
-// Search finds the one user whose attribute has value. Passwords cannot be
-// searched.
+// Search finds the single user whose attribute has the value. A search by userPassword always
+// returns identity.ErrNotFound.
 func (d *Repository) Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
-	if !attributeName(attribute) || strings.EqualFold(attribute, passwordAttribute) || value == "" {
+	if !isValidAttributeName(attribute) || strings.EqualFold(attribute, passwordAttribute) || value == "" {
 		return identity.Identity{}, fmt.Errorf("search by %q: %w", attribute, identity.ErrNotFound)
 	}
-	e, err := d.one(ctx, r, equal(attribute, value))
-	return e.who, err
+	e, err := d.searchOne(ctx, r, equalityFilter(attribute, value))
+	return e.user, err
 }
 
+// find returns the single entry in which any login attribute equals name.
 func (d *Repository) find(ctx context.Context, r realm.Name, name string) (entry, error) {
-	if len(name) > identity.MaxName || identity.Key(identity.Unmarked(name)) == "" {
+	if len(name) > identity.MaxNameBytes || identity.Key(identity.StripInvisible(name)) == "" {
 		return entry{}, identity.ErrNotFound
 	}
-	var either strings.Builder
+	var alternatives strings.Builder
 	for _, attribute := range d.config.LoginAttributes {
-		either.WriteString(equal(attribute, name))
+		alternatives.WriteString(equalityFilter(attribute, name))
 	}
-	return d.one(ctx, r, "(|"+either.String()+")")
+	return d.searchOne(ctx, r, "(|"+alternatives.String()+")")
 }
 
-// equal is the filter for one value, which may hold anything, and means it without
-// the marks that nobody sees as well: not every directory passes them over.
-func equal(attribute, value string) string {
+// equalityFilter returns an LDAP filter that matches an attribute value, which it escapes. The
+// filter also matches the value without invisible characters, because not every directory ignores
+// them.
+func equalityFilter(attribute, value string) string {
 	filter := "(" + attribute + "=" + ldap.EscapeFilter(value) + ")"
-	if unmarked := identity.Unmarked(value); unmarked != value {
-		filter = "(|" + filter + "(" + attribute + "=" + ldap.EscapeFilter(unmarked) + "))"
+	if stripped := identity.StripInvisible(value); stripped != value {
+		filter = "(|" + filter + "(" + attribute + "=" + ldap.EscapeFilter(stripped) + "))"
 	}
 	return filter
 }
 
-func (d *Repository) one(ctx context.Context, r realm.Name, filter string) (entry, error) {
-	const two = 2 // enough to know that a match is not the only one
+// searchOne returns the single user entry that matches an LDAP filter, or identity.ErrNotFound or
+// identity.ErrAmbiguous.
+func (d *Repository) searchOne(ctx context.Context, r realm.Name, filter string) (entry, error) {
+	const sizeLimit = 2 // two results are enough to detect an ambiguous match
 	var found entry
-	err := d.search.withRetry(ctx, func(c *conn) error {
-		results, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.scope(), two, "(&"+d.config.Filter+filter+")", d.config.wanted()...)
+	err := d.servicePool.doWithRetry(ctx, func(c *conn) error {
+		results, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.searchScope(), sizeLimit, "(&"+d.config.Filter+filter+")", d.config.searchAttributes()...)
 		switch {
 		case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded), len(results) > 1:
 			return identity.ErrAmbiguous
@@ -118,7 +122,7 @@ func (d *Repository) one(ctx context.Context, r realm.Name, filter string) (entr
 		case len(results) == 0:
 			return identity.ErrNotFound
 		}
-		if found, err = d.config.read(r, results[0]); err != nil {
+		if found, err = d.config.parseEntry(r, results[0]); err != nil {
 			return err
 		}
 		return d.markUnreadable(ctx, c, []entry{found})
@@ -127,7 +131,7 @@ func (d *Repository) one(ctx context.Context, r realm.Name, filter string) (entr
 	case errors.Is(err, identity.ErrAmbiguous), errors.Is(err, identity.ErrNotFound):
 		return entry{}, err
 	case err != nil:
-		return entry{}, fmt.Errorf("search: %w", unavailable(err))
+		return entry{}, fmt.Errorf("search: %w", wrapUnavailable(err))
 	}
 	return found, nil
 }
@@ -148,10 +152,11 @@ func (d *Repository) searchEntries(ctx context.Context, c *conn, base string, sc
 	return entries, err
 }
 
-// unavailable makes identity.ErrUnavailable of a result code: a search base
-// that is missing or a right that is lacking says nothing about a user.
-func unavailable(err error) error {
-	if answered(err) {
+// wrapUnavailable wraps an LDAP result code in identity.ErrUnavailable, because an error such as a
+// missing search base or denied access says nothing about the user. Other errors are returned
+// unchanged.
+func wrapUnavailable(err error) error {
+	if isServerResult(err) {
 		return fmt.Errorf("%w: %w", identity.ErrUnavailable, err)
 	}
 	return err

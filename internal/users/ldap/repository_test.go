@@ -231,8 +231,8 @@ func TestUpdate(t *testing.T) {
 		var first atomic.Int32
 		for i := range 8 {
 			all.Go(func() {
-				_, err := d.Update(t.Context(), realm.Root, "demo", identity.Matched{
-					Seen: seen.Shown(now), At: now, Attributes: map[string][]string{"telephoneNumber": {"+1 556", fmt.Sprint("+1 60", i)}},
+				_, err := d.Update(t.Context(), realm.Root, "demo", identity.CompareAndSet{
+					Seen: seen.Fingerprint(now), At: now, Attributes: map[string][]string{"telephoneNumber": {"+1 556", fmt.Sprint("+1 60", i)}},
 				})
 				if err == nil {
 					first.Add(1)

@@ -49,14 +49,14 @@ func TestTemporaryPassword(t *testing.T) {
 			t.Fatal(err)
 		}
 		now := time.Now()
-		first := identity.Matched{Seen: seen.Shown(now), At: now, Attributes: mark.Attributes}
+		first := identity.CompareAndSet{Seen: seen.Fingerprint(now), At: now, Attributes: mark.Attributes}
 		if _, err := d.Update(t.Context(), realm.Root, "scarter", first); err != nil {
 			t.Fatalf("marked first: %v", err)
 		}
 		if _, err := d.ResetPassword(t.Context(), realm.Root, "scarter", "next password"); err != nil {
 			t.Fatal(err)
 		}
-		if who, err := d.Update(t.Context(), realm.Root, "scarter", mark); err != nil || !who.MustChange() {
+		if who, err := d.Update(t.Context(), realm.Root, "scarter", mark); err != nil || !who.MustChangePassword() {
 			t.Fatalf("marked again: %+v, %v", who, err)
 		}
 		if verdict, _, err := d.Authenticate(t.Context(), realm.Root, "scarter", "next password", identity.Guess{}); err != nil || verdict != identity.Expired {

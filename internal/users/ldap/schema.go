@@ -10,24 +10,24 @@ import (
 	"github.com/go-ldap/ldap/v3"
 )
 
-// schemaLifetime is how long a schemaInfo is cached.
-const schemaLifetime = 5 * time.Minute
+// schemaTTL is how long a schemaInfo is cached.
+const schemaTTL = 5 * time.Minute
 
-// schemaInfo is what a server's schema says about the authenticator attributes.
+// schemaInfo records which authenticator attributes a server's schema defines.
 type schemaInfo struct {
 	// known is false if the server does not reveal which attributes it defines.
 	known bool
-	// defined lists the authenticator attributes that the schema defines and that are read.
+	// defined lists the authenticator attributes that the schema defines, except for ignored ones.
 	defined []string
 	expires time.Time
 }
 
-// loadSchema returns the cached schemaInfo, and asks the server if that has expired.
+// loadSchema returns the cached schemaInfo, and reloads it from the server if it has expired.
 func (d *Repository) loadSchema(ctx context.Context, c *conn) (schemaInfo, error) {
 	if cached := d.schema.Load(); cached != nil && time.Now().Before(cached.expires) {
 		return *cached, nil
 	}
-	candidates := slices.DeleteFunc(authenticatorAttributes(), func(name string) bool { return !d.config.shown(name) })
+	candidates := slices.DeleteFunc(authenticatorAttributes(), func(name string) bool { return !d.config.exposesAttribute(name) })
 	if len(candidates) == 0 {
 		return schemaInfo{known: true}, nil
 	}
@@ -38,7 +38,7 @@ func (d *Repository) loadSchema(ctx context.Context, c *conn) (schemaInfo, error
 	if err != nil {
 		return schemaInfo{}, err
 	}
-	info.expires = time.Now().Add(schemaLifetime)
+	info.expires = time.Now().Add(schemaTTL)
 	d.schema.Store(&info)
 	return info, nil
 }
@@ -46,7 +46,8 @@ func (d *Repository) loadSchema(ctx context.Context, c *conn) (schemaInfo, error
 // definitionNames matches the names in an attribute type description (RFC 4512, section 4.1.2).
 var definitionNames = regexp.MustCompile(`\bNAME\s+('[^']*'|\([^)]*\))`)
 
-// readSubschema looks for the candidates in the server's published schema.
+// readSubschema reads the server's published schema to find out which of the candidate attributes
+// it defines.
 func (d *Repository) readSubschema(ctx context.Context, c *conn, candidates []string) (schemaInfo, error) {
 	location, err := d.readValues(ctx, c, "", "(objectClass=*)", "subschemaSubentry")
 	if err != nil || len(location) == 0 {
@@ -62,7 +63,7 @@ func (d *Repository) readSubschema(ctx context.Context, c *conn, candidates []st
 			names = append(names, strings.FieldsFunc(match[1], func(r rune) bool { return strings.ContainsRune("()' ", r) })...)
 		}
 	}
-	defined := slices.DeleteFunc(slices.Clone(candidates), func(name string) bool { return !contains(names, name) })
+	defined := slices.DeleteFunc(slices.Clone(candidates), func(name string) bool { return !containsFold(names, name) })
 	return schemaInfo{known: len(names) > 0, defined: defined}, nil
 }
 
@@ -81,9 +82,10 @@ func (d *Repository) readValues(ctx context.Context, c *conn, dn, filter, attrib
 // undefinedAttribute is a name that no schema defines.
 const undefinedAttribute = "sojournUndefinedAttribute"
 
-// probeSchema is for servers whose ACL hides the schema. OpenLDAP rejects a Compare of an unknown
-// attribute with undefinedAttributeType before it checks any ACL. Other servers may respond the
-// same for all attributes, so we first check that this one rejects a made-up name.
+// probeSchema finds out which of the candidate attributes are defined on a server whose ACL hides
+// the schema. OpenLDAP rejects a Compare of an unknown attribute with undefinedAttributeType before
+// it checks any ACL. Other servers may respond the same for all attributes, so we first check that
+// the server rejects a made-up name.
 func (d *Repository) probeSchema(ctx context.Context, c *conn, candidates []string) (schemaInfo, error) {
 	if undefined, err := d.isUndefined(ctx, c, undefinedAttribute); err != nil || !undefined {
 		return schemaInfo{}, err
@@ -101,6 +103,8 @@ func (d *Repository) probeSchema(ctx context.Context, c *conn, candidates []stri
 	return info, nil
 }
 
+// isUndefined reports whether the server rejects a Compare on the attribute with
+// undefinedAttributeType.
 func (d *Repository) isUndefined(ctx context.Context, c *conn, attribute string) (bool, error) {
 	err := c.do(ctx, d.config.Timeout, func() error {
 		_, err := c.Compare(d.config.BaseDN, attribute, "x")
@@ -112,9 +116,9 @@ func (d *Repository) isUndefined(ctx context.Context, c *conn, attribute string)
 	return ldap.IsErrorWithCode(err, ldap.LDAPResultUndefinedAttributeType), nil
 }
 
-// isTransient reports whether an operation failed for a reason that may pass. Such a failure says
+// isTransient reports whether an LDAP operation failed for a temporary reason. Such a failure says
 // nothing about the schema and must not be cached as "no such attribute".
 func isTransient(err error) bool {
-	return err != nil && (!answered(err) ||
+	return err != nil && (!isServerResult(err) ||
 		ldap.IsErrorAnyOf(err, ldap.LDAPResultBusy, ldap.LDAPResultUnavailable, ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultOther))
 }

@@ -9,86 +9,94 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Attributes by which directories say that an account may not log in, beside
+// Attributes and values with which directory servers disable an account, in addition to
 // Config.StatusAttribute.
 const (
-	lockedTimeAttribute  = "pwdAccountLockedTime" // ppolicy
-	accountLockAttribute = "nsAccountLock"        // Sun and its heirs
+	lockedTimeAttribute  = "pwdAccountLockedTime" // OpenLDAP's password policy overlay (ppolicy)
+	accountLockAttribute = "nsAccountLock"        // Sun Directory Server and its descendants, such as 389 DS
 	controlAttribute     = "userAccountControl"   // Active Directory
-	lockedByAdmin        = "000001010000Z"        // a pwdAccountLockedTime without end
-	accountDisabled      = 2                      // a bit of userAccountControl
+	lockedByAdmin        = "000001010000Z"        // the pwdAccountLockedTime value for a permanent lock
+	accountDisabled      = 2                      // the ACCOUNTDISABLE bit of userAccountControl
 )
 
-// lock is an attribute that keeps somebody from logging in.
-type lock struct {
-	attribute string
-	closed    func(value string) bool
-	// turned is what takes the place of a value, empty for none.
-	turned func(value string, closed bool) string
+// statusAttribute describes an LDAP attribute that can disable an account.
+type statusAttribute struct {
+	name       string
+	isDisabled func(value string) bool
+	// newValue returns the attribute value that disables or enables the account, given the current
+	// value. An empty result removes the attribute.
+	newValue func(value string, disabled bool) string
 }
 
-// locks are all that a directory may have. Which one it does have Writable says.
-func (c Config) locks() []lock {
-	either := func(shut, open string) func(string, bool) string {
-		return func(_ string, closed bool) string {
-			if closed {
-				return shut
+// statusAttributes returns all attributes with which a directory might disable accounts.
+// Config.Writable determines which one is used for writes.
+func (c Config) statusAttributes() []statusAttribute {
+	either := func(disabledValue, enabledValue string) func(string, bool) string {
+		return func(_ string, disabled bool) string {
+			if disabled {
+				return disabledValue
 			}
-			return open
+			return enabledValue
 		}
 	}
-	return []lock{
-		// AM's: absent is active, and everything but "Active" is not.
+	return []statusAttribute{
+		// As in AM, an absent status means active, and any value other than "Active" means
+		// disabled.
 		{c.StatusAttribute, func(value string) bool {
 			return value != "" && !strings.EqualFold(value, string(identity.Active))
 		}, either(string(identity.Inactive), string(identity.Active))},
 		{accountLockAttribute, func(value string) bool { return strings.EqualFold(value, "true") }, either("true", "")},
 		{lockedTimeAttribute, func(value string) bool { return value == lockedByAdmin }, either(lockedByAdmin, "")},
-		{controlAttribute, func(value string) bool { return bits(value)&accountDisabled != 0 }, func(value string, closed bool) string {
-			if closed {
-				return strconv.Itoa(bits(value) | accountDisabled)
+		{controlAttribute, func(value string) bool { return parseAccountControl(value)&accountDisabled != 0 }, func(value string, disabled bool) string {
+			if disabled {
+				return strconv.Itoa(parseAccountControl(value) | accountDisabled)
 			}
-			return strconv.Itoa(bits(value) &^ accountDisabled)
+			return strconv.Itoa(parseAccountControl(value) &^ accountDisabled)
 		}},
 	}
 }
 
-// bits reads a number of Active Directory's, zero for none.
-func bits(value string) int {
+// parseAccountControl parses the flags of Active Directory's userAccountControl. It returns zero if
+// the value is absent or malformed.
+func parseAccountControl(value string) int {
 	n, _ := strconv.Atoi(value)
 	return n
 }
 
+// status returns Inactive if any of the entry's status attributes disables the account, and
+// otherwise Active.
 func (c Config) status(e *ldap.Entry) identity.Status {
-	for _, l := range c.locks() {
-		if l.closed(e.GetEqualFoldAttributeValue(l.attribute)) {
+	for _, attr := range c.statusAttributes() {
+		if attr.isDisabled(e.GetEqualFoldAttributeValue(attr.name)) {
 			return identity.Inactive
 		}
 	}
 	return identity.Active
 }
 
-// turn closes an account by the first lock that is Writable, or opens all that are closed.
-func (c Config) turn(e entry, to identity.Status, replace func(attribute string, values []string)) {
-	all := c.locks()
-	chosen := all[0].attribute
-	for _, l := range all {
-		if contains(c.Writable, l.attribute) {
-			chosen = l.attribute
+// writeStatus calls replace for each attribute that must change to give an account the status. To
+// disable the account, it sets the first writable status attribute. To enable it, it resets every
+// attribute that disables or locks it.
+func (c Config) writeStatus(e entry, status identity.Status, replace func(attribute string, values []string)) {
+	all := c.statusAttributes()
+	chosen := all[0].name
+	for _, attr := range all {
+		if containsFold(c.Writable, attr.name) {
+			chosen = attr.name
 			break
 		}
 	}
-	for _, l := range all {
-		value := e.raw.GetEqualFoldAttributeValue(l.attribute)
-		closes := to != identity.Active && l.attribute == chosen
-		opens := to == identity.Active && (l.closed(value) || l.attribute == lockedTimeAttribute && value != "")
-		if !closes && !opens {
+	for _, attr := range all {
+		value := e.raw.GetEqualFoldAttributeValue(attr.name)
+		disable := status != identity.Active && attr.name == chosen
+		enable := status == identity.Active && (attr.isDisabled(value) || attr.name == lockedTimeAttribute && value != "")
+		if !disable && !enable {
 			continue
 		}
 		var values []string
-		if next := l.turned(value, closes); next != "" {
+		if next := attr.newValue(value, disable); next != "" {
 			values = []string{next}
 		}
-		replace(l.attribute, values)
+		replace(attr.name, values)
 	}
 }

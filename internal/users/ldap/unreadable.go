@@ -14,9 +14,10 @@ import (
 const unreadableValue = "unreadable: the LDAP bind account has no read access to this attribute"
 
 const (
-	// absenceBatch limits the entries that one search verifies, to stay below servers' size limits.
-	absenceBatch = 100
-	// warningInterval limits the log to one warning about unreadable attributes in this time.
+	// absenceBatchSize limits how many entries one search checks for absent attributes, to stay
+	// below servers' size limits.
+	absenceBatchSize = 100
+	// warningInterval is the minimum time between log warnings about unreadable attributes.
 	warningInterval = time.Minute
 	// noAttributes requests entries without any attribute (RFC 4511, section 4.5.1.8).
 	noAttributes = "1.1"
@@ -37,14 +38,14 @@ func (d *Repository) markUnreadable(ctx context.Context, c *conn, entries []entr
 	}
 	byMissing := map[string][]entry{}
 	for _, e := range entries {
-		missing := slices.DeleteFunc(slices.Clone(schema.defined), func(name string) bool { return len(e.who.Attributes[name]) > 0 })
+		missing := slices.DeleteFunc(slices.Clone(schema.defined), func(name string) bool { return len(e.user.Attributes[name]) > 0 })
 		if len(missing) > 0 {
 			key := strings.Join(missing, " ")
 			byMissing[key] = append(byMissing[key], e)
 		}
 	}
 	for key, group := range byMissing {
-		for batch := range slices.Chunk(group, absenceBatch) {
+		for batch := range slices.Chunk(group, absenceBatchSize) {
 			if err := d.markBatch(ctx, c, batch, strings.Fields(key)); err != nil {
 				return err
 			}
@@ -53,7 +54,8 @@ func (d *Repository) markUnreadable(ctx context.Context, c *conn, entries []entr
 	return nil
 }
 
-// markBatch verifies all missing attributes in one search, and one by one only if that fails.
+// markBatch marks the missing attributes that the ACL hides in a batch of entries. It first checks
+// all attributes in one search, and checks them one by one only if some may be hidden.
 func (d *Repository) markBatch(ctx context.Context, c *conn, batch []entry, missing []string) error {
 	suspects, err := d.findUnconfirmed(ctx, c, batch, missing)
 	if err != nil || len(suspects) == 0 {
@@ -65,7 +67,7 @@ func (d *Repository) markBatch(ctx context.Context, c *conn, batch []entry, miss
 			return err
 		}
 		for _, e := range hidden {
-			e.who.Attributes[attribute] = []string{unreadableValue}
+			e.user.Attributes[attribute] = []string{unreadableValue}
 		}
 	}
 	d.warnUnreadable(suspects[0])
@@ -78,14 +80,14 @@ func (d *Repository) findUnconfirmed(ctx context.Context, c *conn, entries []ent
 	var filter strings.Builder
 	filter.WriteString("(&" + d.config.Filter + "(|")
 	for _, e := range entries {
-		filter.WriteString(equal(d.config.NameAttribute, e.who.Name))
+		filter.WriteString(equalityFilter(d.config.NameAttribute, e.user.Name))
 	}
 	filter.WriteString(")")
 	for _, attribute := range attributes {
 		filter.WriteString("(!(" + attribute + "=*))")
 	}
 	filter.WriteString(")")
-	confirmed, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.scope(), 0, filter.String(), noAttributes)
+	confirmed, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.searchScope(), 0, filter.String(), noAttributes)
 	if err != nil {
 		return nil, err
 	}
@@ -97,13 +99,13 @@ func (d *Repository) findUnconfirmed(ctx context.Context, c *conn, entries []ent
 // imitateVerification sends the search that markUnreadable sends for a user, so that a login with
 // an unknown name takes as many round trips as one with a wrong password.
 func (d *Repository) imitateVerification(ctx context.Context) error {
-	return d.search.withRetry(ctx, func(c *conn) error {
+	return d.servicePool.doWithRetry(ctx, func(c *conn) error {
 		schema, err := d.loadSchema(ctx, c)
 		if err != nil || len(schema.defined) == 0 {
 			return err
 		}
 		var decoy entry
-		decoy.who.Name = "decoy"
+		decoy.user.Name = "decoy"
 		_, err = d.findUnconfirmed(ctx, c, []entry{decoy}, schema.defined)
 		return err
 	})
@@ -112,10 +114,12 @@ func (d *Repository) imitateVerification(ctx context.Context) error {
 // unreadableAttributes returns the attributes that markUnreadable has marked in the entry.
 func (e entry) unreadableAttributes() []string {
 	return slices.DeleteFunc(authenticatorAttributes(), func(name string) bool {
-		return !slices.Contains(e.who.Attributes[name], unreadableValue)
+		return !slices.Contains(e.user.Attributes[name], unreadableValue)
 	})
 }
 
+// warnUnreadable logs which of an entry's authenticator attributes are unreadable, at most once per
+// warningInterval.
 func (d *Repository) warnUnreadable(e entry) {
 	attributes := e.unreadableAttributes()
 	now, last := time.Now().UnixNano(), d.lastWarning.Load()
@@ -124,5 +128,5 @@ func (d *Repository) warnUnreadable(e entry) {
 	}
 	d.config.Log.Warn("cannot read a user's authenticators from the LDAP directory, so logins that depend on them fail: "+
 		"grant bindDN read access to the attributes, or list them in ignoredAttributes if no user has them",
-		"realm", e.who.Realm, "user", e.who.Name, "attributes", strings.Join(attributes, ","), "bindDn", d.config.BindDN)
+		"realm", e.user.Realm, "user", e.user.Name, "attributes", strings.Join(attributes, ","), "bindDn", d.config.BindDN)
 }

@@ -36,7 +36,7 @@ func describeApps(who identity.Identity) string {
 	switch {
 	case len(who.Attributes[oath]) == 0:
 		return "none"
-	case len(factor.Of(who, factor.OATH)) == 0:
+	case len(factor.Devices(who, factor.OATH)) == 0:
 		return "unreadable"
 	}
 	return "enrolled"

@@ -13,20 +13,20 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Update makes SetStatus, SetAttributes and a Matched of both where all attributes
-// concerned are Writable, in one modification. Everything else that would change the
-// identity is identity.ErrReadOnly, as is a directory that does not allow it.
+// Update applies SetStatus, SetAttributes, or a CompareAndSet of status and attributes, in one LDAP
+// modify operation. It returns identity.ErrReadOnly for any other change that would have an effect,
+// for attributes not in Config.Writable, and if the directory denies the write.
 func (d *Repository) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	e, err := d.find(ctx, r, name)
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	matched, exact := c.(identity.Matched)
-	if exact && !matched.Holds(e.who) {
+	cas, conditional := c.(identity.CompareAndSet)
+	if conditional && !cas.Matches(e.user) {
 		return identity.Identity{}, realm.ErrConflict
 	}
-	if reflect.DeepEqual(identity.Apply(e.who, c), e.who) {
-		return e.who, nil
+	if reflect.DeepEqual(identity.Apply(e.user, c), e.user) {
+		return e.user, nil
 	}
 	request := ldap.NewModifyRequest(e.dn, nil)
 	var written []string
@@ -36,58 +36,59 @@ func (d *Repository) Update(ctx context.Context, r realm.Name, name string, c id
 	}
 	switch c := c.(type) {
 	case identity.SetStatus:
-		d.config.turn(e, c.Status, replace)
+		d.config.writeStatus(e, c.Status, replace)
 	case identity.SetAttributes:
 		for attribute, values := range c.Attributes {
 			replace(attribute, values)
 			e.clearVariants(request, attribute)
 		}
-	case identity.Matched:
+	case identity.CompareAndSet:
 		if c.Hash != "" {
 			return identity.Identity{}, fmt.Errorf("cannot store a password hash (%T) in an LDAP directory: %w", c, identity.ErrReadOnly)
 		}
 		if c.Status != "" {
-			d.config.turn(e, c.Status, replace)
+			d.config.writeStatus(e, c.Status, replace)
 		}
 		for attribute, values := range c.Attributes {
 			written = append(written, attribute)
-			e.exchange(request, attribute, values)
+			e.addValueDiff(request, attribute, values)
 		}
 	default:
 		return identity.Identity{}, fmt.Errorf("cannot apply %T in an LDAP directory: %w", c, identity.ErrReadOnly)
 	}
 	for _, attribute := range written {
-		if !contains(d.config.Writable, attribute) || strings.EqualFold(attribute, passwordAttribute) {
+		if !containsFold(d.config.Writable, attribute) || strings.EqualFold(attribute, passwordAttribute) {
 			return identity.Identity{}, fmt.Errorf("attribute %q: %w", attribute, identity.ErrReadOnly)
 		}
-		if contains(e.unreadableAttributes(), attribute) {
+		if containsFold(e.unreadableAttributes(), attribute) {
 			return identity.Identity{}, fmt.Errorf("attribute %q cannot be read, so it is not overwritten: %w", attribute, identity.ErrReadOnly)
 		}
 	}
-	err = d.search.with(ctx, func(conn *conn) error {
+	err = d.servicePool.do(ctx, func(conn *conn) error {
 		return conn.do(ctx, d.config.Timeout, func() error { return conn.Modify(request) })
 	})
-	if exact && ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchAttribute, ldap.LDAPResultAttributeOrValueExists) {
+	if conditional && ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchAttribute, ldap.LDAPResultAttributeOrValueExists) {
 		return identity.Identity{}, realm.ErrConflict
 	}
-	if err := writeError("modify an entry", err); err != nil {
+	if err := mapWriteError("modify an entry", err); err != nil {
 		return identity.Identity{}, err
 	}
-	return d.Lookup(ctx, r, e.who.Name)
+	return d.Lookup(ctx, r, e.user.Name)
 }
 
-// exchange takes away the values that are to go and adds the new ones. A directory refuses
-// that as a whole when somebody else has taken away one of them.
-func (e entry) exchange(request *ldap.ModifyRequest, attribute string, to []string) {
+// addValueDiff adds to the request the deletions and additions that give the attribute the new
+// values. Unlike a replace, this detects conflicts: the directory rejects the whole request if
+// another client has already deleted one of the old values.
+func (e entry) addValueDiff(request *ldap.ModifyRequest, attribute string, values []string) {
 	without := func(all, others []string) []string {
 		return slices.DeleteFunc(slices.Clone(all), func(value string) bool { return slices.Contains(others, value) })
 	}
 	for _, stored := range e.raw.Attributes {
-		if gone := without(stored.Values, to); len(gone) > 0 && canonicalName(stored.Name) == attribute {
-			request.Delete(stored.Name, gone)
+		if removed := without(stored.Values, values); len(removed) > 0 && canonicalName(stored.Name) == attribute {
+			request.Delete(stored.Name, removed)
 		}
 	}
-	if added := without(to, e.who.Attributes[attribute]); len(added) > 0 {
+	if added := without(values, e.user.Attributes[attribute]); len(added) > 0 {
 		request.Add(attribute, added)
 	}
 }
@@ -102,27 +103,27 @@ func (e entry) clearVariants(request *ldap.ModifyRequest, attribute string) {
 	}
 }
 
-// Create is always identity.ErrReadOnly: where in a directory an entry belongs, and what
-// it must have, is the directory's to say.
+// Create always returns identity.ErrReadOnly, because the location and required attributes of a new
+// entry depend on the directory.
 func (d *Repository) Create(context.Context, identity.Identity, identity.Secret) (identity.Identity, error) {
 	return identity.Identity{}, fmt.Errorf("create an entry: %w", identity.ErrReadOnly)
 }
 
-// writeError makes of a result code what callers branch on. A referral comes
-// from a copy that takes no writes. What the schema forbids stays an error of
-// its own: trying again does not help.
-func writeError(doing string, err error) error {
+// mapWriteError converts the LDAP result code of a write to the matching error of package identity.
+// A referral comes from a read-only replica, so it becomes ErrReadOnly. A schema violation becomes
+// ErrInvalidValue, because a retry cannot succeed.
+func mapWriteError(operation string, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultInsufficientAccessRights, ldap.LDAPResultUnwillingToPerform,
 		ldap.LDAPResultReferral, ldap.LDAPResultProtocolError):
-		return fmt.Errorf("%s: %w: %w", doing, identity.ErrReadOnly, err)
+		return fmt.Errorf("%s: %w: %w", operation, identity.ErrReadOnly, err)
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultNoSuchObject):
-		return fmt.Errorf("%s: %w", doing, identity.ErrNotFound)
+		return fmt.Errorf("%s: %w", operation, identity.ErrNotFound)
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultObjectClassViolation, ldap.LDAPResultConstraintViolation,
 		ldap.LDAPResultInvalidAttributeSyntax, ldap.LDAPResultUndefinedAttributeType):
-		return fmt.Errorf("%s: %w: %w", doing, identity.ErrValue, err)
+		return fmt.Errorf("%s: %w: %w", operation, identity.ErrInvalidValue, err)
 	}
-	return fmt.Errorf("%s: %w", doing, unavailable(err))
+	return fmt.Errorf("%s: %w", operation, wrapUnavailable(err))
 }

@@ -14,123 +14,125 @@ import (
 	"sojourn/internal/users/factor"
 )
 
-// Party is who asks for a signature.
-type Party struct {
-	// Domain is the relying party's id; empty is the host of the page that asked.
-	Domain string
-	// Origins are the pages and applications whose signatures are taken.
+// RelyingParty holds the WebAuthn relying party settings against which passkeys are verified.
+type RelyingParty struct {
+	// ID is the relying party ID. If it is empty, the host name of the response's origin is used.
+	ID string
+	// Origins lists the web and app origins from which responses are accepted.
 	Origins []string
-	// Verified demands that the authenticator has verified its user.
-	Verified bool
+	// RequireUserVerification rejects a response unless the authenticator verified the user, for
+	// example by a PIN.
+	RequireUserVerification bool
 }
 
-// Made is a credential that an authenticator has made.
-type Made struct {
-	Credential string // its id in base64url
-	Key        *factor.Key
-	SignCount  uint32
-	Name       string
-	// Attestation is how far the authenticator vouches for itself, NONE or SELF; Model is its
-	// AAGUID.
-	Attestation, Model string
+// Credential is a newly registered WebAuthn credential.
+type Credential struct {
+	ID        string // credential ID in base64url
+	Key       *factor.Key
+	SignCount uint32
+	Name      string
+	// Attestation is the attestation type, NONE or SELF. AAGUID identifies the authenticator's
+	// model.
+	Attestation, AAGUID string
 }
 
 var errCeremony = errors.New("invalid passkey")
 
-// Register verifies a new credential: a signature over the challenge, in base64, by a key of
-// one of the algorithms. What an authenticator's maker vouches for is not looked at.
-func (p Party) Register(posted Posted, challenge string, algorithms []int) (Made, error) {
-	if len(posted.Parts) < 2 {
-		return Made{}, errCeremony
+// Register verifies the response of a WebAuthn registration ceremony and returns the new
+// credential. challenge is in base64, and algorithms lists the allowed COSE algorithms. Attestation
+// certificates are ignored.
+func (p RelyingParty) Register(resp Response, challenge string, algorithms []int) (Credential, error) {
+	if len(resp.Parts) < 2 {
+		return Credential{}, errCeremony
 	}
-	object, err := numbers(posted.Parts[0])
+	object, err := parseByteList(resp.Parts[0])
 	if err != nil {
-		return Made{}, err
+		return Credential{}, err
 	}
-	id, err := base64.RawURLEncoding.DecodeString(posted.Parts[1])
+	id, err := base64.RawURLEncoding.DecodeString(resp.Parts[1])
 	if err != nil {
-		return Made{}, fmt.Errorf("%w: %w", errCeremony, err)
+		return Credential{}, fmt.Errorf("%w: %w", errCeremony, err)
 	}
-	response := protocol.CredentialCreationResponse{PublicKeyCredential: credential(posted.Parts[1], id)}
-	response.AttestationResponse.ClientDataJSON = []byte(posted.ClientData)
+	response := protocol.CredentialCreationResponse{PublicKeyCredential: publicKeyCredential(resp.Parts[1], id)}
+	response.AttestationResponse.ClientDataJSON = []byte(resp.ClientData)
 	response.AttestationResponse.AttestationObject = object
 	parsed, err := response.Parse()
 	if err != nil {
-		return Made{}, fmt.Errorf("%w: %w", errCeremony, err)
+		return Credential{}, fmt.Errorf("%w: %w", errCeremony, err)
 	}
 	attested := &parsed.Response.AttestationObject
 	if _, certified := attested.AttStatement["x5c"]; certified || attested.Format != "packed" && attested.Format != "none" {
 		attested.Format, attested.AttStatement, attested.SubStatements = "none", nil, nil
 	}
-	var wanted []protocol.CredentialParameter
+	var allowedAlgorithms []protocol.CredentialParameter
 	for _, algorithm := range algorithms {
-		wanted = append(wanted, protocol.CredentialParameter{
+		allowedAlgorithms = append(allowedAlgorithms, protocol.CredentialParameter{
 			Type: protocol.PublicKeyCredentialType, Algorithm: webauthncose.COSEAlgorithmIdentifier(algorithm),
 		})
 	}
-	_, err = parsed.Verify(signed(challenge), p.domain(parsed.Response.CollectedClientData.Origin), p.Origins, nil, nil,
-		protocol.TopOriginExplicitVerificationMode, false, p.Verified, true, nil, wanted, protocol.AttestationPolicy{}, protocol.SignaturePolicy{})
+	_, err = parsed.Verify(toBase64URL(challenge), p.idForOrigin(parsed.Response.CollectedClientData.Origin), p.Origins, nil, nil,
+		protocol.TopOriginExplicitVerificationMode, false, p.RequireUserVerification, true, nil, allowedAlgorithms, protocol.AttestationPolicy{}, protocol.SignaturePolicy{})
 	if err != nil {
-		return Made{}, fmt.Errorf("%w: %w", errCeremony, err)
+		return Credential{}, fmt.Errorf("%w: %w", errCeremony, err)
 	}
-	key, err := keyOf(attested.AuthData.AttData.CredentialPublicKey)
+	key, err := coseToJWK(attested.AuthData.AttData.CredentialPublicKey)
 	if err != nil {
-		return Made{}, err
+		return Credential{}, err
 	}
-	made := Made{
-		Credential: posted.Parts[1], Key: key, SignCount: attested.AuthData.Counter,
-		Name: factor.NameOf(strings.Join(posted.Parts[2:], "::")), Attestation: "NONE",
+	created := Credential{
+		ID: resp.Parts[1], Key: key, SignCount: attested.AuthData.Counter,
+		Name: factor.NormalizeName(strings.Join(resp.Parts[2:], "::")), Attestation: "NONE",
 	}
 	if attested.Format == "packed" {
-		made.Attestation = "SELF"
+		created.Attestation = "SELF"
 	}
 	if model, err := uuid.FromBytes(attested.AuthData.AttData.AAGUID); err == nil {
-		made.Model = model.String()
+		created.AAGUID = model.String()
 	}
-	return made, nil
+	return created, nil
 }
 
-// Used says which credential has signed, and for which user by its own account. Neither is
-// proven yet.
-func (o Posted) Used() (credential, handle string) {
-	if len(o.Parts) > 3 {
-		handle = strings.Join(o.Parts[3:], "::")
+// ClaimedCredential returns the credential ID and user handle from an assertion response. Neither
+// value has been verified yet.
+func (r Response) ClaimedCredential() (credentialID, userHandle string) {
+	if len(r.Parts) > 3 {
+		userHandle = strings.Join(r.Parts[3:], "::")
 	}
-	if len(o.Parts) > 2 {
-		credential = o.Parts[2]
+	if len(r.Parts) > 2 {
+		credentialID = r.Parts[2]
 	}
-	return credential, handle
+	return credentialID, userHandle
 }
 
-// Authenticate verifies a signature over the challenge, in base64, by a device, and returns
-// how many it has made.
-func (p Party) Authenticate(posted Posted, challenge string, d factor.Device) (count uint32, err error) {
-	name, _ := posted.Used()
-	if name == "" || name != d.Credential {
+// Authenticate verifies a WebAuthn assertion against the device's public key and the base64
+// challenge. It returns the authenticator's signature counter.
+func (p RelyingParty) Authenticate(resp Response, challenge string, device factor.Device) (signCount uint32, err error) {
+	credentialID, _ := resp.ClaimedCredential()
+	if credentialID == "" || credentialID != device.CredentialID {
 		return 0, errCeremony
 	}
-	id, err := base64.RawURLEncoding.DecodeString(name)
+	id, err := base64.RawURLEncoding.DecodeString(credentialID)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", errCeremony, err)
 	}
-	response := protocol.CredentialAssertionResponse{PublicKeyCredential: credential(name, id)}
-	response.AssertionResponse.ClientDataJSON = []byte(posted.ClientData)
-	if response.AssertionResponse.AuthenticatorData, err = numbers(posted.Parts[0]); err != nil {
+	response := protocol.CredentialAssertionResponse{PublicKeyCredential: publicKeyCredential(credentialID, id)}
+	response.AssertionResponse.ClientDataJSON = []byte(resp.ClientData)
+	if response.AssertionResponse.AuthenticatorData, err = parseByteList(resp.Parts[0]); err != nil {
 		return 0, err
 	}
-	if response.AssertionResponse.Signature, err = numbers(posted.Parts[1]); err != nil {
+	if response.AssertionResponse.Signature, err = parseByteList(resp.Parts[1]); err != nil {
 		return 0, err
 	}
 	parsed, err := response.Parse()
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", errCeremony, err)
 	}
-	key, err := coseOf(d.Key)
+	key, err := jwkToCOSE(device.Key)
 	if err != nil {
 		return 0, err
 	}
-	err = parsed.Verify(signed(challenge), p.domain(parsed.Response.CollectedClientData.Origin), "", p.Origins, nil, nil,
-		protocol.TopOriginExplicitVerificationMode, false, p.Verified, true, key, protocol.SignaturePolicy{})
+	err = parsed.Verify(toBase64URL(challenge), p.idForOrigin(parsed.Response.CollectedClientData.Origin), "", p.Origins, nil, nil,
+		protocol.TopOriginExplicitVerificationMode, false, p.RequireUserVerification, true, key, protocol.SignaturePolicy{})
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", errCeremony, err)
 	}
@@ -139,31 +141,32 @@ func (p Party) Authenticate(posted Posted, challenge string, d factor.Device) (c
 
 // UserVerified reports whether an assertion says that the authenticator verified its user, for example
 // by a PIN or a fingerprint. The flag can be trusted once Authenticate has accepted the assertion.
-func (o Posted) UserVerified() bool {
-	const flagsAt = 32 // after the hash of the relying party ID
-	data, err := numbers(o.Parts[0])
+func (r Response) UserVerified() bool {
+	const flagsAt = 32 // the flags byte follows the SHA-256 hash of the relying party ID
+	data, err := parseByteList(r.Parts[0])
 	return err == nil && len(data) > flagsAt && protocol.AuthenticatorFlags(data[flagsAt]).HasUserVerified()
 }
 
-func credential(name string, id []byte) protocol.PublicKeyCredential {
+func publicKeyCredential(credentialID string, rawID []byte) protocol.PublicKeyCredential {
 	return protocol.PublicKeyCredential{
-		Credential: protocol.Credential{ID: name, Type: string(protocol.PublicKeyCredentialType)}, RawID: id,
+		Credential: protocol.Credential{ID: credentialID, Type: string(protocol.PublicKeyCredentialType)}, RawID: rawID,
 	}
 }
 
-// signed is a challenge as browsers write it into what is signed.
-func signed(challenge string) string {
+// toBase64URL converts a base64 challenge to unpadded base64url, the form that browsers put in the
+// client data.
+func toBase64URL(challenge string) string {
 	return strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(challenge)
 }
 
-// domain is the relying party's id for a page of an origin.
-func (p Party) domain(origin string) string {
-	if p.Domain != "" {
-		return p.Domain
+// idForOrigin returns the configured relying party ID, or by default the host name of the origin.
+func (p RelyingParty) idForOrigin(origin string) string {
+	if p.ID != "" {
+		return p.ID
 	}
-	page, err := url.Parse(origin)
+	originURL, err := url.Parse(origin)
 	if err != nil {
 		return ""
 	}
-	return page.Hostname()
+	return originURL.Hostname()
 }

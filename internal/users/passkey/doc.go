@@ -1,3 +1,4 @@
-// Package passkey says what a browser posts of a passkey, and whether a signature is good. It
-// is pure, and the only importer of go-webauthn.
+// Package passkey parses the WebAuthn responses that browsers submit, and verifies passkey
+// registrations and assertions. It does no I/O, and it is the only package that imports
+// go-webauthn.
 package passkey

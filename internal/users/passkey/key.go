@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/users/factor"
 )
 
-// algorithms are those that a device may sign with, by AM's names, with COSE's numbers.
+// algorithms maps AM's names of the supported signature algorithms to their COSE identifiers.
 func algorithms() map[string]webauthncose.COSEAlgorithmIdentifier {
 	return map[string]webauthncose.COSEAlgorithmIdentifier{
 		"ES256": webauthncose.AlgES256, "ES384": webauthncose.AlgES384, "ES512": webauthncose.AlgES512,
@@ -20,22 +20,24 @@ func algorithms() map[string]webauthncose.COSEAlgorithmIdentifier {
 	}
 }
 
-// Algorithm is COSE's number for one of AM's names.
+// Algorithm returns the COSE identifier for AM's name of a signature algorithm, such as "ES256".
 func Algorithm(name string) (int, bool) {
-	number, ok := algorithms()[name]
-	return int(number), ok
+	coseID, ok := algorithms()[name]
+	return int(coseID), ok
 }
 
-func algorithmName(number int64) string {
-	for name, one := range algorithms() {
-		if int64(one) == number && name != "EDDSA" {
+// algorithmName returns AM's name for a COSE algorithm identifier, or "" if the algorithm is
+// unsupported.
+func algorithmName(coseID int64) string {
+	for name, candidate := range algorithms() {
+		if int64(candidate) == coseID && name != "EDDSA" {
 			return name
 		}
 	}
 	return ""
 }
 
-// The types of keys and the curves, by their names in JSON and COSE's numbers.
+// keyTypes maps JWK key types to their COSE identifiers.
 func keyTypes() map[string]webauthncose.COSEKeyType {
 	return map[string]webauthncose.COSEKeyType{"EC": webauthncose.EllipticKey, "RSA": webauthncose.RSAKey, "OKP": webauthncose.OctetKey}
 }
@@ -46,9 +48,10 @@ func curves() map[string]webauthncose.COSEEllipticCurve {
 	}
 }
 
-func curveName(number int64) string {
-	for name, one := range curves() {
-		if int64(one) == number {
+// curveName returns the JWK name for a COSE curve identifier, or "" if the curve is unsupported.
+func curveName(coseID int64) string {
+	for name, candidate := range curves() {
+		if int64(candidate) == coseID {
 			return name
 		}
 	}
@@ -57,21 +60,21 @@ func curveName(number int64) string {
 
 var errKey = errors.New("unsupported public key")
 
-// keyOf reads the key that an authenticator has made.
-func keyOf(cose []byte) (*factor.Key, error) {
+// coseToJWK converts an authenticator's COSE public key to the JSON Web Key that is stored.
+func coseToJWK(cose []byte) (*factor.Key, error) {
 	parsed, err := webauthncose.ParsePublicKey(cose)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errKey, err)
 	}
-	text := base64.RawURLEncoding.EncodeToString
+	encode := base64.RawURLEncoding.EncodeToString
 	var key factor.Key
 	switch parsed := parsed.(type) {
 	case webauthncose.EC2PublicKeyData:
-		key = factor.Key{Type: "EC", Algorithm: algorithmName(parsed.Algorithm), Curve: curveName(parsed.Curve), X: text(parsed.XCoord), Y: text(parsed.YCoord)}
+		key = factor.Key{Type: "EC", Algorithm: algorithmName(parsed.Algorithm), Curve: curveName(parsed.Curve), X: encode(parsed.XCoord), Y: encode(parsed.YCoord)}
 	case webauthncose.OKPPublicKeyData:
-		key = factor.Key{Type: "OKP", Algorithm: algorithmName(parsed.Algorithm), Curve: curveName(parsed.Curve), X: text(parsed.XCoord)}
+		key = factor.Key{Type: "OKP", Algorithm: algorithmName(parsed.Algorithm), Curve: curveName(parsed.Curve), X: encode(parsed.XCoord)}
 	case webauthncose.RSAPublicKeyData:
-		key = factor.Key{Type: "RSA", Algorithm: algorithmName(parsed.Algorithm), N: text(parsed.Modulus), E: text(parsed.Exponent)}
+		key = factor.Key{Type: "RSA", Algorithm: algorithmName(parsed.Algorithm), N: encode(parsed.Modulus), E: encode(parsed.Exponent)}
 	}
 	if key.Algorithm == "" || key.Type != "RSA" && key.Curve == "" {
 		return nil, errKey
@@ -79,8 +82,8 @@ func keyOf(cose []byte) (*factor.Key, error) {
 	return &key, nil
 }
 
-// coseOf is a key as authenticators write it.
-func coseOf(k *factor.Key) ([]byte, error) {
+// jwkToCOSE converts a stored JSON Web Key to the CBOR-encoded COSE format that authenticators use.
+func jwkToCOSE(k *factor.Key) ([]byte, error) {
 	if k == nil {
 		return nil, errKey
 	}
@@ -89,20 +92,20 @@ func coseOf(k *factor.Key) ([]byte, error) {
 		return nil, errKey
 	}
 	fields := map[int]any{1: int(keyTypes()[k.Type]), 3: algorithm}
-	numbers := map[int]string{-1: k.N, -2: k.E}
+	params := map[int]string{-1: k.N, -2: k.E}
 	if k.Type != "RSA" {
 		fields[-1] = int(curves()[k.Curve])
-		numbers = map[int]string{-2: k.X, -3: k.Y}
+		params = map[int]string{-2: k.X, -3: k.Y}
 	}
-	for at, text := range numbers {
-		if text == "" {
+	for label, encoded := range params {
+		if encoded == "" {
 			continue
 		}
-		number, err := base64.RawURLEncoding.DecodeString(text)
+		raw, err := base64.RawURLEncoding.DecodeString(encoded)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", errKey, err)
 		}
-		fields[at] = number
+		fields[label] = raw
 	}
 	return webauthncbor.Marshal(fields)
 }

@@ -18,10 +18,12 @@ import (
 const challenge = "3q2+7wECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxw="
 
 func asked() map[string]any {
-	return map[string]any{"challenge": challenge, "userId": passkey.Handle("demo")}
+	return map[string]any{"challenge": challenge, "userId": passkey.UserHandle("demo")}
 }
 
-func party() passkey.Party { return passkey.Party{Origins: []string{"https://login.example"}} }
+func party() passkey.RelyingParty {
+	return passkey.RelyingParty{Origins: []string{"https://login.example"}}
+}
 
 func algorithms(t *testing.T, names ...string) (all []int) {
 	t.Helper()
@@ -35,9 +37,9 @@ func algorithms(t *testing.T, names ...string) (all []int) {
 	return all
 }
 
-func read(t *testing.T, text string) passkey.Posted {
+func read(t *testing.T, text string) passkey.Response {
 	t.Helper()
-	posted, err := passkey.ReadPosted(text)
+	posted, err := passkey.ParseResponse(text)
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
@@ -45,9 +47,9 @@ func read(t *testing.T, text string) passkey.Posted {
 }
 
 // stored is a device after a round trip through its stored form.
-func stored(t *testing.T, made passkey.Made) factor.Device {
+func stored(t *testing.T, made passkey.Credential) factor.Device {
 	t.Helper()
-	text, err := json.Marshal(factor.Device{UUID: "1", Credential: made.Credential, Key: made.Key, SignCount: made.SignCount})
+	text, err := json.Marshal(factor.Device{UUID: "1", CredentialID: made.ID, Key: made.Key, SignCount: made.SignCount})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,19 +71,19 @@ func TestCeremonies(t *testing.T) {
 			if a.Packed = packed; algorithm == "RS256" {
 				a.Key = key
 			}
-			made, err := party().Register(read(t, a.Make(asked())), challenge, algorithms(t, "ES256", "RS256"))
+			made, err := party().Register(read(t, a.Register(asked())), challenge, algorithms(t, "ES256", "RS256"))
 			if err != nil {
 				t.Fatalf("%s: %v", algorithm, err)
 			}
 			if want := map[bool]string{false: "NONE", true: "SELF"}[packed]; made.Key.Algorithm != algorithm || made.Attestation != want {
 				t.Errorf("%s: made %+v of %+v", algorithm, made, made.Key)
 			}
-			posted := read(t, a.Use(asked()))
+			posted := read(t, a.Authenticate(asked()))
 			if count, err := party().Authenticate(posted, challenge, stored(t, made)); err != nil || count != 1 {
 				t.Errorf("%s: count %d, %v", algorithm, count, err)
 			}
-			if _, handle := posted.Used(); passkey.UserOf(handle) != "demo" {
-				t.Errorf("%s is a handle of %q", handle, passkey.UserOf(handle))
+			if _, handle := posted.ClaimedCredential(); passkey.UsernameFromHandle(handle) != "demo" {
+				t.Errorf("%s is a handle of %q", handle, passkey.UsernameFromHandle(handle))
 			}
 		}
 	}
@@ -91,22 +93,26 @@ func TestCeremonies(t *testing.T) {
 func TestRefused(t *testing.T) {
 	other := strings.Replace(challenge, "3", "4", 1)
 	for name, c := range map[string]struct {
-		change    func(*passkeytest.Authenticator, *passkey.Party)
+		change    func(*passkeytest.Authenticator, *passkey.RelyingParty)
 		challenge string
 		algorithm string
 		makes     bool // only a new credential is refused
 	}{
 		"another challenge": {challenge: other},
-		"another page":      {change: func(a *passkeytest.Authenticator, _ *passkey.Party) { a.Origin = "https://login.example.evil.example" }},
-		"another site":      {change: func(a *passkeytest.Authenticator, _ *passkey.Party) { a.Domain = "example" }},
-		"another domain":    {change: func(_ *passkeytest.Authenticator, p *passkey.Party) { p.Domain = "example" }},
-		"no user":           {change: func(a *passkeytest.Authenticator, p *passkey.Party) { a.Unverified, p.Verified = true, true }},
-		"no origins":        {change: func(_ *passkeytest.Authenticator, p *passkey.Party) { p.Origins = nil }},
+		"another page": {change: func(a *passkeytest.Authenticator, _ *passkey.RelyingParty) {
+			a.Origin = "https://login.example.evil.example"
+		}},
+		"another site":   {change: func(a *passkeytest.Authenticator, _ *passkey.RelyingParty) { a.Domain = "example" }},
+		"another domain": {change: func(_ *passkeytest.Authenticator, p *passkey.RelyingParty) { p.ID = "example" }},
+		"no user": {change: func(a *passkeytest.Authenticator, p *passkey.RelyingParty) {
+			a.Unverified, p.RequireUserVerification = true, true
+		}},
+		"no origins":        {change: func(_ *passkeytest.Authenticator, p *passkey.RelyingParty) { p.Origins = nil }},
 		"another algorithm": {algorithm: "RS256", makes: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, p := passkeytest.New(7), party()
-			good, err := p.Register(read(t, a.Make(asked())), challenge, algorithms(t, "ES256"))
+			good, err := p.Register(read(t, a.Register(asked())), challenge, algorithms(t, "ES256"))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -119,10 +125,10 @@ func TestRefused(t *testing.T) {
 			if c.change != nil {
 				c.change(a, &p)
 			}
-			if _, err := p.Register(read(t, a.Make(asked())), c.challenge, algorithms(t, c.algorithm)); err == nil {
+			if _, err := p.Register(read(t, a.Register(asked())), c.challenge, algorithms(t, c.algorithm)); err == nil {
 				t.Error("registered")
 			}
-			if _, err := p.Authenticate(read(t, a.Use(asked())), c.challenge, stored(t, good)); err == nil && !c.makes {
+			if _, err := p.Authenticate(read(t, a.Authenticate(asked())), c.challenge, stored(t, good)); err == nil && !c.makes {
 				t.Error("logged in")
 			}
 		})
@@ -140,20 +146,20 @@ func (l liar) Sign(random io.Reader, digest []byte, how crypto.SignerOpts) ([]by
 
 func TestForged(t *testing.T) {
 	a := passkeytest.New(7)
-	made, err := party().Register(read(t, a.Make(asked())), challenge, algorithms(t, "ES256"))
+	made, err := party().Register(read(t, a.Register(asked())), challenge, algorithms(t, "ES256"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	a.Key, a.Packed = liar{a.Key}, true
-	if _, err := party().Register(read(t, a.Make(asked())), challenge, algorithms(t, "ES256")); err == nil {
+	if _, err := party().Register(read(t, a.Register(asked())), challenge, algorithms(t, "ES256")); err == nil {
 		t.Error("a forged statement was taken")
 	}
-	if _, err := party().Authenticate(read(t, a.Use(asked())), challenge, stored(t, made)); err == nil {
+	if _, err := party().Authenticate(read(t, a.Authenticate(asked())), challenge, stored(t, made)); err == nil {
 		t.Error("a forged signature was taken")
 	}
 	thief := passkeytest.New(8)
 	thief.ID = a.ID
-	if _, err := party().Authenticate(read(t, thief.Use(asked())), challenge, stored(t, made)); err == nil {
+	if _, err := party().Authenticate(read(t, thief.Authenticate(asked())), challenge, stored(t, made)); err == nil {
 		t.Error("another key has logged in")
 	}
 }
@@ -175,15 +181,15 @@ func TestReadPosted(t *testing.T) {
 		`{"legacyData":"{\"legacyData\":\"unsupported\"}"}`: "fault",
 		"ERROR::" + strings.Repeat("x", 64<<10):             "fault",
 	} {
-		posted, err := passkey.ReadPosted(text)
-		got := posted.Fault
+		posted, err := passkey.ParseResponse(text)
+		got := posted.ClientError
 		switch {
 		case err != nil:
 			got = "fault"
 		case posted.Unsupported:
 			got = "unsupported"
 		case len(posted.Parts) > 0:
-			got = posted.Text()
+			got = posted.RawData()
 		}
 		if got != want {
 			t.Errorf("%.80s is %q, want %q", text, got, want)
@@ -201,15 +207,15 @@ func quoted(text string) string {
 
 func FuzzPosted(f *testing.F) {
 	a := passkeytest.New(7)
-	f.Add(a.Make(asked()))
-	f.Add(a.Use(asked()))
-	made, err := party().Register(passkey.Posted{}, challenge, nil)
+	f.Add(a.Register(asked()))
+	f.Add(a.Authenticate(asked()))
+	made, err := party().Register(passkey.Response{}, challenge, nil)
 	if err == nil {
 		f.Fatalf("registered %+v", made)
 	}
-	device := factor.Device{UUID: "1", Credential: "B8gD", Key: &factor.Key{Type: "EC", Algorithm: "ES256", Curve: "P-256"}}
+	device := factor.Device{UUID: "1", CredentialID: "B8gD", Key: &factor.Key{Type: "EC", Algorithm: "ES256", Curve: "P-256"}}
 	f.Fuzz(func(t *testing.T, text string) {
-		posted, err := passkey.ReadPosted(text)
+		posted, err := passkey.ParseResponse(text)
 		if err != nil {
 			return
 		}
@@ -222,11 +228,11 @@ func FuzzPosted(f *testing.F) {
 
 func TestHandles(t *testing.T) {
 	for name, want := range map[string]string{"demo": "demo", "Zoë >?": "Zoë >?", strings.Repeat("x", 48): strings.Repeat("x", 48), strings.Repeat("x", 49): ""} {
-		if handle := passkey.Handle(name); len(handle) > 64 || passkey.UserOf(handle) != want {
-			t.Errorf("%s has the handle %s, which is %q", name, handle, passkey.UserOf(handle))
+		if handle := passkey.UserHandle(name); len(handle) > 64 || passkey.UsernameFromHandle(handle) != want {
+			t.Errorf("%s has the handle %s, which is %q", name, handle, passkey.UsernameFromHandle(handle))
 		}
 	}
-	if got := passkey.UserOf("YmplbnNlbg=="); got != "bjensen" {
+	if got := passkey.UsernameFromHandle("YmplbnNlbg=="); got != "bjensen" {
 		t.Errorf("a padded handle is %q", got)
 	}
 }

@@ -10,114 +10,121 @@ import (
 	"unicode/utf8"
 )
 
-// Posted is what a browser has posted of a passkey, in AM's form. It is one of three things:
-// Unsupported, a Fault, or Parts of data.
-type Posted struct {
+// Response is the result of a WebAuthn ceremony as a browser submits it in AM's format. Exactly one
+// case applies: WebAuthn is Unsupported, the browser reported a ClientError, or ClientData and
+// Parts are set.
+type Response struct {
 	Unsupported bool
-	// Fault is the name and the text of the browser's exception.
-	Fault string
-	// ClientData is what the browser has signed over; Parts are the texts behind it.
+	// ClientError is the name and message of the exception that the browser threw.
+	ClientError string
+	// ClientData is the WebAuthn clientDataJSON. Parts are the "::"-separated fields that follow
+	// it.
 	ClientData string
 	Parts      []string
 }
 
-// Text is the data as it was posted.
-func (o Posted) Text() string { return o.ClientData + "::" + strings.Join(o.Parts, "::") }
+// RawData returns the client data and the other fields joined by "::", as the browser submitted
+// them.
+func (r Response) RawData() string { return r.ClientData + "::" + strings.Join(r.Parts, "::") }
 
-// Origin is the page or the application that the browser says it was at; nothing proves it.
-func (o Posted) Origin() string {
+// Origin returns the origin named in the client data. The value has not been verified.
+func (r Response) Origin() string {
 	var data struct {
 		Origin string `json:"origin"`
 	}
-	_ = json.Unmarshal([]byte(o.ClientData), &data) // then nobody knows
+	_ = json.Unmarshal([]byte(r.ClientData), &data) // malformed client data yields an empty origin
 	return data.Origin
 }
 
-// maxPosted bounds what is read, in bytes: an attestation with certificates has some
-// thousand bytes, each of which is written as a number.
-const maxPosted = 64 << 10
+// maxResponseBytes limits the size of a response. An attestation with certificates has several
+// thousand bytes, each written as a decimal number.
+const maxResponseBytes = 64 << 10
 
-// faultMark begins an exception.
-const faultMark = "ERROR::"
+// errorPrefix starts a response that reports a browser exception.
+const errorPrefix = "ERROR::"
 
-var errPosted = errors.New("malformed WebAuthn response")
+var errMalformedResponse = errors.New("malformed WebAuthn response")
 
-// ReadPosted reads an outcome, which newer clients wrap in JSON.
-func ReadPosted(text string) (Posted, error) {
-	if len(text) > maxPosted {
-		return Posted{}, errPosted
+// ParseResponse parses the WebAuthn outcome that a client submits in a callback. Newer clients wrap
+// the outcome in a JSON object.
+func ParseResponse(s string) (Response, error) {
+	if len(s) > maxResponseBytes {
+		return Response{}, errMalformedResponse
 	}
 	var wrapped struct{ LegacyData, Error string }
-	if json.Unmarshal([]byte(text), &wrapped) == nil {
+	if json.Unmarshal([]byte(s), &wrapped) == nil {
 		if wrapped.Error != "" {
-			return Posted{Fault: strings.TrimPrefix(wrapped.Error, faultMark)}, nil
+			return Response{ClientError: strings.TrimPrefix(wrapped.Error, errorPrefix)}, nil
 		}
-		text = wrapped.LegacyData
+		s = wrapped.LegacyData
 	}
-	if text == "unsupported" {
-		return Posted{Unsupported: true}, nil
+	if s == "unsupported" {
+		return Response{Unsupported: true}, nil
 	}
-	if fault, ok := strings.CutPrefix(text, faultMark); ok {
-		return Posted{Fault: fault}, nil
+	if clientError, ok := strings.CutPrefix(s, errorPrefix); ok {
+		return Response{ClientError: clientError}, nil
 	}
-	// An origin may have "::" itself, so what was signed ends where its JSON does.
-	decoder := json.NewDecoder(strings.NewReader(text))
-	var signed map[string]any
-	if err := decoder.Decode(&signed); err != nil {
-		return Posted{}, errPosted
+	// An origin can contain the separator "::", so find the end of the client data by parsing it as
+	// JSON.
+	decoder := json.NewDecoder(strings.NewReader(s))
+	var clientData map[string]any
+	if err := decoder.Decode(&clientData); err != nil {
+		return Response{}, errMalformedResponse
 	}
 	end := decoder.InputOffset()
-	parts, ok := strings.CutPrefix(text[end:], "::")
+	parts, ok := strings.CutPrefix(s[end:], "::")
 	if !ok {
-		return Posted{}, errPosted
+		return Response{}, errMalformedResponse
 	}
-	return Posted{ClientData: text[:end], Parts: strings.Split(parts, "::")}, nil
+	return Response{ClientData: s[:end], Parts: strings.Split(parts, "::")}, nil
 }
 
-// numbers reads bytes that are written as numbers with a sign, "1,-2".
-func numbers(text string) ([]byte, error) {
-	out := make([]byte, 0, len(text)/3+1)
-	for one := range strings.SplitSeq(text, ",") {
-		n, err := strconv.Atoi(strings.TrimSpace(one))
+// parseByteList decodes bytes written as comma-separated signed or unsigned numbers, such as
+// "1,-2".
+func parseByteList(s string) ([]byte, error) {
+	out := make([]byte, 0, len(s)/3+1)
+	for field := range strings.SplitSeq(s, ",") {
+		n, err := strconv.Atoi(strings.TrimSpace(field))
 		if err != nil || n < -128 || n > 255 {
-			return nil, errPosted
+			return nil, errMalformedResponse
 		}
-		out = append(out, byte(n)) //nolint:gosec // the same eight bits
+		out = append(out, byte(n)) //nolint:gosec // negative values wrap to their two's complement byte
 	}
 	return out, nil
 }
 
-// Numbers writes bytes as numbers reads them.
-func Numbers(raw []byte) string {
+// FormatByteList encodes bytes as comma-separated signed numbers, such as "1, -2".
+func FormatByteList(raw []byte) string {
 	var b strings.Builder
-	for i, one := range raw {
+	for i, v := range raw {
 		if i > 0 {
 			b.WriteString(", ")
 		}
-		b.WriteString(strconv.Itoa(int(int8(one)))) //nolint:gosec // the same eight bits
+		b.WriteString(strconv.Itoa(int(int8(v)))) //nolint:gosec // the byte is deliberately reinterpreted as signed
 	}
 	return b.String()
 }
 
-// maxHandle is how many bytes an authenticator keeps of a user's handle.
-const maxHandle = 64
+// maxUserHandleBytes is the WebAuthn limit on the size of a user handle.
+const maxUserHandleBytes = 64
 
-// Handle is the name under which an authenticator keeps a user. A name of more than 48
-// bytes does not fit: its handle tells nobody.
-func Handle(user string) string {
-	handle := base64.RawURLEncoding.EncodeToString([]byte(user))
-	if len(handle) > maxHandle {
-		sum := sha256.Sum256([]byte(user))
+// UserHandle returns the WebAuthn user handle for a username, which is its base64url encoding. A
+// name of more than 48 bytes does not fit and is hashed, so it cannot be recovered from the handle.
+func UserHandle(username string) string {
+	handle := base64.RawURLEncoding.EncodeToString([]byte(username))
+	if len(handle) > maxUserHandleBytes {
+		sum := sha256.Sum256([]byte(username))
 		return base64.RawURLEncoding.EncodeToString(sum[:])
 	}
 	return handle
 }
 
-// UserOf is the user whose handle it is, empty for none.
-func UserOf(handle string) string {
+// UsernameFromHandle decodes the username from a WebAuthn user handle. It returns "" if the handle
+// does not encode one.
+func UsernameFromHandle(handle string) string {
 	handle = strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(handle)
 	name, err := base64.RawURLEncoding.DecodeString(handle)
-	if err != nil || !utf8.Valid(name) || Handle(string(name)) != handle {
+	if err != nil || !utf8.Valid(name) || UserHandle(string(name)) != handle {
 		return ""
 	}
 	return string(name)

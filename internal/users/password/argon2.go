@@ -14,19 +14,19 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Params are the parameters of argon2id, which new hashes are made with.
+// Params are the Argon2id parameters for new password hashes.
 type Params struct {
-	Memory  uint32 // KiB
-	Time    uint32 // passes over the memory
-	Threads uint8  // lanes
+	Memory  uint32 // memory cost in KiB
+	Time    uint32 // number of passes over the memory
+	Threads uint8  // degree of parallelism (lanes)
 }
 
-// DefaultParams is OWASP's first choice for argon2id (Password Storage Cheat
-// Sheet): 19 MiB, two passes, one lane.
+// DefaultParams returns the Argon2id parameters that the OWASP Password Storage Cheat Sheet
+// recommends: 19 MiB, two passes and one lane.
 func DefaultParams() Params { return Params{Memory: 19456, Time: 2, Threads: 1} }
 
-// Check reports whether hashes can be made with p, by the limits of RFC 9106
-// (ErrHash) and by MaxCost (ErrCost).
+// Check validates the parameters. It returns ErrHash if they violate RFC 9106, and ErrCost if they
+// exceed MaxCost.
 func (p Params) Check() error {
 	if p.Time < 1 || p.Threads < 1 || p.Memory < 8*uint32(p.Threads) {
 		return fmt.Errorf("%w: argon2 requires at least one pass, one lane and 8 KiB of memory per lane", ErrHash)
@@ -34,44 +34,45 @@ func (p Params) Check() error {
 	return p.cost().check()
 }
 
-// Argon2 derives keys with the functions of golang.org/x/crypto/argon2. They return
-// ctx's error when it ends before they have begun.
+// Argon2 is an implementation of the key derivation functions of golang.org/x/crypto/argon2. Its
+// methods may return ctx's error if ctx ends before the computation starts.
 type Argon2 interface {
 	IDKey(ctx context.Context, password, salt []byte, time, memory uint32, threads uint8, keyLen uint32) ([]byte, error)
 	Key(ctx context.Context, password, salt []byte, time, memory uint32, threads uint8, keyLen uint32) ([]byte, error)
 }
 
-// Crypto is golang.org/x/crypto's Argon2, for whoever hashes now and then.
-type Crypto struct{}
+// StandardArgon2 implements Argon2 with golang.org/x/crypto. It suits callers that hash only
+// occasionally.
+type StandardArgon2 struct{}
 
-// IDKey is argon2id.
-func (Crypto) IDKey(_ context.Context, password, salt []byte, time, memory uint32, threads uint8, keyLen uint32) ([]byte, error) {
+// IDKey derives a key with Argon2id.
+func (StandardArgon2) IDKey(_ context.Context, password, salt []byte, time, memory uint32, threads uint8, keyLen uint32) ([]byte, error) {
 	return argon2.IDKey(password, salt, time, memory, threads, keyLen), nil
 }
 
-// Key is argon2i.
-func (Crypto) Key(_ context.Context, password, salt []byte, time, memory uint32, threads uint8, keyLen uint32) ([]byte, error) {
+// Key derives a key with Argon2i.
+func (StandardArgon2) Key(_ context.Context, password, salt []byte, time, memory uint32, threads uint8, keyLen uint32) ([]byte, error) {
 	return argon2.Key(password, salt, time, memory, threads, keyLen), nil
 }
 
-// argon2Pass is what one pass over one KiB takes golang.org/x/crypto. It is no
-// measurement: every member must judge a hash alike, whatever it computes it with.
-const argon2Pass = 650 * time.Nanosecond
+// argon2TimePerKiB is the estimated time that golang.org/x/crypto needs for one pass over 1 KiB. It
+// is a constant and not measured at run time, so that all members accept the same hashes.
+const argon2TimePerKiB = 650 * time.Nanosecond
 
 func (p Params) cost() Cost {
 	return Cost{
 		Memory: int64(p.Memory) << 10,
-		Time:   times(float64(p.Memory)*float64(p.Time), argon2Pass),
+		Time:   scaleDuration(float64(p.Memory)*float64(p.Time), argon2TimePerKiB),
 	}
 }
 
-// times is n times d, or a year where it is more.
-func times(n float64, d time.Duration) time.Duration {
+// scaleDuration returns n times d, capped at one year to avoid overflow.
+func scaleDuration(n float64, d time.Duration) time.Duration {
 	const year = 365 * 24 * time.Hour
 	return time.Duration(min(n*float64(d), float64(year)))
 }
 
-// argon2Kind is a variant of argon2, as PHC strings name it.
+// argon2Kind is the name of an Argon2 variant in the PHC string format.
 type argon2Kind string
 
 const (
@@ -79,15 +80,15 @@ const (
 	argon2i  argon2Kind = "argon2i"
 )
 
-// argon2Hash is "$argon2id$v=19$m=19456,t=2,p=1$<salt>$<digest>".
+// argon2Hash is a parsed hash of the form "$argon2id$v=19$m=19456,t=2,p=1$<salt>$<digest>".
 type argon2Hash struct {
 	kind         argon2Kind
 	params       Params
 	salt, digest []byte
 }
 
-func parseArgon2(text string) (scheme, error) {
-	parts := strings.Split(text, "$")
+func parseArgon2(encoded string) (scheme, error) {
+	parts := strings.Split(encoded, "$")
 	if len(parts) != 6 || parts[0] != "" {
 		return nil, fmt.Errorf("%w: expected $argon2id$v=19$m=…,t=…,p=…$salt$digest", ErrHash)
 	}
@@ -98,7 +99,7 @@ func parseArgon2(text string) (scheme, error) {
 	if parts[2] != "v=19" {
 		return nil, fmt.Errorf("%w: expected argon2 version 19", ErrHash)
 	}
-	n, err := phcParams(parts[3], "m", "t", "p")
+	n, err := parsePHCParams(parts[3], "m", "t", "p")
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +111,7 @@ func parseArgon2(text string) (scheme, error) {
 	if err := h.params.Check(); err != nil {
 		return nil, err
 	}
-	h.salt, h.digest, err = saltAndDigest(parts[4], parts[5])
+	h.salt, h.digest, err = decodeSaltAndDigest(parts[4], parts[5])
 	return h, err
 }
 
@@ -121,13 +122,13 @@ func (h argon2Hash) verify(ctx context.Context, a Argon2, password identity.Secr
 	if h.kind == argon2i {
 		derive = a.Key
 	}
-	size := uint32(len(h.digest)) //nolint:gosec // at most maxDigest
+	size := uint32(len(h.digest)) //nolint:gosec // the digest has at most maxDigestBytes bytes
 	got, err := derive(ctx, []byte(password), h.salt, h.params.Time, h.params.Memory, h.params.Threads, size)
 	return err == nil && subtle.ConstantTimeCompare(got, h.digest) == 1, err
 }
 
-// Sizes of what Make makes, in bytes (RFC 9106, section 4).
-const madeSalt, madeDigest = 16, 32
+// The salt and digest sizes of new hashes, as RFC 9106, section 4 recommends.
+const newSaltBytes, newDigestBytes = 16, 32
 
 func formatArgon2id(p Params, salt, digest []byte) identity.Hash {
 	b64 := base64.RawStdEncoding

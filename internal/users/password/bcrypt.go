@@ -15,60 +15,61 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// bcryptHash is "$2b$12$" with 22 characters of salt and 31 of digest.
+// bcryptHash is a parsed bcrypt hash: a prefix such as "$2b$12$", 22 characters of salt and 31 of
+// digest.
 type bcryptHash struct {
-	text   []byte
-	rounds int // log2
+	encoded   []byte
+	logRounds int // the bcrypt cost: log2 of the number of rounds
 }
 
-// Shape of a bcrypt hash, and what the function takes.
+// The layout of a bcrypt hash, and the estimated cost of verifying one.
 const (
-	bcryptLength    = 60
-	bcryptDigestAt  = 29
-	bcryptSaltAt    = 7
-	bcryptPassword  = 72 // bytes of a password that bcrypt reads
-	bcryptMemory    = 4 << 10
-	bcryptRound     = 62 * time.Microsecond
-	bcryptAlphabet  = "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-	bcryptMaxRounds = 31
+	bcryptLength           = 60
+	bcryptDigestOffset     = 29
+	bcryptSaltOffset       = 7
+	bcryptMaxPasswordBytes = 72 // bcrypt ignores the rest of a longer password
+	bcryptMemory           = 4 << 10
+	bcryptTimePerRound     = 62 * time.Microsecond
+	bcryptAlphabet         = "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+	bcryptMaxLogRounds     = 31
 )
 
-func parseBcrypt(text string) (scheme, error) {
-	if len(text) != bcryptLength || text[:2] != "$2" || text[3] != '$' || text[6] != '$' {
+func parseBcrypt(encoded string) (scheme, error) {
+	if len(encoded) != bcryptLength || encoded[:2] != "$2" || encoded[3] != '$' || encoded[6] != '$' {
 		return nil, fmt.Errorf("%w: expected $2b$, a two-digit cost, $ and 53 characters", ErrHash)
 	}
-	if !strings.Contains("abxy", text[2:3]) {
+	if !strings.Contains("abxy", encoded[2:3]) {
 		return nil, fmt.Errorf("%w: expected the bcrypt prefix $2a, $2b, $2x or $2y", ErrHash)
 	}
-	tens, ones := text[4]-'0', text[5]-'0'
+	tens, ones := encoded[4]-'0', encoded[5]-'0'
 	rounds := int(tens)*10 + int(ones)
-	if tens > 9 || ones > 9 || rounds < bcrypt.MinCost || rounds > bcryptMaxRounds {
-		return nil, fmt.Errorf("%w: expected a bcrypt cost from %02d to %d", ErrHash, bcrypt.MinCost, bcryptMaxRounds)
+	if tens > 9 || ones > 9 || rounds < bcrypt.MinCost || rounds > bcryptMaxLogRounds {
+		return nil, fmt.Errorf("%w: expected a bcrypt cost from %02d to %d", ErrHash, bcrypt.MinCost, bcryptMaxLogRounds)
 	}
-	// Some makers leave rubbish in the unused bits of the salt, which do no
-	// harm. In the digest they would match no password ever.
+	// Decode the salt leniently, because some implementations leave garbage in its unused bits.
+	// Decode the digest strictly, because with such bits it would never match.
 	alphabet := base64.NewEncoding(bcryptAlphabet).WithPadding(base64.NoPadding)
-	if _, err := alphabet.DecodeString(text[bcryptSaltAt:bcryptDigestAt]); err != nil {
+	if _, err := alphabet.DecodeString(encoded[bcryptSaltOffset:bcryptDigestOffset]); err != nil {
 		return nil, fmt.Errorf("%w: the salt is not bcrypt's base64", ErrHash)
 	}
-	if _, err := alphabet.Strict().DecodeString(text[bcryptDigestAt:]); err != nil {
+	if _, err := alphabet.Strict().DecodeString(encoded[bcryptDigestOffset:]); err != nil {
 		return nil, fmt.Errorf("%w: the digest is not bcrypt's base64", ErrHash)
 	}
-	return bcryptHash{text: []byte(text), rounds: rounds}, nil
+	return bcryptHash{encoded: []byte(encoded), logRounds: rounds}, nil
 }
 
 func (h bcryptHash) cost() Cost {
-	return Cost{Memory: bcryptMemory, Time: times(float64(int64(1)<<h.rounds), bcryptRound)}
+	return Cost{Memory: bcryptMemory, Time: scaleDuration(float64(int64(1)<<h.logRounds), bcryptTimePerRound)}
 }
 
-// verify compares with the first 72 bytes of a password: what made the hash has read
-// no more of it.
+// verify compares only the first 72 bytes of the password, because the system that created the hash
+// ignored the rest.
 func (h bcryptHash) verify(_ context.Context, _ Argon2, password identity.Secret) (bool, error) {
-	key := []byte(password[:min(len(password), bcryptPassword)])
-	if h.text[2] == 'x' {
-		key = signExtended(key)
+	key := []byte(password[:min(len(password), bcryptMaxPasswordBytes)])
+	if h.encoded[2] == 'x' {
+		key = signExtendKey(key)
 	}
-	err := bcrypt.CompareHashAndPassword(h.text, key)
+	err := bcrypt.CompareHashAndPassword(h.encoded, key)
 	if errors.Is(err, bcrypt.ErrMismatchedHashAndPassword) {
 		return false, nil
 	}
@@ -78,18 +79,18 @@ func (h bcryptHash) verify(_ context.Context, _ Argon2, password identity.Secret
 	return true, nil
 }
 
-// signExtended is the key by which bcrypt gives what crypt_blowfish gave before its
-// release 1.1, whose hashes are marked $2x$: it took the bytes of a password for
-// signed numbers, so that one above 127 sets all bits before it in its word. For others
-// nothing differs.
-func signExtended(password []byte) []byte {
+// signExtendKey reproduces the sign extension bug of crypt_blowfish before version 1.1, whose
+// hashes have the prefix $2x$. It returns the key with which a correct bcrypt computes the same
+// hash. The bug treated password bytes as signed, so a byte above 127 set all higher bits of its
+// word. ASCII passwords are unaffected.
+func signExtendKey(password []byte) []byte {
 	cycle := append(slices.Clip(password), 0)
-	key := make([]byte, 0, bcryptPassword)
-	for at := 0; len(key) < bcryptPassword; {
+	key := make([]byte, 0, bcryptMaxPasswordBytes)
+	for pos := 0; len(key) < bcryptMaxPasswordBytes; {
 		word := uint32(0)
 		for range 4 {
-			word = word<<8 | uint32(int32(int8(cycle[at%len(cycle)]))) //nolint:gosec // the signs are the point
-			at++
+			word = word<<8 | uint32(int32(int8(cycle[pos%len(cycle)]))) //nolint:gosec // the sign extension is intentional
+			pos++
 		}
 		key = binary.BigEndian.AppendUint32(key, word)
 	}

@@ -62,7 +62,7 @@ func TestForeignHashes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := parseText(string(stored)); err != nil {
+			if _, err := parseCanonical(string(stored)); err != nil {
 				t.Errorf("stored as what is translated again: %v", err)
 			}
 			for _, h := range []identity.Hash{v.hash, stored} {
@@ -86,15 +86,15 @@ func TestWrap(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		stored, err := Wrap(t.Context(), Crypto{}, h, params, strings.NewReader("0123456789abcdef"))
-		if err != nil || Weak(h) != (stored != h) || Weak(h) != Wrapped(stored) || Weak(stored) {
+		stored, err := Wrap(t.Context(), StandardArgon2{}, h, params, strings.NewReader("0123456789abcdef"))
+		if err != nil || IsWeak(h) != (stored != h) || IsWeak(h) != IsWrapped(stored) || IsWeak(stored) {
 			t.Fatalf("%s: %v, or a weak one is stored as it is", name, err)
 		}
-		if !Weak(h) {
+		if !IsWeak(h) {
 			continue
 		}
 		weak++
-		if strings.Contains(string(stored), string(h[len(h)-12:])) || !Outdated(stored, params) {
+		if strings.Contains(string(stored), string(h[len(h)-12:])) || !NeedsRehash(stored, params) {
 			t.Errorf("%s: the hash is still to be read, or is not renewed", name)
 		}
 		if again, err := Canonical(stored); again != stored || err != nil {

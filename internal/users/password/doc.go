@@ -1,6 +1,6 @@
-// Package password checks passwords against stored hashes, and makes new ones.
+// Package password creates and verifies password hashes.
 //
-// New hashes are argon2id. Those of directories and other systems are understood as
-// these write them, and each is judged by its cost before any work is done for it.
-// The package is pure: the bounded pool that runs the work is userstore.Hashing.
+// New hashes use Argon2id. Hashes from LDAP directories and other systems are accepted in their
+// native formats. The cost of each hash is checked against a limit before it is verified. The
+// package does no I/O; the worker pool that runs the hashing is userstore.HashPool.
 package password

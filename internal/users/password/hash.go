@@ -13,34 +13,32 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// What is wrong with a hash. None of the texts holds any of it.
+// Errors for invalid hashes. Their messages never contain any part of the hash.
 var (
-	// ErrHash says that a text is no hash that can be checked: of a kind that
-	// is not supported, or malformed.
+	// ErrHash means that a password hash is malformed or uses an unsupported scheme.
 	ErrHash = errors.New("not a supported password hash")
-	// ErrCost says that a hash asks for more work or memory than a check may
-	// take.
+	// ErrCost means that verifying a hash would need more time or memory than MaxCost allows.
 	ErrCost = errors.New("password hash is too expensive to verify")
 )
 
-// Cost is what one check of a hash takes.
+// Cost is the memory and CPU time needed to verify a password against a hash.
 type Cost struct {
-	// Memory is held during the check, in bytes.
+	// Memory is the number of bytes in use during the verification.
 	Memory int64
-	// Time is what the check takes on one core of a server of 2023. It is an
-	// estimate from the parameters alone, for limits and for operators.
+	// Time is the estimated duration on one core of a 2023 server. It is computed only from the
+	// hash's parameters, and is used for limits and in messages to operators.
 	Time time.Duration
 }
 
-// MaxCost bounds every check. A hash comes from outside (an import, a stolen
-// administrator's session), and each check of it is work that anybody may ask
-// for, so what a hash says of its own cost is not believed beyond this. It
-// lets through bcrypt up to cost 14, argon2 up to 256 MiB with 9 passes,
-// scrypt with N=2^17, r=8, p=5 and 7.5 million rounds of PBKDF2-SHA256.
+// MaxCost returns the limit on the cost of verifying one hash. It prevents denial of service: a
+// hash can come from an import or a stolen administrator session, and any client can trigger its
+// verification. The limit allows bcrypt up to cost 14, Argon2 up to 256 MiB with 9 passes, scrypt
+// with N=2^17, r=8, p=5, and 7.5 million rounds of PBKDF2-SHA256.
 func MaxCost() Cost {
 	return Cost{Memory: 256 << 20, Time: 1500 * time.Millisecond}
 }
 
+// check returns ErrCost if the cost exceeds MaxCost.
 func (c Cost) check() error {
 	limit := MaxCost()
 	switch {
@@ -53,29 +51,28 @@ func (c Cost) check() error {
 	return nil
 }
 
-// scheme is a parsed hash: everything that a check needs but the password.
+// scheme is a parsed password hash of one of the supported algorithms.
 type scheme interface {
-	// cost is known before any work is done.
+	// cost estimates the cost of verify from the hash's parameters, without hashing.
 	cost() Cost
-	// verify compares in constant time. Its error is a fault of the hash
-	// function itself, or ctx's.
+	// verify hashes the password and does a constant-time comparison with the stored digest. It
+	// returns an error only if the hash function fails or ctx ends.
 	verify(ctx context.Context, a Argon2, password identity.Secret) (bool, error)
 }
 
-// Verification is a password and the hash that it is compared with, both
-// understood.
+// Verification is a validated password and a parsed hash, ready to be compared by Run.
 type Verification struct {
 	scheme   scheme
 	password identity.Secret
 }
 
-// Prepare reads a hash to verify a password by. It costs no hashing.
-// identity.ErrPassword, ErrHash and ErrCost say that there is nothing to compare.
+// Prepare validates a password and parses the hash to compare it with, but does no hashing. It
+// returns identity.ErrPassword, ErrHash or ErrCost if no comparison is possible.
 //
-// Understood are argon2id and argon2i as PHC strings, bcrypt ($2a, $2b, $2x, $2y),
-// scrypt and PBKDF2 as passlib writes them, the directory forms {PBKDF2},
-// {PBKDF2-HMAC-SHA256}, {PBKDF2-HMAC-SHA512}, {BCRYPT}, {ARGON2}, {SSHA} and its family,
-// what Canonical puts into these words, and what Wrap has made.
+// The supported formats are Argon2id and Argon2i as PHC strings, bcrypt ($2a, $2b, $2x, $2y),
+// scrypt and PBKDF2 in passlib's format, the LDAP schemes {PBKDF2}, {PBKDF2-HMAC-SHA256},
+// {PBKDF2-HMAC-SHA512}, {BCRYPT}, {ARGON2}, {SSHA} and its relatives, the formats that Canonical
+// converts, and the output of Wrap.
 func Prepare(h identity.Hash, password identity.Secret) (Verification, error) {
 	if err := identity.CheckPassword(password); err != nil {
 		return Verification{}, err
@@ -87,18 +84,17 @@ func Prepare(h identity.Hash, password identity.Secret) (Verification, error) {
 	return Verification{scheme: s, password: password}, nil
 }
 
-// Cost is what Run takes.
+// Cost returns the estimated memory and time that Run needs.
 func (v Verification) Cost() Cost { return v.scheme.cost() }
 
-// Run hashes the password, by a where the hash is argon2, and reports whether it is the
-// one that the hash was made of. A wrong password is no error.
+// Run hashes the password and reports whether it matches the hash. A wrong password is not an
+// error. impl computes Argon2 hashes.
 //
-// Systems write an accented letter as one character or as two, and the hash may have
-// been made on another one. So a password with such letters that does not match is
-// tried composed and decomposed as well: a wrong one costs a second hash, and a third
-// if it mixes both.
-func (v Verification) Run(ctx context.Context, a Argon2) (bool, error) {
-	ok, err := v.scheme.verify(ctx, a, v.password)
+// Systems encode an accented letter as one or as two code points, so a password that does not match
+// is also tried in Unicode forms NFC and NFD. A wrong password with such letters therefore costs
+// two hashes, or three if it mixes both forms.
+func (v Verification) Run(ctx context.Context, impl Argon2) (bool, error) {
+	ok, err := v.scheme.verify(ctx, impl, v.password)
 	if ok || err != nil {
 		return ok, err
 	}
@@ -106,68 +102,70 @@ func (v Verification) Run(ctx context.Context, a Argon2) (bool, error) {
 		if form.IsNormalString(string(v.password)) {
 			continue
 		}
-		if ok, err := v.scheme.verify(ctx, a, identity.Secret(form.String(string(v.password)))); ok || err != nil {
+		if ok, err := v.scheme.verify(ctx, impl, identity.Secret(form.String(string(v.password)))); ok || err != nil {
 			return ok, err
 		}
 	}
 	return false, nil
 }
 
-// Verify is Prepare and Run by golang.org/x/crypto.
+// Verify reports whether a password matches a hash. It calls Prepare and Run, with
+// golang.org/x/crypto for Argon2.
 func Verify(h identity.Hash, password identity.Secret) (bool, error) {
 	v, err := Prepare(h, password)
 	if err != nil {
 		return false, err
 	}
-	return v.Run(context.Background(), Crypto{})
+	return v.Run(context.Background(), StandardArgon2{})
 }
 
-// Check reports whether h can be verified: whether Prepare understands it and a
-// verification may spend what it costs. One that is Weak is stored as Wrap makes it.
+// Check returns an error unless the hash has a supported format and its cost is within MaxCost. A
+// hash that passes may still be weak (see IsWeak), and must then be wrapped before it is stored.
 func Check(h identity.Hash) error {
 	_, _, err := parse(h)
 	return err
 }
 
-// Make is MakeBy golang.org/x/crypto.
-func Make(password identity.Secret, p Params, rand io.Reader) (identity.Hash, error) {
-	return MakeBy(context.Background(), Crypto{}, password, p, rand)
+// Hash hashes a password with Argon2id from golang.org/x/crypto. See HashWith.
+func Hash(password identity.Secret, p Params, rand io.Reader) (identity.Hash, error) {
+	return HashWith(context.Background(), StandardArgon2{}, password, p, rand)
 }
 
-// MakeBy hashes password with argon2id by a, and a salt that is read from rand. Its
-// errors are identity.ErrPassword, those of Params.Check, and a's and rand's own.
-func MakeBy(ctx context.Context, a Argon2, password identity.Secret, p Params, rand io.Reader) (identity.Hash, error) {
+// HashWith hashes a password with Argon2id, using the given implementation and a salt from rand. It
+// returns identity.ErrPassword for an invalid password, or the error of Params.Check, impl or rand.
+func HashWith(ctx context.Context, impl Argon2, password identity.Secret, p Params, rand io.Reader) (identity.Hash, error) {
 	if err := identity.CheckPassword(password); err != nil {
 		return "", err
 	}
 	if err := p.Check(); err != nil {
 		return "", err
 	}
-	salt := make([]byte, madeSalt)
+	salt := make([]byte, newSaltBytes)
 	if _, err := io.ReadFull(rand, salt); err != nil {
 		return "", fmt.Errorf("generate salt: %w", err)
 	}
-	digest, err := a.IDKey(ctx, []byte(password), salt, p.Time, p.Memory, p.Threads, madeDigest)
+	digest, err := impl.IDKey(ctx, []byte(password), salt, p.Time, p.Memory, p.Threads, newDigestBytes)
 	if err != nil {
 		return "", err
 	}
 	return formatArgon2id(p, salt, digest), nil
 }
 
-// Decoy is a hash of no password, to verify one against where there is no user: it
-// takes as long as a hash that was made with p.
+// Decoy returns a dummy hash that matches no password and takes as long to verify as a real hash
+// with parameters p. Verifying it for unknown users keeps response times from revealing which users
+// exist.
 func Decoy(p Params, rand io.Reader) (identity.Hash, error) {
-	var random [madeSalt + madeDigest]byte
+	var random [newSaltBytes + newDigestBytes]byte
 	if _, err := io.ReadFull(rand, random[:]); err != nil {
 		return "", fmt.Errorf("generate decoy hash: %w", err)
 	}
-	return formatArgon2id(p, random[:madeSalt], random[madeSalt:]), nil
+	return formatArgon2id(p, random[:newSaltBytes], random[newSaltBytes:]), nil
 }
 
-// Outdated reports whether h is weaker than a hash that Make would give under
-// p: of another kind, or of less memory or fewer passes. A text that is no
-// hash is not outdated; it matches nothing.
-func Outdated(h identity.Hash, p Params) bool {
+// NeedsRehash reports whether a hash is weaker than a new hash with parameters p: it is not
+// Argon2id, or it uses less memory or fewer passes. It returns false for an invalid hash, which no
+// password matches.
+func NeedsRehash(h identity.Hash, p Params) bool {
 	s, _, err := parse(h)
 	if err != nil {
 		return false
@@ -176,74 +174,77 @@ func Outdated(h identity.Hash, p Params) bool {
 	return !ok || a.kind != argon2id || a.params.Memory < p.Memory || a.params.Time < p.Time
 }
 
-// maxHash bounds the text of a hash, in bytes; the longest that the limits on
-// salt and digest allow is about 450.
-const maxHash = 512
+// maxHashBytes is the maximum length of an encoded hash. The limits on salt and digest allow about
+// 450 bytes.
+const maxHashBytes = 512
 
-// parse reads a hash, which text is in our words, and refuses one that costs too much.
-func parse(h identity.Hash) (s scheme, text string, err error) {
-	if len(h) > maxHash {
-		return nil, "", fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrHash, len(h), maxHash)
+// parse parses a hash in any supported format, and also returns it in canonical format. It rejects
+// a hash whose cost exceeds MaxCost.
+func parse(h identity.Hash) (s scheme, encoded string, err error) {
+	if len(h) > maxHashBytes {
+		return nil, "", fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrHash, len(h), maxHashBytes)
 	}
-	// Go's base64 skips line ends, which no hash has.
+	// Reject whitespace and non-ASCII characters here, because Go's base64 decoder silently skips
+	// newlines.
 	if strings.ContainsFunc(string(h), func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil, "", fmt.Errorf("%w: it contains spaces, control characters or non-ASCII characters", ErrHash)
 	}
-	s, text, err = understand(string(h))
+	s, encoded, err = parseAnyFormat(string(h))
 	if err == nil {
 		err = s.cost().check()
 	}
 	if err != nil {
 		return nil, "", err
 	}
-	return s, text, nil
+	return s, encoded, nil
 }
 
-func parseText(text string) (scheme, error) {
+// parseCanonical parses a hash in one of the formats that are stored without conversion.
+func parseCanonical(encoded string) (scheme, error) {
 	switch {
-	case text == "":
+	case encoded == "":
 		return nil, fmt.Errorf("%w: it is empty", ErrHash)
-	case Wrapped(identity.Hash(text)):
-		return parseWrapped(text)
-	case text[0] == '{':
-		return parseDirectory(text)
-	case strings.HasPrefix(text, "$2"):
-		return parseBcrypt(text)
-	case text[0] != '$':
+	case IsWrapped(identity.Hash(encoded)):
+		return parseWrapped(encoded)
+	case encoded[0] == '{':
+		return parseLDAPScheme(encoded)
+	case strings.HasPrefix(encoded, "$2"):
+		return parseBcrypt(encoded)
+	case encoded[0] != '$':
 		return nil, fmt.Errorf("%w: expected $scheme$… or {SCHEME}…; plaintext passwords are not accepted", ErrHash)
 	}
-	kind, _, _ := strings.Cut(text[1:], "$")
+	kind, _, _ := strings.Cut(encoded[1:], "$")
 	switch kind {
 	case string(argon2id), string(argon2i):
-		return parseArgon2(text)
+		return parseArgon2(encoded)
 	case "scrypt":
-		return parseScrypt(text)
+		return parseScrypt(encoded)
 	case "pbkdf2", "pbkdf2-sha1", "pbkdf2-sha256", "pbkdf2-sha512":
-		return parsePasslibPBKDF2(text)
+		return parsePasslibPBKDF2(encoded)
 	}
 	return nil, fmt.Errorf("%w: unknown scheme", ErrHash)
 }
 
-// parseDirectory reads RFC 2307's {KIND} forms, whose kinds compare without
-// case.
-func parseDirectory(text string) (scheme, error) {
-	kind, rest, ok := strings.Cut(text[1:], "}")
+// parseLDAPScheme parses a hash of the form "{SCHEME}…" (RFC 2307). The scheme is
+// case-insensitive.
+func parseLDAPScheme(encoded string) (scheme, error) {
+	kind, rest, ok := strings.Cut(encoded[1:], "}")
 	if !ok {
 		return nil, fmt.Errorf("%w: the scheme has no closing brace", ErrHash)
 	}
 	switch strings.ToUpper(kind) {
 	case "PBKDF2", "PBKDF2-HMAC-SHA1":
-		return parseDirectoryPBKDF2(rest, sha1Digest)
+		return parseLDAPPBKDF2(rest, sha1Digest)
 	case "PBKDF2-HMAC-SHA256":
-		return parseDirectoryPBKDF2(rest, sha256Digest)
+		return parseLDAPPBKDF2(rest, sha256Digest)
 	case "PBKDF2-HMAC-SHA512":
-		return parseDirectoryPBKDF2(rest, sha512Digest)
+		return parseLDAPPBKDF2(rest, sha512Digest)
 	case "BCRYPT":
 		return parseBcrypt(rest)
 	case "ARGON2":
 		return parseArgon2(rest)
 	case "SHA", "SSHA", "SHA256", "SSHA256", "SHA384", "SSHA384", "SHA512", "SSHA512", "MD5", "SMD5":
-		return parseQuick(strings.ToUpper(kind), rest)
+		return parseWeakHash(strings.ToUpper(kind), rest)
 	case "CRYPT", "CLEAR":
 		return nil, fmt.Errorf("%w: {%s} cannot be verified; set a new password for this user", ErrHash, strings.ToUpper(kind))
 	}

@@ -176,7 +176,7 @@ func TestVerifyRefusesPasswords(t *testing.T) {
 		password identity.Secret
 	}{
 		"empty":     {bcryptHash, ""},
-		"too long":  {"$pbkdf2$1000$//79/Pv6.fg$A6kNvE7vNTpkw9cHDHSXLTyEhac", identity.Secret(strings.Repeat("x", identity.MaxPassword+1))},
+		"too long":  {"$pbkdf2$1000$//79/Pv6.fg$A6kNvE7vNTpkw9cHDHSXLTyEhac", identity.Secret(strings.Repeat("x", identity.MaxPasswordBytes+1))},
 		"zero byte": {bcryptHash, "x\x00x"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -197,7 +197,7 @@ func TestPasswordsOfOtherSystems(t *testing.T) {
 	p := Params{Memory: 64, Time: 1, Threads: 1}
 	const composed, decomposed, other identity.Secret = "p\u00e4ssw\u00f6rd", "pa\u0308sswo\u0308rd", "passw\u00f6rd"
 	for _, set := range []identity.Secret{composed, decomposed} {
-		h, err := Make(set, p, strings.NewReader("0123456789abcdef"))
+		h, err := Hash(set, p, strings.NewReader("0123456789abcdef"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -220,7 +220,7 @@ func TestBcryptReads72Bytes(t *testing.T) {
 	}{
 		"72":              {of72, strings.Repeat("x", 72), true},
 		"80":              {of72, strings.Repeat("x", 80), true},
-		"longest":         {of72, strings.Repeat("x", identity.MaxPassword), true},
+		"longest":         {of72, strings.Repeat("x", identity.MaxPasswordBytes), true},
 		"71":              {of72, strings.Repeat("x", 71), false},
 		"80, another":     {of72, strings.Repeat("x", 71) + "yxxxxxxxx", false},
 		"letter in two":   {letters71, strings.Repeat("x", 71) + "ä", true},
@@ -237,7 +237,7 @@ func TestBcryptReads72Bytes(t *testing.T) {
 func TestMake(t *testing.T) {
 	p := Params{Memory: 64, Time: 1, Threads: 1}
 	salt := strings.NewReader("0123456789abcdef")
-	h, err := Make(letters, p, salt)
+	h, err := Hash(letters, p, salt)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,13 +266,13 @@ func TestMakeRefuses(t *testing.T) {
 		want     error
 	}{
 		"empty password": {"", good, identity.ErrPassword},
-		"long password":  {identity.Secret(strings.Repeat("x", identity.MaxPassword+1)), good, identity.ErrPassword},
+		"long password":  {identity.Secret(strings.Repeat("x", identity.MaxPasswordBytes+1)), good, identity.ErrPassword},
 		"zero params":    {ascii, Params{}, ErrHash},
 		"too costly":     {ascii, Params{Memory: 1 << 20, Time: 1, Threads: 1}, ErrCost},
 		"no salt":        {ascii, good, broken},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if h, err := Make(tc.password, tc.params, iotest.ErrReader(broken)); h != "" || !errors.Is(err, tc.want) {
+			if h, err := Hash(tc.password, tc.params, iotest.ErrReader(broken)); h != "" || !errors.Is(err, tc.want) {
 				t.Fatalf("Make = %q, %v; want %v", string(h), err, tc.want)
 			}
 		})
@@ -294,7 +294,7 @@ func TestOutdated(t *testing.T) {
 		"nothing at all": {"", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := Outdated(tc.hash, policy); got != tc.want {
+			if got := NeedsRehash(tc.hash, policy); got != tc.want {
 				t.Fatalf("Outdated = %t", got)
 			}
 		})

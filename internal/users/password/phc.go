@@ -14,17 +14,18 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Limits on the parts of a hash, in bytes. Salts under 8 bytes repeat between
-// users; a digest under 16 can be guessed instead of the password.
+// Size limits for salts and digests. Salts under 8 bytes would repeat between users, and a digest
+// under 16 bytes could be matched by brute force without the real password.
 const (
-	minSalt, maxSalt     = 8, 128
-	minDigest, maxDigest = 16, 64
+	minSaltBytes, maxSaltBytes     = 8, 128
+	minDigestBytes, maxDigestBytes = 16, 64
 )
 
-// phcParams reads "m=65536,t=3,p=4": exactly the names given, in that order,
-// each a decimal number without sign, leading zero or overflow.
-func phcParams(text string, names ...string) ([]uint32, error) {
-	fields := strings.Split(text, ",")
+// parsePHCParams parses a PHC parameter list such as "m=65536,t=3,p=4". The list must have exactly
+// the given names, in that order. Each value is a 32-bit decimal number without a sign or leading
+// zeros.
+func parsePHCParams(encoded string, names ...string) ([]uint32, error) {
+	fields := strings.Split(encoded, ",")
 	if len(fields) != len(names) {
 		return nil, fmt.Errorf("%w: expected the parameters %s", ErrHash, strings.Join(names, ","))
 	}
@@ -34,7 +35,7 @@ func phcParams(text string, names ...string) ([]uint32, error) {
 		if name != names[i] {
 			return nil, fmt.Errorf("%w: expected the parameters %s", ErrHash, strings.Join(names, ","))
 		}
-		n, err := decimal(digits)
+		n, err := parseDecimal(digits)
 		if err != nil {
 			return nil, fmt.Errorf("parameter %s: %w", name, err)
 		}
@@ -43,7 +44,8 @@ func phcParams(text string, names ...string) ([]uint32, error) {
 	return values, nil
 }
 
-func decimal(digits string) (uint32, error) {
+// parseDecimal parses an unsigned 32-bit decimal number and rejects leading zeros.
+func parseDecimal(digits string) (uint32, error) {
 	n, err := strconv.ParseUint(digits, 10, 32)
 	if err != nil || strconv.FormatUint(n, 10) != digits {
 		return 0, fmt.Errorf("%w: expected a decimal number below 2^32", ErrHash)
@@ -51,9 +53,9 @@ func decimal(digits string) (uint32, error) {
 	return uint32(n), nil
 }
 
-// saltAndDigest decodes the last two fields of a "$"-separated hash, base64
-// without padding.
-func saltAndDigest(salt64, digest64 string) (salt, digest []byte, err error) {
+// decodeSaltAndDigest decodes the salt and digest of a hash from unpadded base64, and checks their
+// lengths.
+func decodeSaltAndDigest(salt64, digest64 string) (salt, digest []byte, err error) {
 	salt, err = base64.RawStdEncoding.Strict().DecodeString(salt64)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: the salt is not base64", ErrHash)
@@ -62,36 +64,36 @@ func saltAndDigest(salt64, digest64 string) (salt, digest []byte, err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: the digest is not base64", ErrHash)
 	}
-	if len(salt) < minSalt || len(salt) > maxSalt {
-		return nil, nil, fmt.Errorf("%w: the salt has %d bytes, expected %d to %d", ErrHash, len(salt), minSalt, maxSalt)
+	if len(salt) < minSaltBytes || len(salt) > maxSaltBytes {
+		return nil, nil, fmt.Errorf("%w: the salt has %d bytes, expected %d to %d", ErrHash, len(salt), minSaltBytes, maxSaltBytes)
 	}
-	if len(digest) < minDigest || len(digest) > maxDigest {
-		return nil, nil, fmt.Errorf("%w: the digest has %d bytes, expected %d to %d", ErrHash, len(digest), minDigest, maxDigest)
+	if len(digest) < minDigestBytes || len(digest) > maxDigestBytes {
+		return nil, nil, fmt.Errorf("%w: the digest has %d bytes, expected %d to %d", ErrHash, len(digest), minDigestBytes, maxDigestBytes)
 	}
 	return salt, digest, nil
 }
 
-// scryptHash is "$scrypt$ln=17,r=8,p=1$<salt>$<digest>", as passlib writes it.
+// scryptHash is a parsed hash in passlib's format, "$scrypt$ln=17,r=8,p=1$<salt>$<digest>".
 type scryptHash struct {
 	ln, r, p     uint32
 	salt, digest []byte
 }
 
-// Bounds on ln, and on r times p: they keep the products below free of
-// overflow, and the PBKDF2 at both ends of scrypt small beside its middle.
+// The limits on ln and on r*p prevent overflow in the cost estimate. They also keep scrypt's two
+// PBKDF2 steps negligible compared with its memory-hard step.
 const (
-	scryptMaxLn      = 30
-	scryptMaxProduct = 1 << 10
-	scryptBlock      = 128 // bytes, for each of N times r
-	scryptMix        = 260 * time.Nanosecond
+	scryptMaxLn        = 30
+	scryptMaxProduct   = 1 << 10
+	scryptBlockBytes   = 128 // scrypt needs this much memory times N*r
+	scryptTimePerBlock = 260 * time.Nanosecond
 )
 
-func parseScrypt(text string) (scheme, error) {
-	parts := strings.Split(text, "$")
+func parseScrypt(encoded string) (scheme, error) {
+	parts := strings.Split(encoded, "$")
 	if len(parts) != 5 {
 		return nil, fmt.Errorf("%w: expected $scrypt$ln=…,r=…,p=…$salt$digest", ErrHash)
 	}
-	n, err := phcParams(parts[2], "ln", "r", "p")
+	n, err := parsePHCParams(parts[2], "ln", "r", "p")
 	if err != nil {
 		return nil, err
 	}
@@ -100,15 +102,15 @@ func parseScrypt(text string) (scheme, error) {
 		return nil, fmt.Errorf("%w: ln must be 1 to %d, and r times p must be 1 to %d",
 			ErrHash, scryptMaxLn, scryptMaxProduct)
 	}
-	h.salt, h.digest, err = saltAndDigest(parts[3], parts[4])
+	h.salt, h.digest, err = decodeSaltAndDigest(parts[3], parts[4])
 	return h, err
 }
 
 func (h scryptHash) cost() Cost {
 	blocks := int64(h.r) << h.ln
 	return Cost{
-		Memory: (blocks + int64(h.r)*int64(h.p)) * scryptBlock,
-		Time:   times(float64(blocks)*float64(h.p), scryptMix),
+		Memory: (blocks + int64(h.r)*int64(h.p)) * scryptBlockBytes,
+		Time:   scaleDuration(float64(blocks)*float64(h.p), scryptTimePerBlock),
 	}
 }
 

@@ -2,9 +2,9 @@ package password
 
 import (
 	"context"
-	"crypto/md5" //nolint:gosec // what old directories hold; nothing new is made with it
+	"crypto/md5" //nolint:gosec // MD5 is used only to verify imported LDAP hashes
 	"crypto/pbkdf2"
-	"crypto/sha1" //nolint:gosec // the same
+	"crypto/sha1" //nolint:gosec // SHA-1 is used only to verify imported LDAP hashes
 	"crypto/sha256"
 	"crypto/sha512"
 	"crypto/subtle"
@@ -17,100 +17,102 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// minRounds is how many iterations PBKDF2 has at least where its hash is stored as it is.
-const minRounds = 10_000
+// minPBKDF2Iterations is the iteration count below which a PBKDF2 hash is weak and is wrapped
+// before it is stored.
+const minPBKDF2Iterations = 10_000
 
-// quick is a function of a password that whoever has its result undoes the same day: a
-// digest without a work factor, or PBKDF2 of few iterations.
-type quick struct {
-	name   string // of the function
-	rounds uint32 // of PBKDF2; zero for a digest of password and salt
-	size   uint32 // of the result, in bytes
-	salt   []byte
+// weakHasher is a password hash function that is fast enough to crack by brute force: a digest
+// without a work factor, or PBKDF2 with few iterations.
+type weakHasher struct {
+	name       string // name of the algorithm, such as "SHA" or "pbkdf2-sha256"
+	iterations uint32 // PBKDF2 iteration count, or zero for a plain digest of password and salt
+	size       uint32 // length of the digest in bytes
+	salt       []byte
 }
 
-// digests are the functions that directories hash passwords with, by the names that RFC 2307
-// and its followers give them.
-func digests() map[string]func() hash.Hash {
+// ldapDigests returns the plain hash functions that LDAP servers use for passwords, keyed by their
+// scheme names (RFC 2307 and its extensions).
+func ldapDigests() map[string]func() hash.Hash {
 	return map[string]func() hash.Hash{"MD5": md5.New, "SHA": sha1.New, "SHA256": sha256.New, "SHA384": sha512.New384, "SHA512": sha512.New}
 }
 
-func (q quick) of(password identity.Secret) ([]byte, error) {
-	if q.rounds > 0 {
-		return pbkdf2.Key(digestOf(q.name).traits().make, string(password), q.salt, int(q.rounds), int(q.size))
+// compute returns the digest of the password and the salt.
+func (w weakHasher) compute(password identity.Secret) ([]byte, error) {
+	if w.iterations > 0 {
+		return pbkdf2.Key(digestKindByName(w.name).info().newHash, string(password), w.salt, int(w.iterations), int(w.size))
 	}
-	h := digests()[q.name]()
+	h := ldapDigests()[w.name]()
 	h.Write([]byte(password))
-	h.Write(q.salt)
+	h.Write(w.salt)
 	return h.Sum(nil), nil
 }
 
-func (q quick) cost() Cost {
-	return Cost{Memory: 4 << 10, Time: times(float64(q.rounds)+1, digestOf(q.name).traits().round)}
+func (w weakHasher) cost() Cost {
+	return Cost{Memory: 4 << 10, Time: scaleDuration(float64(w.iterations)+1, digestKindByName(w.name).info().timePerIteration)}
 }
 
-// quickHash is the result of a quick function as directories keep it. It is stored as a
-// wrappedHash alone.
-type quickHash struct {
-	quick
+// weakHash is a parsed LDAP hash without a work factor, such as {SSHA}. It is only ever stored as a
+// wrappedHash.
+type weakHash struct {
+	weakHasher
 	digest []byte
 }
 
-// parseQuick reads what stands behind {SSHA} and its like: base64 of the digest and, behind
-// it, the salt.
-func parseQuick(kind, text string) (scheme, error) {
+// parseWeakHash parses the value that follows a scheme such as {SSHA}: base64 of the digest
+// followed by the salt.
+func parseWeakHash(kind, encoded string) (scheme, error) {
 	name := kind
-	if _, known := digests()[name]; !known {
-		name = strings.TrimPrefix(kind, "S") // salted
+	if _, known := ldapDigests()[name]; !known {
+		name = strings.TrimPrefix(kind, "S") // the leading S of a scheme such as SSHA means "salted"
 	}
-	both, err := decodeBase64(text)
-	size := digests()[name]().Size()
-	if err != nil || len(both) < size || len(both) > size+maxSalt {
+	combined, err := decodeBase64(encoded)
+	size := ldapDigests()[name]().Size()
+	if err != nil || len(combined) < size || len(combined) > size+maxSaltBytes {
 		return nil, fmt.Errorf("%w: {%s} requires base64 of a %d-byte digest followed by its salt", ErrHash, kind, size)
 	}
-	return quickHash{quick{name: name, size: uint32(size), salt: both[size:]}, both[:size]}, nil //nolint:gosec // at most 64
+	return weakHash{weakHasher{name: name, size: uint32(size), salt: combined[size:]}, combined[:size]}, nil //nolint:gosec // a digest has at most 64 bytes
 }
 
-func (h quickHash) verify(_ context.Context, _ Argon2, password identity.Secret) (bool, error) {
-	got, err := h.of(password)
+func (h weakHash) verify(_ context.Context, _ Argon2, password identity.Secret) (bool, error) {
+	got, err := h.compute(password)
 	return err == nil && subtle.ConstantTimeCompare(got, h.digest) == 1, err
 }
 
-// wrappedHash is argon2id of the result of a quick function: it costs as much to undo as
-// argon2id of the password itself. Its text is
+// wrappedHash is the Argon2id hash of a weak hash's digest, which is as hard to crack as an
+// Argon2id hash of the password itself. Its format is
 // "$wrapped$SHA$i=0,l=20$<salt>$argon2id$v=19$m=19456,t=2,p=1$<salt>$<digest>".
 type wrappedHash struct {
-	inner quick
+	inner weakHasher
 	outer argon2Hash
 }
 
-const wrapped = "$wrapped$"
+const wrappedPrefix = "$wrapped$"
 
-func parseWrapped(text string) (scheme, error) {
-	parts := strings.SplitN(text, "$", 6)
+func parseWrapped(encoded string) (scheme, error) {
+	parts := strings.SplitN(encoded, "$", 6)
 	if len(parts) != 6 {
-		return nil, fmt.Errorf("%w: expected %skind$i=…,l=…$salt$argon2id$…", ErrHash, wrapped)
+		return nil, fmt.Errorf("%w: expected %skind$i=…,l=…$salt$argon2id$…", ErrHash, wrappedPrefix)
 	}
-	n, err := phcParams(parts[3], "i", "l")
+	n, err := parsePHCParams(parts[3], "i", "l")
 	if err != nil {
 		return nil, err
 	}
 	salt, err := base64.RawStdEncoding.Strict().DecodeString(parts[4])
-	_, digest := digests()[parts[2]]
+	_, isPlainDigest := ldapDigests()[parts[2]]
 	isPBKDF2 := parts[2] == "pbkdf2" || parts[2] == "pbkdf2-sha256" || parts[2] == "pbkdf2-sha512"
-	if err != nil || len(salt) > maxSalt || digest != (n[0] == 0) || isPBKDF2 == digest || n[1] < minDigest || n[1] > maxDigest {
+	if err != nil || len(salt) > maxSaltBytes || isPlainDigest != (n[0] == 0) || isPBKDF2 == isPlainDigest || n[1] < minDigestBytes || n[1] > maxDigestBytes {
 		return nil, fmt.Errorf("%w: the wrapped hash function is unknown", ErrHash)
 	}
 	outer, err := parseArgon2("$" + parts[5])
 	if err != nil {
 		return nil, err
 	}
-	return wrappedHash{quick{parts[2], n[0], n[1], salt}, outer.(argon2Hash)}, nil //nolint:forcetypeassert // it makes no other
+	return wrappedHash{weakHasher{parts[2], n[0], n[1], salt}, outer.(argon2Hash)}, nil //nolint:forcetypeassert // parseArgon2 always returns an argon2Hash
 }
 
-func (h wrappedHash) text() identity.Hash {
+func (h wrappedHash) encode() identity.Hash {
 	in, out := h.inner, h.outer
-	return identity.Hash(fmt.Sprintf("%s%s$i=%d,l=%d$%s", wrapped, in.name, in.rounds, in.size, base64.RawStdEncoding.EncodeToString(in.salt))) +
+	return identity.Hash(fmt.Sprintf("%s%s$i=%d,l=%d$%s", wrappedPrefix, in.name, in.iterations, in.size, base64.RawStdEncoding.EncodeToString(in.salt))) +
 		formatArgon2id(out.params, out.salt, out.digest)
 }
 
@@ -120,51 +122,54 @@ func (h wrappedHash) cost() Cost {
 }
 
 func (h wrappedHash) verify(ctx context.Context, a Argon2, password identity.Secret) (bool, error) {
-	inner, err := h.inner.of(password)
+	inner, err := h.inner.compute(password)
 	if err != nil {
 		return false, err
 	}
 	return h.outer.verify(ctx, a, identity.Secret(inner))
 }
 
-// Weak reports whether h has no work factor, or next to none: whoever reads it has the
-// password the same day. It is stored as Wrap makes it.
-func Weak(h identity.Hash) bool {
-	_, _, weak := weakness(h)
+// IsWeak reports whether a hash has little or no work factor, so that it could be cracked quickly
+// if it leaked. Such a hash is passed through Wrap before it is stored.
+func IsWeak(h identity.Hash) bool {
+	_, _, weak := splitWeakHash(h)
 	return weak
 }
 
-func weakness(h identity.Hash) (q quick, digest []byte, weak bool) {
+// splitWeakHash returns the hash function and digest of a weak hash. weak is false for strong and
+// invalid hashes.
+func splitWeakHash(h identity.Hash) (w weakHasher, digest []byte, weak bool) {
 	s, _, err := parse(h)
 	if err != nil {
-		return quick{}, nil, false
+		return weakHasher{}, nil, false
 	}
 	switch s := s.(type) {
-	case quickHash:
-		return s.quick, s.digest, true
+	case weakHash:
+		return s.weakHasher, s.digest, true
 	case pbkdf2Hash:
-		return quick{s.kind.traits().name, s.iterations, uint32(len(s.digest)), s.salt}, s.digest, s.iterations < minRounds //nolint:gosec // at most 64
+		return weakHasher{s.kind.info().name, s.iterations, uint32(len(s.digest)), s.salt}, s.digest, s.iterations < minPBKDF2Iterations //nolint:gosec // a digest has at most 64 bytes
 	}
-	return quick{}, nil, false
+	return weakHasher{}, nil, false
 }
 
-// Wrapped reports whether h is one that Wrap has made.
-func Wrapped(h identity.Hash) bool { return strings.HasPrefix(string(h), wrapped) }
+// IsWrapped reports whether a hash was produced by Wrap.
+func IsWrapped(h identity.Hash) bool { return strings.HasPrefix(string(h), wrappedPrefix) }
 
-// Wrap hashes a weak hash with argon2id: the same password matches, and what is stored is
-// as hard to undo as a new hash. Any other hash stays as it is.
-func Wrap(ctx context.Context, a Argon2, h identity.Hash, p Params, rand io.Reader) (identity.Hash, error) {
-	q, digest, weak := weakness(h)
+// Wrap strengthens a weak hash by hashing its digest with Argon2id, without knowing the password.
+// The same password matches the result, which is as hard to crack as a new hash. Other hashes are
+// returned unchanged.
+func Wrap(ctx context.Context, impl Argon2, h identity.Hash, p Params, rand io.Reader) (identity.Hash, error) {
+	w, digest, weak := splitWeakHash(h)
 	if !weak {
 		return h, nil
 	}
-	salt := make([]byte, madeSalt)
+	salt := make([]byte, newSaltBytes)
 	if _, err := io.ReadFull(rand, salt); err != nil {
 		return "", fmt.Errorf("generate salt: %w", err)
 	}
-	outer, err := a.IDKey(ctx, digest, salt, p.Time, p.Memory, p.Threads, madeDigest)
+	outer, err := impl.IDKey(ctx, digest, salt, p.Time, p.Memory, p.Threads, newDigestBytes)
 	if err != nil {
 		return "", err
 	}
-	return wrappedHash{q, argon2Hash{argon2id, p, salt, outer}}.text(), nil
+	return wrappedHash{w, argon2Hash{argon2id, p, salt, outer}}.encode(), nil
 }

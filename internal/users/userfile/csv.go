@@ -10,61 +10,62 @@ import (
 	"strings"
 )
 
-// maxTitle is how many lines may stand above the header of a table.
-const maxTitle = 20
+// maxHeaderSearchLines is how many lines at the start of a CSV file are searched for the header
+// row.
+const maxHeaderSearchLines = 20
 
-// header looks for the line that names the columns, one of which somebody logs in by. It
-// returns where that begins, and what parts the columns.
-func header(ahead []byte) (at int, separator rune, ok bool) {
+// findHeader finds the CSV header row, which is the first line with a username column. It returns
+// the row's offset in prefix and the column separator.
+func findHeader(prefix []byte) (offset int, separator rune, ok bool) {
 	lines := 0
-	for line := range bytes.Lines(ahead) {
-		most := 0
-		for _, by := range ",;\t|" {
-			r := csv.NewReader(bytes.NewReader(ahead[at:])) // a head may have line ends, in quotation marks
-			r.Comma = by
-			cells, _ := r.Read() // nil for one that is in no such form
+	for line := range bytes.Lines(prefix) {
+		maxColumns := 0
+		for _, candidate := range ",;\t|" {
+			r := csv.NewReader(bytes.NewReader(prefix[offset:])) // parse beyond this line, because a quoted column name may contain newlines
+			r.Comma = candidate
+			cells, _ := r.Read() // a line that does not parse with this separator is not the header
 			for _, cell := range cells {
-				if _, names := nameRank(strings.TrimSpace(cell)); names && len(cells) > most {
-					most, separator = len(cells), by
+				if _, isUsername := usernameRank(strings.TrimSpace(cell)); isUsername && len(cells) > maxColumns {
+					maxColumns, separator = len(cells), candidate
 				}
 			}
 		}
-		if most > 0 {
-			return at, separator, true
+		if maxColumns > 0 {
+			return offset, separator, true
 		}
-		if lines++; lines == maxTitle {
+		if lines++; lines == maxHeaderSearchLines {
 			break
 		}
-		at += len(line)
+		offset += len(line)
 	}
 	return 0, 0, false
 }
 
-// table reads the rows of a spreadsheet, saved as text.
-func (f *file) table() (offset int64, err error) {
-	ahead, _ := f.head.Peek(lookAhead) // shorter in a small file
-	above, separator, ok := header(ahead)
+// readCSV yields the users in a CSV file. On failure, it also returns the file offset of the error.
+func (r *fileReader) readCSV() (offset int64, err error) {
+	prefix, _ := r.buffered.Peek(sniffBytes) // the error only means that the file is shorter than sniffBytes
+	headerOffset, separator, ok := findHeader(prefix)
 	if !ok {
-		return f.source.offset, errNoUsers
+		return r.source.offset, errUnknownFormat
 	}
-	if _, err := io.CopyN(io.Discard, f.source, int64(above)); err != nil {
-		return f.source.offset, err
+	if _, err := io.CopyN(io.Discard, r.source, int64(headerOffset)); err != nil {
+		return r.source.offset, err
 	}
-	begin := f.source.offset
-	rows := csv.NewReader(f.source)
+	start := r.source.offset
+	rows := csv.NewReader(r.source)
 	rows.Comma, rows.FieldsPerRecord = separator, -1
 	columns, err := rows.Read()
 	if err != nil {
-		return begin, err
+		return start, err
 	}
 	for i := range columns {
 		columns[i] = strings.Join(strings.Fields(columns[i]), " ")
 	}
 	for {
-		f.source.left = MaxEntry
-		from := begin + rows.InputOffset()
+		r.source.remaining = MaxEntryBytes
+		rowStart := start + rows.InputOffset()
 		cells, err := rows.Read()
-		end := begin + rows.InputOffset() - 1 // its line's
+		end := start + rows.InputOffset() - 1 // offset of the row's last byte, which gives its line number
 		_, malformed := errors.AsType[*csv.ParseError](err)
 		var u User
 		switch {
@@ -73,25 +74,26 @@ func (f *file) table() (offset int64, err error) {
 		case malformed:
 			err = errors.New("misplaced or missing quotation mark; enclose the value in quotation marks and double each one inside it")
 		case errors.Is(err, errEntryTooLong):
-			return from, fmt.Errorf("%w: check for a missing closing quotation mark", err)
+			return rowStart, fmt.Errorf("%w: check for a missing closing quotation mark", err)
 		case err != nil:
-			return from, err
+			return rowStart, err
 		case strings.TrimSpace(strings.Join(cells, "")) == "":
 			continue
 		default:
-			u, err = f.row(columns, cells)
+			u, err = r.parseCSVRow(columns, cells)
 		}
-		if !f.take(u, end, err) {
+		if !r.emit(u, end, err) {
 			return end, nil
 		}
 	}
 }
 
-func (f *file) row(columns, cells []string) (User, error) {
+// parseCSVRow converts one CSV row to a user. columns holds the names from the header row.
+func (r *fileReader) parseCSVRow(columns, cells []string) (User, error) {
 	if len(cells) == 1 && len(columns) > 1 {
 		return User{}, fmt.Errorf("%.40q is not a valid row: it has no separator", cells[0])
 	}
-	var t tuple
+	var entry rawEntry
 	for i, cell := range cells {
 		cell = strings.TrimSpace(cell)
 		switch {
@@ -99,24 +101,25 @@ func (f *file) row(columns, cells []string) (User, error) {
 		case i >= len(columns):
 			return User{}, fmt.Errorf("%d values for %d columns: enclose values that contain the separator in quotation marks", len(cells), len(columns))
 		case columns[i] == "":
-			t.binary = append(t.binary, fmt.Sprintf("column %d, which has no name", i+1))
-		case strings.HasPrefix(cell, "X'") && strings.HasSuffix(cell, "'"): // csvde
-			t.binary = append(t.binary, columns[i])
+			entry.skipped = append(entry.skipped, fmt.Sprintf("column %d, which has no name", i+1))
+		case strings.HasPrefix(cell, "X'") && strings.HasSuffix(cell, "'"): // Microsoft's csvde writes binary values as X'hex'
+			entry.skipped = append(entry.skipped, columns[i])
 		default:
-			if _, names := nameRank(columns[i]); names && isRounded(cell) {
+			if _, isUsername := usernameRank(columns[i]); isUsername && isScientificNotation(cell) {
 				return User{}, fmt.Errorf("%s: %s looks like a number that a spreadsheet has rounded: format the column as text and export again", columns[i], cell)
 			}
-			t.add(columns[i], cell)
+			entry.add(columns[i], cell)
 		}
 	}
-	if len(t.of("objectClass")) > 0 && !t.isPerson() {
-		return User{}, ErrNobody
+	if len(entry.valuesOf("objectClass")) > 0 && !entry.isPerson() {
+		return User{}, ErrNotUser
 	}
-	return t.user(f)
+	return entry.toUser(r)
 }
 
-// isRounded knows a long number as spreadsheets show it, such as 1.23457E+11.
-func isRounded(cell string) bool {
+// isScientificNotation reports whether a cell looks like a long number that a spreadsheet has
+// rounded, such as 1.23457E+11.
+func isScientificNotation(cell string) bool {
 	_, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64)
 	return err == nil && strings.Contains(cell, "E+")
 }

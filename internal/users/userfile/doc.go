@@ -1,3 +1,3 @@
-// Package userfile reads users from the files that this and other systems write: JSON,
-// LDIF and tables (CSV).
+// Package userfile imports users from JSON, LDIF and CSV files written by Sojourn or other systems,
+// and exports users as JSON.
 package userfile

@@ -13,20 +13,23 @@ import (
 	"sojourn/internal/users/password"
 )
 
-func decodeEntry(members []member, now time.Time) (User, error) {
-	if !isOwn(members) {
-		return checked(decodeForeign(members, now))
+// decodeEntry converts the fields of a JSON object, in Sojourn's or another system's format, to a
+// validated user.
+func decodeEntry(fields []field, now time.Time) (User, error) {
+	if !isNativeFormat(fields) {
+		return validateUser(decodeForeignUser(fields, now))
 	}
-	i, err := decodeOwn(members)
-	return checked(User{Identity: i}, err)
+	i, err := decodeNative(fields)
+	return validateUser(User{Identity: i}, err)
 }
 
-// checked is a user whom the store takes, with the hash in our words.
-func checked(u User, err error) (User, error) {
+// validateUser checks a decoded user's name and converts the password hash to the canonical format.
+// If err is not nil, it returns that error instead.
+func validateUser(u User, err error) (User, error) {
 	if err != nil {
 		return User{}, err
 	}
-	if err := identity.CheckName(identity.Unmarked(u.Name)); err != nil {
+	if err := identity.CheckName(identity.StripInvisible(u.Name)); err != nil {
 		return User{}, err
 	}
 	if u.Hash != "" {
@@ -37,25 +40,26 @@ func checked(u User, err error) (User, error) {
 	return u, nil
 }
 
-// isOwn reports whether an entry is in our own form: it has a "name", which is a text, and
-// no other that somebody could log in by. Elsewhere that is what people are called.
-func isOwn(members []member) bool {
-	own := false
-	for _, m := range members {
+// isNativeFormat reports whether an entry is in Sojourn's own format: it has a "name" that is not
+// an object, and no other username or email field. In other systems' formats, "name" is the
+// person's full name.
+func isNativeFormat(fields []field) bool {
+	native := false
+	for _, m := range fields {
 		if m.name == "name" {
-			own = len(m.value) > 0 && m.value[0] != '{'
-		} else if _, names := nameRank(m.name); names || folded(m.name) == "email" {
+			native = len(m.value) > 0 && m.value[0] != '{'
+		} else if _, isUsername := usernameRank(m.name); isUsername || normalizeFieldName(m.name) == "email" {
 			return false
 		}
 	}
-	return own
+	return native
 }
 
-// decodeOwn reads {"name","attributes","hash","status","admin"} and nothing else. Admin is set for who
-// administers the realm, whichever that is.
-func decodeOwn(members []member) (identity.Identity, error) {
+// decodeNative decodes a user in Sojourn's own format, and rejects fields other than name,
+// attributes, hash, status and admin. It sets Admin for an administrator of any realm.
+func decodeNative(fields []field) (identity.Identity, error) {
 	var i identity.Identity
-	for _, m := range members {
+	for _, m := range fields {
 		var err error
 		switch m.name {
 		case "name":
@@ -79,13 +83,13 @@ func decodeOwn(members []member) (identity.Identity, error) {
 }
 
 func decodeAttributes(raw json.RawMessage) (map[string][]string, error) {
-	members, err := object(raw)
+	fields, err := parseObject(raw)
 	if err != nil {
 		return nil, errors.New("expected an object of strings or lists of strings, without duplicate names")
 	}
-	attributes := make(map[string][]string, len(members))
-	for _, m := range members {
-		values, ok := texts(m.value)
+	attributes := make(map[string][]string, len(fields))
+	for _, m := range fields {
+		values, ok := decodeStrings(m.value)
 		if !ok {
 			return nil, fmt.Errorf("%q must be a string, a number, a boolean, or a list of these", m.name)
 		}
@@ -94,29 +98,31 @@ func decodeAttributes(raw json.RawMessage) (map[string][]string, error) {
 	return attributes, nil
 }
 
-// texts reads a text, a number or a truth value, or a list of these.
-func texts(raw json.RawMessage) ([]string, bool) {
+// decodeStrings decodes a JSON string, number or boolean, or a list of these, as a list of strings.
+// It returns false for any other value.
+func decodeStrings(raw json.RawMessage) ([]string, bool) {
 	var list []json.RawMessage
 	if json.Unmarshal(raw, &list) != nil {
 		list = []json.RawMessage{raw}
 	}
 	values := make([]string, 0, len(list))
 	for _, item := range list {
-		if amjson.IsAbsent(item) { // null is no value
+		if amjson.IsAbsent(item) { // null values are skipped
 			continue
 		}
-		text, err := amjson.String(item)
+		s, err := amjson.String(item)
 		if err != nil {
 			return nil, false
 		}
-		values = append(values, text)
+		values = append(values, s)
 	}
 	return values, true
 }
 
-// single reads the one text of a value, or of a list of one; "" for none.
-func single(raw json.RawMessage) (string, error) {
-	values, ok := texts(raw)
+// decodeSingleString decodes a JSON scalar, or a list with one scalar, as a string. It returns ""
+// for null or an empty list.
+func decodeSingleString(raw json.RawMessage) (string, error) {
+	values, ok := decodeStrings(raw)
 	if !ok || len(values) > 1 {
 		return "", errors.New("expected a single string")
 	}
@@ -126,32 +132,33 @@ func single(raw json.RawMessage) (string, error) {
 	return values[0], nil
 }
 
-// decodeHash reads a password's hash. One that begins as no hash can is how Unix and
-// Django write that there is no password.
+// decodeHash decodes a password hash. It returns "" for a value that starts with "!" or "*", which
+// Unix and Django use for accounts without a password.
 func decodeHash(raw json.RawMessage) (identity.Hash, error) {
 	if raw[0] == '{' {
 		return "", errors.New("the password is encrypted ($crypto); export its hash instead")
 	}
-	text, err := single(raw)
-	rest := text
-	if crypt := "{CRYPT}"; len(text) > len(crypt) && strings.EqualFold(text[:len(crypt)], crypt) {
-		rest = text[len(crypt):]
+	s, err := decodeSingleString(raw)
+	rest := s
+	if crypt := "{CRYPT}"; len(s) > len(crypt) && strings.EqualFold(s[:len(crypt)], crypt) {
+		rest = s[len(crypt):]
 	}
 	if strings.HasPrefix(rest, "!") || strings.HasPrefix(rest, "*") {
 		return "", nil
 	}
-	return identity.Hash(text), err
+	return identity.Hash(s), err
 }
 
-// decodeStatus reads what systems call an account that may be used, and one that may not.
+// decodeStatus maps the account status names of other systems, such as "enabled" or "suspended", to
+// Active or Inactive. It returns "" for an empty value.
 func decodeStatus(raw json.RawMessage) (identity.Status, error) {
-	text, err := single(raw)
-	if err != nil || text == "" {
+	s, err := decodeSingleString(raw)
+	if err != nil || s == "" {
 		return "", err
 	}
-	word := strings.TrimPrefix(folded(text), "userstate") // Zitadel's USER_STATE_ACTIVE
-	if on, ok := truth(word); ok {
-		return statusOf(on), nil
+	word := strings.TrimPrefix(normalizeFieldName(s), "userstate") // Zitadel writes values such as USER_STATE_ACTIVE
+	if active, ok := parseBool(word); ok {
+		return statusFromBool(active), nil
 	}
 	switch {
 	case slices.Contains([]string{
@@ -166,11 +173,11 @@ func decodeStatus(raw json.RawMessage) (identity.Status, error) {
 	}, word):
 		return identity.Inactive, nil
 	}
-	return "", fmt.Errorf("%.40q is not a valid status: use active or inactive, or rename the field if it is not the account status", text)
+	return "", fmt.Errorf("%.40q is not a valid status: use active or inactive, or rename the field if it is not the account status", s)
 }
 
-func statusOf(on bool) identity.Status {
-	if on {
+func statusFromBool(active bool) identity.Status {
+	if active {
 		return identity.Active
 	}
 	return identity.Inactive

@@ -15,13 +15,14 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// folded is a name without what people and systems write it differently in: capitals,
-// spaces, signs and accents, a note such as Google's "[Required]", and the language.
-func folded(name string) string {
+// normalizeFieldName reduces a field name to lower-case letters and digits, so that different
+// spellings compare equal. It removes accents and a trailing note such as Google's "[Required]",
+// and translates known names to English.
+func normalizeFieldName(name string) string {
 	if note := strings.LastIndexByte(name, '['); note > 0 && strings.HasSuffix(name, "]") {
 		name = name[:note]
 	}
-	return english(strings.Map(func(r rune) rune {
+	return translateToEnglish(strings.Map(func(r rune) rune {
 		if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
 			return -1
 		}
@@ -29,16 +30,16 @@ func folded(name string) string {
 	}, norm.NFD.String(name)))
 }
 
-// nameRank tells the members that somebody logs in by; of several the one with the lowest
-// rank counts.
-func nameRank(name string) (rank int, ok bool) {
+// usernameRank reports whether a field can hold the username, and returns its rank. If an entry has
+// several such fields, the one with the lowest rank is used.
+func usernameRank(name string) (rank int, ok bool) {
 	switch name {
 	case "userName":
 		return 0, true
 	case "_id":
 		return 9, true
 	}
-	switch folded(name) {
+	switch normalizeFieldName(name) {
 	case "username", "cognitousername":
 		return 1, true
 	case "login", "userlogin", "loginname", "loginid":
@@ -55,106 +56,111 @@ func nameRank(name string) (rank int, ok bool) {
 	return 0, false
 }
 
-// person is a user as another system shows it, while its members are read.
-type person struct {
+// foreignUser accumulates a User while the fields of an entry from another system are decoded.
+type foreignUser struct {
 	User
-	now  time.Time
-	rank int // of Name
+	now      time.Time
+	nameRank int // usernameRank of the field that Name was taken from
 
-	word    identity.Status // what a status said in words
-	on, off bool            // what members said that have yes or no
+	namedStatus       identity.Status // the status from a field with a value such as "active" or "suspended"
+	enabled, disabled bool            // whether any field, such as a boolean flag, enables or disables the account
 
 	emailUnverified bool
 }
 
-func decodeForeign(members []member, now time.Time) (User, error) {
-	p := person{now: now, rank: 10}
-	p.Attributes = map[string][]string{}
-	if err := p.takeAll(members); err != nil {
+// decodeForeignUser converts an entry in another system's format to a User. The account is inactive
+// if any field disables it or it has expired at now.
+func decodeForeignUser(fields []field, now time.Time) (User, error) {
+	u := foreignUser{now: now, nameRank: 10}
+	u.Attributes = map[string][]string{}
+	if err := u.decodeFields(fields); err != nil {
 		return User{}, err
 	}
 	switch {
-	case p.Name == "":
+	case u.Name == "":
 		return User{}, errors.New("no user name: expected userName, username, login, uid, sAMAccountName or _id")
-	case p.off:
-		p.Status = identity.Inactive
-	case p.word != "":
-		p.Status = p.word
-	case p.on:
-		p.Status = identity.Active
+	case u.disabled:
+		u.Status = identity.Inactive
+	case u.namedStatus != "":
+		u.Status = u.namedStatus
+	case u.enabled:
+		u.Status = identity.Active
 	}
-	if addresses := p.Attributes[identity.AttributeEmail]; p.emailUnverified && len(addresses) > 0 {
-		p.Attributes[identity.AttributeUnverifiedEmail] = addresses
+	if addresses := u.Attributes[identity.AttributeEmail]; u.emailUnverified && len(addresses) > 0 {
+		u.Attributes[identity.AttributeUnverifiedEmail] = addresses
 	}
-	if len(p.Attributes) == 0 {
-		p.Attributes = nil
+	if len(u.Attributes) == 0 {
+		u.Attributes = nil
 	}
-	return p.User, nil
+	return u.User, nil
 }
 
-func (p *person) takeAll(members []member) error {
-	for _, m := range members {
-		if err := p.take(m.name, m.value); err != nil {
+func (u *foreignUser) decodeFields(fields []field) error {
+	for _, m := range fields {
+		if err := u.decodeField(m.name, m.value); err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
 	}
 	return nil
 }
 
-func (p *person) miss(what string) {
-	if !slices.Contains(p.Missed, what) {
-		p.Missed = append(p.Missed, what)
+// noteNotImported adds a description to the list of data that could not be imported, unless it is
+// already listed.
+func (u *foreignUser) noteNotImported(description string) {
+	if !slices.Contains(u.NotImported, description) {
+		u.NotImported = append(u.NotImported, description)
 	}
 }
 
-// take reads one member: a name, a password, whether the account may be used, what belongs
-// to another store, or an attribute.
-func (p *person) take(name string, value json.RawMessage) error {
-	if rank, ok := nameRank(name); ok && value[0] != '{' {
-		text, err := single(value)
+// decodeField decodes one field of an entry as a username, a credential, an account status or an
+// ordinary attribute. It skips the source system's internal metadata.
+func (u *foreignUser) decodeField(name string, value json.RawMessage) error {
+	if rank, ok := usernameRank(name); ok && value[0] != '{' {
+		s, err := decodeSingleString(value)
 		if err != nil {
 			return err
 		}
-		if text != "" && rank < p.rank {
-			p.Name, p.rank = text, rank
+		if s != "" && rank < u.nameRank {
+			u.Name, u.nameRank = s, rank
 		}
 		if rank < 2 {
 			return nil
 		}
 	}
-	key := folded(name)
+	key := normalizeFieldName(name)
 	if name == "_hash" {
 		key = "passwordhash"
 	} else if strings.HasPrefix(name, "_") {
 		return nil
 	}
-	if done, err := p.secret(key, value); done || err != nil {
+	if handled, err := u.decodeCredentialField(key, value); handled || err != nil {
 		return err
 	}
-	if done, err := p.standing(key, value); done || err != nil {
+	if handled, err := u.decodeStatusField(key, value); handled || err != nil {
 		return err
 	}
 	switch {
-	case isStores(key):
+	case isSourceMetadata(key):
 		return nil
 	case key == "attributes" && value[0] == '[':
-		return p.pairs(value)
+		return u.decodeCognitoAttributes(value)
 	case value[0] == '{' && slices.Contains([]string{"attributes", "profile", "traits", "fields", "name"}, key):
-		inner, err := object(value)
+		inner, err := parseObject(value)
 		if err == nil && key != "attributes" {
-			return p.takeAll(inner)
+			return u.decodeFields(inner)
 		}
-		for _, m := range inner { // of the operator's own: a status there is not the account's
-			p.attribute(m.name, folded(m.name), m.value)
+		for _, m := range inner { // these are custom attributes, so one named "status" is not the account status
+			u.addAttribute(m.name, normalizeFieldName(m.name), m.value)
 		}
 		return err
 	}
-	p.attribute(name, key, value)
+	u.addAttribute(name, key, value)
 	return nil
 }
 
-// isStores reports whether a member belongs to the store that the user comes from.
-func isStores(key string) bool {
+// isSourceMetadata reports whether a normalized field name is internal metadata of the exporting
+// system, which is not imported.
+func isSourceMetadata(key string) bool {
 	return slices.Contains([]string{
 		"realm", "dn", "distinguishedname", "objectclass", "structuralobjectclass", "universalid", "modifytimestamp",
 		"creatorsname", "modifiersname", "entrycsn", "entrydn", "subschemasubentry", "hassubordinates", "pwdchangedtime",
@@ -162,65 +168,69 @@ func isStores(key string) bool {
 	}, key)
 }
 
-// secret reads what somebody proves to be the user by.
-func (p *person) secret(key string, value json.RawMessage) (done bool, err error) {
+// decodeCredentialField handles fields about passwords, second factors and forced password changes.
+// It imports only password hashes. handled is false for unrelated fields.
+func (u *foreignUser) decodeCredentialField(key string, value json.RawMessage) (handled bool, err error) {
 	switch key {
 	case "password", "userpassword", "passwordhash", "hashedpassword", "encryptedpassword", "userpass":
 		hash, err := decodeHash(value)
-		return true, errors.Join(err, p.hashed(hash))
+		return true, errors.Join(err, u.setHash(hash))
 	case "credentials":
-		return true, p.credentials(value)
+		return true, u.decodeKeycloakCredentials(value)
 	case "pwdhistory", "unicodepwd", "dbcspwd", "ntpwdhistory", "lmpwdhistory", "supplementalcredentials",
 		"sambantpassword", "sambalmpassword", "sambapasswordhistory", "krbprincipalkey":
-		return true, nil // as good as a password, and no use here
+		return true, nil // drop these: they are as sensitive as a password, and Sojourn cannot use them
 	case "totp", "mfaenabled", "twofactorenabled", "twofactor", "multifactor", "otprequiredforlogin",
 		"totpsecret", "otpsecret", "otpsecretkey", "mfasecret", "twofactorsecret":
-		if given(value) {
-			p.miss("a second factor (" + key + ")")
+		if isTruthy(value) {
+			u.noteNotImported("a second factor (" + key + ")")
 		}
 		return true, nil
 	case "requiredactions":
-		actions, _ := texts(value)
+		actions, _ := decodeStrings(value)
 		for _, action := range actions {
-			p.miss("the required action " + action)
+			u.noteNotImported("the required action " + action)
 		}
 		return true, nil
 	case "pwdreset", "mustchangepassword", "passwordchangerequired", "changepasswordatnextlogin", "changepasswordatlogon", "passwordexpired":
-		if given(value) {
-			p.miss("a forced password change")
+		if isTruthy(value) {
+			u.noteNotImported("a forced password change")
 		}
 		return true, nil
 	case "pwdlastset":
-		if text, _ := single(value); text == "0" {
-			p.miss("a forced password change")
+		if s, _ := decodeSingleString(value); s == "0" {
+			u.noteNotImported("a forced password change")
 		}
 		return true, nil
 	}
 	return false, nil
 }
 
-// given reports whether a value says more than no.
-func given(value json.RawMessage) bool {
-	values, plain := texts(value)
-	return !plain && len(value) > len("{}") || slices.ContainsFunc(values, func(text string) bool {
-		yes, word := truth(text)
-		return text != "" && (yes || !word)
+// isTruthy reports whether a JSON value is neither empty nor a word for false, such as "no" or "0".
+func isTruthy(value json.RawMessage) bool {
+	values, isScalar := decodeStrings(value)
+	return !isScalar && len(value) > len("{}") || slices.ContainsFunc(values, func(s string) bool {
+		yes, isBool := parseBool(s)
+		return s != "" && (yes || !isBool)
 	})
 }
 
-func (p *person) hashed(hash identity.Hash) error {
+// setHash sets the user's password hash, and ignores an empty one. It fails if the entry already
+// has a different hash.
+func (u *foreignUser) setHash(hash identity.Hash) error {
 	if hash == "" {
 		return nil
 	}
-	if p.Hash != "" && p.Hash != hash {
+	if u.Hash != "" && u.Hash != hash {
 		return errors.New("conflicts with another password in this entry")
 	}
-	p.Hash = hash
+	u.Hash = hash
 	return nil
 }
 
-// credentials are Keycloak's.
-func (p *person) credentials(value json.RawMessage) error {
+// decodeKeycloakCredentials imports the password hash from Keycloak's "credentials" list, and notes
+// second factors and temporary passwords as not imported.
+func (u *foreignUser) decodeKeycloakCredentials(value json.RawMessage) error {
 	hash, err := password.FromKeycloak(value)
 	if err != nil {
 		return err
@@ -229,20 +239,21 @@ func (p *person) credentials(value json.RawMessage) error {
 		Type      string
 		Temporary bool
 	}
-	_ = json.Unmarshal(value, &all) // it was a list of objects just now
+	_ = json.Unmarshal(value, &all) // password.FromKeycloak has already parsed this list
 	for _, c := range all {
 		switch {
 		case c.Type != "password":
-			p.miss("a second factor (" + c.Type + ")")
+			u.noteNotImported("a second factor (" + c.Type + ")")
 		case c.Temporary:
-			p.miss("a forced password change")
+			u.noteNotImported("a forced password change")
 		}
 	}
-	return p.hashed(hash)
+	return u.setHash(hash)
 }
 
-// attribute keeps what is left under the name by which journeys look for it.
-func (p *person) attribute(name, key string, value json.RawMessage) {
+// addAttribute stores a field as a user attribute. Well-known fields get the LDAP names that
+// journeys use, such as "mail" for "email". key is the normalized field name.
+func (u *foreignUser) addAttribute(name, key string, value json.RawMessage) {
 	for _, known := range []string{"uid", "mail", "cn", "sn", "givenName", "displayName", "telephoneNumber", "preferredLocale", "preferredLanguage"} {
 		if strings.EqualFold(known, key) {
 			name = known
@@ -260,39 +271,39 @@ func (p *person) attribute(name, key string, value json.RawMessage) {
 	case "phonenumber", "phonenumbers":
 		name = "telephoneNumber"
 	case "emailverified":
-		text, _ := single(value)
-		verified, known := truth(text)
-		p.emailUnverified = known && !verified
+		s, _ := decodeSingleString(value)
+		verified, known := parseBool(s)
+		u.emailUnverified = known && !verified
 	}
 	switch {
 	case strings.EqualFold(name, identity.AttributeID):
 		name = identity.AttributeID
 	case identity.IsSystemAttribute(name):
 		return
-	case strings.EqualFold(name, identity.AttributeRole): // which people may have given themselves there
-		p.miss(name)
+	case strings.EqualFold(name, identity.AttributeRole): // never import a role: users may have set this attribute themselves in the source system
+		u.noteNotImported(name)
 		return
 	}
-	values, ok := texts(value)
+	values, ok := decodeStrings(value)
 	if !ok {
-		values, ok = innerValues(value)
+		values, ok = decodeSCIMValues(value)
 	}
 	if !ok {
-		if given(value) {
-			p.miss(name)
+		if isTruthy(value) {
+			u.noteNotImported(name)
 		}
 		return
 	}
-	values = slices.DeleteFunc(values, func(text string) bool { return text == "" })
-	for _, text := range values {
-		if !slices.Contains(p.Attributes[name], text) {
-			p.Attributes[name] = append(p.Attributes[name], text)
+	values = slices.DeleteFunc(values, func(s string) bool { return s == "" })
+	for _, s := range values {
+		if !slices.Contains(u.Attributes[name], s) {
+			u.Attributes[name] = append(u.Attributes[name], s)
 		}
 	}
 }
 
-// pairs are Cognito's attributes.
-func (p *person) pairs(value json.RawMessage) error {
+// decodeCognitoAttributes imports attributes from Amazon Cognito's list of Name and Value objects.
+func (u *foreignUser) decodeCognitoAttributes(value json.RawMessage) error {
 	var all []struct {
 		Name  string
 		Value json.RawMessage
@@ -302,14 +313,15 @@ func (p *person) pairs(value json.RawMessage) error {
 	}
 	for _, pair := range all {
 		if pair.Name != "" && pair.Value != nil {
-			p.attribute(pair.Name, folded(pair.Name), pair.Value)
+			u.addAttribute(pair.Name, normalizeFieldName(pair.Name), pair.Value)
 		}
 	}
 	return nil
 }
 
-// innerValues reads a list of objects that have a value each, as SCIM has mail addresses.
-func innerValues(raw json.RawMessage) (values []string, ok bool) {
+// decodeSCIMValues returns the "value" fields of a list of objects, the form in which SCIM lists
+// email addresses.
+func decodeSCIMValues(raw json.RawMessage) (values []string, ok bool) {
 	var list []struct{ Value string }
 	if json.Unmarshal(raw, &list) != nil {
 		return nil, false

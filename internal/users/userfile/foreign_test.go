@@ -14,7 +14,7 @@ import (
 func all(t *testing.T, text string) (users []User) {
 	t.Helper()
 	for u, err := range Read(strings.NewReader(text), time.Date(2027, 1, 15, 0, 0, 0, 0, time.UTC)) {
-		if err != nil && !errors.Is(err, ErrNobody) {
+		if err != nil && !errors.Is(err, ErrNotUser) {
 			t.Fatal(err)
 		}
 		if err == nil {
@@ -131,7 +131,7 @@ func TestForeign(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			users := all(t, tc.text)
-			if len(users) != 1 || users[0].Name != "ann" || !reflect.DeepEqual(users[0].Attributes, tc.want) || !reflect.DeepEqual(users[0].Missed, tc.missed) {
+			if len(users) != 1 || users[0].Name != "ann" || !reflect.DeepEqual(users[0].Attributes, tc.want) || !reflect.DeepEqual(users[0].NotImported, tc.missed) {
 				t.Errorf("read %+v; want %v, %q", users, tc.want, tc.missed)
 			}
 		})
@@ -142,7 +142,7 @@ func TestForeign(t *testing.T) {
 func TestNobody(t *testing.T) {
 	nobody := 0
 	for _, err := range Read(strings.NewReader("# extended LDIF\n\nversion: 1\n\n# o\ndn: o=x\nobjectClass: organization\n\nsearch: 2\nresult: 0 Success\n\n# numEntries: 1\n"), time.Time{}) {
-		if !errors.Is(err, ErrNobody) {
+		if !errors.Is(err, ErrNotUser) {
 			t.Fatal(err)
 		}
 		nobody++

@@ -10,121 +10,127 @@ import (
 	"strings"
 )
 
-// jsonFile is a file of JSON: any number of users, of lists of users, and of objects that
-// have such a list.
-type jsonFile struct {
-	*file
+// jsonReader reads users from a JSON file. The file may contain any sequence of users, lists of
+// users, and objects that contain a list of users.
+type jsonReader struct {
+	*fileReader
 	decoder *json.Decoder
-	skipped int64 // blanks that the decoder has not seen
+	skipped int64 // bytes of leading whitespace consumed before the decoder started
 }
 
-func (f *file) json() (offset int64, err error) {
-	j := &jsonFile{file: f, decoder: json.NewDecoder(f.source), skipped: f.source.offset}
+// readJSON yields all users in a JSON file. On failure, it also returns the file offset of the
+// error.
+func (r *fileReader) readJSON() (offset int64, err error) {
+	j := &jsonReader{fileReader: r, decoder: json.NewDecoder(r.source), skipped: r.source.offset}
 	for more := true; more && err == nil; {
-		more, err = j.value()
+		more, err = j.readTopLevelValue()
 	}
 	if errors.Is(err, io.EOF) {
 		err = nil
 	}
-	return j.ahead(), err
+	return j.nextTokenOffset(), err
 }
 
-// read is the offset up to which the text was decoded.
-func (f *jsonFile) read() int64 { return f.skipped + f.decoder.InputOffset() }
+// decodedOffset returns the file offset up to which the input has been decoded.
+func (r *jsonReader) decodedOffset() int64 { return r.skipped + r.decoder.InputOffset() }
 
-// ahead is the offset of the first byte behind that which is more than a blank.
-func (f *jsonFile) ahead() int64 {
-	rest, _ := io.ReadAll(f.decoder.Buffered()) // from memory
-	return f.read() + int64(len(rest)-len(bytes.TrimLeft(rest, " \t\r\n")))
+// nextTokenOffset returns the file offset of the first non-whitespace byte that has not been
+// decoded yet.
+func (r *jsonReader) nextTokenOffset() int64 {
+	rest, _ := io.ReadAll(r.decoder.Buffered()) // reading an in-memory buffer cannot fail
+	return r.decodedOffset() + int64(len(rest)-len(bytes.TrimLeft(rest, " \t\r\n")))
 }
 
-// token reads the next one, which may be as long as an entry.
-func (f *jsonFile) token() (json.Token, error) {
-	f.source.left = MaxEntry
-	return f.decoder.Token()
+// token returns the next JSON token, which may be up to MaxEntryBytes long.
+func (r *jsonReader) token() (json.Token, error) {
+	r.source.remaining = MaxEntryBytes
+	return r.decoder.Token()
 }
 
-func (f *jsonFile) more() bool {
-	f.source.left = MaxEntry
-	return f.decoder.More()
+func (r *jsonReader) more() bool {
+	r.source.remaining = MaxEntryBytes
+	return r.decoder.More()
 }
 
-// value reads one value of the top level, and reports whether more entries are wanted. The
-// end of the file is io.EOF.
-func (f *jsonFile) value() (more bool, err error) {
-	switch open, err := f.token(); {
+// readTopLevelValue reads one top-level JSON object or list and yields its users. It reports
+// whether the consumer wants more users, and returns io.EOF at the end of the file.
+func (r *jsonReader) readTopLevelValue() (more bool, err error) {
+	switch open, err := r.token(); {
 	case err != nil:
 		return false, err
 	case open == json.Delim('['):
-		more, err := f.list()
-		return more, cut(err)
+		more, err := r.readUserList()
+		return more, unexpectedEOF(err)
 	case open != json.Delim('{'):
-		return false, errNoUsers
+		return false, errUnknownFormat
 	}
-	more, err = f.object()
-	return more, cut(err)
+	more, err = r.readObject()
+	return more, unexpectedEOF(err)
 }
 
-// cut makes the end of the file within an entry the fault that it is.
-func cut(err error) error {
+// unexpectedEOF converts io.EOF to io.ErrUnexpectedEOF, for a file that ends in the middle of a
+// value.
+func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}
 	return err
 }
 
-// isList knows the members in which answers and exports have their users: AM's and IDM's,
-// Keycloak's and Cognito's, those of SCIM, of Django's API, of Microsoft Graph.
-func isList(name string) bool {
+// isUserListField reports whether a JSON field holds the list of users in an export or API response
+// of AM, IDM, Keycloak, Cognito, SCIM, Django or Microsoft Graph.
+func isUserListField(name string) bool {
 	return slices.Contains([]string{"result", "users", "resources", "results", "value"}, strings.ToLower(name))
 }
 
-// object reads the rest of an object: a user, or what has a list of users. What stands
-// beside the list may be of any length.
-func (f *jsonFile) object() (more bool, err error) {
-	begin, answer := f.read()-1, false
-	for f.more() {
-		name, err := f.token()
+// readObject reads the rest of a JSON object after its opening brace. The object is either one user
+// or a wrapper around a list of users. A wrapper's other fields are skipped and may have any size.
+func (r *jsonReader) readObject() (more bool, err error) {
+	start, hasUserList := r.decodedOffset()-1, false
+	for r.more() {
+		name, err := r.token()
 		if err != nil {
 			return false, err
 		}
-		open, err := f.token()
+		open, err := r.token()
 		if err != nil {
 			return false, err
 		}
-		if key, _ := name.(string); open == json.Delim('[') && isList(key) {
-			answer = true
-			if more, err := f.list(); err != nil || !more {
+		if key, _ := name.(string); open == json.Delim('[') && isUserListField(key) {
+			hasUserList = true
+			if more, err := r.readUserList(); err != nil || !more {
 				return false, err
 			}
-		} else if err := f.skip(open); err != nil {
+		} else if err := r.skipValue(open); err != nil {
 			return false, err
 		}
 	}
-	if _, err := f.token(); err != nil || answer {
+	if _, err := r.token(); err != nil || hasUserList {
 		return err == nil, err
 	}
-	text := f.source.text(begin, f.read())
-	if text == nil {
-		return f.take(User{}, f.read(), errEntryTooLong), nil
+	raw := r.source.bytesBetween(start, r.decodedOffset())
+	if raw == nil {
+		return r.emit(User{}, r.decodedOffset(), errEntryTooLong), nil
 	}
-	u, err := f.decode(text)
-	return f.take(u, f.read(), err), nil
+	u, err := r.decodeUser(raw)
+	return r.emit(u, r.decodedOffset(), err), nil
 }
 
-// skip reads the rest of a value that has begun with open.
-func (f *jsonFile) skip(open json.Token) error {
-	for depth := depthOf(open); depth > 0; {
-		next, err := f.token()
+// skipValue consumes the rest of the JSON value whose first token is open.
+func (r *jsonReader) skipValue(open json.Token) error {
+	for depth := depthChange(open); depth > 0; {
+		next, err := r.token()
 		if err != nil {
 			return err
 		}
-		depth += depthOf(next)
+		depth += depthChange(next)
 	}
 	return nil
 }
 
-func depthOf(t json.Token) int {
+// depthChange returns 1 for a token that opens an object or list, -1 for one that closes it, and
+// otherwise 0.
+func depthChange(t json.Token) int {
 	switch t {
 	case json.Delim('{'), json.Delim('['):
 		return 1
@@ -134,51 +140,52 @@ func depthOf(t json.Token) int {
 	return 0
 }
 
-// list reads the users up to the closing bracket.
-func (f *jsonFile) list() (more bool, err error) {
-	for f.more() {
-		var text json.RawMessage
-		if err := f.decoder.Decode(&text); err != nil {
+// readUserList yields the users of a JSON list, up to and including the closing bracket. It reports
+// whether the consumer wants more users.
+func (r *jsonReader) readUserList() (more bool, err error) {
+	for r.more() {
+		var raw json.RawMessage
+		if err := r.decoder.Decode(&raw); err != nil {
 			return false, err
 		}
-		u, err := f.decode(text)
-		if !f.take(u, f.read(), err) {
+		u, err := r.decodeUser(raw)
+		if !r.emit(u, r.decodedOffset(), err) {
 			return false, nil
 		}
 	}
-	_, err = f.token()
+	_, err = r.token()
 	return err == nil, err
 }
 
-func (f *jsonFile) decode(text json.RawMessage) (User, error) {
-	members, err := object(text)
+func (r *jsonReader) decodeUser(raw json.RawMessage) (User, error) {
+	fields, err := parseObject(raw)
 	if err != nil {
 		return User{}, err
 	}
-	return decodeEntry(members, f.now)
+	return decodeEntry(fields, r.now)
 }
 
-// member is one of an object, or one column of a table.
-type member struct {
+// field is a named value of an entry: a JSON object field, an LDIF attribute or a CSV column.
+type field struct {
 	name  string
 	value json.RawMessage
 }
 
-// object reads an object's members in order and refuses one that comes twice,
-// of which encoding/json would silently take the last.
-func object(raw json.RawMessage) ([]member, error) {
+// parseObject returns the fields of a JSON object in order. It rejects duplicate names, for which
+// encoding/json would silently use the last value.
+func parseObject(raw json.RawMessage) ([]field, error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	if open, err := d.Token(); err != nil || open != json.Delim('{') {
 		return nil, errors.New("expected a user as a JSON object")
 	}
-	var members []member
+	var fields []field
 	seen := map[string]bool{}
 	for d.More() {
 		key, err := d.Token()
 		if err != nil {
 			return nil, err
 		}
-		name, _ := key.(string) // a member's name always is one
+		name, _ := key.(string) // an object key is always a string
 		if seen[name] {
 			return nil, fmt.Errorf("duplicate field %q", name)
 		}
@@ -187,10 +194,10 @@ func object(raw json.RawMessage) ([]member, error) {
 		if err := d.Decode(&value); err != nil {
 			return nil, err
 		}
-		members = append(members, member{name, value})
+		fields = append(fields, field{name, value})
 	}
 	if _, err := d.Token(); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	return members, nil
+	return fields, nil
 }

@@ -15,10 +15,11 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// isLDIF looks at the first line that is no comment.
-func (f *file) isLDIF() bool {
-	ahead, _ := f.head.Peek(lookAhead) // shorter in a small file
-	for line := range bytes.Lines(ahead) {
+// isLDIF reports whether the file's first line, ignoring comments and blank lines, starts with
+// "dn:" or "version:".
+func (r *fileReader) isLDIF() bool {
+	prefix, _ := r.buffered.Peek(sniffBytes) // the error only means that the file is shorter than sniffBytes
+	for line := range bytes.Lines(prefix) {
 		name, _, ok := bytes.Cut(line, []byte(":"))
 		if word := strings.ToLower(string(name)); ok && (word == "dn" || word == "version") {
 			return true
@@ -30,10 +31,11 @@ func (f *file) isLDIF() bool {
 	return false
 }
 
-// ldif reads the records of a directory (RFC 2849), which blank lines part.
-func (f *file) ldif() (offset int64, err error) {
-	lines := bufio.NewReader(f.source)
-	next, at := f.source.offset, int64(0) // offsets of the next line, and of the last one with text
+// readLDIF yields the users in an LDIF file (RFC 2849), whose records are separated by blank lines.
+// On failure, it also returns the file offset of the error.
+func (r *fileReader) readLDIF() (offset int64, err error) {
+	lines := bufio.NewReader(r.source)
+	next, lastLine := r.source.offset, int64(0) // file offsets of the next line and of the last non-blank line
 	var record []string
 	for {
 		line, err := lines.ReadString('\n')
@@ -44,40 +46,41 @@ func (f *file) ldif() (offset int64, err error) {
 		if strings.TrimSpace(text) == "" {
 			text = ""
 		} else {
-			at = next
+			lastLine = next
 		}
 		next += int64(len(line))
 		switch {
 		case text == "":
 			if len(record) > 0 {
-				u, fault := f.directoryEntry(record)
-				if remark := errors.Is(fault, ErrNobody) && !slices.ContainsFunc(record, isName); !remark && !f.take(u, at, fault) {
-					return at, nil
+				u, parseErr := r.parseLDIFRecord(record)
+				if isMetadata := errors.Is(parseErr, ErrNotUser) && !slices.ContainsFunc(record, isDNLine); !isMetadata && !r.emit(u, lastLine, parseErr) {
+					return lastLine, nil
 				}
 			}
-			record, f.source.left = nil, MaxEntry
+			record, r.source.remaining = nil, MaxEntryBytes
 		case text[0] == ' ' && len(record) > 0:
 			record[len(record)-1] += text[1:]
 		default:
 			record = append(record, text)
 		}
 		if err != nil && text == "" {
-			return at, nil
+			return lastLine, nil
 		}
 	}
 }
 
-// isName knows the line that each entry begins with. What has none is the version, a comment or
-// what ldapsearch says at the end.
-func isName(line string) bool {
+// isDNLine reports whether a line is the "dn:" line that starts an LDIF entry. A record without one
+// is the version header, a comment or the trailer that ldapsearch prints.
+func isDNLine(line string) bool {
 	name, _, _ := strings.Cut(line, ":")
 	return strings.EqualFold(name, "dn")
 }
 
-// directoryEntry reads the lines of a record. Their errors name the attribute alone: a value may
-// be a password.
-func (f *file) directoryEntry(lines []string) (User, error) {
-	var t tuple
+// parseLDIFRecord converts the unfolded lines of an LDIF record to a user. It returns ErrNotUser
+// for entries such as groups. Syntax errors name only the attribute, because the value may be a
+// password.
+func (r *fileReader) parseLDIFRecord(lines []string) (User, error) {
+	var entry rawEntry
 	for _, line := range lines {
 		name, value, ok := strings.Cut(line, ":")
 		switch {
@@ -99,70 +102,75 @@ func (f *file) directoryEntry(lines []string) (User, error) {
 		if strings.EqualFold(name, "changetype") && !strings.EqualFold(value, "add") {
 			return User{}, fmt.Errorf("LDIF change records (%.20s) are not supported; export the entries instead", value)
 		}
-		t.add(name, value)
+		entry.add(name, value)
 	}
-	if !t.isPerson() {
-		return User{}, ErrNobody
+	if !entry.isPerson() {
+		return User{}, ErrNotUser
 	}
-	u, err := t.user(f)
+	u, err := entry.toUser(r)
 	if ids := u.Attributes[identity.AttributeID]; len(ids) > 0 {
-		u.DirectoryID = strings.ToLower(ids[0]) // as for a user of an LDAP directory
+		u.DirectoryID = strings.ToLower(ids[0]) // package ldap also converts stable IDs to lower case
 		delete(u.Attributes, identity.AttributeID)
 	}
 	return u, err
 }
 
-// tuple is a user as names and texts, of which a name may have several.
-type tuple struct {
-	names  []string
-	values [][]string
-	binary []string // names of what is no text
+// rawEntry collects the multi-valued attributes of one LDIF record or CSV row, in their original
+// order.
+type rawEntry struct {
+	names   []string
+	values  [][]string
+	skipped []string // names of attributes that cannot be imported, such as binary ones
 }
 
-func (t *tuple) add(name, value string) {
+// add appends a value to an attribute, whose name is case-insensitive. A binary value is recorded
+// as skipped instead.
+func (entry *rawEntry) add(name, value string) {
 	isControl := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\r\n", r) }
 	if !utf8.ValidString(value) || strings.ContainsFunc(value, isControl) {
-		t.binary = append(t.binary, name)
+		entry.skipped = append(entry.skipped, name)
 		return
 	}
-	at := slices.IndexFunc(t.names, func(known string) bool { return strings.EqualFold(known, name) })
-	if at < 0 {
-		t.names, t.values = append(t.names, name), append(t.values, nil)
-		at = len(t.names) - 1
+	index := slices.IndexFunc(entry.names, func(known string) bool { return strings.EqualFold(known, name) })
+	if index < 0 {
+		entry.names, entry.values = append(entry.names, name), append(entry.values, nil)
+		index = len(entry.names) - 1
 	}
-	t.values[at] = append(t.values[at], value)
+	entry.values[index] = append(entry.values[index], value)
 }
 
-func (t *tuple) of(name string) []string {
-	at := slices.IndexFunc(t.names, func(known string) bool { return strings.EqualFold(known, name) })
-	if at < 0 {
+func (entry *rawEntry) valuesOf(name string) []string {
+	index := slices.IndexFunc(entry.names, func(known string) bool { return strings.EqualFold(known, name) })
+	if index < 0 {
 		return nil
 	}
-	return t.values[at]
+	return entry.values[index]
 }
 
-// isPerson tells people from the folders, groups and machines beside them.
-func (t *tuple) isPerson() bool {
-	classes := strings.Split(strings.ToLower(strings.Join(t.of("objectClass"), ";")), ";") // csvde has all in one
-	is := func(some ...string) bool {
-		return slices.ContainsFunc(classes, func(class string) bool { return slices.Contains(some, class) })
+// isPerson reports whether the entry is a user and not a container, group or computer. An entry
+// without an objectClass is a user if it has a username attribute.
+func (entry *rawEntry) isPerson() bool {
+	classes := strings.Split(strings.ToLower(strings.Join(entry.valuesOf("objectClass"), ";")), ";") // Microsoft's csvde joins all object classes with semicolons
+	hasClass := func(wanted ...string) bool {
+		return slices.ContainsFunc(classes, func(class string) bool { return slices.Contains(wanted, class) })
 	}
 	if classes[0] == "" {
-		return slices.ContainsFunc(t.names, func(name string) bool { _, ok := nameRank(name); return ok })
+		return slices.ContainsFunc(entry.names, func(name string) bool { _, ok := usernameRank(name); return ok })
 	}
-	return is("person", "organizationalperson", "inetorgperson", "user", "account", "posixaccount", "inetuser") && !is("computer", "contact")
+	return hasClass("person", "organizationalperson", "inetorgperson", "user", "account", "posixaccount", "inetuser") && !hasClass("computer", "contact")
 }
 
-func (t *tuple) user(f *file) (User, error) {
-	members := make([]member, len(t.names))
-	for i, name := range t.names {
-		text, err := json.Marshal(t.values[i])
+// toUser decodes and validates the attributes as a user in another system's format.
+func (entry *rawEntry) toUser(r *fileReader) (User, error) {
+	fields := make([]field, len(entry.names))
+	for i, name := range entry.names {
+		encoded, err := json.Marshal(entry.values[i])
 		if err != nil {
 			return User{}, err
 		}
-		members[i] = member{name, text}
+		fields[i] = field{name, encoded}
 	}
-	u, err := checked(decodeForeign(members, f.now))
-	u.Missed = append(u.Missed, t.binary...)
+	u, err := validateUser(decodeForeignUser(fields, r.now))
+	u.NotImported = append(u.NotImported, entry.skipped...)
 	return u, err
 }

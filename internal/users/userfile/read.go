@@ -15,207 +15,209 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// MaxEntry bounds one user in an import file, in bytes.
-const MaxEntry = 256 << 10
+// MaxEntryBytes is the maximum size of one user in an import file.
+const MaxEntryBytes = 256 << 10
 
-// User is one that a file names.
+// User is a user read from an import file.
 type User struct {
 	identity.Identity
-	// Missed is what the file says of the user, and nobody here will know: a second
-	// factor, an action that is asked for at the next login, an object.
-	Missed []string
-	// DirectoryID is the entryUUID of an LDIF entry. It is only for a user who is new: release 0.3.0
-	// ignored it, so a user who was imported from the same entry may have another ID.
+	// NotImported describes the data in the entry that Sojourn cannot import, such as a second
+	// factor, a required action at the next login, or a nested object.
+	NotImported []string
+	// DirectoryID is the entryUUID of an LDIF entry. Use it only when creating a user: release
+	// 0.3.0 ignored it, so a user already imported from the same entry may have a different ID.
 	DirectoryID string
 }
 
-// Error says which entry of an import file is wrong, and how. Both
-// numbers count from one; Line is where the entry ends or, where the text breaks
-// off or is not JSON, where that part begins.
+// Error describes an invalid entry in an import file. Entry and Line count from one. Line is where
+// the entry ends or, if the file is truncated or malformed, where the unreadable part begins.
 type Error struct {
 	Entry, Line int
-	// Last says that nothing behind this place was read.
-	Last bool
-	Err  error
+	// Fatal is true if reading stopped at this error, so the rest of the file was not read.
+	Fatal bool
+	Err   error
 }
 
 func (e *Error) Error() string {
-	text := fmt.Sprintf("entry %d, line %d: %v", e.Entry, e.Line, e.Err)
-	if e.Last {
-		text += "; the rest of the file was not read"
+	msg := fmt.Sprintf("entry %d, line %d: %v", e.Entry, e.Line, e.Err)
+	if e.Fatal {
+		msg += "; the rest of the file was not read"
 	}
-	return text
+	return msg
 }
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// ErrNobody is no fault of a file: a directory's entry that is no person, such as the
-// one above them all.
-var ErrNobody = errors.New("not a user entry")
+// ErrNotUser marks a directory entry that is not a user, such as a group or the base entry. It does
+// not mean that the file is invalid.
+var ErrNotUser = errors.New("not a user entry")
 
-// What is wrong with an import file as such; reading ends there.
+// Errors that usually make the rest of an import file unreadable.
 var (
-	errEntryTooLong = fmt.Errorf("entry is longer than %d bytes", MaxEntry)
-	errNoUsers      = errors.New(`unknown file format: expected JSON, LDIF, or CSV with a "userName" column`)
+	errEntryTooLong  = fmt.Errorf("entry is longer than %d bytes", MaxEntryBytes)
+	errUnknownFormat = errors.New(`unknown file format: expected JSON, LDIF, or CSV with a "userName" column`)
 )
 
-// Read reads users from JSON, LDIF or a table, whichever the file begins as. The realm
-// of what it yields is empty; that is the caller's to say. At now it is judged whether
-// an account has run out.
+// Read returns the users in a JSON, LDIF or CSV file, and detects the format from the start of the
+// file. The caller must set each user's realm. Accounts that have expired at now are returned as
+// inactive.
 //
-// JSON is one object a line, a list of objects, or an answer or export that has such a
-// list: {"result":[...]}, {"users":[...]}, {"Resources":[...]}. An entry with "name" as
-// its only name is Sojourn's own form, which Write writes: name, attributes, hash, status and admin.
-// Every other entry is a user as another system shows it, whose words person knows.
+// JSON input is one object per line, a list of objects, or an API response or export with such a
+// list: {"result":[...]}, {"users":[...]}, {"Resources":[...]}. An entry whose only username field
+// is "name" is in Sojourn's own format, which Write produces. Every other entry is decoded by the
+// field names that other systems use.
 //
-// Content is strict: names pass identity.CheckName but for marks that nobody sees
-// (identity.Unmarked), hashes password.Check, a status is active or inactive, and no
-// member comes twice. A wrong entry yields an *Error and reading goes on with the next;
-// text that cannot be told into entries yields one and ends it, as does the reader's own
-// error. Memory is bounded by MaxEntry.
+// Validation is strict: names must pass identity.CheckName after identity.StripInvisible, hashes
+// must pass password.Check, a status must be recognized, and no field may appear twice. An invalid
+// entry yields an *Error, and reading continues with the next entry. A read error, or input that
+// cannot be split into entries, yields an *Error and ends the sequence. Memory use is proportional
+// to MaxEntryBytes, not to the file size.
 func Read(r io.Reader, now time.Time) iter.Seq2[User, error] {
 	return func(yield func(User, error) bool) {
-		head := bufio.NewReaderSize(r, lookAhead)
-		if bom, err := head.Peek(3); err == nil && string(bom) == "\xef\xbb\xbf" {
-			_, _ = head.Discard(len(bom)) // just peeked, so it is there
+		buffered := bufio.NewReaderSize(r, sniffBytes)
+		if bom, err := buffered.Peek(3); err == nil && string(bom) == "\xef\xbb\xbf" {
+			_, _ = buffered.Discard(len(bom)) // cannot fail: Peek has just buffered the byte order mark
 		}
-		f := &file{head: head, source: &lineReader{from: head, left: MaxEntry}, now: now, entry: 1, yield: yield}
-		offset, err := f.read()
+		f := &fileReader{buffered: buffered, source: &lineReader{src: buffered, remaining: MaxEntryBytes}, now: now, entryNumber: 1, yield: yield}
+		offset, err := f.readAll()
 		if err != nil {
-			yield(User{}, f.fault(offset, true, err))
+			yield(User{}, f.entryError(offset, true, err))
 		}
 	}
 }
 
-// lookAhead is how much of a file is looked at to tell what it is.
-const lookAhead = 16 << 10
+// sniffBytes is how much of a file is examined to detect its format.
+const sniffBytes = 16 << 10
 
-// file is an import file that is being read.
-type file struct {
-	head   *bufio.Reader
-	source *lineReader // reads from head
-	now    time.Time
-	entry  int
-	yield  func(User, error) bool
+// fileReader holds the state of reading one import file.
+type fileReader struct {
+	buffered    *bufio.Reader
+	source      *lineReader // wraps the buffered reader, to track line numbers and limit entry size
+	now         time.Time
+	entryNumber int
+	yield       func(User, error) bool
 }
 
-// read hands all entries on. The offset is that of the error.
-func (f *file) read() (offset int64, err error) {
-	first, err := f.begin()
+// readAll detects the file's format and yields all its entries. On failure, it also returns the
+// file offset of the error.
+func (r *fileReader) readAll() (offset int64, err error) {
+	first, err := r.skipWhitespace()
 	switch {
 	case errors.Is(err, io.EOF):
 		return 0, nil
 	case err != nil:
-		return f.source.offset, err
+		return r.source.offset, err
 	case first == '{' || first == '[':
-		return f.json()
+		return r.readJSON()
 	}
-	f.endLines()
-	if f.isLDIF() {
-		return f.ldif()
+	r.convertCRLineEndings()
+	if r.isLDIF() {
+		return r.readLDIF()
 	}
-	return f.table()
+	return r.readCSV()
 }
 
-// endLines makes line feeds of a text's carriage returns if it has these alone, as old
-// spreadsheets write them.
-func (f *file) endLines() {
-	ahead, _ := f.head.Peek(lookAhead) // shorter in a small file
-	if bytes.ContainsRune(ahead, '\r') && !bytes.ContainsRune(ahead, '\n') {
-		feeds := runes.Map(func(r rune) rune {
-			if r == '\r' {
+// convertCRLineEndings makes the reader convert carriage returns to newlines if the file uses only
+// carriage returns, as old spreadsheets do.
+func (r *fileReader) convertCRLineEndings() {
+	prefix, _ := r.buffered.Peek(sniffBytes) // the error only means that the file is shorter than sniffBytes
+	if bytes.ContainsRune(prefix, '\r') && !bytes.ContainsRune(prefix, '\n') {
+		crToLF := runes.Map(func(c rune) rune {
+			if c == '\r' {
 				return '\n'
 			}
-			return r
+			return c
 		})
-		f.head = bufio.NewReaderSize(transform.NewReader(f.head, feeds), lookAhead)
-		f.source.from = f.head
+		r.buffered = bufio.NewReaderSize(transform.NewReader(r.buffered, crToLF), sniffBytes)
+		r.source.src = r.buffered
 	}
 }
 
-// begin passes over blanks and returns the first byte behind them.
-func (f *file) begin() (byte, error) {
+// skipWhitespace consumes leading whitespace and returns the next byte without consuming it.
+func (r *fileReader) skipWhitespace() (byte, error) {
 	for blank := make([]byte, 1); ; {
-		next, err := f.head.Peek(1)
+		next, err := r.buffered.Peek(1)
 		if err != nil {
 			return 0, err
 		}
 		if !bytes.Contains([]byte(" \t\r\n"), next) {
 			return next[0], nil
 		}
-		if _, err := f.source.Read(blank); err != nil {
+		if _, err := r.source.Read(blank); err != nil {
 			return 0, err
 		}
 	}
 }
 
-// take hands an entry on, or what is wrong with it, and reports whether more are wanted.
-func (f *file) take(u User, offset int64, err error) bool {
+// emit yields a user, or err as an *Error for the entry at the file offset. It reports whether the
+// consumer wants more entries.
+func (r *fileReader) emit(u User, offset int64, err error) bool {
 	if err != nil {
-		u, err = User{}, f.fault(offset, false, err)
+		u, err = User{}, r.entryError(offset, false, err)
 	}
-	more := f.yield(u, err)
-	f.entry++
+	more := r.yield(u, err)
+	r.entryNumber++
 	return more
 }
 
-func (f *file) fault(offset int64, last bool, err error) error {
-	return &Error{Entry: f.entry, Line: f.source.line(offset), Last: last, Err: err}
+func (r *fileReader) entryError(offset int64, fatal bool, err error) error {
+	return &Error{Entry: r.entryNumber, Line: r.source.lineNumber(offset), Fatal: fatal, Err: err}
 }
 
-// lineReader knows the line of each offset that is still of interest, and
-// fails when one entry wants more than left bytes.
+// lineReader is an io.Reader that maps recent file offsets to line numbers. It fails with
+// errEntryTooLong once remaining bytes have been read, so callers reset remaining for each entry.
 type lineReader struct {
-	from   io.Reader
-	left   int
-	offset int64
-	passed int     // lines before ends
-	ends   []int64 // offsets of the line ends read, the oldest first
-	// kept is the text from the offset since on.
-	kept  []byte
-	since int64
+	src            io.Reader
+	remaining      int
+	offset         int64
+	discardedLines int     // number of newlines already dropped from the newlines slice
+	newlines       []int64 // file offsets of the newlines read, in ascending order
+	// recent holds the most recently read bytes, starting at the file offset recentOffset.
+	recent       []byte
+	recentOffset int64
 }
 
 func (l *lineReader) Read(p []byte) (int, error) {
-	if l.left <= 0 {
+	if l.remaining <= 0 {
 		return 0, errEntryTooLong
 	}
-	n, err := l.from.Read(p[:min(len(p), l.left)])
+	n, err := l.src.Read(p[:min(len(p), l.remaining)])
 	for i, b := range p[:n] {
 		if b == '\n' {
-			l.ends = append(l.ends, l.offset+int64(i))
+			l.newlines = append(l.newlines, l.offset+int64(i))
 		}
 	}
-	l.kept = append(l.kept, p[:n]...)
-	if much := len(l.kept) - MaxEntry; much > MaxEntry {
-		l.kept = append(l.kept[:0], l.kept[much:]...)
-		l.since += int64(much)
+	l.recent = append(l.recent, p[:n]...)
+	if excess := len(l.recent) - MaxEntryBytes; excess > MaxEntryBytes {
+		l.recent = append(l.recent[:0], l.recent[excess:]...)
+		l.recentOffset += int64(excess)
 	}
-	l.left -= n
+	l.remaining -= n
 	l.offset += int64(n)
 	return n, err
 }
 
-// text is what was read from one offset to another; nothing if that is more than an entry
-// may have.
-func (l *lineReader) text(from, to int64) []byte {
-	if from < l.since || to-from > MaxEntry {
+// bytesBetween returns the input between two file offsets, or nil if the range exceeds
+// MaxEntryBytes or is no longer buffered.
+func (l *lineReader) bytesBetween(from, to int64) []byte {
+	if from < l.recentOffset || to-from > MaxEntryBytes {
 		return nil
 	}
-	return l.kept[from-l.since : to-l.since]
+	return l.recent[from-l.recentOffset : to-l.recentOffset]
 }
 
-// pass forgets the line ends before an offset, which must not shrink from call
-// to call.
-func (l *lineReader) pass(offset int64) {
-	for len(l.ends) > 0 && l.ends[0] < offset {
-		l.ends = l.ends[1:]
-		l.passed++
+// discardLinesBefore drops the recorded newline positions before a file offset. The offset must not
+// decrease between calls.
+func (l *lineReader) discardLinesBefore(offset int64) {
+	for len(l.newlines) > 0 && l.newlines[0] < offset {
+		l.newlines = l.newlines[1:]
+		l.discardedLines++
 	}
 }
 
-// line tells the line of an offset, under the same rule.
-func (l *lineReader) line(offset int64) int {
-	l.pass(offset)
-	return l.passed + 1
+// lineNumber returns the 1-based line number of a file offset. The offset must not decrease between
+// calls.
+func (l *lineReader) lineNumber(offset int64) int {
+	l.discardLinesBefore(offset)
+	return l.discardedLines + 1
 }

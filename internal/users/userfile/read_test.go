@@ -72,7 +72,7 @@ func TestReadImport(t *testing.T) {
 		"answer of AM":       {`{"result":[` + amEntry + `],"resultCount":1,"pagedResultsCookie":null}`, []identity.Identity{am}},
 		"result comes later": {`{"resultCount":1,"result":[` + idmEntry + `]}`, []identity.Identity{idm}},
 		"two documents":      {"[" + demoLine + "]\n[" + idmEntry + "]", []identity.Identity{demo, idm}},
-		"Keycloak's export":  {`{"id":"1","realm":"shop","clients":[{"a":"` + strings.Repeat("x", MaxEntry/2) + `"},{"a":"` + strings.Repeat("x", MaxEntry-9) + `"}],"users":[{"username":"ann"}],"roles":{}}`, []identity.Identity{ann}},
+		"Keycloak's export":  {`{"id":"1","realm":"shop","clients":[{"a":"` + strings.Repeat("x", MaxEntryBytes/2) + `"},{"a":"` + strings.Repeat("x", MaxEntryBytes-9) + `"}],"users":[{"username":"ann"}],"roles":{}}`, []identity.Identity{ann}},
 		"SCIM's answer":      {`{"schemas":[],"totalResults":1,"Resources":[{"userName":"ann"}]}`, []identity.Identity{ann}},
 		"empty answer":       {`{"result":[]}`, nil},
 		"API, directory":     {`{"username":["ann"],"_hash":"` + importHash + `","INETUSERSTATUS":"Inactive","ObjectClass":["x"],"_admin":true}`, []identity.Identity{{Name: "ann", Hash: importHash, Status: identity.Inactive}}},
@@ -128,8 +128,8 @@ func TestReadImportFaults(t *testing.T) {
 		"answer without":     {`{"resultCount":0}`, 1, 1, "no user name", 0},
 		"result is no list":  {`{"result":{}}`, 1, 1, "no user name", 0},
 		"broken line":        {"{\"name\":\"ann\"}\nxx", 2, 2, "invalid character", 1},
-		"endless entry":      {`{"name":"ann","attributes":{"a":"` + strings.Repeat("x", 2*MaxEntry) + `"}}`, 1, 1, "longer than", 0},
-		"endless members":    {`{"name":"ann","attributes":{"a":"` + strings.Repeat("x", MaxEntry/2) + `","b":"` + strings.Repeat("x", MaxEntry-9) + `"}}` + "\n" + `{"name":"bob"}`, 1, 1, "longer than", 1},
+		"endless entry":      {`{"name":"ann","attributes":{"a":"` + strings.Repeat("x", 2*MaxEntryBytes) + `"}}`, 1, 1, "longer than", 0},
+		"endless members":    {`{"name":"ann","attributes":{"a":"` + strings.Repeat("x", MaxEntryBytes/2) + `","b":"` + strings.Repeat("x", MaxEntryBytes-9) + `"}}` + "\n" + `{"name":"bob"}`, 1, 1, "longer than", 1},
 		"a change":           {"dn: uid=ann,o=x\nchangetype: modify\nreplace: mail\nmail: a\n-\n", 1, 5, "change records", 0},
 		"another file":       {"version: 1\ndn: uid=ann,o=x\nuid: ann\ncn:< file:///name\n\ndn: uid=bob,o=x\nuid: bob", 1, 4, "references to other files", 1},
 		"no base64":          {"dn: uid=ann,o=x\nuserPassword:: hunter2\n", 1, 2, "userPassword: invalid base64", 0},
@@ -137,10 +137,10 @@ func TestReadImportFaults(t *testing.T) {
 		"too many values":    {"login,mail\nann,a@x\n\nbob,Ross, Bob", 2, 4, "3 values for 2 columns", 1},
 		"a quotation mark":   {"login,mail\nann,5\" screen\nbob,b@x", 1, 2, "double each one", 1},
 		"a line below":       {"login,mail\nann,a@x\n```", 2, 3, "is not a valid row", 1},
-		"an endless quote":   {"login,mail\nann,\"" + strings.Repeat("x,\n", MaxEntry), 1, 2, "longer than", 0},
+		"an endless quote":   {"login,mail\nann,\"" + strings.Repeat("x,\n", MaxEntryBytes), 1, 2, "longer than", 0},
 		"neither yes nor no": {"login,active\nann,perhaps", 1, 2, "\"perhaps\" is neither", 0},
 		"a rounded number":   {"Tel;Login\n1;1,23457E+11", 1, 2, "has rounded", 0},
-		"endless blanks":     {strings.Repeat(" ", 2*MaxEntry) + `{"name":"ann"}`, 1, 1, "longer than", 0},
+		"endless blanks":     {strings.Repeat(" ", 2*MaxEntryBytes) + `{"name":"ann"}`, 1, 1, "longer than", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			users, faults := collect(strings.NewReader(tc.text))
@@ -152,8 +152,8 @@ func TestReadImportFaults(t *testing.T) {
 				t.Fatalf("fault %v, want entry %d, line %d", faults[0], tc.entry, tc.line)
 			}
 			text := faults[0].Error()
-			if fault.Last != strings.HasSuffix(text, "; the rest of the file was not read") || fault.Last && fault.Entry != tc.users+1 {
-				t.Fatalf("says %q, and that it is the last: %t", text, fault.Last)
+			if fault.Fatal != strings.HasSuffix(text, "; the rest of the file was not read") || fault.Fatal && fault.Entry != tc.users+1 {
+				t.Fatalf("says %q, and that it is the last: %t", text, fault.Fatal)
 			}
 			if !strings.Contains(text, tc.says) || strings.Contains(text, "hunter2") {
 				t.Fatalf("says %q, want %q", text, tc.says)
@@ -233,7 +233,7 @@ func FuzzReadImport(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		users, faults := collect(iotest.HalfReader(strings.NewReader(text)))
 		for _, i := range users {
-			if identity.CheckName(identity.Unmarked(i.Name)) != nil || i.Hash != "" && password.Check(i.Hash) != nil || i.Admin || i.Realm != "" {
+			if identity.CheckName(identity.StripInvisible(i.Name)) != nil || i.Hash != "" && password.Check(i.Hash) != nil || i.Admin || i.Realm != "" {
 				t.Fatalf("let through %+v", i)
 			}
 			if i.Status != "" && i.Status != identity.Active && i.Status != identity.Inactive {

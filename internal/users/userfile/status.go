@@ -12,123 +12,125 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// standing reads whether the account may be used. Whatever keeps somebody out where he
-// comes from does so here.
-func (p *person) standing(key string, value json.RawMessage) (done bool, err error) {
+// decodeStatusField handles fields that enable, disable or expire an account, so that a user who is
+// blocked in the source system is imported as inactive. handled is false for unrelated fields.
+func (u *foreignUser) decodeStatusField(key string, value json.RawMessage) (handled bool, err error) {
 	switch key {
 	case "accountstatus", "inetuserstatus", "userstatus", "status", "zimbraaccountstatus":
-		if text, _ := single(value); key == "userstatus" && text == "0" {
-			return true, nil // WordPress: nothing is said
+		if s, _ := decodeSingleString(value); key == "userstatus" && s == "0" {
+			return true, nil // WordPress's default user_status of 0 has no meaning
 		}
 		status, err := decodeStatus(value)
-		if err == nil && p.word != "" && status != "" && p.word != status {
+		if err == nil && u.namedStatus != "" && status != "" && u.namedStatus != status {
 			err = errors.New("conflicts with another status in this entry")
 		}
 		if status != "" {
-			p.word = status
+			u.namedStatus = status
 		}
 		return true, err
-	case "state": // of an account, or where somebody lives: NO is Norway
+	case "state": // either an account state or part of a postal address, where "NO" is Norway and not false
 		status, err := decodeStatus(value)
-		if text, _ := single(value); err != nil || len(text) < len("active") {
+		if s, _ := decodeSingleString(value); err != nil || len(s) < len("active") {
 			return false, nil
 		}
-		p.off = p.off || status == identity.Inactive
+		u.disabled = u.disabled || status == identity.Inactive
 		return true, nil
 	case "enabled", "isenabled", "accountenabled", "active", "isactive", "accountactive", "accountnonlocked", "accountnonexpired":
-		return true, p.flag(value, true)
+		return true, u.decodeStatusFlag(value, true)
 	case "disabled", "isdisabled", "accountdisabled", "blocked", "isblocked", "suspended", "issuspended", "locked", "islocked",
 		"accountlocked", "nsaccountlock", "logindisabled", "dspwpaccountdisabled", "banned", "isbanned", "deactivated", "isdeactivated",
 		"deleted", "isdeleted", "archived", "isarchived", "blockcredential", "ibmpwdaccountlocked":
-		return true, p.flag(value, false)
+		return true, u.decodeStatusFlag(value, false)
 	case "useraccountcontrol":
-		text, err := single(value)
-		bits, isNumber := strconv.ParseInt(text, 0, 64)
+		s, err := decodeSingleString(value)
+		bits, parseErr := strconv.ParseInt(s, 0, 64)
 		const disabled = 2
-		p.off = p.off || isNumber == nil && bits&disabled != 0
-		return true, errors.Join(err, isNumber)
-	case "sambaacctflags": // such as [UDX        ]
-		text, err := single(value)
-		p.off = p.off || strings.Contains(text, "D")
+		u.disabled = u.disabled || parseErr == nil && bits&disabled != 0
+		return true, errors.Join(err, parseErr)
+	case "sambaacctflags": // Samba's flags, such as [UDX ], where D means disabled
+		s, err := decodeSingleString(value)
+		u.disabled = u.disabled || strings.Contains(s, "D")
 		return true, err
-	case "nsrole", "nsroledn": // 389 DS: that of "dsidm account lock" before it knew nsAccountLock
-		roles, _ := texts(value)
-		p.off = p.off || slices.ContainsFunc(roles, func(role string) bool { return strings.Contains(strings.ToLower(role), "=nsmanageddisabledrole") })
+	case "nsrole", "nsroledn": // 389 DS: older versions of "dsidm account lock" assign a role instead of setting nsAccountLock
+		roles, _ := decodeStrings(value)
+		u.disabled = u.disabled || slices.ContainsFunc(roles, func(role string) bool { return strings.Contains(strings.ToLower(role), "=nsmanageddisabledrole") })
 		return true, nil
-	case "softdeletiontimestamp": // Microsoft 365
-		p.off = p.off || given(value)
+	case "softdeletiontimestamp": // Microsoft 365 sets this field for deleted users
+		u.disabled = u.disabled || isTruthy(value)
 		return true, nil
 	case "lockedout":
-		if given(value) {
-			p.miss("an account lockout")
+		if isTruthy(value) {
+			u.noteNotImported("an account lockout")
 		}
 		return true, nil
 	}
-	return p.expiry(key, value)
+	return u.decodeExpiryField(key, value)
 }
 
-// flag reads a member that says yes or no.
-func (p *person) flag(value json.RawMessage, yesMeans bool) error {
-	text, err := single(value)
-	if err != nil || text == "" {
+// decodeStatusFlag decodes a boolean field such as "enabled" or "blocked", and records whether it
+// enables or disables the account.
+func (u *foreignUser) decodeStatusFlag(value json.RawMessage, trueMeansEnabled bool) error {
+	s, err := decodeSingleString(value)
+	if err != nil || s == "" {
 		return err
 	}
-	yes, ok := truth(text)
+	yes, ok := parseBool(s)
 	if !ok {
-		return fmt.Errorf("%.40q is neither true nor false", text)
+		return fmt.Errorf("%.40q is neither true nor false", s)
 	}
-	p.on, p.off = p.on || yes == yesMeans, p.off || yes != yesMeans
+	u.enabled, u.disabled = u.enabled || yes == trueMeansEnabled, u.disabled || yes != trueMeansEnabled
 	return nil
 }
 
-// expiry reads when an account ends. Nobody here ends it then, so that one that has not
-// ended yet is told of.
-func (p *person) expiry(key string, value json.RawMessage) (done bool, err error) {
-	text, err := single(value)
+// decodeExpiryField handles fields with an account's expiry date, and disables an account that has
+// already expired. Sojourn cannot expire accounts later, so a future date is noted as not imported.
+func (u *foreignUser) decodeExpiryField(key string, value json.RawMessage) (handled bool, err error) {
+	s, err := decodeSingleString(value)
 	if err != nil {
-		return false, nil //nolint:nilerr // it is something else
+		return false, nil //nolint:nilerr // a value that is not a single string is not an expiry date
 	}
-	var ends time.Time
+	var expiresAt time.Time
 	switch key {
-	case "pwdaccountlockedtime": // OpenLDAP: locked by hand, or by wrong passwords for some time
-		if p.off = p.off || text == "000001010000Z"; !p.off && text != "" {
-			p.miss("an account lockout")
+	case "pwdaccountlockedtime": // OpenLDAP: a permanent lock by an administrator, or the start of a temporary lockout
+		if u.disabled = u.disabled || s == "000001010000Z"; !u.disabled && s != "" {
+			u.noteNotImported("an account lockout")
 		}
 		return true, nil
-	case "accountexpires": // Active Directory: tenths of microseconds since 1601; two values are never
-		n, err := strconv.ParseInt(text, 10, 64)
-		const untilUnix = 11644473600
+	case "accountexpires": // Active Directory: 100 ns intervals since 1601; zero and the maximum mean never
+		n, err := strconv.ParseInt(s, 10, 64)
+		const secondsFrom1601To1970 = 11644473600
 		if err != nil || n <= 0 || n >= 1<<62 {
-			return true, nil //nolint:nilerr // also "never", in words
+			return true, nil //nolint:nilerr // an unparsable value, such as "never", also means no expiry
 		}
-		ends = time.Unix(n/1e7-untilUnix, 0)
-	case "shadowexpire": // Unix: days
-		n, err := strconv.ParseInt(text, 10, 32)
+		expiresAt = time.Unix(n/1e7-secondsFrom1601To1970, 0)
+	case "shadowexpire": // Unix shadow file: days since 1970
+		n, err := strconv.ParseInt(s, 10, 32)
 		if err != nil || n < 0 {
-			return true, nil //nolint:nilerr // none
+			return true, nil //nolint:nilerr // an unparsable or negative value means no expiry
 		}
-		ends = time.Unix(n*24*60*60, 0)
+		expiresAt = time.Unix(n*24*60*60, 0)
 	case "dspwpaccountexpirationtime", "pwdendtime", "krbprincipalexpiration", "loginexpirationtime", "accountexpirationdate",
 		"accountexpiry", "validuntil", "terminationdate":
-		if text == "" {
+		if s == "" {
 			return true, nil
 		}
-		ends = date(text)
+		expiresAt = parseDate(s)
 	default:
 		return false, nil
 	}
-	if ends.IsZero() || p.now.Before(ends) {
-		p.miss("an account expiry date")
+	if expiresAt.IsZero() || u.now.Before(expiresAt) {
+		u.noteNotImported("an account expiry date")
 	} else {
-		p.off = true
+		u.disabled = true
 	}
 	return true, nil
 }
 
-// date reads one that can be read in one way only; else it is zero.
-func date(text string) time.Time {
-	for _, form := range []string{"20060102150405Z0700", time.RFC3339, time.DateTime, time.DateOnly, "2.1.2006"} {
-		if at, err := time.Parse(form, text); err == nil {
+// parseDate parses a date in one of several unambiguous layouts. It returns the zero time for any
+// other input.
+func parseDate(s string) time.Time {
+	for _, layout := range []string{"20060102150405Z0700", time.RFC3339, time.DateTime, time.DateOnly, "2.1.2006"} {
+		if at, err := time.Parse(layout, s); err == nil {
 			return at
 		}
 	}

@@ -2,9 +2,9 @@ package userfile
 
 import "strings"
 
-// english is a folded word of a column's head or of a status in the words of this package,
-// where it is one that spreadsheets of other languages have: German, French, Spanish and Italian.
-func english(word string) string {
+// translateToEnglish translates a normalized column name or status from German, French, Spanish or
+// Italian. It returns unknown words unchanged.
+func translateToEnglish(word string) string {
 	switch word {
 	case "benutzername", "benutzer", "benutzerkennung", "anmeldename", "nomdutilisateur", "utilisateur", "identifiant",
 		"nombredeusuario", "usuario", "nomeutente", "utente":
@@ -31,14 +31,15 @@ func english(word string) string {
 		return "disabled"
 	case "gesperrt", "bloque", "verrouille", "bloqueado", "bloccato":
 		return "blocked"
-	case "geloscht", "supprime", "eliminado", "eliminato": //nolint:misspell // Italian
+	case "geloscht", "supprime", "eliminado", "eliminato": //nolint:misspell // these words are not English
 		return "deleted"
 	}
 	return word
 }
 
-// truth reads yes and no, as databases and spreadsheets of several languages write them.
-func truth(word string) (yes, ok bool) {
+// parseBool parses the words for true and false that databases and spreadsheets use in several
+// languages. ok is false for any other word.
+func parseBool(word string) (value, ok bool) {
 	switch strings.ToLower(word) {
 	case "true", "t", "yes", "y", "1", "on", "x", "wahr", "ja", "vrai", "oui", "verdadero", "si", "sí", "vero", "sì":
 		return true, true

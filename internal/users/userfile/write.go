@@ -10,8 +10,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// own is a user in our own form.
-type own struct {
+// nativeUser is a user in Sojourn's own JSON file format.
+type nativeUser struct {
 	Name       string              `json:"name"`
 	Attributes map[string][]string `json:"attributes,omitempty"`
 	Hash       identity.Hash       `json:"hash,omitempty"`
@@ -19,14 +19,14 @@ type own struct {
 	Admin      bool                `json:"admin,omitempty"`
 }
 
-// Write writes a user as a line of our own form: Read takes all of it.
-func Write(to io.Writer, i identity.Identity) error {
+// Write writes a user as one line of JSON in Sojourn's own format, which Read can import.
+func Write(w io.Writer, user identity.Identity) error {
 	var line bytes.Buffer
 	e := json.NewEncoder(&line)
 	e.SetEscapeHTML(false)
-	if err := e.Encode(own{i.Name, i.Attributes, i.Hash, cmp.Or(i.Status, identity.Active), i.Administers()}); err != nil {
-		return fmt.Errorf("write user %s: %w", i.Name, err)
+	if err := e.Encode(nativeUser{user.Name, user.Attributes, user.Hash, cmp.Or(user.Status, identity.Active), user.IsAdmin()}); err != nil {
+		return fmt.Errorf("write user %s: %w", user.Name, err)
 	}
-	_, err := to.Write(line.Bytes())
+	_, err := w.Write(line.Bytes())
 	return err
 }

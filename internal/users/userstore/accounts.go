@@ -9,48 +9,49 @@ import (
 )
 
 // HashPassword returns the change that gives a user a new password.
-func (e *Embedded) HashPassword(ctx context.Context, who identity.Identity, next identity.Secret) (identity.SetPassword, error) {
-	hash, err := e.hashing.Make(ctx, next)
+func (e *Embedded) HashPassword(ctx context.Context, user identity.Identity, newPassword identity.Secret) (identity.SetPassword, error) {
+	hash, err := e.hashPool.Hash(ctx, newPassword)
 	change := identity.SetPassword{Hash: hash}
-	if e.mark != nil && who.Hash != "" && who.Imported == (identity.Mark{}) && password.Outdated(who.Hash, e.hashing.Params()) {
-		change.Imported = e.mark(who.Hash) // so that importing the same file again does not restore the old password
+	if e.digestImportedHash != nil && user.Hash != "" && user.ImportedHash == (identity.Digest{}) && password.NeedsRehash(user.Hash, e.hashPool.Params()) {
+		change.Imported = e.digestImportedHash(user.Hash) // so that importing the same file again does not restore the old password
 	}
 	return change, err
 }
 
-// Create stores a new account. Its name is without marks that nobody sees, as is that of
-// every new user.
-func (e *Embedded) Create(ctx context.Context, who identity.Identity, secret identity.Secret) (identity.Identity, error) {
-	found, err := e.Lookup(ctx, who.Realm, who.Name)
+// Create stores a new account, after removing invisible characters from its name. It is idempotent
+// for the same account ID, and returns identity.ErrNameTaken if another account has the name.
+func (e *Embedded) Create(ctx context.Context, user identity.Identity, secret identity.Secret) (identity.Identity, error) {
+	found, err := e.Lookup(ctx, user.Realm, user.Name)
 	if !errors.Is(err, identity.ErrNotFound) {
-		return same(who, found, err)
+		return requireSameAccount(user, found, err)
 	}
-	who.Name = identity.Unmarked(who.Name)
-	if err := identity.CheckName(who.Name); err != nil {
+	user.Name = identity.StripInvisible(user.Name)
+	if err := identity.CheckName(user.Name); err != nil {
 		return identity.Identity{}, err
 	}
 	if secret != "" {
-		if who.Hash, err = e.hashing.Make(ctx, secret); err != nil {
+		if user.Hash, err = e.hashPool.Hash(ctx, secret); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	if err := e.users.PutIdentity(ctx, who, true); err != nil {
-		found, missing := e.Lookup(ctx, who.Realm, who.Name)
-		if missing != nil {
+	if err := e.users.PutIdentity(ctx, user, true); err != nil {
+		found, lookupErr := e.Lookup(ctx, user.Realm, user.Name)
+		if lookupErr != nil {
 			return identity.Identity{}, err
 		}
-		return same(who, found, nil)
+		return requireSameAccount(user, found, nil)
 	}
-	return who, nil
+	return user, nil
 }
 
-// same is the account that was found where who is to be stored, if it is who.
-func same(who, found identity.Identity, err error) (identity.Identity, error) {
+// requireSameAccount returns found if it has the same account ID as user, which means that Create
+// is being retried. Otherwise it returns identity.ErrNameTaken, or err if that is not nil.
+func requireSameAccount(user, found identity.Identity, err error) (identity.Identity, error) {
 	switch {
 	case err != nil:
 		return identity.Identity{}, err
-	case found.Account() == "" || found.Account() != who.Account():
-		return identity.Identity{}, identity.ErrTaken
+	case found.AccountID() == "" || found.AccountID() != user.AccountID():
+		return identity.Identity{}, identity.ErrNameTaken
 	}
 	return found, nil
 }

@@ -3,60 +3,62 @@ package userstore
 import "time"
 
 const (
-	// companyTime is how long a caller of Hashing waits at most, after its hash, for
-	// others to go on with.
-	companyTime = 10 * time.Millisecond
-	// Callers whose hashes are done less than near apart meet without waiting.
-	near = time.Millisecond
+	// maxBatchWait limits how long a caller waits after its hash for other callers to join its
+	// batch.
+	maxBatchWait = 10 * time.Millisecond
+	// minBatchGap is the average time between completed hashes below which callers overlap anyway,
+	// so batching is skipped.
+	minBatchGap = time.Millisecond
 )
 
-// company is callers whose hashes are done and who go on together. What follows a hash
-// is short: a session is written, an answer sent, the client's next request read. Done
-// for one after the other, between hashes, each finds cold caches, flushes the disk for
-// itself, and keeps a core from hashing meanwhile.
-type company struct {
-	leaves chan struct{} // closed when it goes on
-	timer  *time.Timer
+// batch is a group of callers whose hashes are complete and who resume together. The work after a
+// hash is short: write a session, send the response and read the next request. If callers did this
+// one at a time between hashes, each would find cold CPU caches, need a separate disk flush, and
+// keep a core from hashing.
+type batch struct {
+	released chan struct{} // closed when the callers in the batch may resume
+	timer    *time.Timer
 }
 
-// part lets a caller go on whose hash is done. It holds it up only while more others
-// wait for their hash than are served at a time: so no core is idle for it, and those
-// behind it in the queue have their answers sooner, too.
-func (h *Hashing) part() {
-	h.mu.Lock()
-	if !h.crowded() {
-		h.leave(h.done)
-		h.mu.Unlock()
+// waitForBatch delays a caller whose hash is complete until its batch is released, for at most
+// maxBatchWait. It waits only while more callers are queued than there are workers, so no core goes
+// idle and the queued callers finish sooner.
+func (p *HashPool) waitForBatch() {
+	p.mu.Lock()
+	if !p.shouldBatch() {
+		p.releaseBatch(p.batch)
+		p.mu.Unlock()
 		return
 	}
-	c := h.done
-	if c == nil {
-		c = &company{leaves: make(chan struct{})}
-		c.timer = time.AfterFunc(companyTime, func() {
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			h.leave(c)
+	b := p.batch
+	if b == nil {
+		b = &batch{released: make(chan struct{})}
+		b.timer = time.AfterFunc(maxBatchWait, func() {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.releaseBatch(b)
 		})
-		h.done = c
+		p.batch = b
 	}
-	h.mu.Unlock()
-	<-c.leaves
+	p.mu.Unlock()
+	<-b.released
 }
 
-// crowded reports whether callers wait for others after their hash: those who are still
-// to be served keep all workers busy meanwhile, and some of them come in time. It is
-// called with the lock held, as is leave.
-func (h *Hashing) crowded() bool {
-	apart := h.counts.Each / time.Duration(h.workers)
-	return h.waiting[begun].Len()+h.waiting[newcomer].Len() > h.workers && near <= apart && apart < companyTime
+// shouldBatch reports whether callers should wait for each other after hashing. That is worthwhile
+// if the queue keeps all workers busy and another hash is expected to complete within maxBatchWait.
+// p.mu must be held.
+func (p *HashPool) shouldBatch() bool {
+	gap := p.metrics.AverageHashTime / time.Duration(p.workers)
+	return p.waiting[highPriority].Len()+p.waiting[lowPriority].Len() > p.workers && minBatchGap <= gap && gap < maxBatchWait
 }
 
-// leave lets a company go on, unless it has or is nil.
-func (h *Hashing) leave(c *company) {
-	if c == nil || h.done != c {
+// releaseBatch wakes the callers in a batch, unless the batch is nil or already released. p.mu must
+// be held.
+func (p *HashPool) releaseBatch(b *batch) {
+	if b == nil || p.batch != b {
 		return
 	}
-	h.done = nil
-	c.timer.Stop()
-	close(c.leaves)
+	p.batch = nil
+	b.timer.Stop()
+	close(b.released)
 }

@@ -7,75 +7,79 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// ByRealm is an identity.Repository that sends each realm's calls to the
-// repository that holds its users.
+// ByRealm is an identity.Repository that routes each call to the store that holds the realm's
+// users.
 type ByRealm struct {
-	// Default holds the users of every realm that Realms does not name.
+	// Default holds the users of every realm that is not in Realms.
 	Default *Embedded
-	// Realms are named by their keys.
+	// Realms holds the LDAP directory of each realm that has one, keyed by realm.Name.Key.
 	Realms map[realm.Name]Directory
 }
 
-func (b ByRealm) of(r realm.Name) identity.Repository {
+func (b ByRealm) repositoryFor(r realm.Name) identity.Repository {
 	if users, ok := b.Realms[r.Key()]; ok {
 		return users
 	}
 	return b.Default
 }
 
-// Revocation returns the ID and the revocation marker of an account without asking a directory. The ID
-// is empty for an LDAP user, whose absence is not detected either.
+// Revocation returns an account's ID and revocation marker without querying an LDAP directory. For
+// an LDAP user, the ID is empty and a deleted account is not detected.
 func (b ByRealm) Revocation(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error) {
 	if directory, ok := b.Realms[r.Key()]; ok {
 		record, err := directory.markerRecord(ctx, r, name)
 		return "", record.Revocation(), err
 	}
-	who, err := b.Default.Lookup(ctx, r, name)
-	return who.Account(), who.Revocation(), err
+	user, err := b.Default.Lookup(ctx, r, name)
+	return user.AccountID(), user.Revocation(), err
 }
 
-// Lookup implements identity.Repository.
+// Lookup finds a user by name in the realm's user store.
 func (b ByRealm) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	return b.of(r).Lookup(ctx, r, name)
+	return b.repositoryFor(r).Lookup(ctx, r, name)
 }
 
-// Search implements identity.Repository.
+// Search finds the single user in the realm's user store whose attribute has the value.
 func (b ByRealm) Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
-	return b.of(r).Search(ctx, r, attribute, value)
+	return b.repositoryFor(r).Search(ctx, r, attribute, value)
 }
 
-// Authenticate implements identity.Repository.
+// Authenticate verifies a password against the realm's user store.
 func (b ByRealm) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	return b.of(r).Authenticate(ctx, r, name, password, g)
+	return b.repositoryFor(r).Authenticate(ctx, r, name, password, g)
 }
 
-// Prove implements identity.Repository.
-func (b ByRealm) Prove(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
-	return b.of(r).Prove(ctx, r, name, g, check)
+// AuthenticateFactor verifies a credential other than the password, such as a one-time code, for a
+// user in the realm's user store.
+func (b ByRealm) AuthenticateFactor(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
+	return b.repositoryFor(r).AuthenticateFactor(ctx, r, name, g, check)
 }
 
-// Update implements identity.Repository.
+// Update applies a change to a user in the realm's user store.
 func (b ByRealm) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	return b.of(r).Update(ctx, r, name, c)
+	return b.repositoryFor(r).Update(ctx, r, name, c)
 }
 
-// ChangePassword implements identity.DirectoryPasswords, for a realm that has a directory.
+// ChangePassword verifies an LDAP user's old password and sets a new one. The realm must have an
+// LDAP directory.
 func (b ByRealm) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	return b.Realms[r.Key()].ChangePassword(ctx, r, name, old, next, g)
 }
 
-// ResetPassword implements identity.DirectoryPasswords, for a realm that has a directory.
+// ResetPassword sets an LDAP user's password without verifying the old one. The realm must have an
+// LDAP directory.
 func (b ByRealm) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
 	return b.Realms[r.Key()].ResetPassword(ctx, r, name, next)
 }
 
-// Create implements identity.Repository.
-func (b ByRealm) Create(ctx context.Context, who identity.Identity, password identity.Secret) (identity.Identity, error) {
-	return b.of(who.Realm).Create(ctx, who, password)
+// Create stores a new account in the user store of its realm.
+func (b ByRealm) Create(ctx context.Context, user identity.Identity, password identity.Secret) (identity.Identity, error) {
+	return b.repositoryFor(user.Realm).Create(ctx, user, password)
 }
 
-// MoveDirectoryMarker implements the field of that name in account.Editor. It returns
-// identity.ErrUnavailable for a realm without a directory, whose markers are in the accounts.
+// MoveDirectoryMarker advances the revocation marker of an LDAP user, for account.Editor. It
+// returns identity.ErrUnavailable for a realm without an LDAP directory, where the markers are
+// stored in the accounts.
 func (b ByRealm) MoveDirectoryMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
 	directory, ok := b.Realms[r.Key()]
 	if !ok {

@@ -12,71 +12,74 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Each authenticator of an account, other than the password, has its permits and failures in a record of
-// its own in the realm identity.Strangers. That works the same for LDAP users, whose directory counts
-// only passwords.
+// Each authenticator of an account, other than the password, has a separate record for its permits
+// and failures in identity.PseudoRealm. This also works for LDAP users, whose directory counts only
+// password failures.
 
 // counterName returns the name of the record that counts the failures of an authenticator.
 func (e *Embedded) counterName(r realm.Name, name string, a identity.Authenticator) string {
 	purpose := string(a)
 	if a == identity.TOTPAuthenticator {
-		purpose = "elsewhere" // where release 0.3.0 counts the codes of LDAP users
+		purpose = "elsewhere" // release 0.3.0 counts the codes of LDAP users under this name
 	}
-	sum := hmac.New(sha256.New, e.names)
-	sum.Write([]byte(purpose + "\x00" + string(r.Key()) + "\x00" + identity.Key(name)))
-	return hex.EncodeToString(sum.Sum(nil)[:16])
+	mac := hmac.New(sha256.New, e.nameKey)
+	mac.Write([]byte(purpose + "\x00" + string(r.Key()) + "\x00" + identity.Key(name)))
+	return hex.EncodeToString(mac.Sum(nil)[:16])
 }
 
-// Prove implements identity.Repository.
-func (e *Embedded) Prove(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
-	return e.proveCode(ctx, e.Lookup, r, name, g, check)
+// AuthenticateFactor verifies a credential other than the password, such as a one-time code, with
+// check. It enforces the lockout policy of g.Authenticator.
+func (e *Embedded) AuthenticateFactor(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
+	return e.verifyCode(ctx, e.Lookup, r, name, g, check)
 }
 
 type lookupFunc func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 
-// proveCode verifies a one-time code within the limit of its authenticator. The verdict Locked means
-// that the authenticator is locked. A correct code clears the failures of that authenticator only.
-func (e *Embedded) proveCode(ctx context.Context, lookup lookupFunc, r realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
-	g.Policy, g.Place, g.Defer = identity.CodePolicy(g.Policy), "", nil
-	who, err := lookup(ctx, r, name)
+// verifyCode verifies a one-time code and enforces the attempt limit of its authenticator. The
+// verdict Locked means that the authenticator is locked. A correct code clears the failures of only
+// that authenticator.
+func (e *Embedded) verifyCode(ctx context.Context, lookup lookupFunc, r realm.Name, name string, g identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
+	g.Policy, g.ClientAddress, g.Defer = identity.CodePolicy(g.Policy), "", nil
+	user, err := lookup(ctx, r, name)
 	if errors.Is(err, identity.ErrNotFound) || errors.Is(err, identity.ErrAmbiguous) {
-		return e.proveCodeOfUnknown(ctx, r, name, g, check)
+		return e.verifyCodeForUnknownUser(ctx, r, name, g, check)
 	}
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	counter := identity.Identity{Name: e.counterName(r, who.Name, g.Authenticator)}
-	verdict, counted, err := e.guarded(ctx, identity.Strangers, counter, func(ctx context.Context, counter identity.Identity) (bool, error) {
+	counter := identity.Identity{Name: e.counterName(r, user.Name, g.Authenticator)}
+	verdict, counted, err := e.checkWithPermit(ctx, identity.PseudoRealm, counter, func(ctx context.Context, counter identity.Identity) (bool, error) {
 		if counter.Name == "" {
 			return false, nil
 		}
-		if who, err = lookup(ctx, r, who.Name); err != nil { // the wait for the permit may have been long
+		if user, err = lookup(ctx, r, user.Name); err != nil { // reload the user, who may have changed during the wait for a permit
 			return false, err
 		}
-		return check(ctx, who)
+		return check(ctx, user)
 	}, g)
 	switch {
 	case err != nil:
 		return identity.Mismatch, identity.Identity{}, err
 	case verdict == identity.Locked:
-		return identity.Locked, who, nil
-	case verdict != identity.Match && verdict != identity.Barred:
-		return identity.Mismatch, who, nil
+		return identity.Locked, user, nil
+	case verdict != identity.Match && verdict != identity.MatchButLocked:
+		return identity.Mismatch, user, nil
 	case counted.Failures != (identity.Failures{}):
-		if _, err := e.users.UpdateIdentity(ctx, identity.Strangers, counter.Name, identity.ClearFailures{}); err != nil {
+		if _, err := e.users.UpdateIdentity(ctx, identity.PseudoRealm, counter.Name, identity.ClearFailures{}); err != nil {
 			return identity.Mismatch, identity.Identity{}, err
 		}
 	}
-	if who.Locked(time.Now()) {
-		return identity.Barred, who, nil
+	if user.Locked(time.Now()) {
+		return identity.MatchButLocked, user, nil
 	}
-	return identity.Match, who, nil
+	return identity.Match, user, nil
 }
 
-// proveCodeOfUnknown makes the same writes for a name without an account as for a user, so that the
-// response time does not reveal which it is.
-func (e *Embedded) proveCodeOfUnknown(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
-	verdict, _, err := e.guardStranger(ctx, r, string(g.Authenticator)+"\x00"+name, func(ctx context.Context, _ identity.Identity) (bool, error) {
+// verifyCodeForUnknownUser rejects a code for a username that has no account. It does the same
+// store writes as for a real user, so that the response time does not reveal whether the account
+// exists.
+func (e *Embedded) verifyCodeForUnknownUser(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
+	verdict, _, err := e.checkUnknownUser(ctx, r, string(g.Authenticator)+"\x00"+name, func(ctx context.Context, _ identity.Identity) (bool, error) {
 		_, err := check(ctx, identity.Identity{})
 		return false, err
 	}, g)
@@ -87,7 +90,7 @@ func (e *Embedded) proveCodeOfUnknown(ctx context.Context, r realm.Name, name st
 func (e *Embedded) CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error) {
 	locks := map[identity.Authenticator]time.Time{}
 	for _, a := range identity.CodeAuthenticators() {
-		counter, err := e.users.Identity(ctx, identity.Strangers, e.counterName(r, name, a))
+		counter, err := e.users.Identity(ctx, identity.PseudoRealm, e.counterName(r, name, a))
 		if err != nil && !errors.Is(err, identity.ErrNotFound) {
 			return nil, err
 		}
@@ -101,9 +104,9 @@ func (e *Embedded) CodeLocks(ctx context.Context, r realm.Name, name string, now
 // UnlockCodes clears the failures of all of a user's authenticators other than the password.
 func (e *Embedded) UnlockCodes(ctx context.Context, r realm.Name, name string) error {
 	for _, a := range identity.CodeAuthenticators() {
-		counter, err := e.users.Identity(ctx, identity.Strangers, e.counterName(r, name, a))
+		counter, err := e.users.Identity(ctx, identity.PseudoRealm, e.counterName(r, name, a))
 		if err == nil && counter.Failures != (identity.Failures{}) {
-			_, err = e.users.UpdateIdentity(ctx, identity.Strangers, counter.Name, identity.ClearFailures{})
+			_, err = e.users.UpdateIdentity(ctx, identity.PseudoRealm, counter.Name, identity.ClearFailures{})
 		}
 		if err != nil && !errors.Is(err, identity.ErrNotFound) {
 			return err

@@ -11,83 +11,92 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Directory is an LDAP directory together with what the embedded store holds about its users: their
-// revocation markers, and the failures of their one-time codes. Neither needs write access to the
-// directory.
+// Directory is an identity.Repository for LDAP users. It combines the LDAP directory with the state
+// that the embedded store holds for its users: revocation markers, unverified email addresses and
+// failure counters for one-time codes. None of these needs write access to the directory.
 type Directory struct {
 	LDAP  identity.DirectoryRepository
 	Local *Embedded
-	// Mixed reports whether the cluster has members of release 0.3.0. They do not read the stable IDs
-	// of LDAP users, and would refuse a login, cookie or transaction that names one. Nil means never.
-	Mixed func() bool
+	// IsMixedCluster reports whether the cluster has members of release 0.3.0. They do not read the
+	// stable IDs of LDAP users, and would reject a login, cookie or transaction that contains one.
+	// Nil means false.
+	IsMixedCluster func() bool
 }
 
 var _ identity.Repository = Directory{}
 
 // markerRecord returns the record that holds a user's revocation marker, which may not be stored yet.
 func (d Directory) markerRecord(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	// The name does not depend on the cluster secret: rotating that must not revive what was revoked.
+	// The record's name does not depend on the cluster secret, because rotating the secret must not
+	// undo revocations.
 	sum := sha256.Sum256([]byte("revocation\x00" + string(r.Key()) + "\x00" + identity.Key(name)))
 	key := hex.EncodeToString(sum[:16])
-	record, err := d.Local.users.Identity(ctx, identity.Strangers, key)
+	record, err := d.Local.users.Identity(ctx, identity.PseudoRealm, key)
 	if errors.Is(err, identity.ErrNotFound) {
-		return identity.Identity{Realm: identity.Strangers, Name: key}, nil
+		return identity.Identity{Realm: identity.PseudoRealm, Name: key}, nil
 	}
 	return record, err
 }
 
-// complete adds the revocation marker to a user that the directory has returned.
-func (d Directory) complete(ctx context.Context, r realm.Name, who identity.Identity, err error) (identity.Identity, error) {
-	if err != nil || who.Name == "" {
-		return who, err
+// withLocalState adds the revocation marker and the unverified email addresses from the embedded
+// store to an LDAP user. If err is not nil, it returns user and err unchanged.
+func (d Directory) withLocalState(ctx context.Context, r realm.Name, user identity.Identity, err error) (identity.Identity, error) {
+	if err != nil || user.Name == "" {
+		return user, err
 	}
-	record, err := d.markerRecord(ctx, r, who.Name)
+	record, err := d.markerRecord(ctx, r, user.Name)
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	if d.Mixed != nil && d.Mixed() {
-		who = who.WithoutID()
+	if d.IsMixedCluster != nil && d.IsMixedCluster() {
+		user = user.WithoutID()
 	}
-	who = identity.Apply(who, setUnverifiedEmail(record.Attributes[identity.AttributeUnverifiedEmail]))
-	return withMarker(who, record.Attributes[identity.AttributeRevocation]), nil
+	user = identity.Apply(user, setUnverifiedEmail(record.Attributes[identity.AttributeUnverifiedEmail]))
+	return withMarker(user, record.Attributes[identity.AttributeRevocation]), nil
 }
 
-func withMarker(who identity.Identity, marker []string) identity.Identity {
-	return identity.Apply(who, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker}})
+// withMarker returns the user with the revocation marker attribute set to marker.
+func withMarker(user identity.Identity, marker []string) identity.Identity {
+	return identity.Apply(user, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker}})
 }
 
-// Lookup implements identity.Repository.
+// Lookup finds an LDAP user by name, and adds the state from the embedded store.
 func (d Directory) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	who, err := d.LDAP.Lookup(ctx, r, name)
-	return d.complete(ctx, r, who, err)
+	user, err := d.LDAP.Lookup(ctx, r, name)
+	return d.withLocalState(ctx, r, user, err)
 }
 
-// Search implements identity.Repository.
+// Search finds the single LDAP user whose attribute has the value, and adds the state from the
+// embedded store.
 func (d Directory) Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
-	who, err := d.LDAP.Search(ctx, r, attribute, value)
-	return d.complete(ctx, r, who, err)
+	user, err := d.LDAP.Search(ctx, r, attribute, value)
+	return d.withLocalState(ctx, r, user, err)
 }
 
-// Authenticate implements identity.Repository. A marker that moved during the bind is reported as the
-// one before it, because the bind may have verified the old password.
+// Authenticate verifies a password with an LDAP bind. The returned user has the revocation marker
+// from before the bind, because the bind may have verified a password that was changed
+// concurrently.
 func (d Directory) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	before, err := d.markerRecord(ctx, r, name)
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	verdict, who, err := d.LDAP.Authenticate(ctx, r, name, password, g)
-	if who, err = d.complete(ctx, r, who, err); err == nil && identity.Same(who.Name, name) {
-		who = withMarker(who, before.Attributes[identity.AttributeRevocation])
+	verdict, user, err := d.LDAP.Authenticate(ctx, r, name, password, g)
+	if user, err = d.withLocalState(ctx, r, user, err); err == nil && identity.SameName(user.Name, name) {
+		user = withMarker(user, before.Attributes[identity.AttributeRevocation])
 	}
-	return verdict, who, err
+	return verdict, user, err
 }
 
-// Prove implements identity.Repository.
-func (d Directory) Prove(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
-	return d.Local.proveCode(ctx, d.Lookup, r, name, g, check)
+// AuthenticateFactor verifies a credential other than the password for an LDAP user, and counts
+// failures in the embedded store.
+func (d Directory) AuthenticateFactor(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
+	return d.Local.verifyCode(ctx, d.Lookup, r, name, g, check)
 }
 
-// Update implements identity.Repository. A change of the revocation marker must contain nothing else.
+// Update applies a change to an LDAP user. The revocation marker and unverified email addresses are
+// written to the embedded store instead. A change that sets the revocation marker must contain
+// nothing else.
 func (d Directory) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	switch change := c.(type) {
 	case identity.SetAttributes:
@@ -102,26 +111,27 @@ func (d Directory) Update(ctx context.Context, r realm.Name, name string, c iden
 			return identity.Identity{}, err
 		}
 		c = identity.SetAttributes{Attributes: others}
-	case identity.Matched:
+	case identity.CompareAndSet:
 		entry, err := d.LDAP.Lookup(ctx, r, name)
-		who, err := d.complete(ctx, r, entry, err)
+		user, err := d.withLocalState(ctx, r, entry, err)
 		if err != nil {
 			return identity.Identity{}, err
 		}
-		if !change.Holds(who) {
+		if !change.Matches(user) {
 			return identity.Identity{}, realm.ErrConflict
 		}
 		if change.Attributes, err = d.storeUnverifiedEmail(ctx, r, name, change.Attributes); err != nil {
 			return identity.Identity{}, err
 		}
-		change.Seen = entry.Shown(change.At)
+		change.Seen = entry.Fingerprint(change.At)
 		c = change
 	}
-	who, err := d.LDAP.Update(ctx, r, name, c)
-	return d.complete(ctx, r, who, err)
+	user, err := d.LDAP.Update(ctx, r, name, c)
+	return d.withLocalState(ctx, r, user, err)
 }
 
-// moveMarker stores a marker, or a later one if another revocation came first.
+// moveMarker advances an LDAP user's revocation marker to the given value, or beyond it if another
+// revocation came first. It retries on conflicts.
 func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
 	for range maxMarkerAttempts {
 		record, err := d.markerRecord(ctx, r, name)
@@ -130,7 +140,7 @@ func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to
 		}
 		next, now := record.Revocation().Next(to.Logins, to.By, to.Tokens.Before(to.Logins)), time.Now()
 		attributes := map[string][]string{identity.AttributeRevocation: next.Values()}
-		_, err = d.Local.users.UpdateIdentity(ctx, identity.Strangers, record.Name, identity.Matched{Seen: record.Shown(now), At: now, Attributes: attributes})
+		_, err = d.Local.users.UpdateIdentity(ctx, identity.PseudoRealm, record.Name, identity.CompareAndSet{Seen: record.Fingerprint(now), At: now, Attributes: attributes})
 		if !errors.Is(err, realm.ErrConflict) {
 			return err
 		}
@@ -138,23 +148,24 @@ func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to
 	return identity.ErrOverloaded
 }
 
-// maxMarkerAttempts limits how often moveMarker retries while other revocations of the user win.
+// maxMarkerAttempts limits how often moveMarker retries after conflicts with concurrent
+// revocations.
 const maxMarkerAttempts = 50
 
-// ChangePassword implements identity.DirectoryPasswords.
+// ChangePassword verifies the old password and sets a new one in the LDAP directory.
 func (d Directory) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	verdict, who, err := d.LDAP.ChangePassword(ctx, r, name, old, next, g)
-	who, err = d.complete(ctx, r, who, err)
-	return verdict, who, err
+	verdict, user, err := d.LDAP.ChangePassword(ctx, r, name, old, next, g)
+	user, err = d.withLocalState(ctx, r, user, err)
+	return verdict, user, err
 }
 
-// ResetPassword implements identity.DirectoryPasswords.
+// ResetPassword sets a password in the LDAP directory without verifying the old one.
 func (d Directory) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
-	who, err := d.LDAP.ResetPassword(ctx, r, name, next)
-	return d.complete(ctx, r, who, err)
+	user, err := d.LDAP.ResetPassword(ctx, r, name, next)
+	return d.withLocalState(ctx, r, user, err)
 }
 
-// Create implements identity.Repository.
-func (d Directory) Create(ctx context.Context, who identity.Identity, password identity.Secret) (identity.Identity, error) {
-	return d.LDAP.Create(ctx, who, password)
+// Create passes a new account to the LDAP repository, which rejects it with identity.ErrReadOnly.
+func (d Directory) Create(ctx context.Context, user identity.Identity, password identity.Secret) (identity.Identity, error) {
+	return d.LDAP.Create(ctx, user, password)
 }

@@ -8,11 +8,12 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// storeUnverifiedEmail writes the list of unverified email addresses, if attributes have one, to the
-// user's marker record: LDAP schemas have no attribute for it. It returns the other attributes.
+// storeUnverifiedEmail writes the list of unverified email addresses, if attributes contains one,
+// to the user's record in the embedded store, because LDAP schemas have no attribute for it. It
+// returns the remaining attributes.
 func (d Directory) storeUnverifiedEmail(ctx context.Context, r realm.Name, name string, attributes map[string][]string) (map[string][]string, error) {
-	addresses, given := attributes[identity.AttributeUnverifiedEmail]
-	if !given {
+	addresses, ok := attributes[identity.AttributeUnverifiedEmail]
+	if !ok {
 		return attributes, nil
 	}
 	record, err := d.markerRecord(ctx, r, name)
@@ -21,7 +22,7 @@ func (d Directory) storeUnverifiedEmail(ctx context.Context, r realm.Name, name 
 	}
 	others := maps.Clone(attributes)
 	delete(others, identity.AttributeUnverifiedEmail)
-	_, err = d.Local.users.UpdateIdentity(ctx, identity.Strangers, record.Name, setUnverifiedEmail(addresses))
+	_, err = d.Local.users.UpdateIdentity(ctx, identity.PseudoRealm, record.Name, setUnverifiedEmail(addresses))
 	return others, err
 }
 

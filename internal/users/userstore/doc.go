@@ -1,7 +1,7 @@
-// Package userstore logs in the users that the replicated token store holds.
+// Package userstore authenticates the users in the replicated store.
 //
-// [Embedded] is their identity.Repository. It never says by time whether a user exists,
-// and takes a permit of the store for each guess where a realm locks accounts. [Hashing]
-// is where all passwords of a member are hashed, as many at a time as there are cores.
-// [ByRealm] sends the realms whose users are in a directory there.
+// [Embedded] is the identity.Repository for those users. It enforces account lockout by reserving a
+// permit for each guess, applies a rate limit per IP address, and does not reveal through response
+// times whether a user exists. [HashPool] is the worker pool for all password hashing on a member.
+// [ByRealm] routes realms that use an LDAP directory to that [Directory].
 package userstore

@@ -22,12 +22,12 @@ func TestDirectoryProve(t *testing.T) {
 	}{
 		{"demo", "User", identity.Match},
 		{"demo", "Other", identity.Mismatch},
-		{"inactive", "User", identity.Barred},
+		{"inactive", "User", identity.MatchButLocked},
 		{"nobody", "User", identity.Unknown},
 	} {
-		mark := identity.Mark{byte(n + 1)}
+		mark := identity.Digest{byte(n + 1)}
 		guess := identity.Guess{Journey: mark, Key: mark, Until: time.Now().Add(time.Minute), Authenticator: identity.TOTPAuthenticator}
-		verdict, who, err := d.Prove(t.Context(), "/alpha", c.user, guess, func(_ context.Context, who identity.Identity) (bool, error) {
+		verdict, who, err := d.AuthenticateFactor(t.Context(), "/alpha", c.user, guess, func(_ context.Context, who identity.Identity) (bool, error) {
 			return slices.Contains(who.Attributes["sn"], c.surname), nil
 		})
 		if err != nil || verdict != c.want || (who.Name == "") != (c.want == identity.Unknown) {
@@ -40,9 +40,9 @@ func TestDirectoryProve(t *testing.T) {
 func TestDirectoryMarkerOutlastsTheClusterSecret(t *testing.T) {
 	store, entries := userstoretest.New(), userstoretest.Directory{Repository: newEmbedded(t, EmbeddedConfig{Users: userstoretest.New(identity.Identity{Name: "demo"})})}
 	withKey := func(key string) Directory {
-		return Directory{LDAP: entries, Local: newEmbedded(t, EmbeddedConfig{Users: store, Names: []byte(key)})}
+		return Directory{LDAP: entries, Local: newEmbedded(t, EmbeddedConfig{Users: store, NameKey: []byte(key)})}
 	}
-	if err := withKey("old").moveMarker(t.Context(), realm.Root, "demo", identity.Revocation{}.Next(time.Now(), identity.Mark{}, false)); err != nil {
+	if err := withKey("old").moveMarker(t.Context(), realm.Root, "demo", identity.Revocation{}.Next(time.Now(), identity.Digest{}, false)); err != nil {
 		t.Fatal(err)
 	}
 	for in, want := range map[realm.Name]bool{realm.Root: true, "/other": false} {

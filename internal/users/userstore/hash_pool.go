@@ -15,107 +15,105 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// HashingConfig sets up a Hashing.
-type HashingConfig struct {
-	// Workers is how many hashes are computed at the same time. Zero means
-	// GOMAXPROCS: hashing uses a whole core each. Each may hold as much memory
-	// as password.MaxCost allows, 19 MiB at the default parameters.
+// HashPoolConfig configures a HashPool.
+type HashPoolConfig struct {
+	// Workers is the number of hashes computed concurrently. Zero means GOMAXPROCS, since each hash
+	// uses a whole core. A hash needs 19 MiB with the default parameters, and at most the memory
+	// that password.MaxCost allows.
 	Workers int
-	// Queue is how many callers may wait for a worker. Zero means 64 for each
-	// worker.
+	// Queue is the number of callers that may wait for a worker. Zero means 64 per worker.
 	Queue int
-	// Argon2 computes argon2. The zero value means password.Crypto.
+	// Argon2 is the Argon2 implementation. Nil means password.StandardArgon2.
 	Argon2 password.Argon2
-	// Params are what new hashes are made with. The zero value means
+	// Params are the Argon2id parameters for new hashes. The zero value means
 	// password.DefaultParams.
 	Params password.Params
-	// Rand gives the salts. Required; it must allow concurrent use, as
-	// crypto/rand.Reader does.
+	// Rand is the source of salts. It is required and must be safe for concurrent use, like
+	// crypto/rand.Reader.
 	Rand io.Reader
 }
 
-// Hashing is where all password hashing of a member happens: a fixed number of
-// hashes at a time and a bounded queue before them. So a flood of logins takes
-// neither more memory nor more cores than the operator set, and whoever cannot be
-// served soon is refused before any work is done: when the queue is full, or so long
-// that the caller's deadline would pass in it, by what hashes took lately. A hash is
-// computed on its caller's goroutine, once it is the caller's turn.
+// HashPool limits all password hashing on a member to a fixed number of concurrent hashes, with a
+// bounded queue. A flood of logins therefore cannot use more memory or cores than configured. The
+// pool applies backpressure by rejecting a caller up front if the queue is full, or if recent hash
+// times predict that its deadline would pass while it waits. Each hash runs on its caller's
+// goroutine.
 //
-// Who goes on with a journey comes before all who begin one with the same request
-// (zero-page logins): a journey in progress waits for those of its kind at most,
-// and takes the place of the last newcomer in a full queue. Among themselves both
-// are served in the order in which they came.
-type Hashing struct {
-	params  password.Params
-	rand    io.Reader
-	queue   int
-	workers int
-	argon2  password.Argon2
+// Logins in progress have priority over new logins that send a password in their first request
+// (zero-page logins). If the queue is full, a login in progress evicts the most recent new login.
+// Each priority is served in FIFO order.
+type HashPool struct {
+	params    password.Params
+	rand      io.Reader
+	maxQueued int
+	workers   int
+	argon2    password.Argon2
 
-	mu      sync.Mutex
-	idle    *sync.Cond   // signalled when Busy falls
-	waiting [2]list.List // of *hashTurn by rank, the oldest first
-	done    *company     // who waits for others after the hash; nil: nobody
-	closed  bool
-	counts  HashingMetrics
-	usual   telemetry.Histogram
+	mu            sync.Mutex
+	idle          *sync.Cond   // signaled when the number of busy workers drops
+	waiting       [2]list.List // one FIFO queue of *hashWaiter per priority
+	batch         *batch       // callers that have finished hashing and wait to resume together, or nil
+	closed        bool
+	metrics       HashPoolMetrics
+	verifyLatency telemetry.Histogram
 }
 
-// HashingMetrics is what a Hashing has done so far, and does now.
-type HashingMetrics struct {
-	Workers int // hashes that may be computed at a time
-	Queue   int // size of the queue
+// HashPoolMetrics holds the gauges and counters of a HashPool.
+type HashPoolMetrics struct {
+	Workers int // maximum number of concurrent hashes
+	Queue   int // capacity of the queue
 	Busy    int // hashes being computed now
 	Waiting int // callers in the queue now
 
-	// Newcomers are those of Waiting who began their journey with this request.
-	Newcomers int
+	// WaitingNewLogins is the number of queued callers with low priority (see WithNewLogin).
+	WaitingNewLogins int
 
-	Done      uint64        // hashes computed, one for each Verify and Make that ran
-	Refused   uint64        // callers turned away by a full or too slow queue, or put out of it
-	Abandoned uint64        // callers whose context ended while they waited
-	Waited    time.Duration // time that served callers spent in the queue, in sum
-	Worked    time.Duration // time spent hashing, in sum
-	Each      time.Duration // time that a hash takes, on average of the last ones
+	Done            uint64        // calls of Verify, Hash and Wrap that computed a hash
+	Refused         uint64        // callers rejected by a full or slow queue, or evicted from it
+	Abandoned       uint64        // callers whose context ended while they waited
+	WaitTime        time.Duration // total time that served callers spent in the queue
+	HashTime        time.Duration // total time spent hashing
+	AverageHashTime time.Duration // exponential moving average of the time per hash
 
-	// Usual is how long checks took, their wait included, of passwords with a hash as Make gives
-	// them: the same work at all members, whoever logs in where.
-	Usual telemetry.Snapshot
+	// VerifyLatency is a histogram of password verification times, including queueing. It excludes
+	// hashes that need a rehash, so that members can be compared regardless of which users they
+	// serve.
+	VerifyLatency telemetry.Snapshot
 }
 
-// hashTurn is a caller's place in the queue. ready is closed when it is the
-// caller's turn or, with err set, when it will never be.
-type hashTurn struct {
+// hashWaiter is a caller in the queue. ready is closed when the caller gets a worker, or when it is
+// rejected, in which case err is set.
+type hashWaiter struct {
 	ready chan struct{}
 	err   error
 }
 
-// Ranks of callers, the first comes first.
+// The queue priorities. Logins in progress have high priority, and new logins have low priority.
 const (
-	begun = iota
-	newcomer
+	highPriority = iota
+	lowPriority
 )
 
-type newcomerKey struct{}
+type newLoginKey struct{}
 
-// AsNewcomer marks the work of a request that began its journey: whoever goes on with one
-// comes first.
-func AsNewcomer(ctx context.Context) context.Context {
-	return context.WithValue(ctx, newcomerKey{}, true)
+// WithNewLogin marks ctx as belonging to the request that starts a login. Its hashes get a lower
+// priority than those of logins in progress.
+func WithNewLogin(ctx context.Context) context.Context {
+	return context.WithValue(ctx, newLoginKey{}, true)
 }
 
-// IsNewcomer reports whether work has that mark.
-func IsNewcomer(ctx context.Context) bool { return ctx.Value(newcomerKey{}) != nil }
+// IsNewLogin reports whether ctx was marked by WithNewLogin.
+func IsNewLogin(ctx context.Context) bool { return ctx.Value(newLoginKey{}) != nil }
 
-func rankOf(ctx context.Context) int {
-	if IsNewcomer(ctx) {
-		return newcomer
+func priorityOf(ctx context.Context) int {
+	if IsNewLogin(ctx) {
+		return lowPriority
 	}
-	return begun
+	return highPriority
 }
 
-// NewHashing makes a pool. Close refuses further work.
-func NewHashing(c HashingConfig) (*Hashing, error) {
+// NewHashPool validates the configuration, applies its defaults and returns a pool.
+func NewHashPool(c HashPoolConfig) (*HashPool, error) {
 	if c.Workers < 0 || c.Queue < 0 {
 		return nil, fmt.Errorf("hashing: %d workers and a queue of %d: neither may be negative", c.Workers, c.Queue)
 	}
@@ -135,210 +133,215 @@ func NewHashing(c HashingConfig) (*Hashing, error) {
 		return nil, fmt.Errorf("hashing: %w", err)
 	}
 	if c.Argon2 == nil {
-		c.Argon2 = password.Crypto{}
+		c.Argon2 = password.StandardArgon2{}
 	}
-	h := &Hashing{params: c.Params, rand: c.Rand, queue: c.Queue, workers: c.Workers, argon2: c.Argon2}
-	h.idle = sync.NewCond(&h.mu)
-	return h, nil
+	p := &HashPool{params: c.Params, rand: c.Rand, maxQueued: c.Queue, workers: c.Workers, argon2: c.Argon2}
+	p.idle = sync.NewCond(&p.mu)
+	return p, nil
 }
 
-// Params are what Make hashes with.
-func (h *Hashing) Params() password.Params { return h.params }
+// Params returns the Argon2id parameters for new hashes.
+func (p *HashPool) Params() password.Params { return p.params }
 
-// Verify is password.Verify in turn. Beside its errors there are
-// identity.ErrOverloaded when the queue is too long, identity.ErrUnavailable after
-// Close, and ctx's own; all three mean that nothing is known of the password.
-// What password.Prepare refuses takes no place in the queue.
-func (h *Hashing) Verify(ctx context.Context, hash identity.Hash, secret identity.Secret) (bool, error) {
+// Verify waits for a free worker and reports whether the password matches the hash. In addition to
+// the errors of password.Verify, it returns identity.ErrOverloaded if the queue is too long,
+// identity.ErrUnavailable after Close, or ctx's error. These three mean that the password was not
+// checked. An invalid password or hash is rejected without queueing.
+func (p *HashPool) Verify(ctx context.Context, hash identity.Hash, secret identity.Secret) (bool, error) {
 	verification, err := password.Prepare(hash, secret)
 	if err != nil {
 		return false, err
 	}
 	var ok bool
-	asked := time.Now()
-	if refused := h.do(ctx, func() { ok, err = verification.Run(ctx, h.argon2) }); refused != nil {
-		return false, refused
+	start := time.Now()
+	if poolErr := p.do(ctx, func() { ok, err = verification.Run(ctx, p.argon2) }); poolErr != nil {
+		return false, poolErr
 	}
-	if !password.Outdated(hash, h.params) {
-		h.usual.Observe(time.Since(asked))
+	if !password.NeedsRehash(hash, p.params) {
+		p.verifyLatency.Observe(time.Since(start))
 	}
 	return ok, err
 }
 
-// Make is password.Make in turn, with the pool's parameters and random
-// source. It is refused as Verify is.
-func (h *Hashing) Make(ctx context.Context, secret identity.Secret) (identity.Hash, error) {
+// Hash waits for a free worker and hashes a password with the pool's parameters. Like Verify, it
+// fails if the pool is overloaded or closed.
+func (p *HashPool) Hash(ctx context.Context, secret identity.Secret) (identity.Hash, error) {
 	var hash identity.Hash
 	var err error
-	if refused := h.do(ctx, func() { hash, err = password.MakeBy(ctx, h.argon2, secret, h.params, h.rand) }); refused != nil {
-		return "", refused
+	if poolErr := p.do(ctx, func() { hash, err = password.HashWith(ctx, p.argon2, secret, p.params, p.rand) }); poolErr != nil {
+		return "", poolErr
 	}
 	return hash, err
 }
 
-// Wrap is password.Wrap in turn. It is refused as Verify is; a hash that is not weak takes
-// no place in the queue.
-func (h *Hashing) Wrap(ctx context.Context, hash identity.Hash) (wrapped identity.Hash, err error) {
-	if !password.Weak(hash) {
+// Wrap waits for a free worker and strengthens a weak hash with password.Wrap. Other hashes are
+// returned unchanged without queueing. Like Verify, it fails if the pool is overloaded or closed.
+func (p *HashPool) Wrap(ctx context.Context, hash identity.Hash) (wrapped identity.Hash, err error) {
+	if !password.IsWeak(hash) {
 		return hash, nil
 	}
-	if refused := h.do(ctx, func() { wrapped, err = password.Wrap(ctx, h.argon2, hash, h.params, h.rand) }); refused != nil {
-		return "", refused
+	if poolErr := p.do(ctx, func() { wrapped, err = password.Wrap(ctx, p.argon2, hash, p.params, p.rand) }); poolErr != nil {
+		return "", poolErr
 	}
 	return wrapped, err
 }
 
-// do runs run when it is its turn; it returns an error when that is not waited
-// for. A hash that has begun is computed to its end.
-func (h *Hashing) do(ctx context.Context, run func()) error {
+// do waits for a free worker and then calls run on the caller's goroutine. It returns an error only
+// if run was not called. A hash that has started is never interrupted.
+func (p *HashPool) do(ctx context.Context, run func()) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("hash a password: %w", context.Cause(ctx))
 	}
 	queued := time.Now()
-	if err := h.begin(ctx); err != nil {
+	if err := p.acquireWorker(ctx); err != nil {
 		return err
 	}
-	begun := time.Now()
+	started := time.Now()
 	defer func() {
-		h.finish(begun.Sub(queued), time.Since(begun))
-		h.part()
+		p.finishHash(started.Sub(queued), time.Since(started))
+		p.waitForBatch()
 	}()
 	run()
 	return nil
 }
 
-// begin waits for the caller's turn.
-func (h *Hashing) begin(ctx context.Context) error {
-	rank := rankOf(ctx)
-	queue := &h.waiting[rank]
-	h.mu.Lock()
+// acquireWorker waits for a free worker. It returns identity.ErrOverloaded if the queue is full or
+// too slow for ctx's deadline, or if the caller is evicted.
+func (p *HashPool) acquireWorker(ctx context.Context) error {
+	priority := priorityOf(ctx)
+	queue := &p.waiting[priority]
+	p.mu.Lock()
 	switch {
-	case h.closed:
-		h.mu.Unlock()
+	case p.closed:
+		p.mu.Unlock()
 		return fmt.Errorf("hash a password: %w", identity.ErrUnavailable)
-	case h.counts.Busy < h.workers:
-		h.counts.Busy++
-		h.mu.Unlock()
+	case p.metrics.Busy < p.workers:
+		p.metrics.Busy++
+		p.mu.Unlock()
 		return nil
-	case h.late(ctx, rank), h.full() && (rank == newcomer || !h.putOut()):
-		h.counts.Refused++
-		h.mu.Unlock()
+	case p.wouldMissDeadline(ctx, priority), p.isQueueFull() && (priority == lowPriority || !p.evictNewLogin()):
+		p.metrics.Refused++
+		p.mu.Unlock()
 		return identity.ErrOverloaded
 	}
-	turn := &hashTurn{ready: make(chan struct{})}
-	place := queue.PushBack(turn)
-	h.mu.Unlock()
+	waiter := &hashWaiter{ready: make(chan struct{})}
+	elem := queue.PushBack(waiter)
+	p.mu.Unlock()
 	select {
-	case <-turn.ready:
-		return turn.err
+	case <-waiter.ready:
+		return waiter.err
 	case <-ctx.Done():
-		if !h.abandon(queue, place) {
-			<-turn.ready // it came at the same moment: pass it on
-			if turn.err == nil {
-				h.pass()
+		if !p.abandon(queue, elem) {
+			<-waiter.ready // the waiter was dequeued just as ctx ended, so release any worker that it got
+			if waiter.err == nil {
+				p.releaseWorker()
 			}
 		}
 		return fmt.Errorf("hash a password: %w", context.Cause(ctx))
 	}
 }
 
-// late reports whether a caller's deadline will pass before its turn comes. It is
-// called with the lock held, as are full and putOut.
-func (h *Hashing) late(ctx context.Context, rank int) bool {
+// wouldMissDeadline reports whether ctx's deadline is expected to pass before a caller with this
+// priority gets a worker. p.mu must be held.
+func (p *HashPool) wouldMissDeadline(ctx context.Context, priority int) bool {
 	deadline, ok := ctx.Deadline()
-	ahead := h.waiting[begun].Len()
-	if rank == newcomer {
-		ahead += h.waiting[newcomer].Len()
+	ahead := p.waiting[highPriority].Len()
+	if priority == lowPriority {
+		ahead += p.waiting[lowPriority].Len()
 	}
-	return ok && time.Until(deadline) < time.Duration(ahead)*h.counts.Each/time.Duration(h.workers)
+	return ok && time.Until(deadline) < time.Duration(ahead)*p.metrics.AverageHashTime/time.Duration(p.workers)
 }
 
-func (h *Hashing) full() bool {
-	return h.waiting[begun].Len()+h.waiting[newcomer].Len() >= h.queue
+// isQueueFull reports whether the queue has reached its capacity. p.mu must be held.
+func (p *HashPool) isQueueFull() bool {
+	return p.waiting[highPriority].Len()+p.waiting[lowPriority].Len() >= p.maxQueued
 }
 
-// putOut refuses the newcomer who came last; false when none waits.
-func (h *Hashing) putOut() bool {
-	queue := &h.waiting[newcomer]
-	place := queue.Back()
-	if place == nil {
+// evictNewLogin rejects the most recently queued low-priority caller, and reports whether there was
+// one. p.mu must be held.
+func (p *HashPool) evictNewLogin() bool {
+	queue := &p.waiting[lowPriority]
+	elem := queue.Back()
+	if elem == nil {
 		return false
 	}
-	h.counts.Refused++
-	turn := queue.Remove(place).(*hashTurn)
-	turn.err = identity.ErrOverloaded
-	close(turn.ready)
+	p.metrics.Refused++
+	waiter := queue.Remove(elem).(*hashWaiter)
+	waiter.err = identity.ErrOverloaded
+	close(waiter.ready)
 	return true
 }
 
-// abandon takes a caller out of its queue; false when it is no longer in it.
-func (h *Hashing) abandon(queue *list.List, place *list.Element) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.counts.Abandoned++
+// abandon removes a canceled caller from its queue. It returns false if the caller had already been
+// dequeued.
+func (p *HashPool) abandon(queue *list.List, elem *list.Element) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.metrics.Abandoned++
 	before := queue.Len()
-	queue.Remove(place)
+	queue.Remove(elem)
 	return queue.Len() < before
 }
 
-// lately is how many hashes Each is about.
-const lately = 16
+// averageWindow is roughly how many recent hashes AverageHashTime reflects.
+const averageWindow = 16
 
-// finish counts a hash and gives the turn to the next caller.
-func (h *Hashing) finish(waited, worked time.Duration) {
-	h.mu.Lock()
-	h.counts.Done++
-	h.counts.Waited += waited
-	h.counts.Worked += worked
-	if h.counts.Each == 0 {
-		h.counts.Each = worked
+// finishHash records the metrics of a completed hash and releases its worker.
+func (p *HashPool) finishHash(waitTime, hashTime time.Duration) {
+	p.mu.Lock()
+	p.metrics.Done++
+	p.metrics.WaitTime += waitTime
+	p.metrics.HashTime += hashTime
+	if p.metrics.AverageHashTime == 0 {
+		p.metrics.AverageHashTime = hashTime
 	}
-	h.counts.Each += (worked - h.counts.Each) / lately
-	h.mu.Unlock()
-	h.pass()
+	p.metrics.AverageHashTime += (hashTime - p.metrics.AverageHashTime) / averageWindow
+	p.mu.Unlock()
+	p.releaseWorker()
 }
 
-// pass gives a turn that has ended to the next caller, if one waits.
-func (h *Hashing) pass() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for rank := range h.waiting {
-		queue := &h.waiting[rank]
-		if place := queue.Front(); place != nil {
-			close(queue.Remove(place).(*hashTurn).ready)
+// releaseWorker hands the caller's worker to the next waiter in priority order, or marks it as idle
+// if the queue is empty.
+func (p *HashPool) releaseWorker() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for priority := range p.waiting {
+		queue := &p.waiting[priority]
+		if elem := queue.Front(); elem != nil {
+			close(queue.Remove(elem).(*hashWaiter).ready)
 			return
 		}
 	}
-	h.counts.Busy--
-	h.idle.Signal()
+	p.metrics.Busy--
+	p.idle.Signal()
 }
 
-// Metrics tells what the pool has done and does.
-func (h *Hashing) Metrics() HashingMetrics {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	m := h.counts
-	m.Workers, m.Queue, m.Newcomers = h.workers, h.queue, h.waiting[newcomer].Len()
-	m.Waiting = h.waiting[begun].Len() + m.Newcomers
-	m.Usual = h.usual.Snapshot()
+// Metrics returns a snapshot of the pool's gauges and counters.
+func (p *HashPool) Metrics() HashPoolMetrics {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	m := p.metrics
+	m.Workers, m.Queue, m.WaitingNewLogins = p.workers, p.maxQueued, p.waiting[lowPriority].Len()
+	m.Waiting = p.waiting[highPriority].Len() + m.WaitingNewLogins
+	m.VerifyLatency = p.verifyLatency.Snapshot()
 	return m
 }
 
-// Close refuses whoever waits with identity.ErrUnavailable and waits for the
-// hashes that are being computed. It may be called again.
-func (h *Hashing) Close() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.closed = true
-	for rank := range h.waiting {
-		queue := &h.waiting[rank]
-		for place := queue.Front(); place != nil; place = queue.Front() {
-			turn := queue.Remove(place).(*hashTurn)
-			turn.err = fmt.Errorf("hash a password: %w", identity.ErrUnavailable)
-			close(turn.ready)
+// Close rejects waiting and future callers with identity.ErrUnavailable, and waits for running
+// hashes to finish. It is idempotent.
+func (p *HashPool) Close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.closed = true
+	for priority := range p.waiting {
+		queue := &p.waiting[priority]
+		for elem := queue.Front(); elem != nil; elem = queue.Front() {
+			waiter := queue.Remove(elem).(*hashWaiter)
+			waiter.err = fmt.Errorf("hash a password: %w", identity.ErrUnavailable)
+			close(waiter.ready)
 		}
 	}
-	for h.counts.Busy > 0 {
-		h.idle.Wait()
+	for p.metrics.Busy > 0 {
+		p.idle.Wait()
 	}
 }

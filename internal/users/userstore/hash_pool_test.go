@@ -20,7 +20,7 @@ import (
 // cheap are parameters for tests that count hashes and do not weigh them.
 func cheap() password.Params { return password.Params{Memory: 8, Time: 1, Threads: 1} }
 
-func newHashing(tb testing.TB, c HashingConfig) *Hashing {
+func newHashing(tb testing.TB, c HashPoolConfig) *HashPool {
 	tb.Helper()
 	if c.Rand == nil {
 		c.Rand = rand.Reader
@@ -28,7 +28,7 @@ func newHashing(tb testing.TB, c HashingConfig) *Hashing {
 	if c.Params == (password.Params{}) {
 		c.Params = cheap()
 	}
-	h, err := NewHashing(c)
+	h, err := NewHashPool(c)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -50,8 +50,8 @@ func (g *gate) Read(p []byte) (int, error) {
 }
 
 func TestHashingMakesAndVerifies(t *testing.T) {
-	h := newHashing(t, HashingConfig{Params: password.Params{Memory: 16, Time: 1, Threads: 1}})
-	hash, err := h.Make(t.Context(), "secret")
+	h := newHashing(t, HashPoolConfig{Params: password.Params{Memory: 16, Time: 1, Threads: 1}})
+	hash, err := h.Hash(t.Context(), "secret")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,27 +63,27 @@ func TestHashingMakesAndVerifies(t *testing.T) {
 	if _, err := h.Verify(t.Context(), "{SSHA}xyz", "secret"); !errors.Is(err, password.ErrHash) {
 		t.Errorf("Verify of an unknown hash: %v", err)
 	}
-	weaker, err := password.Make("secret", password.Params{Memory: 8, Time: 1, Threads: 1}, rand.Reader)
+	weaker, err := password.Hash("secret", password.Params{Memory: 8, Time: 1, Threads: 1}, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if ok, err := h.Verify(t.Context(), weaker, "secret"); err != nil || !ok {
 		t.Errorf("Verify of another system's hash = %t, %v", ok, err)
 	}
-	if m := h.Metrics(); m.Done != 4 || m.Usual.Count() != 2 || m.Busy != 0 || m.Waiting != 0 || m.Worked <= 0 {
+	if m := h.Metrics(); m.Done != 4 || m.VerifyLatency.Count() != 2 || m.Busy != 0 || m.Waiting != 0 || m.HashTime <= 0 {
 		t.Errorf("metrics %+v", m)
 	}
 }
 
 func TestNewHashingRefuses(t *testing.T) {
-	for name, c := range map[string]HashingConfig{
+	for name, c := range map[string]HashPoolConfig{
 		"no random source": {},
 		"workers":          {Rand: rand.Reader, Workers: -1},
 		"queue":            {Rand: rand.Reader, Queue: -1},
 		"parameters":       {Rand: rand.Reader, Params: password.Params{Memory: 1 << 30, Time: 1, Threads: 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if h, err := NewHashing(c); err == nil {
+			if h, err := NewHashPool(c); err == nil {
 				h.Close()
 				t.Fatal("no error")
 			}
@@ -97,7 +97,7 @@ func TestNewHashingRefuses(t *testing.T) {
 func TestHashingQueueIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
-		h := newHashing(t, HashingConfig{Workers: 1, Queue: 2, Rand: g})
+		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 2, Rand: g})
 		var order []int
 		var callers sync.WaitGroup
 		for i := range 3 {
@@ -118,7 +118,7 @@ func TestHashingQueueIsBounded(t *testing.T) {
 		if m := h.Metrics(); m.Busy != 1 || m.Waiting != 2 {
 			t.Errorf("metrics %+v", m)
 		}
-		if _, err := h.Make(t.Context(), "secret"); !errors.Is(err, identity.ErrOverloaded) {
+		if _, err := h.Hash(t.Context(), "secret"); !errors.Is(err, identity.ErrOverloaded) {
 			t.Errorf("the fourth caller: %v", err)
 		}
 		g.open <- struct{}{}
@@ -141,7 +141,7 @@ func TestHashingQueueIsBounded(t *testing.T) {
 func TestHashingRanks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
-		h := newHashing(t, HashingConfig{Workers: 1, Queue: 3, Rand: g})
+		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 3, Rand: g})
 		var order []string
 		var callers sync.WaitGroup
 		errs := map[string]error{}
@@ -158,20 +158,20 @@ func TestHashingRanks(t *testing.T) {
 			})
 			synctest.Wait()
 		}
-		fresh := AsNewcomer(t.Context())
+		fresh := WithNewLogin(t.Context())
 		call("working", fresh)
 		<-g.reached
 		call("new one", fresh)
 		call("new two", fresh)
 		call("begun one", t.Context())
 		call("new three", fresh) // the queue is full
-		if m := h.Metrics(); m.Waiting != 3 || m.Newcomers != 2 || m.Refused != 1 {
+		if m := h.Metrics(); m.Waiting != 3 || m.WaitingNewLogins != 2 || m.Refused != 1 {
 			t.Errorf("metrics %+v", m)
 		}
 		call("begun two", t.Context())   // takes the place of new two
 		call("begun three", t.Context()) // and of new one
 		call("begun four", t.Context())  // there is no newcomer left
-		if m := h.Metrics(); m.Waiting != 3 || m.Newcomers != 0 || m.Refused != 4 {
+		if m := h.Metrics(); m.Waiting != 3 || m.WaitingNewLogins != 0 || m.Refused != 4 {
 			t.Errorf("metrics %+v", m)
 		}
 		g.open <- struct{}{}
@@ -196,13 +196,13 @@ func TestHashingRanks(t *testing.T) {
 func TestHashingCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
-		h := newHashing(t, HashingConfig{Workers: 1, Queue: 1, Rand: g})
+		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 1, Rand: g})
 		gone := errors.New("client went away")
 		results := make(chan error, 2)
 		call := func() context.CancelCauseFunc {
 			ctx, cancel := context.WithCancelCause(t.Context())
 			go func() {
-				_, err := h.Make(ctx, "secret")
+				_, err := h.Hash(ctx, "secret")
 				results <- err
 			}()
 			return cancel
@@ -220,7 +220,7 @@ func TestHashingCancel(t *testing.T) {
 			t.Errorf("metrics %+v", m)
 		}
 		cancelRunning(gone)
-		if _, err := h.Make(must(context.WithCancel(t.Context())), "secret"); !errors.Is(err, context.Canceled) {
+		if _, err := h.Hash(must(context.WithCancel(t.Context())), "secret"); !errors.Is(err, context.Canceled) {
 			t.Errorf("caller that was gone before: %v", err)
 		}
 		g.open <- struct{}{}
@@ -243,11 +243,11 @@ func must(ctx context.Context, cancel context.CancelFunc) context.Context {
 func TestHashingClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
-		h := newHashing(t, HashingConfig{Workers: 1, Queue: 1, Rand: g})
+		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 1, Rand: g})
 		running, waiting, closed := make(chan error, 1), make(chan error, 1), make(chan struct{})
-		go func() { _, err := h.Make(t.Context(), "secret"); running <- err }()
+		go func() { _, err := h.Hash(t.Context(), "secret"); running <- err }()
 		<-g.reached
-		go func() { _, err := h.Make(t.Context(), "secret"); waiting <- err }()
+		go func() { _, err := h.Hash(t.Context(), "secret"); waiting <- err }()
 		synctest.Wait()
 		go func() { h.Close(); close(closed) }()
 		if err := <-waiting; !errors.Is(err, identity.ErrUnavailable) {
@@ -264,7 +264,7 @@ func TestHashingClose(t *testing.T) {
 		if err := <-running; err != nil {
 			t.Errorf("running caller: %v", err)
 		}
-		if _, err := h.Make(t.Context(), "secret"); !errors.Is(err, identity.ErrUnavailable) {
+		if _, err := h.Hash(t.Context(), "secret"); !errors.Is(err, identity.ErrUnavailable) {
 			t.Errorf("after Close: %v", err)
 		}
 	})
@@ -274,7 +274,7 @@ func TestHashingClose(t *testing.T) {
 // at once, by the time that hashes took. Newcomers wait for more than others.
 func TestHashingRefusesTheLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newHashing(t, HashingConfig{Workers: 1, Queue: 100})
+		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 100})
 		hash := func(ctx context.Context) error { return h.do(ctx, func() { time.Sleep(3 * time.Second) }) }
 		if err := hash(t.Context()); err != nil {
 			t.Fatal(err)
@@ -282,7 +282,7 @@ func TestHashingRefusesTheLate(t *testing.T) {
 		var callers sync.WaitGroup
 		for range 5 { // one is served, four wait for 12 s
 			callers.Go(func() {
-				if err := hash(AsNewcomer(t.Context())); err != nil {
+				if err := hash(WithNewLogin(t.Context())); err != nil {
 					t.Error(err)
 				}
 			})
@@ -291,14 +291,14 @@ func TestHashingRefusesTheLate(t *testing.T) {
 		begun := time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		if err := hash(AsNewcomer(ctx)); !errors.Is(err, identity.ErrOverloaded) || time.Since(begun) > 0 {
+		if err := hash(WithNewLogin(ctx)); !errors.Is(err, identity.ErrOverloaded) || time.Since(begun) > 0 {
 			t.Errorf("a newcomer after %s: %v", time.Since(begun), err)
 		}
 		if err := hash(ctx); err != nil {
 			t.Errorf("who comes before them: %v", err)
 		}
 		callers.Wait()
-		if m := h.Metrics(); m.Each != 3*time.Second || m.Refused != 1 {
+		if m := h.Metrics(); m.AverageHashTime != 3*time.Second || m.Refused != 1 {
 			t.Errorf("metrics %+v", m)
 		}
 	})
@@ -320,7 +320,7 @@ func TestHashingPartsInCompany(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				h := newHashing(t, HashingConfig{Workers: 1})
+				h := newHashing(t, HashPoolConfig{Workers: 1})
 				begun := time.Now()
 				went := make(chan time.Duration, len(tt.want))
 				for range tt.want {
@@ -345,7 +345,7 @@ func TestHashingPartsInCompany(t *testing.T) {
 // more than these ever work at once and that everybody is served or refused.
 func TestHashingKeepsItsBound(t *testing.T) {
 	const workers, queue, callers = 3, 5, 64
-	h := newHashing(t, HashingConfig{Workers: workers, Queue: queue})
+	h := newHashing(t, HashPoolConfig{Workers: workers, Queue: queue})
 	var mu sync.Mutex
 	var busy, most, served, refused int
 	var all sync.WaitGroup
@@ -384,7 +384,7 @@ func TestHashingKeepsItsBound(t *testing.T) {
 // function: GOMAXPROCS callers, argon2id with the default parameters. Its
 // hashes per second are the yardstick of BenchmarkPool.
 func BenchmarkBareHash(b *testing.B) {
-	hash, err := password.Make("secret", password.DefaultParams(), rand.Reader)
+	hash, err := password.Hash("secret", password.DefaultParams(), rand.Reader)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -403,8 +403,8 @@ func BenchmarkBareHash(b *testing.B) {
 func BenchmarkPool(b *testing.B) {
 	for _, callers := range []int{1, 8, 32} {
 		b.Run(fmt.Sprintf("callers=%dx", callers), func(b *testing.B) {
-			h := newHashing(b, HashingConfig{Params: password.DefaultParams()})
-			hash, err := h.Make(b.Context(), "secret")
+			h := newHashing(b, HashPoolConfig{Params: password.DefaultParams()})
+			hash, err := h.Hash(b.Context(), "secret")
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -425,7 +425,7 @@ func BenchmarkPool(b *testing.B) {
 
 // BenchmarkPoolHandover is the pool's own price: a job that does nothing.
 func BenchmarkPoolHandover(b *testing.B) {
-	h := newHashing(b, HashingConfig{Rand: io.LimitReader(rand.Reader, 0), Queue: 1 << 20})
+	h := newHashing(b, HashPoolConfig{Rand: io.LimitReader(rand.Reader, 0), Queue: 1 << 20})
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {

@@ -16,267 +16,277 @@ import (
 )
 
 const (
-	// maxGuesses is how many checks of a member may wait for a permit: half of
-	// the requests that it works on at a time by default.
-	maxGuesses = 1024
-	// thinking is how long a guess waits while no permit is in use for a check. Logins at members of
-	// release 0.3.0 hold theirs while the user types again.
-	thinking = time.Second
-	// firstLook and longestLook are how long a guess waits before it asks for a
-	// permit again; the time between doubles. One that is given back at this
-	// member is asked for at once.
-	firstLook   = 4 * time.Millisecond
-	longestLook = 128 * time.Millisecond
-	// settleTimeout bounds the wait for the store to take a verdict. A permit
-	// whose verdict it did not take is kept until it expires.
+	// maxPermitWaiters limits how many password checks may wait for a permit on one member. It is
+	// half of the default limit on concurrent requests.
+	maxPermitWaiters = 1024
+	// idlePermitTimeout is how long a password check waits for a permit while none of the user's
+	// permits has a check running. Members of release 0.3.0 hold a permit while the user retypes
+	// the password.
+	idlePermitTimeout = time.Second
+	// minRetryInterval and maxRetryInterval bound the exponential backoff between requests for a
+	// permit. A permit released on this member triggers a retry immediately.
+	minRetryInterval = 4 * time.Millisecond
+	maxRetryInterval = 128 * time.Millisecond
+	// settleTimeout limits the write that stores the result of a password check. If the write
+	// fails, the permit stays reserved until it expires.
 	settleTimeout = 5 * time.Second
 )
 
-// guesses takes permits for password checks under a realm's lockout. Of the
-// guesses at one user's password that find none, one asks the store for the
-// next, and the others stand in line behind it.
-type guesses struct {
-	users    Users
-	rand     io.Reader
-	settling sync.WaitGroup
+// lockoutGate reserves permits (password attempts) in the store, so that parallel guesses cannot
+// exceed the lockout threshold. Checks that find no free permit wait in a FIFO queue per user, and
+// only the first in each queue polls the store.
+type lockoutGate struct {
+	users         Users
+	rand          io.Reader
+	pendingWrites sync.WaitGroup
 
 	mu      sync.Mutex
-	lines   map[string]*line // by realm and user
+	queues  map[string]*waitQueue // wait queues, keyed by realm and username
 	waiting int
 }
 
-// line are the guesses at one user's password that wait here, the oldest first.
-type line struct {
-	turns []chan struct{} // closed when it is this guess's turn to ask
-	freed chan struct{}   // has room for one
+// waitQueue holds the checks on this member that wait for a permit for one user, oldest first.
+type waitQueue struct {
+	waiters     []chan struct{} // one channel per waiter, closed when that waiter reaches the front
+	permitFreed chan struct{}   // signals the first waiter that a permit was released; capacity 1
 }
 
-// checking is an attempt at a guess, with its permit.
-type checking struct {
-	realm realm.Name
-	user  string
-	guess identity.Guess
-	run   uint64
-	by    time.Time // the check is not begun later
+// permitCheck is one password or code check that requests or holds a permit.
+type permitCheck struct {
+	realm    realm.Name
+	user     string
+	guess    identity.Guess
+	id       uint64
+	deadline time.Time // the check must start before this time, when its permit expires
 }
 
-func (a checking) line() string { return string(a.realm) + "\x00" + identity.Key(a.user) }
+func (pc permitCheck) queueKey() string { return string(pc.realm) + "\x00" + identity.Key(pc.user) }
 
-// settlement returns the change that records the result of the check.
-func (a checking) settlement(verdict identity.Settlement) identity.Settle {
-	settle := identity.Settle{Journey: a.guess.Journey, Run: a.run, Verdict: verdict, Until: a.guess.Until, Place: a.guess.Place}
-	if verdict == identity.Wrong {
-		settle.Count = &identity.CountFailure{At: time.Now(), Policy: a.guess.Policy}
+// settleChange returns the change that records the result of the check in the user's permit.
+func (pc permitCheck) settleChange(result identity.CheckResult) identity.SettlePermit {
+	settle := identity.SettlePermit{Journey: pc.guess.Journey, Run: pc.id, Verdict: result, Until: pc.guess.Until, Place: pc.guess.ClientAddress}
+	if result == identity.Wrong {
+		settle.Count = &identity.CountFailure{At: time.Now(), Policy: pc.guess.Policy}
 	}
 	return settle
 }
 
-// take asks for a permit until it gets one or is told that there will be none.
-// It returns the identity as the permit found it.
-func (g *guesses) take(ctx context.Context, r realm.Name, who identity.Identity, guess identity.Guess) (checking, identity.Permission, identity.Identity, error) {
-	a := checking{realm: r, user: who.Name, guess: guess}
-	// A journey that has a permit already depends on nobody; others do not
-	// overtake those that wait.
-	own := slices.ContainsFunc(who.Permits, func(p identity.Permit) bool { return p.Journey == guess.Journey })
-	if own || !g.anyWaiting(a.line()) {
-		if p, now, err := g.try(ctx, &a); err != nil || p != identity.Full {
-			return a, p, now, err
+// acquirePermit reserves a password attempt for a user, and waits in the user's queue while all
+// permits are taken. It returns the outcome of the reservation and the identity as stored at that
+// time. It returns identity.ErrOverloaded if too many checks are waiting or the permits are held by
+// idle logins.
+func (g *lockoutGate) acquirePermit(ctx context.Context, r realm.Name, user identity.Identity, guess identity.Guess) (permitCheck, identity.ReserveResult, identity.Identity, error) {
+	pc := permitCheck{realm: r, user: user.Name, guess: guess}
+	// A login that already holds a permit bypasses the queue. Other logins must not overtake
+	// waiting checks.
+	holdsPermit := slices.ContainsFunc(user.Permits, func(p identity.Permit) bool { return p.Journey == guess.Journey })
+	if holdsPermit || !g.hasWaiters(pc.queueKey()) {
+		if p, current, err := g.tryReserve(ctx, &pc); err != nil || p != identity.PermitsExhausted {
+			return pc, p, current, err
 		}
 	}
-	l, turn, err := g.join(a.line())
+	queue, turn, err := g.enqueue(pc.queueKey())
 	if err != nil {
-		return a, identity.Full, who, err
+		return pc, identity.PermitsExhausted, user, err
 	}
-	defer g.leave(a.line(), l, turn)
-	busy := time.Now()
+	defer g.dequeue(pc.queueKey(), queue, turn)
+	lastBusy := time.Now()
 	select {
 	case <-turn:
 	case <-ctx.Done():
-		return a, identity.Full, who, tooLong(ctx)
+		return pc, identity.PermitsExhausted, user, permitWaitError(ctx)
 	}
-	for look := firstLook; ; look = min(2*look, longestLook) {
-		p, now, err := g.try(ctx, &a)
-		if err != nil || p != identity.Full {
-			return a, p, now, err
+	for interval := minRetryInterval; ; interval = min(2*interval, maxRetryInterval) {
+		p, current, err := g.tryReserve(ctx, &pc)
+		if err != nil || p != identity.PermitsExhausted {
+			return pc, p, current, err
 		}
-		if slices.ContainsFunc(now.Permits, func(p identity.Permit) bool { return p.Run != 0 }) {
-			busy = time.Now()
-		} else if time.Since(busy) > thinking {
-			return a, p, now, identity.ErrOverloaded
+		if slices.ContainsFunc(current.Permits, func(p identity.Permit) bool { return p.CheckID != 0 }) {
+			lastBusy = time.Now()
+		} else if time.Since(lastBusy) > idlePermitTimeout {
+			return pc, p, current, identity.ErrOverloaded
 		}
-		timer := time.NewTimer(look/2 + time.Duration(a.run%uint64(look))) //nolint:gosec // look is positive
+		timer := time.NewTimer(interval/2 + time.Duration(pc.id%uint64(interval))) //nolint:gosec // the retry interval is positive
 		select {
-		case <-l.freed:
-			look = firstLook
+		case <-queue.permitFreed:
+			interval = minRetryInterval
 		case <-timer.C:
 		case <-ctx.Done():
 		}
 		timer.Stop()
 		if ctx.Err() != nil {
-			return a, identity.Full, now, tooLong(ctx)
+			return pc, identity.PermitsExhausted, current, permitWaitError(ctx)
 		}
 	}
 }
 
-func tooLong(ctx context.Context) error {
+func permitWaitError(ctx context.Context) error {
 	return fmt.Errorf("wait for a password check: %w", context.Cause(ctx))
 }
 
-// try asks the store once. Each attempt is a run of its own.
-func (g *guesses) try(ctx context.Context, a *checking) (identity.Permission, identity.Identity, error) {
+// tryReserve makes one request to the store for a permit. It gives pc a new random ID and a new
+// deadline.
+func (g *lockoutGate) tryReserve(ctx context.Context, pc *permitCheck) (identity.ReserveResult, identity.Identity, error) {
 	var random [8]byte
 	if _, err := io.ReadFull(g.rand, random[:]); err != nil {
-		return identity.Full, identity.Identity{}, fmt.Errorf("generate password check ID: %w", err)
+		return identity.PermitsExhausted, identity.Identity{}, fmt.Errorf("generate password check ID: %w", err)
 	}
-	a.run = binary.BigEndian.Uint64(random[:]) | 1
+	pc.id = binary.BigEndian.Uint64(random[:]) | 1
 	at := time.Now()
-	a.by = at.Add(identity.CheckTime)
-	reserve := identity.Reserve{Journey: a.guess.Journey, Attempt: a.guess.Attempt, Run: a.run, At: at, Policy: a.guess.Policy, Place: a.guess.Place}
-	now, err := g.users.UpdateIdentity(ctx, a.realm, a.user, identity.Once{Key: a.guess.Key, Until: a.guess.Until, Change: reserve})
-	if down, ok := errors.AsType[*unavailable.Error](err); ok && down.Unknown {
-		g.report(ctx, *a, identity.Undone) // there may be a permit by now
+	pc.deadline = at.Add(identity.PermitTTL)
+	reserve := identity.ReservePermit{Journey: pc.guess.Journey, Attempt: pc.guess.Attempt, Run: pc.id, At: at, Policy: pc.guess.Policy, Place: pc.guess.ClientAddress}
+	current, err := g.users.UpdateIdentity(ctx, pc.realm, pc.user, identity.Once{Key: pc.guess.Key, Until: pc.guess.Until, Change: reserve})
+	if unavailableErr, ok := errors.AsType[*unavailable.Error](err); ok && unavailableErr.Unknown {
+		g.settleAsync(ctx, *pc, identity.NotChecked) // the failed write may still have reserved a permit, so release it
 	}
 	if err != nil {
-		return identity.Full, now, err
+		return identity.PermitsExhausted, current, err
 	}
-	return reserve.Permission(now), now, nil
+	return reserve.Result(current), current, nil
 }
 
-// settled is what the store made of a verdict.
-type settled struct {
-	now identity.Identity
-	err error
+// settleResult is the store's response to recording the result of a check.
+type settleResult struct {
+	user identity.Identity
+	err  error
 }
 
-// settle tells the store what an attempt found, and returns what is stored then.
-func (g *guesses) settle(ctx context.Context, a checking, verdict identity.Settlement) (identity.Identity, error) {
+// settle records the result of a password check in the store, and returns the updated identity. If
+// ctx ends first, the write continues in the background.
+func (g *lockoutGate) settle(ctx context.Context, pc permitCheck, result identity.CheckResult) (identity.Identity, error) {
 	select {
-	case s := <-g.report(ctx, a, verdict):
-		return s.now, s.err
+	case s := <-g.settleAsync(ctx, pc, result):
+		return s.user, s.err
 	case <-ctx.Done():
-		return identity.Identity{}, tooLong(ctx)
+		return identity.Identity{}, permitWaitError(ctx)
 	}
 }
 
-// report is settle for who does not wait. It goes on when the request has ended: nobody else
-// knows.
-func (g *guesses) report(ctx context.Context, a checking, verdict identity.Settlement) <-chan settled {
-	done := make(chan settled, 1)
-	g.settling.Go(func() {
+// settleAsync records the result of a password check in the background, and returns a channel for
+// the store's response. The write is not canceled with ctx, because no other request knows the
+// result.
+func (g *lockoutGate) settleAsync(ctx context.Context, pc permitCheck, result identity.CheckResult) <-chan settleResult {
+	done := make(chan settleResult, 1)
+	g.pendingWrites.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleTimeout)
 		defer cancel()
-		settle := a.settlement(verdict)
-		now, err := g.users.UpdateIdentity(ctx, a.realm, a.user, identity.Once{Key: a.guess.Key, Until: a.guess.Until, Change: settle})
-		if err == nil && verdict == identity.Wrong && !settle.Counted(now) { // the leader runs release 0.3.0
-			key := a.guess.Key
-			key[0]++ // the guess's own key is taken
-			count := identity.CountFailure{At: settle.Count.At, Policy: a.guess.Policy, Journey: a.guess.Journey}
-			now, err = g.users.UpdateIdentity(ctx, a.realm, a.user, identity.Once{Key: key, Until: a.guess.Until, Change: count})
+		settle := pc.settleChange(result)
+		current, err := g.users.UpdateIdentity(ctx, pc.realm, pc.user, identity.Once{Key: pc.guess.Key, Until: pc.guess.Until, Change: settle})
+		if err == nil && result == identity.Wrong && !settle.WasCounted(current) { // a leader of release 0.3.0 did not count the failure, so count it separately
+			key := pc.guess.Key
+			key[0]++ // derive a second idempotency key, because the first write used the guess's key
+			count := identity.CountFailure{At: settle.Count.At, Policy: pc.guess.Policy, Journey: pc.guess.Journey}
+			current, err = g.users.UpdateIdentity(ctx, pc.realm, pc.user, identity.Once{Key: key, Until: pc.guess.Until, Change: count})
 		}
-		g.freed(a.line())
-		done <- settled{now, err}
+		g.notifyPermitFreed(pc.queueKey())
+		done <- settleResult{current, err}
 	})
 	return done
 }
 
-// freed has the first in a line ask at once: there is a permit.
-func (g *guesses) freed(name string) {
+// notifyPermitFreed wakes the first check in a user's wait queue, so that it requests the released
+// permit immediately.
+func (g *lockoutGate) notifyPermitFreed(key string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if l := g.lines[name]; l != nil {
+	if queue := g.queues[key]; queue != nil {
 		select {
-		case l.freed <- struct{}{}:
+		case queue.permitFreed <- struct{}{}:
 		default:
 		}
 	}
 }
 
-func (g *guesses) anyWaiting(name string) bool {
+func (g *lockoutGate) hasWaiters(key string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.lines[name] != nil
+	return g.queues[key] != nil
 }
 
-// join takes the last place in a line.
-func (g *guesses) join(name string) (*line, chan struct{}, error) {
+// enqueue adds a waiter to a user's queue. The returned channel is closed when the waiter reaches
+// the front. It returns identity.ErrOverloaded if maxPermitWaiters checks are already waiting.
+func (g *lockoutGate) enqueue(key string) (*waitQueue, chan struct{}, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.waiting >= maxGuesses {
+	if g.waiting >= maxPermitWaiters {
 		return nil, nil, identity.ErrOverloaded
 	}
 	g.waiting++
-	l := g.lines[name]
-	if l == nil {
-		l = &line{freed: make(chan struct{}, 1)}
-		g.lines[name] = l
+	queue := g.queues[key]
+	if queue == nil {
+		queue = &waitQueue{permitFreed: make(chan struct{}, 1)}
+		g.queues[key] = queue
 	}
 	turn := make(chan struct{})
-	if l.turns = append(l.turns, turn); len(l.turns) == 1 {
+	if queue.waiters = append(queue.waiters, turn); len(queue.waiters) == 1 {
 		close(turn)
 	}
-	return l, turn, nil
+	return queue, turn, nil
 }
 
-// leave gives a place up; the next in line has its turn.
-func (g *guesses) leave(name string, l *line, turn chan struct{}) {
+// dequeue removes a waiter from a user's queue. If the waiter was at the front, it wakes the next
+// one.
+func (g *lockoutGate) dequeue(key string, queue *waitQueue, turn chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.waiting--
-	at := slices.Index(l.turns, turn)
-	l.turns = slices.Delete(l.turns, at, at+1)
+	index := slices.Index(queue.waiters, turn)
+	queue.waiters = slices.Delete(queue.waiters, index, index+1)
 	switch {
-	case len(l.turns) == 0:
-		delete(g.lines, name)
-	case at == 0:
-		close(l.turns[0])
+	case len(queue.waiters) == 0:
+		delete(g.queues, key)
+	case index == 0:
+		close(queue.waiters[0])
 	}
 }
 
-// guarded is a check that waits for its permit.
-func (e *Embedded) guarded(ctx context.Context, r realm.Name, who identity.Identity, check identity.Check, guess identity.Guess) (identity.Verdict, identity.Identity, error) {
-	a, permission, now, err := e.guesses.take(ctx, r, who, guess)
-	if errors.Is(err, identity.ErrNotFound) { // deleted meanwhile, or a member of an earlier release leads
+// checkWithPermit verifies a credential under a lockout policy: it reserves an attempt, calls
+// check, and records the result. For a locked account it calls check with the zero Identity, so
+// that the response takes the usual time.
+func (e *Embedded) checkWithPermit(ctx context.Context, r realm.Name, user identity.Identity, check identity.CheckFunc, guess identity.Guess) (identity.Verdict, identity.Identity, error) {
+	pc, reserved, current, err := e.lockout.acquirePermit(ctx, r, user, guess)
+	if errors.Is(err, identity.ErrNotFound) { // the user was just deleted, or the leader runs an older release
 		_, err := check(ctx, identity.Identity{})
-		return identity.Mismatch, who, err
+		return identity.Mismatch, user, err
 	}
 	switch {
 	case err != nil:
 		return identity.Mismatch, identity.Identity{}, err
-	case permission == identity.Known:
-		return mismatch(who), who, nil
-	case permission == identity.Refused:
+	case reserved == identity.KnownWrong:
+		return mismatchVerdict(user), user, nil
+	case reserved == identity.PermitRefused:
 		_, err := check(ctx, identity.Identity{})
-		return identity.Locked, now, err
+		return identity.Locked, current, err
 	}
-	turn, cancel := context.WithDeadline(ctx, a.by)
-	ok, err := check(turn, now)
+	checkCtx, cancel := context.WithDeadline(ctx, pc.deadline)
+	ok, err := check(checkCtx, current)
 	cancel()
-	if err != nil { // nothing was computed
-		_, _ = e.guesses.settle(ctx, a, identity.Undone) // at worst the permit is kept until it expires
+	if err != nil { // the credential was not checked, so release the permit without counting a failure
+		_, _ = e.lockout.settle(ctx, pc, identity.NotChecked) // if this write fails, the permit stays reserved until it expires
 		return identity.Mismatch, identity.Identity{}, err
 	}
 	e.checked.Add(1)
-	if ok && guess.Defer != nil && now.Failures == (identity.Failures{}) { // so the release changes nothing that the login reads
-		guess.Defer(identity.Release{Realm: r, User: a.user, Settle: a.settlement(identity.Right), Done: func(stored bool) {
+	if ok && guess.Defer != nil && current.Failures == (identity.Failures{}) { // with no failures stored, deferring the release changes nothing that the login reads
+		guess.Defer(identity.Release{Realm: r, User: pc.user, Settle: pc.settleChange(identity.Correct), Done: func(stored bool) {
 			if stored {
-				e.guesses.freed(a.line())
+				e.lockout.notifyPermitFreed(pc.queueKey())
 			} else {
-				e.guesses.report(ctx, a, identity.Right)
+				e.lockout.settleAsync(ctx, pc, identity.Correct)
 			}
 		}})
-		return identity.Match, now, nil
+		return identity.Match, current, nil
 	}
-	verdict, settlement := mismatch(now), identity.Wrong
+	verdict, result := mismatchVerdict(current), identity.Wrong
 	if ok {
-		verdict, settlement = identity.Match, identity.Right
+		verdict, result = identity.Match, identity.Correct
 	}
-	if stored, err := e.guesses.settle(ctx, a, settlement); err == nil {
-		now = stored
+	if stored, err := e.lockout.settle(ctx, pc, result); err == nil {
+		current = stored
 	} else if ctx.Err() != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	if ok && now.Locked(time.Now()) {
-		verdict = identity.Barred
+	if ok && current.Locked(time.Now()) {
+		verdict = identity.MatchButLocked
 	}
-	return verdict, now, nil
+	return verdict, current, nil
 }

@@ -25,14 +25,14 @@ func newGuessers(t *testing.T, members int) *guessers {
 	t.Helper()
 	g := &guessers{store: userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})}
 	for range members {
-		g.members = append(g.members, newEmbedded(t, EmbeddedConfig{Users: g.store, Hashing: newHashing(t, HashingConfig{Workers: 1, Queue: 4096})}))
+		g.members = append(g.members, newEmbedded(t, EmbeddedConfig{Users: g.store, HashPool: newHashing(t, HashPoolConfig{Workers: 1, Queue: 4096})}))
 	}
 	return g
 }
 
 // login checks the password of "demo" on behalf of the nth login.
 func (g *guessers) login(ctx context.Context, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, error) {
-	mark := identity.Mark{1, byte(n >> 8), byte(n)}
+	mark := identity.Digest{1, byte(n >> 8), byte(n)}
 	guess := identity.Guess{
 		Journey: mark, Key: mark, Attempt: identity.Attempt{Step: 1, Answers: mark},
 		Until: time.Now().Add(5 * time.Minute), Policy: lockout, Authenticator: identity.PasswordAuthenticator,
@@ -56,14 +56,14 @@ func limited(failures int) realm.Lockout {
 // gives a right password, is not.
 func TestManyNamesFromOnePlace(t *testing.T) {
 	g := newGuessers(t, 1)
-	g.store.Set(identity.Identity{Name: "known", Hash: hashOf(t, horse), Known: []string{"203.0.113.7"}})
+	g.store.Set(identity.Identity{Name: "known", Hash: hashOf(t, horse), KnownAddresses: []string{"203.0.113.7"}})
 	try := func(user string, password identity.Secret, place string, n int) (identity.Verdict, error) {
-		guess := identity.Guess{Journey: identity.Mark{byte(n >> 8), byte(n)}, Policy: limited(5), Place: place, Until: time.Now().Add(time.Minute)}
+		guess := identity.Guess{Journey: identity.Digest{byte(n >> 8), byte(n)}, Policy: limited(5), ClientAddress: place, Until: time.Now().Add(time.Minute)}
 		guess.Key = guess.Journey
 		verdict, _, err := g.members[0].Authenticate(t.Context(), "/", user, password, guess)
 		return verdict, err
 	}
-	for n := range atOnce {
+	for n := range rateLimitBurst {
 		if verdict, err := try("demo", horse, "203.0.113.7", 2*n); err != nil || verdict != identity.Match {
 			t.Fatalf("right password %d: %d, %v", n, verdict, err)
 		}
@@ -94,25 +94,25 @@ func TestRateLimitReservesAttemptsForLoginsInProgress(t *testing.T) {
 		e, n := newEmbedded(t, EmbeddedConfig{Users: store}), 0
 		try := func(ctx context.Context, user string) (identity.Verdict, error) {
 			n++
-			login := identity.Mark{byte(n)}
-			guess := identity.Guess{Journey: login, Key: login, Policy: limited(5), Place: "203.0.113.7", Until: time.Now().Add(time.Minute)}
+			login := identity.Digest{byte(n)}
+			guess := identity.Guess{Journey: login, Key: login, Policy: limited(5), ClientAddress: "203.0.113.7", Until: time.Now().Add(time.Minute)}
 			verdict, _, err := e.Authenticate(ctx, "/", user, horse, guess)
 			return verdict, err
 		}
 		checked := 0
 		flood := func(ctx context.Context) {
-			for range atOnce {
+			for range rateLimitBurst {
 				if _, err := try(ctx, fmt.Sprint("nobody", n)); err == nil {
 					checked++
 				}
 			}
 		}
-		flood(AsNewcomer(t.Context()))
+		flood(WithNewLogin(t.Context()))
 		if verdict, err := try(t.Context(), "demo"); err != nil || verdict != identity.Match {
 			t.Errorf("login in progress after a flood of header logins: verdict %d, error %v", verdict, err)
 		}
-		if flood(t.Context()); checked != atOnce {
-			t.Errorf("%d wrong passwords were checked, want %d", checked, atOnce)
+		if flood(t.Context()); checked != rateLimitBurst {
+			t.Errorf("%d wrong passwords were checked, want %d", checked, rateLimitBurst)
 		}
 	})
 }
@@ -140,17 +140,17 @@ func TestRefusalsTakeTheSameTime(t *testing.T) {
 // TestPlacesAreBounded: a place is forgotten once it has nothing left, and beyond the limit
 // none is counted.
 func TestPlacesAreBounded(t *testing.T) {
-	p, now := places{settled: map[string]time.Time{}}, time.Now()
-	for n := range maxPlaces + 10 {
-		if !p.take(fmt.Sprint(n), false, now) {
+	p, now := addressRateLimiter{drainedAt: map[string]time.Time{}}, time.Now()
+	for n := range maxTrackedAddresses + 10 {
+		if !p.allow(fmt.Sprint(n), false, now) {
 			t.Fatalf("place %d is refused", n)
 		}
 	}
-	if len(p.settled) != maxPlaces {
-		t.Errorf("%d places", len(p.settled))
+	if len(p.drainedAt) != maxTrackedAddresses {
+		t.Errorf("%d places", len(p.drainedAt))
 	}
-	if now = now.Add(time.Minute); !p.take("later", false, now) || len(p.settled) != 1 {
-		t.Errorf("%d places after a minute", len(p.settled))
+	if now = now.Add(time.Minute); !p.allow("later", false, now) || len(p.drainedAt) != 1 {
+		t.Errorf("%d places after a minute", len(p.drainedAt))
 	}
 }
 
@@ -160,7 +160,7 @@ func TestAGuessWaitsForItsRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGuessers(t, 1)
 		policy := limited(1)
-		hold := identity.Reserve{Journey: identity.Mark{9}, Run: 9, At: time.Now(), Policy: policy}
+		hold := identity.ReservePermit{Journey: identity.Digest{9}, Run: 9, At: time.Now(), Policy: policy}
 		if _, err := g.store.UpdateIdentity(t.Context(), "/", "demo", hold); err != nil {
 			t.Fatal(err)
 		}
@@ -176,8 +176,8 @@ func TestAGuessWaitsForItsRequest(t *testing.T) {
 		}
 		all.Wait()
 		e := g.members[0]
-		if len(e.guesses.lines) != 0 || e.guesses.waiting != 0 || g.checked() != 0 {
-			t.Errorf("%d lines with %d guesses are left, after %d checks", len(e.guesses.lines), e.guesses.waiting, g.checked())
+		if len(e.lockout.queues) != 0 || e.lockout.waiting != 0 || g.checked() != 0 {
+			t.Errorf("%d lines with %d guesses are left, after %d checks", len(e.lockout.queues), e.lockout.waiting, g.checked())
 		}
 		all.Go(func() {
 			if verdict, err := g.login(t.Context(), 5, horse, policy); err != nil || verdict != identity.Match {
@@ -185,7 +185,7 @@ func TestAGuessWaitsForItsRequest(t *testing.T) {
 			}
 		})
 		synctest.Wait()
-		settle := identity.Settle{Journey: identity.Mark{9}, Run: 9, Verdict: identity.Right}
+		settle := identity.SettlePermit{Journey: identity.Digest{9}, Run: 9, Verdict: identity.Correct}
 		if _, err := g.store.UpdateIdentity(t.Context(), "/", "demo", settle); err != nil {
 			t.Fatal(err)
 		}
@@ -199,8 +199,8 @@ func TestAGuessDoesNotWaitForPeople(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGuessers(t, 1)
 		policy := limited(1)
-		hold := identity.Reserve{Journey: identity.Mark{9}, Run: 9, At: time.Now(), Policy: policy}
-		for _, c := range []identity.Change{hold, identity.Settle{Journey: identity.Mark{9}, Run: 9, Verdict: identity.Wrong, Until: time.Now().Add(time.Hour)}} {
+		hold := identity.ReservePermit{Journey: identity.Digest{9}, Run: 9, At: time.Now(), Policy: policy}
+		for _, c := range []identity.Change{hold, identity.SettlePermit{Journey: identity.Digest{9}, Run: 9, Verdict: identity.Wrong, Until: time.Now().Add(time.Hour)}} {
 			if _, err := g.store.UpdateIdentity(t.Context(), "/", "demo", c); err != nil {
 				t.Fatal(err)
 			}
@@ -215,7 +215,7 @@ func TestAGuessDoesNotWaitForPeople(t *testing.T) {
 			})
 		}
 		all.Wait()
-		if took := time.Since(begun); took > 2*thinking {
+		if took := time.Since(begun); took > 2*idlePermitTimeout {
 			t.Errorf("it took %v", took)
 		}
 	})
@@ -224,7 +224,7 @@ func TestAGuessDoesNotWaitForPeople(t *testing.T) {
 // A full hashing pool has computed nothing, so the permit is given back.
 func TestARefusedCheckGivesItsPermitBack(t *testing.T) {
 	g := newGuessers(t, 1)
-	g.members[0].hashing.Close()
+	g.members[0].hashPool.Close()
 	if _, err := g.login(t.Context(), 1, horse, limited(3)); !errors.Is(err, identity.ErrUnavailable) {
 		t.Errorf("with the pool closed: %v", err)
 	}
@@ -239,7 +239,7 @@ type lostReplies struct{ *userstoretest.Users }
 func (l lostReplies) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	now, err := l.Users.UpdateIdentity(ctx, r, name, c)
 	if once, ok := c.(identity.Once); ok {
-		if _, ok := once.Change.(identity.Reserve); ok {
+		if _, ok := once.Change.(identity.ReservePermit); ok {
 			<-ctx.Done()
 			return identity.Identity{}, &unavailable.Error{Reason: "no answer", Unknown: true}
 		}
@@ -254,7 +254,7 @@ func TestAnUnheardPermitIsGivenBack(t *testing.T) {
 		e := newEmbedded(t, EmbeddedConfig{Users: lostReplies{store}})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		guess := identity.Guess{Journey: identity.Mark{1}, Key: identity.Mark{1}, Until: time.Now().Add(time.Hour), Policy: limited(1)}
+		guess := identity.Guess{Journey: identity.Digest{1}, Key: identity.Digest{1}, Until: time.Now().Add(time.Hour), Policy: limited(1)}
 		begun := time.Now()
 		if _, _, err := e.Authenticate(ctx, "/", "demo", horse, guess); err == nil {
 			t.Error("a guess without a permit was checked")
@@ -282,7 +282,7 @@ func TestNobodyWaitsToGiveAPermitBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEmbedded(t, EmbeddedConfig{Users: silent{userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})}})
 		defer e.Close()
-		guess := identity.Guess{Journey: identity.Mark{1}, Key: identity.Mark{1}, Until: time.Now().Add(time.Hour), Policy: limited(1)}
+		guess := identity.Guess{Journey: identity.Digest{1}, Key: identity.Digest{1}, Until: time.Now().Add(time.Hour), Policy: limited(1)}
 		begun := time.Now()
 		if _, _, err := e.Authenticate(t.Context(), "/", "demo", horse, guess); err == nil {
 			t.Error("a guess without a permit was checked")

@@ -9,59 +9,65 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// A place (identity.PlaceOf) may give atOnce wrong passwords, whoever they are for, and then
-// one more each time again has passed. Right ones cost nothing.
+// Each client address (identity.RateLimitKey) may submit rateLimitBurst wrong passwords, across all
+// users, and then one per rateLimitInterval. Correct passwords are not counted.
 const (
-	atOnce    = 100
-	again     = 10 * time.Second
-	maxPlaces = 1 << 16
+	rateLimitBurst      = 100
+	rateLimitInterval   = 10 * time.Second
+	maxTrackedAddresses = 1 << 16
 )
 
-// reservedAttempts is the part of atOnce that only logins in progress can use. Without it, a flood of
-// header logins (AsNewcomer) would shut out the other users of the same IP address.
+// reservedAttempts is the part of rateLimitBurst that only logins in progress can use. Without it,
+// a flood of zero-page logins (see WithNewLogin) would block the other users of the same IP
+// address.
 const reservedAttempts = 30
 
-var errPlace = fmt.Errorf("too many wrong passwords from this IP address: %w", identity.ErrOverloaded)
+var errRateLimited = fmt.Errorf("too many wrong passwords from this IP address: %w", identity.ErrOverloaded)
 
-// places counts the wrong passwords that this member was given, by where they come from.
-type places struct {
+// addressRateLimiter is a rate limit on wrong passwords per client address, which slows down
+// password spraying. It uses the generic cell rate algorithm (GCRA), and each member counts
+// separately.
+type addressRateLimiter struct {
 	mu sync.Mutex
-	// settled is when nothing is left of a place's wrong passwords.
-	settled map[string]time.Time
+	// drainedAt holds the time at which each address has its full burst available again (GCRA's
+	// theoretical arrival time).
+	drainedAt map[string]time.Time
 }
 
-// take reports whether the rate limit allows a password check, and if so counts the password as wrong
-// until giveBack. A new login cannot use the reserved attempts.
-func (p *places) take(place string, newLogin bool, now time.Time) bool {
-	limit := atOnce * again
+// allow reports whether the rate limit permits a password check from an address. If so, it counts
+// the password as wrong until refund is called. A new login cannot use the reservedAttempts.
+func (l *addressRateLimiter) allow(address string, newLogin bool, now time.Time) bool {
+	limit := rateLimitBurst * rateLimitInterval
 	if newLogin {
-		limit -= reservedAttempts * again
+		limit -= reservedAttempts * rateLimitInterval
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	settled := later(p.settled[place], now)
-	if settled.Sub(now) > limit-again {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	drainedAt := maxTime(l.drainedAt[address], now)
+	if drainedAt.Sub(now) > limit-rateLimitInterval {
 		return false
 	}
-	if _, known := p.settled[place]; !known && len(p.settled) >= maxPlaces {
-		maps.DeleteFunc(p.settled, func(_ string, settled time.Time) bool { return !now.Before(settled) })
-		if len(p.settled) >= maxPlaces {
-			return true // uncounted: names have limits of their own
+	if _, known := l.drainedAt[address]; !known && len(l.drainedAt) >= maxTrackedAddresses {
+		maps.DeleteFunc(l.drainedAt, func(_ string, drainedAt time.Time) bool { return !now.Before(drainedAt) })
+		if len(l.drainedAt) >= maxTrackedAddresses {
+			return true // the table is full, so allow the attempt uncounted; account lockout still applies
 		}
 	}
-	p.settled[place] = settled.Add(again)
+	l.drainedAt[address] = drainedAt.Add(rateLimitInterval)
 	return true
 }
 
-func (p *places) giveBack(place string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if settled, counted := p.settled[place]; counted {
-		p.settled[place] = settled.Add(-again)
+// refund returns the attempt that allow counted, after the password turned out to be correct or was
+// not checked.
+func (l *addressRateLimiter) refund(address string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if drainedAt, counted := l.drainedAt[address]; counted {
+		l.drainedAt[address] = drainedAt.Add(-rateLimitInterval)
 	}
 }
 
-func later(a, b time.Time) time.Time {
+func maxTime(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
 	}

@@ -14,200 +14,205 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// Users is the replicated store as far as logins need it. All methods may be
-// called concurrently. Names compare by identity.Key. Errors are those of
-// identity.Repository.
+// Users is the part of the replicated store that this package needs. Its methods are safe for
+// concurrent use, compare names by identity.Key, and return the errors of identity.Repository.
 type Users interface {
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 	SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error)
-	// UpdateIdentity returns when the change is durable on a majority.
+	// UpdateIdentity applies a change, and returns once it is durable on a quorum of members.
 	UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error)
-	// PutIdentity stores an identity as a whole. With createOnly it fails when there
-	// is one of this name.
+	// PutIdentity creates or overwrites a whole identity. With createOnly, it fails if the name
+	// already exists.
 	PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) error
 }
 
-// EmbeddedConfig sets up an Embedded.
+// EmbeddedConfig configures an Embedded repository.
 type EmbeddedConfig struct {
-	Users   Users    // required
-	Hashing *Hashing // required; the caller closes it
-	// Rand makes the password of the decoy, and numbers password checks.
-	// Required; it must allow concurrent use.
+	Users    Users     // the store that holds the users; required
+	HashPool *HashPool // required; the caller must close the pool
+	// Rand generates the decoy hash and the IDs of password checks. It is required and must be safe
+	// for concurrent use.
 	Rand io.Reader
-	// Names is a key that all members have, by which names that no user has are told apart.
-	Names []byte
-	// Rehash stores a new hash with the pool's parameters after a login whose
-	// stored hash is weaker (password.Outdated): other systems can read imported hashes only
-	// as long as they stay, and the first login of such a user costs a second hash and a
-	// write.
+	// NameKey is the HMAC key from which the names of failure counters for unknown usernames and
+	// one-time codes are derived. All members must use the same key.
+	NameKey []byte
+	// Rehash replaces a weaker stored hash (see password.NeedsRehash) after a successful login.
+	// That login costs a second hash and a write, and the system that the hash was imported from
+	// may be unable to read the new hash.
 	Rehash bool
-	// Mark is what an identity keeps of an imported hash that is replaced, to know it again;
-	// nil: nothing.
-	Mark func(identity.Hash) identity.Mark
+	// DigestImportedHash computes the digest by which an imported hash is recognized after it has
+	// been replaced. If it is nil, no digest is stored.
+	DigestImportedHash func(identity.Hash) identity.Digest
 }
 
-// Embedded is the identity.Repository over the member's own replicated store.
+// Embedded is the identity.Repository for users in the replicated store.
 //
-// Every check of a password costs one hash, whether the user exists, has a
-// password, or is locked. For users without a hash that is a decoy with the
-// pool's parameters. Once a hash of another cost was checked here, every refusal takes as
-// long as one by the slowest of these, until the process ends.
+// To prevent username enumeration by timing, every password check costs one hash, even if the user
+// is unknown, locked or has no password. In those cases it verifies a decoy hash with the pool's
+// parameters. Once this process has checked a hash that needs a rehash, it delays every failed
+// check to match the slowest such hash.
 type Embedded struct {
-	users   Users
-	hashing *Hashing
-	rehash  bool
-	mark    func(identity.Hash) identity.Mark
-	decoy   identity.Hash
-	// decoyNoted is true once slowest includes the cost of the decoy.
-	decoyNoted atomic.Bool
-	names      []byte
-	guesses    guesses
-	places     places
-	slowest    atomic.Int64 // nanoseconds that each refusal takes at least
+	users              Users
+	hashPool           *HashPool
+	rehash             bool
+	digestImportedHash func(identity.Hash) identity.Digest
+	decoy              identity.Hash
+	// decoyCostRecorded is true once minFailureTime includes the cost of the decoy hash.
+	decoyCostRecorded atomic.Bool
+	nameKey           []byte
+	lockout           lockoutGate
+	rateLimiter       addressRateLimiter
+	minFailureTime    atomic.Int64 // minimum duration of a failed password check, in nanoseconds
 
 	rehashed, notRehashed, unusable, checked atomic.Uint64
 }
 
-// EmbeddedMetrics counts what happens beside the verdicts.
+// EmbeddedMetrics holds the counters of an Embedded repository.
 type EmbeddedMetrics struct {
-	Rehashed    uint64 // logins that left a stronger hash
-	NotRehashed uint64 // logins whose rehash was refused by pool or store
-	Unusable    uint64 // checks against a stored hash that cannot be verified
-	Checked     uint64 // checks of a user's password that had a permit
+	Rehashed    uint64 // logins that upgraded the stored hash
+	NotRehashed uint64 // logins whose hash upgrade failed in the pool or the store
+	Unusable    uint64 // checks against a stored hash that is invalid or too expensive
+	Checked     uint64 // password and code checks completed under a lockout permit
 }
 
 var _ identity.Repository = (*Embedded)(nil)
 
-// NewEmbedded makes a repository.
+// NewEmbedded returns a repository for the users in c.Users, or an error if a required field is
+// missing.
 func NewEmbedded(c EmbeddedConfig) (*Embedded, error) {
-	if c.Users == nil || c.Hashing == nil || c.Rand == nil {
+	if c.Users == nil || c.HashPool == nil || c.Rand == nil {
 		return nil, errors.New("embedded repository: users, hashing and a random source are required")
 	}
-	decoy, err := password.Decoy(c.Hashing.Params(), c.Rand)
+	decoy, err := password.Decoy(c.HashPool.Params(), c.Rand)
 	if err != nil {
 		return nil, fmt.Errorf("embedded repository: %w", err)
 	}
 	return &Embedded{
-		users: c.Users, hashing: c.Hashing, rehash: c.Rehash, mark: c.Mark, decoy: decoy, names: c.Names,
-		guesses: guesses{users: c.Users, rand: c.Rand, lines: map[string]*line{}},
-		places:  places{settled: map[string]time.Time{}},
+		users: c.Users, hashPool: c.HashPool, rehash: c.Rehash, digestImportedHash: c.DigestImportedHash, decoy: decoy, nameKey: c.NameKey,
+		lockout:     lockoutGate{users: c.Users, rand: c.Rand, queues: map[string]*waitQueue{}},
+		rateLimiter: addressRateLimiter{drainedAt: map[string]time.Time{}},
 	}, nil
 }
 
-// Close waits until the store knows what came of the last password checks. None may begin
-// any more.
-func (e *Embedded) Close() { e.guesses.settling.Wait() }
+// Close waits for background writes of password check results. No new checks may start once Close
+// is called.
+func (e *Embedded) Close() { e.lockout.pendingWrites.Wait() }
 
 // Lookup finds a user by name.
 func (e *Embedded) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	if !possible(name) {
+	if !isPossibleName(name) {
 		return identity.Identity{}, identity.ErrNotFound
 	}
 	return e.users.Identity(ctx, r, name)
 }
 
-// Search finds the one user whose attribute has value.
+// Search finds the single user whose attribute has the value.
 func (e *Embedded) Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
 	return e.users.SearchIdentity(ctx, r, attribute, value)
 }
 
-// Update applies a change. A failure is counted for a name that no user has as well; what
-// comes back then has no name.
+// Update applies a change to a user and returns the result. identity.CountFailure also succeeds for
+// an unknown username, and then returns an identity without a name.
 func (e *Embedded) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	who, err := identity.Identity{}, identity.ErrNotFound
-	if possible(name) {
-		who, err = e.users.UpdateIdentity(ctx, r, name, c)
+	user, err := identity.Identity{}, identity.ErrNotFound
+	if isPossibleName(name) {
+		user, err = e.users.UpdateIdentity(ctx, r, name, c)
 	}
 	if errors.Is(err, identity.ErrNotFound) {
-		return e.countStranger(ctx, r, name, c)
+		return e.countUnknownUserFailure(ctx, r, name, c)
 	}
-	return who, err
+	return user, err
 }
 
-// possible keeps names that no user can have from the store.
-func possible(name string) bool {
-	return len(name) <= identity.MaxName && identity.Key(name) != ""
+// isPossibleName reports whether a user could have this name. It saves store lookups for blank and
+// overlong names.
+func isPossibleName(name string) bool {
+	return len(name) <= identity.MaxNameBytes && identity.Key(name) != ""
 }
 
-// Authenticate checks a password with one hash, and none for a text that no
-// password can be (identity.CheckPassword), whoever the user is. Under a limit
-// it takes a permit first, which costs two writes of the store, and a locked
-// account is Locked after a hash of the decoy. A right password that must be changed is Expired.
+// Authenticate verifies a password. It computes one hash whether or not the user exists, and none
+// if the password fails identity.CheckPassword. Under a lockout policy it also reserves and settles
+// a permit, which costs two store writes, and returns Locked for a locked account after verifying
+// the decoy hash. The verdict is Expired if the password is correct but must be changed.
 func (e *Embedded) Authenticate(ctx context.Context, r realm.Name, name string, secret identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	began := time.Now()
-	verdict, who, err := e.authenticate(ctx, r, name, secret, g)
-	if err == nil && verdict != identity.Match && verdict != identity.Barred {
-		e.holdBack(ctx, began)
+	start := time.Now()
+	verdict, user, err := e.authenticate(ctx, r, name, secret, g)
+	if err == nil && verdict != identity.Match && verdict != identity.MatchButLocked {
+		e.padFailureTime(ctx, start)
 	}
-	if err == nil && verdict == identity.Match && e.rehash && password.Outdated(who.Hash, e.hashing.Params()) {
-		who = e.strengthen(ctx, r, who, secret)
+	if err == nil && verdict == identity.Match && e.rehash && password.NeedsRehash(user.Hash, e.hashPool.Params()) {
+		user = e.upgradeHash(ctx, r, user, secret)
 	}
-	if err == nil && verdict == identity.Match && who.MustChange() {
+	if err == nil && verdict == identity.Match && user.MustChangePassword() {
 		verdict = identity.Expired
 	}
-	return verdict, who, err
+	return verdict, user, err
 }
 
+// authenticate is the core of Authenticate, without the timing padding, the rehash and the check
+// for a forced password change.
 func (e *Embedded) authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	if identity.CheckPassword(password) != nil {
-		g = identity.Guess{} // no hash is computed
+		g = identity.Guess{} // a malformed password is never hashed, so it needs no permit
 	}
-	return e.check(ctx, r, name, g, func(ctx context.Context, who identity.Identity) (bool, error) {
-		return e.verify(ctx, who.Hash, password)
+	return e.lookupAndCheck(ctx, r, name, g, func(ctx context.Context, user identity.Identity) (bool, error) {
+		return e.verifyPassword(ctx, user.Hash, password)
 	})
 }
 
-// check verifies a password, after taking a permit if the realm has a lockout policy.
-func (e *Embedded) check(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.Check) (identity.Verdict, identity.Identity, error) {
-	who, err := e.Lookup(ctx, r, name)
+// lookupAndCheck looks up a user and verifies the password with check. It enforces the lockout
+// policy and the rate limit if the realm has lockout enabled.
+func (e *Embedded) lookupAndCheck(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
+	user, err := e.Lookup(ctx, r, name)
 	unknown := errors.Is(err, identity.ErrNotFound)
 	if err != nil && !unknown {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	if g.Limited() {
-		return e.limited(ctx, r, name, who, unknown, check, g)
+	if g.NeedsPermit() {
+		return e.checkWithLimits(ctx, r, name, user, unknown, check, g)
 	}
-	ok, err := check(ctx, who)
+	ok, err := check(ctx, user)
 	switch {
 	case err != nil:
 		return identity.Mismatch, identity.Identity{}, err
 	case unknown:
 		return identity.Unknown, identity.Identity{}, nil
 	case !ok:
-		return mismatch(who), who, nil
-	case who.Locked(time.Now()):
-		return identity.Barred, who, nil
+		return mismatchVerdict(user), user, nil
+	case user.Locked(time.Now()):
+		return identity.MatchButLocked, user, nil
 	}
-	return identity.Match, who, nil
+	return identity.Match, user, nil
 }
 
-// limited is a check under a realm's lockout: a limit for each name, and one for each place
-// from which people come whom nobody knows there.
-func (e *Embedded) limited(
-	ctx context.Context, r realm.Name, name string, who identity.Identity, unknown bool, check identity.Check, g identity.Guess,
-) (verdict identity.Verdict, now identity.Identity, err error) {
-	if g.Place != "" && !slices.Contains(who.Known, g.Place) {
-		if !e.places.take(g.Place, IsNewcomer(ctx), time.Now()) {
-			return identity.Mismatch, identity.Identity{}, errPlace
+// checkWithLimits verifies a password under account lockout. It also applies the rate limit per
+// client address, unless the user has logged in from that address before.
+func (e *Embedded) checkWithLimits(
+	ctx context.Context, r realm.Name, name string, user identity.Identity, unknown bool, check identity.CheckFunc, g identity.Guess,
+) (verdict identity.Verdict, current identity.Identity, err error) {
+	if g.ClientAddress != "" && !slices.Contains(user.KnownAddresses, g.ClientAddress) {
+		if !e.rateLimiter.allow(g.ClientAddress, IsNewLogin(ctx), time.Now()) {
+			return identity.Mismatch, identity.Identity{}, errRateLimited
 		}
 		defer func() {
-			if err != nil || verdict == identity.Match || verdict == identity.Barred {
-				e.places.giveBack(g.Place)
+			if err != nil || verdict == identity.Match || verdict == identity.MatchButLocked {
+				e.rateLimiter.refund(g.ClientAddress)
 			}
 		}()
 	}
 	if unknown {
-		return e.guardStranger(ctx, r, name, check, g)
+		return e.checkUnknownUser(ctx, r, name, check, g)
 	}
-	return e.guarded(ctx, r, who, check, g)
+	return e.checkWithPermit(ctx, r, user, check, g)
 }
 
-// holdBack waits until a refusal has taken as long as any other.
-func (e *Embedded) holdBack(ctx context.Context, began time.Time) {
-	if e.slowest.Load() == 0 {
+// padFailureTime sleeps until minFailureTime has passed since start, so that the duration of a
+// failed login does not reveal the user's hash type.
+func (e *Embedded) padFailureTime(ctx context.Context, start time.Time) {
+	if e.minFailureTime.Load() == 0 {
 		return
 	}
-	timer := time.NewTimer(time.Until(began.Add(time.Duration(e.slowest.Load()))))
+	timer := time.NewTimer(time.Until(start.Add(time.Duration(e.minFailureTime.Load()))))
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -215,42 +220,44 @@ func (e *Embedded) holdBack(ctx context.Context, began time.Time) {
 	}
 }
 
-// noteCost has refusals take as long as one by hash, if that costs something else than the
-// decoy. What a hash costs is an estimate, which half as much is added to.
-func (e *Embedded) noteCost(hash identity.Hash, secret identity.Secret) {
-	if !password.Outdated(hash, e.hashing.Params()) {
+// recordHashCost raises minFailureTime to cover the verification of an outdated hash and of the
+// decoy hash. The costs are estimates, so it adds a margin of 50%.
+func (e *Embedded) recordHashCost(hash identity.Hash, secret identity.Secret) {
+	if !password.NeedsRehash(hash, e.hashPool.Params()) {
 		return
 	}
 	hashes := []identity.Hash{hash, e.decoy}
-	if e.decoyNoted.Load() {
+	if e.decoyCostRecorded.Load() {
 		hashes = hashes[:1]
 	}
-	defer e.decoyNoted.Store(true)
+	defer e.decoyCostRecorded.Store(true)
 	for _, h := range hashes {
 		if v, err := password.Prepare(h, secret); err == nil {
 			cost := int64(v.Cost().Time * 3 / 2)
-			for was := e.slowest.Load(); cost > was && !e.slowest.CompareAndSwap(was, cost); was = e.slowest.Load() {
+			for previous := e.minFailureTime.Load(); cost > previous && !e.minFailureTime.CompareAndSwap(previous, cost); previous = e.minFailureTime.Load() {
 			}
 		}
 	}
 }
 
-// mismatch is the verdict on a user whose password is another one, or who has none.
-func mismatch(who identity.Identity) identity.Verdict {
-	if who.Hash == "" {
+// mismatchVerdict returns the verdict for a failed password check: Passwordless if the user has no
+// password, and otherwise Mismatch.
+func mismatchVerdict(user identity.Identity) identity.Verdict {
+	if user.Hash == "" {
 		return identity.Passwordless
 	}
 	return identity.Mismatch
 }
 
-// verify computes one hash: hash's own or, where that cannot be, the decoy's.
-func (e *Embedded) verify(ctx context.Context, hash identity.Hash, secret identity.Secret) (bool, error) {
+// verifyPassword reports whether the password matches the hash. If the hash is empty or unusable,
+// it verifies the decoy hash instead, to take the same time, and returns false.
+func (e *Embedded) verifyPassword(ctx context.Context, hash identity.Hash, secret identity.Secret) (bool, error) {
 	if identity.CheckPassword(secret) != nil {
 		return false, nil
 	}
 	if hash != "" {
-		e.noteCost(hash, secret)
-		ok, err := e.hashing.Verify(ctx, hash, secret)
+		e.recordHashCost(hash, secret)
+		ok, err := e.hashPool.Verify(ctx, hash, secret)
 		switch {
 		case errors.Is(err, password.ErrHash), errors.Is(err, password.ErrCost):
 			e.unusable.Add(1)
@@ -258,17 +265,17 @@ func (e *Embedded) verify(ctx context.Context, hash identity.Hash, secret identi
 			return ok, err
 		}
 	}
-	_, err := e.hashing.Verify(ctx, e.decoy, secret)
+	_, err := e.hashPool.Verify(ctx, e.decoy, secret)
 	return false, err
 }
 
-// strengthen replaces an outdated hash. That it could not is no reason to
-// refuse the login.
-func (e *Embedded) strengthen(ctx context.Context, r realm.Name, who identity.Identity, password identity.Secret) identity.Identity {
-	stored, replaced, err := e.replace(ctx, r, who, password)
+// upgradeHash replaces the user's outdated password hash and returns the updated user. If that
+// fails, it returns the user unchanged, so that the login still succeeds.
+func (e *Embedded) upgradeHash(ctx context.Context, r realm.Name, user identity.Identity, password identity.Secret) identity.Identity {
+	stored, replaced, err := e.replaceHash(ctx, r, user, password)
 	if err != nil {
 		e.notRehashed.Add(1)
-		return who
+		return user
 	}
 	if replaced {
 		e.rehashed.Add(1)
@@ -276,22 +283,22 @@ func (e *Embedded) strengthen(ctx context.Context, r realm.Name, who identity.Id
 	return stored
 }
 
-// replace hashes secret and stores that, unless who's hash is no longer the
-// stored one. It returns what is stored then and whether it is the new hash.
-func (e *Embedded) replace(ctx context.Context, r realm.Name, who identity.Identity, secret identity.Secret) (identity.Identity, bool, error) {
-	hash, err := e.hashing.Make(ctx, secret)
+// replaceHash rehashes the password and stores the result, unless the stored hash has changed in
+// the meantime. It returns the stored identity and whether it has the new hash.
+func (e *Embedded) replaceHash(ctx context.Context, r realm.Name, user identity.Identity, secret identity.Secret) (identity.Identity, bool, error) {
+	hash, err := e.hashPool.Hash(ctx, secret)
 	if err != nil {
 		return identity.Identity{}, false, err
 	}
-	change := identity.ReplaceHash{From: who.Hash, To: hash}
-	if e.mark != nil && password.Outdated(who.Hash, e.hashing.Params()) {
-		change.Imported = e.mark(who.Hash)
+	change := identity.ReplaceHash{From: user.Hash, To: hash}
+	if e.digestImportedHash != nil && password.NeedsRehash(user.Hash, e.hashPool.Params()) {
+		change.Imported = e.digestImportedHash(user.Hash)
 	}
-	stored, err := e.users.UpdateIdentity(ctx, r, who.Name, change)
+	stored, err := e.users.UpdateIdentity(ctx, r, user.Name, change)
 	return stored, stored.Hash == hash, err
 }
 
-// Metrics tells what happened beside the verdicts.
+// Metrics returns a snapshot of the repository's counters.
 func (e *Embedded) Metrics() EmbeddedMetrics {
 	return EmbeddedMetrics{
 		Rehashed:    e.rehashed.Load(),

@@ -23,7 +23,7 @@ const (
 
 func hashOf(t *testing.T, secret identity.Secret) identity.Hash {
 	t.Helper()
-	h, err := password.Make(secret, cheap(), rand.Reader)
+	h, err := password.Hash(secret, cheap(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,8 +32,8 @@ func hashOf(t *testing.T, secret identity.Secret) identity.Hash {
 
 func newEmbedded(t *testing.T, c EmbeddedConfig) *Embedded {
 	t.Helper()
-	if c.Hashing == nil {
-		c.Hashing = newHashing(t, HashingConfig{})
+	if c.HashPool == nil {
+		c.HashPool = newHashing(t, HashPoolConfig{})
 	}
 	c.Rand = rand.Reader
 	e, err := NewEmbedded(c)
@@ -71,9 +71,9 @@ func TestEmbeddedAuthenticate(t *testing.T) {
 		"unknown":                     {"nobody", horse, identity.Unknown, 1},
 		"no name":                     {"", horse, identity.Unknown, 1},
 		"name longer than any":        {strings.Repeat("x", 1<<16), horse, identity.Unknown, 1},
-		"inactive, right":             {"inactive", horse, identity.Barred, 1},
+		"inactive, right":             {"inactive", horse, identity.MatchButLocked, 1},
 		"inactive, wrong":             {"inactive", "wrong", identity.Mismatch, 1},
-		"under a lock, right":         {"underlock", horse, identity.Barred, 1},
+		"under a lock, right":         {"underlock", horse, identity.MatchButLocked, 1},
 		"lock is over":                {"lockover", horse, identity.Match, 1},
 		"no hash":                     {"nopassword", horse, identity.Passwordless, 1},
 		"imported, right":             {"imported", horse, identity.Match, 1},
@@ -97,7 +97,7 @@ func TestEmbeddedAuthenticate(t *testing.T) {
 			if (who.Name == "") != (verdict == identity.Unknown) {
 				t.Errorf("verdict %d with identity %q", verdict, who.Name)
 			}
-			if got := e.hashing.Metrics().Done; got != tc.hashes {
+			if got := e.hashPool.Metrics().Done; got != tc.hashes {
 				t.Errorf("%d hashes, want %d", got, tc.hashes)
 			}
 		})
@@ -113,7 +113,7 @@ func TestEmbeddedSaysUnavailable(t *testing.T) {
 		t.Errorf("store away: %v", err)
 	}
 	users.Err = nil
-	e.hashing.Close()
+	e.hashPool.Close()
 	for _, user := range []string{"demo", "nobody"} {
 		if _, _, err := e.Authenticate(t.Context(), realm.Root, user, horse, identity.Guess{}); !errors.Is(err, identity.ErrUnavailable) {
 			t.Errorf("%s, pool closed: %v", user, err)
@@ -185,7 +185,7 @@ func TestRehashKeepsMustChange(t *testing.T) {
 	marked := identity.Identity{Name: "demo", Hash: hashOf(t, horse), Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}}
 	for _, users := range []Users{userstoretest.New(marked), userstoretest.OldLeader{Users: userstoretest.New(marked)}} {
 		e := newEmbedded(t, EmbeddedConfig{Users: users})
-		e.strengthen(t.Context(), realm.Root, marked, horse)
+		e.upgradeHash(t.Context(), realm.Root, marked, horse)
 		if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); err != nil || verdict != identity.Expired {
 			t.Errorf("%T: verdict %d, %v", users, verdict, err)
 		}
@@ -202,7 +202,7 @@ func TestEmbeddedPassesOn(t *testing.T) {
 		t.Errorf("Update = %+v, %v", who, err)
 	}
 	before := users.Lookups
-	for _, name := range []string{"", "  ", strings.Repeat("x", identity.MaxName+1)} {
+	for _, name := range []string{"", "  ", strings.Repeat("x", identity.MaxNameBytes+1)} {
 		if _, err := e.Lookup(t.Context(), realm.Root, name); !errors.Is(err, identity.ErrNotFound) {
 			t.Errorf("Lookup: %v", err)
 		}
@@ -216,12 +216,12 @@ func TestEmbeddedPassesOn(t *testing.T) {
 }
 
 func TestNewEmbeddedRefuses(t *testing.T) {
-	h := newHashing(t, HashingConfig{})
+	h := newHashing(t, HashPoolConfig{})
 	for name, c := range map[string]EmbeddedConfig{
-		"no users":         {Hashing: h, Rand: rand.Reader},
+		"no users":         {HashPool: h, Rand: rand.Reader},
 		"no hashing":       {Users: userstoretest.New(), Rand: rand.Reader},
-		"no random source": {Users: userstoretest.New(), Hashing: h},
-		"no randomness":    {Users: userstoretest.New(), Hashing: h, Rand: iotest.ErrReader(errors.New("dry"))},
+		"no random source": {Users: userstoretest.New(), HashPool: h},
+		"no randomness":    {Users: userstoretest.New(), HashPool: h, Rand: iotest.ErrReader(errors.New("dry"))},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := NewEmbedded(c); err == nil {

@@ -32,7 +32,7 @@ type Sample struct {
 	// lately.
 	ByJourney []logbook.Count
 	Median    *float64
-	Hashing   userstore.HashingMetrics
+	Hashing   userstore.HashPoolMetrics
 	Checks    userstore.EmbeddedMetrics
 	Server    server.Metrics
 	Requests  []server.Requests

@@ -203,7 +203,7 @@ func (s *sequence) answerForm(l *login) request {
 		key := passkeytest.New(byte(s.serial))
 		key.Origin, key.Domain, key.ID = s.server.origin, "127.0.0.1", []byte(s.generateName("credential"))
 		l.enrolling = &device{method: passkey, passkey: key}
-		st.fill(hiddenCallback, key.Make(st.parsePasskeyData()))
+		st.fill(hiddenCallback, key.Register(st.parsePasskeyData()))
 	case promptNewPhone:
 		scanned, post, err := phonetest.Scan(st.find(hiddenCallback).text("value"), s.generateName("phone"))
 		must(s.t, err)
@@ -325,14 +325,14 @@ func (s *sequence) answerPasskey(l *login) request {
 		l.step.fill(hiddenCallback, "unsupported")
 		return request{description: "unsupported"}
 	}
-	l.step.fill(hiddenCallback, d.passkey.Use(l.step.parsePasskeyData()))
+	l.step.fill(hiddenCallback, d.passkey.Authenticate(l.step.parsePasskeyData()))
 	return s.presentDevice(l, d)
 }
 
 func (s *sequence) answerApproval(l *login) request {
 	d := s.chooseDevice(l.by, phone)
 	if d != nil && l.push != nil && !s.wantsRecoveryCode(l, phone) {
-		post, err := d.phone.Answer(l.push.ID, l.push.Message, object{"challengeResponse": l.step.find(hiddenCallback).text("value")})
+		post, err := d.phone.Respond(l.push.ID, l.push.Message, object{"challengeResponse": l.step.find(hiddenCallback).text("value")})
 		if l.push = nil; err == nil { // otherwise the notification was for another phone
 			s.postFromPhone(post)
 			s.unapprovedPushes = 0
@@ -346,8 +346,8 @@ func (s *sequence) answerApproval(l *login) request {
 	return request{description: "use a recovery code"}
 }
 
-func (s *sequence) postFromPhone(post phonetest.Post) {
-	s.server.send(s.t, http.MethodPost, post.URL, http.Header{"Accept-Api-Version": {phonetest.Version}}, post)
+func (s *sequence) postFromPhone(post phonetest.Request) {
+	s.server.send(s.t, http.MethodPost, post.URL, http.Header{"Accept-Api-Version": {phonetest.APIVersion}}, post)
 }
 
 // presentDevice records that a login presents a passkey or a phone.

@@ -1,5 +1,5 @@
-// Package phonetest is a phone for push, as AM's SDKs for Android and iOS make one. It has no code in common with the
-// server, and calls nobody: its callers post what it says.
+// Package phonetest simulates a phone that uses push authentication, like AM's SDKs for Android and
+// iOS. It shares no code with the server and does no I/O: tests send the requests that it builds.
 package phonetest
 
 import (
@@ -14,51 +14,54 @@ import (
 	"strings"
 )
 
-// Phone has one account.
+// Phone is a simulated authenticator app with one registered account.
 type Phone struct {
-	// Address is what its maker's service calls the phone, Mechanism what it calls the account.
+	// Address is the phone's device token at the push service. Mechanism is the phone's ID for the
+	// account.
 	Address, Mechanism string
 	Secret             []byte
-	// Answers is where it posts them.
-	Answers string
+	// ResponseURL is where the phone posts its responses to push messages.
+	ResponseURL string
 }
 
-// Post is a request of a phone, in JSON.
-type Post struct {
+// Request is the URL and JSON body of a POST request that the phone would send.
+type Request struct {
 	URL       string `json:"-"`
 	MessageID string `json:"messageId"`
 	Token     string `json:"jwt"`
 }
 
-// Version is what a phone says in Accept-API-Version.
-const Version = "resource=1.0, protocol=1.0"
+// APIVersion is the value of the Accept-API-Version header that a phone sends.
+const APIVersion = "resource=1.0, protocol=1.0"
 
-// Scan reads a code, as a phone with an address does, and returns what that registers by.
-func Scan(code, address string) (Phone, Post, error) {
-	u, err := url.Parse(code)
+// Scan simulates scanning a registration QR code, given as a pushauth:// URL. It returns the new
+// phone and its registration request.
+func Scan(qrCode, pushAddress string) (Phone, Request, error) {
+	u, err := url.Parse(qrCode)
 	if err != nil || u.Scheme != "pushauth" || u.Host != "push" {
-		return Phone{}, Post{}, errors.New("the code is not one for push")
+		return Phone{}, Request{}, errors.New("the code is not one for push")
 	}
-	told := map[string][]byte{}
+	params := map[string][]byte{}
 	for _, name := range []string{"s", "c", "r", "a", "l", "issuer"} {
-		if told[name], err = base64.RawURLEncoding.DecodeString(u.Query().Get(name)); err != nil || len(told[name]) == 0 {
-			return Phone{}, Post{}, fmt.Errorf("the code has no %s in base64url", name)
+		if params[name], err = base64.RawURLEncoding.DecodeString(u.Query().Get(name)); err != nil || len(params[name]) == 0 {
+			return Phone{}, Request{}, fmt.Errorf("the code has no %s in base64url", name)
 		}
 	}
-	p := Phone{Address: address, Mechanism: "mechanism-of-" + address, Secret: told["s"], Answers: string(told["a"])}
-	return p, Post{URL: string(told["r"]), MessageID: u.Query().Get("m"), Token: p.Sign(map[string]any{
-		"response": p.response(told["c"]), "mechanismUid": p.Mechanism,
-		"deviceId": address, "deviceName": "Pixel", "deviceType": "android", "communicationType": "gcm",
+	p := Phone{Address: pushAddress, Mechanism: "mechanism-of-" + pushAddress, Secret: params["s"], ResponseURL: string(params["a"])}
+	return p, Request{URL: string(params["r"]), MessageID: u.Query().Get("m"), Token: p.Sign(map[string]any{
+		"response": p.challengeResponse(params["c"]), "mechanismUid": p.Mechanism,
+		"deviceId": pushAddress, "deviceName": "Pixel", "deviceType": "android", "communicationType": "gcm",
 	})}, nil
 }
 
-// Read is what a message says, if it is signed for this phone's account.
-func (p Phone) Read(message string) (claims map[string]string, err error) {
-	at := strings.LastIndex(message, ".")
-	if at < 0 || message[at+1:] != base64.RawURLEncoding.EncodeToString(p.sum([]byte(message[:at]))) {
+// VerifyMessage returns the claims of a push message, after checking that it is signed with the
+// phone's secret and addressed to its account.
+func (p Phone) VerifyMessage(message string) (claims map[string]string, err error) {
+	lastDot := strings.LastIndex(message, ".")
+	if lastDot < 0 || message[lastDot+1:] != base64.RawURLEncoding.EncodeToString(p.hmacSHA256([]byte(message[:lastDot]))) {
 		return nil, errors.New("the message is not signed with the phone's secret")
 	}
-	_, payload, _ := strings.Cut(message[:at], ".")
+	_, payload, _ := strings.Cut(message[:lastDot], ".")
 	raw, err := base64.RawURLEncoding.DecodeString(payload)
 	if err == nil {
 		err = json.Unmarshal(raw, &claims)
@@ -69,32 +72,33 @@ func (p Phone) Read(message string) (claims map[string]string, err error) {
 	return claims, err
 }
 
-// Answer approves a message. With more it says "deny": true, or the number that is chosen as "challengeResponse".
-func (p Phone) Answer(id, message string, more map[string]any) (Post, error) {
-	claims, err := p.Read(message)
+// Respond builds the request that approves a push message. extraClaims can add "deny": true, or the
+// selected number as "challengeResponse".
+func (p Phone) Respond(id, message string, extraClaims map[string]any) (Request, error) {
+	claims, err := p.VerifyMessage(message)
 	if err != nil {
-		return Post{}, err
+		return Request{}, err
 	}
 	challenge, err := base64.StdEncoding.DecodeString(claims["c"])
-	said := map[string]any{"response": p.response(challenge)}
-	maps.Copy(said, more)
-	return Post{URL: p.Answers, MessageID: id, Token: p.Sign(said)}, err
+	responseClaims := map[string]any{"response": p.challengeResponse(challenge)}
+	maps.Copy(responseClaims, extraClaims)
+	return Request{URL: p.ResponseURL, MessageID: id, Token: p.Sign(responseClaims)}, err
 }
 
-// Sign makes a token of texts and booleans.
+// Sign returns a JWT signed with the phone's secret. The claims must be strings or booleans.
 func (p Phone) Sign(claims map[string]any) string {
-	payload, _ := json.Marshal(claims) //nolint:errchkjson // as said
-	coded := base64.RawURLEncoding.EncodeToString
-	signed := coded([]byte(`{"typ":"JWT","alg":"HS256"}`)) + "." + coded(payload)
-	return signed + "." + coded(p.sum([]byte(signed)))
+	payload, _ := json.Marshal(claims) //nolint:errchkjson // strings and booleans always encode
+	encode := base64.RawURLEncoding.EncodeToString
+	signed := encode([]byte(`{"typ":"JWT","alg":"HS256"}`)) + "." + encode(payload)
+	return signed + "." + encode(p.hmacSHA256([]byte(signed)))
 }
 
-func (p Phone) response(challenge []byte) string {
-	return base64.StdEncoding.EncodeToString(p.sum(challenge))
+func (p Phone) challengeResponse(challenge []byte) string {
+	return base64.StdEncoding.EncodeToString(p.hmacSHA256(challenge))
 }
 
-func (p Phone) sum(of []byte) []byte {
+func (p Phone) hmacSHA256(data []byte) []byte {
 	mac := hmac.New(sha256.New, p.Secret)
-	mac.Write(of)
+	mac.Write(data)
 	return mac.Sum(nil)
 }

@@ -1,4 +1,4 @@
-// Package passkeytest has an authenticator made of software.
+// Package passkeytest provides a software WebAuthn authenticator for tests.
 package passkeytest
 
 import (
@@ -19,25 +19,25 @@ import (
 	"sojourn/internal/users/passkey"
 )
 
-// Authenticator has one credential, and the browser that asks it.
+// Authenticator simulates a browser and a WebAuthn authenticator with one credential.
 type Authenticator struct {
-	// Key signs: on the curve P-256, or with RSA.
+	// Key is the credential's private key, either ECDSA P-256 or RSA.
 	Key crypto.Signer
-	// ID names the credential.
+	// ID is the WebAuthn credential ID.
 	ID []byte
-	// Count is how many signatures were made.
-	Count uint32
-	// Origin is the page that the browser shows, Domain the relying party's id.
+	// SignCount is the number of assertions that the authenticator has signed.
+	SignCount uint32
+	// Origin is the origin that the browser reports. Domain is the relying party ID.
 	Origin, Domain string
-	// Unverified says that nobody has proven to be the user.
+	// Unverified clears the user verification (UV) flag in responses.
 	Unverified bool
-	// Packed has the authenticator vouch for itself.
+	// Packed selects self attestation in the "packed" format instead of no attestation.
 	Packed bool
-	// Handle is the user that Make was given.
-	Handle string
+	// UserHandle is the user handle that Register received.
+	UserHandle string
 }
 
-// New is an authenticator whose key and signatures are the same each time.
+// New returns an authenticator whose key and signatures are deterministic for a given seed.
 func New(seed byte) *Authenticator {
 	scalar := make([]byte, 32)
 	scalar[0], scalar[31] = 1, seed
@@ -48,63 +48,66 @@ func New(seed byte) *Authenticator {
 	return &Authenticator{Key: key, ID: []byte{seed, 200, 3}, Origin: "https://login.example", Domain: "login.example"}
 }
 
-// Make is what a browser posts of a new credential, asked by the data of a callback.
-func (a *Authenticator) Make(data map[string]any) string {
-	a.Handle, _ = data["userId"].(string)
-	client := a.client("webauthn.create", data)
-	key, algorithm := a.public()
-	about := a.about(0x40)
-	about = append(about, make([]byte, 16)...)
-	about = binary.BigEndian.AppendUint16(about, uint16(len(a.ID))) //nolint:gosec // some bytes
-	about = append(append(about, a.ID...), key...)
+// Register returns the response that a browser submits for a WebAuthn registration, given the data
+// of the registration callback.
+func (a *Authenticator) Register(callbackData map[string]any) string {
+	a.UserHandle, _ = callbackData["userId"].(string)
+	clientData := a.clientDataJSON("webauthn.create", callbackData)
+	key, algorithm := a.cosePublicKey()
+	authData := a.authenticatorData(0x40)
+	authData = append(authData, make([]byte, 16)...)
+	authData = binary.BigEndian.AppendUint16(authData, uint16(len(a.ID))) //nolint:gosec // credential IDs in tests are a few bytes long
+	authData = append(append(authData, a.ID...), key...)
 	format, statement := "none", map[string]any{}
 	if a.Packed {
-		format, statement = "packed", map[string]any{"alg": algorithm, "sig": a.sign(about, client)}
+		format, statement = "packed", map[string]any{"alg": algorithm, "sig": a.sign(authData, clientData)}
 	}
-	object := encode(map[string]any{"fmt": format, "attStmt": statement, "authData": about})
-	return strings.Join([]string{client, list(object), a.id()}, "::")
+	object := encodeCBOR(map[string]any{"fmt": format, "attStmt": statement, "authData": authData})
+	return strings.Join([]string{clientData, formatByteList(object), a.encodedID()}, "::")
 }
 
-// Use is what a browser posts of a signature.
-func (a *Authenticator) Use(data map[string]any) string {
-	a.Count++
-	client := a.client("webauthn.get", data)
-	about := a.about(0)
-	parts := []string{client, list(about), list(a.sign(about, client)), a.id()}
-	if a.Handle != "" {
-		parts = append(parts, a.Handle)
+// Authenticate returns the assertion that a browser submits for a WebAuthn login, given the data of
+// the authentication callback.
+func (a *Authenticator) Authenticate(callbackData map[string]any) string {
+	a.SignCount++
+	clientData := a.clientDataJSON("webauthn.get", callbackData)
+	authData := a.authenticatorData(0)
+	parts := []string{clientData, formatByteList(authData), formatByteList(a.sign(authData, clientData)), a.encodedID()}
+	if a.UserHandle != "" {
+		parts = append(parts, a.UserHandle)
 	}
 	return strings.Join(parts, "::")
 }
 
-func (a *Authenticator) id() string { return base64.RawURLEncoding.EncodeToString(a.ID) }
+func (a *Authenticator) encodedID() string { return base64.RawURLEncoding.EncodeToString(a.ID) }
 
-func (a *Authenticator) client(kind string, data map[string]any) string {
-	challenge, err := base64.StdEncoding.DecodeString(fmt.Sprint(data["challenge"]))
+func (a *Authenticator) clientDataJSON(kind string, callbackData map[string]any) string {
+	challenge, err := base64.StdEncoding.DecodeString(fmt.Sprint(callbackData["challenge"]))
 	if err != nil {
 		panic(err)
 	}
-	text, err := json.Marshal(map[string]any{
+	encoded, err := json.Marshal(map[string]any{
 		"type": kind, "challenge": base64.RawURLEncoding.EncodeToString(challenge), "origin": a.Origin, "crossOrigin": false,
 	})
 	if err != nil {
 		panic(err)
 	}
-	return string(text)
+	return string(encoded)
 }
 
-// about is the authenticator's data: whom it signs for, how, and how often it has.
-func (a *Authenticator) about(flags byte) []byte {
-	domain := sha256.Sum256([]byte(a.Domain))
+// authenticatorData builds the WebAuthn authenticator data: the relying party ID hash, the flags
+// and the signature counter.
+func (a *Authenticator) authenticatorData(flags byte) []byte {
+	rpIDHash := sha256.Sum256([]byte(a.Domain))
 	if flags |= 0x01; !a.Unverified {
 		flags |= 0x04
 	}
-	return binary.BigEndian.AppendUint32(append(domain[:], flags), a.Count)
+	return binary.BigEndian.AppendUint32(append(rpIDHash[:], flags), a.SignCount)
 }
 
-func (a *Authenticator) sign(about []byte, client string) []byte {
-	sum := sha256.Sum256([]byte(client))
-	digest := sha256.Sum256(append(append([]byte{}, about...), sum[:]...))
+func (a *Authenticator) sign(authData []byte, clientData string) []byte {
+	sum := sha256.Sum256([]byte(clientData))
+	digest := sha256.Sum256(append(append([]byte{}, authData...), sum[:]...))
 	signature, err := a.Key.Sign(nil, digest[:], crypto.SHA256)
 	if err != nil {
 		panic(err)
@@ -112,22 +115,22 @@ func (a *Authenticator) sign(about []byte, client string) []byte {
 	return signature
 }
 
-// public is the key as authenticators write it, and its algorithm.
-func (a *Authenticator) public() (key []byte, algorithm int) {
+// cosePublicKey returns the public key in COSE format, and its COSE algorithm identifier.
+func (a *Authenticator) cosePublicKey() (key []byte, algorithm int) {
 	switch key := a.Key.Public().(type) {
 	case *rsa.PublicKey:
-		return encode(map[int]any{1: 3, 3: -257, -1: key.N.Bytes(), -2: big.NewInt(int64(key.E)).Bytes()}), -257
+		return encodeCBOR(map[int]any{1: 3, 3: -257, -1: key.N.Bytes(), -2: big.NewInt(int64(key.E)).Bytes()}), -257
 	case *ecdsa.PublicKey:
 		point, err := key.Bytes()
 		if err != nil {
 			panic(err)
 		}
-		return encode(map[int]any{1: 2, 3: -7, -1: 1, -2: point[1:33], -3: point[33:]}), -7
+		return encodeCBOR(map[int]any{1: 2, 3: -7, -1: 1, -2: point[1:33], -3: point[33:]}), -7
 	}
 	panic(fmt.Sprintf("a key of type %T", a.Key))
 }
 
-func encode(value any) []byte {
+func encodeCBOR(value any) []byte {
 	raw, err := webauthncbor.Marshal(value)
 	if err != nil {
 		panic(err)
@@ -135,4 +138,6 @@ func encode(value any) []byte {
 	return raw
 }
 
-func list(raw []byte) string { return strings.ReplaceAll(passkey.Numbers(raw), " ", "") }
+func formatByteList(raw []byte) string {
+	return strings.ReplaceAll(passkey.FormatByteList(raw), " ", "")
+}

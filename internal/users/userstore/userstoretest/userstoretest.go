@@ -24,12 +24,12 @@ type Users struct {
 
 	mu    sync.Mutex
 	byKey map[string]identity.Identity
-	made  map[identity.Mark][]byte // results of idempotent changes, by key
+	made  map[identity.Digest][]byte // results of idempotent changes, by key
 }
 
 // New returns a store that contains the given users.
 func New(all ...identity.Identity) *Users {
-	u := &Users{byKey: map[string]identity.Identity{}, made: map[identity.Mark][]byte{}}
+	u := &Users{byKey: map[string]identity.Identity{}, made: map[identity.Digest][]byte{}}
 	for _, i := range all {
 		u.byKey[identity.Key(i.Name)] = i
 	}
@@ -38,7 +38,7 @@ func New(all ...identity.Identity) *Users {
 
 // storeKey keeps the records of identity.Strangers apart from users.
 func storeKey(r realm.Name, name string) string {
-	if r == identity.Strangers {
+	if r == identity.PseudoRealm {
 		return identity.Key(name) + " " // which no user's has
 	}
 	return identity.Key(name)
@@ -80,7 +80,7 @@ func (u *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c i
 	}
 	key := storeKey(r, name)
 	i, ok := u.byKey[key]
-	if !ok && r != identity.Strangers {
+	if !ok && r != identity.PseudoRealm {
 		return identity.Identity{}, identity.ErrNotFound
 	}
 	if !ok {
@@ -89,15 +89,15 @@ func (u *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c i
 	u.LastUpdate = c
 	once, keyed := c.(identity.Once)
 	if kept, made := u.made[once.Key]; keyed && made {
-		if recalled, ok := once.Recall(i, kept); ok {
+		if recalled, ok := once.Replay(i, kept); ok {
 			return recalled, nil
 		}
 	}
-	if matched, is := c.(identity.Matched); is && !matched.Holds(i) {
+	if matched, is := c.(identity.CompareAndSet); is && !matched.Matches(i) {
 		return identity.Identity{}, realm.ErrConflict
 	}
 	i = identity.Apply(i, c)
-	if kept, ok := once.Kept(i); keyed && ok {
+	if kept, ok := once.RecordResult(i); keyed && ok {
 		u.made[once.Key] = kept
 	}
 	u.byKey[key] = i
@@ -138,7 +138,7 @@ type OldLeader struct{ *Users }
 func (f OldLeader) UpdateIdentity(ctx context.Context, in realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	before, _ := f.Identity(ctx, in, name)
 	now, err := f.Users.UpdateIdentity(ctx, in, name, c)
-	if _, sets := c.(identity.SetAttributes); err != nil || sets || !before.MustChange() {
+	if _, sets := c.(identity.SetAttributes); err != nil || sets || !before.MustChangePassword() {
 		return now, err
 	}
 	return f.Users.UpdateIdentity(ctx, in, name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}})
@@ -151,7 +151,7 @@ type Directory struct {
 }
 
 func (d Directory) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	if _, is := c.(identity.Matched); !is {
+	if _, is := c.(identity.CompareAndSet); !is {
 		return identity.Identity{}, identity.ErrReadOnly
 	}
 	return d.Repository.Update(ctx, r, name, c)
