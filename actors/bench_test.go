@@ -73,7 +73,7 @@ func BenchmarkLoginFromAnotherMember(b *testing.B) {
 // directPeers calls other members on the caller's goroutine.
 type directPeers struct{ net *testNet }
 
-func (p directPeers) NotDone(error) bool { return false }
+func (p directPeers) IsUndelivered(error) bool { return false }
 
 func (directPeers) Silent(placement.Member) bool { return false }
 

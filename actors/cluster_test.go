@@ -294,7 +294,7 @@ type testPeers struct {
 	from placement.MemberID
 }
 
-func (p testPeers) NotDone(err error) bool { return errors.Is(err, errDown) }
+func (p testPeers) IsUndelivered(err error) bool { return errors.Is(err, errDown) }
 
 func (p testPeers) Silent(m placement.Member) bool {
 	p.net.mu.Lock()

@@ -198,7 +198,7 @@ func TestStatesAmongReleases(t *testing.T) {
 			}
 			return b.State[0]
 		}
-		if old, now := form(placement.FifthRelease-1), form(placement.FifthRelease); old != 1 || now != 2 {
+		if old, now := form(placement.ProtocolBinaryLoginState-1), form(placement.ProtocolBinaryLoginState); old != 1 || now != 2 {
 			t.Errorf("written in form %d and %d", old, now)
 		}
 	})

@@ -350,7 +350,7 @@ func (all *Journeys) mixed() bool {
 	if all.config.Mixed != nil {
 		return all.config.Mixed()
 	}
-	return !all.config.View().AllSpeak(placement.AccountSecurity)
+	return !all.config.View().AllSupport(placement.ProtocolAccountSecurity)
 }
 
 // stateFormat returns the newest format of a waiting journey that all members read.
@@ -358,7 +358,7 @@ func (all *Journeys) stateFormat() journey.Format {
 	switch {
 	case !all.mixed():
 		return journey.FormatWithLogin
-	case all.config.View().AllSpeak(placement.FifthRelease):
+	case all.config.View().AllSupport(placement.ProtocolBinaryLoginState):
 		return journey.FormatBinary
 	}
 	return journey.FormatJSON

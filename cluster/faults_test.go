@@ -193,7 +193,7 @@ func TestFormerMembersAreSought(t *testing.T) {
 	inBubble(t, func(w *world) {
 		alone := func(c *cluster.Config) { c.Seeds = nil }
 		first := w.start(1, alone)
-		second := w.start(2, alone, func(c *cluster.Config) { c.Former = map[string]string{"store-1": first.host.Addr(port)} })
+		second := w.start(2, alone, func(c *cluster.Config) { c.FormerPeers = map[string]string{"store-1": first.host.Addr(port)} })
 		w.until(3*time.Second, "together", agree(first, second))
 	})
 }

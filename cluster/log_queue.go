@@ -11,42 +11,43 @@ import (
 )
 
 const (
-	// queuedNotes is how many log lines may wait for a slow log. More are
-	// dropped: gossip must not wait for a disk or a pipe.
-	queuedNotes = 256
-	// maxLine bounds what a peer can bring into the log through memberlist.
-	maxLine = 300
+	// maxQueuedLines limits the log lines that wait for a slow logger. Further lines are dropped,
+	// because gossip must not block on a disk or pipe.
+	maxQueuedLines = 256
+	// maxLineBytes truncates memberlist's log lines, which can contain data from a peer.
+	maxLineBytes = 300
 )
 
-// notes hands log lines from memberlist's callbacks to a goroutine.
-type notes struct {
+// logQueue passes log lines to a separate goroutine, so that memberlist's callbacks never block on
+// logging.
+type logQueue struct {
 	log   *slog.Logger
-	lines chan note
+	lines chan logLine
 
-	logged telemetry.LogMinutely
+	throttle telemetry.LogMinutely
 }
 
-type note struct {
+type logLine struct {
 	level slog.Level
-	text  string
+	msg   string
 	args  []any
 }
 
-func newNotes(log *slog.Logger) *notes {
-	return &notes{log: log, lines: make(chan note, queuedNotes)}
+func newLogQueue(log *slog.Logger) *logQueue {
+	return &logQueue{log: log, lines: make(chan logLine, maxQueuedLines)}
 }
 
-// run writes the lines until ctx ends, and those that wait then.
-func (n *notes) run(ctx context.Context) {
-	write := func(l note) { n.log.Log(context.WithoutCancel(ctx), l.level, l.text, l.args...) } //nolint:sloglint // texts are constants of the callers
+// run writes queued lines to the logger until ctx is done, and then flushes the remaining lines.
+func (q *logQueue) run(ctx context.Context) {
+	write := func(l logLine) { q.log.Log(context.WithoutCancel(ctx), l.level, l.msg, l.args...) } //nolint:sloglint // callers pass constant messages
 	for {
 		select {
-		case l := <-n.lines:
+		case l := <-q.lines:
 			write(l)
 		case <-ctx.Done():
 			for {
 				select {
-				case l := <-n.lines:
+				case l := <-q.lines:
 					write(l)
 				default:
 					return
@@ -56,25 +57,27 @@ func (n *notes) run(ctx context.Context) {
 	}
 }
 
-func (n *notes) add(level slog.Level, text string, args ...any) {
+// add queues a log line without blocking, and drops the line if the queue is full.
+func (q *logQueue) add(level slog.Level, msg string, args ...any) {
 	select {
-	case n.lines <- note{level, text, args}:
+	case q.lines <- logLine{level, msg, args}:
 	default:
 	}
 }
 
-// seldom is add, once a minute for each matter.
-func (n *notes) seldom(level slog.Level, text, matter string, args ...any) {
-	if n.logged.ShouldLog(matter) {
-		n.add(level, text, args...)
+// addThrottled queues a log line at most once a minute for each key.
+func (q *logQueue) addThrottled(level slog.Level, msg, key string, args ...any) {
+	if q.throttle.ShouldLog(key) {
+		q.add(level, msg, args...)
 	}
 }
 
-// Write takes the lines of memberlist's logger, "[LEVEL] memberlist: text".
-func (n *notes) Write(b []byte) (int, error) {
-	level, text := slog.LevelInfo, string(bytes.TrimSpace(b))
-	if tag, rest, ok := strings.Cut(text, "] "); ok && strings.HasPrefix(tag, "[") {
-		text = rest
+// Write implements io.Writer for memberlist's logger. It parses a line of the form "[LEVEL]
+// memberlist: text" and queues it at the matching slog level.
+func (q *logQueue) Write(b []byte) (int, error) {
+	level, msg := slog.LevelInfo, string(bytes.TrimSpace(b))
+	if tag, rest, ok := strings.Cut(msg, "] "); ok && strings.HasPrefix(tag, "[") {
+		msg = rest
 		switch tag {
 		case "[DEBUG":
 			level = slog.LevelDebug
@@ -82,37 +85,39 @@ func (n *notes) Write(b []byte) (int, error) {
 			level = slog.LevelWarn
 		}
 	}
-	text = strings.TrimPrefix(text, "memberlist: ")
-	// Metadata is long, and its owner logs it better.
-	text, _, _ = strings.Cut(text, " meta:(")
-	for _, ordinary := range []string{
-		"ignoring alive message for",   // NotifyAlive has said why
-		"Got ping for unexpected node", // the name that an earlier process had at this address
+	msg = strings.TrimPrefix(msg, "memberlist: ")
+	// Drop the raw member metadata from the line. It is long, and the member table logs it more
+	// readably.
+	msg, _, _ = strings.Cut(msg, " meta:(")
+	for _, harmless := range []string{
+		"ignoring alive message for",   // NotifyAlive has already logged the reason
+		"Got ping for unexpected node", // a probe for the previous process at this address
 	} {
-		if strings.HasPrefix(text, ordinary) {
+		if strings.HasPrefix(msg, harmless) {
 			level = slog.LevelDebug
 		}
 	}
-	if len(text) > maxLine {
-		text = strings.ToValidUTF8(text[:maxLine], "")
+	if len(msg) > maxLineBytes {
+		msg = strings.ToValidUTF8(msg[:maxLineBytes], "")
 	}
-	if !utf8.ValidString(text) {
-		text = strings.ToValidUTF8(text, "?")
+	if !utf8.ValidString(msg) {
+		msg = strings.ToValidUTF8(msg, "?")
 	}
 	if level < slog.LevelInfo {
-		n.add(level, "gossip", "detail", text)
+		q.add(level, "gossip", "detail", msg)
 	} else {
-		n.seldom(level, "gossip", matter(text), "detail", text)
+		q.addThrottled(level, "gossip", throttleKey(msg), "detail", msg)
 	}
 	return len(b), nil
 }
 
-// matter is a line without the port that a peer happened to connect from.
-func matter(text string) string {
-	if i := strings.Index(text, "from="); i >= 0 {
-		if j := strings.LastIndexByte(text, ':'); j > i {
-			return text[:j]
+// throttleKey returns a memberlist log line without the peer's ephemeral source port, so that
+// repeated lines about one peer have the same key.
+func throttleKey(line string) string {
+	if i := strings.Index(line, "from="); i >= 0 {
+		if j := strings.LastIndexByte(line, ':'); j > i {
+			return line[:j]
 		}
 	}
-	return text
+	return line
 }

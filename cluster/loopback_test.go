@@ -27,7 +27,7 @@ func onLoopback(tb testing.TB, n int) ([]*cluster.Membership, []*link.Link) {
 	for i := range n {
 		id := fmt.Sprintf("%032x", i+1)
 		listener, packets := samePort(tb)
-		credentials, err := link.Derived(key(9), id, rand.Reader)
+		credentials, err := link.DeriveCredentials(key(9), id, rand.Reader)
 		if err != nil {
 			tb.Fatal(err)
 		}
@@ -42,7 +42,7 @@ func onLoopback(tb testing.TB, n int) ([]*cluster.Membership, []*link.Link) {
 			Self: placement.Member{ID: placement.MemberID(id), Address: l.Addr().String(), Protocol: 1},
 			Keys: [][]byte{key(1)}, Seeds: []string{first},
 			Stream:     l.Listen(link.Gossip),
-			DialStream: func(ctx context.Context, addr string) (net.Conn, error) { return l.Meet(ctx, addr) },
+			DialStream: func(ctx context.Context, addr string) (net.Conn, error) { return l.DialGossip(ctx, addr) },
 			Packets:    packets, Log: log,
 		})
 		if err != nil {

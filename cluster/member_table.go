@@ -15,73 +15,73 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// MaxMembers is how many members one member sees at most, itself included,
-// and with the names of those that died in the last seconds. More are refused:
-// what gossip and views cost was looked at up to here.
+// MaxMembers limits the members that one member tracks, including itself and crashed processes that
+// gossip has not yet declared dead. Further members are rejected, because the cost of gossip and
+// views has been measured only up to this size.
 const MaxMembers = 64
 
-// memory is how long the address of a dead member is rejoined.
-const memory = 72 * time.Hour
+// rejoinPeriod is how long we keep trying to rejoin the address of a dead member.
+const rejoinPeriod = 72 * time.Hour
 
-var errForeign = errors.New("belongs to a different cluster")
+var errOtherCluster = errors.New("belongs to a different cluster")
 
-// table is what gossip says of the members. Its exported methods are
-// memberlist's delegates. They are called with memberlist's locks held, so
-// they must not call memberlist and must not wait: they change the table,
-// publish a view, and hand their log lines to a queue.
-type table struct {
-	notes   *notes
-	address string // self's, as memberlist writes it
+// memberTable holds the members that gossip reports, and publishes them as views. Its exported
+// methods are memberlist callbacks, which run with memberlist's locks held. They must not call
+// memberlist or block, so they log through a queue.
+type memberTable struct {
+	logs    *logQueue
+	address string // this member's IP:PORT, in memberlist's format
 
-	mu    sync.Mutex
-	self  record
-	peers map[string]*peer // by memberlist's name
-	lost  map[string]loss  // by address
-	shown []placement.Member
+	mu          sync.Mutex
+	self        metadata
+	peers       map[string]*peer      // by memberlist node name, which is the member ID
+	lost        map[string]lostMember // dead members to rejoin, by address
+	lastMembers []placement.Member
 
-	published atomic.Pointer[publication]
+	published atomic.Pointer[publishedView]
 }
 
-// peer is a member that memberlist holds to be alive.
+// peer is another member that memberlist considers alive.
 type peer struct {
-	record
+	metadata
 	address string
-	// refused: it has since told of itself what cannot be accepted.
-	// memberlist has no way to put it out, so the view leaves it out.
+	// refused is true if the peer became incompatible after it joined. memberlist cannot evict a
+	// peer, so the view omits it instead.
 	refused bool
-	// stale: a later process has its address or its data folder.
+	// stale is true if a newer process has the same address or data directory.
 	stale bool
 }
 
-// loss is a member that died, or that a split has cut off.
-type loss struct {
+// lostMember is a member that crashed or was cut off by a network partition.
+type lostMember struct {
 	store string
 	since time.Time
 }
 
-// publication is one view and the news that there is another.
-type publication struct {
-	view placement.View
-	over chan struct{} // closed when the next is published
+// publishedView pairs a view with a channel that signals when a newer view is available.
+type publishedView struct {
+	view       placement.View
+	superseded chan struct{} // closed when the next view is published
 }
 
-func newTable(self record, address string, n *notes) *table {
-	t := &table{notes: n, address: address, self: self, peers: map[string]*peer{}, lost: map[string]loss{}}
+func newMemberTable(self metadata, address string, logs *logQueue) *memberTable {
+	t := &memberTable{logs: logs, address: address, self: self, peers: map[string]*peer{}, lost: map[string]lostMember{}}
 	t.publish()
 	return t
 }
 
-// NotifyAlive refuses members that cannot be ours.
-func (t *table) NotifyAlive(n *memberlist.Node) error {
+// NotifyAlive implements memberlist.AliveDelegate. It rejects a member that has invalid metadata,
+// is incompatible, or would exceed MaxMembers.
+func (t *memberTable) NotifyAlive(n *memberlist.Node) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if n.Name == string(t.self.member.ID) {
 		return nil
 	}
 	known := t.peers[n.Name]
-	r, err := decodeRecord(n.Name, n.Meta)
+	r, err := decodeMetadata(n.Name, n.Meta)
 	if err == nil {
-		err = t.judge(r)
+		err = t.checkCompatible(r)
 	}
 	if err == nil && known == nil && len(t.peers) >= MaxMembers-1 {
 		err = fmt.Errorf("the limit of %d members is reached", MaxMembers)
@@ -89,45 +89,48 @@ func (t *table) NotifyAlive(n *memberlist.Node) error {
 	if err == nil {
 		return nil
 	}
-	t.refuse(n, r.member.Name, err)
+	t.rejectPeer(n, r.member.Name, err)
 	return err
 }
 
-// refuse says why once a minute, and hides a peer that was accepted before.
-func (t *table) refuse(n *memberlist.Node, name string, why error) {
-	t.notes.seldom(slog.LevelWarn, "member refused", "refused "+n.Name, "member", n.Name, "address", n.Address(), "name", name, "err", why)
+// rejectPeer logs why a member is rejected, at most once a minute, and removes the member from the
+// view if it was accepted earlier.
+func (t *memberTable) rejectPeer(n *memberlist.Node, name string, reason error) {
+	t.logs.addThrottled(slog.LevelWarn, "member refused", "refused "+n.Name, "member", n.Name, "address", n.Address(), "name", name, "err", reason)
 	if p := t.peers[n.Name]; p != nil && !p.refused {
 		p.refused = true
 		t.publish()
 	}
 }
 
-// AckPayload goes with the answer to every probe: the cluster that this member
-// is in. A member that refuses us does not see our metadata change.
-func (t *table) AckPayload() []byte {
+// AckPayload implements memberlist.PingDelegate. It adds this member's cluster ID to every probe
+// response, because a peer that rejects this member no longer sees its metadata updates.
+func (t *memberTable) AckPayload() []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Clone(t.self.member.Cluster[:])
 }
 
-// NotifyPingComplete refuses a peer that meanwhile is of another cluster.
-func (t *table) NotifyPingComplete(n *memberlist.Node, _ time.Duration, payload []byte) {
+// NotifyPingComplete implements memberlist.PingDelegate. It rejects a known peer whose probe
+// response shows that it now belongs to another cluster.
+func (t *memberTable) NotifyPingComplete(n *memberlist.Node, _ time.Duration, payload []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.peers[n.Name]
 	if p == nil || len(payload) != len(p.member.Cluster) {
 		return
 	}
-	now := p.record
-	now.member.Cluster = [16]byte(payload)
-	if err := t.judge(now); err != nil {
-		t.refuse(n, p.member.Name, err)
+	current := p.metadata
+	current.member.Cluster = [16]byte(payload)
+	if err := t.checkCompatible(current); err != nil {
+		t.rejectPeer(n, p.member.Name, err)
 	}
 }
 
-// NotifyMerge refuses a whole set of members that belongs to another cluster,
-// or none of which can be ours. Some that cannot are left to NotifyAlive.
-func (t *table) NotifyMerge(nodes []*memberlist.Node) error {
+// NotifyMerge implements memberlist.MergeDelegate. It rejects a peer's whole gossip state if any
+// live member in it belongs to another cluster, or if no member in it is acceptable. NotifyAlive
+// rejects individual members.
+func (t *memberTable) NotifyMerge(nodes []*memberlist.Node) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var refused error
@@ -136,17 +139,17 @@ func (t *table) NotifyMerge(nodes []*memberlist.Node) error {
 		if n.Name == string(t.self.member.ID) || n.State == memberlist.StateDead || n.State == memberlist.StateLeft {
 			continue
 		}
-		r, err := decodeRecord(n.Name, n.Meta)
+		r, err := decodeMetadata(n.Name, n.Meta)
 		if err == nil {
-			err = t.judge(r)
+			err = t.checkCompatible(r)
 		}
 		if err == nil {
 			accepted = true
 			continue
 		}
 		refused = fmt.Errorf("member %s at %s: %w", n.Name, n.Address(), err)
-		t.refuse(n, r.member.Name, err)
-		if errors.Is(err, errForeign) {
+		t.rejectPeer(n, r.member.Name, err)
+		if errors.Is(err, errOtherCluster) {
 			return refused
 		}
 	}
@@ -156,71 +159,72 @@ func (t *table) NotifyMerge(nodes []*memberlist.Node) error {
 	return refused
 }
 
-// judge says why a member cannot be one of ours.
-func (t *table) judge(r record) error {
+// checkCompatible returns an error if a member has no protocol version in common with this one or
+// belongs to another cluster.
+func (t *memberTable) checkCompatible(md metadata) error {
 	self := t.self
-	if r.oldest > self.member.Protocol || r.member.Protocol < self.oldest {
-		return fmt.Errorf("supports protocol versions %d to %d, but this member supports %d to %d", r.oldest, r.member.Protocol, self.oldest, self.member.Protocol)
+	if md.oldestProtocol > self.member.Protocol || md.member.Protocol < self.oldestProtocol {
+		return fmt.Errorf("supports protocol versions %d to %d, but this member supports %d to %d", md.oldestProtocol, md.member.Protocol, self.oldestProtocol, self.member.Protocol)
 	}
-	if r.member.Cluster == ([16]byte{}) {
+	if md.member.Cluster == ([16]byte{}) {
 		return nil
 	}
-	if ours := t.cluster(r.member.ID); ours != ([16]byte{}) && ours != r.member.Cluster {
-		return fmt.Errorf("%w: %x, not %x", errForeign, r.member.Cluster, ours)
+	if ours := t.clusterID(md.member.ID); ours != ([16]byte{}) && ours != md.member.Cluster {
+		return fmt.Errorf("%w: %x, not %x", errOtherCluster, md.member.Cluster, ours)
 	}
 	return nil
 }
 
-// cluster is the cluster that this member is in, or else the one that the
-// peers it has met are in, but for one of them: a newcomer must not be the
-// bridge over which two clusters meet.
-func (t *table) cluster(but placement.MemberID) [16]byte {
+// clusterID returns this member's cluster ID. If it has none yet, clusterID returns the cluster ID
+// of its accepted peers other than exclude, so that a new member cannot bridge two clusters.
+func (t *memberTable) clusterID(exclude placement.MemberID) [16]byte {
 	if t.self.member.Cluster != ([16]byte{}) {
 		return t.self.member.Cluster
 	}
 	for _, p := range t.peers {
-		if p.member.ID != but && !p.refused && p.member.Cluster != ([16]byte{}) {
+		if p.member.ID != exclude && !p.refused && p.member.Cluster != ([16]byte{}) {
 			return p.member.Cluster
 		}
 	}
 	return [16]byte{}
 }
 
-// NotifyJoin takes in a member that came to life.
-func (t *table) NotifyJoin(n *memberlist.Node) {
+// NotifyJoin implements memberlist.EventDelegate. It adds a new live member to the table.
+func (t *memberTable) NotifyJoin(n *memberlist.Node) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.accept(n) {
+	if t.storePeer(n) {
 		p := t.peers[n.Name]
-		t.notes.add(slog.LevelInfo, "member joined", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
+		t.logs.add(slog.LevelInfo, "member joined", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
 	}
 }
 
-// NotifyUpdate takes in what a member changed in its metadata.
-func (t *table) NotifyUpdate(n *memberlist.Node) {
+// NotifyUpdate implements memberlist.EventDelegate. It stores a member's changed metadata.
+func (t *memberTable) NotifyUpdate(n *memberlist.Node) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var before placement.Member
 	if p := t.peers[n.Name]; p != nil {
 		before = p.member
 	}
-	if t.accept(n) {
+	if t.storePeer(n) {
 		if p := t.peers[n.Name]; p.member.Draining && !before.Draining {
-			t.notes.add(slog.LevelInfo, "member is leaving", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
+			t.logs.add(slog.LevelInfo, "member is leaving", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
 		}
 	}
 }
 
-// accept copies a node that passed NotifyAlive; false for self.
-func (t *table) accept(n *memberlist.Node) bool {
+// storePeer adds or updates a member that passed NotifyAlive, and publishes a new view. It returns
+// false for this member itself and for invalid metadata.
+func (t *memberTable) storePeer(n *memberlist.Node) bool {
 	if n.Name == string(t.self.member.ID) {
 		return false
 	}
-	r, err := decodeRecord(n.Name, n.Meta)
+	r, err := decodeMetadata(n.Name, n.Meta)
 	if err != nil {
 		return false
 	}
-	t.peers[n.Name] = &peer{record: r, address: n.Address()}
+	t.peers[n.Name] = &peer{metadata: r, address: n.Address()}
 	delete(t.lost, n.Address())
 	for address, l := range t.lost {
 		if l.store != "" && l.store == r.member.Store {
@@ -231,9 +235,9 @@ func (t *table) accept(n *memberlist.Node) bool {
 	return true
 }
 
-// NotifyLeave forgets a member that left or died. memberlist does not say
-// which; the member's own last words do.
-func (t *table) NotifyLeave(n *memberlist.Node) {
+// NotifyLeave implements memberlist.EventDelegate. It removes a member that left or died.
+// memberlist does not report which, so the leaving flag in the member's last metadata decides.
+func (t *memberTable) NotifyLeave(n *memberlist.Node) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.peers[n.Name]
@@ -243,20 +247,21 @@ func (t *table) NotifyLeave(n *memberlist.Node) {
 	delete(t.peers, n.Name)
 	switch {
 	case p.leaving:
-		t.notes.add(slog.LevelInfo, "member left", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
+		t.logs.add(slog.LevelInfo, "member left", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
 	case p.stale:
-		t.notes.add(slog.LevelInfo, "member forgotten: a newer process replaced it", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
+		t.logs.add(slog.LevelInfo, "member forgotten: a newer process replaced it", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
 	default:
-		t.notes.add(slog.LevelWarn, "member dead", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
+		t.logs.add(slog.LevelWarn, "member dead", "member", n.Name, "name", p.member.Name, "address", p.member.Address)
 		if !p.refused {
-			t.remember(p)
+			t.rememberLost(p)
 		}
 	}
 	t.publish()
 }
 
-// remember keeps the address of a dead member to rejoin it after a split.
-func (t *table) remember(p *peer) {
+// rememberLost records the address of a dead member, to rejoin it after a partition heals. If
+// MaxMembers addresses are already recorded, the oldest is evicted.
+func (t *memberTable) rememberLost(p *peer) {
 	if len(t.lost) >= MaxMembers {
 		var oldest string
 		for address, l := range t.lost {
@@ -266,23 +271,25 @@ func (t *table) remember(p *peer) {
 		}
 		delete(t.lost, oldest)
 	}
-	t.lost[p.address] = loss{store: p.member.Store, since: time.Now()}
+	t.lost[p.address] = lostMember{store: p.member.Store, since: time.Now()}
 }
 
-// seek has members missed that this process has never seen: addresses by data folder.
-func (t *table) seek(former map[string]string) {
+// addFormerPeers records the peers from before a restart as lost members, so that they are
+// rejoined. former maps store IDs to addresses.
+func (t *memberTable) addFormerPeers(former map[string]string) {
 	for store, address := range former {
-		t.remember(&peer{record: record{member: placement.Member{Store: store}}, address: address})
+		t.rememberLost(&peer{metadata: metadata{member: placement.Member{Store: store}}, address: address})
 	}
 }
 
-// missing are the addresses of dead members that are worth a try.
-func (t *table) missing(now time.Time) []string {
+// lostAddresses returns the addresses of dead members to rejoin, and forgets those that died more
+// than rejoinPeriod ago.
+func (t *memberTable) lostAddresses(now time.Time) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var out []string
 	for address, l := range t.lost {
-		if now.Sub(l.since) > memory {
+		if now.Sub(l.since) > rejoinPeriod {
 			delete(t.lost, address)
 			continue
 		}
@@ -291,8 +298,8 @@ func (t *table) missing(now time.Time) []string {
 	return out
 }
 
-// present says that a live member, or this one, has the address.
-func (t *table) present(address string) bool {
+// hasLiveMember reports whether this member or a live peer has the address.
+func (t *memberTable) hasLiveMember(address string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if address == t.address {
@@ -306,15 +313,15 @@ func (t *table) present(address string) bool {
 	return false
 }
 
-// change alters what this member tells of itself, unless the result cannot be
-// told. The id and the address of a process never change.
-func (t *table) change(alter func(*record)) error {
+// updateSelf applies update to this member's metadata and publishes a new view. It changes nothing
+// if the result is invalid. Changes to the ID and address are ignored.
+func (t *memberTable) updateSelf(update func(*metadata)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	next := t.self
-	alter(&next)
+	update(&next)
 	next.member.ID, next.member.Address = t.self.member.ID, t.self.member.Address
-	if err := next.check(); err != nil {
+	if err := next.validate(); err != nil {
 		return err
 	}
 	t.self = next
@@ -322,8 +329,8 @@ func (t *table) change(alter func(*record)) error {
 	return nil
 }
 
-// publish makes a new view if the members changed. The caller holds mu.
-func (t *table) publish() {
+// publish publishes a new view if the live members have changed. The caller must hold t.mu.
+func (t *memberTable) publish() {
 	t.markStale()
 	members := []placement.Member{t.self.member}
 	ours := t.self.member.Cluster
@@ -335,48 +342,49 @@ func (t *table) publish() {
 	}
 	slices.SortFunc(members, func(a, b placement.Member) int { return cmp.Compare(a.ID, b.ID) })
 	last := t.published.Load()
-	if last != nil && slices.Equal(members, t.shown) {
+	if last != nil && slices.Equal(members, t.lastMembers) {
 		return
 	}
 	var version uint64 = 1
 	if last != nil {
 		version = last.view.Version + 1
 	}
-	t.shown = members
-	t.published.Store(&publication{view: placement.NewView(version, members...), over: make(chan struct{})})
+	t.lastMembers = members
+	t.published.Store(&publishedView{view: placement.NewView(version, members...), superseded: make(chan struct{})})
 	if last != nil {
-		close(last.over)
+		close(last.superseded)
 	}
 }
 
-// markStale finds the peers whose address or data folder a later process has.
-// Their death is not known to gossip for some seconds yet.
-func (t *table) markStale() {
+// markStale flags the peers whose address or data directory a newer process uses. Gossip takes
+// several more seconds to declare such peers dead.
+func (t *memberTable) markStale() {
 	for _, p := range t.peers {
-		was := p.stale
+		wasStale := p.stale
 		p.stale = p.address == t.address || p.member.Store != "" && p.member.Store == t.self.member.Store
 		for _, q := range t.peers {
 			same := p.address == q.address || p.member.Store != "" && p.member.Store == q.member.Store
-			p.stale = p.stale || same && q.after(p)
+			p.stale = p.stale || same && q.startedAfter(p)
 		}
-		if p.stale && !was {
-			t.notes.add(slog.LevelInfo, "member superseded by a newer process", "member", p.member.ID, "name", p.member.Name, "address", p.member.Address)
+		if p.stale && !wasStale {
+			t.logs.add(slog.LevelInfo, "member superseded by a newer process", "member", p.member.ID, "name", p.member.Name, "address", p.member.Address)
 		}
 	}
 }
 
-// after is a total order of processes by their start.
-func (p *peer) after(q *peer) bool {
+// startedAfter reports whether p started later than q. Member IDs break ties.
+func (p *peer) startedAfter(q *peer) bool {
 	if !p.started.Equal(q.started) {
 		return p.started.After(q.started)
 	}
 	return p.member.ID > q.member.ID
 }
 
-func (t *table) latest() *publication { return t.published.Load() }
+func (t *memberTable) latest() *publishedView { return t.published.Load() }
 
-// NodeMeta is this member's record. It was checked when it was set.
-func (t *table) NodeMeta(int) []byte {
+// NodeMeta implements memberlist.Delegate. It returns this member's encoded metadata, which was
+// validated when it was set.
+func (t *memberTable) NodeMeta(int) []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	b, err := t.self.encode()
@@ -386,15 +394,16 @@ func (t *table) NodeMeta(int) []byte {
 	return b
 }
 
-// NotifyMsg, GetBroadcasts, LocalState and MergeRemoteState: members send
-// nothing over gossip but their metadata.
-func (t *table) NotifyMsg([]byte) {}
+// NotifyMsg implements memberlist.Delegate. It does nothing, because members gossip only their
+// metadata.
+func (t *memberTable) NotifyMsg([]byte) {}
 
-// GetBroadcasts is empty.
-func (t *table) GetBroadcasts(int, int) [][]byte { return nil }
+// GetBroadcasts implements memberlist.Delegate. Members broadcast no custom messages.
+func (t *memberTable) GetBroadcasts(int, int) [][]byte { return nil }
 
-// LocalState is empty.
-func (t *table) LocalState(bool) []byte { return nil }
+// LocalState implements memberlist.Delegate. Members exchange no custom state.
+func (t *memberTable) LocalState(bool) []byte { return nil }
 
-// MergeRemoteState ignores what a later version may send.
-func (t *table) MergeRemoteState([]byte, bool) {}
+// MergeRemoteState implements memberlist.Delegate. It ignores any custom state that a later release
+// may send.
+func (t *memberTable) MergeRemoteState([]byte, bool) {}

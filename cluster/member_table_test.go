@@ -14,13 +14,13 @@ import (
 )
 
 // tableOf is a table without gossip, and how a node gets into it.
-func tableOf(t *testing.T) (*table, func(n int) error) {
+func tableOf(t *testing.T) (*memberTable, func(n int) error) {
 	t.Helper()
 	self := sample()
 	self.member.Store, self.leaving, self.member.Draining = "", false, false
-	tab := newTable(self, "10.9.9.9:1", newNotes(slog.New(slog.DiscardHandler)))
+	tab := newMemberTable(self, "10.9.9.9:1", newLogQueue(slog.New(slog.DiscardHandler)))
 	return tab, func(n int) error {
-		r := record{oldest: 1, started: time.Unix(1, 0), member: placement.Member{ID: placement.MemberID(fmt.Sprint(n)), Address: "h:1", Protocol: 1}}
+		r := metadata{oldestProtocol: 1, started: time.Unix(1, 0), member: placement.Member{ID: placement.MemberID(fmt.Sprint(n)), Address: "h:1", Protocol: 1}}
 		meta, err := r.encode()
 		if err != nil {
 			t.Fatal(err)
@@ -66,10 +66,10 @@ func TestTheDeadAreForgotten(t *testing.T) {
 		tab.NotifyLeave(&memberlist.Node{Name: fmt.Sprint(n)})
 	}
 	now := time.Now()
-	if n := len(tab.missing(now)); n != MaxMembers {
+	if n := len(tab.lostAddresses(now)); n != MaxMembers {
 		t.Errorf("%d addresses, want the last %d", n, MaxMembers)
 	}
-	if n := len(tab.missing(now.Add(memory + time.Hour))); n != 0 {
+	if n := len(tab.lostAddresses(now.Add(rejoinPeriod + time.Hour))); n != 0 {
 		t.Errorf("%d addresses after three days", n)
 	}
 }
@@ -77,7 +77,7 @@ func TestTheDeadAreForgotten(t *testing.T) {
 // TestCallbacksDoNotWait: nobody reads the log lines.
 func TestCallbacksDoNotWait(t *testing.T) {
 	tab, join := tableOf(t)
-	for n := range 2 * queuedNotes {
+	for n := range 2 * maxQueuedLines {
 		if err := join(n); err != nil {
 			t.Fatal(n, err)
 		}

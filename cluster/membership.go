@@ -1,10 +1,10 @@
-// Package cluster knows which members there are: processes that find each
-// other from a few addresses and one key, notice when one dies, and hand out
-// what they see as immutable views.
+// Package cluster provides membership and failure detection. Members discover each other from a few
+// seed addresses and a shared key, detect failed members, and publish the live members as immutable
+// views.
 //
-// Underneath is memberlist (SWIM gossip). Nothing of it shows: its callbacks
-// end in a table, the table publishes views, and readers take the latest.
-// DESIGN.md says what is promised.
+// The package wraps hashicorp/memberlist (SWIM gossip) without exposing it. Callbacks from
+// memberlist update a member table, which publishes a new view after each change. DESIGN.md lists
+// the guarantees.
 package cluster
 
 import (
@@ -27,95 +27,96 @@ import (
 )
 
 const (
-	// KeySize is the length of a key in bytes: AES-256-GCM.
+	// KeySize is the length of a gossip encryption key in bytes (AES-256-GCM).
 	KeySize = 32
-	// MaxKeys is how many keys a member holds: the one in use and, while keys
-	// change, the one before or after it.
+	// MaxKeys limits a member's gossip keys: the active key and, during key rotation, the previous
+	// or next key.
 	MaxKeys = 2
-	// MaxSlow is the largest timing multiplier.
+	// MaxSlow is the largest allowed value of the timing multiplier Config.Slow.
 	MaxSlow = 10
 
-	// label is authenticated with every message. Clusters are told apart by
-	// their keys and ids; this tells our gossip from anybody else's.
-	label = "sojourn"
+	// gossipLabel is authenticated with every gossip message, to distinguish Sojourn's gossip from
+	// that of other software. Keys and cluster IDs distinguish one cluster from another.
+	gossipLabel = "sojourn"
 )
 
-// Config is what Join needs. All fields are required unless they say so.
+// Config holds the arguments of Join. Fields are required unless their comment gives a default.
 type Config struct {
-	// Self is this member. ID must be fresh for each start of a process, at
-	// most 64 bytes; Address must be one at which the others reach Stream and
-	// Packets. A host name in it is looked up once, by Join.
+	// Self describes this member. Its ID must be new for each process start and have at most 64
+	// bytes. Other members must be able to reach Stream and Packets at its Address. Join resolves a
+	// host name in Address only once.
 	Self placement.Member
-	// Oldest is the oldest protocol between members that this one speaks; Self
-	// has the newest. Zero means no other than that.
-	Oldest int
-	// Keys are one or two keys of KeySize bytes. The first encrypts.
+	// OldestProtocol is the oldest cluster protocol version that this member supports. Zero means
+	// that it supports only Self.Protocol.
+	OldestProtocol int
+	// Keys holds one or two gossip keys of KeySize bytes. The first key encrypts, and either can
+	// decrypt.
 	Keys [][]byte
-	// Seeds are HOST:PORT of other members, at most MaxMembers, possibly this
-	// one among them. Absent ones are tried every second times Slow, and host
-	// names are looked up each time. None: this member waits to be found.
+	// Seeds lists up to MaxMembers addresses (HOST:PORT) to join, and may include this member.
+	// Absent seeds are resolved and retried every second, times Slow. Without seeds, this member
+	// waits for others to contact it.
 	Seeds []string
-	// Former are members of this one's cluster as it was when its process last ran:
-	// HOST:PORT by data folder, each sought like a member that has died until its data
-	// folder is seen, there or elsewhere.
-	Former map[string]string
-	// Stream and DialStream carry the exchange of whole states and the second
-	// opinion on a member that misses packets. DialStream gets IP:PORT.
-	// Close closes Stream.
+	// FormerPeers maps store IDs to the addresses (HOST:PORT) of this member's peers before its
+	// last restart. Each address is retried like that of a dead member, until a member with that
+	// store ID appears at any address.
+	FormerPeers map[string]string
+	// Stream and DialStream carry gossip's TCP traffic: full state exchanges, and fallback probes
+	// of members that do not respond over UDP. DialStream receives IP:PORT. Membership.Close closes
+	// Stream.
 	Stream     net.Listener
 	DialStream func(ctx context.Context, addr string) (net.Conn, error)
-	// Packets is UDP on the port of Address. Close closes it.
+	// Packets is the UDP socket on the port of Self.Address. Membership.Close closes it.
 	Packets net.PacketConn
-	// Slow multiplies all times, for machines that are too slow for the usual
-	// ones: 1 to 10, zero is 1.
+	// Slow multiplies all intervals and timeouts, for slow machines. It ranges from 1 to 10, and
+	// zero means 1.
 	Slow int
-	// Lookup gives the IP addresses of a host name. Nil is Go's resolver.
+	// Lookup resolves a host name to IP addresses. If it is nil, Go's default resolver is used.
 	Lookup func(ctx context.Context, host string) ([]string, error)
 	Log    *slog.Logger
 }
 
-// Membership is this process's part in the cluster. Its methods may be called
-// at any time from any goroutine.
+// Membership runs the gossip protocol for this process and tracks the live members. It is safe for
+// concurrent use.
 type Membership struct {
-	config  Config
-	slow    time.Duration
-	table   *table
-	notes   *notes
-	tries   tries
-	carrier *transport
-	ring    *memberlist.Keyring
-	list    *memberlist.Memberlist
+	config    Config
+	slow      time.Duration
+	table     *memberTable
+	logs      *logQueue
+	attempts  attemptTracker
+	transport *transport
+	keyring   *memberlist.Keyring
+	list      *memberlist.Memberlist
 
-	ctx    context.Context // ends with Close
-	cancel context.CancelCauseFunc
-	logged sync.WaitGroup // the goroutine of notes, the last to end
+	ctx       context.Context // canceled by Close
+	cancel    context.CancelCauseFunc
+	logWriter sync.WaitGroup // waits for the goroutine that writes queued log lines, which exits last
 
-	life   sync.Mutex
-	closed bool
-	calls  sync.WaitGroup // into memberlist
+	closeMu sync.Mutex
+	closed  bool
+	calls   sync.WaitGroup // counts running calls into memberlist, so that Close can wait for them
 
-	// update is held by one UpdateNode at a time, which reads without a lock,
-	// and by changes of keys. A channel: who holds it waits for timers.
-	update chan struct{}
+	// updateLock serializes key changes and calls to memberlist's UpdateNode, which reads shared
+	// state without a lock. It is a channel instead of a mutex because its holder waits for timers.
+	updateLock chan struct{}
 }
 
-// ErrClosed is what methods return after Close.
+// ErrClosed is returned by the methods of a Membership after Close.
 var ErrClosed = errors.New("membership is closed")
 
-// Join starts to take part. It returns at once: the seeds are met in the
-// background. ctx bounds only the lookup of Self.Address. When Join fails the
-// caller closes Stream and Packets; they may be closed already.
+// Join starts the gossip protocol and returns without waiting for the seeds, which it contacts in
+// the background. ctx limits only the DNS lookup of Self.Address. If Join fails, the caller must
+// close Stream and Packets, which may already be closed.
 func Join(ctx context.Context, c Config) (*Membership, error) {
 	if c.Lookup == nil {
 		c.Lookup = net.DefaultResolver.LookupHost
 	}
 	c.Slow = cmp.Or(c.Slow, 1)
-	c.Oldest = cmp.Or(c.Oldest, c.Self.Protocol)
-	self := record{member: c.Self, oldest: c.Oldest, started: time.Now()}
+	c.OldestProtocol = cmp.Or(c.OldestProtocol, c.Self.Protocol)
+	self := metadata{member: c.Self, oldestProtocol: c.OldestProtocol, started: time.Now()}
 	if err := c.validate(self); err != nil {
 		return nil, fmt.Errorf("join cluster: %w", err)
 	}
-	found, err := resolve(ctx, c.Lookup, c.Self.Address)
+	found, err := resolveAddress(ctx, c.Lookup, c.Self.Address)
 	if err != nil {
 		return nil, fmt.Errorf("join cluster: resolve this member's address: %w", err)
 	}
@@ -127,80 +128,81 @@ func Join(ctx context.Context, c Config) (*Membership, error) {
 	for i, k := range c.Keys {
 		keys[i] = slices.Clone(k)
 	}
-	ring, err := memberlist.NewKeyring(keys, keys[0])
+	keyring, err := memberlist.NewKeyring(keys, keys[0])
 	if err != nil {
 		return nil, fmt.Errorf("join cluster: %w", err)
 	}
 
-	m := &Membership{config: c, slow: time.Duration(c.Slow), notes: newNotes(c.Log), ring: ring, update: make(chan struct{}, 1)}
-	m.tries.known = map[string]*try{}
-	m.table = newTable(self, address.String(), m.notes)
-	m.table.seek(c.Former)
+	m := &Membership{config: c, slow: time.Duration(c.Slow), logs: newLogQueue(c.Log), keyring: keyring, updateLock: make(chan struct{}, 1)}
+	m.attempts.byKey = map[string]*attempt{}
+	m.table = newMemberTable(self, address.String(), m.logs)
+	m.table.addFormerPeers(c.FormerPeers)
 	m.ctx, m.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
-	m.logged.Go(func() { m.notes.run(m.ctx) })
-	m.carrier = newTransport(address, c, m.notes)
-	m.list, err = memberlist.Create(m.settings())
+	m.logWriter.Go(func() { m.logs.run(m.ctx) })
+	m.transport = newTransport(address, c, m.logs)
+	m.list, err = memberlist.Create(m.memberlistConfig())
 	if err != nil {
 		m.cancel(err)
-		return nil, errors.Join(fmt.Errorf("join cluster: %w", err), m.carrier.Shutdown())
+		return nil, errors.Join(fmt.Errorf("join cluster: %w", err), m.transport.Shutdown())
 	}
-	m.calls.Go(m.rejoin)
+	m.calls.Go(m.rejoinLoop)
 	return m, nil
 }
 
-func (c Config) validate(self record) error {
-	var faults []error
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
-	if err := self.check(); err != nil {
-		fault("self: %w", err)
+func (c Config) validate(self metadata) error {
+	var errs []error
+	addError := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
+	if err := self.validate(); err != nil {
+		addError("self: %w", err)
 	}
 	if len(c.Keys) < 1 || len(c.Keys) > MaxKeys {
-		fault("%d keys, expected 1 to %d", len(c.Keys), MaxKeys)
+		addError("%d keys, expected 1 to %d", len(c.Keys), MaxKeys)
 	}
 	for i, k := range c.Keys {
 		if len(k) != KeySize {
-			fault("key %d has %d bytes, expected %d", i, len(k), KeySize)
+			addError("key %d has %d bytes, expected %d", i, len(k), KeySize)
 		}
 	}
 	if len(c.Seeds) > MaxMembers {
-		fault("%d seed addresses, the maximum is %d", len(c.Seeds), MaxMembers)
+		addError("%d seed addresses, the maximum is %d", len(c.Seeds), MaxMembers)
 	}
 	for _, s := range c.Seeds {
 		if err := checkAddress(s); err != nil {
-			fault("seed: %w", err)
+			addError("seed: %w", err)
 		}
 	}
 	if c.Stream == nil || c.DialStream == nil || c.Packets == nil || c.Log == nil {
-		fault("Stream, DialStream, Packets and Log are required")
+		addError("Stream, DialStream, Packets and Log are required")
 	}
 	if c.Slow < 1 || c.Slow > MaxSlow {
-		fault("slow is %d, must be 1 to %d", c.Slow, MaxSlow)
+		addError("slow is %d, must be 1 to %d", c.Slow, MaxSlow)
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// settings are those of DESIGN.md, "Failure detection".
-func (m *Membership) settings() *memberlist.Config {
+// memberlistConfig returns memberlist's LAN defaults with Sojourn's timeouts, transport and
+// callbacks. See "Failure detection" in DESIGN.md.
+func (m *Membership) memberlistConfig() *memberlist.Config {
 	slow := m.slow
 	c := memberlist.DefaultLANConfig()
 	c.Name = string(m.config.Self.ID)
-	c.Transport, c.Keyring, c.Label = m.carrier, m.ring, label
-	c.BindPort, c.AdvertisePort = int(m.carrier.self.Port()), int(m.carrier.self.Port())
+	c.Transport, c.Keyring, c.Label = m.transport, m.keyring, gossipLabel
+	c.BindPort, c.AdvertisePort = int(m.transport.self.Port()), int(m.transport.self.Port())
 	c.ProbeInterval, c.ProbeTimeout = 500*time.Millisecond*slow, 300*time.Millisecond*slow
 	c.SuspicionMult, c.SuspicionMaxTimeoutMult = 4, 2
 	c.GossipInterval, c.GossipToTheDeadTime = 100*time.Millisecond*slow, 30*time.Second*slow
 	c.TCPTimeout, c.PushPullInterval = 2*time.Second*slow, 10*time.Second*slow
-	c.EnableCompression = false // a ping does not shrink, and states are small
+	c.EnableCompression = false // pings do not compress, and the gossip state is small
 	c.Delegate, c.Events, c.Alive, c.Merge, c.Ping = m.table, m.table, m.table, m.table, m.table
-	c.Logger = log.New(m.notes, "", 0)
+	c.Logger = log.New(m.logs, "", 0)
 	return c
 }
 
-// View is the member set as this member sees it now. Self is always in it.
+// View returns the members that this member currently considers alive, always including itself.
 func (m *Membership) View() placement.View { return m.table.latest().view }
 
-// Watch yields the current view, and after each change the latest one: a slow
-// reader misses views in between, never the last. It ends with ctx or Close.
+// Watch yields the current view, and then the latest view after each change, until ctx is done or
+// Close is called. A slow reader skips intermediate views but always gets the latest.
 func (m *Membership) Watch(ctx context.Context) iter.Seq[placement.View] {
 	return func(yield func(placement.View) bool) {
 		for {
@@ -209,7 +211,7 @@ func (m *Membership) Watch(ctx context.Context) iter.Seq[placement.View] {
 				return
 			}
 			select {
-			case <-p.over:
+			case <-p.superseded:
 			case <-ctx.Done():
 				return
 			case <-m.ctx.Done():
@@ -219,39 +221,39 @@ func (m *Membership) Watch(ctx context.Context) iter.Seq[placement.View] {
 	}
 }
 
-// Announce changes what this member tells of itself: its own view has it at
-// once, the others' within a few gossip intervals of 100 ms times Slow. Changes
-// to ID and Address are ignored. It fails, and changes nothing, when a field is
-// over its bound.
+// Announce applies change to this member's metadata and gossips the result. The local view is
+// updated at once, and other members learn of it within a few gossip intervals (100 ms times Slow).
+// Changes to ID and Address are ignored. If a field exceeds its size limit, Announce returns an
+// error and changes nothing.
 func (m *Membership) Announce(change func(*placement.Member)) error {
-	if err := m.table.change(func(r *record) { change(&r.member) }); err != nil {
+	if err := m.table.updateSelf(func(r *metadata) { change(&r.member) }); err != nil {
 		return fmt.Errorf("announce: %w", err)
 	}
-	if !m.enter() {
+	if !m.beginCall() {
 		return ErrClosed
 	}
 	defer m.calls.Done()
-	// The update is queued whether or not one waits for it to be sent.
-	_ = m.push(time.Nanosecond)
+	// Ignore the timeout error: memberlist queues the update even if we do not wait until it is
+	// sent.
+	_ = m.broadcastMetadata(time.Nanosecond)
 	return nil
 }
 
-// Leave tells the others that this member goes, so that they do not take it
-// for dead. First it is draining to them, then gone. It returns when both have
-// been sent, at most two seconds times Slow later. The membership lasts until
-// Close, and keeps answering the others.
+// Leave announces a graceful departure, so that other members do not treat this one as failed. It
+// gossips the draining state and then the leave message, and returns when both are sent or after
+// two seconds times Slow. The member keeps responding to gossip until Close.
 func (m *Membership) Leave(ctx context.Context) error {
-	if err := m.table.change(func(r *record) { r.member.Draining, r.leaving = true, true }); err != nil {
+	if err := m.table.updateSelf(func(r *metadata) { r.member.Draining, r.leaving = true, true }); err != nil {
 		return fmt.Errorf("leave cluster: %w", err)
 	}
-	if !m.enter() {
+	if !m.beginCall() {
 		return ErrClosed
 	}
 	done := make(chan error, 1)
 	go func() {
 		defer m.calls.Done()
-		// Word that is late is still sent; each wait is a bound.
-		err := m.push(time.Second * m.slow)
+		// The timeouts only limit the wait: memberlist still sends the announcements afterwards.
+		err := m.broadcastMetadata(time.Second * m.slow)
 		done <- errors.Join(err, m.list.Leave(time.Second*m.slow))
 	}()
 	select {
@@ -265,24 +267,25 @@ func (m *Membership) Leave(ctx context.Context) error {
 	}
 }
 
-// push sends this member's metadata; it waits for that at most d.
-func (m *Membership) push(d time.Duration) error {
-	m.update <- struct{}{}
-	defer func() { <-m.update }()
-	return m.list.UpdateNode(d)
+// broadcastMetadata gossips this member's metadata and waits up to timeout for it to be sent.
+func (m *Membership) broadcastMetadata(timeout time.Duration) error {
+	m.updateLock <- struct{}{}
+	defer func() { <-m.updateLock }()
+	return m.list.UpdateNode(timeout)
 }
 
-// leaving is true from Leave on.
-func (m *Membership) leaving() bool {
+// isLeaving reports whether Leave has been called.
+func (m *Membership) isLeaving() bool {
 	m.table.mu.Lock()
 	defer m.table.mu.Unlock()
 	return m.table.self.leaving
 }
 
-// enter counts a call that uses memberlist; false after Close.
-func (m *Membership) enter() bool {
-	m.life.Lock()
-	defer m.life.Unlock()
+// beginCall registers a call into memberlist, which the caller must end with m.calls.Done. It
+// returns false after Close.
+func (m *Membership) beginCall() bool {
+	m.closeMu.Lock()
+	defer m.closeMu.Unlock()
 	if m.closed {
 		return false
 	}
@@ -290,27 +293,27 @@ func (m *Membership) enter() bool {
 	return true
 }
 
-// Close stops taking part without a word, as if the process had died; Leave
-// first, unless that is meant. It waits for a Leave that is under way. A probe
-// that memberlist has in the air ends by itself, within its interval.
+// Close stops gossiping without notice, so other members see a crash unless Leave was called first.
+// It waits for a running Leave to finish. A memberlist probe that is in progress ends by itself
+// within one probe interval.
 func (m *Membership) Close() error {
-	m.life.Lock()
-	again := m.closed
+	m.closeMu.Lock()
+	alreadyClosed := m.closed
 	m.closed = true
-	m.life.Unlock()
-	if again {
+	m.closeMu.Unlock()
+	if alreadyClosed {
 		return nil
 	}
 	m.cancel(ErrClosed)
-	m.carrier.hangUp()
+	m.transport.closeStreams()
 	m.calls.Wait()
 	err := m.list.Shutdown()
-	m.logged.Wait()
+	m.logWriter.Wait()
 	return err
 }
 
-// resolve gives the addresses behind HOST:PORT, IPv4 first.
-func resolve(ctx context.Context, lookup func(context.Context, string) ([]string, error), address string) ([]netip.AddrPort, error) {
+// resolveAddress resolves HOST:PORT to IP addresses with that port, IPv4 first.
+func resolveAddress(ctx context.Context, lookup func(context.Context, string) ([]string, error), address string) ([]netip.AddrPort, error) {
 	if a, err := netip.ParseAddrPort(address); err == nil {
 		return []netip.AddrPort{netip.AddrPortFrom(a.Addr().Unmap(), a.Port())}, nil
 	}

@@ -13,8 +13,8 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// The bounds of what a member tells of itself. Together they keep a record
-// within memberlist's 512 bytes, whatever the fields hold.
+// These constants limit the fields of a member's gossip metadata, so that the encoding always fits
+// memberlist's limit of 512 bytes.
 const (
 	maxID      = 64
 	maxName    = 63
@@ -22,148 +22,157 @@ const (
 	maxAddress = 160
 	maxExpect  = 255
 
-	recordVersion = 1
-	recordFixed   = 1 + 1 + 2 + 2 + 1 + 16 + 8
-	maxRecord     = recordFixed + 4 + maxName + maxStore + 2*maxAddress
+	metadataVersion   = 1
+	metadataFixedSize = 1 + 1 + 2 + 2 + 1 + 16 + 8
+	maxMetadataSize   = metadataFixedSize + 4 + maxName + maxStore + 2*maxAddress
 )
 
 const (
 	flagDraining = 1 << iota
 	flagLeaving
 	flagStarting
-	// Two bits, by which Disk is shifted.
-	shiftDisk = 3
+	// diskShift is the bit position of the two-bit disk space level in the flags byte.
+	diskShift = 3
 	maxDisk   = 3
 )
 
-// record is what one member tells the others of itself: the member, less its
-// id, which is memberlist's name for it, and what only membership needs.
-type record struct {
+// metadata is what a member gossips about itself: its placement.Member plus fields that only this
+// package needs. The member ID is not encoded, because it is memberlist's node name.
+type metadata struct {
 	member placement.Member
-	// oldest is the oldest protocol that the member speaks; Protocol in member
-	// is the newest.
-	oldest int
-	// started is when the process joined, by its own clock: of two members
-	// with one address or one data folder the later one is the live one.
+	// oldestProtocol is the oldest protocol version that the member supports. The newest is
+	// member.Protocol.
+	oldestProtocol int
+	// started is when the process joined, by its own clock. If two members have the same address or
+	// data directory, only the one that started later counts as alive.
 	started time.Time
-	// leaving is set by Leave alone: a member may drain for minutes and die
-	// all the same.
+	// leaving is set only by Leave. It is separate from Draining, because a member can drain for
+	// minutes and then crash.
 	leaving bool
 }
 
-// errRecord is wrapped by whatever is wrong with a record.
-var errRecord = errors.New("invalid member metadata")
+// errMetadata is wrapped by all errors about invalid gossip metadata.
+var errMetadata = errors.New("invalid member metadata")
 
-// encode writes, in this order: version 1, flags (bit 0 draining, bit 1
-// leaving, bit 2 starting, bits 3 and 4 disk), oldest and newest protocol (2 bytes each, big-endian), expect (1),
-// cluster id (16), start in microseconds since 1970 (8, big-endian), then
-// store, name, address and HTTP address, each behind its length in one byte.
-func (r record) encode() ([]byte, error) {
-	if err := r.check(); err != nil {
+// encode validates the metadata and returns its wire format. Integers are big-endian. The fields
+// are, in order:
+//
+//   - the format version (1 byte)
+//   - flags (bit 0 draining, bit 1 leaving, bit 2 starting, bits 3 and 4 disk level)
+//   - the oldest and newest protocol versions (2 bytes each)
+//   - the expected cluster size (1 byte)
+//   - the cluster ID (16 bytes)
+//   - the start time in microseconds since 1970 (8 bytes)
+//   - the store ID, name, address and HTTP address, each prefixed with a one-byte length
+func (md metadata) encode() ([]byte, error) {
+	if err := md.validate(); err != nil {
 		return nil, err
 	}
-	m := r.member
+	m := md.member
 	var flags byte
 	if m.Draining {
 		flags |= flagDraining
 	}
-	if r.leaving {
+	if md.leaving {
 		flags |= flagLeaving
 	}
 	if m.Starting {
 		flags |= flagStarting
 	}
-	flags |= byte(m.Disk) << shiftDisk //nolint:gosec // check bounds it
-	b := make([]byte, 0, maxRecord)
-	b = append(b, recordVersion, flags)
-	b = binary.BigEndian.AppendUint16(b, uint16(r.oldest))   //nolint:gosec // check bounds it
-	b = binary.BigEndian.AppendUint16(b, uint16(m.Protocol)) //nolint:gosec // check bounds it
-	b = append(b, byte(m.Expect))                            //nolint:gosec // check bounds it
+	flags |= byte(m.Disk) << diskShift //nolint:gosec // validate has checked the range
+	b := make([]byte, 0, maxMetadataSize)
+	b = append(b, metadataVersion, flags)
+	b = binary.BigEndian.AppendUint16(b, uint16(md.oldestProtocol)) //nolint:gosec // validate has checked the range
+	b = binary.BigEndian.AppendUint16(b, uint16(m.Protocol))        //nolint:gosec // validate has checked the range
+	b = append(b, byte(m.Expect))                                   //nolint:gosec // validate has checked the range
 	b = append(b, m.Cluster[:]...)
-	b = binary.BigEndian.AppendUint64(b, uint64(r.started.UnixMicro())) //nolint:gosec // check bounds it
+	b = binary.BigEndian.AppendUint64(b, uint64(md.started.UnixMicro())) //nolint:gosec // validate has checked the range
 	for _, s := range []string{m.Store, m.Name, m.Address, m.HTTP} {
-		b = append(b, byte(len(s))) //nolint:gosec // check bounds it
+		b = append(b, byte(len(s))) //nolint:gosec // validate has checked the length
 		b = append(b, s...)
 	}
 	return b, nil
 }
 
-// decodeRecord reads what encode wrote. Bytes behind the last field are left
-// to later versions that only add fields.
-func decodeRecord(id string, b []byte) (record, error) {
-	if len(b) < recordFixed {
-		return record{}, fmt.Errorf("%w: %d bytes", errRecord, len(b))
+// decodeMetadata parses and validates the gossip metadata of the member id. It ignores trailing
+// bytes, so that later releases can append fields.
+func decodeMetadata(id string, b []byte) (metadata, error) {
+	if len(b) < metadataFixedSize {
+		return metadata{}, fmt.Errorf("%w: %d bytes", errMetadata, len(b))
 	}
-	if b[0] != recordVersion {
-		return record{}, fmt.Errorf("%w: version %d", errRecord, b[0])
+	if b[0] != metadataVersion {
+		return metadata{}, fmt.Errorf("%w: version %d", errMetadata, b[0])
 	}
-	r := record{
-		oldest:  int(binary.BigEndian.Uint16(b[2:])),
-		leaving: b[1]&flagLeaving != 0,
-		started: time.UnixMicro(int64(binary.BigEndian.Uint64(b[23:]))), //nolint:gosec // check refuses what overflows
+	md := metadata{
+		oldestProtocol: int(binary.BigEndian.Uint16(b[2:])),
+		leaving:        b[1]&flagLeaving != 0,
+		started:        time.UnixMicro(int64(binary.BigEndian.Uint64(b[23:]))), //nolint:gosec // validate rejects a value that overflows
 		member: placement.Member{
 			ID:       placement.MemberID(id),
 			Draining: b[1]&flagDraining != 0,
 			Starting: b[1]&flagStarting != 0,
-			Disk:     int(b[1] >> shiftDisk & maxDisk),
+			Disk:     int(b[1] >> diskShift & maxDisk),
 			Protocol: int(binary.BigEndian.Uint16(b[4:])),
 			Expect:   int(b[6]),
 			Cluster:  [16]byte(b[7:23]),
 		},
 	}
-	b = b[recordFixed:]
-	for _, s := range []*string{&r.member.Store, &r.member.Name, &r.member.Address, &r.member.HTTP} {
+	b = b[metadataFixedSize:]
+	for _, s := range []*string{&md.member.Store, &md.member.Name, &md.member.Address, &md.member.HTTP} {
 		if len(b) == 0 || len(b)-1 < int(b[0]) {
-			return record{}, fmt.Errorf("%w: truncated", errRecord)
+			return metadata{}, fmt.Errorf("%w: truncated", errMetadata)
 		}
 		end := 1 + int(b[0])
 		*s, b = string(b[1:end]), b[end:]
 	}
-	return r, r.check()
+	return md, md.validate()
 }
 
-// check is the same for what is sent and for what is received.
-func (r record) check() error {
-	m := r.member
+// validate checks the sizes and ranges of all fields. It applies to both outgoing and incoming
+// metadata.
+func (md metadata) validate() error {
+	m := md.member
 	for _, f := range []struct {
 		name, value string
 		limit       int
 	}{{"id", string(m.ID), maxID}, {"name", m.Name, maxName}, {"store", m.Store, maxStore}, {"address", m.Address, maxAddress}, {"http address", m.HTTP, maxAddress}} {
-		if err := checkText(f.value, f.limit); err != nil {
-			return fmt.Errorf("%w: %s %w", errRecord, f.name, err)
+		if err := checkPrintable(f.value, f.limit); err != nil {
+			return fmt.Errorf("%w: %s %w", errMetadata, f.name, err)
 		}
 	}
 	if m.ID == "" {
-		return fmt.Errorf("%w: no id", errRecord)
+		return fmt.Errorf("%w: no id", errMetadata)
 	}
 	if err := checkAddress(m.Address); err != nil {
-		return fmt.Errorf("%w: address: %w", errRecord, err)
+		return fmt.Errorf("%w: address: %w", errMetadata, err)
 	}
 	if m.HTTP != "" {
 		if err := checkAddress(m.HTTP); err != nil {
-			return fmt.Errorf("%w: http address: %w", errRecord, err)
+			return fmt.Errorf("%w: http address: %w", errMetadata, err)
 		}
 	}
 	if m.Expect < 0 || m.Expect > maxExpect {
-		return fmt.Errorf("%w: expect %d", errRecord, m.Expect)
+		return fmt.Errorf("%w: expect %d", errMetadata, m.Expect)
 	}
 	if m.Disk < 0 || m.Disk > maxDisk {
-		return fmt.Errorf("%w: disk %d", errRecord, m.Disk)
+		return fmt.Errorf("%w: disk %d", errMetadata, m.Disk)
 	}
-	if r.oldest < 1 || r.oldest > m.Protocol || m.Protocol > 1<<16-1 {
-		return fmt.Errorf("%w: protocol %d to %d", errRecord, r.oldest, m.Protocol)
+	if md.oldestProtocol < 1 || md.oldestProtocol > m.Protocol || m.Protocol > 1<<16-1 {
+		return fmt.Errorf("%w: protocol %d to %d", errMetadata, md.oldestProtocol, m.Protocol)
 	}
-	if r.started.UnixMicro() < 0 {
-		return fmt.Errorf("%w: started before 1970", errRecord)
+	if md.started.UnixMicro() < 0 {
+		return fmt.Errorf("%w: started before 1970", errMetadata)
 	}
 	return nil
 }
 
-// CheckName says why members could not be told this name of one.
-func CheckName(name string) error { return checkText(name, maxName) }
+// CheckName returns an error if a member name is too long or contains unprintable characters, so
+// that it cannot be gossiped.
+func CheckName(name string) error { return checkPrintable(name, maxName) }
 
-// checkText refuses what would break a log line or the size of a record.
-func checkText(s string, limit int) error {
+// checkPrintable returns an error unless s is printable UTF-8 of at most limit bytes. This protects
+// log lines and the size limit of the metadata.
+func checkPrintable(s string, limit int) error {
 	if len(s) > limit {
 		return fmt.Errorf("has %d bytes, the maximum is %d", len(s), limit)
 	}
@@ -178,7 +187,8 @@ func checkText(s string, limit int) error {
 	return nil
 }
 
-// checkAddress wants HOST:PORT with both of them.
+// checkAddress returns an error unless s is HOST:PORT with a non-empty host and a port from 1 to
+// 65535.
 func checkAddress(s string) error {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil {

@@ -89,8 +89,8 @@ func TestClustersNeverMerge(t *testing.T) {
 func TestIncompatibleProtocolIsRefused(t *testing.T) {
 	inBubble(t, func(w *world) {
 		runs := w.form(2)
-		newer := w.start(3, func(c *cluster.Config) { c.Self.Protocol, c.Oldest = 3, 2 })
-		older := w.start(4, func(c *cluster.Config) { c.Self.Protocol, c.Oldest = 2, 1 })
+		newer := w.start(3, func(c *cluster.Config) { c.Self.Protocol, c.OldestProtocol = 3, 2 })
+		older := w.start(4, func(c *cluster.Config) { c.Self.Protocol, c.OldestProtocol = 2, 1 })
 		time.Sleep(5 * time.Second)
 		// older speaks with both sides, which do not speak with each other.
 		if !runs[0].sees(runs[0], runs[1], older) || !runs[1].sees(runs[0], runs[1], older) {

@@ -10,178 +10,190 @@ import (
 )
 
 const (
-	// rejoinEvery is how often an absent address is tried, before Slow.
-	rejoinEvery = time.Second
-	// findEvery is the pause after a try to find out who is at an address, before Slow.
-	findEvery = 50 * time.Millisecond
-	// lookupTimeout bounds one lookup of a seed's host, before Slow.
+	// rejoinInterval is how often we try to join each absent address. It is multiplied by
+	// Config.Slow.
+	rejoinInterval = time.Second
+	// findInterval is the minimum time between two Find attempts for one address. It is multiplied
+	// by Config.Slow.
+	findInterval = 50 * time.Millisecond
+	// lookupTimeout limits one DNS lookup of a seed. It is multiplied by Config.Slow.
 	lookupTimeout = 2 * time.Second
-	// quietFailures of an address in a row are expected while a cluster starts.
-	quietFailures = 3
-	// aliasAnswers in a row from an address that still is not a member's own
-	// make it another name of one, or a balancer: it is tried every aliasEvery
-	// then. After a split two answers are needed.
-	aliasAnswers = 5
-	aliasEvery   = 10 * time.Second
-	// maxTries is how many addresses are kept in mind: names may be looked up
-	// to new ones for years.
-	maxTries = 4 * MaxMembers
+	// warnAfterFailures is the number of consecutive failed joins after which we log a warning. A
+	// few failures are normal while a cluster starts.
+	warnAfterFailures = 3
+	// aliasThreshold is the number of consecutive successful joins after which an address that no
+	// member advertises counts as an alias or load balancer. Such an address is retried only every
+	// aliasRetryInterval. Healing a partition takes two successful joins.
+	aliasThreshold     = 5
+	aliasRetryInterval = 10 * time.Second
+	// maxTrackedAddresses limits the addresses whose join attempts are tracked, because DNS names
+	// can resolve to new addresses for years.
+	maxTrackedAddresses = 4 * MaxMembers
 )
 
-type tries struct {
+// attemptTracker allows one join attempt at a time per key, and counts the results.
+type attemptTracker struct {
 	mu    sync.Mutex
-	known map[string]*try
+	byKey map[string]*attempt
 }
 
-type try struct {
-	flying            bool
-	failures, answers int // in a row
-	next              time.Time
+// attempt is the state of the join attempts for one key.
+type attempt struct {
+	inFlight            bool
+	failures, successes int // consecutive results
+	notBefore           time.Time
 }
 
-// rejoin meets the seeds, and the addresses of dead members, while they are
-// absent: memberlist never speaks again to a member that it holds to be dead,
-// so the two sides of a split would stay apart for ever.
-func (m *Membership) rejoin() {
-	tick := time.NewTicker(rejoinEvery * m.slow)
+// rejoinLoop periodically tries to join absent seeds and the addresses of dead members. Without it
+// a partition would never heal, because memberlist does not contact members that it considers dead.
+func (m *Membership) rejoinLoop() {
+	tick := time.NewTicker(rejoinInterval * m.slow)
 	defer tick.Stop()
 	for {
-		for _, seed := range append(m.table.missing(time.Now()), m.config.Seeds...) {
-			m.fly("seed "+seed, func() { m.meetSeed(seed) })
+		for _, seed := range append(m.table.lostAddresses(time.Now()), m.config.Seeds...) {
+			m.startAttempt("seed "+seed, func() { m.joinSeed(seed) })
 		}
 		select {
 		case <-tick.C:
 		case <-m.ctx.Done():
 			return
 		}
-		if m.leaving() {
+		if m.isLeaving() {
 			return
 		}
 	}
 }
 
-// Find exchanges states with whoever is at the address of a member, without waiting for
-// it: to be called when somebody else was met there than the process that the view has.
+// Find starts a gossip state exchange with the process at address, without waiting for the result.
+// Call it when a connection reached a different process than the view lists, to learn a restarted
+// member's new ID quickly.
 func (m *Membership) Find(address string) {
-	m.fly("find "+address, func() {
+	m.startAttempt("find "+address, func() {
 		ctx, cancel := context.WithTimeout(m.ctx, lookupTimeout*m.slow)
 		defer cancel()
-		found, err := resolve(ctx, m.config.Lookup, address)
+		found, err := resolveAddress(ctx, m.config.Lookup, address)
 		if err == nil {
 			_, err = m.list.Join([]string{found[0].String()})
 		}
 		if err != nil && m.ctx.Err() == nil {
-			m.notes.seldom(slog.LevelDebug, "cannot identify the member at this address yet", "find "+address, "address", address, "err", plain(err))
+			m.logs.addThrottled(slog.LevelDebug, "cannot identify the member at this address yet", "find "+address, "address", address, "err", flattenErrors(err))
 		}
-		m.tries.rest("find "+address, time.Now().Add(findEvery*m.slow))
+		m.attempts.delayUntil("find "+address, time.Now().Add(findInterval*m.slow))
 	})
 }
 
-func (m *Membership) meetSeed(seed string) {
+// joinSeed resolves a seed (HOST:PORT) and tries to join each of its IP addresses.
+func (m *Membership) joinSeed(seed string) {
 	ctx, cancel := context.WithTimeout(m.ctx, lookupTimeout*m.slow)
 	defer cancel()
-	addresses, err := resolve(ctx, m.config.Lookup, seed)
+	addresses, err := resolveAddress(ctx, m.config.Lookup, seed)
 	if err != nil {
 		if m.ctx.Err() == nil {
-			m.notes.seldom(slog.LevelWarn, "cannot resolve seed address: check cluster.join and DNS", "lookup "+seed, "seed", seed, "err", err)
+			m.logs.addThrottled(slog.LevelWarn, "cannot resolve seed address: check cluster.join and DNS", "lookup "+seed, "seed", seed, "err", err)
 		}
 		return
 	}
 	for _, a := range addresses {
-		m.meet(a.String())
+		m.joinAddress(a.String())
 	}
 }
 
-// meet exchanges states with whoever is at an absent address.
-func (m *Membership) meet(address string) {
-	if m.table.present(address) {
+// joinAddress exchanges gossip state with the process at address in the background, unless a live
+// member already has that address.
+func (m *Membership) joinAddress(address string) {
+	if m.table.hasLiveMember(address) {
 		return
 	}
-	m.fly(address, func() {
+	m.startAttempt(address, func() {
 		_, err := m.list.Join([]string{address})
 		if m.ctx.Err() != nil {
 			return
 		}
-		failures := m.tries.count(address, err == nil, m.table.present(address), time.Now().Add(aliasEvery*m.slow))
-		if failures >= quietFailures {
-			m.notes.seldom(slog.LevelWarn, "cannot join member: check that it is running and that its cluster port is reachable", "join "+address, "address", address, "err", plain(err))
+		failures := m.attempts.recordResult(address, err == nil, m.table.hasLiveMember(address), time.Now().Add(aliasRetryInterval*m.slow))
+		if failures >= warnAfterFailures {
+			m.logs.addThrottled(slog.LevelWarn, "cannot join member: check that it is running and that its cluster port is reachable", "join "+address, "address", address, "err", flattenErrors(err))
 		}
 	})
 }
 
-// fly runs f on a goroutine of its own, unless one for key is under way or it
-// is too early for the next.
-func (m *Membership) fly(key string, f func()) {
-	if !m.tries.start(key, time.Now()) {
+// startAttempt runs f in a new goroutine, unless an attempt with the same key is still running or
+// its retry delay has not passed.
+func (m *Membership) startAttempt(key string, f func()) {
+	if !m.attempts.start(key, time.Now()) {
 		return
 	}
-	if !m.enter() {
+	if !m.beginCall() {
 		return
 	}
 	go func() {
 		defer m.calls.Done()
-		defer m.tries.end(key)
+		defer m.attempts.end(key)
 		f()
 	}()
 }
 
-func (s *tries) start(key string, now time.Time) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	t := s.known[key]
-	if t == nil {
-		if len(s.known) >= maxTries {
-			maps.DeleteFunc(s.known, func(_ string, t *try) bool { return !t.flying })
+// start marks an attempt for key as running. It returns false if one is already running or the
+// retry delay has not passed. When the tracker is full, it forgets all keys that have no running
+// attempt.
+func (t *attemptTracker) start(key string, now time.Time) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	a := t.byKey[key]
+	if a == nil {
+		if len(t.byKey) >= maxTrackedAddresses {
+			maps.DeleteFunc(t.byKey, func(_ string, a *attempt) bool { return !a.inFlight })
 		}
-		t = &try{}
-		s.known[key] = t
+		a = &attempt{}
+		t.byKey[key] = a
 	}
-	if t.flying || now.Before(t.next) {
+	if a.inFlight || now.Before(a.notBefore) {
 		return false
 	}
-	t.flying = true
+	a.inFlight = true
 	return true
 }
 
-func (s *tries) end(key string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.known[key].flying = false
+func (t *attemptTracker) end(key string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.byKey[key].inFlight = false
 }
 
-// rest allows no try of key, which is flying, before next.
-func (s *tries) rest(key string, next time.Time) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.known[key].next = next
+// delayUntil blocks further attempts for key until next. An attempt for key must be running.
+func (t *attemptTracker) delayUntil(key string, next time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.byKey[key].notBefore = next
 }
 
-// count notes the outcome of a try of key, which is flying. It returns the
-// failures in a row.
-func (s *tries) count(key string, answered, present bool, late time.Time) int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	t := s.known[key]
+// recordResult records the outcome of the running join attempt for key and returns the number of
+// consecutive failures. present says whether a live member has the address. An address that keeps
+// responding without being present is delayed until aliasRetryAt.
+func (t *attemptTracker) recordResult(key string, succeeded, present bool, aliasRetryAt time.Time) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	a := t.byKey[key]
 	switch {
-	case !answered:
-		t.failures++
-		t.answers = 0
+	case !succeeded:
+		a.failures++
+		a.successes = 0
 	case present:
-		*t = try{flying: true}
+		*a = attempt{inFlight: true}
 	default:
-		t.failures = 0
-		if t.answers++; t.answers >= aliasAnswers {
-			t.next = late
+		a.failures = 0
+		if a.successes++; a.successes >= aliasThreshold {
+			a.notBefore = aliasRetryAt
 		}
 	}
-	return t.failures
+	return a.failures
 }
 
-// plain takes the errors out of memberlist's collection, which prints as lines.
-func plain(err error) error {
-	var all interface{ WrappedErrors() []error }
-	if errors.As(err, &all) {
-		return errors.Join(all.WrappedErrors()...)
+// flattenErrors converts memberlist's multi-error, which prints as a multi-line list, to a standard
+// joined error.
+func flattenErrors(err error) error {
+	var multi interface{ WrappedErrors() []error }
+	if errors.As(err, &multi) {
+		return errors.Join(multi.WrappedErrors()...)
 	}
 	return err
 }

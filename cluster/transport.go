@@ -15,53 +15,53 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// A datagram is at most this long; memberlist keeps its own within 1400.
-const maxPacket = 1 << 16
+// maxPacketBytes is the largest possible UDP datagram. memberlist sends at most 1400 bytes.
+const maxPacketBytes = 1 << 16
 
-// transport carries memberlist's datagrams and streams over what Config gives.
-// memberlist goes on using it for a moment after its end, so no channel is
-// ever closed.
+// transport implements memberlist's transport on the sockets and dial function from Config. Its
+// channels are never closed, because memberlist still uses them briefly after Shutdown.
 type transport struct {
 	self       netip.AddrPort
 	packets    net.PacketConn
 	stream     net.Listener
 	dialStream func(ctx context.Context, addr string) (net.Conn, error)
-	notes      *notes
+	logs       *logQueue
 
 	received chan *memberlist.Packet
 	accepted chan net.Conn
-	ctx      context.Context // ends with Shutdown
+	ctx      context.Context // canceled by Shutdown
 	cancel   context.CancelCauseFunc
 	loops    sync.WaitGroup
 
-	dialing context.Context // ends with hangUp
-	hang    context.CancelCauseFunc
-	mu      sync.Mutex
-	conns   map[*conn]struct{}
-	hungUp  bool
+	dialCtx       context.Context // canceled by closeStreams
+	cancelDials   context.CancelCauseFunc
+	mu            sync.Mutex
+	conns         map[*trackedConn]struct{}
+	streamsClosed bool
 }
 
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
 
-func newTransport(self netip.AddrPort, c Config, n *notes) *transport {
+func newTransport(self netip.AddrPort, c Config, logs *logQueue) *transport {
 	t := &transport{
-		self: self, packets: c.Packets, stream: c.Stream, dialStream: c.DialStream, notes: n,
+		self: self, packets: c.Packets, stream: c.Stream, dialStream: c.DialStream, logs: logs,
 		received: make(chan *memberlist.Packet), accepted: make(chan net.Conn),
-		conns: map[*conn]struct{}{},
+		conns: map[*trackedConn]struct{}{},
 	}
 	t.ctx, t.cancel = context.WithCancelCause(context.Background())
-	t.dialing, t.hang = context.WithCancelCause(t.ctx)
-	t.loops.Go(t.receive)
-	t.loops.Go(t.accept)
+	t.dialCtx, t.cancelDials = context.WithCancelCause(t.ctx)
+	t.loops.Go(t.receiveLoop)
+	t.loops.Go(t.acceptLoop)
 	return t
 }
 
-func (t *transport) receive() {
-	buf := make([]byte, maxPacket)
+// receiveLoop passes incoming UDP packets to memberlist until the transport is shut down.
+func (t *transport) receiveLoop() {
+	buf := make([]byte, maxPacketBytes)
 	for {
 		n, from, err := t.packets.ReadFrom(buf)
 		if err != nil {
-			if !t.again(err, "cannot read gossip packets") {
+			if !t.waitToRetry(err, "cannot read gossip packets") {
 				return
 			}
 			continue
@@ -75,11 +75,12 @@ func (t *transport) receive() {
 	}
 }
 
-func (t *transport) accept() {
+// acceptLoop passes incoming streams to memberlist until the transport is shut down.
+func (t *transport) acceptLoop() {
 	for {
 		c, err := t.stream.Accept()
 		if err != nil {
-			if !t.again(err, "cannot accept gossip connections") {
+			if !t.waitToRetry(err, "cannot accept gossip connections") {
 				return
 			}
 			continue
@@ -96,12 +97,13 @@ func (t *transport) accept() {
 	}
 }
 
-// again says that a loop may go on after err, which it does after a pause.
-func (t *transport) again(err error, text string) bool {
+// waitToRetry logs a socket error, sleeps for 100 ms and returns true. It returns false if the
+// socket or the transport is closed.
+func (t *transport) waitToRetry(err error, msg string) bool {
 	if t.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 		return false
 	}
-	t.notes.seldom(slog.LevelWarn, text, text, "err", err)
+	t.logs.addThrottled(slog.LevelWarn, msg, msg, "err", err)
 	pause := time.NewTimer(100 * time.Millisecond)
 	defer pause.Stop()
 	select {
@@ -112,17 +114,17 @@ func (t *transport) again(err error, text string) bool {
 	}
 }
 
-// FinalAdvertiseAddr is the address of Config.Self, resolved.
+// FinalAdvertiseAddr returns the resolved IP address and port of Config.Self.
 func (t *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	return t.self.Addr().AsSlice(), int(t.self.Port()), nil
 }
 
-// WriteTo is WriteToAddress for a peer without a name.
+// WriteTo sends one UDP packet to addr (IP:PORT).
 func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 	return t.WriteToAddress(b, memberlist.Address{Addr: addr})
 }
 
-// WriteToAddress sends one datagram.
+// WriteToAddress sends one UDP packet to a memberlist address.
 func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, error) {
 	to, err := netip.ParseAddrPort(a.Addr)
 	if err != nil {
@@ -132,21 +134,21 @@ func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, e
 	return time.Now(), err
 }
 
-// PacketCh gives the datagrams received.
+// PacketCh returns the channel of received UDP packets.
 func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.received }
 
-// StreamCh gives the streams accepted.
+// StreamCh returns the channel of accepted streams.
 func (t *transport) StreamCh() <-chan net.Conn { return t.accepted }
 
-// DialTimeout is DialAddressTimeout for a peer without a name.
+// DialTimeout opens a gossip stream to addr (IP:PORT).
 func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	return t.DialAddressTimeout(memberlist.Address{Addr: addr}, timeout)
 }
 
-// DialAddressTimeout opens a stream. Its deadline is set already: memberlist
-// writes the label before it sets one, and a peer need not read.
+// DialAddressTimeout opens a gossip stream and sets its deadline. The deadline is needed because
+// memberlist writes its label before it sets one, and would block on a peer that does not read.
 func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(t.dialing, timeout)
+	ctx, cancel := context.WithTimeout(t.dialCtx, timeout)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	c, err := t.dialStream(ctx, a.Addr)
@@ -159,47 +161,49 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Durati
 	return t.track(c)
 }
 
-// hangUp closes every stream and opens no more; packets go on.
-func (t *transport) hangUp() {
+// closeStreams closes all gossip streams and prevents new ones. UDP packets are not affected.
+func (t *transport) closeStreams() {
 	t.mu.Lock()
-	t.hungUp = true
+	t.streamsClosed = true
 	open := slices.Collect(maps.Keys(t.conns))
 	t.mu.Unlock()
-	t.hang(net.ErrClosed)
+	t.cancelDials(net.ErrClosed)
 	for _, c := range open {
-		// Its peer may have closed it: then that is done.
+		// Ignore the error: the other side may already have closed the stream.
 		_ = c.Close()
 	}
 }
 
-// Shutdown closes everything that Config gave and every stream, and waits for
-// the loops.
+// Shutdown closes the listener, the UDP socket and all streams, and waits for the receive and
+// accept loops to exit.
 func (t *transport) Shutdown() error {
-	t.hangUp()
+	t.closeStreams()
 	t.cancel(net.ErrClosed)
 	err := errors.Join(t.stream.Close(), t.packets.Close())
 	t.loops.Wait()
 	return err
 }
 
-// track makes hangUp close c, so that nothing of memberlist waits for it.
+// track registers c so that closeStreams closes it, which keeps memberlist from blocking on it
+// during shutdown.
 func (t *transport) track(c net.Conn) (net.Conn, error) {
-	tracked := &conn{Conn: c, transport: t}
+	tracked := &trackedConn{Conn: c, transport: t}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.hungUp {
+	if t.streamsClosed {
 		return nil, errors.Join(net.ErrClosed, c.Close())
 	}
 	t.conns[tracked] = struct{}{}
 	return tracked, nil
 }
 
-type conn struct {
+// trackedConn is a gossip stream that unregisters itself from its transport when it is closed.
+type trackedConn struct {
 	net.Conn
 	transport *transport
 }
 
-func (c *conn) Close() error {
+func (c *trackedConn) Close() error {
 	c.transport.mu.Lock()
 	_, open := c.transport.conns[c]
 	delete(c.transport.conns, c)

@@ -18,7 +18,7 @@ import (
 
 // heavy is a delegate with as much state of its own as it is told to have.
 type heavy struct {
-	*table
+	*memberTable
 	state []byte
 
 	mu  sync.Mutex
@@ -46,21 +46,21 @@ func TestLargeStates(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			packets, err := h.Packets(8700)
+			packets, err := h.ListenUDP(8700)
 			if err != nil {
 				t.Fatal(err)
 			}
-			self := record{oldest: 1, started: time.Now(), member: placement.Member{ID: placement.MemberID(name), Address: h.Addr(8700), Protocol: 1}}
-			n := newNotes(slog.New(slog.NewTextHandler(t.Output(), nil)))
+			self := metadata{oldestProtocol: 1, started: time.Now(), member: placement.Member{ID: placement.MemberID(name), Address: h.Addr(8700), Protocol: 1}}
+			n := newLogQueue(slog.New(slog.NewTextHandler(t.Output(), nil)))
 			m := &Membership{
-				config: Config{Self: self.member}, slow: 1, notes: n, table: newTable(self, self.member.Address, n),
-				carrier: newTransport(netip.MustParseAddrPort(self.member.Address), Config{Stream: stream, DialStream: h.Dial, Packets: packets}, n),
+				config: Config{Self: self.member}, slow: 1, logs: n, table: newMemberTable(self, self.member.Address, n),
+				transport: newTransport(netip.MustParseAddrPort(self.member.Address), Config{Stream: stream, DialStream: h.Dial, Packets: packets}, n),
 			}
-			if m.ring, err = memberlist.NewKeyring(nil, bytes.Repeat([]byte{1}, KeySize)); err != nil {
+			if m.keyring, err = memberlist.NewKeyring(nil, bytes.Repeat([]byte{1}, KeySize)); err != nil {
 				t.Fatal(err)
 			}
-			end := &heavy{table: m.table, state: bytes.Repeat([]byte{byte('a' + i)}, 64<<10)}
-			settings := m.settings()
+			end := &heavy{memberTable: m.table, state: bytes.Repeat([]byte{byte('a' + i)}, 64<<10)}
+			settings := m.memberlistConfig()
 			settings.Delegate = end
 			list, err := memberlist.Create(settings)
 			if err != nil {
@@ -91,10 +91,10 @@ func TestLargeStates(t *testing.T) {
 func TestSlowLogDoesNotHoldGossip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		n := newNotes(slog.New(slog.NewTextHandler(writerFunc(func(b []byte) (int, error) { <-release; return len(b), nil }), nil)))
+		n := newLogQueue(slog.New(slog.NewTextHandler(writerFunc(func(b []byte) (int, error) { <-release; return len(b), nil }), nil)))
 		ctx, cancel := context.WithCancel(t.Context())
 		go n.run(ctx)
-		for range 3 * queuedNotes {
+		for range 3 * maxQueuedLines {
 			n.add(slog.LevelWarn, "line")
 		}
 		close(release)
@@ -118,7 +118,7 @@ func TestMemberlistsLinesBecomeOurs(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var out bytes.Buffer
-			n := newNotes(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+			n := newLogQueue(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 				if a.Key == slog.TimeKey {
 					return slog.Attr{}
 				}

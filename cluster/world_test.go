@@ -62,7 +62,7 @@ func (w *world) start(n int, options ...func(*cluster.Config)) *run {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	packets, err := r.host.Packets(port)
+	packets, err := r.host.ListenUDP(port)
 	if err != nil {
 		w.t.Fatal(err)
 	}

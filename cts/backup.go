@@ -48,7 +48,7 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)() //nolint:contextcheck // ctx is the caller's; Close ends it as well
-	err := s.leases.Ready(ctx)
+	err := s.leases.AwaitLease(ctx)
 	if err == nil {
 		err = writeBackup(ctxWriter{ctx, w}, s.fsm, s.config)
 	}
@@ -97,7 +97,7 @@ func (s *Store) restoreFrom(ctx context.Context, r io.Reader) error {
 	if leader, id := s.raft.LeaderWithID(); leader != "" && string(id) != s.calls.Self {
 		return record.Unavailable("this member is not the leader: run the restore on the leader, whose cluster address is %s", leader)
 	}
-	if err := errors.Join(s.gate.Besides(coherence.Restoring), s.files.Room(true)); err != nil {
+	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.files.Room(true)); err != nil {
 		return err
 	}
 	spool, err := s.spoolBackup(ctx, r)
@@ -218,12 +218,12 @@ func (s *Store) replay(ctx context.Context, b *spooled) error {
 	if err != nil {
 		return err
 	}
-	return s.leases.AwaitShown(ctx, end.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, end.At)
 }
 
 // restoreStep carries a command out in a store that is being restored.
 func (s *Store) restoreStep(ctx context.Context, c record.Command, term uint64) (record.Done, error) {
-	if err := errors.Join(s.gate.Besides(coherence.Restoring), s.files.Room(true)); err != nil {
+	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.files.Room(true)); err != nil {
 		return record.Done{}, err
 	}
 	step, err := s.actor.Force(ctx, term, c)

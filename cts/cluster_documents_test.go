@@ -91,7 +91,7 @@ func TestPlacesWithTheReleaseBefore(t *testing.T) {
 		if err := users.PutIdentity(t.Context(), identity.Identity{Realm: realm.Root, Name: "demo"}, true); err != nil {
 			t.Fatal(err)
 		}
-		for i, old := range []map[string]int{{c.others(name)[0]: placement.Oldest}, nil} {
+		for i, old := range []map[string]int{{c.others(name)[0]: placement.OldestProtocol}, nil} {
 			c.mu.Lock()
 			c.old = old
 			c.mu.Unlock()

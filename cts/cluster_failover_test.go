@@ -66,7 +66,7 @@ func TestElectionThatNobodyWins(t *testing.T) {
 		behind := c.others(name)[0]
 		c.isolate(behind)
 		login(t, leader, 1)
-		if err := c.member(behind).raft.Stand(); err != nil {
+		if err := c.member(behind).raft.StartElection(); err != nil {
 			t.Fatal(err)
 		}
 		c.until("candidate", func() bool { return c.member(behind).raft.State() == raft.Candidate })
@@ -89,7 +89,7 @@ func TestLeaderIsSilent(t *testing.T) {
 		before, silent := c.terms(), time.Now()
 		c.isolate(name)
 		login(t, asked, 1)
-		if took := time.Since(silent); took < membership.SilenceTime/2 || took > membership.SilenceTime+60*time.Millisecond {
+		if took := time.Since(silent); took < membership.SilenceTimeout/2 || took > membership.SilenceTimeout+60*time.Millisecond {
 			t.Errorf("the first login took %v", took)
 		}
 		if after := asked.raft.CurrentTerm(); after != before+1 {
@@ -161,7 +161,7 @@ func TestOneIsRefused(t *testing.T) {
 		x, index := login(t, leader, 0)
 		time.Sleep(100 * time.Millisecond) // until all have applied it
 		cut := c.member(c.others(name)[0])
-		before, lease := c.terms(), cut.leases.Left()
+		before, lease := c.terms(), cut.leases.Remaining()
 		c.refuse(cut.config.Name, name)
 		for n := range uint64(20) {
 			login(t, leader, n+1)
@@ -189,7 +189,7 @@ func TestAllAreRefused(t *testing.T) {
 				x, index := login(t, old, 1)
 				time.Sleep(200 * time.Millisecond)
 				if fresh {
-					old.Cluster.HandOver(t.Context())
+					old.Cluster.TransferLeadership(t.Context())
 					name, old = c.leader(c.others(name)...)
 				}
 				var ended atomic.Bool

@@ -182,7 +182,7 @@ func (a *applications) refused(err error) {
 func TestGrantsWithTheReleaseBefore(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
-		for _, old := range []map[string]int{{"c": placement.SeventhRelease - 1}, nil} {
+		for _, old := range []map[string]int{{"c": placement.ProtocolOAuthGrants - 1}, nil} {
 			c.mu.Lock()
 			c.old = old
 			c.mu.Unlock()

@@ -74,7 +74,7 @@ func TestFullRestart(t *testing.T) {
 		c.formed(3)
 		t.Logf("back after %v", time.Since(began))
 		c.until("addresses in the configuration", func() bool {
-			config, _ := c.member("x").raft.Configuration()
+			config, _ := c.member("x").raft.AppliedConfiguration()
 			for _, server := range config.Servers {
 				if a := string(server.Address); a == "10.0.0.1:1" || a == "10.0.0.2:1" || a == "10.0.0.3:1" {
 					return false
@@ -111,7 +111,7 @@ func TestReplacedDisk(t *testing.T) {
 		if _, err := back.Session(t.Context(), x.ID, index); err != nil {
 			t.Error(err)
 		}
-		config, _ := back.raft.Configuration()
+		config, _ := back.raft.AppliedConfiguration()
 		for _, server := range config.Servers {
 			if string(server.ID) == was {
 				t.Error("the lost one is still a member")
@@ -148,7 +148,7 @@ func TestRemoveBeforeTheLeaderHears(t *testing.T) {
 func TestRemoveAndReturn(t *testing.T) {
 	inCluster(t, 3, "abcd", func(t *testing.T, c *cluster) {
 		c.until("four members", func() bool {
-			config, _ := c.member("d").raft.Configuration()
+			config, _ := c.member("d").raft.AppliedConfiguration()
 			for _, name := range c.names() {
 				if c.member(name).Ready() != nil {
 					return false
@@ -164,7 +164,7 @@ func TestRemoveAndReturn(t *testing.T) {
 		}
 		voters, nonvoter := 0, ""
 		for _, m := range all {
-			if !m.Known || !m.Alive || !m.Answers || m.Lease <= 0 || len(m.Sees) != 4 || m.Name == "" || m.Address == "" {
+			if !m.InConfiguration || !m.Alive || !m.Responded || m.Lease <= 0 || len(m.LivePeers) != 4 || m.Name == "" || m.Address == "" {
 				t.Errorf("member %+v", m)
 			}
 			if m.Leader != (m.ID == leader.ID()) || m.Self != (m.ID == asked.ID()) {
@@ -206,7 +206,7 @@ func TestRemoveAndReturn(t *testing.T) {
 			t.Fatalf("remove = %v", err)
 		}
 		t.Logf("removed after %v", time.Since(began))
-		config, _ := leader.raft.Configuration()
+		config, _ := leader.raft.AppliedConfiguration()
 		if len(config.Servers) != 3 {
 			t.Errorf("%d members are left", len(config.Servers))
 		}

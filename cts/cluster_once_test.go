@@ -28,7 +28,7 @@ func (m *member) update(t *testing.T, c identity.Change) identity.Identity {
 // keys counts the changes that a member remembers.
 func (m *member) keys(t *testing.T) (n int) {
 	t.Helper()
-	err := m.leases.View(func(v state.View) error {
+	err := m.leases.LocalView(func(v state.View) error {
 		return v.Keys(record.DuePrefix(), nil, func(key []byte) (bool, error) {
 			if d, ok := record.ParseDue(key); ok && d.Kind == record.DueChange {
 				n++

@@ -32,7 +32,7 @@ func TestLeasesAtRest(t *testing.T) {
 		for range 1000 {
 			time.Sleep(10 * time.Millisecond)
 			for _, name := range c.others(leader) {
-				if c.member(name).leases.Left() == 0 {
+				if c.member(name).leases.Remaining() == 0 {
 					t.Fatalf("%s has no lease", name)
 				}
 			}

@@ -86,7 +86,7 @@ func TestLogoutDoesNotWaitForTheLog(t *testing.T) {
 			t.Errorf("took %v", took)
 		}
 		time.Sleep(time.Second)
-		if n := behind.leases.Tombstones(); n != 0 {
+		if n := behind.leases.TombstoneCount(); n != 0 {
 			t.Errorf("%d tombstones are left", n)
 		}
 	})
@@ -281,13 +281,13 @@ func TestLeaderThatIsDeafGrantsNothing(t *testing.T) {
 			return err == nil && term
 		}
 		leader.network.mu.Unlock()
-		time.Sleep(coherence.Life + coherence.Life/2)
+		time.Sleep(coherence.LeaseDuration + coherence.LeaseDuration/2)
 		for _, n := range c.names() {
-			if left := c.member(n).leases.Left(); left > 0 {
+			if left := c.member(n).leases.Remaining(); left > 0 {
 				t.Errorf("%s (leader %s) reads for %v more", n, name, left)
 			}
 		}
-		time.Sleep(coherence.Lapse)
+		time.Sleep(coherence.LeaseGracePeriod)
 		for _, n := range c.names() {
 			if err := c.member(n).Ready(); unavailableReason(err) == "" {
 				t.Errorf("%s (leader %s) = %v", n, name, err)

@@ -237,7 +237,7 @@ func (c *cluster) formed(voters int) {
 	c.until("cluster", func() bool {
 		for _, name := range c.names() {
 			m := c.member(name)
-			config, _ := m.raft.Configuration()
+			config, _ := m.raft.AppliedConfiguration()
 			n := 0
 			for _, server := range config.Servers {
 				if server.Suffrage == 0 {
@@ -305,7 +305,7 @@ func (n *simNetwork) home(store string, port int) (string, error) {
 	return net.JoinHostPort(name, fmt.Sprint(port)), nil
 }
 
-func (n *simNetwork) NotDone(err error) bool {
+func (n *simNetwork) IsUndelivered(err error) bool {
 	_, ok := errors.AsType[notDoneError](err)
 	return ok
 }
@@ -407,13 +407,13 @@ func (n *simNetwork) Peers() []placement.Member {
 	return all
 }
 
-func (n *simNetwork) Filled(disk int) {
+func (n *simNetwork) AnnounceDiskLevel(disk int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.disk = disk
 }
 
-func (n *simNetwork) Joined(cluster [16]byte) {
+func (n *simNetwork) AnnounceClusterID(cluster [16]byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.cluster = cluster

@@ -121,7 +121,7 @@ func (c Config) withDefaults() (Config, error) {
 		if c.Join || c.Expect > 1 {
 			faults = append(faults, errors.New("other members are expected, but no cluster network is configured"))
 		}
-		c.Network = replication.Nobody{}
+		c.Network = replication.StandaloneNetwork{}
 	}
 	if c.Boottime == nil {
 		c.Boottime = coherence.Boottime

@@ -21,7 +21,7 @@ type Configuration struct {
 
 // Document returns a stored document, or realm.ErrNoDocument.
 func (s *Configuration) Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
-	if err := s.leases.Ready(ctx); err != nil {
+	if err := s.leases.AwaitLease(ctx); err != nil {
 		return realm.Document{}, err
 	}
 	return s.document(kind, r, id)
@@ -29,7 +29,7 @@ func (s *Configuration) Document(ctx context.Context, kind realm.DocumentKind, r
 
 // document is Document for whoever knows that this member is up to date.
 func (s *Configuration) document(kind realm.DocumentKind, r realm.Name, id string) (found realm.Document, err error) {
-	err = s.leases.View(func(v state.View) error {
+	err = s.leases.LocalView(func(v state.View) error {
 		found, err = documentIn(v, kind, r, id)
 		return err
 	})
@@ -49,7 +49,7 @@ func documentIn(v state.View, kind realm.DocumentKind, r realm.Name, id string) 
 
 // Together calls read, which gets documents as they all are at one instant.
 func (s *Configuration) Together(ctx context.Context, read func(get realm.DocumentGetter) error) error {
-	return s.leases.Look(ctx, func(v state.View) error {
+	return s.leases.ConsistentView(ctx, func(v state.View) error {
 		return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 			return documentIn(v, kind, r, id)
 		})
@@ -58,7 +58,7 @@ func (s *Configuration) Together(ctx context.Context, read func(get realm.Docume
 
 // Documents returns a realm's documents of one kind in the order of their ids.
 func (s *Configuration) Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) (found []realm.Document, err error) {
-	err = s.leases.Look(ctx, func(v state.View) error {
+	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Scan(record.DocumentsPrefix(kind, r), nil, func(_, value []byte) (bool, error) {
 			one, err := record.DecodeDocument(value)
 			if err == nil {
@@ -177,7 +177,7 @@ func (s *Configuration) write(ctx context.Context, o record.WriteDocuments) (rec
 		return all, nil
 	}, keys...)
 	if err == nil {
-		err = s.leases.AwaitShown(ctx, put.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, put.At)
 	}
 	return record.Outcome{Found: existed}, err
 }
@@ -200,7 +200,7 @@ func (s *Configuration) put(ctx context.Context, o record.StoreDocument) (record
 		return []record.Command{record.PutDocument{Document: d}}, nil
 	}, record.DocumentKey(d.Kind, d.Realm, d.ID))
 	if err == nil {
-		err = s.leases.AwaitShown(ctx, put.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, put.At)
 	}
 	return record.Outcome{Document: &d, Existed: there}, err
 }
@@ -217,7 +217,7 @@ func (s *Configuration) delete(ctx context.Context, o record.RemoveDocument) (re
 		return []record.Command{record.DeleteDocument{Kind: o.Kind, Realm: o.Realm, ID: o.ID}}, nil
 	}, record.DocumentKey(o.Kind, o.Realm, o.ID))
 	if err == nil {
-		err = s.leases.AwaitShown(ctx, gone.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, gone.At)
 	}
 	return record.Outcome{Document: &was}, err
 }

@@ -39,9 +39,9 @@ func (s *Store) decide(ctx context.Context, o record.Operation) (record.Outcome,
 	case record.WriteDocuments:
 		return s.Configuration.write(ctx, o)
 	case record.RemoveMember:
-		return record.Outcome{}, s.Cluster.DoRemove(ctx, o)
+		return record.Outcome{}, s.Cluster.RemoveOnLeader(ctx, o)
 	case record.PromoteMember:
-		return record.Outcome{}, s.Cluster.DoPromote(ctx, o)
+		return record.Outcome{}, s.Cluster.PromoteOnLeader(ctx, o)
 	default:
 		panic(fmt.Sprintf("cts: operation of type %T", o))
 	}
@@ -53,9 +53,9 @@ func (s *Store) respond(ctx context.Context, from string, request record.Message
 	case record.Write:
 		return s.actor.Answer(ctx, r.Operation)
 	case record.Term, record.Renew, record.Barrier, record.Parted:
-		return s.leases.Answer(ctx, from, r)
+		return s.leases.HandleRequest(ctx, from, r)
 	case record.Promise, record.Status, record.Lost:
-		return s.Cluster.Answer(ctx, r)
+		return s.Cluster.HandleMembershipRequest(ctx, r)
 	case record.Latest:
 		return s.lastAccesses(r)
 	default:

@@ -83,11 +83,11 @@ func (s *Denials) DenyUser(ctx context.Context, r realm.Name, username string, b
 // *unavailable.Error.
 func (s *Denials) Denied(ctx context.Context, x session.Session) (_ bool, err error) {
 	defer s.tasks.Done(ctx, aboutDenials, taskRead, time.Now(), &err)
-	if err := s.leases.Ready(ctx); err != nil {
+	if err := s.leases.AwaitLease(ctx); err != nil {
 		return false, err
 	}
 	// In this order: a tombstone goes when the denial is here.
-	if s.leases.HasEnded(x.ID) {
+	if s.leases.HasTombstone(x.ID) {
 		return true, nil
 	}
 	all := s.all.Load()
@@ -101,7 +101,7 @@ func (s *Denials) Denied(ctx context.Context, x session.Session) (_ bool, err er
 // that was created before it and is kept by its holder is valid. It is zero when
 // there is none. Errors are as of Denied.
 func (s *Denials) DeniedBefore(ctx context.Context, r realm.Name, username string) (time.Time, error) {
-	if err := s.leases.Ready(ctx); err != nil {
+	if err := s.leases.AwaitLease(ctx); err != nil {
 		return time.Time{}, err
 	}
 	all := s.all.Load()
@@ -134,7 +134,7 @@ func (s *Denials) deny(ctx context.Context, o record.Deny) error {
 	for i, d := range o.Denials {
 		ids[i] = d.ID
 	}
-	return s.leases.AwaitEnded(ctx, denied.At, ids...)
+	return s.leases.AwaitSessionsInvalidated(ctx, denied.At, ids...)
 }
 
 func (s *Denials) denyUser(ctx context.Context, o record.DenyUser) error {
@@ -149,7 +149,7 @@ func (s *Denials) denyUser(ctx context.Context, o record.DenyUser) error {
 	if err != nil {
 		return err
 	}
-	return s.leases.AwaitShown(ctx, denied.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, denied.At)
 }
 
 // load reads what is denied into memory, in the place of what was there.

@@ -146,7 +146,7 @@ func TestDeniedDuringASnapshot(t *testing.T) {
 	}
 	s := openStore(t, c)
 	x := newDenial(1, false).session
-	s.leases.NotAlone() // so that the clock is looked at
+	s.leases.EndUnlimitedLease() // so that the clock is looked at
 	if err := s.Current(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ func (s *Directory) observe(effect record.Effect) {
 
 // Identity returns a stored identity, or identity.ErrNotFound.
 func (s *Directory) Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	if err := s.leases.Ready(ctx); err != nil {
+	if err := s.leases.AwaitLease(ctx); err != nil {
 		return identity.Identity{}, err
 	}
 	return s.identity(r, name)
@@ -48,7 +48,7 @@ func (s *Directory) identity(r realm.Name, name string) (found identity.Identity
 		return known, nil
 	}
 	generation := s.hot.Generation()
-	err = s.leases.View(func(v state.View) error {
+	err = s.leases.LocalView(func(v state.View) error {
 		found, err = readIdentity(v, key)
 		return err
 	})
@@ -73,7 +73,7 @@ func readIdentity(v state.View, key []byte) (identity.Identity, error) {
 // after a name; the empty name begins at the start.
 func (s *Directory) Identities(ctx context.Context, r realm.Name, after string, limit int) (found []identity.Identity, err error) {
 	prefix, last := record.IdentitiesPrefix(r), identity.Key(after)
-	err = s.leases.Look(ctx, func(v state.View) error {
+	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Scan(prefix, []byte(last), func(key, value []byte) (bool, error) {
 			if len(found) >= limit {
 				return false, nil

@@ -29,8 +29,8 @@ func (s *Directory) PutIdentity(ctx context.Context, i identity.Identity, create
 
 // Verifiable refuses a hash by which some member could log nobody in.
 func (s *Directory) Verifiable(h identity.Hash) error {
-	if password.NeedsWrapSupport(h) && !s.calls.AllSpeak(wrappedHashes) {
-		return replication.ErrOlder()
+	if password.NeedsWrapSupport(h) && !s.calls.AllSupport(wrappedHashes) {
+		return replication.ErrUpgradeIncomplete()
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func (s *Directory) UpdateIdentity(ctx context.Context, r realm.Name, name strin
 // passedOver says that a leader of an earlier release has left out what it does not know.
 func passedOver(c identity.Change, now identity.Identity) error {
 	if m, is := c.(identity.CompareAndSet); is && m.Admin != nil && now.IsAdmin() != *m.Admin {
-		return replication.ErrOlder()
+		return replication.ErrUpgradeIncomplete()
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (s *Directory) put(ctx context.Context, o record.StoreIdentity) error {
 	if err != nil {
 		return err
 	}
-	return s.leases.AwaitShown(ctx, put.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, put.At)
 }
 
 func (s *Directory) update(ctx context.Context, o record.UpdateIdentity) (record.Outcome, error) {
@@ -133,7 +133,7 @@ func (s *Directory) update(ctx context.Context, o record.UpdateIdentity) (record
 		if d.write == nil { // what is there must be known to all
 			put.At.Index = s.leases.Applied()
 		}
-		err = s.leases.AwaitShown(ctx, put.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, put.At)
 	}
 	return record.Outcome{Identity: &d.after}, err
 }
@@ -148,7 +148,7 @@ func (s *Directory) delete(ctx context.Context, o record.DeleteIdentity) error {
 	if !gone.Existed {
 		return identity.ErrNotFound
 	}
-	return s.leases.AwaitShown(ctx, gone.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, gone.At)
 }
 
 // verdict is what the leader makes of an UpdateIdentity.
@@ -209,7 +209,7 @@ func (s *Directory) judge(o record.UpdateIdentity) (verdict, error) {
 // placed is a change without the place that it comes from, unless all members store what
 // follows from that inside failures and permits.
 func (s *Directory) placed(c identity.Change) identity.Change {
-	if s.calls.AllSpeak(wrappedHashes) {
+	if s.calls.AllSupport(wrappedHashes) {
 		return c
 	}
 	switch c := c.(type) {
@@ -235,7 +235,7 @@ func atLeader(c identity.Change) bool {
 
 // made looks for a change's key.
 func (s *Directory) made(once identity.Once) (kept []byte, made bool, err error) {
-	err = s.leases.View(func(v state.View) error {
+	err = s.leases.LocalView(func(v state.View) error {
 		value, ok, err := v.Get(record.ChangeKey(record.Minute(once.Until)+1, once.Key))
 		if err != nil || !ok {
 			return err

@@ -21,7 +21,7 @@ func (a *Actor) Term() uint64 { return a.term.Load() }
 // Lead has this member write in a term, and those who wait for that go on; 0 ends it.
 func (a *Actor) Lead(term uint64) {
 	a.term.Store(term)
-	a.o.Raft.Leaders.Notify()
+	a.o.Raft.LeaderChanged.Notify()
 }
 
 // Write carries an operation out where the leader is. It waits for a leader, but
@@ -31,12 +31,12 @@ func (a *Actor) Write(ctx context.Context, o record.Operation) (record.Outcome, 
 	if !again(o, err) {
 		return result, err
 	}
-	giveUp := time.NewTimer(a.o.Calls.Slow(patience))
+	giveUp := time.NewTimer(a.o.Calls.Scale(patience))
 	defer giveUp.Stop()
 	maybe := record.IsUnknown(err) // an attempt may have been carried out
 	for {
-		changed := a.o.Raft.Leaders.Next()
-		look := time.NewTimer(replication.Poll)
+		changed := a.o.Raft.LeaderChanged.Next()
+		look := time.NewTimer(replication.PollInterval)
 		select {
 		case <-changed:
 		case <-look.C:
@@ -44,7 +44,7 @@ func (a *Actor) Write(ctx context.Context, o record.Operation) (record.Outcome, 
 			return record.Outcome{}, a.undone(maybe, err)
 		case <-ctx.Done():
 			return record.Outcome{}, a.undone(maybe, err)
-		case <-a.o.Calls.Life.Done():
+		case <-a.o.Calls.Ctx.Done():
 			return record.Outcome{}, a.undone(maybe, err)
 		}
 		look.Stop()
@@ -58,7 +58,7 @@ func (a *Actor) Write(ctx context.Context, o record.Operation) (record.Outcome, 
 // undone is the answer to a write for which there was no leader in time, who may have carried
 // it out, by what the last attempt came to.
 func (a *Actor) undone(maybe bool, last error) error {
-	reason := a.o.Raft.Lacking()
+	reason := a.o.Raft.DescribeQuorumLoss()
 	if down, ok := errors.AsType[*unavailable.Error](last); ok && reason == "" {
 		reason = down.Reason
 	}
@@ -81,7 +81,7 @@ func (a *Actor) attempt(ctx context.Context, o record.Operation) (record.Outcome
 	if err := a.o.Gate.Err(); err != nil {
 		return record.Outcome{}, err
 	}
-	leader := a.o.Raft.Other()
+	leader := a.o.Raft.RemoteLeader()
 	if leader == "" {
 		return record.Outcome{}, record.Elsewhere("no leader")
 	}
@@ -93,7 +93,7 @@ func (a *Actor) attempt(ctx context.Context, o record.Operation) (record.Outcome
 	defer cancel()
 	answer, err := a.o.Calls.Call(ctx, leader, body)
 	switch {
-	case err != nil && a.o.Calls.NotDone(err):
+	case err != nil && a.o.Calls.IsUndelivered(err):
 		return record.Outcome{}, record.Elsewhere("the leader is unreachable")
 	case err != nil:
 		return record.Outcome{}, record.Unknown("the leader did not respond")
@@ -121,12 +121,12 @@ func resultOf(body []byte) (record.Outcome, error) {
 // this one is closed: what is under way there is then not worth waiting for.
 func (a *Actor) while(ctx context.Context, leader string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
-	stop := a.o.Raft.Leaders.Watch(func() {
+	stop := a.o.Raft.LeaderChanged.Watch(func() {
 		if _, now := a.o.Raft.LeaderWithID(); string(now) != leader {
 			cancel()
 		}
 	})
-	unlink := context.AfterFunc(a.o.Calls.Life, cancel)
+	unlink := context.AfterFunc(a.o.Calls.Ctx, cancel)
 	return ctx, func() {
 		stop()
 		unlink()
@@ -147,14 +147,14 @@ func (a *Actor) awaitOffice(ctx context.Context) error {
 	if a.Term() != 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, a.o.Calls.Slow(patience))
+	ctx, cancel := context.WithTimeout(ctx, a.o.Calls.Scale(patience))
 	defer cancel()
 	for {
-		changed := a.o.Raft.Leaders.Next()
+		changed := a.o.Raft.LeaderChanged.Next()
 		switch {
 		case a.Term() != 0:
 			return nil
-		case !a.o.Raft.Leads():
+		case !a.o.Raft.IsLeader():
 			return record.Elsewhere("this member is not the leader")
 		}
 		select {

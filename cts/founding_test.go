@@ -134,7 +134,7 @@ func TestDifferentTimings(t *testing.T) {
 		}
 		for _, name := range []string{"a", "b"} {
 			m := c.member(name)
-			if config, _ := m.raft.Configuration(); len(replication.Voters(config)) != 2 || len(config.Servers) != 3 || m.Ready() != nil {
+			if config, _ := m.raft.AppliedConfiguration(); len(replication.Voters(config)) != 2 || len(config.Servers) != 3 || m.Ready() != nil {
 				t.Errorf("%s has %d voters, %v", name, len(replication.Voters(config)), m.Ready())
 			}
 			if _, err := m.respond(t.Context(), "", record.Term{Life: time.Second}); !strings.Contains(unavailableReason(err), "different lease durations") {

@@ -85,8 +85,8 @@ func TestHandOverAfterAWrite(t *testing.T) {
 			time.Sleep(time.Second) // until the others have asked for leases
 			login(t, leader, n)
 			begun := time.Now()
-			leader.Cluster.HandOver(t.Context())
-			if took := time.Since(begun); took > 150*time.Millisecond || leader.raft.Leads() {
+			leader.Cluster.TransferLeadership(t.Context())
+			if took := time.Since(begun); took > 150*time.Millisecond || leader.raft.IsLeader() {
 				t.Errorf("it took %v", took)
 			}
 		}
@@ -109,8 +109,8 @@ func TestReadersOfAFormerLeader(t *testing.T) {
 				}
 			}
 			read("before", 500*time.Millisecond, time.Second)
-			old.Cluster.HandOver(t.Context())
-			read("afterwards", 2*coherence.OwnLife, time.Millisecond)
+			old.Cluster.TransferLeadership(t.Context())
+			read("afterwards", 2*coherence.LeaderLeaseDuration, time.Millisecond)
 		}
 	})
 }

@@ -28,7 +28,7 @@ func TestFirstEntryIsTriedAgain(t *testing.T) {
 		for n := range uint64(8) { // in every other round raft takes the entry first
 			_, now := c.leader()
 			login(t, now, n)
-			now.Cluster.HandOver(t.Context())
+			now.Cluster.TransferLeadership(t.Context())
 		}
 	})
 }

@@ -63,7 +63,7 @@ func (s *Store) Work() Work {
 	stats := s.Sessions.stats()
 	w := Work{
 		Tasks: s.tasks.Tasks(), Sweeps: stats.Sweeps, FailedSweeps: stats.FailedSweeps, Swept: stats.Swept,
-		Term: s.raft.CurrentTerm(), Lease: s.leases.Left(), DiskFree: s.files.Guard.FreeBytes(), Misses: stats.Misses,
+		Term: s.raft.CurrentTerm(), Lease: s.leases.Remaining(), DiskFree: s.files.Guard.FreeBytes(), Misses: stats.Misses,
 	}
 	w.Flushes = s.files.Log.Flushes.Snapshot()
 	w.Waiting, w.Waited = s.actor.Queue()

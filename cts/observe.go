@@ -26,7 +26,7 @@ func (s *Store) observe(effects []record.Effect) {
 		case record.DocumentChanged:
 			s.config.OnDocument(e.Kind, e.Realm)
 		case record.ClusterNamed:
-			s.Cluster.Named()
+			s.Cluster.NotifyClusterID()
 		case record.Restoring:
 			s.gate.Set(coherence.Restoring, membership.RestoreIncomplete)
 		case record.Restored:
@@ -35,7 +35,7 @@ func (s *Store) observe(effects []record.Effect) {
 			}
 			s.gate.Set(coherence.Restoring, "")
 			s.config.OnDocument("", "")
-			s.Cluster.Named() // it may be a snapshot of another member
+			s.Cluster.NotifyClusterID() // it may be a snapshot of another member
 		}
 	}
 }

@@ -114,13 +114,13 @@ func (s *Directory) SearchIdentity(ctx context.Context, r realm.Name, attribute,
 		return found, identity.ErrNotFound
 	}
 	if record.Indexed(attribute) {
-		err = s.leases.Look(ctx, func(v state.View) error {
+		err = s.leases.ConsistentView(ctx, func(v state.View) error {
 			found, err = searchStored(v, r, attribute, value)
 			return err
 		})
 		return found, err
 	}
-	if err := s.leases.Ready(ctx); err != nil {
+	if err := s.leases.AwaitLease(ctx); err != nil {
 		return found, err
 	}
 	for current := false; !current; {
@@ -144,7 +144,7 @@ func (s *Directory) searchIn(ctx context.Context, one *index, value string) (fou
 		return found, false, nil
 	}
 	told := false
-	err = s.leases.View(func(v state.View) error {
+	err = s.leases.LocalView(func(v state.View) error {
 		if err := one.learn(v, changed); err != nil {
 			return err
 		}

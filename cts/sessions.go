@@ -44,10 +44,10 @@ func newSessions(g ground) *Sessions {
 // session.ErrNotFound and *unavailable.Error.
 func (s *Sessions) Session(ctx context.Context, id session.ID, index uint64) (_ session.Session, err error) {
 	defer s.tasks.Done(ctx, aboutSessions, taskRead, time.Now(), &err)
-	if err := s.leases.Ready(ctx); err != nil {
+	if err := s.leases.AwaitLease(ctx); err != nil {
 		return session.Session{}, err
 	}
-	if s.leases.HasEnded(id) {
+	if s.leases.HasTombstone(id) {
 		return session.Session{}, session.ErrNotFound
 	}
 	return s.session(ctx, id, index)
@@ -86,7 +86,7 @@ func (s *Sessions) load(ctx context.Context, id session.ID, index uint64) (sessi
 		if index <= applied {
 			return session.Session{}, session.ErrNotFound
 		}
-		written, err := s.leases.Written(ctx, index, asked)
+		written, err := s.leases.AwaitIndexIfWritten(ctx, index, asked)
 		if err != nil {
 			return session.Session{}, err
 		}
@@ -97,7 +97,7 @@ func (s *Sessions) load(ctx context.Context, id session.ID, index uint64) (sessi
 }
 
 func (s *Sessions) read(id session.ID) (found session.Session, ok bool, err error) {
-	err = s.leases.View(func(v state.View) error {
+	err = s.leases.LocalView(func(v state.View) error {
 		found, ok, err = readSession(v, id)
 		return err
 	})
@@ -136,7 +136,7 @@ func (s *Sessions) Create(ctx context.Context, c session.Creation) (_ session.Ma
 	if c.Replaces != nil && !c.Keeps {
 		o.Replaces = &c.Replaces.ID
 	}
-	if r := c.Release; r != nil && c.Quota.Limit == 0 && s.calls.AllSpeak(placement.AccountSecurity) {
+	if r := c.Release; r != nil && c.Quota.Limit == 0 && s.calls.AllSupport(placement.ProtocolAccountSecurity) {
 		o.Release = &record.UpdateIdentity{Realm: r.Realm, Name: r.User, Change: r.Settle}
 	}
 	result, err := s.actor.Write(ctx, o)
@@ -208,7 +208,7 @@ func (s *Sessions) listOf(
 	read func(state.View, session.ID) (session.Session, bool, error),
 ) (found []session.Session, err error) {
 	defer s.tasks.Done(ctx, aboutSessions, taskQuery, time.Now(), &err)
-	err = s.leases.Look(ctx, func(v state.View) error {
+	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Keys(record.UserPrefix(r, username), after[:], func(key []byte) (bool, error) {
 			id, ok := record.SessionIDs(key)
 			if !ok || len(found) >= limit {
@@ -233,7 +233,7 @@ func (s *Sessions) CatchUp(ctx context.Context) error { return s.leases.CatchUp(
 
 // one is a session as the memory has it, or else Badger.
 func (s *Sessions) one(v state.View, id session.ID) (session.Session, bool, error) {
-	if s.leases.HasEnded(id) {
+	if s.leases.HasTombstone(id) {
 		return session.Session{}, false, nil
 	}
 	if hot, ok := s.hot.Get(id); ok {
@@ -248,7 +248,7 @@ func (s *Sessions) one(v state.View, id session.ID) (session.Session, bool, erro
 func (s *Sessions) SessionsIn(ctx context.Context, r realm.Name, after session.ID, limit int) (found []session.Session, err error) {
 	defer s.tasks.Done(ctx, aboutSessions, taskQuery, time.Now(), &err)
 	now := s.config.Now()
-	err = s.leases.Look(ctx, func(v state.View) error {
+	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Keys(record.SessionsPrefix(), after[:], func(key []byte) (bool, error) {
 			if len(found) >= limit {
 				return false, nil

@@ -81,7 +81,7 @@ type heardOf struct {
 // latest asks all other members of the cluster for the latest accesses of sessions.
 func (s *Sessions) latest(ctx context.Context, ids ...session.ID) heardOf {
 	all := heardOf{at: make([]time.Time, len(ids))}
-	members, _ := s.raft.Configuration()
+	members, _ := s.raft.AppliedConfiguration()
 	var mu sync.Mutex
 	var asking sync.WaitGroup
 	for _, server := range members.Servers {
@@ -93,14 +93,14 @@ func (s *Sessions) latest(ctx context.Context, ids ...session.ID) heardOf {
 			asked := slices.ContainsFunc(s.calls.Peers(), func(p placement.Member) bool { return p.Store == store })
 			var answer record.Message
 			if asked {
-				answer, _ = s.calls.Ask(ctx, store, record.Latest{IDs: ids}, s.calls.Slow(latestWait))
+				answer, _ = s.calls.Request(ctx, store, record.Latest{IDs: ids}, s.calls.Scale(latestWait))
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			a, ok := answer.(record.Accesses)
 			if !ok || len(a.At) != len(ids) {
 				all.unasked, all.failed = true, all.failed || asked
-				all.silent = max(all.silent, s.calls.SeenAt(store))
+				all.silent = max(all.silent, s.calls.LastSeen(store))
 				return
 			}
 			for i, at := range a.At {
@@ -150,7 +150,7 @@ func (s *Sessions) lastAccess(id session.ID) (time.Time, error) {
 func (s *Sessions) unused(dues []record.Due, now time.Time, term uint64) (left []record.Due, err error) {
 	var ids []session.ID
 	var idle []session.Session
-	err = s.leases.View(func(v state.View) error {
+	err = s.leases.LocalView(func(v state.View) error {
 		for _, d := range dues {
 			if d.Kind != record.DueSession {
 				continue
@@ -169,7 +169,7 @@ func (s *Sessions) unused(dues []record.Due, now time.Time, term uint64) (left [
 	if err != nil || len(ids) == 0 {
 		return dues, err
 	}
-	others := s.latest(s.calls.Life, ids...)
+	others := s.latest(s.calls.Ctx, ids...)
 	spared := map[session.ID]bool{}
 	var used []record.Access
 	for i, x := range idle {
@@ -185,7 +185,7 @@ func (s *Sessions) unused(dues []record.Due, now time.Time, term uint64) (left [
 		}
 	}
 	if len(used) > 0 {
-		if _, err := s.actor.Do(s.calls.Life, decision{term: term}, record.Touch{Accesses: used}); err != nil {
+		if _, err := s.actor.Do(s.calls.Ctx, decision{term: term}, record.Touch{Accesses: used}); err != nil {
 			return nil, err
 		}
 	}

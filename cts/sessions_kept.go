@@ -15,7 +15,7 @@ func (s *Sessions) run() {
 	both.Go(func() { s.every(s.config.FlushInterval, s.flush) })
 	both.Go(func() {
 		s.every(s.config.SweepInterval, func() {
-			for s.calls.Life.Err() == nil && s.sweep() {
+			for s.calls.Ctx.Err() == nil && s.sweep() {
 			}
 		})
 	})
@@ -27,7 +27,7 @@ func (s *Sessions) every(interval time.Duration, do func()) {
 	defer tick.Stop()
 	for {
 		select {
-		case <-s.calls.Life.Done():
+		case <-s.calls.Ctx.Done():
 			return
 		case <-tick.C:
 			do()

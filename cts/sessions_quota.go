@@ -34,7 +34,7 @@ func (s *Sessions) createWithin(ctx context.Context, o record.Create) (record.Ou
 	result := created(put)
 	if put.Existed {
 		// An earlier attempt may have ended others, and not have come this far.
-		return result, s.leases.AwaitShown(ctx, put.At)
+		return result, s.leases.AwaitAppliedEverywhere(ctx, put.At)
 	}
 	var gone []session.ID
 	if o.Replaces != nil {
@@ -49,13 +49,13 @@ func (s *Sessions) createWithin(ctx context.Context, o record.Create) (record.Ou
 	if len(gone) == 0 {
 		return result, nil
 	}
-	return result, s.leases.AwaitEnded(ctx, put.At, gone...)
+	return result, s.leases.AwaitSessionsInvalidated(ctx, put.At, gone...)
 }
 
 // evictions are the sessions that end so that one may begin within its quota. The
 // caller holds the user's lock.
 func (s *Sessions) evictions(o record.Create) (ends []session.Eviction, err error) {
-	err = s.leases.View(func(v state.View) error {
+	err = s.leases.LocalView(func(v state.View) error {
 		if existed, err := exists(v, o.Session); existed || err != nil {
 			return err
 		}
@@ -116,5 +116,5 @@ func (s *Sessions) endSome(ctx context.Context, ends []session.Eviction, term ui
 	if err != nil {
 		return nil, err
 	}
-	return ends[len(c.IDs):], s.leases.AwaitEnded(ctx, gone.At, c.IDs...)
+	return ends[len(c.IDs):], s.leases.AwaitSessionsInvalidated(ctx, gone.At, c.IDs...)
 }

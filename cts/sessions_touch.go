@@ -108,7 +108,7 @@ func (s *Sessions) flush() {
 		}
 		result, err := s.actor.Write(ctx, record.Touch{Accesses: accesses})
 		if err == nil { // who asks this member for them finds them in the store now
-			err = s.leases.Apply(ctx, result.Index)
+			err = s.leases.AwaitApplied(ctx, result.Index)
 		}
 		if err != nil {
 			for _, a := range accesses {
@@ -138,7 +138,7 @@ func (s *Sessions) sweep() bool {
 	if err != nil || len(dues) == 0 {
 		return false
 	}
-	if _, err := s.actor.Do(s.calls.Life, decision{term: term}, record.Expire{At: now, Dues: dues}); err != nil {
+	if _, err := s.actor.Do(s.calls.Ctx, decision{term: term}, record.Expire{At: now, Dues: dues}); err != nil {
 		s.config.Log.Debug("cannot delete expired sessions", "err", err)
 		return false
 	}
@@ -147,7 +147,7 @@ func (s *Sessions) sweep() bool {
 
 func (s *Sessions) dues(now time.Time) (dues []record.Due, err error) {
 	begun, minute := time.Now(), record.Minute(now)
-	err = s.leases.View(func(v state.View) error {
+	err = s.leases.LocalView(func(v state.View) error {
 		return v.Keys(record.DuePrefix(), nil, func(key []byte) (bool, error) {
 			d, ok := record.ParseDue(key)
 			if ok && d.Minute <= minute {

@@ -25,7 +25,7 @@ func (s *Store) create(ctx context.Context, o record.Create) (record.Outcome, er
 	}
 	if o.Replaces != nil {
 		// Also when the session existed: then an earlier try did not come this far.
-		if err := s.leases.AwaitEnded(ctx, put.At, *o.Replaces); err != nil {
+		if err := s.leases.AwaitSessionsInvalidated(ctx, put.At, *o.Replaces); err != nil {
 			return record.Outcome{}, err
 		}
 	}
@@ -63,7 +63,7 @@ func (s *Sessions) delete(ctx context.Context, o record.DeleteSessions) (record.
 	if err != nil {
 		return record.Outcome{}, err
 	}
-	return record.Outcome{Found: gone.Found, Ended: gone.Gave}, s.leases.AwaitEnded(ctx, gone.At, o.IDs...)
+	return record.Outcome{Found: gone.Found, Ended: gone.Gave}, s.leases.AwaitSessionsInvalidated(ctx, gone.At, o.IDs...)
 }
 
 func (s *Sessions) changeProperties(ctx context.Context, o record.ChangeProperties) (record.Outcome, error) {
@@ -80,7 +80,7 @@ func (s *Sessions) changeProperties(ctx context.Context, o record.ChangeProperti
 	if errors.Is(put.Err, record.ErrNoSession) {
 		return record.Outcome{}, session.ErrNotFound
 	}
-	return record.Outcome{Session: &put.Session}, s.leases.AwaitShown(ctx, put.At)
+	return record.Outcome{Session: &put.Session}, s.leases.AwaitAppliedEverywhere(ctx, put.At)
 }
 
 // write notes latest accesses.

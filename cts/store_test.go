@@ -111,8 +111,8 @@ func BenchmarkSessionHit(b *testing.B) {
 	b.Run("alone", func(b *testing.B) { benchmarkHit(b, openStore(b, testConfig(b, b.TempDir()))) })
 	b.Run("leased", func(b *testing.B) { // as on a member of a cluster
 		s := openStore(b, testConfig(b, b.TempDir()))
-		s.leases.NotAlone()
-		if err := s.leases.Ready(b.Context()); err != nil {
+		s.leases.EndUnlimitedLease()
+		if err := s.leases.AwaitLease(b.Context()); err != nil {
 			b.Fatal(err)
 		}
 		benchmarkHit(b, s)

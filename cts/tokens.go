@@ -24,11 +24,11 @@ type Tokens struct{ ground }
 func (s *Tokens) Token(ctx context.Context, k token.Kind, id token.ID, index uint64) (_ token.Token, err error) {
 	defer s.tasks.Done(ctx, aboutToken(k), taskRead, time.Now(), &err)
 	asked := s.leases.Now()
-	if err := s.leases.Ready(ctx); err != nil {
+	if err := s.leases.AwaitLease(ctx); err != nil {
 		return token.Token{}, err
 	}
 	if index > s.leases.Applied() {
-		if _, err := s.leases.Written(ctx, index, asked); err != nil {
+		if _, err := s.leases.AwaitIndexIfWritten(ctx, index, asked); err != nil {
 			return token.Token{}, err
 		}
 	}
@@ -63,7 +63,7 @@ func (s *Tokens) unended(found token.Token, ok bool, err error) (token.Token, er
 }
 
 func (s *Tokens) readToken(k token.Kind, id token.ID) (found token.Token, ok bool, err error) {
-	err = s.leases.View(func(v state.View) error {
+	err = s.leases.LocalView(func(v state.View) error {
 		value, there, err := v.Get(record.TokenKey(k, id))
 		if err != nil || !there {
 			return err
@@ -80,7 +80,7 @@ func (s *Tokens) readToken(k token.Kind, id token.ID) (found token.Token, ok boo
 func (s *Tokens) TokensOf(ctx context.Context, k token.Kind, prefix []byte, limit int) (found []token.Token, err error) {
 	defer s.tasks.Done(ctx, aboutToken(k), taskQuery, time.Now(), &err)
 	now := s.config.Now()
-	err = s.leases.Look(ctx, func(v state.View) error {
+	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Scan(record.TokensPrefix(k, prefix), nil, func(key, value []byte) (bool, error) {
 			id, ok := record.TokenID(key)
 			if !ok || len(found) >= limit {
@@ -107,8 +107,8 @@ func (s *Tokens) PutToken(ctx context.Context, p token.Put) (now token.Token, wo
 		operation = taskCreate
 	}
 	defer s.tasks.Done(ctx, aboutToken(p.Kind), operation, time.Now(), &err)
-	if p.Kind == token.Grant && !s.calls.AllSpeak(placement.SeventhRelease) { // a logout at an earlier one would leave it
-		return token.Token{}, false, replication.ErrOlder()
+	if p.Kind == token.Grant && !s.calls.AllSupport(placement.ProtocolOAuthGrants) { // a logout at an earlier one would leave it
+		return token.Token{}, false, replication.ErrUpgradeIncomplete()
 	}
 	result, err := s.actor.Write(ctx, record.PutToken{Put: p})
 	if err != nil {

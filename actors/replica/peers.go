@@ -27,7 +27,7 @@ type Link interface {
 	Send(until time.Time, m placement.Member, body []byte, then func(answer []byte, err error))
 	// NotDone reports whether an error of Call or Send means for certain that m has not
 	// seen the body and will not. After any other error it is not known.
-	NotDone(err error) bool
+	IsUndelivered(err error) bool
 	// Silent reports whether m owes a sign of life: calls to it may be waited
 	// for in vain. It does not block.
 	Silent(m placement.Member) bool
@@ -114,7 +114,7 @@ func (p *Peers) Post(until time.Time, to placement.MemberID, body []byte, then f
 // time, so that nothing is to be thought of its silence.
 func (p *Peers) heard(to placement.Member, raw []byte, err error, late bool) (record.Answer, error) {
 	switch {
-	case err != nil && p.config.Link.NotDone(err):
+	case err != nil && p.config.Link.IsUndelivered(err):
 		p.suspect(to)
 		return record.Answer{}, ErrNotAsked
 	case err != nil:

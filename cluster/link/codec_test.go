@@ -45,8 +45,8 @@ func TestBlocksSurviveTheWire(t *testing.T) {
 			min: lowest, max: rapid.ByteMin(lowest).Draw(rt, "max"),
 			kind: Kind(rapid.Byte().Draw(rt, "kind")), member: id.Draw(rt, "member"),
 		}
-		copy(p.cluster[:], rapid.SliceOfN(rapid.Byte(), clusterLen, clusterLen).Draw(rt, "cluster"))
-		a := answer{verdict: Refusal(p.kind), version: p.min, cluster: p.cluster, member: p.member, detail: rapid.StringN(-1, -1, maxDetail).Draw(rt, "detail")}
+		copy(p.cluster[:], rapid.SliceOfN(rapid.Byte(), clusterIDLen, clusterIDLen).Draw(rt, "cluster"))
+		a := preambleResponse{refusal: Refusal(p.kind), version: p.min, cluster: p.cluster, member: p.member, detail: rapid.StringN(-1, -1, maxDetail).Draw(rt, "detail")}
 		later := rapid.SliceOfN(rapid.Byte(), 0, 9).Draw(rt, "fields of a later version")
 
 		r := bytes.NewReader(append(append(p.encode(), a.encode()...), "rest"...))
@@ -60,7 +60,7 @@ func TestBlocksSurviveTheWire(t *testing.T) {
 		if b, err = readBlock(r); err != nil {
 			rt.Fatal(err)
 		}
-		if got, err := decodeAnswer(append(b, later...)); err != nil || got != a {
+		if got, err := decodePreambleResponse(append(b, later...)); err != nil || got != a {
 			rt.Fatalf("answer %+v came back as %+v, %v", a, got, err)
 		}
 		if rest, _ := io.ReadAll(r); string(rest) != "rest" {
@@ -87,7 +87,7 @@ func TestFramesSurviveTheWire(t *testing.T) {
 			stream = f.append(stream)
 		}
 		r := bytes.NewReader(stream)
-		var head [frameHead]byte
+		var head [frameHeaderSize]byte
 		for _, want := range sent {
 			if got, err := readFrame(r, &head); err != nil || !reflect.DeepEqual(got, want) {
 				rt.Fatalf("frame %+v came back as %+v, %v", want, got, err)
@@ -117,13 +117,13 @@ func TestBadFramesAreRefused(t *testing.T) {
 		{"one byte over the bound", change(0, 0x00, 0x40, 0x00, 0x0f), errFrame},
 		{"huge", change(0, 0xff, 0xff, 0xff, 0xff), errFrame},
 		{"ends in the head", good[:10], io.ErrUnexpectedEOF},
-		{"ends before the body", good[:frameHead], io.ErrUnexpectedEOF},
-		{"ends in the body", good[:frameHead+1], io.ErrUnexpectedEOF},
+		{"ends before the body", good[:frameHeaderSize], io.ErrUnexpectedEOF},
+		{"ends in the body", good[:frameHeaderSize+1], io.ErrUnexpectedEOF},
 		{"nothing", nil, io.EOF},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			var head [frameHead]byte
+			var head [frameHeaderSize]byte
 			if f, err := readFrame(bytes.NewReader(tt.in), &head); !errors.Is(err, tt.want) {
 				t.Errorf("got %+v, %v", f, err)
 			}
@@ -133,7 +133,7 @@ func TestBadFramesAreRefused(t *testing.T) {
 
 func FuzzPreamble(f *testing.F) {
 	f.Add(preamble{min: 1, max: 1, kind: Call, member: "7f"}.encode())
-	f.Add(preamble{min: 1, max: 255, kind: Gossip, cluster: [16]byte{1}, member: strings.Repeat("m", maxMember)}.encode())
+	f.Add(preamble{min: 1, max: 255, kind: Gossip, cluster: [16]byte{1}, member: strings.Repeat("m", maxMemberIDLen)}.encode())
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, in []byte) {
 		r := bytes.NewReader(in)
@@ -153,14 +153,14 @@ func FuzzPreamble(f *testing.F) {
 }
 
 func FuzzAnswer(f *testing.F) {
-	f.Add(answer{version: 1, member: "7f"}.encode())
-	f.Add(answer{verdict: RefusedCluster, version: 1, member: "7f", detail: "other cluster"}.encode())
+	f.Add(preambleResponse{version: 1, member: "7f"}.encode())
+	f.Add(preambleResponse{refusal: RefusedCluster, version: 1, member: "7f", detail: "other cluster"}.encode())
 	f.Fuzz(func(t *testing.T, in []byte) {
 		b, err := readBlock(bytes.NewReader(in))
 		if err != nil {
 			return
 		}
-		a, err := decodeAnswer(b)
+		a, err := decodePreambleResponse(b)
 		if err != nil {
 			return
 		}
@@ -172,10 +172,10 @@ func FuzzAnswer(f *testing.F) {
 
 func FuzzFrames(f *testing.F) {
 	f.Add(frame{id: 1, kind: frameRequest, sub: 2, arg: 1000, body: []byte("hi")}.append(nil))
-	f.Add(frame{id: 2, kind: frameAnswer}.append(frame{kind: framePing}.append(nil)))
+	f.Add(frame{id: 2, kind: frameResponse}.append(frame{kind: framePing}.append(nil)))
 	f.Fuzz(func(t *testing.T, in []byte) {
 		r := bytes.NewReader(in)
-		var head [frameHead]byte
+		var head [frameHeaderSize]byte
 		var again []byte
 		for {
 			fr, err := readFrame(r, &head)

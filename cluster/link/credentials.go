@@ -17,48 +17,49 @@ import (
 	"time"
 )
 
-// ServerName is the DNS name that every member's certificate carries. It is
-// fixed because members are reached under changing addresses, and it is required
-// so that not each certificate of a company-wide authority opens the cluster.
+// ServerName is the DNS name that every member certificate must contain. It is fixed because member
+// addresses change. It is required so that other certificates from a company-wide CA do not grant
+// access to the cluster.
 const ServerName = "member.sojourn.internal"
 
-// alpn names the protocol of the first bytes after the handshake.
+// alpn is the ALPN protocol name that members negotiate in the TLS handshake.
 const alpn = "sojourn/1"
 
-// Credentials prove that a process belongs to the cluster, and check that its
-// peers do. A peer needs a certificate for ServerName, usable for servers and
-// clients, that leads to the cluster's authority. If the certificate carries a
-// URI of the form sojourn://member/ID, its bearer is that member and no other.
+// Credentials hold the certificate and trusted CAs for mutual TLS between members. A peer needs a
+// certificate for ServerName that is valid for both server and client authentication and chains to
+// the cluster's CA. If the certificate contains a URI of the form sojourn://member/ID, the peer
+// must use that member ID.
 type Credentials struct {
-	files *fileCredentials // nil: derived, identity never changes
+	files *fileCredentials // nil for credentials derived from the cluster secret, which never reload
 
-	mu       sync.Mutex
-	identity *identity
+	mu      sync.Mutex
+	configs *tlsConfigs
 }
 
-// identity is one certificate and the authority for those of the peers.
-type identity struct {
+// tlsConfigs holds the server and client TLS configurations for one certificate and CA pool.
+type tlsConfigs struct {
 	server, client *tls.Config
 }
 
-func newIdentity(cert tls.Certificate, authority *x509.CertPool) *identity {
+func newTLSConfigs(cert tls.Certificate, roots *x509.CertPool) *tlsConfigs {
 	base := tls.Config{
 		MinVersion:                  tls.VersionTLS13,
 		Certificates:                []tls.Certificate{cert},
 		NextProtos:                  []string{alpn},
-		SessionTicketsDisabled:      true, // each connection shows its certificate
+		SessionTicketsDisabled:      true, // no session resumption, so that every connection presents its certificate
 		DynamicRecordSizingDisabled: true,
 		VerifyConnection:            verifyPeer,
 	}
 	server, client := base.Clone(), base.Clone()
 	server.ClientAuth = tls.RequireAndVerifyClientCert
-	server.ClientCAs = authority
-	client.RootCAs = authority
+	server.ClientCAs = roots
+	client.RootCAs = roots
 	client.ServerName = ServerName
-	return &identity{server: server, client: client}
+	return &tlsConfigs{server: server, client: client}
 }
 
-// verifyPeer runs after the certificate chain has been verified.
+// verifyPeer checks the ALPN protocol and that the peer's certificate is for ServerName. crypto/tls
+// calls it after verifying the certificate chain.
 func verifyPeer(s tls.ConnectionState) error {
 	if s.NegotiatedProtocol != alpn {
 		return fmt.Errorf("peer did not negotiate protocol %s", alpn)
@@ -66,58 +67,58 @@ func verifyPeer(s tls.ConnectionState) error {
 	return s.PeerCertificates[0].VerifyHostname(ServerName)
 }
 
-// Derived makes credentials from a seed of 32 bytes that all members share, by
-// making the same authority in each of them, and a fresh certificate for member
-// from random. The certificate lives as long as the process and therefore has
-// no other end; no clock is needed to check it. Peers may also come from the authorities of the
-// other seeds.
-func Derived(seed []byte, member string, random io.Reader, others ...[]byte) (*Credentials, error) {
-	for _, s := range append([][]byte{seed}, others...) {
+// DeriveCredentials derives the cluster's CA from a 32-byte seed that all members share, and issues
+// a certificate for memberID with a new key from random. The CAs of otherSeeds are trusted too. The
+// certificate never expires, because it is discarded when the process exits, so verifying it needs
+// no correct clock.
+func DeriveCredentials(seed []byte, memberID string, random io.Reader, otherSeeds ...[]byte) (*Credentials, error) {
+	for _, s := range append([][]byte{seed}, otherSeeds...) {
 		if len(s) != ed25519.SeedSize {
 			return nil, fmt.Errorf("seed has %d bytes, expected %d", len(s), ed25519.SeedSize)
 		}
 	}
-	if err := checkMember(member); err != nil {
+	if err := checkMemberID(memberID); err != nil {
 		return nil, err
 	}
-	fresh := make([]byte, ed25519.SeedSize+16)
-	if _, err := io.ReadFull(random, fresh); err != nil {
+	randomBytes := make([]byte, ed25519.SeedSize+16)
+	if _, err := io.ReadFull(random, randomBytes); err != nil {
 		return nil, fmt.Errorf("read random bytes: %w", err)
 	}
-	authorityKey := ed25519.NewKeyFromSeed(seed)
-	authority, err := deriveAuthority(authorityKey)
+	caKey := ed25519.NewKeyFromSeed(seed)
+	ca, err := deriveCA(caKey)
 	if err != nil {
 		return nil, fmt.Errorf("create CA certificate: %w", err)
 	}
-	key := ed25519.NewKeyFromSeed(fresh[:ed25519.SeedSize])
+	key := ed25519.NewKeyFromSeed(randomBytes[:ed25519.SeedSize])
 	leaf := &x509.Certificate{
-		SerialNumber: new(big.Int).SetBytes(fresh[ed25519.SeedSize:]),
-		Subject:      pkix.Name{CommonName: "sojourn member " + member},
-		NotBefore:    authority.NotBefore,
-		NotAfter:     authority.NotAfter,
+		SerialNumber: new(big.Int).SetBytes(randomBytes[ed25519.SeedSize:]),
+		Subject:      pkix.Name{CommonName: "sojourn member " + memberID},
+		NotBefore:    ca.NotBefore,
+		NotAfter:     ca.NotAfter,
 		KeyUsage:     x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		DNSNames:     []string{ServerName},
-		URIs:         []*url.URL{memberURI(member)},
+		URIs:         []*url.URL{memberURI(memberID)},
 	}
-	der, err := x509.CreateCertificate(nil, leaf, authority, key.Public(), authorityKey)
+	der, err := x509.CreateCertificate(nil, leaf, ca, key.Public(), caKey)
 	if err != nil {
 		return nil, fmt.Errorf("create member certificate: %w", err)
 	}
 	pool := x509.NewCertPool()
-	pool.AddCert(authority)
-	for _, s := range others {
-		other, err := deriveAuthority(ed25519.NewKeyFromSeed(s))
+	pool.AddCert(ca)
+	for _, s := range otherSeeds {
+		other, err := deriveCA(ed25519.NewKeyFromSeed(s))
 		if err != nil {
 			return nil, fmt.Errorf("create CA certificate: %w", err)
 		}
 		pool.AddCert(other)
 	}
-	return &Credentials{identity: newIdentity(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, pool)}, nil
+	return &Credentials{configs: newTLSConfigs(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, pool)}, nil
 }
 
-// deriveAuthority makes the same certificate from the same key, always.
-func deriveAuthority(key ed25519.PrivateKey) (*x509.Certificate, error) {
+// deriveCA returns the self-signed CA certificate for key. It is deterministic, so all members get
+// the same certificate.
+func deriveCA(key ed25519.PrivateKey) (*x509.Certificate, error) {
 	public, ok := key.Public().(ed25519.PublicKey)
 	if !ok {
 		panic("unexpected type of ed25519 public key")
@@ -128,7 +129,7 @@ func deriveAuthority(key ed25519.PrivateKey) (*x509.Certificate, error) {
 		Subject:               pkix.Name{CommonName: fmt.Sprintf("sojourn cluster %x", id[:8])},
 		SubjectKeyId:          id[:20],
 		NotBefore:             time.Unix(0, 0).UTC(),
-		NotAfter:              time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // RFC 5280: no end
+		NotAfter:              time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // the RFC 5280 value for "no expiration date"
 		KeyUsage:              x509.KeyUsageCertSign,
 		BasicConstraintsValid: true,
 		IsCA:                  true,
@@ -145,8 +146,9 @@ func memberURI(member string) *url.URL {
 	return &url.URL{Scheme: "sojourn", Host: "member", Path: "/" + member}
 }
 
-// namedMember is the member that a certificate is bound to, or "".
-func namedMember(cert *x509.Certificate) string {
+// memberFromCert returns the member ID in a certificate's sojourn://member/ID URI, or "" if it has
+// none.
+func memberFromCert(cert *x509.Certificate) string {
 	for _, u := range cert.URIs {
 		if u.Scheme == "sojourn" && u.Host == "member" && len(u.Path) > 1 {
 			return u.Path[1:]
@@ -155,75 +157,75 @@ func namedMember(cert *x509.Certificate) string {
 	return ""
 }
 
-// Files takes the credentials from PEM files: the certificate with any
-// intermediates, its key, and the authorities that peers may come from. The
-// certificate must pass the check that peers will put it to. read, such as
-// os.ReadFile, is asked for them again for each new connection; content that
-// cannot be used is reported by the link and the former stays in force.
-func Files(cert, key, ca string, read func(name string) ([]byte, error)) (*Credentials, error) {
-	f := &fileCredentials{paths: [3]string{cert, key, ca}, read: read}
-	id, err := f.load()
+// LoadCredentials loads credentials from PEM files: the certificate with any intermediates, its
+// key, and the trusted CAs. The certificate must pass the same verification that peers apply. The
+// files are read again with readFile for each new connection. If they have become invalid, the link
+// logs the error and keeps the previous credentials.
+func LoadCredentials(certFile, keyFile, caFile string, readFile func(name string) ([]byte, error)) (*Credentials, error) {
+	f := &fileCredentials{paths: [3]string{certFile, keyFile, caFile}, read: readFile}
+	configs, err := f.load()
 	if err != nil {
 		return nil, err
 	}
-	return &Credentials{files: f, identity: id}, nil
+	return &Credentials{files: f, configs: configs}, nil
 }
 
-// current returns the identity for a new connection. An error says why changed
-// files are not in use.
-func (c *Credentials) current() (*identity, error) {
+// current returns the TLS configurations for a new connection, reloading changed certificate files.
+// If the reload fails, it returns the previous configurations together with the error.
+func (c *Credentials) current() (*tlsConfigs, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.files == nil {
-		return c.identity, nil
+		return c.configs, nil
 	}
-	id, err := c.files.load()
-	if id != nil {
-		c.identity = id
+	configs, err := c.files.load()
+	if configs != nil {
+		c.configs = configs
 	}
-	return c.identity, err
+	return c.configs, err
 }
 
 type fileCredentials struct {
-	paths  [3]string // certificate, key, authorities
+	paths  [3]string // certificate, key and CA files
 	read   func(name string) ([]byte, error)
 	loaded [3][]byte
 }
 
-// load returns the identity in the files, or nil if they hold what was loaded last.
-func (f *fileCredentials) load() (*identity, error) {
-	var now [3][]byte
+// load reads and verifies the certificate files. It returns nil and no error if they are unchanged
+// since the last successful load.
+func (f *fileCredentials) load() (*tlsConfigs, error) {
+	var contents [3][]byte
 	for i, path := range f.paths {
 		b, err := f.read(path)
 		if err != nil {
 			return nil, fmt.Errorf("read member certificate: %w", err)
 		}
-		now[i] = b
+		contents[i] = b
 	}
-	if bytes.Equal(now[0], f.loaded[0]) && bytes.Equal(now[1], f.loaded[1]) && bytes.Equal(now[2], f.loaded[2]) {
+	if bytes.Equal(contents[0], f.loaded[0]) && bytes.Equal(contents[1], f.loaded[1]) && bytes.Equal(contents[2], f.loaded[2]) {
 		return nil, nil
 	}
-	pair, err := tls.X509KeyPair(now[0], now[1])
+	pair, err := tls.X509KeyPair(contents[0], contents[1])
 	if err != nil {
 		return nil, fmt.Errorf("member certificate %s with key %s: %w", f.paths[0], f.paths[1], err)
 	}
-	pool, err := parseAuthorities(now[2])
+	pool, err := parseCAs(contents[2])
 	if err != nil {
 		return nil, fmt.Errorf("cluster CA certificates %s: %w", f.paths[2], err)
 	}
-	if err := checkOwn(pair, pool); err != nil {
+	if err := verifyOwnCert(pair, pool); err != nil {
 		return nil, fmt.Errorf("member certificate %s: %w", f.paths[0], err)
 	}
-	f.loaded = now
-	return newIdentity(pair, pool), nil
+	f.loaded = contents
+	return newTLSConfigs(pair, pool), nil
 }
 
-func parseAuthorities(text []byte) (*x509.CertPool, error) {
+func parseCAs(pemData []byte) (*x509.CertPool, error) {
 	pool := x509.NewCertPool()
 	found := false
 	for {
 		var block *pem.Block
-		if block, text = pem.Decode(text); block == nil {
+		if block, pemData = pem.Decode(pemData); block == nil {
 			break
 		}
 		if block.Type != "CERTIFICATE" {
@@ -242,8 +244,9 @@ func parseAuthorities(text []byte) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// checkOwn puts the own certificate to the test that peers will put it to.
-func checkOwn(pair tls.Certificate, authorities *x509.CertPool) error {
+// verifyOwnCert verifies this member's certificate as its peers will, for both server and client
+// authentication.
+func verifyOwnCert(pair tls.Certificate, roots *x509.CertPool) error {
 	intermediates := x509.NewCertPool()
 	for _, der := range pair.Certificate[1:] {
 		cert, err := x509.ParseCertificate(der)
@@ -255,7 +258,7 @@ func checkOwn(pair tls.Certificate, authorities *x509.CertPool) error {
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		_, err := pair.Leaf.Verify(x509.VerifyOptions{
 			DNSName:       ServerName,
-			Roots:         authorities,
+			Roots:         roots,
 			Intermediates: intermediates,
 			KeyUsages:     []x509.ExtKeyUsage{usage},
 		})

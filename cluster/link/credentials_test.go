@@ -20,16 +20,16 @@ import (
 )
 
 func TestDerivedAuthorityIsOfTheSeedAlone(t *testing.T) {
-	first, err := deriveAuthority(ed25519.NewKeyFromSeed(seed(1)))
+	first, err := deriveCA(ed25519.NewKeyFromSeed(seed(1)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := deriveAuthority(ed25519.NewKeyFromSeed(seed(1)))
+	second, err := deriveCA(ed25519.NewKeyFromSeed(seed(1)))
 	if err != nil || !bytes.Equal(first.Raw, second.Raw) {
 		t.Errorf("one seed, two authorities (%v)", err)
 	}
 	leaf := func(secret byte, member string) *x509.Certificate {
-		cert, err := x509.ParseCertificate(derived(t, secret, member).identity.server.Certificates[0].Certificate[0])
+		cert, err := x509.ParseCertificate(derived(t, secret, member).configs.server.Certificates[0].Certificate[0])
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -39,8 +39,8 @@ func TestDerivedAuthorityIsOfTheSeedAlone(t *testing.T) {
 	if bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo) {
 		t.Error("two runs share a key")
 	}
-	if namedMember(a) != "a" {
-		t.Errorf("certificate names %q", namedMember(a))
+	if memberFromCert(a) != "a" {
+		t.Errorf("certificate names %q", memberFromCert(a))
 	}
 	if err := a.CheckSignatureFrom(first); err != nil {
 		t.Error(err)
@@ -71,7 +71,7 @@ func TestDerivedChecksItsInput(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if _, err := Derived(tt.seed, tt.member, tt.random); err == nil {
+			if _, err := DeriveCredentials(tt.seed, tt.member, tt.random); err == nil {
 				t.Error("accepted")
 			}
 		})
@@ -184,7 +184,7 @@ func TestFilesAreChecked(t *testing.T) {
 			if tt.spoil != nil {
 				tt.spoil(t, dir)
 			}
-			_, err := Files(cert, key, authorities, os.ReadFile)
+			_, err := LoadCredentials(cert, key, authorities, os.ReadFile)
 			if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("got %v, want %q", err, tt.want)
 			}
@@ -198,7 +198,7 @@ func TestFilesAreReadAgain(t *testing.T) {
 	cert, key, ca := ours.issue(t, dir, nil)
 	log := newRecords()
 	run := func(member string) *Link {
-		c, err := Files(cert, key, ca, os.ReadFile)
+		c, err := LoadCredentials(cert, key, ca, os.ReadFile)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -212,7 +212,7 @@ func TestFilesAreReadAgain(t *testing.T) {
 	}
 	a, b := run("a"), run("b")
 	meet := func(from, to *Link) error {
-		conn, err := from.Dial(t.Context(), Member{to.c.Member, to.Addr().String()})
+		conn, err := from.Dial(t.Context(), Member{to.config.Member, to.Addr().String()})
 		if err == nil {
 			_ = conn.Close()
 		}

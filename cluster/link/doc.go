@@ -1,96 +1,102 @@
-// Package link carries everything that members say to each other over TCP:
-// gossip's streams, raft's streams, and calls from one member to another. All
-// of it goes over one port.
+// Package link carries all TCP traffic between members over one port: gossip streams, raft streams
+// and RPC calls.
 //
-// # A connection
+// # Connections
 //
-// A connection is TLS 1.3 with certificates on both sides and the protocol name
-// sojourn/1; see Credentials for who is let in. Then the side that dialled sends
-// a preamble and waits for the answer:
-//
-//	"SJRN"   4   magic
-//	length   2   of what follows, at most 512
-//	min max  1+1 protocol versions that the sender speaks
-//	kind     1   1 gossip, 2 raft, 3 calls
-//	cluster  16  id of the sender's cluster, zero while it is in none
-//	member   1+n length and text of the sender's member id
+// Every connection uses mutual TLS 1.3 with the ALPN protocol sojourn/1. Credentials describes
+// which peers are accepted. After the TLS handshake, the dialing side sends a preamble and waits
+// for the response:
 //
 //	"SJRN"   4   magic
-//	length   2   of what follows, at most 512
-//	verdict  1   0 accepted, or why not (type Refusal)
-//	version  1   the protocol version of this connection
-//	cluster  16  id of the acceptor's cluster
-//	member   1+n the acceptor's member id
-//	detail   1+n what a refusal says to people
+//	length   2   bytes that follow, at most 512
+//	min max  1+1 protocol versions that the sender supports
+//	kind     1   1 gossip, 2 raft, 3 RPC
+//	cluster  16  sender's cluster ID, or zero if it has none yet
+//	member   1+n sender's member ID, prefixed with its length
 //
-// Example of a preamble, member "7f", version 1 only, calls, no cluster yet:
+// The response is:
+//
+//	"SJRN"   4   magic
+//	length   2   bytes that follow, at most 512
+//	status   1   0 if accepted, otherwise a Refusal
+//	version  1   protocol version of this connection
+//	cluster  16  acceptor's cluster ID
+//	member   1+n acceptor's member ID
+//	detail   1+n human-readable reason for a refusal
+//
+// This preamble opens an RPC connection from member "7f", which supports only version 1 and has no
+// cluster ID:
 //
 //	53 4a 52 4e  00 16  01 01  03  00*16  02 37 66
 //
-// Bytes after the last field are ignored, so that a later version can add some.
-// A refusal is logged by both sides, once a minute for each peer and reason.
+// Trailing bytes are ignored, so that later versions can add fields. Both sides log a refusal, at
+// most once a minute for each peer and reason.
 //
-// The answer is more than politeness. The kernel of a dying process goes on
-// accepting connections for a moment, and that of a stopped one does for as long
-// as its backlog has room: only an answered preamble proves that somebody lives
-// there. Until then nothing that matters has been sent, so every failure up to
-// that point is a DownError.
+// Only the response proves that the peer is alive. The kernel still accepts connections briefly for
+// a dying process, and for a paused process until its backlog is full. No request is sent before
+// the response arrives, so every failure up to that point is a DownError.
 //
-// # Calls
+// # RPC calls
 //
-// A call says which member it means, not only where, and nobody else gets it: the
-// answer to the preamble tells who is at the address. A process that was started
-// anew there has forgotten what the one before has promised, so its answer would
-// be false in that one's name. Gossip's streams alone go to whoever is there.
+// A call is addressed to a member ID as well as an address, and is never delivered to another
+// process. The preamble response identifies the process at the address. A restarted process has
+// forgotten its predecessor's Paxos promises, so it must not respond in its place. Only gossip
+// streams accept any process.
 //
-// Members keep one connection for calls to each address that they call, made
-// when it is first needed and kept while it is idle. Frames go both ways on it:
+// A member has one RPC connection to each address that it calls. The connection is opened on first
+// use and stays open while idle. Both directions use this frame:
 //
-//	length   4   of what follows, at most 14 + 4 MiB
-//	id       8   names the call on this connection
-//	kind     1   1 request, 2 answer, 3 error, 4 refusal, 5 ping, 6 pong
-//	sub      1   request: the service; refusal: why
-//	arg      4   request: milliseconds the caller will wait, 0 no limit; error: its code
+//	length   4   bytes that follow, at most 14 + 4 MiB
+//	id       8   identifies the call on this connection
+//	kind     1   1 request, 2 response, 3 error, 4 refusal, 5 ping, 6 pong
+//	sub      1   request: the service; refusal: the reason
+//	arg      4   request: timeout in milliseconds, 0 for none; error: its code
 //	body     n
 //
-// Example of a request, call 1, service 2, one second, body "hi":
+// This frame is request 1 for service 2, with a timeout of one second and the body "hi":
 //
 //	00 00 00 10  00 00 00 00 00 00 00 01  01  02  00 00 03 e8  68 69
 //
-// Whoever has a frame writes it, with all that waits at that moment; while
-// somebody writes, the others only queue. Answers are written by their handler's
-// goroutine, which is the one that reads the connection where a Prompt has the answer:
-// to wake another one costs more than most answers. A caller writes its request itself only while at most 4 KiB of
-// requests may be unread at the peer, which any socket's buffer takes: it must not
-// wait for longer than its context lasts. Further ones are left to a goroutine
-// that each direction has for what nobody else writes.
+// Writes are batched. A goroutine that has a frame writes it together with all queued frames, and
+// other goroutines only queue while it writes. A response is written by its handler's goroutine. An
+// InlineHandler runs on the goroutine that reads the connection, because waking another goroutine
+// costs more than most responses.
 //
-// # What a caller learns
+// A caller must not block beyond its context. It therefore writes its own request only while at
+// most 4 KiB of requests may be unread at the peer, which fits any socket buffer. Each direction
+// has a background goroutine that writes all other frames.
 //
-// A call ends in one of four ways: the answer; RemoteError, the handler's own
-// error; DownError, the handler certainly never ran, another member can be asked
-// at once; LostError, the request was sent and no answer came: it may have been
-// carried out or not. A broken connection ends all its calls in that moment.
-// Calls that still waited to be written are DownErrors, or go once more over a new
-// connection.
+// # Results of a call
 //
-// A peer that has fallen silent without closing (its host gone, a filter in
-// between, the process stopped) is noticed after 1.5 to 1.75 s while calls are in
-// flight: the caller pings every 500 ms, looks every 250 ms whether anything at
-// all was read, and gives up at the sixth look that found nothing. Looks are
-// counted and not time, so that a process that was stopped itself does not take
-// its own sleep for the peer's. While a member reads long requests it sends a pong
-// for each 64 KiB, for a ping may have to wait behind them. A connection without calls is pinged after five
-// quiet seconds. TCP's keepalive would not do: it is answered by the kernel of a
-// stopped process.
+// A call ends in one of four ways:
 //
-// # Bounds
+//   - The handler's response.
+//   - A RemoteError, which is the handler's error.
+//   - A DownError: the handler certainly did not run, so the caller can try another member at once.
+//   - A LostError: the request was sent but no response arrived, so it may have been executed.
 //
-//	body of a request or an answer   4 MiB, over it ErrTooLarge
-//	calls in flight to one address   4096, further ones wait for a place
-//	requests one peer has running    4096 and 64 MiB, over it ErrBusy
-//	handshakes at a time             256, over it the connection is closed
-//	time for connect                 1 s; for handshake and preamble 1 s
-//	streams waiting for Accept       64 of each kind, over it the connection is closed
-//	text of an error                 1 KiB, longer ones are cut
+// A broken connection fails all its calls immediately. Calls that were not yet written are retried
+// once on a new connection, or fail with a DownError.
+//
+// # Dead connections
+//
+// A peer can stop responding without closing the connection, because its host is gone, a firewall
+// drops packets or its process is paused. While calls are in flight, this is detected after 1.5 to
+// 1.75 s. The caller pings every 500 ms, checks every 250 ms whether any data has arrived, and
+// closes the connection after six checks without data. It counts checks instead of elapsed time, so
+// that a process that was paused itself does not mistake the peer for dead.
+//
+// A ping can be delayed behind large requests, so a member sends a pong for every 64 KiB that it
+// reads. An idle connection is pinged after five seconds. TCP keepalive is not sufficient, because
+// the kernel responds to it even if the process is paused.
+//
+// # Limits
+//
+//	request or response body         4 MiB, then ErrTooLarge
+//	calls in flight to one address   4096, further calls wait
+//	running requests from one peer   4096 and 64 MiB, then ErrBusy
+//	concurrent handshakes            256, further connections are closed
+//	connect timeout                  1 s, plus 1 s for handshake and preamble
+//	streams waiting for Accept       64 of each kind, further streams are closed
+//	error message                    1 KiB, longer messages are truncated
 package link

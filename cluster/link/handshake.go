@@ -13,19 +13,19 @@ import (
 	"time"
 )
 
-const hint = "all members need the same cluster secret, or certificates from the same CA"
+const authFailureHint = "all members need the same cluster secret, or certificates from the same CA"
 
-var errSetup = errors.New("handshake timed out")
+var errHandshakeTimeout = errors.New("handshake timed out")
 
-// connect dials addr, shakes hands and presents itself. Nothing but the preamble
-// has been sent when it fails.
-func (l *Link) connect(ctx context.Context, k Kind, addr string) (*stream, error) {
+// connect dials addr and performs the TLS handshake and preamble exchange. If it fails, the peer
+// has received at most the preamble.
+func (l *Link) connect(ctx context.Context, kind Kind, addr string) (*stream, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer context.AfterFunc(l.ctx, func() { cancel(ErrClosed) })() //nolint:contextcheck // it ends with the link as well
-	dialCtx, dialed := context.WithTimeout(ctx, connectTimeout*l.slow)
-	raw, err := l.c.Dial(dialCtx, addr)
-	dialed()
+	defer context.AfterFunc(l.ctx, func() { cancel(ErrClosed) })() //nolint:contextcheck // closing the link must cancel the dial too
+	dialCtx, cancelDial := context.WithTimeout(ctx, connectTimeout*l.slow)
+	raw, err := l.config.Dial(dialCtx, addr)
+	cancelDial()
 	if err != nil {
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
@@ -36,7 +36,7 @@ func (l *Link) connect(ctx context.Context, k Kind, addr string) (*stream, error
 		_ = raw.Close()
 		return nil, ErrClosed
 	}
-	s, err := l.present(ctx, k, addr, raw)
+	s, err := l.clientHandshake(ctx, kind, addr, raw)
 	if err != nil {
 		l.untrack(raw)
 		_ = raw.Close()
@@ -44,79 +44,82 @@ func (l *Link) connect(ctx context.Context, k Kind, addr string) (*stream, error
 	return s, err
 }
 
-// present does the dialling side of handshake and preamble.
-func (l *Link) present(ctx context.Context, k Kind, addr string, raw net.Conn) (*stream, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, setupTimeout*l.slow, errSetup)
+// clientHandshake performs the dialing side of the TLS handshake and preamble exchange within
+// setupTimeout, and logs failures.
+func (l *Link) clientHandshake(ctx context.Context, kind Kind, addr string, raw net.Conn) (*stream, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, setupTimeout*l.slow, errHandshakeTimeout)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
-	conn := tls.Client(raw, l.identity().client)
-	a, err := l.exchange(ctx, conn, raw, k)
+	conn := tls.Client(raw, l.currentTLS().client)
+	resp, err := l.exchangePreamble(ctx, conn, raw, kind)
 	if !stop() {
 		return nil, context.Cause(ctx)
 	}
 	var refused *RefusedError
 	switch {
 	case err == nil:
-		return &stream{Conn: conn, raw: raw, l: l, member: a.member}, nil
+		return &stream{Conn: conn, raw: raw, link: l, member: resp.member}, nil
 	case errors.As(err, &refused):
-		l.refused(refused, addr, "connection refused by member",
-			slog.String("addr", addr), slog.String("member", a.member), slog.String("kind", k.String()), slog.Any("err", err))
-	case passing(err):
+		l.logRefusal(refused, addr, "connection refused by member",
+			slog.String("addr", addr), slog.String("member", resp.member), slog.String("kind", kind.String()), slog.Any("err", err))
+	case isDisconnect(err):
 		l.log.LogAttrs(ctx, slog.LevelDebug, "connection closed during the handshake", slog.String("addr", addr), slog.Any("err", err))
 	default:
-		l.seldom(addr, "cannot connect to member: mutual TLS authentication failed",
-			slog.String("addr", addr), slog.String("kind", k.String()), slog.Any("err", err), slog.String("hint", hint))
+		l.warnThrottled(addr, "cannot connect to member: mutual TLS authentication failed",
+			slog.String("addr", addr), slog.String("kind", kind.String()), slog.Any("err", err), slog.String("hint", authFailureHint))
 	}
 	return nil, err
 }
 
-// exchange shakes hands, sends the preamble and reads the answer.
-func (l *Link) exchange(ctx context.Context, conn *tls.Conn, raw net.Conn, k Kind) (answer, error) {
+// exchangePreamble completes the TLS handshake and sends the preamble. It then checks the protocol
+// version, member ID and cluster ID in the response.
+func (l *Link) exchangePreamble(ctx context.Context, conn *tls.Conn, raw net.Conn, kind Kind) (preambleResponse, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
-		return answer{}, fmt.Errorf("handshake: %w", err)
+		return preambleResponse{}, fmt.Errorf("handshake: %w", err)
 	}
 	l.mu.Lock()
 	cluster := l.cluster
 	l.mu.Unlock()
-	p := preamble{min: protocolMin, max: protocolMax, kind: k, cluster: cluster, member: l.c.Member}
-	// A peer that does not like our certificate says so now: read, even if it
-	// takes no preamble.
+	p := preamble{min: protocolMin, max: protocolMax, kind: kind, cluster: cluster, member: l.config.Member}
+	// In TLS 1.3, a peer that rejects our certificate reports it only now. Read its alert even if
+	// writing the preamble fails.
 	_, writeErr := conn.Write(p.encode())
 	b, err := readBlock(conn)
-	if err != nil && writeErr != nil && passing(err) {
+	if err != nil && writeErr != nil && isDisconnect(err) {
 		err = writeErr
 	}
 	if err != nil {
-		return answer{}, fmt.Errorf("read handshake response: %w", err)
+		return preambleResponse{}, fmt.Errorf("read handshake response: %w", err)
 	}
-	a, err := decodeAnswer(b)
+	resp, err := decodePreambleResponse(b)
 	if err != nil {
-		return answer{}, err
+		return preambleResponse{}, err
 	}
-	if a.verdict != 0 {
-		return a, &RefusedError{a.verdict, printable(a.detail)}
+	if resp.refusal != 0 {
+		return resp, &RefusedError{resp.refusal, sanitizeASCII(resp.detail)}
 	}
-	if a.version < protocolMin || a.version > protocolMax {
-		return a, &RefusedError{RefusedProtocol, fmt.Sprintf("peer chose version %d", a.version)}
+	if resp.version < protocolMin || resp.version > protocolMax {
+		return resp, &RefusedError{RefusedProtocol, fmt.Sprintf("peer chose version %d", resp.version)}
 	}
-	if named := namedMember(conn.ConnectionState().PeerCertificates[0]); named != "" && named != a.member {
-		return a, &RefusedError{RefusedMember, fmt.Sprintf("the certificate is for %s", named)}
+	if certMember := memberFromCert(conn.ConnectionState().PeerCertificates[0]); certMember != "" && certMember != resp.member {
+		return resp, &RefusedError{RefusedMember, fmt.Sprintf("the certificate is for %s", certMember)}
 	}
-	if ours, ok := l.meet(raw, a.cluster); !ok {
-		return a, otherCluster(ours, a.cluster)
+	if ours, ok := l.recordPeerCluster(raw, resp.cluster); !ok {
+		return resp, clusterMismatchError(ours, resp.cluster)
 	}
-	return a, nil
+	return resp, nil
 }
 
-func otherCluster(ours, theirs [clusterLen]byte) *RefusedError {
+func clusterMismatchError(ours, theirs [clusterIDLen]byte) *RefusedError {
 	return &RefusedError{RefusedCluster, fmt.Sprintf("this cluster's ID is %x, the peer's is %x", ours, theirs)}
 }
 
-// accept takes connections until the link closes.
-func (l *Link) accept() {
-	pause := time.Duration(0)
+// acceptLoop accepts connections until the link closes, with exponential backoff after errors. It
+// drops connections that exceed maxHandshakes.
+func (l *Link) acceptLoop() {
+	backoff := time.Duration(0)
 	for {
-		raw, err := l.c.Listener.Accept()
+		raw, err := l.config.Listener.Accept()
 		if err != nil {
 			l.mu.Lock()
 			closed := l.closed
@@ -128,72 +131,75 @@ func (l *Link) accept() {
 				l.log.LogAttrs(l.ctx, slog.LevelError, "cluster port was closed", slog.Any("err", err))
 				return
 			}
-			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
-			l.seldom("accept", "cannot accept connections on the cluster port", slog.Any("err", err))
+			backoff = min(max(2*backoff, 5*time.Millisecond), time.Second)
+			l.warnThrottled("accept", "cannot accept connections on the cluster port", slog.Any("err", err))
 			select {
-			case <-time.After(pause):
+			case <-time.After(backoff):
 			case <-l.ctx.Done():
 				return
 			}
 			continue
 		}
-		pause = 0
+		backoff = 0
 		select {
-		case l.slots <- struct{}{}:
-			l.wg.Go(func() { l.welcome(raw) })
+		case l.handshakeSlots <- struct{}{}:
+			l.wg.Go(func() { l.handleConn(raw) })
 		default:
 			_ = raw.Close()
-			l.seldom("handshakes", "connection refused: too many concurrent handshakes", addrOf(raw))
+			l.warnThrottled("handshakes", "connection refused: too many concurrent handshakes", remoteAddrAttr(raw))
 		}
 	}
 }
 
-// welcome sees a connection through its handshake and to whom it is for.
-func (l *Link) welcome(raw net.Conn) {
-	s, p, taker := l.admit(raw)
-	<-l.slots
+// handleConn authenticates an incoming connection, and then serves its RPC requests or passes it to
+// the gossip or raft listener.
+func (l *Link) handleConn(raw net.Conn) {
+	s, p, ln := l.serverHandshake(raw)
+	<-l.handshakeSlots
 	switch {
 	case s == nil:
 	case p.kind == Call:
 		l.serve(s, p.member)
-	case !taker.give(s):
+	case !ln.enqueue(s):
 		_ = s.Close()
-		l.seldom(hostOf(raw)+p.kind.String(), "connection closed: this member is not accepting this kind of connection", addrOf(raw), slog.String("kind", p.kind.String()))
+		l.warnThrottled(remoteHost(raw)+p.kind.String(), "connection closed: this member is not accepting this kind of connection", remoteAddrAttr(raw), slog.String("kind", p.kind.String()))
 	}
 }
 
-// admit does the accepting side of handshake and preamble; nil: turned away.
-func (l *Link) admit(raw net.Conn) (*stream, preamble, *listener) {
+// serverHandshake performs the accepting side of the TLS handshake and preamble exchange. On
+// failure it logs the reason, closes the connection and returns a nil stream.
+func (l *Link) serverHandshake(raw net.Conn) (*stream, preamble, *listener) {
 	if !l.track(raw) {
 		_ = raw.Close()
 		return nil, preamble{}, nil
 	}
 	_ = raw.SetDeadline(time.Now().Add(setupTimeout * l.slow))
-	conn := tls.Server(raw, l.identity().server)
-	s := &stream{Conn: conn, raw: raw, l: l}
-	p, taker, err := l.examine(conn, raw)
+	conn := tls.Server(raw, l.currentTLS().server)
+	s := &stream{Conn: conn, raw: raw, link: l}
+	p, ln, err := l.respondToPreamble(conn, raw)
 	if err == nil && raw.SetDeadline(time.Time{}) == nil {
-		return s, p, taker
+		return s, p, ln
 	}
 	var refused *RefusedError
 	switch {
 	case errors.As(err, &refused):
-		l.refused(refused, hostOf(raw), "connection refused",
-			addrOf(raw), slog.String("member", p.member), slog.String("kind", p.kind.String()), slog.Any("err", err))
+		l.logRefusal(refused, remoteHost(raw), "connection refused",
+			remoteAddrAttr(raw), slog.String("member", p.member), slog.String("kind", p.kind.String()), slog.Any("err", err))
 		_ = s.Close()
-	case passing(err):
-		l.log.LogAttrs(l.ctx, slog.LevelDebug, "connection closed during the handshake", addrOf(raw), slog.Any("err", err))
+	case isDisconnect(err):
+		l.log.LogAttrs(l.ctx, slog.LevelDebug, "connection closed during the handshake", remoteAddrAttr(raw), slog.Any("err", err))
 	default:
-		l.seldom(hostOf(raw), "connection refused: the peer failed to authenticate as a member of this cluster",
-			addrOf(raw), slog.Any("err", err), slog.String("hint", hint))
+		l.warnThrottled(remoteHost(raw), "connection refused: the peer failed to authenticate as a member of this cluster",
+			remoteAddrAttr(raw), slog.Any("err", err), slog.String("hint", authFailureHint))
 	}
 	l.untrack(raw)
 	_ = raw.Close()
 	return nil, p, nil
 }
 
-// examine shakes hands, reads the preamble and answers it.
-func (l *Link) examine(conn *tls.Conn, raw net.Conn) (preamble, *listener, error) {
+// respondToPreamble completes the TLS handshake, reads and validates the preamble, and writes the
+// response. It returns the listener for the connection's kind, which is nil for RPC.
+func (l *Link) respondToPreamble(conn *tls.Conn, raw net.Conn) (preamble, *listener, error) {
 	if err := conn.HandshakeContext(l.ctx); err != nil {
 		return preamble{}, nil, fmt.Errorf("handshake: %w", err)
 	}
@@ -205,79 +211,85 @@ func (l *Link) examine(conn *tls.Conn, raw net.Conn) (preamble, *listener, error
 	if err != nil {
 		return preamble{}, nil, err
 	}
-	taker, refused := l.judge(p, namedMember(conn.ConnectionState().PeerCertificates[0]))
-	ours, ok := l.meet(raw, p.cluster)
+	ln, refused := l.validatePreamble(p, memberFromCert(conn.ConnectionState().PeerCertificates[0]))
+	ours, ok := l.recordPeerCluster(raw, p.cluster)
 	if refused == nil && !ok {
-		refused = otherCluster(ours, p.cluster)
+		refused = clusterMismatchError(ours, p.cluster)
 	}
-	a := answer{version: min(p.max, protocolMax), cluster: ours, member: l.c.Member}
+	resp := preambleResponse{version: min(p.max, protocolMax), cluster: ours, member: l.config.Member}
 	if refused != nil {
-		a.verdict, a.detail = refused.Reason, refused.Detail
+		resp.refusal, resp.detail = refused.Reason, refused.Detail
 	}
-	if _, err := conn.Write(a.encode()); err != nil {
+	if _, err := conn.Write(resp.encode()); err != nil {
 		return p, nil, fmt.Errorf("write handshake response: %w", err)
 	}
 	if refused != nil {
 		return p, nil, refused
 	}
-	return p, taker, nil
+	return p, ln, nil
 }
 
-// judge decides all about a preamble but its cluster.
-func (l *Link) judge(p preamble, named string) (*listener, *RefusedError) {
+// validatePreamble checks a preamble's protocol versions, member ID and kind, and returns the
+// listener for that kind. certMember is the member ID in the peer's certificate, if any. The caller
+// checks the cluster ID.
+func (l *Link) validatePreamble(p preamble, certMember string) (*listener, *RefusedError) {
 	l.mu.Lock()
-	closed, taker := l.closed, l.takers[p.kind]
+	closed, ln := l.closed, l.listeners[p.kind]
 	l.mu.Unlock()
 	switch {
 	case closed:
 		return nil, &RefusedError{RefusedClosing, ""}
 	case p.max < protocolMin || p.min > protocolMax:
 		return nil, &RefusedError{RefusedProtocol, fmt.Sprintf("the accepting member supports protocol versions %d to %d, the connecting member %d to %d", protocolMin, protocolMax, p.min, p.max)}
-	case named != "" && named != p.member:
-		return nil, &RefusedError{RefusedMember, fmt.Sprintf("member %s presented the certificate of %s", p.member, named)}
-	case p.kind != Call && (taker == nil || !taker.open()):
+	case certMember != "" && certMember != p.member:
+		return nil, &RefusedError{RefusedMember, fmt.Sprintf("member %s presented the certificate of %s", p.member, certMember)}
+	case p.kind != Call && (ln == nil || !ln.isOpen()):
 		return nil, &RefusedError{RefusedKind, p.kind.String()}
 	}
-	return taker, nil
+	return ln, nil
 }
 
-func (l *Link) identity() *identity {
-	id, err := l.c.TLS.current()
+// currentTLS returns the TLS configurations for a new connection, and logs a warning if changed
+// certificate files cannot be loaded.
+func (l *Link) currentTLS() *tlsConfigs {
+	configs, err := l.config.TLS.current()
 	if err != nil {
-		l.seldom("files", "cannot load the changed cluster certificate files: the previous certificates stay in use", slog.Any("err", err))
+		l.warnThrottled("files", "cannot load the changed cluster certificate files: the previous certificates stay in use", slog.Any("err", err))
 	}
-	return id
+	return configs
 }
 
-// passing tells the errors of a peer that went away, or of a link that did, from those of a
-// peer that does not belong here.
-func passing(err error) bool {
+// isDisconnect reports whether a handshake error means that the connection was closed, reset or
+// timed out, as opposed to an authentication failure.
+func isDisconnect(err error) bool {
 	var timeout net.Error
 	return errors.Is(err, context.Canceled) || errors.Is(err, ErrClosed) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrDeadlineExceeded) ||
 		errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// refused tells of a refusal, by the side that peer names or to it. One by a member that starts
-// or stops is no fault of anybody's.
-func (l *Link) refused(e *RefusedError, peer, text string, about ...slog.Attr) {
+// logRefusal logs a connection that this member or the peer refused. Refusals are normal while a
+// member starts or stops, so those are logged at debug level. Others are logged as throttled
+// warnings.
+func (l *Link) logRefusal(e *RefusedError, peer, msg string, attrs ...slog.Attr) {
 	if e.Reason == RefusedKind || e.Reason == RefusedClosing {
-		l.log.LogAttrs(l.ctx, slog.LevelDebug, text, about...) //nolint:sloglint // texts are constants of the callers
+		l.log.LogAttrs(l.ctx, slog.LevelDebug, msg, attrs...) //nolint:sloglint // callers pass constant messages
 		return
 	}
-	l.seldom(peer+e.Reason.String(), text, about...)
+	l.warnThrottled(peer+e.Reason.String(), msg, attrs...)
 }
 
-// seldom warns of what anybody on the network can cause, once a minute for each matter.
-func (l *Link) seldom(matter, text string, about ...slog.Attr) {
-	if l.refusals.ShouldLog(matter) {
-		l.log.LogAttrs(l.ctx, slog.LevelWarn, text, about...) //nolint:sloglint // texts are constants of the callers
+// warnThrottled logs a warning at most once a minute for each key. It is used for events that any
+// host on the network can trigger.
+func (l *Link) warnThrottled(key, msg string, attrs ...slog.Attr) {
+	if l.logThrottle.ShouldLog(key) {
+		l.log.LogAttrs(l.ctx, slog.LevelWarn, msg, attrs...) //nolint:sloglint // callers pass constant messages
 	}
 }
 
-func addrOf(conn net.Conn) slog.Attr { return slog.String("addr", conn.RemoteAddr().String()) }
+func remoteAddrAttr(conn net.Conn) slog.Attr { return slog.String("addr", conn.RemoteAddr().String()) }
 
-func hostOf(conn net.Conn) string {
+func remoteHost(conn net.Conn) string {
 	addr := conn.RemoteAddr().String()
 	if host, _, err := net.SplitHostPort(addr); err == nil {
 		return host
@@ -285,8 +297,9 @@ func hostOf(conn net.Conn) string {
 	return addr
 }
 
-// printable is what of a peer's text goes into errors and logs.
-func printable(s string) string {
+// sanitizeASCII replaces all bytes other than printable ASCII with "?", so that a string from a
+// peer is safe in errors and logs.
+func sanitizeASCII(s string) string {
 	b := []byte(s)
 	for i, c := range b {
 		if c < ' ' || c > '~' {

@@ -14,69 +14,69 @@ import (
 
 const (
 	connectTimeout = time.Second
-	setupTimeout   = time.Second            // handshake and preamble
-	drainTimeout   = 500 * time.Millisecond // for answers on their way at Close
+	setupTimeout   = time.Second            // limits the TLS handshake and preamble exchange together
+	drainTimeout   = 500 * time.Millisecond // how long Close waits for running requests to finish
 	maxHandshakes  = 256
 	maxSlow        = 10
 )
 
-// Config is what a link needs.
+// Config holds the arguments of New.
 type Config struct {
-	// Listener takes the connections of other members. The link closes it.
+	// Listener accepts connections from other members. Link.Close closes it.
 	Listener net.Listener
-	// Dial connects to an address. nil: over TCP, given up after one second.
+	// Dial connects to an address. If it is nil, TCP is used with a timeout of one second.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
-	// TLS says who belongs to the cluster.
+	// TLS holds the credentials with which members authenticate each other.
 	TLS *Credentials
-	// Member is the id of this run of this process: 1 to 64 letters, digits, -_.
+	// Member is this process's member ID: 1 to 64 letters, digits, hyphens, underscores or dots.
 	Member string
-	// Slow multiplies all times, for slow hosts: 1 to 10. 0 is 1.
+	// Slow multiplies all timeouts, for slow hosts. It ranges from 1 to 10, and zero means 1.
 	Slow int
 	Log  *slog.Logger
 }
 
-// Member says who is meant: one run of one process, and where it is reached.
-// Whoever else is at the address by now is asked nothing: a process that was
-// started anew there has forgotten what the one before has promised.
+// Member identifies the target of a call by member ID and address. A different process at the same
+// address never receives the call, because a restarted process has forgotten its predecessor's
+// Paxos promises.
 type Member struct{ ID, Addr string }
 
-// Handler carries out a request of another member and returns the answer. from
-// is the id with which that member presented itself on its connection. ctx ends
-// when the caller stops waiting, its connection breaks or the link closes.
-// The body belongs to the handler, what it returns to the link. Handlers never
-// wait for each other; one that panics is logged, its caller gets a RemoteError.
+// Handler executes an RPC request and returns the response. from is the member ID that the caller
+// stated when it connected. ctx is canceled when the caller's deadline passes, its connection
+// breaks or the link closes. The handler owns body, and the link owns the returned slice.
+//
+// Handlers run concurrently. If a handler panics, the panic is logged and the caller gets a
+// RemoteError.
 type Handler func(ctx context.Context, from string, body []byte) ([]byte, error)
 
-// Prompt answers a request if it need not wait for anything: it runs on the goroutine that
-// reads the caller's connection. Else it returns false, has kept nothing of the body, and the
-// service's Handler gets the request as if it came then.
-type Prompt func(from string, body []byte) (answer []byte, ok bool)
+// InlineHandler is a fast path for requests that can be handled without blocking. It runs on the
+// goroutine that reads the connection. If it cannot respond at once, it must return false without
+// retaining body, and the service's Handler then gets the request.
+type InlineHandler func(from string, body []byte) (resp []byte, ok bool)
 
-// Link is one member's end of the connections to all others. Its methods may be
-// called from any goroutine.
+// Link manages one member's connections to all other members. It is safe for concurrent use.
 type Link struct {
-	c        Config
-	slow     time.Duration
-	log      *slog.Logger
-	refusals telemetry.LogMinutely
-	slots    chan struct{} // handshakes under way
-	accepted handlers
-	hands    hands
+	config         Config
+	slow           time.Duration
+	log            *slog.Logger
+	logThrottle    telemetry.LogMinutely
+	handshakeSlots chan struct{} // semaphore that limits concurrent incoming handshakes
+	handlers       handlerRegistry
+	workers        workerPool
 
-	ctx    context.Context // ends with the link
+	ctx    context.Context // canceled by Close
 	cancel context.CancelCauseFunc
-	wg     sync.WaitGroup // every goroutine of the link
+	wg     sync.WaitGroup // counts all goroutines of the link
 
-	mu      sync.Mutex
-	closed  bool
-	cluster [clusterLen]byte
-	takers  map[Kind]*listener
-	conns   map[net.Conn][clusterLen]byte // all that are open, with the peer's cluster
-	peers   map[string]*peer              // by address
+	mu        sync.Mutex
+	closed    bool
+	cluster   [clusterIDLen]byte
+	listeners map[Kind]*listener
+	conns     map[net.Conn][clusterIDLen]byte // all open connections, each with its peer's cluster ID
+	peers     map[string]*peer                // outgoing RPC connections, by address
 }
 
-// New begins to accept at once. Connections of a kind without a listener, and
-// requests for a service without a handler, are refused.
+// New returns a Link that immediately starts accepting connections. It refuses streams of a kind
+// that has no listener yet, and requests for a service that has no handler yet.
 func New(c Config) (*Link, error) {
 	switch {
 	case c.Listener == nil:
@@ -88,7 +88,7 @@ func New(c Config) (*Link, error) {
 	case c.Slow < 0 || c.Slow > maxSlow:
 		return nil, fmt.Errorf("link: slow is %d, must be 1 to %d", c.Slow, maxSlow)
 	}
-	if err := checkMember(c.Member); err != nil {
+	if err := checkMemberID(c.Member); err != nil {
 		return nil, fmt.Errorf("link: %w", err)
 	}
 	slow := time.Duration(max(c.Slow, 1))
@@ -97,28 +97,27 @@ func New(c Config) (*Link, error) {
 		c.Dial = func(ctx context.Context, addr string) (net.Conn, error) { return d.DialContext(ctx, "tcp", addr) }
 	}
 	l := &Link{
-		c:      c,
-		slow:   slow,
-		log:    c.Log,
-		slots:  make(chan struct{}, maxHandshakes),
-		takers: map[Kind]*listener{},
-		conns:  map[net.Conn][clusterLen]byte{},
-		peers:  map[string]*peer{},
+		config:         c,
+		slow:           slow,
+		log:            c.Log,
+		handshakeSlots: make(chan struct{}, maxHandshakes),
+		listeners:      map[Kind]*listener{},
+		conns:          map[net.Conn][clusterIDLen]byte{},
+		peers:          map[string]*peer{},
 	}
-	l.accepted.services, l.accepted.prompts = map[byte]Handler{}, map[byte]Prompt{}
+	l.handlers.services, l.handlers.inline = map[byte]Handler{}, map[byte]InlineHandler{}
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
-	l.hands.jobs, l.hands.over = make(chan job), l.ctx.Done()
-	l.wg.Go(l.accept)
+	l.workers.jobs, l.workers.done = make(chan job), l.ctx.Done()
+	l.wg.Go(l.acceptLoop)
 	return l, nil
 }
 
-// Addr is where the link accepts connections.
-func (l *Link) Addr() net.Addr { return l.c.Listener.Addr() }
+// Addr returns the address on which the link accepts connections.
+func (l *Link) Addr() net.Addr { return l.config.Listener.Addr() }
 
-// SetCluster says to which cluster this member belongs from now on. Peers that
-// name another one are refused, and those already connected are cut off; a zero
-// id, on either side, fits all. Connections for calls that were made under
-// another id finish what they carry and are then made anew.
+// SetCluster sets this member's cluster ID. Peers with a different ID are disconnected and refused
+// from now on. A zero ID on either side is compatible with any ID. Outgoing RPC connections that
+// were opened under the previous ID finish their running calls and are then replaced.
 func (l *Link) SetCluster(id [16]byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -126,8 +125,8 @@ func (l *Link) SetCluster(id [16]byte) {
 		return
 	}
 	l.cluster = id
-	for conn, theirs := range l.conns {
-		if strangers(id, theirs) {
+	for conn, peerCluster := range l.conns {
+		if clustersConflict(id, peerCluster) {
 			_ = conn.Close()
 		}
 	}
@@ -137,20 +136,21 @@ func (l *Link) SetCluster(id [16]byte) {
 	}
 }
 
-func strangers(a, b [clusterLen]byte) bool {
-	var none [clusterLen]byte
+// clustersConflict reports whether two cluster IDs are both set and differ.
+func clustersConflict(a, b [clusterIDLen]byte) bool {
+	var none [clusterIDLen]byte
 	return a != b && a != none && b != none
 }
 
-// Handle has h carry out the requests for a service. A second handler for one
-// service is a fault of the program and panics.
-func (l *Link) Handle(service byte, h Handler) { l.accepted.add(service, h) }
+// Handle registers h as the handler for an RPC service. It panics if the service already has a
+// handler.
+func (l *Link) Handle(service byte, h Handler) { l.handlers.add(service, h) }
 
-// HandleAtOnce has p see the requests for a service before its Handler. Requests that
-// arrive faster than they are read go to the Handler alone.
-func (l *Link) HandleAtOnce(service byte, p Prompt) { l.accepted.prompt(service, p) }
+// HandleInline registers h as a fast path that is tried before the service's Handler. Requests skip
+// the fast path when more requests are waiting to be read.
+func (l *Link) HandleInline(service byte, h InlineHandler) { l.handlers.addInline(service, h) }
 
-// Dial opens a stream of raft's to a member. Every error is a DownError.
+// Dial opens a raft stream to a member. All errors are DownErrors.
 func (l *Link) Dial(ctx context.Context, to Member) (net.Conn, error) {
 	conn, err := l.connect(ctx, Raft, to.Addr)
 	if err != nil {
@@ -158,14 +158,14 @@ func (l *Link) Dial(ctx context.Context, to Member) (net.Conn, error) {
 	}
 	if conn.member != to.ID {
 		_ = conn.Close()
-		return nil, &DownError{to.Addr, ErrOther}
+		return nil, &DownError{to.Addr, ErrWrongMember}
 	}
 	return conn, nil
 }
 
-// Meet opens a stream of gossip to whoever is at addr: gossip finds out who that
-// is. Every error is a DownError.
-func (l *Link) Meet(ctx context.Context, addr string) (net.Conn, error) {
+// DialGossip opens a gossip stream to addr without checking the peer's member ID, which gossip
+// discovers itself. All errors are DownErrors.
+func (l *Link) DialGossip(ctx context.Context, addr string) (net.Conn, error) {
 	conn, err := l.connect(ctx, Gossip, addr)
 	if err != nil {
 		return nil, &DownError{addr, err}
@@ -173,9 +173,9 @@ func (l *Link) Meet(ctx context.Context, addr string) (net.Conn, error) {
 	return conn, nil
 }
 
-// Close stops accepting, gives answers that are being made half a second to get
-// away, breaks all connections (streams that were handed out included) and waits
-// until every goroutine of the link has ended, handlers among them.
+// Close stops accepting connections and gives running requests half a second to finish. It then
+// closes all connections, including gossip and raft streams, and waits for all goroutines and
+// handlers to exit.
 func (l *Link) Close() error {
 	l.mu.Lock()
 	if l.closed {
@@ -184,12 +184,12 @@ func (l *Link) Close() error {
 		return nil
 	}
 	l.closed = true
-	takers := l.takers
-	l.takers = map[Kind]*listener{}
+	listeners := l.listeners
+	l.listeners = map[Kind]*listener{}
 	l.mu.Unlock()
-	err := l.c.Listener.Close()
-	for _, t := range takers {
-		_ = t.Close()
+	err := l.config.Listener.Close()
+	for _, ln := range listeners {
+		_ = ln.Close()
 	}
 	l.drain()
 	l.cancel(ErrClosed)
@@ -205,12 +205,13 @@ func (l *Link) Close() error {
 	return nil
 }
 
-// drain refuses new requests and waits for the answers to those that run.
+// drain refuses new requests and waits up to drainTimeout for running requests to send their
+// responses.
 func (l *Link) drain() {
-	l.accepted.stop()
+	l.handlers.stop()
 	idle := make(chan struct{})
 	l.wg.Go(func() {
-		l.accepted.running.Wait()
+		l.handlers.running.Wait()
 		close(idle)
 	})
 	limit := time.NewTimer(drainTimeout * l.slow)
@@ -221,14 +222,15 @@ func (l *Link) drain() {
 	}
 }
 
-// track notes a connection, so that Close breaks it; false: the link is closing.
+// track registers a connection so that Close closes it. It returns false if the link is already
+// closed.
 func (l *Link) track(conn net.Conn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.ctx.Err() != nil {
 		return false
 	}
-	l.conns[conn] = [clusterLen]byte{}
+	l.conns[conn] = [clusterIDLen]byte{}
 	return true
 }
 
@@ -238,15 +240,16 @@ func (l *Link) untrack(conn net.Conn) {
 	l.mu.Unlock()
 }
 
-// meet notes the peer's cluster and tells ours; false: the two do not go together.
-func (l *Link) meet(conn net.Conn, theirs [clusterLen]byte) (ours [clusterLen]byte, ok bool) {
+// recordPeerCluster stores the peer's cluster ID for conn and returns this member's cluster ID. ok
+// is false if the two belong to different clusters.
+func (l *Link) recordPeerCluster(conn net.Conn, peerCluster [clusterIDLen]byte) (ownCluster [clusterIDLen]byte, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if strangers(l.cluster, theirs) {
+	if clustersConflict(l.cluster, peerCluster) {
 		return l.cluster, false
 	}
 	if _, open := l.conns[conn]; open {
-		l.conns[conn] = theirs
+		l.conns[conn] = peerCluster
 	}
 	return l.cluster, true
 }

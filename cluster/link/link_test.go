@@ -77,7 +77,7 @@ func seed(n byte) []byte { return bytes.Repeat([]byte{n}, 32) }
 
 func derived(t testing.TB, seedByte byte, member string) *Credentials {
 	t.Helper()
-	c, err := Derived(seed(seedByte), member, rand.Reader)
+	c, err := DeriveCredentials(seed(seedByte), member, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func start(t testing.TB, name string, secret byte) *member {
 
 func (m *member) addr() string { return m.Addr().String() }
 
-func (m *member) who() Member { return Member{m.c.Member, m.addr()} }
+func (m *member) who() Member { return Member{m.config.Member, m.addr()} }
 
 func echo(_ context.Context, from string, body []byte) ([]byte, error) {
 	return append([]byte(from+":"), body...), nil
@@ -154,7 +154,7 @@ func TestCallOneself(t *testing.T) {
 func TestStreams(t *testing.T) {
 	a, b := start(t, "a", 1), start(t, "b", 1)
 	for k, open := range map[Kind]func() (net.Conn, error){
-		Gossip: func() (net.Conn, error) { return a.Meet(t.Context(), b.addr()) },
+		Gossip: func() (net.Conn, error) { return a.DialGossip(t.Context(), b.addr()) },
 		Raft:   func() (net.Conn, error) { return a.Dial(t.Context(), b.who()) },
 	} {
 		ln := b.Listen(k)

@@ -21,7 +21,7 @@ func TestOnlyWhoIsMeant(t *testing.T) {
 		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(2 * fresh)
+		time.Sleep(2 * freshConnAge)
 		n.Cut("a", "b") // so that a does not hear of the death
 		n.Host("b").Crash()
 		after := simulateAs(t, n, "b", "b2", 1)
@@ -38,15 +38,15 @@ func TestOnlyWhoIsMeant(t *testing.T) {
 		if took := time.Since(began); took > 20*latency {
 			t.Errorf("the successor was reached after %v", took)
 		}
-		for _, wait := range []time.Duration{0, 2 * fresh} { // by the connection at hand, and by a new one
+		for _, wait := range []time.Duration{0, 2 * freshConnAge} { // by the connection at hand, and by a new one
 			time.Sleep(wait)
 			_, err := a.Call(t.Context(), at("b"), 1, nil)
-			if wantDown(t, err); !errors.Is(err, ErrOther) || asked != 1 {
+			if wantDown(t, err); !errors.Is(err, ErrWrongMember) || asked != 1 {
 				t.Errorf("a call to the one before: %v, the successor's handler ran %d times", err, asked)
 			}
 		}
 		_, err := a.Dial(t.Context(), at("b"))
-		if wantDown(t, err); !errors.Is(err, ErrOther) {
+		if wantDown(t, err); !errors.Is(err, ErrWrongMember) {
 			t.Errorf("a stream to the one before: %v", err)
 		}
 		if _, err := a.Dial(t.Context(), successor); err != nil {

@@ -7,51 +7,52 @@ import (
 )
 
 const (
-	batchSize = 64 << 10        // a writer fills its buffer up to here
-	keepBatch = 1 << 20         // a larger buffer is not kept
-	writeSize = 256 << 10       // a write is cut into these
-	stall     = 5 * time.Second // one of them that takes longer breaks the connection
+	batchSize         = 64 << 10        // frames are added to a batch until it reaches this size
+	maxRetainedBuffer = 1 << 20         // a larger write buffer is not reused
+	writeSize         = 256 << 10       // a batch is written in chunks of this size
+	writeTimeout      = 5 * time.Second // the connection is closed if writing one chunk takes longer
 )
 
-// outbox holds the frames that wait to be written to one connection. Any
-// goroutine puts or flushes, one runs. A frame is encoded under the lock: once it
-// is taken or dropped its body is not looked at any more.
+// outbox queues frames for one connection and writes them in batches. Any goroutine may call put or
+// flush, and one background goroutine calls run. Frames are encoded under the lock, so a body is
+// never read after its frame has been encoded or dropped.
 type outbox struct {
-	w     deadlineWriter
-	slow  time.Duration
-	wrote func(tally)   // told of each write, done or failed
-	wake  chan struct{} // one place: there is something to write
-	done  chan struct{} // closed by close
+	w       deadlineWriter
+	slow    time.Duration
+	onWrite func(responseStats) // called after each write, even a failed one
+	wake    chan struct{}       // capacity 1; signals the background writer that frames are queued
+	done    chan struct{}       // closed when the outbox is closed
 
-	mu      sync.Mutex
-	frames  []frame
-	first   int // frames before it are written
-	closed  bool
-	writing bool      // somebody writes
-	buf     []byte    // of who writes
-	set     time.Time // of who writes: when the deadline was last moved
+	mu            sync.Mutex
+	frames        []frame
+	first         int // index of the first unwritten frame
+	closed        bool
+	writing       bool      // true while a goroutine is writing a batch
+	buf           []byte    // batch buffer, owned by the writing goroutine
+	deadlineSetAt time.Time // when the write deadline was last extended; owned by the writing goroutine
 }
 
-// deadlineWriter is the part of a net.Conn that a writer needs.
+// deadlineWriter is the subset of net.Conn that an outbox needs.
 type deadlineWriter interface {
 	Write(b []byte) (int, error)
-	SetWriteDeadline(t time.Time) error
+	SetWriteDeadline(deadline time.Time) error
 }
 
-func newOutbox(w deadlineWriter, slow time.Duration, wrote func(tally)) *outbox {
-	return &outbox{w: w, slow: slow, wrote: wrote, wake: make(chan struct{}, 1), done: make(chan struct{})}
+func newOutbox(w deadlineWriter, slow time.Duration, onWrite func(responseStats)) *outbox {
+	return &outbox{w: w, slow: slow, onWrite: onWrite, wake: make(chan struct{}, 1), done: make(chan struct{})}
 }
 
-// put queues a frame, which a closed outbox will not send.
+// put queues a frame and wakes the background writer. If the outbox is closed, the frame is
+// discarded.
 func (o *outbox) put(f frame) {
-	if o.queue(f) {
-		o.rouse()
+	if o.enqueue(f) {
+		o.wakeWriter()
 	}
 }
 
-// queue is put, but somebody has yet to rouse or to flush; false: the outbox is
-// closed and the frame will not be sent.
-func (o *outbox) queue(f frame) bool {
+// enqueue queues a frame without sending it, so the caller must then call wakeWriter or flush. It
+// returns false if the outbox is closed.
+func (o *outbox) enqueue(f frame) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.closed {
@@ -61,26 +62,27 @@ func (o *outbox) queue(f frame) bool {
 	return true
 }
 
-// flush writes what waits, up to a batch, if nobody else is writing: that is one
-// goroutine less to wake. It waits until the peer's buffers have room. A failed
-// write is the end of the connection, and the caller's to act upon.
+// flush writes one batch on the calling goroutine, unless another goroutine is already writing.
+// This saves waking the background writer, but blocks while the peer's buffers are full. After an
+// error, the caller must close the connection.
 func (o *outbox) flush() error {
-	more, err := o.write()
+	more, err := o.writeBatch()
 	if more {
-		o.rouse()
+		o.wakeWriter()
 	}
 	return err
 }
 
-// rouse has the one that runs write what waits.
-func (o *outbox) rouse() {
+// wakeWriter signals the background goroutine (see run) to write the queued frames.
+func (o *outbox) wakeWriter() {
 	select {
 	case o.wake <- struct{}{}:
 	default:
 	}
 }
 
-// drop takes back the frame with this id; false: it is gone already.
+// drop removes the queued frame with the given call ID. It returns false if the frame is no longer
+// in the queue.
 func (o *outbox) drop(id uint64) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -95,13 +97,13 @@ func (o *outbox) drop(id uint64) bool {
 	return false
 }
 
-func (o *outbox) waiting() int {
+func (o *outbox) queueLen() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return len(o.frames) - o.first
 }
 
-// close ends the outbox and returns the frames that were never taken.
+// close closes the outbox and returns the frames that were never written.
 func (o *outbox) close() []frame {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -110,67 +112,70 @@ func (o *outbox) close() []frame {
 	}
 	o.closed = true
 	close(o.done)
-	left := o.frames[o.first:]
+	unsent := o.frames[o.first:]
 	o.frames, o.first = nil, 0
-	return left
+	return unsent
 }
 
-// tally counts what a server owes among some frames: answers and errors.
-type tally struct{ answers, bytes int }
+// responseStats counts response and error frames and the bytes of their bodies. The server uses it
+// to release a peer's request quota.
+type responseStats struct{ responses, bytes int }
 
-func (t *tally) add(f frame) {
-	if f.kind == frameAnswer || f.kind == frameError {
-		t.answers++
-		t.bytes += len(f.body)
+func (s *responseStats) add(f frame) {
+	if f.kind == frameResponse || f.kind == frameError {
+		s.responses++
+		s.bytes += len(f.body)
 	}
 }
 
-func tallyOf(frames []frame) (t tally) {
+func countResponses(frames []frame) (stats responseStats) {
 	for _, f := range frames {
-		t.add(f)
+		stats.add(f)
 	}
-	return t
+	return stats
 }
 
-// take encodes what waits into b, up to a batch. mu is held.
-func (o *outbox) take(b []byte) (batch []byte, t tally) {
+// encodeBatch dequeues frames and appends their encoding to b, until b reaches batchSize or the
+// queue is empty. The caller must hold o.mu.
+func (o *outbox) encodeBatch(b []byte) (batch []byte, stats responseStats) {
 	for o.first < len(o.frames) && len(b) < batchSize {
-		t.add(o.frames[o.first])
+		stats.add(o.frames[o.first])
 		b = o.frames[o.first].append(b)
 		o.frames[o.first] = frame{}
 		o.first++
 	}
-	if o.first > len(o.frames)/2 { // also when all are gone
+	if o.first > len(o.frames)/2 { // compact the queue once more than half of it, or all of it, is written
 		n := copy(o.frames, o.frames[o.first:])
 		clear(o.frames[n:])
 		o.frames, o.first = o.frames[:n], 0
 	}
-	return b, t
+	return b, stats
 }
 
-// write writes a batch of what waits, unless somebody else is writing. It
-// reports whether there is more to write for the one that runs.
-func (o *outbox) write() (more bool, err error) {
+// writeBatch writes one batch of queued frames, unless another goroutine is writing. It reports
+// whether frames remain for the background writer.
+func (o *outbox) writeBatch() (more bool, err error) {
 	o.mu.Lock()
 	if o.writing || o.closed || o.first == len(o.frames) {
 		o.mu.Unlock()
 		return false, nil
 	}
 	o.writing = true
-	batch, t := o.take(o.buf[:0])
+	batch, stats := o.encodeBatch(o.buf[:0])
 	o.mu.Unlock()
 	err = o.writeAll(batch)
-	o.wrote(t)
+	o.onWrite(stats)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.writing = false
-	if cap(batch) <= keepBatch {
+	if cap(batch) <= maxRetainedBuffer {
 		o.buf = batch
 	}
 	return o.first < len(o.frames), err
 }
 
-// run writes until the outbox is closed or a write fails.
+// run is the background writer. It writes queued frames until the outbox is closed or a write
+// fails.
 func (o *outbox) run() error {
 	for {
 		select {
@@ -180,24 +185,24 @@ func (o *outbox) run() error {
 		}
 		for more := true; more; {
 			var err error
-			if more, err = o.write(); err != nil {
+			if more, err = o.writeBatch(); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// writeAll writes within the stall time, or a sixteenth of it less: to move a deadline
-// costs more than to look whether it has to be.
+// writeAll writes b in chunks, each limited by writeTimeout. Setting a deadline is expensive, so it
+// is extended only after a sixteenth of the timeout has passed.
 func (o *outbox) writeAll(b []byte) error {
-	for piece := range slices.Chunk(b, writeSize) {
-		if now := time.Now(); now.Sub(o.set) > stall*o.slow/16 {
-			if err := o.w.SetWriteDeadline(now.Add(stall * o.slow)); err != nil {
+	for chunk := range slices.Chunk(b, writeSize) {
+		if now := time.Now(); now.Sub(o.deadlineSetAt) > writeTimeout*o.slow/16 {
+			if err := o.w.SetWriteDeadline(now.Add(writeTimeout * o.slow)); err != nil {
 				return err
 			}
-			o.set = now
+			o.deadlineSetAt = now
 		}
-		if _, err := o.w.Write(piece); err != nil {
+		if _, err := o.w.Write(chunk); err != nil {
 			return err
 		}
 	}

@@ -8,10 +8,10 @@ import (
 	"io"
 )
 
-// Kind is what a connection is for.
+// Kind is the protocol that a connection carries: gossip, raft or RPC.
 type Kind byte
 
-// The numbers are part of the wire format.
+// These values are part of the wire format and must not change.
 const (
 	Gossip Kind = 1
 	Raft   Kind = 2
@@ -34,28 +34,29 @@ const (
 	protocolMin = 1
 	protocolMax = 1
 
-	magic      = "SJRN"
-	maxBlock   = 512
-	maxMember  = 64
-	maxDetail  = 255
-	clusterLen = 16
+	magic          = "SJRN"
+	maxBlock       = 512
+	maxMemberIDLen = 64
+	maxDetail      = 255
+	clusterIDLen   = 16
 )
 
 var errPreamble = errors.New("malformed preamble")
 
-// preamble is what the dialling side says first.
+// preamble is the first message that the dialing side sends after the TLS handshake.
 type preamble struct {
-	min, max byte // protocol versions
+	min, max byte // range of supported protocol versions
 	kind     Kind
-	cluster  [clusterLen]byte
+	cluster  [clusterIDLen]byte
 	member   string
 }
 
-// answer is what the accepting side says to it. A zero verdict accepts.
-type answer struct {
-	verdict Refusal
+// preambleResponse is the accepting side's response to a preamble. A zero refusal means that the
+// connection is accepted.
+type preambleResponse struct {
+	refusal Refusal
 	version byte
-	cluster [clusterLen]byte
+	cluster [clusterIDLen]byte
 	member  string
 	detail  string
 }
@@ -64,79 +65,80 @@ func (p preamble) encode() []byte {
 	b := beginBlock()
 	b = append(b, p.min, p.max, byte(p.kind))
 	b = append(b, p.cluster[:]...)
-	b = appendText(b, p.member, maxMember)
+	b = appendString(b, p.member, maxMemberIDLen)
 	return endBlock(b)
 }
 
-func (a answer) encode() []byte {
+func (r preambleResponse) encode() []byte {
 	b := beginBlock()
-	b = append(b, byte(a.verdict), a.version)
-	b = append(b, a.cluster[:]...)
-	b = appendText(b, a.member, maxMember)
-	b = appendText(b, a.detail, maxDetail)
+	b = append(b, byte(r.refusal), r.version)
+	b = append(b, r.cluster[:]...)
+	b = appendString(b, r.member, maxMemberIDLen)
+	b = appendString(b, r.detail, maxDetail)
 	return endBlock(b)
 }
 
 func decodePreamble(b []byte) (preamble, error) {
 	var p preamble
-	if len(b) < 3+clusterLen {
+	if len(b) < 3+clusterIDLen {
 		return p, fmt.Errorf("%w: %d bytes", errPreamble, len(b))
 	}
 	p.min, p.max, p.kind = b[0], b[1], Kind(b[2])
 	copy(p.cluster[:], b[3:])
 	var err error
-	if p.member, _, err = cutText(b[3+clusterLen:]); err != nil {
+	if p.member, _, err = cutString(b[3+clusterIDLen:]); err != nil {
 		return preamble{}, err
 	}
 	if p.min == 0 || p.max < p.min {
 		return preamble{}, fmt.Errorf("%w: protocol versions %d to %d", errPreamble, p.min, p.max)
 	}
-	return p, checkMember(p.member)
+	return p, checkMemberID(p.member)
 }
 
-func decodeAnswer(b []byte) (answer, error) {
-	var a answer
-	if len(b) < 2+clusterLen {
-		return a, fmt.Errorf("%w: response of %d bytes", errPreamble, len(b))
+func decodePreambleResponse(b []byte) (preambleResponse, error) {
+	var resp preambleResponse
+	if len(b) < 2+clusterIDLen {
+		return resp, fmt.Errorf("%w: response of %d bytes", errPreamble, len(b))
 	}
-	a.verdict, a.version = Refusal(b[0]), b[1]
-	copy(a.cluster[:], b[2:])
+	resp.refusal, resp.version = Refusal(b[0]), b[1]
+	copy(resp.cluster[:], b[2:])
 	var err error
-	rest := b[2+clusterLen:]
-	if a.member, rest, err = cutText(rest); err != nil {
-		return answer{}, err
+	rest := b[2+clusterIDLen:]
+	if resp.member, rest, err = cutString(rest); err != nil {
+		return preambleResponse{}, err
 	}
-	if a.detail, _, err = cutText(rest); err != nil {
-		return answer{}, err
+	if resp.detail, _, err = cutString(rest); err != nil {
+		return preambleResponse{}, err
 	}
-	return a, checkMember(a.member)
+	return resp, checkMemberID(resp.member)
 }
 
-// checkMember refuses what is no member id: it goes into logs and certificates.
-func checkMember(id string) error {
-	if id == "" || len(id) > maxMember {
-		return fmt.Errorf("member ID has %d bytes, must have 1 to %d", len(id), maxMember)
+// checkMemberID validates the length and characters of a member ID, which is written to logs and
+// certificates.
+func checkMemberID(id string) error {
+	if id == "" || len(id) > maxMemberIDLen {
+		return fmt.Errorf("member ID has %d bytes, must have 1 to %d", len(id), maxMemberIDLen)
 	}
 	for _, c := range []byte(id) {
-		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9'
-		if !letter && c != '-' && c != '_' && c != '.' {
+		alphanumeric := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9'
+		if !alphanumeric && c != '-' && c != '_' && c != '.' {
 			return fmt.Errorf("member ID %q may contain only letters, digits, hyphens, underscores and dots", id)
 		}
 	}
 	return nil
 }
 
-// readBlock reads one preamble or answer, and not a byte more: what follows
-// belongs to whoever takes the connection.
+// readBlock reads one length-prefixed preamble or preamble response and returns its payload. It
+// does not read ahead, because the following bytes belong to the stream's protocol.
 func readBlock(r io.Reader) ([]byte, error) {
-	var head [blockHead]byte
-	if _, err := io.ReadFull(r, head[:]); err != nil {
+	var header [blockHeaderSize]byte
+	if _, err := io.ReadFull(r, header[:]); err != nil {
 		return nil, err
 	}
-	if !bytes.Equal(head[:len(magic)], []byte(magic)) {
-		return nil, fmt.Errorf("%w: starts with %q", errPreamble, head[:len(magic)])
+	if !bytes.Equal(header[:len(magic)], []byte(magic)) {
+		return nil, fmt.Errorf("%w: starts with %q", errPreamble, header[:len(magic)])
 	}
-	n := binary.BigEndian.Uint16(head[len(magic):])
+	n := binary.BigEndian.Uint16(header[len(magic):])
 	if n > maxBlock {
 		return nil, fmt.Errorf("%w: %d bytes long", errPreamble, n)
 	}
@@ -145,21 +147,25 @@ func readBlock(r io.Reader) ([]byte, error) {
 	return b, err
 }
 
-const blockHead = len(magic) + 2
+const blockHeaderSize = len(magic) + 2
 
 func beginBlock() []byte { return append(make([]byte, 0, 128), magic+"\x00\x00"...) }
 
+// endBlock fills in the length field of a block that was started with beginBlock.
 func endBlock(b []byte) []byte {
-	binary.BigEndian.PutUint16(b[len(magic):], uint16(len(b)-blockHead)) //nolint:gosec // at most maxBlock: the texts are cut
+	binary.BigEndian.PutUint16(b[len(magic):], uint16(len(b)-blockHeaderSize)) //nolint:gosec // the strings are truncated, so the length is at most maxBlock
 	return b
 }
 
-func appendText(b []byte, s string, limit int) []byte {
+// appendString appends s, truncated to limit bytes and prefixed with a one-byte length.
+func appendString(b []byte, s string, limit int) []byte {
 	s = s[:min(len(s), limit)]
-	return append(append(b, byte(len(s))), s...) //nolint:gosec // limits are below 256
+	return append(append(b, byte(len(s))), s...) //nolint:gosec // all limits are below 256
 }
 
-func cutText(b []byte) (s string, rest []byte, err error) {
+// cutString decodes a string with a one-byte length prefix, and returns it with the remaining
+// bytes.
+func cutString(b []byte) (s string, rest []byte, err error) {
 	if len(b) == 0 || len(b) < 1+int(b[0]) {
 		return "", nil, fmt.Errorf("%w: truncated", errPreamble)
 	}

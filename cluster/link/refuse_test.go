@@ -43,11 +43,11 @@ func wantShut(t *testing.T, conn net.Conn) {
 func issued(t *testing.T, change func(*x509.Certificate)) tls.Certificate {
 	t.Helper()
 	key := ed25519.NewKeyFromSeed(seed(1))
-	authority, err := deriveAuthority(key)
+	authority, err := deriveCA(key)
 	if err != nil {
 		t.Fatal(err)
 	}
-	pair := derived(t, 1, "x").identity.client.Certificates[0]
+	pair := derived(t, 1, "x").configs.client.Certificates[0]
 	leaf, err := x509.ParseCertificate(pair.Certificate[0])
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func issued(t *testing.T, change func(*x509.Certificate)) tls.Certificate {
 }
 
 func TestStrangersAreRefused(t *testing.T) {
-	good := derived(t, 1, "x").identity.client
+	good := derived(t, 1, "x").configs.client
 	tests := []struct {
 		name   string
 		config func() *tls.Config // nil: no TLS at all
@@ -75,7 +75,7 @@ func TestStrangersAreRefused(t *testing.T) {
 		}, []string{"didn't provide a certificate", "same cluster secret"}},
 		{"certificate of another authority", func() *tls.Config {
 			c := good.Clone()
-			c.Certificates = derived(t, 2, "x").identity.client.Certificates
+			c.Certificates = derived(t, 2, "x").configs.client.Certificates
 			// An impostor sends it unasked; a proper client holds it back.
 			cert := c.Certificates[0]
 			c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &cert, nil }
@@ -149,9 +149,9 @@ func TestOtherSecretIsLoggedOnBothSides(t *testing.T) {
 func TestDialerLearnsThatItsCertificateIsRefused(t *testing.T) {
 	m := start(t, "m", 1)
 	stranger := start(t, "s", 1)
-	identity := derived(t, 1, "s").identity
+	identity := derived(t, 1, "s").configs
 	identity.client.Certificates = nil
-	stranger.c.TLS = &Credentials{identity: identity}
+	stranger.config.TLS = &Credentials{configs: identity}
 	for range 20 {
 		_, err := stranger.Call(t.Context(), m.who(), 1, nil)
 		wantDown(t, err)
@@ -175,7 +175,7 @@ func acceptor(t *testing.T, secret byte, name string, serve func(conn *tls.Conn)
 			if err != nil {
 				return
 			}
-			conn := tls.Server(raw, derived(t, secret, name).identity.server)
+			conn := tls.Server(raw, derived(t, secret, name).configs.server)
 			if _, err := readBlock(conn); err == nil {
 				serve(conn)
 			}
@@ -195,20 +195,20 @@ func TestAcceptorsAnswerIsChecked(t *testing.T) {
 		answer []byte
 		want   Refusal // 0: not a refusal
 	}{
-		{"version never offered", answer{version: 9, member: "m"}.encode(), RefusedProtocol},
-		{"another member's certificate", answer{version: 1, member: "z"}.encode(), RefusedMember},
-		{"other cluster", answer{version: 1, member: "m", cluster: [16]byte{9}}.encode(), RefusedCluster},
-		{"refusal of a later version", answer{verdict: 99, member: "m", detail: "go\nhome"}.encode(), 99},
+		{"version never offered", preambleResponse{version: 9, member: "m"}.encode(), RefusedProtocol},
+		{"another member's certificate", preambleResponse{version: 1, member: "z"}.encode(), RefusedMember},
+		{"other cluster", preambleResponse{version: 1, member: "m", cluster: [16]byte{9}}.encode(), RefusedCluster},
+		{"refusal of a later version", preambleResponse{refusal: 99, member: "m", detail: "go\nhome"}.encode(), 99},
 		{"not an answer", []byte("HTTP/1.1 400 Bad Request"), 0},
 		{"too long", append([]byte(magic), 0xff, 0xff), 0},
-		{"no member", answer{version: 1}.encode(), 0},
+		{"no member", preambleResponse{version: 1}.encode(), 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			a := start(t, "a", 1)
 			a.SetCluster([16]byte{1})
 			addr := acceptor(t, 1, "m", func(conn *tls.Conn) { _, _ = conn.Write(tt.answer) })
-			_, err := a.Meet(t.Context(), addr)
+			_, err := a.DialGossip(t.Context(), addr)
 			wantDown(t, err)
 			var refused *RefusedError
 			if errors.As(err, &refused) != (tt.want != 0) || refused != nil && refused.Reason != tt.want {
@@ -243,7 +243,7 @@ func TestPreamblesAreJudged(t *testing.T) {
 			m := start(t, "m", 1)
 			m.SetCluster(mine)
 			m.Listen(Gossip)
-			conn := tls.Client(dialTCP(t, m.addr()), derived(t, 1, "x").identity.client)
+			conn := tls.Client(dialTCP(t, m.addr()), derived(t, 1, "x").configs.client)
 			if _, err := conn.Write(tt.p.encode()); err != nil {
 				t.Fatal(err)
 			}
@@ -251,8 +251,8 @@ func TestPreamblesAreJudged(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			a, err := decodeAnswer(b)
-			if err != nil || a.verdict != tt.want || a.version != 1 || a.member != "m" || a.cluster != mine {
+			a, err := decodePreambleResponse(b)
+			if err != nil || a.refusal != tt.want || a.version != 1 || a.member != "m" || a.cluster != mine {
 				t.Errorf("got %+v, %v; want verdict %v", a, err, tt.want)
 			}
 			if tt.want != 0 {
@@ -344,7 +344,7 @@ func TestRefusalsAreLoggedOnceAMinute(t *testing.T) {
 		}
 		for _, m := range []*member{a, b} {
 			if k := strings.Count(m.log.text(), "level=WARN"); k != 3 {
-				t.Errorf("%d warnings of %s in 130 s, want 3", k, m.c.Member)
+				t.Errorf("%d warnings of %s in 130 s, want 3", k, m.config.Member)
 			}
 		}
 	})
@@ -364,9 +364,9 @@ func TestProbesAreNotWarnedOf(t *testing.T) {
 func TestStreamsThatNobodyTakes(t *testing.T) {
 	a, b := start(t, "a", 1), start(t, "b", 1)
 	ln := b.Listen(Gossip)
-	ended := make(chan error, maxWaiting+1)
-	for range maxWaiting + 1 { // which of them is one too many is the acceptor's choice
-		stream, err := a.Meet(t.Context(), b.addr())
+	ended := make(chan error, acceptBacklog+1)
+	for range acceptBacklog + 1 { // which of them is one too many is the acceptor's choice
+		stream, err := a.DialGossip(t.Context(), b.addr())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -385,7 +385,7 @@ func TestStreamsThatNobodyTakes(t *testing.T) {
 	if _, err := ln.Accept(); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("accepted after close: %v", err)
 	}
-	_, err := a.Meet(t.Context(), b.addr())
+	_, err := a.DialGossip(t.Context(), b.addr())
 	var refused *RefusedError
 	if !errors.As(err, &refused) || refused.Reason != RefusedKind {
 		t.Errorf("after the taker closed: %v", err)

@@ -12,81 +12,85 @@ import (
 )
 
 const (
-	tick      = 250 * time.Millisecond
-	pingTicks = 2  // between pings while something is expected
-	deadTicks = 6  // without a byte while something is expected
-	lateTicks = 3  // of these, until the peer counts as silent
-	idleTicks = 20 // without a byte before an idle connection is pinged
+	checkInterval = 250 * time.Millisecond
+	pingTicks     = 2  // checks between pings while a response is pending
+	deadTicks     = 6  // checks without incoming data, while a response is pending, until the connection is closed
+	lateTicks     = 3  // checks without incoming data until the peer is reported as unresponsive
+	idleTicks     = 20 // checks without incoming data until an idle connection is pinged
 
-	// inlineBytes of requests may be unread at the peer when a caller writes its
-	// own: any socket's buffer takes them.
-	inlineBytes = 4 << 10
+	// maxInlineBytes limits the request bytes that may be unread at the peer when a caller writes
+	// its request directly. Any socket buffer can hold this much, so the write cannot block.
+	maxInlineBytes = 4 << 10
 )
 
 var (
-	errUnwritten = errors.New("connection closed before the request was written")
-	errRetired   = errors.New("connection was opened before the cluster ID was set")
+	errNotWritten = errors.New("connection closed before the request was written")
+	errRetired    = errors.New("connection was opened before the cluster ID was set")
 )
 
-// caller is one connection that carries calls to a peer.
-type caller struct {
-	addr    string
-	conn    *stream
-	slow    time.Duration
-	gone    func() // called by fail before any call ends: the next one connects anew
-	out     *outbox
-	slots   chan struct{} // calls in flight
-	done    chan struct{} // closed by fail
-	heard   atomic.Uint32 // reads that brought something
-	silent  atomic.Bool   // a sign of life is overdue
-	retired atomic.Bool
+// rpcClient is the client side of one RPC connection. It multiplexes concurrent calls to a peer.
+type rpcClient struct {
+	addr         string
+	conn         *stream
+	slow         time.Duration
+	onClose      func() // called by fail before it completes any call, so that the next call reconnects
+	out          *outbox
+	slots        chan struct{} // semaphore that limits the calls in flight
+	done         chan struct{} // closed when the connection fails
+	reads        atomic.Uint32 // number of reads that returned data
+	unresponsive atomic.Bool   // true while a response or pong is overdue
+	retired      atomic.Bool
 
-	mu      sync.Mutex
-	err     error // why it ended
-	last    uint64
-	pending map[uint64]*call
-	spare   []*call
-	// sent counts the bytes of all requests, seen those that the peer has read
-	// for certain: it has answered a later one.
-	sent, seen uint64
+	mu       sync.Mutex
+	err      error // why the connection was closed
+	lastID   uint64
+	pending  map[uint64]*pendingCall
+	freeList []*pendingCall
+	// sentBytes counts the bytes of all queued requests. ackedBytes counts the bytes that the peer
+	// has certainly read, because it has responded to that request or a later one.
+	sentBytes, ackedBytes uint64
 }
 
-type call struct {
-	done chan result
-	sent uint64 // with its request
-	// then is told instead of done where nobody waits: see send. until bounds that.
-	then  func(result)
-	until time.Time
+// pendingCall is an RPC call that is waiting for its response.
+type pendingCall struct {
+	done      chan callResult
+	endOffset uint64 // value of rpcClient.sentBytes after this request was queued
+	// callback receives the result of an asynchronous call, instead of the done channel. Such a
+	// call times out at deadline.
+	callback func(callResult)
+	deadline time.Time
 }
 
-// settle ends a call that was taken.
-func (k *call) settle(r result) {
-	if k.then != nil {
-		k.then(r)
+// complete delivers the result of a call. The call must already be removed from rpcClient.pending.
+func (pc *pendingCall) complete(r callResult) {
+	if pc.callback != nil {
+		pc.callback(r)
 		return
 	}
-	k.done <- r
+	pc.done <- r
 }
 
-type result struct {
+type callResult struct {
 	body []byte
 	err  error
 }
 
-func newCaller(addr string, conn *stream, slow time.Duration, gone func()) *caller {
-	return &caller{
+func newRPCClient(addr string, conn *stream, slow time.Duration, onClose func()) *rpcClient {
+	return &rpcClient{
 		addr:    addr,
 		conn:    conn,
 		slow:    slow,
-		gone:    gone,
-		out:     newOutbox(conn, slow, func(tally) {}),
+		onClose: onClose,
+		out:     newOutbox(conn, slow, func(responseStats) {}),
 		slots:   make(chan struct{}, maxCalls),
 		done:    make(chan struct{}),
-		pending: map[uint64]*call{},
+		pending: map[uint64]*pendingCall{},
 	}
 }
 
-func (c *caller) call(ctx context.Context, service byte, body []byte) ([]byte, error) {
+// call sends a request and waits for its response. It returns a DownError if the handler certainly
+// did not run, and a LostError if the outcome is unknown.
+func (c *rpcClient) call(ctx context.Context, service byte, body []byte) ([]byte, error) {
 	if ctx.Err() != nil {
 		return nil, &DownError{c.addr, context.Cause(ctx)}
 	}
@@ -95,44 +99,45 @@ func (c *caller) call(ctx context.Context, service byte, body []byte) ([]byte, e
 	case <-ctx.Done():
 		return nil, &DownError{c.addr, fmt.Errorf("%d calls in flight: %w", maxCalls, context.Cause(ctx))}
 	case <-c.done:
-		return nil, &DownError{c.addr, errUnwritten}
+		return nil, &DownError{c.addr, errNotWritten}
 	}
 	defer func() { <-c.slots }()
-	id, k := c.begin(nil)
-	if k == nil {
-		return nil, &DownError{c.addr, errUnwritten}
+	id, pc := c.registerCall(nil)
+	if pc == nil {
+		return nil, &DownError{c.addr, errNotWritten}
 	}
-	var r result
-	if !c.submit(k, frame{id: id, kind: frameRequest, sub: service, arg: remaining(ctx), body: body}) {
-		r.err = &DownError{c.addr, errUnwritten}
-		if c.take(id) == nil {
-			<-k.done // fail was faster and has called it lost
+	var r callResult
+	if !c.submit(pc, frame{id: id, kind: frameRequest, sub: service, arg: timeoutMillis(ctx), body: body}) {
+		r.err = &DownError{c.addr, errNotWritten}
+		if c.removeCall(id) == nil {
+			<-pc.done // fail has already completed the call, so discard that result
 		}
 	} else {
 		select {
-		case r = <-k.done:
+		case r = <-pc.done:
 		case <-ctx.Done():
-			r = c.abandon(id, k, context.Cause(ctx))
+			r = c.abandon(id, pc, context.Cause(ctx))
 		}
 	}
 	c.mu.Lock()
-	c.spare = append(c.spare, k)
+	c.freeList = append(c.freeList, pc)
 	c.mu.Unlock()
 	return r.body, r.err
 }
 
-// submit queues a request, and writes it if that cannot make the caller wait.
-func (c *caller) submit(k *call, f frame) bool {
+// submit queues a request frame, and writes it directly if the write cannot block. It returns false
+// if the connection is closed.
+func (c *rpcClient) submit(pc *pendingCall, f frame) bool {
 	c.mu.Lock()
-	queued := c.out.queue(f)
-	c.sent += uint64(frameHead + len(f.body)) //nolint:gosec // a length
-	k.sent = c.sent
-	inline := c.sent-c.seen <= inlineBytes
+	queued := c.out.enqueue(f)
+	c.sentBytes += uint64(frameHeaderSize + len(f.body)) //nolint:gosec // a length is never negative
+	pc.endOffset = c.sentBytes
+	inline := c.sentBytes-c.ackedBytes <= maxInlineBytes
 	c.mu.Unlock()
 	switch {
 	case !queued:
 	case !inline:
-		c.out.rouse()
+		c.out.wakeWriter()
 	default:
 		if err := c.out.flush(); err != nil {
 			c.fail(fmt.Errorf("write: %w", err))
@@ -141,96 +146,101 @@ func (c *caller) submit(k *call, f frame) bool {
 	return queued
 }
 
-// abandon ends a call whose caller waits no longer.
-func (c *caller) abandon(id uint64, k *call, cause error) result {
+// abandon cancels a call whose context is done. The result is a DownError if the request was still
+// queued and a LostError if it was written, unless the response has just arrived.
+func (c *rpcClient) abandon(id uint64, pc *pendingCall, cause error) callResult {
 	unsent := c.out.drop(id)
-	if c.take(id) == nil {
-		r := <-k.done // settled in this moment
+	if c.removeCall(id) == nil {
+		r := <-pc.done // another goroutine is completing the call right now
 		if unsent {
-			r = result{err: &DownError{c.addr, cause}}
+			r = callResult{err: &DownError{c.addr, cause}}
 		}
 		return r
 	}
 	if unsent {
-		return result{err: &DownError{c.addr, cause}}
+		return callResult{err: &DownError{c.addr, cause}}
 	}
-	return result{err: &LostError{c.addr, cause}}
+	return callResult{err: &LostError{c.addr, cause}}
 }
 
-// begin registers a new call, k or one to wait for; nil: the connection has ended.
-func (c *caller) begin(k *call) (uint64, *call) {
+// registerCall assigns an ID to pc and adds it to the pending calls. If pc is nil, it registers a
+// synchronous call. It returns a nil call if the connection is closed.
+func (c *rpcClient) registerCall(pc *pendingCall) (uint64, *pendingCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.err != nil {
 		return 0, nil
 	}
-	if n := len(c.spare); k == nil && n > 0 {
-		k, c.spare = c.spare[n-1], c.spare[:n-1]
-	} else if k == nil {
-		k = &call{done: make(chan result, 1)}
+	if n := len(c.freeList); pc == nil && n > 0 {
+		pc, c.freeList = c.freeList[n-1], c.freeList[:n-1]
+	} else if pc == nil {
+		pc = &pendingCall{done: make(chan callResult, 1)}
 	}
-	c.last++
-	c.pending[c.last] = k
-	return c.last, k
+	c.lastID++
+	c.pending[c.lastID] = pc
+	return c.lastID, pc
 }
 
-// take removes a call; nil: whoever removed it before settles it.
-func (c *caller) take(id uint64) *call {
+// removeCall removes a pending call and returns it. It returns nil if another goroutine has already
+// removed the call and will complete it.
+func (c *rpcClient) removeCall(id uint64) *pendingCall {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	k := c.pending[id]
+	pc := c.pending[id]
 	delete(c.pending, id)
-	return k
+	return pc
 }
 
-// answered is take for an answer: the peer has read all up to that request.
-func (c *caller) answered(id uint64) *call {
+// acknowledgeCall removes and returns the pending call that a response belongs to, and records that
+// the peer has read all requests up to that one.
+func (c *rpcClient) acknowledgeCall(id uint64) *pendingCall {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	k := c.pending[id]
+	pc := c.pending[id]
 	delete(c.pending, id)
-	if k != nil {
-		c.seen = max(c.seen, k.sent)
+	if pc != nil {
+		c.ackedBytes = max(c.ackedBytes, pc.endOffset)
 	}
-	return k
+	return pc
 }
 
-func (c *caller) inFlight() int {
+func (c *rpcClient) inFlight() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.pending)
 }
 
-// read settles calls with the answers that come, until the connection breaks.
-func (c *caller) read() error {
-	r := bufio.NewReaderSize(heardReader{c.conn, &c.heard}, readBuffer)
-	var head [frameHead]byte
+// readResponses reads response frames and completes their calls until the connection breaks.
+func (c *rpcClient) readResponses() error {
+	r := bufio.NewReaderSize(countingReader{c.conn, &c.reads}, readBuffer)
+	var head [frameHeaderSize]byte
 	for {
 		f, err := readFrame(r, &head)
 		if err != nil {
 			return fmt.Errorf("read: %w", err)
 		}
-		var out result
+		var out callResult
 		switch f.kind {
 		case framePong:
 			continue
-		case frameAnswer:
+		case frameResponse:
 			out.body = f.body
 		case frameError:
-			out.err = &RemoteError{Service: f.sub, Code: f.arg, Text: string(f.body[:min(len(f.body), maxText)])}
+			out.err = &RemoteError{Service: f.sub, Code: f.arg, Text: string(f.body[:min(len(f.body), maxErrorBytes)])}
 		case frameRefusal:
-			out.err = &DownError{c.addr, refusal(f.sub)}
+			out.err = &DownError{c.addr, refusalToError(f.sub)}
 		default:
 			return fmt.Errorf("read: %w: unexpected frame kind %d in a response", errFrame, f.kind)
 		}
-		if k := c.answered(f.id); k != nil {
-			k.settle(out)
+		if pc := c.acknowledgeCall(f.id); pc != nil {
+			pc.complete(out)
 		}
 	}
 }
 
-func refusal(why byte) error {
-	switch why {
+// refusalToError converts the reason code of a refusal frame to an error.
+func refusalToError(code byte) error {
+	switch code {
 	case refusedNoHandler:
 		return ErrNoHandler
 	case refusedBusy:
@@ -238,11 +248,12 @@ func refusal(why byte) error {
 	case refusedClosing:
 		return ErrClosing
 	}
-	return fmt.Errorf("request refused with reason code %d", why)
+	return fmt.Errorf("request refused with reason code %d", code)
 }
 
-// fail ends the connection and every call on it, at once. The first cause counts.
-func (c *caller) fail(err error) {
+// fail closes the connection and fails all pending calls: with a DownError if the request was not
+// written, and with a LostError otherwise. Only the first call to fail has an effect.
+func (c *rpcClient) fail(err error) {
 	c.mu.Lock()
 	if c.err != nil {
 		c.mu.Unlock()
@@ -250,29 +261,30 @@ func (c *caller) fail(err error) {
 	}
 	c.err = err
 	pending := c.pending
-	c.pending = map[uint64]*call{}
+	c.pending = map[uint64]*pendingCall{}
 	c.mu.Unlock()
-	c.gone()
+	c.onClose()
 	close(c.done)
 	for _, f := range c.out.close() {
-		if k := pending[f.id]; k != nil {
-			k.settle(result{err: &DownError{c.addr, fmt.Errorf("%w: %w", errUnwritten, err)}})
+		if pc := pending[f.id]; pc != nil {
+			pc.complete(callResult{err: &DownError{c.addr, fmt.Errorf("%w: %w", errNotWritten, err)}})
 			delete(pending, f.id)
 		}
 	}
-	for _, k := range pending {
-		k.settle(result{err: &LostError{c.addr, err}})
+	for _, pc := range pending {
+		pc.complete(callResult{err: &LostError{c.addr, err}})
 	}
 	_ = c.conn.raw.Close()
 }
 
-// watch pings while something is expected of the peer and gives it up when
-// nothing at all comes. See doc.go.
-func (c *caller) watch() {
-	ticker := time.NewTicker(tick * c.slow)
+// keepaliveLoop detects a dead connection. It pings the peer while a response is pending or after a
+// long idle period, and closes the connection if no data arrives. The package comment gives the
+// timings.
+func (c *rpcClient) keepaliveLoop() {
+	ticker := time.NewTicker(checkInterval * c.slow)
 	defer ticker.Stop()
-	var seen uint32
-	quiet, silent := 0, 0 // ticks without a byte; those of them with something expected
+	var lastReads uint32
+	quiet, silent := 0, 0 // quiet counts checks without incoming data, and silent counts those while a response was pending
 	pinged := false
 	for {
 		select {
@@ -280,15 +292,15 @@ func (c *caller) watch() {
 		case <-c.done:
 			return
 		}
-		c.expire(time.Now())
+		c.expireAsyncCalls(time.Now())
 		busy := c.inFlight() > 0
 		if c.retired.Load() && !busy {
 			c.fail(errRetired)
 			return
 		}
-		if heard := c.heard.Load(); heard != seen {
-			seen, quiet, silent, pinged = heard, 0, 0, false
-			c.silent.Store(false)
+		if reads := c.reads.Load(); reads != lastReads {
+			lastReads, quiet, silent, pinged = reads, 0, 0, false
+			c.unresponsive.Store(false)
 		} else {
 			quiet++
 		}
@@ -297,10 +309,10 @@ func (c *caller) watch() {
 		}
 		silent++
 		if silent >= deadTicks {
-			c.fail(ErrSilent)
+			c.fail(ErrUnresponsive)
 			return
 		}
-		c.silent.Store(silent >= lateTicks)
+		c.unresponsive.Store(silent >= lateTicks)
 		if !pinged || silent%pingTicks == 0 {
 			c.out.put(frame{kind: framePing})
 			pinged = true
@@ -308,16 +320,16 @@ func (c *caller) watch() {
 	}
 }
 
-// heardReader counts the reads that bring something.
-type heardReader struct {
+// countingReader counts the reads that return data, as evidence that the peer is alive.
+type countingReader struct {
 	r     io.Reader
-	heard *atomic.Uint32
+	reads *atomic.Uint32
 }
 
-func (h heardReader) Read(b []byte) (int, error) {
-	n, err := h.r.Read(b)
+func (r countingReader) Read(b []byte) (int, error) {
+	n, err := r.r.Read(b)
 	if n > 0 {
-		h.heard.Add(1)
+		r.reads.Add(1)
 	}
 	return n, err
 }

@@ -15,24 +15,26 @@ import (
 )
 
 const (
-	maxCalls    = 4096     // requests of one peer that run or wait to be answered
-	maxLoad     = 64 << 20 // and the sum of their bodies
-	maxText     = 1 << 10  // of an error
-	serverQuiet = 15 * time.Second
-	readBuffer  = 32 << 10
-	lifeSign    = 64 << 10 // bytes read for which the caller gets a pong unasked
+	maxCalls          = 4096     // limit of requests from one peer that are running or whose response is queued
+	maxLoadBytes      = 64 << 20 // limit of the total body size of one peer's outstanding requests
+	maxErrorBytes     = 1 << 10  // error messages are truncated to this length
+	serverIdleTimeout = 15 * time.Second
+	readBuffer        = 32 << 10
+	pongEveryBytes    = 64 << 10 // the server sends an unsolicited pong after reading this many bytes
 )
 
-type handlers struct {
-	running sync.WaitGroup // requests not yet answered
+// handlerRegistry holds the RPC handlers by service, and counts running requests for graceful
+// shutdown.
+type handlerRegistry struct {
+	running sync.WaitGroup // counts requests whose response has not been written yet
 
 	mu       sync.RWMutex
 	services map[byte]Handler
-	prompts  map[byte]Prompt
+	inline   map[byte]InlineHandler
 	stopping bool
 }
 
-func (h *handlers) add(service byte, f Handler) {
+func (h *handlerRegistry) add(service byte, f Handler) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.services[service] != nil {
@@ -41,15 +43,16 @@ func (h *handlers) add(service byte, f Handler) {
 	h.services[service] = f
 }
 
-func (h *handlers) prompt(service byte, f Prompt) {
+func (h *handlerRegistry) addInline(service byte, f InlineHandler) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.prompts[service] = f
+	h.inline[service] = f
 }
 
-// begin returns the handler, and the one to try first if there is one, and counts a
-// request, or says why not.
-func (h *handlers) begin(service byte) (Handler, Prompt, byte) {
+// beginRequest returns the handler and optional inline handler of a service, and counts the request
+// as running. It returns a nonzero refusal code instead if the link is closing or the service has
+// no handler.
+func (h *handlerRegistry) beginRequest(service byte) (Handler, InlineHandler, byte) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	f := h.services[service]
@@ -60,51 +63,53 @@ func (h *handlers) begin(service byte) (Handler, Prompt, byte) {
 		return nil, nil, refusedNoHandler
 	}
 	h.running.Add(1)
-	return f, h.prompts[service], 0
+	return f, h.inline[service], 0
 }
 
-func (h *handlers) stop() {
+func (h *handlerRegistry) stop() {
 	h.mu.Lock()
 	h.stopping = true
 	h.mu.Unlock()
 }
 
-// server carries out the requests of one connection.
-type server struct {
-	l    *Link
+// rpcServer is the server side of one RPC connection.
+type rpcServer struct {
+	link *Link
 	conn *stream
 	from string
 	out  *outbox
 
-	mu    sync.Mutex
-	calls int
-	load  int // bytes
+	mu        sync.Mutex
+	calls     int
+	loadBytes int // total body size of the outstanding requests and their queued responses
 }
 
-// serve reads requests until the connection breaks.
+// serve handles RPC requests from the member with the ID from until the connection breaks.
 func (l *Link) serve(conn *stream, from string) {
-	s := &server{l: l, conn: conn, from: from}
-	s.out = newOutbox(conn, l.slow, s.release)
+	s := &rpcServer{link: l, conn: conn, from: from}
+	s.out = newOutbox(conn, l.slow, s.releaseQuota)
 	l.wg.Go(func() {
 		_ = s.out.run()
 		_ = conn.raw.Close()
 	})
 	ctx, cancel := context.WithCancelCause(l.ctx)
-	err := s.read(ctx)
+	err := s.readRequests(ctx)
 	cancel(fmt.Errorf("connection of member %s: %w", from, err))
 	l.untrack(conn.raw)
 	_ = conn.raw.Close()
-	s.release(tallyOf(s.out.close()))
+	s.releaseQuota(countResponses(s.out.close()))
 	if errors.Is(err, errFrame) {
-		l.seldom(hostOf(conn.raw)+"frame", "connection closed", addrOf(conn.raw), slog.String("member", from), slog.Any("err", err))
+		l.warnThrottled(remoteHost(conn.raw)+"frame", "connection closed", remoteAddrAttr(conn.raw), slog.String("member", from), slog.Any("err", err))
 	}
 }
 
-func (s *server) read(ctx context.Context) error {
-	r := bufio.NewReaderSize(&pacedReader{conn: s.conn, quiet: serverQuiet * s.l.slow, alive: func() { s.out.put(frame{kind: framePong}) }}, readBuffer)
-	var head [frameHead]byte
+// readRequests reads frames, responds to pings and dispatches requests. It returns when the
+// connection breaks or the peer violates the protocol.
+func (s *rpcServer) readRequests(ctx context.Context) error {
+	r := bufio.NewReaderSize(&keepaliveReader{conn: s.conn, idleTimeout: serverIdleTimeout * s.link.slow, sendPong: func() { s.out.put(frame{kind: framePong}) }}, readBuffer)
+	var header [frameHeaderSize]byte
 	for {
-		f, err := readFrame(r, &head)
+		f, err := readFrame(r, &header)
 		if err != nil {
 			return err
 		}
@@ -112,199 +117,207 @@ func (s *server) read(ctx context.Context) error {
 		case framePing:
 			s.out.put(frame{id: f.id, kind: framePong})
 		case frameRequest:
-			s.begin(ctx, f, r.Buffered() == 0)
+			s.dispatch(ctx, f, r.Buffered() == 0)
 		default:
 			return fmt.Errorf("%w: unexpected frame kind %d in a request", errFrame, f.kind)
 		}
-		if s.out.waiting() > 2*maxCalls {
+		if s.out.queueLen() > 2*maxCalls {
 			return fmt.Errorf("%w: too many pings or refused requests", errFrame)
 		}
 	}
 }
 
-// begin starts the handler, or refuses. A request after which no other one waits to be
-// read is answered at once, if it can be: nobody has to be woken for that.
-func (s *server) begin(ctx context.Context, f frame, last bool) {
-	h, prompt, why := s.l.accepted.begin(f.sub)
-	if why == 0 && !s.admit(len(f.body)) {
-		s.l.accepted.running.Done()
-		why = refusedBusy
+// dispatch passes a request to a worker, or refuses it. If no further request is buffered (isLast),
+// it tries the inline handler first, which saves waking a goroutine.
+func (s *rpcServer) dispatch(ctx context.Context, req frame, isLast bool) {
+	h, inline, refusalCode := s.link.handlers.beginRequest(req.sub)
+	if refusalCode == 0 && !s.reserveQuota(len(req.body)) {
+		s.link.handlers.running.Done()
+		refusalCode = refusedBusy
 	}
-	if why != 0 {
-		s.out.put(frame{id: f.id, kind: frameRefusal, sub: why})
+	if refusalCode != 0 {
+		s.out.put(frame{id: req.id, kind: frameRefusal, sub: refusalCode})
 		return
 	}
-	if last && prompt != nil {
-		if reply, ok := s.atOnce(ctx, prompt, f); ok {
-			s.answer(reply, len(f.body))
+	if isLast && inline != nil {
+		if reply, ok := s.tryInline(ctx, inline, req); ok {
+			s.sendReply(reply, len(req.body))
 			return
 		}
 	}
-	s.l.hands.take(&s.l.wg, job{s, ctx, h, f})
+	s.link.workers.submit(&s.link.wg, job{s, ctx, h, req})
 }
 
-func (s *server) atOnce(ctx context.Context, p Prompt, f frame) (reply frame, ok bool) {
+// tryInline runs an inline handler and converts a panic to an error reply. ok is false if the
+// handler declined the request.
+func (s *rpcServer) tryInline(ctx context.Context, h InlineHandler, req frame) (reply frame, ok bool) {
 	defer func() {
 		if v := recover(); v != nil {
-			s.logPanic(ctx, f.sub, v)
-			reply, ok = errorFrame(f, 0, "handler panicked"), true
+			s.logPanic(ctx, req.sub, v)
+			reply, ok = errorFrame(req, 0, "handler panicked"), true
 		}
 	}()
-	body, ok := p(s.from, f.body)
+	body, ok := h(s.from, req.body)
 	if len(body) > MaxBody {
-		return errorFrame(f, 0, ErrTooLarge.Error()), true
+		return errorFrame(req, 0, ErrTooLarge.Error()), true
 	}
-	return frame{id: f.id, kind: frameAnswer, body: body}, ok
+	return frame{id: req.id, kind: frameResponse, body: body}, ok
 }
 
-func (s *server) admit(size int) bool {
+// reserveQuota counts a request of size bytes against the peer's limits, for backpressure. It
+// returns false if a limit would be exceeded.
+func (s *rpcServer) reserveQuota(size int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.calls >= maxCalls || s.load+size > maxLoad {
+	if s.calls >= maxCalls || s.loadBytes+size > maxLoadBytes {
 		return false
 	}
 	s.calls++
-	s.load += size
+	s.loadBytes += size
 	return true
 }
 
-// release forgets requests whose answers are written or will never be.
-func (s *server) release(t tally) {
-	if t.answers == 0 {
-		return // pongs and refusals; Add(0) would race with the Wait of a drain
+// releaseQuota stops counting requests whose responses have been written or discarded.
+func (s *rpcServer) releaseQuota(stats responseStats) {
+	if stats.responses == 0 {
+		return // only pongs and refusals; WaitGroup.Add(0) would race with the Wait in drain
 	}
 	s.mu.Lock()
-	s.calls -= t.answers
-	s.load -= t.bytes
+	s.calls -= stats.responses
+	s.loadBytes -= stats.bytes
 	s.mu.Unlock()
-	s.l.accepted.running.Add(-t.answers)
+	s.link.handlers.running.Add(-stats.responses)
 }
 
-func (s *server) handle(ctx context.Context, h Handler, f frame) {
-	if f.arg > 0 {
+// handle runs h with the caller's timeout and sends its response or error.
+func (s *rpcServer) handle(ctx context.Context, h Handler, req frame) {
+	if req.arg > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Duration(f.arg)*time.Millisecond)
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(req.arg)*time.Millisecond)
 		defer cancel()
 	}
-	// Whatever the handler does, panic and Goexit included, its caller hears of it.
-	reply := errorFrame(f, 0, "handler returned no response")
+	// The default reply ensures that the caller gets a response even if the handler panics or calls
+	// runtime.Goexit.
+	reply := errorFrame(req, 0, "handler returned no response")
 	defer func() {
 		if v := recover(); v != nil {
-			s.logPanic(ctx, f.sub, v)
-			reply = errorFrame(f, 0, "handler panicked")
+			s.logPanic(ctx, req.sub, v)
+			reply = errorFrame(req, 0, "handler panicked")
 		}
-		s.answer(reply, len(f.body))
+		s.sendReply(reply, len(req.body))
 	}()
-	body, err := h(ctx, s.from, f.body)
-	var own *RemoteError
+	body, err := h(ctx, s.from, req.body)
+	var remoteErr *RemoteError
 	switch {
-	case errors.As(err, &own):
-		reply = errorFrame(f, own.Code, own.Text)
+	case errors.As(err, &remoteErr):
+		reply = errorFrame(req, remoteErr.Code, remoteErr.Text)
 	case err != nil:
-		reply = errorFrame(f, 0, err.Error())
+		reply = errorFrame(req, 0, err.Error())
 	case len(body) > MaxBody:
-		reply = errorFrame(f, 0, ErrTooLarge.Error())
+		reply = errorFrame(req, 0, ErrTooLarge.Error())
 	default:
-		reply = frame{id: f.id, kind: frameAnswer, body: body}
+		reply = frame{id: req.id, kind: frameResponse, body: body}
 	}
 }
 
-func errorFrame(request frame, code uint32, text string) frame {
-	return frame{id: request.id, kind: frameError, sub: request.sub, arg: code, body: []byte(text[:min(len(text), maxText)])}
+func errorFrame(request frame, code uint32, msg string) frame {
+	return frame{id: request.id, kind: frameError, sub: request.sub, arg: code, body: []byte(msg[:min(len(msg), maxErrorBytes)])}
 }
 
-// answer sends a reply in whose place a request of the given size was counted.
-func (s *server) answer(reply frame, size int) {
+// sendReply queues and flushes a reply. In the peer's quota, the size of the reply replaces
+// requestSize until the reply is written.
+func (s *rpcServer) sendReply(reply frame, requestSize int) {
 	s.mu.Lock()
-	s.load += len(reply.body) - size
+	s.loadBytes += len(reply.body) - requestSize
 	s.mu.Unlock()
-	if !s.out.queue(reply) {
-		s.release(tally{answers: 1, bytes: len(reply.body)})
+	if !s.out.enqueue(reply) {
+		s.releaseQuota(responseStats{responses: 1, bytes: len(reply.body)})
 		return
 	}
 	if err := s.out.flush(); err != nil {
-		_ = s.conn.raw.Close() // its reader notices
+		_ = s.conn.raw.Close() // the read loop notices the closed connection and cleans up
 	}
 }
 
-// logPanic names the kind of panic and the place. The value itself may hold part
-// of a request and is logged only if the runtime made it.
-func (s *server) logPanic(ctx context.Context, service byte, v any) {
-	what := fmt.Sprintf("a value of type %T", v)
-	var fault runtime.Error
-	if err, ok := v.(error); ok && errors.As(err, &fault) {
-		what = fault.Error()
+// logPanic logs the type and stack trace of a handler's panic. The panic value may contain request
+// data, so it is logged only if it is a runtime error.
+func (s *rpcServer) logPanic(ctx context.Context, service byte, v any) {
+	description := fmt.Sprintf("a value of type %T", v)
+	var runtimeErr runtime.Error
+	if err, ok := v.(error); ok && errors.As(err, &runtimeErr) {
+		description = runtimeErr.Error()
 	}
-	s.l.log.LogAttrs(ctx, slog.LevelError, "handler panicked", slog.Int("service", int(service)),
-		slog.String("member", s.from), slog.String("err", what), slog.String("stack", string(debug.Stack())))
+	s.link.log.LogAttrs(ctx, slog.LevelError, "handler panicked", slog.Int("service", int(service)),
+		slog.String("member", s.from), slog.String("err", description), slog.String("stack", string(debug.Stack())))
 }
 
-// pacedReader gives up when nothing comes for the quiet time, and gives signs of
-// life while much comes: a ping would wait behind it for longer than the caller
-// bears silence.
-type pacedReader struct {
-	conn  net.Conn
-	quiet time.Duration
-	alive func()
-	set   time.Time // when the deadline was last moved
-	bytes int       // since the last sign
+// keepaliveReader fails if no data arrives for idleTimeout, and sends pongs while it reads large
+// requests. Without these pongs the caller would consider the connection dead, because its pings
+// wait behind the requests.
+type keepaliveReader struct {
+	conn          net.Conn
+	idleTimeout   time.Duration
+	sendPong      func()
+	deadlineSetAt time.Time // when the read deadline was last extended
+	bytes         int       // bytes read since the last pong
 }
 
-func (r *pacedReader) Read(b []byte) (int, error) {
-	if now := time.Now(); now.Sub(r.set) > r.quiet/16 {
-		if err := r.conn.SetReadDeadline(now.Add(r.quiet)); err != nil {
+func (r *keepaliveReader) Read(b []byte) (int, error) {
+	if now := time.Now(); now.Sub(r.deadlineSetAt) > r.idleTimeout/16 {
+		if err := r.conn.SetReadDeadline(now.Add(r.idleTimeout)); err != nil {
 			return 0, err
 		}
-		r.set = now
+		r.deadlineSetAt = now
 	}
 	n, err := r.conn.Read(b)
-	if r.bytes += n; r.bytes >= lifeSign {
+	if r.bytes += n; r.bytes >= pongEveryBytes {
 		r.bytes = 0
-		r.alive()
+		r.sendPong()
 	}
 	return n, err
 }
 
-// maxIdle is how many goroutines wait for another request to carry out.
-const maxIdle = 16
+// maxIdleWorkers limits the worker goroutines that wait for another request.
+const maxIdleWorkers = 16
 
-// job is a request that is to be carried out.
+// job is an RPC request together with the handler that will execute it.
 type job struct {
-	s   *server
-	ctx context.Context //nolint:containedctx // of the request's connection
-	h   Handler
-	f   frame
+	server  *rpcServer
+	ctx     context.Context //nolint:containedctx // the context of the request's connection
+	handler Handler
+	request frame
 }
 
-// hands are the goroutines that carry out requests. A few stay for the next
-// one, since their stacks have grown already.
-type hands struct {
+// workerPool runs RPC handlers with unlimited concurrency. A few idle goroutines are reused,
+// because their stacks have already grown.
+type workerPool struct {
 	jobs chan job
-	over <-chan struct{} // closed when nobody is to stay any more
+	done <-chan struct{} // closed to make idle workers exit
 	idle atomic.Int32
 }
 
-// take has a job done at once.
-func (h *hands) take(group *sync.WaitGroup, j job) {
+// submit passes a job to an idle worker, or starts a new worker if none is idle. It never blocks.
+func (p *workerPool) submit(wg *sync.WaitGroup, j job) {
 	select {
-	case h.jobs <- j:
+	case p.jobs <- j:
 	default:
-		group.Go(func() { h.work(j) })
+		wg.Go(func() { p.work(j) })
 	}
 }
 
-func (h *hands) work(j job) {
+// work runs j and then further jobs, until enough other workers are idle or the link closes.
+func (p *workerPool) work(j job) {
 	for {
-		j.s.handle(j.ctx, j.h, j.f)
+		j.server.handle(j.ctx, j.handler, j.request)
 		j = job{}
-		if h.idle.Add(1) > maxIdle {
-			h.idle.Add(-1)
+		if p.idle.Add(1) > maxIdleWorkers {
+			p.idle.Add(-1)
 			return
 		}
 		select {
-		case j = <-h.jobs:
-			h.idle.Add(-1)
-		case <-h.over:
+		case j = <-p.jobs:
+			p.idle.Add(-1)
+		case <-p.done:
 			return
 		}
 	}

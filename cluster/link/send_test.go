@@ -45,13 +45,13 @@ func TestSend(t *testing.T) {
 		}
 		got = <-a.sends(limit, 2, nil) // is never answered
 		var remote *RemoteError
-		if !errors.As(got.err, &remote) && !errors.Is(got.err, context.DeadlineExceeded) || got.took < limit || got.took > limit+tick {
+		if !errors.As(got.err, &remote) && !errors.Is(got.err, context.DeadlineExceeded) || got.took < limit || got.took > limit+checkInterval {
 			t.Errorf("a call whose time is over: %+v", got)
 		}
 
 		n.Cut("a", "b")
 		got = <-a.sends(limit, 1, nil)
-		if wantLost(t, got.err); !errors.Is(got.err, context.DeadlineExceeded) || got.took > limit+tick {
+		if wantLost(t, got.err); !errors.Is(got.err, context.DeadlineExceeded) || got.took > limit+checkInterval {
 			t.Errorf("a call to who is out of reach: %+v", got)
 		}
 		n.Heal()
@@ -88,7 +88,7 @@ func TestHandleAtOnce(t *testing.T) {
 			}
 			return body, !bytes.Equal(body, []byte("slow"))
 		}
-		b.HandleAtOnce(3, atOnce)
+		b.HandleInline(3, atOnce)
 		b.Handle(3, func(_ context.Context, from string, body []byte) ([]byte, error) {
 			if answer, ok := atOnce(from, body); ok { // a ping stood behind the request
 				return answer, nil

@@ -14,18 +14,18 @@ import (
 
 // A connection can be lost while requests wait to be written; those go once more.
 func TestUnwrittenRequestsGoOnceMore(t *testing.T) {
-	c := newCaller("x", &stream{raw: discarded(t)}, 1, func() {})
+	c := newRPCClient("x", &stream{raw: discarded(t)}, 1, func() {})
 	errs := make(chan error)
 	for range 2 {
 		go func() {
-			_, err := c.call(t.Context(), 1, make([]byte, inlineBytes)) // too much to be written by the caller
+			_, err := c.call(t.Context(), 1, make([]byte, maxInlineBytes)) // too much to be written by the caller
 			errs <- err
 		}()
 	}
-	for c.out.waiting() < 2 {
+	for c.out.queueLen() < 2 {
 		<-c.out.wake
 	}
-	_, _ = c.out.take(make([]byte, batchSize-1)) // the first of them only
+	_, _ = c.out.encodeBatch(make([]byte, batchSize-1)) // the first of them only
 	c.fail(os.ErrClosed)
 	lost, unwritten := 0, 0
 	for range 2 {
@@ -33,7 +33,7 @@ func TestUnwrittenRequestsGoOnceMore(t *testing.T) {
 		if _, ok := errors.AsType[*LostError](err); ok {
 			lost++
 		}
-		if errors.Is(err, errUnwritten) {
+		if errors.Is(err, errNotWritten) {
 			wantDown(t, err)
 			unwritten++
 		}
@@ -114,7 +114,7 @@ func (c thin) Write(b []byte) (n int, err error) {
 // A ping waits behind a long request; that must not look like silence.
 func TestLongRequestsOnAThinLine(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
-		a.c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+		a.config.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 			conn, err := n.Host("a").Dial(ctx, addr)
 			return thin{conn}, err
 		}

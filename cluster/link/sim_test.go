@@ -142,7 +142,7 @@ func TestBlackHoleIsNoticed(t *testing.T) {
 					time.AfterFunc(after+latency/2, func() { tt.cut(n) })
 					_, err := a.Call(t.Context(), at("b"), 2, nil)
 					wantLost(t, err)
-					if !errors.Is(err, ErrSilent) {
+					if !errors.Is(err, ErrUnresponsive) {
 						t.Errorf("cause is %v", err)
 					}
 					took := time.Since(began) - after
@@ -173,7 +173,7 @@ func TestSilentPeer(t *testing.T) {
 		silent := func(when string, want bool) {
 			t.Helper()
 			synctest.Wait()
-			if got := a.Silent(at("b")); got != want {
+			if got := a.IsUnresponsive(at("b")); got != want {
 				t.Errorf("%s: silent is %v", when, got)
 			}
 		}
@@ -187,12 +187,12 @@ func TestSilentPeer(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		silent("busy, and it answers pings", false)
 		n.Cut("a", "b")
-		time.Sleep(lateTicks*tick + 2*tick)
+		time.Sleep(lateTicks*checkInterval + 2*checkInterval)
 		silent("cut off", true)
 		wantLost(t, <-ended)
 		silent("given up", false)
 		go call()
-		time.Sleep(lateTicks*tick + time.Millisecond)
+		time.Sleep(lateTicks*checkInterval + time.Millisecond)
 		silent("being connected to", true)
 		wantDown(t, <-ended)
 		n.Heal()
@@ -239,7 +239,7 @@ func TestSilenceOfAnIdlePeerIsNoticed(t *testing.T) {
 		for _, m := range []*member{a, b} {
 			m.mu.Lock()
 			if len(m.conns) != 0 {
-				t.Errorf("%s keeps %d connections", m.c.Member, len(m.conns))
+				t.Errorf("%s keeps %d connections", m.config.Member, len(m.conns))
 			}
 			m.mu.Unlock()
 		}
@@ -262,7 +262,7 @@ func TestBacklogIsNotAPeer(t *testing.T) {
 		}
 		_, err = a.Dial(t.Context(), at("b"))
 		wantDown(t, err)
-		if !errors.Is(err, errSetup) {
+		if !errors.Is(err, errHandshakeTimeout) {
 			t.Errorf("cause is %v", err)
 		}
 	})

@@ -1,8 +1,7 @@
-// Package placement says which member owns a key.
+// Package placement assigns keys to cluster members by rendezvous hashing.
 //
-// It is pure: a View is a value that membership publishes, and Rank is a
-// function of it. Views may differ between members for a while; nothing that
-// builds on them depends on their being equal.
+// The package is pure: package cluster publishes a View, and the ranking is a function of that
+// view. Members may briefly have different views, and no caller depends on their being equal.
 package placement
 
 import (
@@ -12,123 +11,124 @@ import (
 	"slices"
 )
 
-// MemberID names one run of one process: a restarted process is a new member.
+// MemberID identifies one incarnation of a server process. A restarted process gets a new ID.
 type MemberID string
 
-// Member is a process in the cluster.
+// Member describes one server process in the cluster.
 type Member struct {
 	ID MemberID
-	// Name is what its operator calls it; any two members may share one.
+	// Name is the display name that the operator chose. It need not be unique.
 	Name string
-	// Address is where other members reach it, HTTP where clients do; both
-	// HOST:PORT. Address is empty for a member alone.
+	// Address is the HOST:PORT for other members, and HTTP is the HOST:PORT for clients. Address is
+	// empty for a standalone server.
 	Address, HTTP string
-	// Store names the member's data folder: it outlives the process, and is
-	// another one when the disk was replaced. Cluster is the cluster that the
-	// folder belongs to, zero for none yet.
+	// Store is the ID of the member's data directory. It survives restarts and changes when the
+	// disk is replaced. Cluster is the ID of the cluster that the directory belongs to, or zero if
+	// it has not joined one.
 	Store   string
 	Cluster [16]byte
-	// Expect is how many members are to found a new cluster together, as this
-	// one was told.
+	// Expect is the number of members that must bootstrap a new cluster together, as configured on
+	// this member.
 	Expect int
-	// Protocol is the newest version of the protocol between members that it
-	// speaks.
+	// Protocol is the newest version of the cluster protocol that the member supports.
 	Protocol int
-	// Draining members are leaving, Starting ones are not ready yet: both rank
-	// last.
+	// Draining is true while the member shuts down, and Starting is true until it is ready for
+	// work. In both states the member ranks last for every key.
 	Draining, Starting bool
-	// Disk is how full its disk is: 0 if there is room, 1 if nothing new is stored, 2 if
-	// nothing is written.
+	// Disk is the member's disk space level: 0 if there is enough space, 1 if new data is rejected,
+	// and 2 if all writes are rejected.
 	Disk int
 
-	mix uint64
+	idHash uint64
 }
 
-// Settled members neither start nor leave: they can take an office.
-func (m *Member) Settled() bool { return !m.Draining && !m.Starting }
+// IsActive reports whether the member is neither starting up nor shutting down, so that it can own
+// keys or become the leader.
+func (m *Member) IsActive() bool { return !m.Draining && !m.Starting }
 
-// View is the member set as one member sees it at one time. It is never
-// mutated. The zero View has no members.
+// View is an immutable snapshot of the members that one member considers alive. The zero View has
+// no members.
 type View struct {
 	Version uint64
 	members []Member
 }
 
-// NewView returns a view of members, in any order.
+// NewView returns a view of the given members, which may be in any order.
 func NewView(version uint64, members ...Member) View {
-	own := slices.Clone(members)
-	for i := range own {
+	sorted := slices.Clone(members)
+	for i := range sorted {
 		h := fnv.New64a()
-		h.Write([]byte(own[i].ID))
-		own[i].mix = h.Sum64()
+		h.Write([]byte(sorted[i].ID))
+		sorted[i].idHash = h.Sum64()
 	}
-	slices.SortFunc(own, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
-	return View{Version: version, members: own}
+	slices.SortFunc(sorted, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
+	return View{Version: version, members: sorted}
 }
 
-// Members returns the view's members by id.
+// Members returns a copy of the view's members, sorted by ID.
 func (v View) Members() []Member { return slices.Clone(v.members) }
 
-// Len is the number of members.
+// Len returns the number of members in the view.
 func (v View) Len() int { return len(v.members) }
 
-// Owner is the member that ranks first for key; false in an empty view. It
-// allocates nothing.
+// Owner returns the member that ranks first for key by rendezvous hashing, or false if the view is
+// empty. It does not allocate.
 func (v View) Owner(key [16]byte) (Member, bool) {
 	if len(v.members) == 0 {
 		return Member{}, false
 	}
 	best := &v.members[0]
 	for i := range v.members {
-		if m := &v.members[i]; m.before(best, key) {
+		if m := &v.members[i]; m.ranksBefore(best, key) {
 			best = m
 		}
 	}
 	return *best, true
 }
 
-// Protocol is the version of what members say to each other that this release
-// speaks. It grows when the stores of members write to their log, or members tell
-// each other, what the release before does not know.
-const Protocol = AccountSecurity
+// Protocol is the newest version of the cluster protocol that this release supports. Increase it
+// when raft log entries or messages between members gain content that the previous release does not
+// understand.
+const Protocol = ProtocolAccountSecurity
 
-// Oldest is the protocol of the oldest release whose members this one works with: 0.2.0.
-const Oldest = 5
+// OldestProtocol is the protocol version of release 0.2.0, the oldest release that can share a
+// cluster with this one.
+const OldestProtocol = 5
 
-// FifthRelease is the first protocol that releases before the fifth do not speak. What they
-// would not read is written for all once every member speaks it.
-const FifthRelease = 7
+// ProtocolBinaryLoginState is the first protocol version whose members can read login state in the
+// binary format. That format is written only once every member supports this version.
+const ProtocolBinaryLoginState = 7
 
-// SeventhRelease is that of the seventh, whose members end with a session what applications were
-// given in it.
-const SeventhRelease = 8
+// ProtocolOAuthGrants is the protocol version of release 0.3.0, whose members revoke a session's
+// OAuth grants when the session ends.
+const ProtocolOAuthGrants = 8
 
-// AccountSecurity is the protocol of release 0.4.0, whose members record authentication methods and
-// check revocation markers.
-const AccountSecurity = 9
+// ProtocolAccountSecurity is the protocol version of release 0.4.0, whose members record
+// authentication methods and check revocation markers.
+const ProtocolAccountSecurity = 9
 
-// AllSpeak reports whether every member speaks a protocol.
-func (v View) AllSpeak(protocol int) bool {
+// AllSupport reports whether every member in the view supports the given protocol version.
+func (v View) AllSupport(protocol int) bool {
 	return !slices.ContainsFunc(v.members, func(m Member) bool { return m.Protocol < protocol })
 }
 
-// Replicas appends to set the ids of the first n members for key that may hold
-// replicas, the first by rank first: those that are neither
-// draining nor starting, then, as long as these are too few, those that start: they hold what they are given, and a set of one has no second copy.
-// Those that drain are taken only where there is nobody else, for a set is not
-// to wait for who is about to go. It allocates nothing but what set lacks in
-// capacity.
+// Replicas appends to set the IDs of up to n members that should hold replicas of key, in rank
+// order. It allocates only if set lacks capacity.
+//
+// Active members come first. If there are too few, starting members are added, because they can
+// store replicas and a set of one has no redundancy. Draining members are chosen only if all
+// members are draining, so that a replica set does not wait for a member that is about to exit.
 func (v View) Replicas(set []MemberID, key [16]byte, n int) []MemberID {
-	allDrain := !slices.ContainsFunc(v.members, func(m Member) bool { return !m.Draining })
+	allDraining := !slices.ContainsFunc(v.members, func(m Member) bool { return !m.Draining })
 	var last *Member
 	for range n {
 		var best *Member
 		for i := range v.members {
 			m := &v.members[i]
-			if m.Draining != allDrain || last != nil && !last.before(m, key) { // or taken
+			if m.Draining != allDraining || last != nil && !last.ranksBefore(m, key) { // Skip members that are ineligible or already in the set.
 				continue
 			}
-			if best == nil || m.before(best, key) {
+			if best == nil || m.ranksBefore(best, key) {
 				best = m
 			}
 		}
@@ -141,7 +141,7 @@ func (v View) Replicas(set []MemberID, key [16]byte, n int) []MemberID {
 	return set
 }
 
-// Member is the view's member of an id; false when it has none.
+// Member returns the member with the given ID, or false if it is not in the view.
 func (v View) Member(id MemberID) (Member, bool) {
 	i, ok := slices.BinarySearchFunc(v.members, id, func(m Member, id MemberID) int { return cmp.Compare(m.ID, id) })
 	if !ok {
@@ -150,12 +150,12 @@ func (v View) Member(id MemberID) (Member, bool) {
 	return v.members[i], true
 }
 
-// Rank returns all members for key by rendezvous hashing: the owner, then its
-// standbys. Members that are draining or starting come after all others.
+// Rank returns all members in rendezvous hashing order for key: first the owner, then its standbys.
+// Members that are draining or starting come last.
 func (v View) Rank(key [16]byte) []Member {
 	ranked := slices.Clone(v.members)
 	slices.SortFunc(ranked, func(a, b Member) int {
-		if a.before(&b, key) {
+		if a.ranksBefore(&b, key) {
 			return -1
 		}
 		return 1
@@ -163,21 +163,23 @@ func (v View) Rank(key [16]byte) []Member {
 	return ranked
 }
 
-// before reports whether m ranks before another member for key.
-func (m *Member) before(o *Member, key [16]byte) bool {
-	if m.Settled() != o.Settled() {
-		return m.Settled()
+// ranksBefore reports whether m ranks higher than other for key. Active members win, then the
+// higher score, then the smaller ID.
+func (m *Member) ranksBefore(other *Member, key [16]byte) bool {
+	if m.IsActive() != other.IsActive() {
+		return m.IsActive()
 	}
-	if a, b := m.score(key), o.score(key); a != b {
+	if a, b := m.score(key), other.score(key); a != b {
 		return a > b
 	}
-	return m.ID < o.ID
+	return m.ID < other.ID
 }
 
-// score ranks a member for a key, the highest first, by the finaliser of splitmix64: every input
-// bit moves every output bit, so that ids which differ in one character rank independently.
+// score returns the member's rendezvous hashing score for key. The highest score ranks first. The
+// splitmix64 finalizer lets every input bit affect every output bit, so IDs that differ in one
+// character rank independently.
 func (m *Member) score(key [16]byte) uint64 {
-	x := binary.LittleEndian.Uint64(key[:8]) ^ binary.LittleEndian.Uint64(key[8:]) ^ m.mix
+	x := binary.LittleEndian.Uint64(key[:8]) ^ binary.LittleEndian.Uint64(key[8:]) ^ m.idHash
 	x ^= x >> 30
 	x *= 0xbf58476d1ce4e5b9
 	x ^= x >> 27

@@ -1,12 +1,12 @@
-// Package runs says what the replicated store knows for certain of processes:
-// which run of the program uses each data folder, which runs are over, and with
-// which members a journey was founded anew when all that could have begun it
-// were over.
+// Package runs defines the process registry, which the replicated store uses to record which server
+// processes have definitely exited. An incarnation is one server process from start to exit, and is
+// retired once it has exited. The registry lists the current and retired incarnations of each data
+// directory. The package also defines the document that replaces a login's replica set after the
+// original members have exited.
 //
-// It is pure: documents go in and come out as bytes. Who writes them, and when,
-// is the daemon's business; a Folder is written by its own process, which has
-// the folder locked, by the operator who removes a member, and by whoever leads
-// the store, for folders that have left the cluster.
+// The package is pure: it only encodes, decodes and updates documents, and the daemon decides when
+// to write them. An Entry is written by the process that has locked the data directory, by an
+// operator who removes a member, and by the raft leader for directories that have left the cluster.
 package runs
 
 import (
@@ -21,211 +21,219 @@ import (
 )
 
 const (
-	// KeepRetired is how long a run that is over is remembered: longer than any
-	// journey lasts that may name it.
-	KeepRetired = 24 * time.Hour
-	// MaxRetired is how many of them one folder remembers. What is forgotten
-	// is not certain to be over any more, which makes journeys wait, not wrong.
+	// RetiredRetention is how long the registry retains the record of an exited process. It is
+	// longer than any login that may refer to the process.
+	RetiredRetention = 24 * time.Hour
+	// MaxRetired limits the exited processes that are recorded per data directory. Dropping a
+	// record can make logins wait, but never gives a wrong result.
 	MaxRetired = 64
 
-	// maxID bounds the id of a run, in bytes; membership has the same bound.
-	maxID = 64
+	// maxIDBytes limits the length of a member ID. Package cluster has the same limit.
+	maxIDBytes = 64
 )
 
-// ErrFormat is wrapped by what is wrong with a document.
+// ErrFormat is wrapped by all errors about a malformed document.
 var ErrFormat = errors.New("invalid process registry document")
 
-// Folder is what is known of the runs of one data folder. It is a value: its
-// methods return another.
-type Folder struct {
-	// Current uses the folder since Since; empty when nobody does.
+// Entry is the registry's record of the processes that have used one data directory. It is
+// immutable: its methods return a modified copy.
+type Entry struct {
+	// Current is the process that has used the data directory since the time Since. It is empty if
+	// no process uses the directory.
 	Current placement.MemberID `json:"current"`
 	Since   time.Time          `json:"since,omitzero"`
-	// Protocol is that of the latest run, and stays when the run ends. It is zero for release 0.3.0 and
-	// earlier, which also drop it when a member is rolled back.
+	// Protocol is the protocol version of the latest process, and remains after that process exits.
+	// It is zero for release 0.3.0 and earlier, which also drop the field when a member is rolled
+	// back.
 	Protocol int `json:"protocol,omitempty"`
-	// Retired runs are over, the latest last.
+	// Retired lists the processes that have exited, oldest first.
 	Retired []Retired `json:"retired,omitempty"`
 }
 
-// Retired is a run that is over: it holds nothing and will answer nothing.
+// Retired records a process that has definitely exited. Its in-memory state is lost, and it will
+// never respond again.
 type Retired struct {
 	ID placement.MemberID `json:"id"`
 	At time.Time          `json:"at"`
 }
 
-// Decode reads a folder's document. Its error is ErrFormat.
-func Decode(body []byte) (Folder, error) {
-	var f Folder
-	if err := json.Unmarshal(body, &f); err != nil {
-		return Folder{}, fmt.Errorf("%w: %w", ErrFormat, err)
+// Decode parses and validates the registry entry of a data directory. Errors wrap ErrFormat.
+func Decode(body []byte) (Entry, error) {
+	var e Entry
+	if err := json.Unmarshal(body, &e); err != nil {
+		return Entry{}, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
-	if len(f.Current) > maxID {
-		return Folder{}, fmt.Errorf("%w: process ID has %d bytes", ErrFormat, len(f.Current))
+	if len(e.Current) > maxIDBytes {
+		return Entry{}, fmt.Errorf("%w: process ID has %d bytes", ErrFormat, len(e.Current))
 	}
-	for _, r := range f.Retired {
-		if r.ID == "" || len(r.ID) > maxID {
-			return Folder{}, fmt.Errorf("%w: retired process ID has %d bytes", ErrFormat, len(r.ID))
+	for _, r := range e.Retired {
+		if r.ID == "" || len(r.ID) > maxIDBytes {
+			return Entry{}, fmt.Errorf("%w: retired process ID has %d bytes", ErrFormat, len(r.ID))
 		}
-		if r.ID == f.Current {
-			return Folder{}, fmt.Errorf("%w: process %s is both current and retired", ErrFormat, r.ID)
+		if r.ID == e.Current {
+			return Entry{}, fmt.Errorf("%w: process %s is both current and retired", ErrFormat, r.ID)
 		}
 	}
-	return f, nil
+	return e, nil
 }
 
-// Encode writes the document, such as
+// Encode returns the registry entry as JSON, for example:
 //
 //	{"current":"2f","since":"2026-11-22T03:00:00Z","retired":[{"id":"1e","at":"2026-11-22T02:59:58Z"}]}
-func (f Folder) Encode() []byte {
-	body, err := json.Marshal(f)
+func (e Entry) Encode() []byte {
+	body, err := json.Marshal(e)
 	if err != nil {
 		panic(fmt.Sprintf("runs: cannot encode document: %v", err))
 	}
 	return body
 }
 
-// Over reports whether a run is over for certain.
-func (f Folder) Over(id placement.MemberID) bool {
-	return slices.ContainsFunc(f.Retired, func(r Retired) bool { return r.ID == id })
+// IsRetired reports whether the entry records that the process id has exited.
+func (e Entry) IsRetired(id placement.MemberID) bool {
+	return slices.ContainsFunc(e.Retired, func(r Retired) bool { return r.ID == id })
 }
 
-// Begin makes self the run that uses the folder; the one before it is over,
-// since a folder is locked by one process. It reports false, and changes
-// nothing, when self uses it already or is itself over: a run that was retired
-// never comes back.
-func (f Folder) Begin(self placement.MemberID, now time.Time) (Folder, bool) {
-	if f.Current == self || f.Over(self) {
-		return f, false
+// Register makes self the current process of the data directory and retires the previous one, which
+// is safe because only one process can lock a directory. It returns the entry unchanged and false
+// if self is already current or is retired. A retired process never becomes current again.
+func (e Entry) Register(self placement.MemberID, now time.Time) (Entry, bool) {
+	if e.Current == self || e.IsRetired(self) {
+		return e, false
 	}
-	next, _ := f.Retire(f.Current, now)
+	next, _ := e.Retire(e.Current, now)
 	next.Current, next.Since = self, now.UTC()
-	return next.tidied(now), true
+	return next.prune(now), true
 }
 
-// Retire notes that a run is over. It reports false, and changes nothing, when
-// that is known or there is no such run to note.
-func (f Folder) Retire(id placement.MemberID, now time.Time) (Folder, bool) {
-	if id == "" || f.Over(id) {
-		return f, false
+// Retire records that the process id has exited. It returns the entry unchanged and false if id is
+// empty or already retired.
+func (e Entry) Retire(id placement.MemberID, now time.Time) (Entry, bool) {
+	if id == "" || e.IsRetired(id) {
+		return e, false
 	}
-	next := f
-	if f.Current == id {
+	next := e
+	if e.Current == id {
 		next.Current, next.Since = "", time.Time{}
 	}
-	next.Retired = append(slices.Clip(f.Retired), Retired{ID: id, At: now.UTC()})
-	return next.tidied(now), true
+	next.Retired = append(slices.Clip(e.Retired), Retired{ID: id, At: now.UTC()})
+	return next.prune(now), true
 }
 
-// Stale reports whether nothing that is known of the folder matters any more.
-func (f Folder) Stale(now time.Time) bool {
-	return f.Current == "" && len(f.tidied(now).Retired) == 0
+// IsStale reports whether the entry can be deleted, because it has no current process and all its
+// exit records have expired.
+func (e Entry) IsStale(now time.Time) bool {
+	return e.Current == "" && len(e.prune(now).Retired) == 0
 }
 
-// tidied forgets what is old, and of more than MaxRetired the oldest.
-func (f Folder) tidied(now time.Time) Folder {
-	kept := make([]Retired, 0, len(f.Retired))
-	for _, r := range f.Retired {
-		if now.Sub(r.At) < KeepRetired {
+// prune returns the entry without exit records older than RetiredRetention, and with only the
+// newest MaxRetired records.
+func (e Entry) prune(now time.Time) Entry {
+	kept := make([]Retired, 0, len(e.Retired))
+	for _, r := range e.Retired {
+		if now.Sub(r.At) < RetiredRetention {
 			kept = append(kept, r)
 		}
 	}
-	f.Retired = kept[max(0, len(kept)-MaxRetired):]
-	return f
+	e.Retired = kept[max(0, len(kept)-MaxRetired):]
+	return e
 }
 
-// Registry is what all folders say together, as of one instant. It is never
-// changed. The zero Registry knows nothing.
+// Registry is an immutable snapshot of the entries of all data directories. The zero Registry is
+// empty.
 type Registry struct {
-	current []placement.MemberID
-	over    map[placement.MemberID]placement.MemberID // and who uses the folder now
+	current    []placement.MemberID
+	successors map[placement.MemberID]placement.MemberID // maps each exited process to the current process of its data directory
 }
 
-// Collect makes a registry of all folders.
-func Collect(folders []Folder) Registry {
-	r := Registry{over: map[placement.MemberID]placement.MemberID{}}
-	for _, f := range folders {
-		for _, over := range f.Retired {
-			r.over[over.ID] = f.Current
+// NewRegistry builds a Registry from the entries of all data directories.
+func NewRegistry(entries []Entry) Registry {
+	r := Registry{successors: map[placement.MemberID]placement.MemberID{}}
+	for _, e := range entries {
+		for _, retired := range e.Retired {
+			r.successors[retired.ID] = e.Current
 		}
 	}
-	for _, f := range folders {
-		if f.Current != "" && !r.Dead(f.Current) {
-			r.current = append(r.current, f.Current)
+	for _, e := range entries {
+		if e.Current != "" && !r.IsRetired(e.Current) {
+			r.current = append(r.current, e.Current)
 		}
 	}
 	slices.Sort(r.current)
 	return r
 }
 
-// Dead reports whether a run is over for certain.
-func (r Registry) Dead(id placement.MemberID) bool {
-	_, over := r.over[id]
-	return over
+// IsRetired reports whether the process id has definitely exited.
+func (r Registry) IsRetired(id placement.MemberID) bool {
+	_, ok := r.successors[id]
+	return ok
 }
 
-// Heir is the run that uses the folder of one that is over; empty when nobody does, or
-// when it is not known to be over.
-func (r Registry) Heir(over placement.MemberID) placement.MemberID {
-	if heir := r.over[over]; !r.Dead(heir) {
-		return heir
+// Successor returns the process that now uses the data directory of a retired process. It returns
+// "" if the directory is unused or the given process is not known to have exited.
+func (r Registry) Successor(retired placement.MemberID) placement.MemberID {
+	if successor := r.successors[retired]; !r.IsRetired(successor) {
+		return successor
 	}
 	return ""
 }
 
-// Current lists the runs that use a folder, by id. It is not to be changed.
+// Current returns the sorted IDs of the processes that currently use a data directory. The caller
+// must not modify the slice.
 func (r Registry) Current() []placement.MemberID { return r.current }
 
-// maxSet bounds a founding's set: replicas are at most five.
-const maxSet = 16
+// maxReplicas limits the size of a decoded replica set. Real sets have at most five members.
+const maxReplicas = 16
 
-// FoundingGrace is how much longer than its journey a founding is kept: clocks
-// differ, and a member may be at work on the journey's last request.
-const FoundingGrace = 10 * time.Minute
+// ReplicaChoiceGrace is how long a ReplicaChoice is retained after its login expires. It allows for
+// clock skew, and for a member that is still handling the login's last request.
+const ReplicaChoiceGrace = 10 * time.Minute
 
-// Founding is the decision with which members a journey begins whose first
-// members are all over. The first that is stored counts.
-type Founding struct {
-	// Set holds the journey, the first leads.
+// ReplicaChoice is the stored document (of kind "founding") that gives a login a new replica set
+// after the members that could have started it have exited. If several members store a choice, the
+// first one wins.
+type ReplicaChoice struct {
+	// Set lists the members that replicate the login's state. The first member leads the set.
 	Set []placement.MemberID `json:"set"`
-	// Expires is when the journey does.
+	// Expires is the time at which the login expires.
 	Expires time.Time `json:"expires"`
 }
 
-// FoundingID is the id of a journey's founding document.
-func FoundingID(journey [16]byte) string { return hex.EncodeToString(journey[:]) }
+// ReplicaChoiceID returns the document ID of a login's ReplicaChoice, which is the journey ID in
+// hex.
+func ReplicaChoiceID(journeyID [16]byte) string { return hex.EncodeToString(journeyID[:]) }
 
-// DecodeFounding reads a founding's document. Its error is ErrFormat.
-func DecodeFounding(body []byte) (Founding, error) {
-	var f Founding
-	if err := json.Unmarshal(body, &f); err != nil {
-		return Founding{}, fmt.Errorf("%w: %w", ErrFormat, err)
+// DecodeReplicaChoice parses and validates a stored ReplicaChoice. Errors wrap ErrFormat.
+func DecodeReplicaChoice(body []byte) (ReplicaChoice, error) {
+	var c ReplicaChoice
+	if err := json.Unmarshal(body, &c); err != nil {
+		return ReplicaChoice{}, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
-	if f.Expires = f.Expires.UTC(); f.Expires.Year() > 9999 {
-		return Founding{}, fmt.Errorf("%w: expiry year %d is out of range", ErrFormat, f.Expires.Year())
+	if c.Expires = c.Expires.UTC(); c.Expires.Year() > 9999 {
+		return ReplicaChoice{}, fmt.Errorf("%w: expiry year %d is out of range", ErrFormat, c.Expires.Year())
 	}
-	if len(f.Set) == 0 || len(f.Set) > maxSet {
-		return Founding{}, fmt.Errorf("%w: replica set has %d members", ErrFormat, len(f.Set))
+	if len(c.Set) == 0 || len(c.Set) > maxReplicas {
+		return ReplicaChoice{}, fmt.Errorf("%w: replica set has %d members", ErrFormat, len(c.Set))
 	}
-	for _, id := range f.Set {
-		if id == "" || len(id) > maxID {
-			return Founding{}, fmt.Errorf("%w: member ID has %d bytes", ErrFormat, len(id))
+	for _, id := range c.Set {
+		if id == "" || len(id) > maxIDBytes {
+			return ReplicaChoice{}, fmt.Errorf("%w: member ID has %d bytes", ErrFormat, len(id))
 		}
 	}
-	return f, nil
+	return c, nil
 }
 
-// Encode writes the document, such as
+// Encode returns the replica choice as JSON, for example:
 //
 //	{"set":["2f","3a"],"expires":"2026-11-22T03:05:00Z"}
-func (f Founding) Encode() []byte {
-	f.Expires = f.Expires.UTC()
-	body, err := json.Marshal(f)
+func (c ReplicaChoice) Encode() []byte {
+	c.Expires = c.Expires.UTC()
+	body, err := json.Marshal(c)
 	if err != nil {
 		panic(fmt.Sprintf("runs: cannot encode document: %v", err))
 	}
 	return body
 }
 
-// Stale reports whether nobody can ask for the founding any more.
-func (f Founding) Stale(now time.Time) bool { return now.Sub(f.Expires) > FoundingGrace }
+// IsStale reports whether the document can be deleted, because its login expired more than
+// ReplicaChoiceGrace ago.
+func (c ReplicaChoice) IsStale(now time.Time) bool { return now.Sub(c.Expires) > ReplicaChoiceGrace }

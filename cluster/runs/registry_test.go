@@ -18,10 +18,10 @@ import (
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 func TestFolder(t *testing.T) {
-	var f runs.Folder
+	var f runs.Entry
 	begin := func(id placement.MemberID, want bool) {
 		t.Helper()
-		next, changed := f.Begin(id, noon)
+		next, changed := f.Register(id, noon)
 		if changed != want {
 			t.Errorf("begin %s: changed %t", id, changed)
 		}
@@ -66,24 +66,24 @@ func TestFolder(t *testing.T) {
 
 // TestRetiredRunsAreForgotten: after a day, and the oldest of too many.
 func TestRetiredRunsAreForgotten(t *testing.T) {
-	var f runs.Folder
+	var f runs.Entry
 	for i := range runs.MaxRetired + 10 {
-		f, _ = f.Begin(placement.MemberID(fmt.Sprint("run", i)), noon.Add(time.Duration(i)*time.Minute))
+		f, _ = f.Register(placement.MemberID(fmt.Sprint("run", i)), noon.Add(time.Duration(i)*time.Minute))
 	}
-	if len(f.Retired) != runs.MaxRetired || f.Over("run8") || !f.Over("run9") || !f.Over("run72") || f.Over("run73") {
+	if len(f.Retired) != runs.MaxRetired || f.IsRetired("run8") || !f.IsRetired("run9") || !f.IsRetired("run72") || f.IsRetired("run73") {
 		t.Errorf("%d runs are remembered, the first %v", len(f.Retired), f.Retired[0])
 	}
 	if len(f.Encode()) > 16<<10 {
 		t.Errorf("the document has %d bytes", len(f.Encode()))
 	}
 	f, _ = f.Retire("run73", noon.Add(2*time.Hour))
-	if f.Stale(noon.Add(25 * time.Hour)) {
+	if f.IsStale(noon.Add(25 * time.Hour)) {
 		t.Error("stale though the last run ended less than a day ago")
 	}
-	if !f.Stale(noon.Add(27 * time.Hour)) {
+	if !f.IsStale(noon.Add(27 * time.Hour)) {
 		t.Error("not stale after a day")
 	}
-	if f, _ = f.Begin("late", noon.Add(27*time.Hour)); len(f.Retired) != 0 || f.Stale(noon.Add(100*time.Hour)) {
+	if f, _ = f.Register("late", noon.Add(27*time.Hour)); len(f.Retired) != 0 || f.IsStale(noon.Add(100*time.Hour)) {
 		t.Errorf("a day later: %+v", f)
 	}
 }
@@ -92,21 +92,21 @@ func TestRetiredRunsAreForgotten(t *testing.T) {
 // current again, at most one is current, and values are not shared.
 func TestHistory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var f runs.Folder
+		var f runs.Entry
 		over := map[placement.MemberID]bool{}
 		now := noon
 		for range rapid.IntRange(0, 30).Draw(t, "steps") {
 			now = now.Add(time.Second)
 			id := placement.MemberID(rapid.SampledFrom([]string{"a", "b", "c", "d", "e"}).Draw(t, "run"))
 			before := string(f.Encode())
-			var next runs.Folder
+			var next runs.Entry
 			was := f.Current
 			if rapid.Bool().Draw(t, "retire") {
 				next, _ = f.Retire(id, now)
 				over[id] = true
 			} else {
 				var began bool
-				if next, began = f.Begin(id, now); began {
+				if next, began = f.Register(id, now); began {
 					over[was] = true
 				}
 				if began == (over[id] || was == id) {
@@ -118,7 +118,7 @@ func TestHistory(t *testing.T) {
 			}
 			f = next
 			for id := range over {
-				if id != "" && (!f.Over(id) || f.Current == id) {
+				if id != "" && (!f.IsRetired(id) || f.Current == id) {
 					t.Fatalf("%s is not over in %s", id, f.Encode())
 				}
 			}
@@ -131,50 +131,50 @@ func TestHistory(t *testing.T) {
 }
 
 func TestCollect(t *testing.T) {
-	a, _ := runs.Folder{}.Begin("a1", noon)
-	a, _ = a.Begin("a2", noon)
-	b, _ := runs.Folder{}.Begin("b1", noon)
-	c, _ := runs.Folder{}.Begin("c1", noon)
+	a, _ := runs.Entry{}.Register("a1", noon)
+	a, _ = a.Register("a2", noon)
+	b, _ := runs.Entry{}.Register("b1", noon)
+	c, _ := runs.Entry{}.Register("c1", noon)
 	c, _ = c.Retire("c1", noon)
 	// An old backup may say that a run is current which another folder's
 	// document knows to be over.
-	d, _ := runs.Folder{}.Begin("c1", noon)
-	r := runs.Collect([]runs.Folder{b, a, c, d})
+	d, _ := runs.Entry{}.Register("c1", noon)
+	r := runs.NewRegistry([]runs.Entry{b, a, c, d})
 	if got := r.Current(); !slices.Equal(got, []placement.MemberID{"a2", "b1"}) {
 		t.Errorf("current are %v", got)
 	}
 	for id, want := range map[placement.MemberID]bool{"a1": true, "a2": false, "b1": false, "c1": true, "x": false} {
-		if r.Dead(id) != want {
-			t.Errorf("%s is dead: %t", id, r.Dead(id))
+		if r.IsRetired(id) != want {
+			t.Errorf("%s is dead: %t", id, r.IsRetired(id))
 		}
 	}
 	var none runs.Registry
-	if none.Dead("a1") || len(none.Current()) != 0 {
+	if none.IsRetired("a1") || len(none.Current()) != 0 {
 		t.Error("an empty registry knows something")
 	}
 }
 
 func TestFounding(t *testing.T) {
-	f := runs.Founding{Set: []placement.MemberID{"2f", "3a"}, Expires: noon.Add(5 * time.Minute)}
+	f := runs.ReplicaChoice{Set: []placement.MemberID{"2f", "3a"}, Expires: noon.Add(5 * time.Minute)}
 	const want = `{"set":["2f","3a"],"expires":"2026-03-01T12:05:00Z"}`
 	if got := string(f.Encode()); got != want {
 		t.Errorf("encoded as %s, want %s", got, want)
 	}
-	got, err := runs.DecodeFounding([]byte(want))
+	got, err := runs.DecodeReplicaChoice([]byte(want))
 	if err != nil || !slices.Equal(got.Set, f.Set) || !got.Expires.Equal(f.Expires) {
 		t.Errorf("decoded as %+v, %v", got, err)
 	}
-	if f.Stale(noon.Add(15*time.Minute)) || !f.Stale(noon.Add(16*time.Minute)) {
+	if f.IsStale(noon.Add(15*time.Minute)) || !f.IsStale(noon.Add(16*time.Minute)) {
 		t.Error("kept for another time than the grace")
 	}
-	if id := runs.FoundingID([16]byte{1, 15: 0xff}); id != "010000000000000000000000000000ff" {
+	if id := runs.ReplicaChoiceID([16]byte{1, 15: 0xff}); id != "010000000000000000000000000000ff" {
 		t.Errorf("id %s", id)
 	}
 }
 
 func TestFormat(t *testing.T) {
-	f, _ := runs.Folder{}.Begin("1e", noon)
-	f, _ = f.Begin("2f", noon.Add(time.Second))
+	f, _ := runs.Entry{}.Register("1e", noon)
+	f, _ = f.Register("2f", noon.Add(time.Second))
 	const want = `{"current":"2f","since":"2026-03-01T12:00:01Z","retired":[{"id":"1e","at":"2026-03-01T12:00:01Z"}]}`
 	if got := string(f.Encode()); got != want {
 		t.Errorf("encoded as %s\nwant %s", got, want)
@@ -201,7 +201,7 @@ func TestFormat(t *testing.T) {
 		"a long id": `{"set":["` + long + `"],"expires":"2026-03-01T12:05:00Z"}`,
 		"too many":  `{"set":["` + strings.Repeat(`a","`, 16) + `a"],"expires":"2026-03-01T12:05:00Z"}`,
 	} {
-		if _, err := runs.DecodeFounding([]byte(body)); !errors.Is(err, runs.ErrFormat) {
+		if _, err := runs.DecodeReplicaChoice([]byte(body)); !errors.Is(err, runs.ErrFormat) {
 			t.Errorf("founding, %s: %v", name, err)
 		}
 	}
@@ -216,10 +216,10 @@ func FuzzDecode(f *testing.F) {
 			if !json.Valid(folder.Encode()) {
 				t.Errorf("%q is stored as %q", body, folder.Encode())
 			}
-			_, _ = folder.Begin("self", noon)
+			_, _ = folder.Register("self", noon)
 		}
-		if founding, err := runs.DecodeFounding(body); err == nil {
-			if again, err := runs.DecodeFounding(founding.Encode()); err != nil || len(again.Set) != len(founding.Set) {
+		if founding, err := runs.DecodeReplicaChoice(body); err == nil {
+			if again, err := runs.DecodeReplicaChoice(founding.Encode()); err != nil || len(again.Set) != len(founding.Set) {
 				t.Errorf("%q became %+v, %v", body, again, err)
 			}
 		}

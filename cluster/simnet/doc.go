@@ -1,50 +1,48 @@
-// Package simnet is a network for tests, under virtual time: hosts with
-// streams and packets between them, and a switch for each fault. It is made for
-// testing/synctest: create the Network inside the bubble; it has no goroutines
-// of its own and waits only on channels and timers of the bubble.
+// Package simnet simulates a network for tests, with TCP-like streams, UDP-like packets and fault
+// injection. It is designed for the virtual time of testing/synctest, so create the Network inside
+// the bubble. It starts no goroutines and blocks only on the bubble's channels and timers.
 //
 //	n := simnet.New(seed, simnet.Options{Latency: time.Millisecond})
 //	ln, err := n.Host("a").Listen(7000)
 //	conn, err := n.Host("b").Dial(ctx, "a:7000")
 //	n.Cut("a", "b")  // conn stalls
-//	n.Heal()         // and goes on
+//	n.Heal()         // conn resumes
 //
-// # How it behaves
+// # Behavior
 //
-// A stream is like TCP: bytes arrive in order and one latency after they were
-// written; a write returns at once while the peer is at most a buffer behind, and
-// waits after that. What a cut holds back arrives one latency after the healing.
-// A cut of one direction holds that direction's bytes; the other direction goes
-// on until its buffer is full, because acknowledgements do not get through.
-// Connecting takes a latency each way, waits while either way is cut, is refused
-// where nobody listens, and gives up after 127 s. A connection is complete when
-// it is in the listener's backlog (128), accepted or not.
+// Streams behave like TCP. Bytes arrive in order, one latency after they were written. A write
+// blocks only when the peer is a full buffer behind. Bytes that a partition (a cut) holds back
+// arrive one latency after it heals. A one-way partition holds back the bytes of that direction.
+// The other direction continues until its buffer is full, because acknowledgments are blocked.
 //
-// Close lets the peer read what was written, then io.EOF; if bytes were left
-// unread here, a reset. Writing to a peer that has closed is answered by a reset.
+// Connecting takes one round trip, blocks while either direction is cut, and times out after 127 s.
+// It is refused if the port has no listener. A connection is established once it is in the
+// listener's backlog of 128, even before it is accepted.
 //
-// A packet is like UDP: it may be lost or overtaken, is lost while its direction
-// is cut, and is lost where nobody receives or 4096 packets already wait.
+// After Close, the peer reads the remaining bytes and then io.EOF, or a reset if the closing side
+// had unread bytes. Writing to a closed peer causes a reset.
 //
-// A crash is that of a process: its listeners are gone and its streams reset (the
-// resets travel like all else, and are held by a cut), connecting to it is
-// refused. The Host is dead from then on, so that goroutines of the crashed
-// process that linger in the test cannot speak any more; Network.Host returns
-// the next incarnation under the same name and address. A host that vanishes is
-// one that is cut off and then crashes.
+// Packets behave like UDP, and may be lost or reordered. A packet is dropped if its direction is
+// cut, the port has no socket, or 4096 packets are already queued there.
 //
-// Bandwidth is unlimited, packets are not fragmented, and within a host nothing
-// is delayed or cut.
+// Host.Crash simulates a process crash: listeners close, streams are reset and new connections are
+// refused. Resets are delayed by latency and partitions like other data. The crashed Host stays
+// unusable, so that its leftover goroutines cannot communicate. Network.Host returns a new
+// incarnation with the same name and address. To simulate a machine that vanishes, cut it off and
+// then crash it.
 //
-// # What a seed replays
+// Bandwidth is unlimited and packets are not fragmented. Traffic within one host is never delayed
+// or cut.
 //
-// Each decision of chance is a pure function of the seed, the direction (from
-// which host to which), the stream's number in that direction and the number of
-// the packet or piece in it. No random stream is shared: what one pair of hosts
-// does never changes what another pair meets. Virtual time is exact. What a seed
-// does not fix is which of several goroutines, runnable at the same virtual
-// instant, goes first; two that write to the same stream or send packets to the
-// same host may swap their numbers. So a run with the same seed meets the same
-// latencies and losses at the same places, mostly under the same messages, and
-// repeats a failure often, not always. Run a failing seed some times over.
+// # Reproducibility
+//
+// Each random decision is a pure function of the seed, the source and destination hosts, the
+// stream's number and the number of the packet or segment. There is no shared random number
+// generator, so traffic between one pair of hosts never affects another pair. Virtual time is
+// exact.
+//
+// The seed does not determine the order of goroutines that are runnable at the same virtual
+// instant. Two goroutines that write to the same stream or send packets to the same host may swap
+// their numbers. The same seed therefore gives the same latencies and losses at the same positions,
+// but not always to the same messages. Run a failing seed several times to reproduce the failure.
 package simnet

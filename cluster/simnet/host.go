@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	firstEphemeral = 40000
-	backlog        = 128
-	retrySYN       = time.Second
-	giveUpConnect  = 127 * time.Second
+	firstEphemeralPort = 40000
+	backlog            = 128
+	synRetryInterval   = time.Second
+	connectTimeout     = 127 * time.Second
 )
 
 var (
@@ -22,86 +22,90 @@ var (
 	errTimedOut  = os.NewSyscallError("connect", syscall.ETIMEDOUT)
 	errPortInUse = os.NewSyscallError("bind", syscall.EADDRINUSE)
 
-	// ErrCrashed is what a crashed Host answers to everything. Network.Host
-	// returns the next incarnation.
+	// ErrCrashed is returned when a crashed Host tries to listen or dial. Call Network.Host to get
+	// the host's next incarnation.
 	ErrCrashed = errors.New("host has crashed")
 )
 
-// Host is one incarnation of a host: the network as one process sees it.
+// Host is one process's access to the simulated network, from its start until it crashes.
 type Host struct {
-	n *Network
-	m *machine
+	network *Network
+	machine *machine
 
 	crashed   bool
-	port      int // the next free one
+	lastPort  int // the last ephemeral port that was allocated
 	listeners map[int]*listener
 	packets   map[int]*packetConn
 }
 
-// Name is what the host was asked for by.
-func (h *Host) Name() string { return h.m.name }
+// Name returns the name that was passed to Network.Host.
+func (h *Host) Name() string { return h.machine.name }
 
-// IP is the host's address, the same for all incarnations.
-func (h *Host) IP() net.IP { return h.m.ip }
+// IP returns the host's IP address, which stays the same after a crash and restart.
+func (h *Host) IP() net.IP { return h.machine.ip }
 
-// Addr is the address of a port in the form that Dial takes: 10.0.0.1:7000. The
-// form a:7000, with the host's name, is taken as well.
-func (h *Host) Addr(port int) string { return net.JoinHostPort(h.m.ip.String(), strconv.Itoa(port)) }
+// Addr returns the address of a port on this host, such as 10.0.0.1:7000. Dial also accepts the
+// host's name, as in a:7000.
+func (h *Host) Addr(port int) string {
+	return net.JoinHostPort(h.machine.ip.String(), strconv.Itoa(port))
+}
 
-// Listen takes streams on a port; 0: a free one.
+// Listen returns a TCP-like listener on port. Port 0 selects a free port.
 func (h *Host) Listen(port int) (net.Listener, error) {
-	h.n.mu.Lock()
-	defer h.n.mu.Unlock()
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
 	if port == 0 {
 		port = h.nextPort()
 	}
-	addr := &net.TCPAddr{IP: h.m.ip, Port: port}
+	addr := &net.TCPAddr{IP: h.machine.ip, Port: port}
 	if h.crashed {
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Addr: addr, Err: ErrCrashed}
 	}
 	if h.listeners[port] != nil {
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Addr: addr, Err: errPortInUse}
 	}
-	l := &listener{h: h, addr: addr, changed: newSignal()}
+	l := &listener{host: h, addr: addr, changed: newSignal()}
 	h.listeners[port] = l
 	return l, nil
 }
 
 func (h *Host) nextPort() int {
 	for {
-		h.port++
-		if h.listeners[h.port] == nil && h.packets[h.port] == nil {
-			return h.port
+		h.lastPort++
+		if h.listeners[h.lastPort] == nil && h.packets[h.lastPort] == nil {
+			return h.lastPort
 		}
 	}
 }
 
-// Dial connects to host:port, where host is a name or an address.
+// Dial opens a TCP-like stream to addr, which is HOST:PORT with a host name or an IP address.
 func (h *Host) Dial(ctx context.Context, addr string) (net.Conn, error) {
-	h.n.mu.Lock()
-	defer h.n.mu.Unlock()
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
 	c, err := h.dial(ctx, addr)
 	if err != nil {
-		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: textAddr(addr), Err: err}
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: stringAddr(addr), Err: err}
 	}
 	return c, nil
 }
 
-type textAddr string
+type stringAddr string
 
-func (textAddr) Network() string  { return "tcp" }
-func (a textAddr) String() string { return string(a) }
+func (stringAddr) Network() string  { return "tcp" }
+func (a stringAddr) String() string { return string(a) }
 
+// dial simulates the TCP handshake, including latency, partitions, refusal and a full backlog. The
+// caller must hold the network's lock.
 func (h *Host) dial(ctx context.Context, addr string) (*conn, error) {
-	m, port, err := h.n.resolve(addr)
+	m, port, err := h.network.resolve(addr)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, giveUpConnect, errTimedOut)
+	ctx, cancel := context.WithTimeoutCause(ctx, connectTimeout, errTimedOut)
 	defer cancel()
-	there, back := h.n.path(h.m.name, m.name), h.n.path(m.name, h.m.name)
+	forward, back := h.network.path(h.machine.name, m.name), h.network.path(m.name, h.machine.name)
 	for {
-		if err := h.cross(ctx, there); err != nil {
+		if err := h.traverse(ctx, forward); err != nil {
 			return nil, err
 		}
 		var l *listener
@@ -109,50 +113,52 @@ func (h *Host) dial(ctx context.Context, addr string) (*conn, error) {
 			l = m.host.listeners[port]
 		}
 		if l == nil {
-			if err := h.cross(ctx, back); err != nil {
+			if err := h.traverse(ctx, back); err != nil {
 				return nil, err
 			}
 			return nil, errRefused
 		}
 		if len(l.queue) >= backlog {
-			if err := h.sleep(ctx, &l.changed, time.Now().Add(retrySYN)); err != nil {
+			if err := h.sleep(ctx, &l.changed, time.Now().Add(synRetryInterval)); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		s := h.n.connect(h, m.host, h.nextPort(), port)
+		s := h.network.connect(h, m.host, h.nextPort(), port)
 		l.queue = append(l.queue, s.ends[1])
 		l.changed.broadcast()
-		if err := h.cross(ctx, back); err != nil {
-			s.ends[0].shut(errReset)
+		if err := h.traverse(ctx, back); err != nil {
+			s.ends[0].closeLocked(errReset)
 			return nil, err
 		}
 		return s.ends[0], nil
 	}
 }
 
-// cross waits for one travel along the path, again after each cut.
-func (h *Host) cross(ctx context.Context, p *path) error {
+// traverse waits for as long as a handshake packet takes along p. If the path is cut, it waits for
+// the partition to heal and starts again.
+func (h *Host) traverse(ctx context.Context, p *path) error {
 	for {
 		p.streams++
-		arrives := time.Now().Add(p.travel(forStream, p.streams, 0))
-		for time.Now().Before(arrives) {
-			if err := h.sleep(ctx, nil, arrives); err != nil {
+		arrival := time.Now().Add(p.transitTime(forStream, p.streams, 0))
+		for time.Now().Before(arrival) {
+			if err := h.sleep(ctx, nil, arrival); err != nil {
 				return err
 			}
 		}
 		if !p.cut {
-			return h.alive(ctx)
+			return h.checkAlive(ctx)
 		}
 		for p.cut {
-			if err := h.sleep(ctx, &h.n.healed, time.Time{}); err != nil {
+			if err := h.sleep(ctx, &h.network.healed, time.Time{}); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-func (h *Host) alive(ctx context.Context) error {
+// checkAlive returns an error if the host has crashed or ctx is done.
+func (h *Host) checkAlive(ctx context.Context) error {
 	if h.crashed {
 		return ErrCrashed
 	}
@@ -165,35 +171,35 @@ func (h *Host) alive(ctx context.Context) error {
 	return nil
 }
 
-// sleep gives up the lock until the signal, the time or the end of ctx. Either
-// of the first two may be nil or zero.
-func (h *Host) sleep(ctx context.Context, s *signal, until time.Time) error {
+// sleep releases the network's lock until s is signaled, the deadline passes or ctx is done. A nil
+// s or a zero deadline is ignored.
+func (h *Host) sleep(ctx context.Context, s *signal, deadline time.Time) error {
 	var changed chan struct{}
 	if s != nil {
 		changed = s.ch
 	}
 	var after <-chan time.Time
-	if !until.IsZero() {
-		timer := time.NewTimer(time.Until(until))
+	if !deadline.IsZero() {
+		timer := time.NewTimer(time.Until(deadline))
 		defer timer.Stop()
 		after = timer.C
 	}
-	h.n.mu.Unlock()
+	h.network.mu.Unlock()
 	select {
 	case <-changed:
 	case <-after:
 	case <-ctx.Done():
 	}
-	h.n.mu.Lock()
-	return h.alive(ctx)
+	h.network.mu.Lock()
+	return h.checkAlive(ctx)
 }
 
 func (n *Network) resolve(addr string) (*machine, int, error) {
-	name, text, err := net.SplitHostPort(addr)
+	name, portString, err := net.SplitHostPort(addr)
 	if err != nil {
 		return nil, 0, err
 	}
-	port, err := strconv.ParseUint(text, 10, 16)
+	port, err := strconv.ParseUint(portString, 10, 16)
 	if err != nil {
 		return nil, 0, &net.AddrError{Err: "bad port", Addr: addr}
 	}
@@ -207,33 +213,33 @@ func (n *Network) resolve(addr string) (*machine, int, error) {
 	return m, int(port), nil
 }
 
-// Crash ends this incarnation: its listeners are gone, its streams reset, its
-// packets lost. Everything asked of the Host afterwards fails.
+// Crash simulates a process crash. It closes the host's listeners, resets its streams and drops its
+// queued packets. All later operations on this Host fail.
 func (h *Host) Crash() {
-	h.n.mu.Lock()
-	defer h.n.mu.Unlock()
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
 	if h.crashed {
 		return
 	}
 	h.crashed = true
-	h.m.host = nil
+	h.machine.host = nil
 	for _, l := range h.listeners {
-		l.shut()
+		l.closeLocked()
 	}
 	for _, p := range h.packets {
-		p.shut()
+		p.closeLocked()
 	}
-	for s := range h.n.streams {
+	for s := range h.network.streams {
 		for _, c := range s.ends {
-			if c.h == h {
-				c.shut(errReset)
+			if c.host == h {
+				c.closeLocked(errReset)
 			}
 		}
 	}
 }
 
 type listener struct {
-	h       *Host
+	host    *Host
 	addr    *net.TCPAddr
 	queue   []*conn
 	closed  bool
@@ -241,7 +247,7 @@ type listener struct {
 }
 
 func (l *listener) Accept() (net.Conn, error) {
-	n := l.h.n
+	n := l.host.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for {
@@ -258,22 +264,22 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close resets the streams that nobody has accepted.
+// Close closes the listener and resets the streams that have not been accepted.
 func (l *listener) Close() error {
-	l.h.n.mu.Lock()
-	defer l.h.n.mu.Unlock()
+	l.host.network.mu.Lock()
+	defer l.host.network.mu.Unlock()
 	if l.closed {
 		return &net.OpError{Op: "close", Net: "tcp", Addr: l.addr, Err: net.ErrClosed}
 	}
-	l.shut()
+	l.closeLocked()
 	return nil
 }
 
-func (l *listener) shut() {
+func (l *listener) closeLocked() {
 	l.closed = true
-	delete(l.h.listeners, l.addr.Port)
+	delete(l.host.listeners, l.addr.Port)
 	for _, c := range l.queue {
-		c.shut(errReset)
+		c.closeLocked(errReset)
 	}
 	l.queue = nil
 	l.changed.broadcast()

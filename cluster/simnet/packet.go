@@ -9,131 +9,131 @@ import (
 )
 
 const (
-	maxPacket  = 65507 // UDP's over IPv4
-	maxPackets = 4096  // on their way to one socket or unread in it
+	maxPacketBytes   = 65507 // the maximum UDP payload over IPv4
+	maxQueuedPackets = 4096  // limit of packets that are in transit to one socket or unread in it
 )
 
 var errMessageSize = os.NewSyscallError("sendto", syscall.EMSGSIZE)
 
-// Packets sends and takes packets on a port; 0: a free one.
-func (h *Host) Packets(port int) (net.PacketConn, error) {
-	h.n.mu.Lock()
-	defer h.n.mu.Unlock()
+// ListenUDP returns a UDP-like socket on port. Port 0 selects a free port.
+func (h *Host) ListenUDP(port int) (net.PacketConn, error) {
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
 	if port == 0 {
 		port = h.nextPort()
 	}
-	addr := &net.UDPAddr{IP: h.m.ip, Port: port}
+	addr := &net.UDPAddr{IP: h.machine.ip, Port: port}
 	if h.crashed {
 		return nil, &net.OpError{Op: "listen", Net: "udp", Addr: addr, Err: ErrCrashed}
 	}
 	if h.packets[port] != nil {
 		return nil, &net.OpError{Op: "listen", Net: "udp", Addr: addr, Err: errPortInUse}
 	}
-	p := &packetConn{h: h, addr: addr, changed: newSignal()}
+	p := &packetConn{host: h, addr: addr, changed: newSignal()}
 	h.packets[port] = p
 	return p, nil
 }
 
 type packet struct {
-	data []byte
-	from *net.UDPAddr
-	at   time.Time
+	data    []byte
+	from    *net.UDPAddr
+	arrival time.Time
 }
 
 type packetConn struct {
-	h                     *Host
-	addr                  *net.UDPAddr
-	queue                 []packet // by arrival
-	closed                bool
-	readUntil, writeUntil time.Time
-	changed               signal
+	host                        *Host
+	addr                        *net.UDPAddr
+	queue                       []packet // sorted by arrival time
+	closed                      bool
+	readDeadline, writeDeadline time.Time
+	changed                     signal
 }
 
-func (p *packetConn) fail(op string, err error) error {
+func (p *packetConn) opError(op string, err error) error {
 	return &net.OpError{Op: op, Net: "udp", Addr: p.addr, Err: err}
 }
 
 func (p *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
-	n := p.h.n
+	n := p.host.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for {
 		now := time.Now()
 		if p.closed {
-			return 0, nil, p.fail("read", net.ErrClosed)
+			return 0, nil, p.opError("read", net.ErrClosed)
 		}
-		if expired(p.readUntil, now) {
-			return 0, nil, p.fail("read", os.ErrDeadlineExceeded)
+		if expired(p.readDeadline, now) {
+			return 0, nil, p.opError("read", os.ErrDeadlineExceeded)
 		}
 		next := time.Time{}
 		if len(p.queue) > 0 {
 			first := p.queue[0]
-			if !first.at.After(now) {
+			if !first.arrival.After(now) {
 				p.queue = slices.Delete(p.queue, 0, 1)
 				return copy(b, first.data), first.from, nil
 			}
-			next = first.at
+			next = first.arrival
 		}
-		n.wait(&p.changed, sooner(next, p.readUntil))
+		n.wait(&p.changed, earlierDeadline(next, p.readDeadline))
 	}
 }
 
-// WriteTo never waits: the packet is on its way or lost.
+// WriteTo sends a packet without blocking. As with UDP, a lost packet is not an error.
 func (p *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
-	n := p.h.n
+	n := p.host.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := time.Now()
 	switch {
 	case p.closed:
-		return 0, p.fail("write", net.ErrClosed)
-	case expired(p.writeUntil, now):
-		return 0, p.fail("write", os.ErrDeadlineExceeded)
-	case len(b) > maxPacket:
-		return 0, p.fail("write", errMessageSize)
+		return 0, p.opError("write", net.ErrClosed)
+	case expired(p.writeDeadline, now):
+		return 0, p.opError("write", os.ErrDeadlineExceeded)
+	case len(b) > maxPacketBytes:
+		return 0, p.opError("write", errMessageSize)
 	}
 	m, port, err := n.resolve(to.String())
 	if err != nil {
-		return 0, p.fail("write", err)
+		return 0, p.opError("write", err)
 	}
-	way := n.path(p.h.m.name, m.name)
-	way.packets++
-	if way.cut || m.host == nil || way.draw(forLoss, 0, way.packets) < way.loss {
+	route := n.path(p.host.machine.name, m.name)
+	route.packets++
+	if route.cut || m.host == nil || route.random(forLoss, 0, route.packets) < route.loss {
 		return len(b), nil
 	}
 	socket := m.host.packets[port]
-	if socket == nil || len(socket.queue) >= maxPackets {
+	if socket == nil || len(socket.queue) >= maxQueuedPackets {
 		return len(b), nil
 	}
-	at := now.Add(way.travel(forPacket, 0, way.packets))
-	socket.deliver(packet{data: slices.Clone(b), from: p.addr, at: at})
+	at := now.Add(route.transitTime(forPacket, 0, route.packets))
+	socket.deliver(packet{data: slices.Clone(b), from: p.addr, arrival: at})
 	return len(b), nil
 }
 
-// deliver puts a packet behind all that arrive no later.
-func (p *packetConn) deliver(x packet) {
+// deliver inserts a packet into the receive queue in order of arrival time.
+func (p *packetConn) deliver(pkt packet) {
 	i := len(p.queue)
-	for i > 0 && p.queue[i-1].at.After(x.at) {
+	for i > 0 && p.queue[i-1].arrival.After(pkt.arrival) {
 		i--
 	}
-	p.queue = slices.Insert(p.queue, i, x)
+	p.queue = slices.Insert(p.queue, i, pkt)
 	p.changed.broadcast()
 }
 
 func (p *packetConn) Close() error {
-	p.h.n.mu.Lock()
-	defer p.h.n.mu.Unlock()
+	p.host.network.mu.Lock()
+	defer p.host.network.mu.Unlock()
 	if p.closed {
-		return p.fail("close", net.ErrClosed)
+		return p.opError("close", net.ErrClosed)
 	}
-	p.shut()
+	p.closeLocked()
 	return nil
 }
 
-func (p *packetConn) shut() {
+func (p *packetConn) closeLocked() {
 	p.closed = true
 	p.queue = nil
-	delete(p.h.packets, p.addr.Port)
+	delete(p.host.packets, p.addr.Port)
 	p.changed.broadcast()
 }
 
@@ -144,16 +144,16 @@ func (p *packetConn) SetReadDeadline(t time.Time) error  { return p.setDeadlines
 func (p *packetConn) SetWriteDeadline(t time.Time) error { return p.setDeadlines(nil, &t) }
 
 func (p *packetConn) setDeadlines(read, write *time.Time) error {
-	p.h.n.mu.Lock()
-	defer p.h.n.mu.Unlock()
+	p.host.network.mu.Lock()
+	defer p.host.network.mu.Unlock()
 	if p.closed {
-		return p.fail("set", net.ErrClosed)
+		return p.opError("set", net.ErrClosed)
 	}
 	if read != nil {
-		p.readUntil = *read
+		p.readDeadline = *read
 	}
 	if write != nil {
-		p.writeUntil = *write
+		p.writeDeadline = *write
 	}
 	p.changed.broadcast()
 	return nil

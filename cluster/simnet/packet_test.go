@@ -15,10 +15,10 @@ import (
 
 // sockets opens a socket on each of the hosts a and b.
 func sockets(n *Network) (a, b net.PacketConn, err error) {
-	if a, err = n.Host("a").Packets(7000); err != nil {
+	if a, err = n.Host("a").ListenUDP(7000); err != nil {
 		return nil, nil, err
 	}
-	b, err = n.Host("b").Packets(7000)
+	b, err = n.Host("b").ListenUDP(7000)
 	return a, b, err
 }
 
@@ -109,10 +109,10 @@ func TestDrawsAreIndependent(t *testing.T) {
 		draws := func(noise int) (out []float64) {
 			n := New(seed, Options{})
 			for i := range noise {
-				n.path("x", "a").draw(forLoss, 0, uint64(i))
+				n.path("x", "a").random(forLoss, 0, uint64(i))
 			}
 			for i := range 20 {
-				x := n.path("a", "b").draw(forLoss, 0, uint64(i))
+				x := n.path("a", "b").random(forLoss, 0, uint64(i))
 				if x < 0 || x >= 1 {
 					rt.Fatalf("drew %v", x)
 				}
@@ -124,7 +124,7 @@ func TestDrawsAreIndependent(t *testing.T) {
 			rt.Fatal("another pair's traffic changed the draws")
 		}
 		n := New(seed, Options{})
-		if n.path("a", "b").draw(forLoss, 0, 1) == n.path("b", "a").draw(forLoss, 0, 1) {
+		if n.path("a", "b").random(forLoss, 0, 1) == n.path("b", "a").random(forLoss, 0, 1) {
 			rt.Fatal("both directions draw the same")
 		}
 	})
@@ -174,7 +174,7 @@ func TestPacketSocketEnds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := b.WriteTo(make([]byte, maxPacket+1), a.LocalAddr()); !errors.Is(err, errMessageSize) {
+		if _, err := b.WriteTo(make([]byte, maxPacketBytes+1), a.LocalAddr()); !errors.Is(err, errMessageSize) {
 			t.Errorf("wrote more than a packet holds: %v", err)
 		}
 		time.AfterFunc(time.Second, n.Host("a").Crash)
@@ -184,12 +184,12 @@ func TestPacketSocketEnds(t *testing.T) {
 		if _, err := b.WriteTo([]byte("x"), a.LocalAddr()); err != nil {
 			t.Errorf("packet to a crashed host: %v", err)
 		}
-		for range maxPackets + 10 {
+		for range maxQueuedPackets + 10 {
 			if _, err := b.WriteTo([]byte("x"), b.LocalAddr()); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if k := len(b.(*packetConn).queue); k != maxPackets {
+		if k := len(b.(*packetConn).queue); k != maxQueuedPackets {
 			t.Errorf("%d packets wait", k)
 		}
 		if err := b.Close(); err != nil {

@@ -14,20 +14,20 @@ const (
 	hostsPerNet   = 250
 )
 
-// Options are the network's properties while no fault is on.
+// Options sets the properties of the network when no faults are injected.
 type Options struct {
-	Latency time.Duration // one way between two hosts
-	Jitter  time.Duration // upper bound of what chance adds to it
-	Buffer  int           // bytes that a stream holds in each direction; 0: 256 KiB
+	Latency time.Duration // one-way delay between two hosts
+	Jitter  time.Duration // maximum random delay that is added to Latency
+	Buffer  int           // bytes that a stream buffers in each direction; 0 means 256 KiB
 }
 
-// Network is a set of hosts and the paths between them. Its methods may be
-// called from any goroutine of the bubble that it was made in.
+// Network is a set of simulated hosts and the paths between them. It is safe for concurrent use
+// within the synctest bubble that created it.
 type Network struct {
 	seed uint64
-	o    Options
+	opts Options
 
-	mu       sync.Mutex // guards everything reachable from here
+	mu       sync.Mutex // guards the network and all its hosts, paths, streams and sockets
 	machines map[string]*machine
 	byIP     map[string]*machine
 	paths    map[direction]*path
@@ -37,35 +37,35 @@ type Network struct {
 
 type direction struct{ from, to string }
 
-// path is one direction between two hosts.
+// path holds the injected faults and the counters for one direction between two hosts.
 type path struct {
-	n     *Network
-	key   uint64 // root of its draws
-	local bool   // within one host: no latency, no faults
+	network *Network
+	seed    uint64 // seed of this path's random decisions
+	local   bool   // true for loopback traffic, which has no latency or faults
 
 	cut     bool
 	delay   time.Duration
 	loss    float64
-	streams uint64 // numbers given out
+	streams uint64 // counter that numbers the path's streams and handshake packets
 	packets uint64
 }
 
-// machine is where a host's incarnations live.
+// machine is a host name and IP address, which outlive a crash of the Host that uses them.
 type machine struct {
 	name string
 	ip   net.IP
-	host *Host // the incarnation that runs; nil: none
+	host *Host // the running incarnation, or nil if there is none
 }
 
-// New makes a network. seed decides all that is left to chance.
-func New(seed uint64, o Options) *Network {
-	if o.Latency < 0 || o.Jitter < 0 || o.Buffer < 0 {
-		panic(fmt.Sprintf("simnet: negative option in %+v", o))
+// New returns a network without hosts. seed determines all simulated jitter and packet loss.
+func New(seed uint64, opts Options) *Network {
+	if opts.Latency < 0 || opts.Jitter < 0 || opts.Buffer < 0 {
+		panic(fmt.Sprintf("simnet: negative option in %+v", opts))
 	}
-	o.Buffer = cmp.Or(o.Buffer, defaultBuffer)
+	opts.Buffer = cmp.Or(opts.Buffer, defaultBuffer)
 	return &Network{
 		seed:     seed,
-		o:        o,
+		opts:     opts,
 		machines: map[string]*machine{},
 		byIP:     map[string]*machine{},
 		paths:    map[direction]*path{},
@@ -74,14 +74,14 @@ func New(seed uint64, o Options) *Network {
 	}
 }
 
-// Host returns the running incarnation of a host, starting one if there is none.
-// A host gets its address when its name is first used: 10.0.0.1, 10.0.0.2, ...
+// Host returns the running incarnation of the named host, starting one if there is none. Hosts get
+// the IP addresses 10.0.0.1, 10.0.0.2 and so on, in order of first use.
 func (n *Network) Host(name string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	m := n.machine(name)
 	if m.host == nil {
-		m.host = &Host{n: n, m: m, listeners: map[int]*listener{}, packets: map[int]*packetConn{}, port: firstEphemeral}
+		m.host = &Host{network: n, machine: m, listeners: map[int]*listener{}, packets: map[int]*packetConn{}, lastPort: firstEphemeralPort}
 	}
 	return m.host
 }
@@ -90,7 +90,7 @@ func (n *Network) machine(name string) *machine {
 	m := n.machines[name]
 	if m == nil {
 		i := len(n.machines)
-		m = &machine{name: name, ip: net.IPv4(10, 0, byte(i/hostsPerNet), byte(1+i%hostsPerNet)).To4()} //nolint:gosec // small numbers
+		m = &machine{name: name, ip: net.IPv4(10, 0, byte(i/hostsPerNet), byte(1+i%hostsPerNet)).To4()} //nolint:gosec // tests have too few hosts to overflow a byte
 		n.machines[name] = m
 		n.byIP[m.ip.String()] = m
 	}
@@ -101,19 +101,19 @@ func (n *Network) path(from, to string) *path {
 	d := direction{from, to}
 	p := n.paths[d]
 	if p == nil {
-		p = &path{n: n, key: pathKey(n.seed, from, to), local: from == to}
+		p = &path{network: n, seed: pathKey(n.seed, from, to), local: from == to}
 		n.paths[d] = p
 	}
 	return p
 }
 
-// Cut stops all traffic between two hosts, both ways.
+// Cut partitions two hosts from each other in both directions.
 func (n *Network) Cut(a, b string) {
 	n.CutOneWay(a, b)
 	n.CutOneWay(b, a)
 }
 
-// CutOneWay stops all traffic from one host to another.
+// CutOneWay blocks all traffic from one host to another, but not the reverse direction.
 func (n *Network) CutOneWay(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -124,15 +124,15 @@ func (n *Network) CutOneWay(from, to string) {
 	p.cut = true
 	now := time.Now()
 	for s := range n.streams {
-		for _, h := range s.halves {
+		for _, h := range s.pipes {
 			if h.path == p {
-				h.hold(now)
+				h.markArrived(now)
 			}
 		}
 	}
 }
 
-// Heal ends every fault: cuts, delays and losses.
+// Heal removes all partitions, delays and packet loss from the network.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -144,7 +144,7 @@ func (n *Network) Heal() {
 	}
 }
 
-// HealBetween ends every fault between two hosts.
+// HealBetween removes all partitions, delays and packet loss between two hosts.
 func (n *Network) HealBetween(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -154,6 +154,8 @@ func (n *Network) HealBetween(a, b string) {
 	}
 }
 
+// heal ends the partition of one path, and releases the stream data and acknowledgments that it
+// held back.
 func (n *Network) heal(p *path) {
 	if !p.cut {
 		return
@@ -161,9 +163,9 @@ func (n *Network) heal(p *path) {
 	p.cut = false
 	now := time.Now()
 	for s := range n.streams {
-		for _, h := range s.halves {
+		for _, h := range s.pipes {
 			if h.path == p {
-				h.release(now)
+				h.retransmit(now)
 			}
 			if h.back == p {
 				h.acknowledge()
@@ -174,29 +176,29 @@ func (n *Network) heal(p *path) {
 	n.healed.broadcast()
 }
 
-// Delay adds d to the latency between two hosts, both ways. 0 ends it.
+// Delay adds d to the latency between two hosts in both directions. Zero removes the delay.
 func (n *Network) Delay(a, b string, d time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.path(a, b).delay, n.path(b, a).delay = d, d
 }
 
-// Loss has packets between two hosts vanish with probability p. 0 ends it.
-// Streams are not touched: cut them instead.
+// Loss drops packets between two hosts with probability p. Zero stops the loss. Streams are not
+// affected, so use Cut for them.
 func (n *Network) Loss(a, b string, p float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.path(a, b).loss, n.path(b, a).loss = p, p
 }
 
-// Break resets the streams between two hosts, as a firewall does that restarts.
+// Break resets all streams between two hosts, as a restarting firewall would.
 func (n *Network) Break(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for s := range n.streams {
-		from, to := s.ends[0].h.m.name, s.ends[1].h.m.name
+		from, to := s.ends[0].host.machine.name, s.ends[1].host.machine.name
 		if from == a && to == b || from == b && to == a {
-			for _, h := range s.halves {
+			for _, h := range s.pipes {
 				h.end(errReset)
 			}
 			s.changed.broadcast()
@@ -204,7 +206,8 @@ func (n *Network) Break(a, b string) {
 	}
 }
 
-// signal wakes whoever waits for a change. Network.mu guards it.
+// signal is a condition variable that is based on a channel, so that waits can time out. Network.mu
+// guards it.
 type signal struct{ ch chan struct{} }
 
 func newSignal() signal { return signal{make(chan struct{})} }
@@ -214,16 +217,17 @@ func (s *signal) broadcast() {
 	s.ch = make(chan struct{})
 }
 
-// wait gives up the lock until the signal, or until a time unless that is zero.
-func (n *Network) wait(s *signal, until time.Time) {
+// wait releases the network's lock until s is signaled or the deadline passes. A zero deadline
+// means no timeout.
+func (n *Network) wait(s *signal, deadline time.Time) {
 	ch := s.ch
 	n.mu.Unlock()
 	defer n.mu.Lock()
-	if until.IsZero() {
+	if deadline.IsZero() {
 		<-ch
 		return
 	}
-	timer := time.NewTimer(time.Until(until))
+	timer := time.NewTimer(time.Until(deadline))
 	defer timer.Stop()
 	select {
 	case <-ch:
@@ -231,8 +235,8 @@ func (n *Network) wait(s *signal, until time.Time) {
 	}
 }
 
-// sooner returns the earlier of two times, of which either may be zero: never.
-func sooner(a, b time.Time) time.Time {
+// earlierDeadline returns the earlier of two deadlines, where zero means no deadline.
+func earlierDeadline(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
 	}
@@ -241,14 +245,15 @@ func sooner(a, b time.Time) time.Time {
 
 func expired(deadline, now time.Time) bool { return !deadline.IsZero() && !now.Before(deadline) }
 
-// What a draw decides. Two purposes never share a number.
+// These constants name the purpose of a random decision, so that different purposes get independent
+// random numbers.
 const (
 	forStream uint64 = iota + 1
 	forPacket
 	forLoss
 )
 
-// mix64 is the finisher of splitmix64.
+// mix64 is the splitmix64 finalizer, which scrambles the bits of x.
 func mix64(x uint64) uint64 {
 	x ^= x >> 30
 	x *= 0xbf58476d1ce4e5b9
@@ -257,7 +262,7 @@ func mix64(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// pathKey is the root of all draws for one direction between two hosts.
+// pathKey derives the random seed for one direction between two hosts from the network's seed.
 func pathKey(seed uint64, from, to string) uint64 {
 	h := fnv.New64a()
 	for _, name := range []string{from, to} {
@@ -267,20 +272,22 @@ func pathKey(seed uint64, from, to string) uint64 {
 	return mix64(seed ^ mix64(h.Sum64()))
 }
 
-// draw returns a number in [0, 1) for the b-th event of the a-th series.
-func (p *path) draw(purpose, a, b uint64) float64 {
-	x := p.key
-	for _, part := range [...]uint64{purpose, a, b} {
+// random returns a deterministic pseudorandom number in [0, 1) for the given purpose, series (such
+// as a stream) and event number.
+func (p *path) random(purpose, series, event uint64) float64 {
+	x := p.seed
+	for _, part := range [...]uint64{purpose, series, event} {
 		x = mix64(x + part*0x9e3779b97f4a7c15)
 	}
 	return float64(x>>11) / (1 << 53)
 }
 
-// travel is how long event b of series a is on its way.
-func (p *path) travel(purpose, a, b uint64) time.Duration {
+// transitTime returns the latency of one packet or segment on the path, including injected delay
+// and deterministic jitter.
+func (p *path) transitTime(purpose, series, event uint64) time.Duration {
 	if p.local {
 		return 0
 	}
-	jitter := time.Duration(p.draw(purpose, a, b) * float64(p.n.o.Jitter))
-	return p.n.o.Latency + p.delay + jitter
+	jitter := time.Duration(p.random(purpose, series, event) * float64(p.network.opts.Jitter))
+	return p.network.opts.Latency + p.delay + jitter
 }

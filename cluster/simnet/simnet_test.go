@@ -254,7 +254,7 @@ func TestCrash(t *testing.T) {
 		if _, err := old.Listen(7000); !errors.Is(err, ErrCrashed) {
 			t.Errorf("a dead process listens: %v", err)
 		}
-		if _, err := old.Packets(7000); !errors.Is(err, ErrCrashed) {
+		if _, err := old.ListenUDP(7000); !errors.Is(err, ErrCrashed) {
 			t.Errorf("a dead process takes packets: %v", err)
 		}
 		if _, err := old.Dial(t.Context(), "b:1"); !errors.Is(err, ErrCrashed) {

@@ -14,286 +14,293 @@ var (
 	errPipe  = os.NewSyscallError("write", syscall.EPIPE)
 )
 
-// stream is a connection: two ends, and two halves that carry bytes between
-// them. halves[i] carries what ends[i] writes.
+// stream is a simulated TCP connection with two ends and one pipe for each direction. pipes[i]
+// carries the bytes that ends[i] writes.
 type stream struct {
 	ends    [2]*conn
-	halves  [2]*half
-	changed signal // anything that a reader or writer of it may wait for
+	pipes   [2]*pipe
+	changed signal // signaled on every change that can unblock a reader or writer
 }
 
-// half carries the bytes of one direction.
-type half struct {
-	path, back *path
-	number     uint64 // among the streams of the path
-	pieces     []piece
-	sent       uint64 // pieces so far
-	last       time.Time
-	used       int // bytes of the buffer, those not acknowledged included
-	unacked    int // bytes that were read while acknowledgements could not pass
+// pipe carries the bytes of one direction of a stream.
+type pipe struct {
+	path, back  *path
+	number      uint64 // distinguishes this pipe's random jitter from other pipes on the path
+	segments    []segment
+	sent        uint64 // number of segments sent so far
+	lastArrival time.Time
+	used        int // bytes in the buffer, including unacknowledged bytes
+	unacked     int // bytes that were read while a partition blocked acknowledgments
 }
 
-// piece is what one write put on its way, or the end of the half.
-type piece struct {
+// segment is the data of one write, or a marker that ends the pipe.
+type segment struct {
 	data    []byte
-	end     error // io.EOF or errReset; nil: data
-	at      time.Time
-	arrived bool // certainly, a cut came later
+	end     error // io.EOF or errReset for an end marker, and nil for data
+	arrival time.Time
+	arrived bool // true if the segment arrived before a partition began
 }
 
+// connect creates a stream between two hosts. ends[0] belongs to the dialing host.
 func (n *Network) connect(from, to *Host, fromPort, toPort int) *stream {
 	s := &stream{changed: newSignal()}
-	out, back := n.path(from.m.name, to.m.name), n.path(to.m.name, from.m.name)
+	out, back := n.path(from.machine.name, to.machine.name), n.path(to.machine.name, from.machine.name)
 	out.streams++
-	s.halves[0] = &half{path: out, back: back, number: 2 * out.streams}
-	s.halves[1] = &half{path: back, back: out, number: 2*out.streams + 1}
-	a := &net.TCPAddr{IP: from.m.ip, Port: fromPort}
-	b := &net.TCPAddr{IP: to.m.ip, Port: toPort}
-	s.ends[0] = &conn{n: n, h: from, s: s, out: s.halves[0], in: s.halves[1], local: a, remote: b}
-	s.ends[1] = &conn{n: n, h: to, s: s, out: s.halves[1], in: s.halves[0], local: b, remote: a}
+	s.pipes[0] = &pipe{path: out, back: back, number: 2 * out.streams}
+	s.pipes[1] = &pipe{path: back, back: out, number: 2*out.streams + 1}
+	a := &net.TCPAddr{IP: from.machine.ip, Port: fromPort}
+	b := &net.TCPAddr{IP: to.machine.ip, Port: toPort}
+	s.ends[0] = &conn{network: n, host: from, stream: s, out: s.pipes[0], in: s.pipes[1], local: a, remote: b}
+	s.ends[1] = &conn{network: n, host: to, stream: s, out: s.pipes[1], in: s.pipes[0], local: b, remote: a}
 	n.streams[s] = struct{}{}
 	return s
 }
 
-// send puts a piece on its way, behind all others.
-func (h *half) send(p piece) {
-	h.sent++
-	p.at = time.Now().Add(h.path.travel(forStream, h.number, h.sent))
-	if p.at.Before(h.last) {
-		p.at = h.last
+// send queues a segment and computes its arrival time, which is never before that of earlier
+// segments.
+func (p *pipe) send(seg segment) {
+	p.sent++
+	seg.arrival = time.Now().Add(p.path.transitTime(forStream, p.number, p.sent))
+	if seg.arrival.Before(p.lastArrival) {
+		seg.arrival = p.lastArrival
 	}
-	h.last = p.at
-	h.pieces = append(h.pieces, p)
-	h.used += len(p.data)
+	p.lastArrival = seg.arrival
+	p.segments = append(p.segments, seg)
+	p.used += len(seg.data)
 }
 
-// end closes the half for good. Bytes sent before arrive before it.
-func (h *half) end(err error) { h.send(piece{end: err}) }
+// end queues an end marker (io.EOF or errReset) behind all data that has been sent.
+func (p *pipe) end(err error) { p.send(segment{end: err}) }
 
-// hold marks what has arrived when a cut begins.
-func (h *half) hold(now time.Time) {
-	for i := range h.pieces {
-		if !h.pieces[i].at.After(now) {
-			h.pieces[i].arrived = true
+// markArrived marks the segments that have arrived by now, so that a partition that begins now does
+// not hold them back.
+func (p *pipe) markArrived(now time.Time) {
+	for i := range p.segments {
+		if !p.segments[i].arrival.After(now) {
+			p.segments[i].arrived = true
 		}
 	}
 }
 
-// release sends again what a cut has held.
-func (h *half) release(now time.Time) {
-	h.sent++
-	again := now.Add(h.path.travel(forStream, h.number, h.sent))
-	for i := range h.pieces {
-		if p := &h.pieces[i]; !p.arrived && p.at.Before(again) {
-			p.at = again
+// retransmit reschedules the segments that a partition held back, to arrive one latency after now.
+func (p *pipe) retransmit(now time.Time) {
+	p.sent++
+	arrival := now.Add(p.path.transitTime(forStream, p.number, p.sent))
+	for i := range p.segments {
+		if seg := &p.segments[i]; !seg.arrived && seg.arrival.Before(arrival) {
+			seg.arrival = arrival
 		}
 	}
-	if h.last.Before(again) {
-		h.last = again
+	if p.lastArrival.Before(arrival) {
+		p.lastArrival = arrival
 	}
 }
 
-// acknowledge tells the writer of bytes read during a cut.
-func (h *half) acknowledge() {
-	h.used -= h.unacked
-	h.unacked = 0
+// acknowledge frees the buffer space of the bytes that were read during a partition.
+func (p *pipe) acknowledge() {
+	p.used -= p.unacked
+	p.unacked = 0
 }
 
-// head returns the next piece if it is there, else when it will be; zero: unknown.
-func (h *half) head(now time.Time) (*piece, time.Time) {
-	if len(h.pieces) == 0 {
+// peek returns the next segment if it has arrived. Otherwise it returns nil and the segment's
+// arrival time, which is zero if unknown.
+func (p *pipe) peek(now time.Time) (*segment, time.Time) {
+	if len(p.segments) == 0 {
 		return nil, time.Time{}
 	}
-	p := &h.pieces[0]
-	if p.arrived || !h.path.cut && !p.at.After(now) {
-		return p, time.Time{}
+	seg := &p.segments[0]
+	if seg.arrived || !p.path.cut && !seg.arrival.After(now) {
+		return seg, time.Time{}
 	}
-	if h.path.cut {
+	if p.path.cut {
 		return nil, time.Time{}
 	}
-	return nil, p.at
+	return nil, seg.arrival
 }
 
-// reset tells whether a reset has arrived, else when one will; zero: unknown.
-func (h *half) reset(now time.Time) (bool, time.Time) {
-	for i := range h.pieces {
-		p := &h.pieces[i]
-		if !errors.Is(p.end, errReset) {
+// resetArrived reports whether a connection reset has arrived. If not, it also returns the reset's
+// arrival time, which is zero if unknown.
+func (p *pipe) resetArrived(now time.Time) (bool, time.Time) {
+	for i := range p.segments {
+		seg := &p.segments[i]
+		if !errors.Is(seg.end, errReset) {
 			continue
 		}
-		if p.arrived || !h.path.cut && !p.at.After(now) {
+		if seg.arrived || !p.path.cut && !seg.arrival.After(now) {
 			return true, time.Time{}
 		}
-		if !h.path.cut {
-			return false, p.at
+		if !p.path.cut {
+			return false, seg.arrival
 		}
 	}
 	return false, time.Time{}
 }
 
-// consume takes up to len(b) bytes off the first piece.
-func (h *half) consume(b []byte) int {
-	p := &h.pieces[0]
-	k := copy(b, p.data)
-	p.data = p.data[k:]
-	if len(p.data) == 0 {
-		h.pieces[0] = piece{}
-		h.pieces = h.pieces[1:]
+// consume moves up to len(b) bytes from the first segment into b and returns their number.
+func (p *pipe) consume(b []byte) int {
+	seg := &p.segments[0]
+	k := copy(b, seg.data)
+	seg.data = seg.data[k:]
+	if len(seg.data) == 0 {
+		p.segments[0] = segment{}
+		p.segments = p.segments[1:]
 	}
-	if h.back.cut {
-		h.unacked += k
+	if p.back.cut {
+		p.unacked += k
 	} else {
-		h.used -= k
+		p.used -= k
 	}
 	return k
 }
 
-// conn is one end of a stream.
+// conn is one end of a simulated stream. It implements net.Conn.
 type conn struct {
-	n             *Network
-	h             *Host
-	s             *stream
-	out, in       *half
+	network       *Network
+	host          *Host
+	stream        *stream
+	out, in       *pipe
 	local, remote *net.TCPAddr
 
-	closed, finished      bool // Close, CloseWrite
-	readUntil, writeUntil time.Time
+	closed, writeClosed         bool // set by Close and CloseWrite
+	readDeadline, writeDeadline time.Time
 }
 
-func (c *conn) fail(op string, err error) error {
+func (c *conn) opError(op string, err error) error {
 	return &net.OpError{Op: op, Net: "tcp", Source: c.local, Addr: c.remote, Err: err}
 }
 
 func (c *conn) peer() *conn {
-	if c.s.ends[0] == c {
-		return c.s.ends[1]
+	if c.stream.ends[0] == c {
+		return c.stream.ends[1]
 	}
-	return c.s.ends[0]
+	return c.stream.ends[0]
 }
 
 func (c *conn) Read(b []byte) (int, error) {
-	c.n.mu.Lock()
-	defer c.n.mu.Unlock()
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
 	for {
 		now := time.Now()
 		if c.closed {
-			return 0, c.fail("read", net.ErrClosed)
+			return 0, c.opError("read", net.ErrClosed)
 		}
-		if expired(c.readUntil, now) {
-			return 0, c.fail("read", os.ErrDeadlineExceeded)
+		if expired(c.readDeadline, now) {
+			return 0, c.opError("read", os.ErrDeadlineExceeded)
 		}
 		if len(b) == 0 {
 			return 0, nil
 		}
-		p, at := c.in.head(now)
+		seg, at := c.in.peek(now)
 		switch {
-		case p == nil:
-			c.n.wait(&c.s.changed, sooner(at, c.readUntil))
-		case errors.Is(p.end, io.EOF):
+		case seg == nil:
+			c.network.wait(&c.stream.changed, earlierDeadline(at, c.readDeadline))
+		case errors.Is(seg.end, io.EOF):
 			return 0, io.EOF
-		case p.end != nil:
-			return 0, c.fail("read", p.end)
+		case seg.end != nil:
+			return 0, c.opError("read", seg.end)
 		default:
 			k := c.in.consume(b)
-			c.s.changed.broadcast()
+			c.stream.changed.broadcast()
 			return k, nil
 		}
 	}
 }
 
 func (c *conn) Write(b []byte) (written int, err error) {
-	c.n.mu.Lock()
-	defer c.n.mu.Unlock()
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
 	for {
 		now := time.Now()
-		reset, at := c.in.reset(now)
+		reset, at := c.in.resetArrived(now)
 		switch {
 		case c.closed:
-			return written, c.fail("write", net.ErrClosed)
-		case expired(c.writeUntil, now):
-			return written, c.fail("write", os.ErrDeadlineExceeded)
-		case c.finished || reset:
-			return written, c.fail("write", errPipe)
+			return written, c.opError("write", net.ErrClosed)
+		case expired(c.writeDeadline, now):
+			return written, c.opError("write", os.ErrDeadlineExceeded)
+		case c.writeClosed || reset:
+			return written, c.opError("write", errPipe)
 		case len(b) == 0:
 			return written, nil
 		}
-		space := c.n.o.Buffer - c.out.used
+		space := c.network.opts.Buffer - c.out.used
 		if c.peer().closed {
-			c.rebound()
-			space = len(b) // nobody reads it
+			c.triggerReset()
+			space = len(b) // the peer is closed, so the data is discarded and needs no buffer space
 		}
 		if space <= 0 {
-			c.n.wait(&c.s.changed, sooner(at, c.writeUntil))
+			c.network.wait(&c.stream.changed, earlierDeadline(at, c.writeDeadline))
 			continue
 		}
 		k := min(space, len(b))
 		if !c.peer().closed {
-			c.out.send(piece{data: append([]byte(nil), b[:k]...)})
-			c.s.changed.broadcast()
+			c.out.send(segment{data: append([]byte(nil), b[:k]...)})
+			c.stream.changed.broadcast()
 		}
 		written += k
 		b = b[k:]
 	}
 }
 
-// rebound has the closed peer's host answer bytes with a reset, once.
-func (c *conn) rebound() {
+// triggerReset simulates the reset with which a host responds to data for a closed connection. It
+// queues at most one reset.
+func (c *conn) triggerReset() {
 	if c.out.path.cut {
-		return // they do not get there
+		return // the data never reaches the peer, so no reset comes back
 	}
-	for _, p := range c.in.pieces {
-		if errors.Is(p.end, errReset) {
+	for _, seg := range c.in.segments {
+		if errors.Is(seg.end, errReset) {
 			return
 		}
 	}
 	c.in.end(errReset)
-	last := &c.in.pieces[len(c.in.pieces)-1]
-	last.at = last.at.Add(c.out.path.travel(forStream, c.out.number, c.out.sent+1))
-	c.in.last = last.at
-	c.s.changed.broadcast()
+	last := &c.in.segments[len(c.in.segments)-1]
+	last.arrival = last.arrival.Add(c.out.path.transitTime(forStream, c.out.number, c.out.sent+1))
+	c.in.lastArrival = last.arrival
+	c.stream.changed.broadcast()
 }
 
 func (c *conn) Close() error {
-	c.n.mu.Lock()
-	defer c.n.mu.Unlock()
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
 	if c.closed {
-		return c.fail("close", net.ErrClosed)
+		return c.opError("close", net.ErrClosed)
 	}
 	end := io.EOF
-	if p, _ := c.in.head(time.Now()); p != nil && p.end == nil {
-		end = errReset // bytes that nobody will read
+	if seg, _ := c.in.peek(time.Now()); seg != nil && seg.end == nil {
+		end = errReset // as in TCP, closing with unread data resets the connection
 	}
-	c.shut(end)
+	c.closeLocked(end)
 	return nil
 }
 
-// shut closes this end and tells the other how.
-func (c *conn) shut(end error) {
+// closeLocked closes this end and sends end (io.EOF or errReset) to the peer. The caller must hold
+// the network's lock.
+func (c *conn) closeLocked(end error) {
 	if c.closed {
 		return
 	}
 	c.closed = true
-	if !c.finished || errors.Is(end, errReset) {
+	if !c.writeClosed || errors.Is(end, errReset) {
 		c.out.end(end)
 	}
-	c.in.pieces, c.in.used, c.in.unacked = nil, 0, 0
+	c.in.segments, c.in.used, c.in.unacked = nil, 0, 0
 	if c.peer().closed {
-		delete(c.n.streams, c.s)
+		delete(c.network.streams, c.stream)
 	}
-	c.s.changed.broadcast()
+	c.stream.changed.broadcast()
 }
 
-// CloseWrite ends the outgoing half; the peer reads io.EOF.
+// CloseWrite closes the sending direction, so that the peer reads io.EOF.
 func (c *conn) CloseWrite() error {
-	c.n.mu.Lock()
-	defer c.n.mu.Unlock()
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
 	if c.closed {
-		return c.fail("close", net.ErrClosed)
+		return c.opError("close", net.ErrClosed)
 	}
-	if !c.finished {
-		c.finished = true
+	if !c.writeClosed {
+		c.writeClosed = true
 		c.out.end(io.EOF)
-		c.s.changed.broadcast()
+		c.stream.changed.broadcast()
 	}
 	return nil
 }
@@ -306,17 +313,17 @@ func (c *conn) SetReadDeadline(t time.Time) error  { return c.setDeadlines(&t, n
 func (c *conn) SetWriteDeadline(t time.Time) error { return c.setDeadlines(nil, &t) }
 
 func (c *conn) setDeadlines(read, write *time.Time) error {
-	c.n.mu.Lock()
-	defer c.n.mu.Unlock()
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
 	if c.closed {
-		return c.fail("set", net.ErrClosed)
+		return c.opError("set", net.ErrClosed)
 	}
 	if read != nil {
-		c.readUntil = *read
+		c.readDeadline = *read
 	}
 	if write != nil {
-		c.writeUntil = *write
+		c.writeDeadline = *write
 	}
-	c.s.changed.broadcast()
+	c.stream.changed.broadcast()
 	return nil
 }

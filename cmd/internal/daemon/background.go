@@ -49,14 +49,14 @@ func (d *Daemon) folders(ctx context.Context) (map[string]bool, error) {
 	all, err := d.store.Cluster.Members(ctx)
 	inside := map[string]bool{}
 	for _, m := range all {
-		inside[m.ID] = m.Known || m.Alive
+		inside[m.ID] = m.InConfiguration || m.Alive
 	}
 	return inside, err
 }
 
 // configured are the data folders that are members of the cluster by its log.
 func (d *Daemon) configured() []string {
-	all, _ := d.store.Cluster.Configured()
+	all, _ := d.store.Cluster.ConfiguredStores()
 	return all
 }
 

@@ -66,7 +66,7 @@ func Check(c config.Config) []config.Fault {
 	}
 	blame("cookie", deployment(c).Cookies.Check())
 	if c.Cluster.TLSCert != "" {
-		_, err := link.Files(c.Cluster.TLSCert, c.Cluster.TLSKey, c.Cluster.TLSCA, textfile.ReadArmour)
+		_, err := link.LoadCredentials(c.Cluster.TLSCert, c.Cluster.TLSKey, c.Cluster.TLSCA, textfile.ReadArmour)
 		blame("cluster.tlsCert", err)
 	}
 	_, err = foreignTokens(c.Migration, c.UserSuffix)

@@ -67,7 +67,7 @@ func (e *entrance) Close() error {
 // enter makes the member known, and lets clients in. One that was started again in a
 // cluster that can do without it does so once it answers, if that may be soon.
 func (d *Daemon) enter(ctx context.Context, port *entrance, catalog *catalog.Catalog) error {
-	_, voters := d.store.Cluster.Configured()
+	_, voters := d.store.Cluster.ConfiguredStores()
 	returns := len(voters) > 1
 	if returns {
 		if err := port.shut(d.config.HTTP.Addr); err != nil {

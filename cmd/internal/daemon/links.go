@@ -24,7 +24,7 @@ import (
 
 // The versions of what members say to each other that this one speaks.
 const (
-	oldestProtocol = placement.Oldest
+	oldestProtocol = placement.OldestProtocol
 	protocol       = placement.Protocol
 )
 
@@ -182,10 +182,10 @@ func (n *memberLinks) listen(addr string) (net.Listener, error) {
 
 func (n *memberLinks) credentials(c config.Cluster) (*link.Credentials, error) {
 	if c.TLSCert != "" {
-		return link.Files(c.TLSCert, c.TLSKey, c.TLSCA, textfile.ReadArmour)
+		return link.LoadCredentials(c.TLSCert, c.TLSKey, c.TLSCA, textfile.ReadArmour)
 	}
 	seeds := n.accepted(secret.MemberCA)
-	return link.Derived(seeds[0], string(n.self.ID), rand.Reader, seeds[1:]...)
+	return link.DeriveCredentials(seeds[0], string(n.self.ID), rand.Reader, seeds[1:]...)
 }
 
 // accepted are the keys of a purpose by which others get in, the one in use first.
@@ -208,14 +208,14 @@ func (n *memberLinks) Join(ctx context.Context, http net.Addr, store string, for
 		return nil
 	}
 	m, err := cluster.Join(ctx, cluster.Config{
-		Self:   n.self,
-		Oldest: oldestProtocol,
-		Keys:   n.accepted(secret.Gossip),
-		Seeds:  n.config.Join,
-		Former: former,
-		Stream: n.gossip,
+		Self:           n.self,
+		OldestProtocol: oldestProtocol,
+		Keys:           n.accepted(secret.Gossip),
+		Seeds:          n.config.Join,
+		FormerPeers:    former,
+		Stream:         n.gossip,
 		DialStream: func(ctx context.Context, addr string) (net.Conn, error) {
-			return n.link.Meet(ctx, addr)
+			return n.link.DialGossip(ctx, addr)
 		},
 		Packets: n.udp,
 		Slow:    n.config.Slow,
@@ -314,9 +314,9 @@ func (n *memberLinks) ID() placement.MemberID { return n.self.ID }
 func (n *memberLinks) Address() string { return n.self.Address }
 
 // Serve takes the calls of journeys at other members: p sees them first.
-func (n *memberLinks) Serve(p link.Prompt, h link.Handler) {
+func (n *memberLinks) Serve(p link.InlineHandler, h link.Handler) {
 	if n.link != nil {
-		n.link.HandleAtOnce(callJourneys, p)
+		n.link.HandleInline(callJourneys, p)
 		n.link.Handle(callJourneys, h)
 	}
 }
@@ -343,13 +343,13 @@ func linked(m placement.Member) link.Member { return link.Member{ID: string(m.ID
 // heed has gossip find out who is at a member's address when that is somebody else:
 // a member that was restarted is known at once then.
 func (n *memberLinks) heed(to placement.Member, err error) {
-	if m := n.membership.Load(); m != nil && errors.Is(err, link.ErrOther) {
+	if m := n.membership.Load(); m != nil && errors.Is(err, link.ErrWrongMember) {
 		m.Find(to.Address)
 	}
 }
 
 // NotDone reports for certain that what a call asked for did not happen.
-func (*memberLinks) NotDone(err error) bool {
+func (*memberLinks) IsUndelivered(err error) bool {
 	var down *link.DownError
 	return errors.As(err, &down)
 }
@@ -397,12 +397,14 @@ func (n storeNetwork) Handle(h func(ctx context.Context, from string, body []byt
 	n.link.Handle(callStore, h)
 }
 
-func (n storeNetwork) Joined(id [16]byte) {
+func (n storeNetwork) AnnounceClusterID(id [16]byte) {
 	n.link.SetCluster(id)
 	n.Announce(func(m *placement.Member) { m.Cluster = id })
 }
 
-func (n storeNetwork) Filled(disk int) { n.Announce(func(m *placement.Member) { m.Disk = disk }) }
+func (n storeNetwork) AnnounceDiskLevel(disk int) {
+	n.Announce(func(m *placement.Member) { m.Disk = disk })
+}
 
 func (n storeNetwork) Peers() []placement.Member {
 	// This one has no store before it has joined.
@@ -430,5 +432,5 @@ func (n journeyPeers) Send(until time.Time, m placement.Member, body []byte, the
 }
 
 func (n journeyPeers) Silent(m placement.Member) bool {
-	return n.link != nil && n.link.Silent(linked(m))
+	return n.link != nil && n.link.IsUnresponsive(linked(m))
 }

@@ -85,7 +85,7 @@ func (d *Daemon) countMembers() metrics.Members {
 	for _, m := range view.Members() {
 		alive = append(alive, m.Store)
 	}
-	all, voters := d.store.Cluster.Configured()
+	all, voters := d.store.Cluster.ConfiguredStores()
 	count := metrics.Members{Voting: len(voters), Views: view.Version}
 	for _, id := range all {
 		was, _, _ := d.links.Met(id)

@@ -66,12 +66,12 @@ func (m members) Members(ctx context.Context) ([]wire.ClusterMember, error) {
 		if s.Self {
 			one.Disk, one.Mail = diskLevel(m.store.Metrics().DiskLevel), &m.mail
 		}
-		if s.Answers {
+		if s.Responded {
 			one.Lag = &s.Lag
 			if s.Lease < forever { // a member alone needs none
 				one.Lease = wire.Seconds(s.Lease)
 			}
-			for _, id := range s.Sees {
+			for _, id := range s.LivePeers {
 				one.Sees = append(one.Sees, m.name(seen, id))
 			}
 			slices.Sort(one.Sees)

@@ -67,7 +67,7 @@ func (d *Daemon) leave(listening context.Context) {
 	d.links.Announce(func(m *placement.Member) { m.Draining = true })
 	ctx, cancel := context.WithTimeout(listening, d.config.Limits.HandoverTime)
 	defer cancel()
-	d.store.Cluster.HandOver(ctx)
+	d.store.Cluster.TransferLeadership(ctx)
 	begun, had := time.Now(), d.journeys.Metrics().Waiting
 	switch err := d.journeys.Drain(ctx); {
 	case err == nil:
@@ -129,7 +129,7 @@ func (d *Daemon) cutOff() bool {
 }
 
 func (d *Daemon) lacksMajority() bool {
-	_, voters := d.store.Cluster.Configured()
+	_, voters := d.store.Cluster.ConfiguredStores()
 	view := d.links.View()
 	seen := 0
 	for _, m := range view.Members() {

@@ -50,13 +50,13 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 
 // mixedCluster reports whether any member, running or not, is of release 0.3.0 or earlier.
 func (d *Daemon) mixedCluster() bool {
-	if !d.store.AllSpeak(placement.AccountSecurity) {
+	if !d.store.AllSpeak(placement.ProtocolAccountSecurity) {
 		return true
 	}
 	// The store notices an older member with a delay. The view lists a killed process for some seconds.
 	view := d.links.View()
-	return !view.AllSpeak(placement.AccountSecurity) && slices.ContainsFunc(view.Members(), func(m placement.Member) bool {
-		return m.Protocol < placement.AccountSecurity && !d.registry.Dead(m.ID)
+	return !view.AllSupport(placement.ProtocolAccountSecurity) && slices.ContainsFunc(view.Members(), func(m placement.Member) bool {
+		return m.Protocol < placement.ProtocolAccountSecurity && !d.registry.Dead(m.ID)
 	})
 }
 

@@ -13,7 +13,7 @@ func AccountSecurity(all []wire.ClusterMember) Finding {
 	const check = "account security"
 	var older []string
 	for _, m := range all {
-		if m.Protocol != 0 && m.Protocol < placement.AccountSecurity { // zero: the member was never seen
+		if m.Protocol != 0 && m.Protocol < placement.ProtocolAccountSecurity { // zero: the member was never seen
 			older = append(older, m.Name)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAccountSecurity(t *testing.T) {
-	all := []wire.ClusterMember{{Name: "new", Protocol: placement.AccountSecurity}, {Name: "unseen"}, {Name: "old", Protocol: placement.AccountSecurity - 1}}
+	all := []wire.ClusterMember{{Name: "new", Protocol: placement.ProtocolAccountSecurity}, {Name: "unseen"}, {Name: "old", Protocol: placement.ProtocolAccountSecurity - 1}}
 	if f := AccountSecurity(all); f.Verdict != Warning || !strings.HasSuffix(f.Text, "runs on old") {
 		t.Errorf("with a member of 0.3.0: %+v", f)
 	}

@@ -6,11 +6,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Boottime reads CLOCK_BOOTTIME.
+// Boottime returns the time since boot, including time spent in suspend (CLOCK_BOOTTIME).
 func Boottime() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
-		panic(err) // Linux has had it since 2.6.39
+		panic(err) // CLOCK_BOOTTIME has been available since Linux 2.6.39
 	}
 	return time.Duration(t.Nano())
 }

@@ -6,6 +6,5 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Boottime is the time since the machine was started, with the time that it
-// slept.
+// Boottime returns the time since boot, including time spent in suspend.
 func Boottime() time.Duration { return windows.DurationSinceBoot() }

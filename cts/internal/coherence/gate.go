@@ -9,53 +9,56 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Reason is one not to answer.
+// Reason identifies a condition that makes the store unavailable.
 type Reason int
 
-// Reasons. Of several the first is told.
+// These are the reasons why the store can be unavailable. If several apply, the first in this list
+// is reported.
 const (
-	failed     Reason = iota // the log cannot be applied
-	Ending                   // Close was called
-	Restoring                // a restore is incomplete
-	Installing               // a snapshot of another member takes the store's place
-	Forming                  // a cluster that this member founds has not enough members
-	reasons
+	failed     Reason = iota // a raft log entry could not be applied
+	Closing                  // the store is shutting down
+	Restoring                // a restore from backup is incomplete
+	Installing               // a snapshot from another member is replacing the local data
+	Forming                  // a cluster that this member bootstrapped does not have enough members yet
+	numReasons
 )
 
-// Gate is open while there is no reason not to answer.
+// Gate tracks whether the store is available. It is open while no Reason is set.
 type Gate struct {
-	closed  atomic.Pointer[unavailable.Error] // nil while open
-	failure atomic.Pointer[error]             // why the store will never answer again
-	failed  chan struct{}                     // closed with failure
+	closed  atomic.Pointer[unavailable.Error] // the error to return to callers, or nil while the store is available
+	failure atomic.Pointer[error]             // the fatal error that made the store permanently unavailable
+	failed  chan struct{}                     // closed when failure is set
 	changed *replication.Notifier
 
 	mu      sync.Mutex
-	reasons [reasons]string
+	reasons [numReasons]string
 }
 
-// NewGate returns an open Gate.
+// NewGate returns an open Gate, which means that the store is available.
 func NewGate() *Gate { return &Gate{failed: make(chan struct{}), changed: replication.NewNotifier()} }
 
-// Set gives a reason not to answer; an empty text takes it back.
-func (g *Gate) Set(r Reason, text string) {
+// Set makes the store unavailable for reason r, with msg as the error message. An empty msg clears
+// the reason.
+func (g *Gate) Set(r Reason, msg string) {
 	g.mu.Lock()
-	g.reasons[r] = text
-	g.closed.Store(g.first(reasons))
+	g.reasons[r] = msg
+	g.closed.Store(g.firstError(numReasons))
 	g.mu.Unlock()
 	g.changed.Notify()
 }
 
-// first is the reason that is told, without one of them. mu is held.
-func (g *Gate) first(without Reason) *unavailable.Error {
-	for r, text := range g.reasons {
-		if text != "" && Reason(r) != without {
-			return &unavailable.Error{Reason: text, RetryAfter: time.Second}
+// firstError returns the error for the first reason that is set, other than ignore, or nil. The
+// caller must hold g.mu.
+func (g *Gate) firstError(ignore Reason) *unavailable.Error {
+	for r, msg := range g.reasons {
+		if msg != "" && Reason(r) != ignore {
+			return &unavailable.Error{Reason: msg, RetryAfter: time.Second}
 		}
 	}
 	return nil
 }
 
-// Fail closes the gate for good. Only the first failure counts.
+// Fail makes the store permanently unavailable because of err. Only the first call has an effect.
 func (g *Gate) Fail(err error) {
 	if g.failure.CompareAndSwap(nil, &err) {
 		g.Set(failed, err.Error())
@@ -63,10 +66,10 @@ func (g *Gate) Fail(err error) {
 	}
 }
 
-// Failed is closed when the gate is closed for good.
+// Failed returns a channel that is closed when the store has failed permanently.
 func (g *Gate) Failed() <-chan struct{} { return g.failed }
 
-// Failure is what the gate was closed for good with, nil if it was not.
+// Failure returns the error that was passed to Fail, or nil if the store has not failed.
 func (g *Gate) Failure() error {
 	if err := g.failure.Load(); err != nil {
 		return *err
@@ -74,7 +77,7 @@ func (g *Gate) Failure() error {
 	return nil
 }
 
-// Err is nil while the store answers, or a *unavailable.Error.
+// Err returns nil while the store is available, and a *unavailable.Error otherwise.
 func (g *Gate) Err() error {
 	if closed := g.closed.Load(); closed != nil {
 		return closed
@@ -82,15 +85,16 @@ func (g *Gate) Err() error {
 	return nil
 }
 
-// Besides is Err for whoever does not mind one of the reasons.
-func (g *Gate) Besides(r Reason) error {
+// ErrExcept returns a *unavailable.Error if the store is unavailable for any reason other than
+// ignore, and nil otherwise.
+func (g *Gate) ErrExcept(ignore Reason) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if closed := g.first(r); closed != nil {
+	if closed := g.firstError(ignore); closed != nil {
 		return closed
 	}
 	return nil
 }
 
-// Next returns a channel that is closed at the next change.
+// Next returns a channel that is closed the next time a reason is set or cleared.
 func (g *Gate) Next() <-chan struct{} { return g.changed.Next() }

@@ -12,179 +12,187 @@ import (
 	"sojourn/cts/record"
 )
 
-// prove asks the voters for their terms, again and again while this
-// member leads: all of them, and often, while it reads, and else each along with a
-// heartbeat of raft's, which wakes both members anyway.
-func (l *Leases) prove() {
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	var again <-chan time.Time // never, while this member does not read
+// confirmLoop asks the voters to confirm this member's term while it is the leader. While the
+// leader serves reads, it queries all voters frequently. Otherwise it queries each voter together
+// with a raft heartbeat, which wakes both members anyway.
+func (l *Leases) confirmLoop() {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	var nextRound <-chan time.Time // nil, and so never ready, while this member serves no reads
 	for voter := ""; ; {
 		l.mu.Lock()
 		term := l.granter.Term()
 		l.mu.Unlock()
-		reads := term != 0 && l.used.Swap(false)
-		if reads || voter == "" {
-			voter, again = "", nil
+		servingReads := term != 0 && l.used.Swap(false)
+		if servingReads || voter == "" {
+			voter, nextRound = "", nil
 		}
-		if reads {
-			again = time.After(l.timing.Round())
+		if servingReads {
+			nextRound = time.After(l.timing.ConfirmInterval())
 		}
 		if term != 0 {
-			l.askTerms(&asking, term, voter)
+			l.queryTerms(&wg, term, voter)
 		}
 		select {
-		case <-l.o.Calls.Life.Done():
+		case <-l.o.RPC.Ctx.Done():
 			return
-		case <-again:
+		case <-nextRound:
 			voter = ""
-		case <-l.elected:
+		case <-l.confirmNow:
 			voter = ""
-		case voter = <-l.beating:
+		case voter = <-l.heartbeats:
 		}
 	}
 }
 
-// Accompany has a voter that is sent a heartbeat asked for its term, unless it was of late.
-func (l *Leases) Accompany(voter string) {
+// OnHeartbeat schedules a term query to a voter that is about to get a raft heartbeat, unless the
+// voter was queried recently. It does not block.
+func (l *Leases) OnHeartbeat(voter string) {
 	l.mu.Lock()
-	last, ever := l.questioned[voter]
+	last, queried := l.queriedAt[voter]
 	l.mu.Unlock()
-	if ever && l.o.Clock()-last < l.timing.Rest() {
+	if queried && l.o.Clock()-last < l.timing.IdleConfirmInterval() {
 		return
 	}
 	select {
-	case l.beating <- voter:
-	default: // the next heartbeat will do
+	case l.heartbeats <- voter:
+	default: // the queue is full, so leave the query to the next heartbeat
 	}
 }
 
-// askTerms asks one voter and this member itself for their terms, or all voters if it is
-// given none.
-func (l *Leases) askTerms(asking *sync.WaitGroup, term uint64, voter string) {
-	self := l.o.Calls.Self
-	question := record.Term{Term: term, Life: l.timing.Lease, Own: l.timing.Own, From: self}
-	applied, _ := l.o.Raft.Configuration()
+// queryTerms sends a term query to voter and to this member itself, or to all voters if voter is
+// empty. Remote queries run in goroutines that wg tracks.
+func (l *Leases) queryTerms(wg *sync.WaitGroup, term uint64, voter string) {
+	self := l.o.RPC.Self
+	query := record.Term{Term: term, Life: l.timing.Lease, Own: l.timing.LeaderLease, From: self}
+	applied, _ := l.o.Raft.AppliedConfiguration()
 	for _, id := range replication.Voters(applied) {
 		if voter != "" && id != voter && id != self {
 			continue
 		}
-		sent := l.o.Clock()
+		sentAt := l.o.Clock()
 		if id == self {
-			if a, ok := l.answer(question); ok {
-				l.answered(id, sent, a)
+			if resp, ok := l.respondAsVoter(query); ok {
+				l.recordTermResponse(id, sentAt, resp)
 			}
 			continue
 		}
 		l.mu.Lock()
-		l.questioned[id] = sent
+		l.queriedAt[id] = sentAt
 		l.mu.Unlock()
-		asking.Go(func() {
-			answer, err := l.o.Calls.Ask(l.o.Calls.Life, id, question, l.timing.Verify())
-			if a, ok := answer.(record.TermIs); err == nil && ok {
-				l.answered(id, sent, lease.Answer(a))
+		wg.Go(func() {
+			msg, err := l.o.RPC.Request(l.o.RPC.Ctx, id, query, l.timing.MaxConfirmationAge())
+			if resp, ok := msg.(record.TermIs); err == nil && ok {
+				l.recordTermResponse(id, sentAt, lease.TermResponse(resp))
 			}
 		})
 	}
 }
 
-func (l *Leases) answered(voter string, sent time.Duration, a lease.Answer) {
+// recordTermResponse records a voter's response to a term query, and renews the leader's own read
+// lease if a quorum has now confirmed the term more recently.
+func (l *Leases) recordTermResponse(voter string, sentAt time.Duration, resp lease.TermResponse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before := l.granter.Verified()
-	l.configured()
-	l.granter.Answered(voter, sent, l.o.Clock(), a)
-	if l.granter.Verified() > before {
-		l.confirmed()
+	before := l.granter.ConfirmedAt()
+	l.syncConfiguration()
+	l.granter.RecordTermResponse(voter, sentAt, l.o.Clock(), resp)
+	if l.granter.ConfirmedAt() > before {
+		l.renewLeaderLease()
 	}
 }
 
-// confirmed gives this member, which leads, its own lease. mu is held.
-func (l *Leases) confirmed() {
+// renewLeaderLease grants the leader its own read lease, based on the latest confirmation of its
+// term. The caller must hold l.mu.
+func (l *Leases) renewLeaderLease() {
 	applied := l.o.State.Applied()
-	since, grant, err := l.granter.Own(applied)
+	since, grant, err := l.granter.GrantSelf(applied)
 	if err != nil {
 		return
 	}
-	if since > l.newest {
-		l.newest, l.need = since, grant.Need
+	if since > l.lastGrantStart {
+		l.lastGrantStart, l.lastGrantIndex = since, grant.MinIndex
 	}
-	l.heard[l.o.Calls.Self] = heard{applied: applied, at: l.o.Clock()}
-	l.holder.Confirmed(since, grant)
-	l.publish()
+	l.progress[l.o.RPC.Self] = progressReport{applied: applied, at: l.o.Clock()}
+	l.holder.AddLeaderGrant(since, grant)
+	l.publishExpiry()
 }
 
-// Answer answers what other members ask of this one as a voter, as the leader, or as one
-// who reads; from is the process that asks.
-func (l *Leases) Answer(ctx context.Context, from string, request record.Message) (record.Message, error) {
+// HandleRequest handles the read lease messages from other members: term queries, lease renewals,
+// invalidations and lease releases. from is the member ID of the calling process.
+func (l *Leases) HandleRequest(ctx context.Context, from string, request record.Message) (record.Message, error) {
 	switch r := request.(type) {
 	case record.Term:
-		return l.answerTerm(r)
+		return l.handleTermQuery(r)
 	case record.Renew:
-		return l.grant(r, from)
+		return l.handleRenew(r, from)
 	case record.Barrier:
-		return l.obey(ctx, r)
+		return l.handleInvalidation(ctx, r)
 	case record.Parted:
-		return l.parted(r, from)
+		return l.handleRelease(r, from)
 	default:
 		panic(fmt.Sprintf("coherence: request of type %T", r))
 	}
 }
 
-func (l *Leases) answerTerm(r record.Term) (record.Message, error) {
-	if r.Life != l.timing.Lease {
-		return nil, otherTimings(l.timing.Lease, r.Life)
+// handleTermQuery responds to a leader's term query. It fails if the two members use different
+// lease durations.
+func (l *Leases) handleTermQuery(query record.Term) (record.Message, error) {
+	if query.Life != l.timing.Lease {
+		return nil, timingMismatchError(l.timing.Lease, query.Life)
 	}
-	if r.Own != l.timing.Own {
-		return nil, otherTimings(l.timing.Own, r.Own)
+	if query.Own != l.timing.LeaderLease {
+		return nil, timingMismatchError(l.timing.LeaderLease, query.Own)
 	}
-	a, ok := l.answer(r)
+	resp, ok := l.respondAsVoter(query)
 	if !ok {
 		return nil, record.Elsewhere("this member has already responded in a later term")
 	}
-	return record.TermIs(a), nil
+	return record.TermIs(resp), nil
 }
 
-// otherTimings says that two members were given different timings. Neither may
-// rely on the other's leases.
-func otherTimings(ours, theirs time.Duration) error {
+// timingMismatchError returns the error for two members that use different lease durations, and so
+// cannot rely on each other's leases.
+func timingMismatchError(ours, theirs time.Duration) error {
 	return record.Unavailable("members use different lease durations (%v and %v): set cluster.slow to the same value on all members", ours, theirs)
 }
 
-// answer is this member's answer as a voter.
-func (l *Leases) answer(q record.Term) (lease.Answer, bool) {
+// respondAsVoter returns this member's response to a term query. It returns false if the member has
+// already responded in a higher term.
+func (l *Leases) respondAsVoter(query record.Term) (lease.TermResponse, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	term, config := l.o.Raft.CurrentTerm(), l.o.State.Meta().ConfigIndex
-	return l.voter.Answer(l.o.Clock(), term, config, lease.Question{Term: q.Term, Leader: q.From})
+	return l.voter.Respond(l.o.Clock(), term, config, lease.TermQuery{Term: query.Term, Leader: query.From})
 }
 
-// grant gives a lease to a process of a member.
-func (l *Leases) grant(r record.Renew, process string) (record.Message, error) {
-	if r.Life != l.timing.Lease {
-		return nil, otherTimings(l.timing.Lease, r.Life)
+// handleRenew handles a follower's request for a read lease, and records the follower's replication
+// progress. incarnation is the member ID of the requesting process.
+func (l *Leases) handleRenew(req record.Renew, incarnation string) (record.Message, error) {
+	if req.Life != l.timing.Lease {
+		return nil, timingMismatchError(l.timing.Lease, req.Life)
 	}
-	l.o.Raft.Reached(r.From)
-	own := l.o.State.Applied()
+	l.o.Raft.MarkReachable(req.From)
+	applied := l.o.State.Applied()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.configured()
-	g, err := l.granter.Grant(r.From, process, l.o.Clock(), own)
+	l.syncConfiguration()
+	g, err := l.granter.Grant(req.From, incarnation, l.o.Clock(), applied)
 	if !errors.Is(err, lease.ErrNotMember) {
-		l.heard[r.From] = heard{applied: r.Applied, at: l.o.Clock()}
+		l.progress[req.From] = progressReport{applied: req.Applied, at: l.o.Clock()}
 	}
 	if err != nil {
 		return nil, record.Unavailable("%v", err)
 	}
-	return record.Lease{Term: g.Term, Need: g.Need}, nil
+	return record.Lease{Term: g.Term, Need: g.MinIndex}, nil
 }
 
-// parted notes that a process of a member has given its lease up. Its word counts in its
-// own term alone, for which it takes no lease of an older one any more.
-func (l *Leases) parted(p record.Parted, process string) (record.Message, error) {
+// handleRelease records that a member's process has given up its read lease. The release is valid
+// only in the term that it names, because the member accepts no leases from earlier terms.
+func (l *Leases) handleRelease(req record.Parted, incarnation string) (record.Message, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.granter.Parted(p.From, process, l.o.Clock(), p.Term) {
+	if !l.granter.Release(req.From, incarnation, l.o.Clock(), req.Term) {
 		return nil, record.Elsewhere("this member is not the leader in that term")
 	}
 	return record.Ack{}, nil

@@ -11,76 +11,80 @@ import (
 	"sojourn/cts/session"
 )
 
-// AwaitEnded returns when no other member calls the sessions valid that the entry at
-// a place, applied here, has ended: each has acknowledged that, or its lease
-// has run out.
-func (l *Leases) AwaitEnded(ctx context.Context, at record.Place, ids ...session.ID) error {
-	all := make([]record.Tombstone, len(ids))
+// AwaitSessionsInvalidated waits until no other member can accept the sessions that the log entry
+// at pos ended. Each member must acknowledge the tombstones, or its read lease must expire. This
+// member must already have applied the entry.
+func (l *Leases) AwaitSessionsInvalidated(ctx context.Context, pos record.Place, ids ...session.ID) error {
+	stones := make([]record.Tombstone, len(ids))
 	for i, id := range ids {
-		all[i] = record.Tombstone{ID: id, Index: at.Index}
+		stones[i] = record.Tombstone{ID: id, Index: pos.Index}
 	}
-	return l.everywhere(ctx, at, l.ended, record.Barrier{Tombstones: all})
+	return l.invalidateEverywhere(ctx, pos, l.tombstoneSender, record.Barrier{Tombstones: stones})
 }
 
-// AwaitShown returns when every other member that answers reads has applied the entry
-// at a place.
-func (l *Leases) AwaitShown(ctx context.Context, at record.Place) error {
-	return l.everywhere(ctx, at, l.shown, record.Barrier{Applied: at.Index})
+// AwaitAppliedEverywhere waits until every other member has applied the log entry at pos or has
+// lost its read lease.
+func (l *Leases) AwaitAppliedEverywhere(ctx context.Context, pos record.Place) error {
+	return l.invalidateEverywhere(ctx, pos, l.appliedSender, record.Barrier{Applied: pos.Index})
 }
 
-// HasEnded reports whether a session has ended in the log, which this member may not have
-// applied yet.
-func (l *Leases) HasEnded(id session.ID) bool { return l.tombstones.has(id) }
+// HasTombstone reports whether the leader has announced the deletion of a session whose log entry
+// this member may not have applied yet.
+func (l *Leases) HasTombstone(id session.ID) bool { return l.tombstones.has(id) }
 
-func (l *Leases) everywhere(ctx context.Context, at record.Place, by *broadcaster, b record.Barrier) error {
-	l.confirmedOnce(ctx)
+// invalidateEverywhere sends barrier to every member that may hold a read lease, and waits until
+// each has acknowledged it or its lease has expired. pos is the position of the committed write. An
+// error means that the write may not be visible everywhere yet.
+func (l *Leases) invalidateEverywhere(ctx context.Context, pos record.Place, via *invalidator, barrier record.Barrier) error {
+	l.awaitTermConfirmed(ctx)
 	l.mu.Lock()
-	l.configured()
-	holders, inOffice := l.granter.Holders(l.o.Clock(), at.Term, at.Index)
+	l.syncConfiguration()
+	holders, isLeader := l.granter.Holders(l.o.Clock(), pos.Term, pos.Index)
 	l.mu.Unlock()
-	if !inOffice {
+	if !isLeader {
 		return record.Unknown("the leader changed before all members acknowledged the write")
 	}
 	if len(holders) == 0 {
 		return nil
 	}
-	if b.Applied > 0 {
+	if barrier.Applied > 0 {
 		l.o.Writes.Nudge()
 	}
 	waiting := make([]*invalidation, len(holders))
 	for i, h := range holders {
-		waiting[i] = by.send(l, h, b)
+		waiting[i] = via.send(l, h, barrier)
 	}
-	for _, one := range waiting {
+	for _, inv := range waiting {
 		select {
-		case <-one.done:
+		case <-inv.done:
 		case <-ctx.Done():
 			return record.Unknown("the write is committed, but not all members have acknowledged it yet")
-		case <-l.o.Calls.Life.Done():
+		case <-l.o.RPC.Ctx.Done():
 			return record.Unknown("closing")
 		}
 	}
 	return nil
 }
 
-// confirmedOnce returns when a majority has confirmed this member's office, or soon
-// after: from then on it is known who led before, and has no lease but its own.
-func (l *Leases) confirmedOnce(ctx context.Context) {
-	var soon <-chan time.Time
+// awaitTermConfirmed waits, for at most one leader lease, until a quorum has confirmed this
+// member's term. The confirmations identify the previous leader, which shortens the wait for its
+// read lease.
+func (l *Leases) awaitTermConfirmed(ctx context.Context) {
+	var timeout <-chan time.Time
 	for {
 		changed := l.changed.Next()
 		l.mu.Lock()
-		confirmed := l.granter.Verified() != lease.Never
+		confirmed := l.granter.ConfirmedAt() != lease.Never
 		l.mu.Unlock()
 		if confirmed {
 			return
 		}
-		if soon == nil {
-			soon = time.After(l.timing.Own)
+		if timeout == nil {
+			timeout = time.After(l.timing.LeaderLease)
 		}
 		select {
 		case <-changed:
-		case <-soon:
+		case <-timeout:
 			return
 		case <-ctx.Done():
 			return
@@ -88,140 +92,145 @@ func (l *Leases) confirmedOnce(ctx context.Context) {
 	}
 }
 
-// obey acknowledges an invalidation when no read from here on contradicts it.
-func (l *Leases) obey(ctx context.Context, b record.Barrier) (record.Message, error) {
-	if !l.tombstones.add(b.Tombstones, l.o.State.Applied()) {
+// handleInvalidation stores the barrier's tombstones and waits until its log index is applied. It
+// acknowledges only when no later read on this member can return the old data.
+func (l *Leases) handleInvalidation(ctx context.Context, barrier record.Barrier) (record.Message, error) {
+	if !l.tombstones.add(barrier.Tombstones, l.o.State.Applied()) {
 		return nil, record.Unavailable("this member is too far behind in applying ended sessions")
 	}
-	if b.Applied > l.o.State.Applied() {
-		if err := l.Apply(ctx, b.Applied); err != nil {
+	if barrier.Applied > l.o.State.Applied() {
+		if err := l.AwaitApplied(ctx, barrier.Applied); err != nil {
 			return nil, err
 		}
 	}
 	return record.Ack{}, nil
 }
 
-// pause is how long a message that got no answer waits for its next try.
-const pause = 20 * time.Millisecond
+// invalidationRetryDelay is the delay before an unacknowledged invalidation is sent again.
+const invalidationRetryDelay = 20 * time.Millisecond
 
-// broadcaster brings invalidations to members, to each member one message at a time with
-// all that has gathered meanwhile.
-type broadcaster struct {
+// invalidator sends cache invalidations to other members. It has at most one message in flight per
+// member, and batches the invalidations that accumulate in the meantime.
+type invalidator struct {
 	mu      sync.Mutex
-	waiting map[string][]*invalidation // by member; there is a key while one is under way
+	waiting map[string][]*invalidation // pending invalidations by member; the key exists while a goroutine is delivering them
 }
 
-func newBroadcaster() *broadcaster { return &broadcaster{waiting: map[string][]*invalidation{}} }
+func newInvalidator() *invalidator { return &invalidator{waiting: map[string][]*invalidation{}} }
 
-// invalidation is what one member is to acknowledge.
+// invalidation is a barrier that one lease holder must acknowledge before a write returns.
 type invalidation struct {
 	record.Barrier
-	to   lease.Possible
-	done chan struct{} // closed when it is acknowledged or the lease has run out
+	holder lease.PossibleHolder
+	done   chan struct{} // closed when the member has acknowledged or its lease has expired
 }
 
-func (c *broadcaster) send(l *Leases, to lease.Possible, b record.Barrier) *invalidation {
-	one := &invalidation{Barrier: b, to: to, done: make(chan struct{})}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	waiting, underWay := c.waiting[to.Member]
-	c.waiting[to.Member] = append(waiting, one)
-	if !underWay {
-		l.o.Calls.Go(func() { c.run(l, to.Member) })
+// send queues an invalidation for a lease holder, and starts a delivery goroutine for that member
+// if none is running.
+func (v *invalidator) send(l *Leases, holder lease.PossibleHolder, barrier record.Barrier) *invalidation {
+	inv := &invalidation{Barrier: barrier, holder: holder, done: make(chan struct{})}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	waiting, running := v.waiting[holder.Member]
+	v.waiting[holder.Member] = append(waiting, inv)
+	if !running {
+		l.o.RPC.Go(func() { v.deliver(l, holder.Member) })
 	}
-	return one
+	return inv
 }
 
-// run brings what waits for a member until nothing does.
-func (c *broadcaster) run(l *Leases, member string) {
-	for l.o.Calls.Life.Err() == nil {
-		batch, b := c.pack(l, member)
+// deliver sends batches of pending invalidations to member, with retries, until none are left or
+// the store shuts down.
+func (v *invalidator) deliver(l *Leases, member string) {
+	for l.o.RPC.Ctx.Err() == nil {
+		batch, barrier := v.nextBatch(l, member)
 		if len(batch) == 0 {
 			return
 		}
-		left := batch[0].to.Until - l.o.Clock()
-		answer, err := l.o.Calls.Ask(l.o.Calls.Life, member, b, max(pause, left))
-		if _, acknowledged := answer.(record.Ack); err == nil && acknowledged {
-			c.finish(member, batch)
+		remaining := batch[0].holder.Until - l.o.Clock()
+		resp, err := l.o.RPC.Request(l.o.RPC.Ctx, member, barrier, max(invalidationRetryDelay, remaining))
+		if _, acknowledged := resp.(record.Ack); err == nil && acknowledged {
+			v.completeBatch(member, batch)
 			continue
 		}
-		again := time.NewTimer(max(0, min(pause, batch[0].to.Until-l.o.Clock())))
+		retry := time.NewTimer(max(0, min(invalidationRetryDelay, batch[0].holder.Until-l.o.Clock())))
 		select {
-		case <-l.o.Calls.Life.Done():
-		case <-again.C:
+		case <-l.o.RPC.Ctx.Done():
+		case <-retry.C:
 		}
-		again.Stop()
+		retry.Stop()
 	}
 }
 
-// pack puts what waits for a member into one message. What has waited until the end of
-// the member's lease is done. When nothing is left, nothing is under way any more.
-func (c *broadcaster) pack(l *Leases, member string) (batch []*invalidation, b record.Barrier) {
+// nextBatch merges a member's pending invalidations into one message, and completes those whose
+// lease has expired. If none remain, it returns an empty batch and marks the delivery as finished.
+func (v *invalidator) nextBatch(l *Leases, member string) (batch []*invalidation, barrier record.Barrier) {
 	now := l.o.Clock()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var left []*invalidation
-	for _, one := range c.waiting[member] {
-		if l.over(one, now) {
-			close(one.done)
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	var remaining []*invalidation
+	for _, inv := range v.waiting[member] {
+		if l.checkHolderExpired(inv, now) {
+			close(inv.done)
 			continue
 		}
-		left = append(left, one)
-		if len(b.Tombstones)+len(one.Tombstones) <= record.MaxTombstones {
-			batch = append(batch, one)
-			b.Tombstones = append(b.Tombstones, one.Tombstones...)
-			b.Applied = max(b.Applied, one.Applied)
+		remaining = append(remaining, inv)
+		if len(barrier.Tombstones)+len(inv.Tombstones) <= record.MaxTombstones {
+			batch = append(batch, inv)
+			barrier.Tombstones = append(barrier.Tombstones, inv.Tombstones...)
+			barrier.Applied = max(barrier.Applied, inv.Applied)
 		}
 	}
-	if len(left) == 0 {
-		delete(c.waiting, member)
-		return nil, b
+	if len(remaining) == 0 {
+		delete(v.waiting, member)
+		return nil, barrier
 	}
-	c.waiting[member] = left
-	return batch, b
+	v.waiting[member] = remaining
+	return batch, barrier
 }
 
-// finish ends what was acknowledged.
-func (c *broadcaster) finish(member string, batch []*invalidation) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+// completeBatch removes the invalidations that member has acknowledged from the queue, and wakes
+// the writes that wait for them.
+func (v *invalidator) completeBatch(member string, batch []*invalidation) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
 	acknowledged := make(map[*invalidation]bool, len(batch))
-	for _, one := range batch {
-		acknowledged[one] = true
-		close(one.done)
+	for _, inv := range batch {
+		acknowledged[inv] = true
+		close(inv.done)
 	}
-	var left []*invalidation
-	for _, one := range c.waiting[member] {
-		if !acknowledged[one] {
-			left = append(left, one)
+	var remaining []*invalidation
+	for _, inv := range v.waiting[member] {
+		if !acknowledged[inv] {
+			remaining = append(remaining, inv)
 		}
 	}
-	c.waiting[member] = left
+	v.waiting[member] = remaining
 }
 
-// over notes when the lease ends that an invalidation waits for, as far as is known by
-// now, and reports whether it has.
-func (l *Leases) over(one *invalidation, now time.Duration) bool {
+// checkHolderExpired reports whether the read lease that inv waits for has expired. It first
+// updates inv with the best known expiry time, and records an expiry with the granter.
+func (l *Leases) checkHolderExpired(inv *invalidation, now time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	one.to.Until = l.granter.Until(one.to)
-	if one.to.Until <= now {
-		l.granter.Expired(one.to, now)
+	inv.holder.Until = l.granter.CurrentExpiry(inv.holder)
+	if inv.holder.Until <= now {
+		l.granter.RecordExpiry(inv.holder, now)
 	}
-	return one.to.Until <= now
+	return inv.holder.Until <= now
 }
 
-// maxTombstones bounds those of a member that is far behind: it takes no more,
-// and so loses its lease.
+// maxTombstones limits the tombstones of a member that is far behind. At the limit, the member
+// rejects further invalidations and so loses its read lease.
 const maxTombstones = 1 << 20
 
-// tombstones are the sessions that have ended in the log, while this member may
-// not have applied that yet.
+// tombstones is the set of sessions whose deletion is committed but may not be applied on this
+// member yet.
 type tombstones struct {
 	count atomic.Int64
 
 	mu    sync.RWMutex
-	index map[session.ID]uint64 // of the entry that ended it
+	index map[session.ID]uint64 // log index of the entry that deletes each session
 }
 
 func (t *tombstones) has(id session.ID) bool {
@@ -234,37 +243,38 @@ func (t *tombstones) has(id session.ID) bool {
 	return ok
 }
 
-// add takes those that are not applied yet. It is false when there are too many.
-func (t *tombstones) add(all []record.Tombstone, applied uint64) bool {
+// add stores the tombstones whose log index is greater than applied. It returns false, and stores
+// none, if they would exceed maxTombstones.
+func (t *tombstones) add(stones []record.Tombstone, applied uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.drop(applied)
-	if len(t.index)+len(all) > maxTombstones {
+	t.pruneLocked(applied)
+	if len(t.index)+len(stones) > maxTombstones {
 		return false
 	}
 	if t.index == nil {
-		t.index = make(map[session.ID]uint64, len(all))
+		t.index = make(map[session.ID]uint64, len(stones))
 	}
-	for _, one := range all {
-		if one.Index > applied {
-			t.index[one.ID] = one.Index
+	for _, stone := range stones {
+		if stone.Index > applied {
+			t.index[stone.ID] = stone.Index
 		}
 	}
 	t.count.Store(int64(len(t.index)))
 	return true
 }
 
-// forget lets those go that are applied.
-func (t *tombstones) forget(applied uint64) {
+// prune removes the tombstones whose log entries have been applied.
+func (t *tombstones) prune(applied uint64) {
 	if t.count.Load() == 0 {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.drop(applied)
+	t.pruneLocked(applied)
 }
 
-func (t *tombstones) drop(applied uint64) {
+func (t *tombstones) pruneLocked(applied uint64) {
 	for id, index := range t.index {
 		if index <= applied {
 			delete(t.index, id)

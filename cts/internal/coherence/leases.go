@@ -1,7 +1,7 @@
-// Package coherence keeps members from contradicting each other. A member answers reads
-// while it has a lease, and a write that a read elsewhere could contradict is answered when
-// every other member that may have one knows of it. Package lease has the rules and their
-// proof; here are their clock, their messages and their lock.
+// Package coherence keeps reads consistent across members, using read leases and cache
+// invalidation. A member serves local reads only while it holds a read lease. A write such as a
+// logout returns only after every other member that may hold a lease knows of it. Package lease has
+// the rules and their proof, and this package adds the clock, messages and locking.
 package coherence
 
 import (
@@ -23,119 +23,122 @@ import (
 )
 
 const (
-	// Life is D of package lease, and OwnLife the life of a leader's own lease.
-	// All members of a cluster have the same, or refuse each other.
-	Life    = 800 * time.Millisecond
-	OwnLife = 100 * time.Millisecond
-	// forever is the lease of a member that alone has a vote: nobody else could
-	// lead and commit what it does not know.
+	// LeaseDuration is the duration of a follower's read lease, and LeaderLeaseDuration that of the
+	// leader's. Members that use different durations reject each other's lease messages.
+	LeaseDuration       = 800 * time.Millisecond
+	LeaderLeaseDuration = 100 * time.Millisecond
+	// forever is the lease expiry of a sole voter. Its data cannot become stale, because no other
+	// member can lead and commit writes.
 	forever = math.MaxInt64
 )
 
-// Options of Leases.
+// Options holds the dependencies of Leases.
 type Options struct {
 	Raft   *replication.Node
-	Calls  *replication.Endpoint
+	RPC    *replication.Endpoint
 	State  *state.Machine
 	Gate   *Gate
 	Writes Writes
 	Log    *slog.Logger
-	// Clock is the time since the machine was started, the time that it was suspended
-	// included.
+	// Clock returns the time since boot, including time spent in suspend.
 	Clock func() time.Duration
 }
 
-// Writes are how a member writes.
+// Writes is the part of the store's write path that Leases needs.
 type Writes interface {
-	// Term is the one in which this member leads and is up to date, 0 while it does not.
+	// LeaderTerm returns the raft term in which this member is the leader and has applied all
+	// earlier entries, or 0 otherwise.
 	Term() uint64
-	// Write carries an operation out where the leader is.
+	// Write executes a write operation on the leader, forwarding it if necessary.
 	Write(ctx context.Context, o record.Operation) (record.Outcome, error)
-	// Nudge makes an idle log move on: only with the next entry do members learn at once
-	// that the one before is committed.
+	// ProposeNoop appends an empty entry to an idle raft log. Followers learn at once that an entry
+	// is committed only when they receive the next entry.
 	Nudge()
 }
 
-// Leases are this member's part in the protocol of package lease: as a holder, as a
-// voter, and in office as the one who grants.
+// Leases runs the read lease protocol for this member: as a lease holder, as a voter and, on the
+// leader, as the granter.
 type Leases struct {
 	o      Options
 	timing lease.Timing
-	// until is when the lease that is usable ends, by the clock; a read is allowed
-	// before.
+	// until is the Options.Clock reading at which the usable read lease expires.
 	until atomic.Int64
-	// used says that reads were allowed since the voters were last asked, or at a member that
-	// does not lead, since it was last looked whether the lease is to be renewed.
+	// used records that a read has checked the lease since the last round of term queries (leader)
+	// or the last renewal check (follower). Idle members renew their leases less often.
 	used atomic.Bool
-	// changed tells when until grows and when a grant comes.
+	// changed is notified when the lease is extended or a grant arrives.
 	changed *replication.Notifier
-	// asked wakes the loop that asks for leases.
-	asked chan struct{}
-	// elected wakes the loop that has the voters confirm that this member leads.
-	elected chan struct{}
-	beating chan string // voters that are to be asked for their terms, along with a heartbeat
+	// renewNow wakes renewLoop to request a read lease immediately.
+	renewNow chan struct{}
+	// confirmNow wakes confirmLoop to have the voters confirm this leader's term immediately.
+	confirmNow chan struct{}
+	heartbeats chan string // voters that should get a term query together with a raft heartbeat
 
 	tombstones tombstones
-	// ended and shown carry invalidations to other members.
-	ended, shown *broadcaster
+	// tombstoneSender sends tombstones to other members, and appliedSender asks them to apply a log
+	// index.
+	tombstoneSender, appliedSender *invalidator
 
-	mu      sync.Mutex
-	holder  *lease.Holder
-	granter *lease.Granter
-	voter   *lease.Voter
-	sole    bool
-	why     string // there is no lease
-	// newest is when the latest request was sent that was granted, and need what
-	// it was granted for.
-	newest time.Duration
-	need   uint64
-	// heard is what members said when they asked for a lease.
-	heard map[string]heard
-	// questioned is when each voter was last asked for its term.
-	questioned map[string]time.Duration
+	mu            sync.Mutex
+	holder        *lease.Holder
+	granter       *lease.Granter
+	voter         *lease.Voter
+	soleVoter     bool
+	noLeaseReason string // why the last lease renewal failed, for error messages
+	// lastGrantStart is the start time of the newest lease that this member was granted, and
+	// lastGrantIndex is the log index that this lease requires.
+	lastGrantStart time.Duration
+	lastGrantIndex uint64
+	// progress holds the applied log index that each member reported in its last lease request.
+	progress map[string]progressReport
+	// queriedAt holds the time of the last term query to each voter.
+	queriedAt map[string]time.Duration
 }
 
-// heard is what a member has applied, as it said at an instant of our clock.
-type heard struct {
+// progressReport is a member's applied log index, and the local time at which the member reported
+// it.
+type progressReport struct {
 	applied uint64
 	at      time.Duration
 }
 
-// New returns the leases of a member that has none. Begin comes before all else.
-func New(o Options) *Leases {
-	t := lease.Timing{Lease: o.Calls.Slow(Life), Own: o.Calls.Slow(OwnLife)}
+// New returns Leases for a member that holds no read lease yet. Call Init before any other method.
+func New(opts Options) *Leases {
+	t := lease.Timing{Lease: opts.RPC.Scale(LeaseDuration), LeaderLease: opts.RPC.Scale(LeaderLeaseDuration)}
 	l := &Leases{
-		o: o, timing: t, changed: replication.NewNotifier(), asked: make(chan struct{}, 1), elected: make(chan struct{}, 1), beating: make(chan string, 16),
-		ended: newBroadcaster(), shown: newBroadcaster(),
-		holder: lease.NewHolder(t), granter: lease.NewGranter(t, o.Calls.Self),
-		why: "starting", heard: map[string]heard{}, questioned: map[string]time.Duration{},
+		o: opts, timing: t, changed: replication.NewNotifier(), renewNow: make(chan struct{}, 1), confirmNow: make(chan struct{}, 1), heartbeats: make(chan string, 16),
+		tombstoneSender: newInvalidator(), appliedSender: newInvalidator(),
+		holder: lease.NewHolder(t), granter: lease.NewGranter(t, opts.RPC.Self),
+		noLeaseReason: "starting", progress: map[string]progressReport{}, queriedAt: map[string]time.Duration{},
 	}
 	l.until.Store(math.MinInt64)
 	return l
 }
 
-// Begin notes what this member knows as a voter, when its state can be read.
-func (l *Leases) Begin() { l.voter = lease.NewVoter(l.o.Clock(), l.o.State.Meta().ConfigIndex) }
+// Init creates this member's voter state. Call it once the state machine can be read.
+func (l *Leases) Init() { l.voter = lease.NewVoter(l.o.Clock(), l.o.State.Meta().ConfigIndex) }
 
-// Run asks for leases, and confirms this member's own, until the store's life ends.
+// Run renews this member's read lease, as a follower or as the leader, until the store shuts down.
 func (l *Leases) Run() {
-	var both sync.WaitGroup
-	both.Go(l.hold)
-	both.Go(l.prove)
-	both.Wait()
+	var wg sync.WaitGroup
+	wg.Go(l.renewLoop)
+	wg.Go(l.confirmLoop)
+	wg.Wait()
 }
 
-// Usable reports whether reads are allowed now.
-func (l *Leases) Usable() bool {
+// CanRead reports whether this member holds a valid read lease, and marks the lease as in use. It
+// takes no lock.
+func (l *Leases) CanRead() bool {
 	until := l.until.Load()
-	if until != forever && !l.used.Load() { // written once a round only: readers share it
+	if until != forever && !l.used.Load() { // store only if unset, because all readers share this flag
 		l.used.Store(true)
 	}
 	return until == forever || int64(l.o.Clock()) < until
 }
 
-// Left is how much longer reads are allowed; the longest Duration for a member alone.
-func (l *Leases) Left() time.Duration {
+// Remaining returns the time until the read lease expires, or 0 if there is no lease. For a sole
+// voter it returns the maximum Duration.
+func (l *Leases) Remaining() time.Duration {
 	switch until := l.until.Load(); until {
 	case forever, math.MinInt64:
 		return time.Duration(max(until, 0))
@@ -144,103 +147,111 @@ func (l *Leases) Left() time.Duration {
 	}
 }
 
-// publish is called with mu held after anything that until depends on.
-func (l *Leases) publish() {
-	l.holder.Applied(l.o.State.Applied())
-	until := int64(l.holder.Until())
-	if l.sole {
+// publishExpiry recomputes the lease expiry that readers check, and wakes waiting readers. Call it
+// with l.mu held after every change that can affect the expiry.
+func (l *Leases) publishExpiry() {
+	l.holder.SetApplied(l.o.State.Applied())
+	until := int64(l.holder.ValidUntil())
+	if l.soleVoter {
 		until = forever
 	}
 	l.until.Store(until)
 	l.changed.Notify()
 }
 
-// configured tells the granter which configuration there is. mu is held.
-func (l *Leases) configured() {
-	applied, index := l.o.Raft.Configuration()
-	c := lease.Configuration{Index: index, Committed: l.o.Raft.Settled(applied, index), Voters: replication.Voters(applied)}
+// syncConfiguration passes the applied raft configuration to the granter. The caller must hold
+// l.mu.
+func (l *Leases) syncConfiguration() {
+	applied, index := l.o.Raft.AppliedConfiguration()
+	c := lease.Configuration{Index: index, Committed: l.o.Raft.IsLatestConfiguration(applied, index), Voters: replication.Voters(applied)}
 	for _, server := range applied.Servers {
 		if server.Suffrage != raft.Voter {
 			c.Nonvoters = append(c.Nonvoters, string(server.ID))
 		}
 	}
-	l.granter.Configured(c)
+	l.granter.SetConfiguration(c)
 }
 
-// Elected gives up what other leaders granted, and begins an office of this member's.
-func (l *Leases) Elected(term uint64) {
+// BecomeLeader drops the read leases from earlier leaders and resets the granter for leading in
+// term.
+func (l *Leases) BecomeLeader(term uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.holder.Elected()
-	l.granter.Elected(term, l.o.Clock())
-	l.publish()
+	l.holder.BecomeLeader()
+	l.granter.BecomeLeader(term, l.o.Clock())
+	l.publishExpiry()
 }
 
-// Resigned ends this member's office.
-func (l *Leases) Resigned() {
+// StepDown stops granting read leases because this member is no longer the leader.
+func (l *Leases) StepDown() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.granter.Lost()
-	clear(l.heard)
-	l.sole = false
-	l.publish()
+	l.granter.StepDown()
+	clear(l.progress)
+	l.soleVoter = false
+	l.publishExpiry()
 }
 
-// Open lets this member, which leads in a term, grant leases, and do without one if it
-// alone has a vote.
-func (l *Leases) Open(term uint64) {
+// StartGranting lets the leader of term grant read leases. If it is the only voter, its own lease
+// becomes unlimited.
+func (l *Leases) StartGranting(term uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.configured()
-	l.granter.Ready(term)
-	l.sole = l.o.Raft.Alone()
-	l.publish()
-	l.confirmed()
-	replication.Signal(l.elected)
+	l.syncConfiguration()
+	l.granter.MarkReady(term)
+	l.soleVoter = l.o.Raft.IsSoleVoter()
+	l.publishExpiry()
+	l.renewLeaderLease()
+	replication.Signal(l.confirmNow)
 }
 
-// NotAlone takes the lease without end back before another member gets a vote.
-func (l *Leases) NotAlone() {
+// EndUnlimitedLease revokes a sole voter's unlimited read lease. Call it before another member
+// becomes a voter.
+func (l *Leases) EndUnlimitedLease() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.sole = false
-	l.publish()
+	l.soleVoter = false
+	l.publishExpiry()
 }
 
-// Evict begins to take a member's lease away, and returns until when it may have one.
+// Evict stops granting read leases to a member, and returns the time by which its last lease has
+// expired.
 func (l *Leases) Evict(store string) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.granter.Evict(store)
 }
 
-// Keep takes an eviction back.
-func (l *Leases) Keep(store string) {
+// CancelEviction undoes Evict, so that the member can get read leases again.
+func (l *Leases) CancelEviction(store string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.granter.Keep(store)
+	l.granter.CancelEviction(store)
 }
 
-// fresh is how old a member's word on how far it is may be, in renewals of its lease.
-const fresh = 5
+// progressMaxAgeRenewals is the age, in lease renewal intervals, at which a member's progress
+// report is ignored.
+const progressMaxAgeRenewals = 5
 
-// Progress is what members have applied, as they said of late when they asked for a lease.
+// Progress returns the applied log index of each member that recently requested a read lease, by
+// store ID.
 func (l *Leases) Progress() map[string]uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	all, now := map[string]uint64{}, l.o.Clock()
-	for store, said := range l.heard {
-		if now-said.at < fresh*l.timing.Renew() {
-			all[store] = said.applied
+	applied, now := map[string]uint64{}, l.o.Clock()
+	for store, report := range l.progress {
+		if now-report.at < progressMaxAgeRenewals*l.timing.RenewInterval() {
+			applied[store] = report.applied
 		}
 	}
-	return all
+	return applied
 }
 
-// Tombstones counts the sessions that have ended in the log and are not applied here.
-func (l *Leases) Tombstones() int64 { return l.tombstones.count.Load() }
+// TombstoneCount returns the number of session deletions that are committed but not yet applied on
+// this member.
+func (l *Leases) TombstoneCount() int64 { return l.tombstones.count.Load() }
 
-// others are the other members that are alive.
-func (l *Leases) others() []placement.Member {
-	return slices.DeleteFunc(l.o.Calls.Peers(), func(p placement.Member) bool { return p.Store == l.o.Calls.Self })
+// otherMembers returns the live members other than this one.
+func (l *Leases) otherMembers() []placement.Member {
+	return slices.DeleteFunc(l.o.RPC.Peers(), func(p placement.Member) bool { return p.Store == l.o.RPC.Self })
 }

@@ -11,95 +11,96 @@ import (
 )
 
 const (
-	// patience bounds how long a read waits for a lease.
-	patience = 1500 * time.Millisecond
-	// Lapse is for how long a member without a lease may only be late with the next one: the
-	// leader's own is short, and while nobody reads it is confirmed with every second heartbeat
-	// alone.
-	Lapse = 200 * time.Millisecond
+	// leaseWaitTimeout limits how long a read waits for a read lease.
+	leaseWaitTimeout = 1500 * time.Millisecond
+	// LeaseGracePeriod is how long after its lease expires a member is still assumed to be about to
+	// renew it. The leader's lease is short, and an idle leader renews it only with every second
+	// heartbeat.
+	LeaseGracePeriod = 200 * time.Millisecond
 )
 
-// Ready is nil when this member may answer a read that begins now. It waits
-// for a lease, but not for long. The error is a *unavailable.Error.
-func (l *Leases) Ready(ctx context.Context) error {
+// AwaitLease returns nil once this member may serve a read that starts now. It waits up to
+// leaseWaitTimeout for a read lease, and otherwise returns a *unavailable.Error.
+func (l *Leases) AwaitLease(ctx context.Context) error {
 	if err := l.o.Gate.Err(); err != nil {
 		return err
 	}
-	if l.Usable() {
+	if l.CanRead() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.o.Calls.Slow(patience))
+	ctx, cancel := context.WithTimeout(ctx, l.o.RPC.Scale(leaseWaitTimeout))
 	defer cancel()
 	for {
-		changed, closed := l.changed.Next(), l.o.Gate.Next()
+		changed, gateChanged := l.changed.Next(), l.o.Gate.Next()
 		if err := l.o.Gate.Err(); err != nil {
 			return err
 		}
-		if l.Usable() {
+		if l.CanRead() {
 			return nil
 		}
-		l.want()
+		l.triggerRenewal()
 		select {
 		case <-changed:
-		case <-closed:
+		case <-gateChanged:
 		case <-ctx.Done():
-			return l.Why()
+			return l.NoLeaseError()
 		}
 	}
 }
 
-// Soon reports whether a read is answered now, or in a moment. It does not wait, and has
-// a lease asked for if there is none.
-func (l *Leases) Soon() bool {
+// CanReadSoon reports whether the store is available and its read lease is valid or expired less
+// than LeaseGracePeriod ago. It does not block, and triggers a renewal if the lease has expired.
+func (l *Leases) CanReadSoon() bool {
 	if l.o.Gate.Err() != nil {
 		return false
 	}
-	if l.Usable() {
+	if l.CanRead() {
 		return true
 	}
-	l.want()
-	return int64(l.o.Clock()-l.o.Calls.Slow(Lapse)) < l.until.Load()
+	l.triggerRenewal()
+	return int64(l.o.Clock()-l.o.RPC.Scale(LeaseGracePeriod)) < l.until.Load()
 }
 
-// Late reports whether the lease was not renewed when it should have been: this member may
-// be cut off from whoever leads, or from those who would follow it.
-func (l *Leases) Late() bool {
-	return !l.Usable() || !l.o.Raft.Leads() && l.Left() < l.timing.Lease/2
+// IsRenewalOverdue reports whether the read lease has not been renewed on time, which suggests that
+// this member is partitioned from the leader or from its followers.
+func (l *Leases) IsRenewalOverdue() bool {
+	return !l.CanRead() || !l.o.Raft.IsLeader() && l.Remaining() < l.timing.Lease/2
 }
 
-// want has a lease asked for at once.
-func (l *Leases) want() {
-	if l.o.Raft.Leads() {
-		replication.Signal(l.elected) // the voters confirm its lease
+// triggerRenewal starts a renewal of the read lease at once, without waiting for the result.
+func (l *Leases) triggerRenewal() {
+	if l.o.Raft.IsLeader() {
+		replication.Signal(l.confirmNow) // the leader renews its lease by having the voters confirm its term
 	} else {
-		replication.Signal(l.asked)
+		replication.Signal(l.renewNow)
 	}
 }
 
-// Why says why there is no lease.
-func (l *Leases) Why() error {
-	if lacking := l.o.Raft.Lacking(); lacking != "" {
-		return record.Unavailable("%s", lacking)
+// NoLeaseError returns an "unavailable" error that explains why this member has no read lease.
+func (l *Leases) NoLeaseError() error {
+	if msg := l.o.Raft.DescribeQuorumLoss(); msg != "" {
+		return record.Unavailable("%s", msg)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return record.Unavailable("this member cannot confirm that its data is current: %s", l.why)
+	return record.Unavailable("this member cannot confirm that its data is current: %s", l.noLeaseReason)
 }
 
-// Next returns a channel that is closed when this member may have a lease.
+// Next returns a channel that is closed when this member's read lease may have changed.
 func (l *Leases) Next() <-chan struct{} { return l.changed.Next() }
 
-// Look reads the store for a caller that must not be told what is out of date.
-func (l *Leases) Look(ctx context.Context, read func(state.View) error) error {
-	if err := l.Ready(ctx); err != nil {
+// ConsistentView waits for a read lease and then calls read with a view of the local data, so that
+// read never sees stale data.
+func (l *Leases) ConsistentView(ctx context.Context, read func(state.View) error) error {
+	if err := l.AwaitLease(ctx); err != nil {
 		return err
 	}
-	return l.View(read)
+	return l.LocalView(read)
 }
 
-// View reads the store as this member has it now. What goes wrong is not known,
-// not absent.
-func (l *Leases) View(read func(state.View) error) error {
+// LocalView calls read with a view of the local data without checking the read lease, so the data
+// may be stale. A closed store yields an "unavailable" error, never missing records.
+func (l *Leases) LocalView(read func(state.View) error) error {
 	if err := l.o.Gate.Err(); err != nil {
 		return err
 	}
@@ -110,71 +111,74 @@ func (l *Leases) View(read func(state.View) error) error {
 	return err
 }
 
-// Applied is the index of the last entry whose effect can be read.
+// Applied returns the index of the last log entry that is visible to readers on this member.
 func (l *Leases) Applied() uint64 { return l.o.State.Applied() }
 
-// Now is the clock by which leases are measured, for Written.
+// Now returns the current reading of the lease clock, for use with AwaitIndexIfWritten.
 func (l *Leases) Now() time.Duration { return l.o.Clock() }
 
-// later is when a lease must have been asked for so that whoever granted it was the leader
-// at asked or later: what was acknowledged before asked has no higher index than it needs.
-func (l *Leases) later(asked time.Duration) time.Duration {
-	return asked + l.timing.Wait() - l.timing.Bound()
+// conclusiveGrantTime returns the time after which a lease must have been requested to prove that
+// its granter was the leader at since or later. Such a lease requires an index at least as high as
+// any write that was acknowledged before since.
+func (l *Leases) conclusiveGrantTime(since time.Duration) time.Duration {
+	return since + l.timing.Wait() - l.timing.LeaseWithDrift()
 }
 
-// Written waits until the entry of an index is applied; it is false when no
-// write with that index was ever acknowledged before the instant asked.
-func (l *Leases) Written(ctx context.Context, index uint64, asked time.Duration) (written bool, err error) {
+// AwaitIndexIfWritten waits until the log entry at index is applied and returns true. It returns
+// false once it is certain that no write with that index was acknowledged before since, which is a
+// result of Now.
+func (l *Leases) AwaitIndexIfWritten(ctx context.Context, index uint64, since time.Duration) (written bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = l.o.State.Wait(ctx, index) // or ctx has ended
+		_ = l.o.State.Wait(ctx, index) // Wait fails if ctx is done, which the loop below checks
 	}()
 	defer func() { <-done }()
 	defer cancel()
 	for {
 		granted := l.changed.Next()
 		l.mu.Lock()
-		never := l.newest > l.later(asked) && index > l.need || l.sole && l.o.Writes.Term() != 0 && index > l.o.Raft.LastIndex()
+		neverWritten := l.lastGrantStart > l.conclusiveGrantTime(since) && index > l.lastGrantIndex || l.soleVoter && l.o.Writes.Term() != 0 && index > l.o.Raft.LastIndex()
 		l.mu.Unlock()
 		switch {
 		case l.o.State.Applied() >= index:
 			return true, nil
-		case never:
+		case neverWritten:
 			return false, nil
 		}
 		select {
 		case <-granted:
 		case <-done:
 			if ctx.Err() != nil {
-				return false, behind()
+				return false, notCaughtUpError()
 			}
 		case <-ctx.Done():
-			return false, behind()
-		case <-l.o.Calls.Life.Done():
+			return false, notCaughtUpError()
+		case <-l.o.RPC.Ctx.Done():
 			return false, record.Unavailable("closing")
 		}
 	}
 }
 
-// CatchUp waits until this member has applied all that any member has acknowledged before
-// the call. It costs a write.
+// CatchUp waits until this member has applied every write that was acknowledged before the call. It
+// costs one empty raft write.
 func (l *Leases) CatchUp(ctx context.Context) error {
-	result, err := l.o.Writes.Write(ctx, record.Touch{}) // of no session: what counts is its place in the log
+	result, err := l.o.Writes.Write(ctx, record.Touch{}) // an empty write, which is needed only for its log index
 	if err != nil {
 		return err
 	}
-	return l.Apply(ctx, result.Index)
+	return l.AwaitApplied(ctx, result.Index)
 }
 
-// Apply waits until this member has applied the entry of an index.
-func (l *Leases) Apply(ctx context.Context, index uint64) error {
+// AwaitApplied waits until this member has applied the log entry at index. It returns an
+// "unavailable" error if ctx is done first.
+func (l *Leases) AwaitApplied(ctx context.Context, index uint64) error {
 	if l.o.State.Wait(ctx, index) != nil {
-		return behind()
+		return notCaughtUpError()
 	}
 	return nil
 }
 
-func behind() error { return record.Unavailable("this member has not caught up") }
+func notCaughtUpError() error { return record.Unavailable("this member has not caught up") }

@@ -11,137 +11,139 @@ import (
 	"sojourn/cts/record"
 )
 
-// hold asks for leases as long as the store is open.
-func (l *Leases) hold() {
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	tick := time.NewTicker(replication.Poll) // it is not known when gossip finds the others
+// renewLoop renews this member's read lease until the store shuts down. It also drops the lease
+// after a clock jump, and discards tombstones that have been applied.
+func (l *Leases) renewLoop() {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	tick := time.NewTicker(replication.PollInterval) // poll quickly at first, because gossip may find the other members at any time
 	defer tick.Stop()
-	clocks, starting, due := l.newClocks(), true, true
+	detector, starting, due := l.newClockJumpDetector(), true, true
 	for {
-		changed := l.o.Raft.Leaders.Next()
-		if clocks.jumped() {
+		changed := l.o.Raft.LeaderChanged.Next()
+		if detector.jumped() {
 			l.o.Log.Warn("clock jump detected: giving up the read lease")
-			l.drop()
+			l.dropLeases()
 		}
-		if starting && l.Left() > 0 {
+		if starting && l.Remaining() > 0 {
 			starting = false
-			tick.Reset(l.timing.Renew())
+			tick.Reset(l.timing.RenewInterval())
 		}
 		if due {
-			asking.Go(l.renew)
+			wg.Go(l.renew)
 		}
 		due = true
-		l.tombstones.forget(l.o.State.Applied())
+		l.tombstones.prune(l.o.State.Applied())
 		select {
-		case <-l.o.Calls.Life.Done():
+		case <-l.o.RPC.Ctx.Done():
 			return
 		case <-tick.C:
-			due = !l.o.Raft.Leads() && (l.used.Swap(false) || l.Left() <= l.timing.Ample())
+			due = !l.o.Raft.IsLeader() && (l.used.Swap(false) || l.Remaining() <= l.timing.IdleRenewThreshold())
 		case <-changed:
-		case <-l.asked:
-			select { // many readers may be waiting
-			case <-l.o.Calls.Life.Done():
+		case <-l.renewNow:
+			select { // rate limit the renewals, because many waiting readers may request one
+			case <-l.o.RPC.Ctx.Done():
 				return
-			case <-time.After(replication.Poll):
+			case <-time.After(replication.PollInterval):
 			}
 		}
 	}
 }
 
-func (l *Leases) drop() {
+func (l *Leases) dropLeases() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.holder.Drop(l.o.Clock())
-	l.publish()
+	l.publishExpiry()
 }
 
-// clocks compares the clock that leases are measured by with the wall clock: a
-// machine that was frozen with its clocks comes back with both wrong, but not
-// equally.
-type clocks struct {
-	clock func() time.Duration
-	most  time.Duration
-	boot  time.Duration
-	wall  time.Time
+// clockJumpDetector compares the lease clock with the wall clock. A machine that was frozen
+// together with its clocks resumes with both clocks wrong, but by different amounts.
+type clockJumpDetector struct {
+	clock   func() time.Duration
+	maxJump time.Duration
+	boot    time.Duration
+	wall    time.Time
 }
 
-func (l *Leases) newClocks() *clocks {
-	return &clocks{clock: l.o.Clock, most: l.timing.Renew(), boot: l.o.Clock(), wall: time.Now().Round(0)}
+func (l *Leases) newClockJumpDetector() *clockJumpDetector {
+	return &clockJumpDetector{clock: l.o.Clock, maxJump: l.timing.RenewInterval(), boot: l.o.Clock(), wall: time.Now().Round(0)}
 }
 
-// jumped reports whether one of the clocks has moved on more than the other.
-func (c *clocks) jumped() bool {
-	boot, wall := c.clock(), time.Now().Round(0) // without the monotonic reading
-	apart := boot - c.boot - wall.Sub(c.wall)
-	c.boot, c.wall = boot, wall
-	return apart.Abs() > c.most
+// jumped reports whether the lease clock and the wall clock have diverged by more than maxJump
+// since the last call.
+func (d *clockJumpDetector) jumped() bool {
+	boot, wall := d.clock(), time.Now().Round(0) // Round(0) strips the monotonic reading, to get the wall clock
+	skew := boot - d.boot - wall.Sub(d.wall)
+	d.boot, d.wall = boot, wall
+	return skew.Abs() > d.maxJump
 }
 
-// renew asks whoever leads for one lease.
+// renew requests one read lease from the leader, and waits until this member has applied the log
+// index that the lease requires.
 func (l *Leases) renew() {
-	if l.o.Raft.Leads() {
-		return // it gives itself one: see confirmed
+	if l.o.Raft.IsLeader() {
+		return // the leader grants its own lease in renewLeaderLease
 	}
-	asked := l.o.Clock()
-	grant, err := l.request()
+	requestedAt := l.o.Clock()
+	grant, err := l.requestGrant()
 	if err != nil {
-		l.refused(err)
+		l.recordRenewFailure(err)
 		return
 	}
 	l.mu.Lock()
-	if asked > l.newest {
-		l.newest, l.need = asked, grant.Need
+	if requestedAt > l.lastGrantStart {
+		l.lastGrantStart, l.lastGrantIndex = requestedAt, grant.MinIndex
 	}
-	l.holder.Granted(asked, l.o.Raft.CurrentTerm(), grant)
-	l.publish()
+	l.holder.AddGrant(requestedAt, l.o.Raft.CurrentTerm(), grant)
+	l.publishExpiry()
 	l.mu.Unlock()
-	if grant.Need <= l.o.State.Applied() {
+	if grant.MinIndex <= l.o.State.Applied() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(l.o.Calls.Life, l.timing.Lease)
+	ctx, cancel := context.WithTimeout(l.o.RPC.Ctx, l.timing.Lease)
 	defer cancel()
-	if l.o.State.Wait(ctx, grant.Need) == nil {
+	if l.o.State.Wait(ctx, grant.MinIndex) == nil {
 		l.mu.Lock()
-		l.publish()
+		l.publishExpiry()
 		l.mu.Unlock()
 	}
 }
 
-// refused notes why there is no new lease.
-func (l *Leases) refused(err error) {
+// recordRenewFailure stores why a lease renewal failed, for error messages, and logs the reason if
+// it has changed.
+func (l *Leases) recordRenewFailure(err error) {
 	l.mu.Lock()
-	news := l.why != err.Error()
-	l.why = err.Error()
+	changed := l.noLeaseReason != err.Error()
+	l.noLeaseReason = err.Error()
 	l.mu.Unlock()
-	if news {
+	if changed {
 		l.o.Log.Debug("cannot get a read lease", "why", err)
 	}
-	if l.Left() > 0 { // a new leader may not be ready yet: again before readers have to wait
-		replication.Signal(l.asked)
+	if l.Remaining() > 0 { // a new leader may not be ready yet, so retry before the current lease expires
+		replication.Signal(l.renewNow)
 	}
 }
 
 var errNoLeader = errors.New("no leader")
 
-// request asks the leader, and if none is known, all others: a member that has
-// been started anew learns so who leads, and the leader that it is back, before the
-// next heartbeat.
-func (l *Leases) request() (lease.Grant, error) {
-	if leader := l.o.Raft.Other(); leader != "" {
-		return l.requestFrom(l.o.Calls.Life, leader)
+// requestGrant requests a read lease from the leader, or from all other members if the leader is
+// unknown. This lets a restarted member and the leader find each other before the next heartbeat.
+func (l *Leases) requestGrant() (lease.Grant, error) {
+	if leader := l.o.Raft.RemoteLeader(); leader != "" {
+		return l.requestGrantFrom(l.o.RPC.Ctx, leader)
 	}
 	if !l.o.Raft.InCluster() {
 		return lease.Grant{}, errNoLeader
 	}
-	ctx, cancel := context.WithCancel(l.o.Calls.Life)
-	others := l.others()
+	ctx, cancel := context.WithCancel(l.o.RPC.Ctx)
+	others := l.otherMembers()
 	grants := make(chan *lease.Grant, len(others))
-	var asking sync.WaitGroup
-	defer func() { cancel(); asking.Wait() }()
+	var wg sync.WaitGroup
+	defer func() { cancel(); wg.Wait() }()
 	for _, p := range others {
-		asking.Go(func() {
-			g, err := l.requestFrom(ctx, p.Store)
+		wg.Go(func() {
+			g, err := l.requestGrantFrom(ctx, p.Store)
 			if err != nil {
 				grants <- nil
 				return
@@ -157,57 +159,58 @@ func (l *Leases) request() (lease.Grant, error) {
 	return lease.Grant{}, errNoLeader
 }
 
-func (l *Leases) requestFrom(ctx context.Context, leader string) (lease.Grant, error) {
-	r := record.Renew{From: l.o.Calls.Self, Applied: l.o.State.Applied(), Life: l.timing.Lease}
-	answer, err := l.o.Calls.Ask(ctx, leader, r, l.timing.Lease)
+func (l *Leases) requestGrantFrom(ctx context.Context, leader string) (lease.Grant, error) {
+	req := record.Renew{From: l.o.RPC.Self, Applied: l.o.State.Applied(), Life: l.timing.Lease}
+	resp, err := l.o.RPC.Request(ctx, leader, req, l.timing.Lease)
 	if err != nil {
 		return lease.Grant{}, err
 	}
-	got, ok := answer.(record.Lease)
+	grant, ok := resp.(record.Lease)
 	if !ok {
-		return lease.Grant{}, replication.ErrAnswer
+		return lease.Grant{}, replication.ErrBadResponse
 	}
-	return lease.Grant{Term: got.Term, Need: got.Need}, nil
+	return lease.Grant{Term: grant.Term, MinIndex: grant.Need}, nil
 }
 
-// partingTime bounds the wait for somebody who takes this member's lease back.
-const partingTime = 500 * time.Millisecond
+// releaseTimeout limits how long Release waits for a leader to acknowledge the release.
+const releaseTimeout = 500 * time.Millisecond
 
-// Part tells the leader that this member answers no reads any more, so that no change
-// waits for the end of its lease. Nobody renews it by now.
-func (l *Leases) Part() {
-	l.NotAlone()
-	l.drop()
-	patience := l.o.Calls.Slow(partingTime)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+// Release gives up this member's read lease at shutdown and notifies the leader, so that writes
+// need not wait for the lease to expire. Lease renewal must already have stopped.
+func (l *Leases) Release() {
+	l.EndUnlimitedLease()
+	l.dropLeases()
+	timeout := l.o.RPC.Scale(releaseTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	for ctx.Err() == nil && !l.o.Raft.Leads() {
-		leader := l.o.Raft.Other()
+	for ctx.Err() == nil && !l.o.Raft.IsLeader() {
+		leader := l.o.Raft.RemoteLeader()
 		switch {
-		case leader == "" && !l.leadable():
+		case leader == "" && !l.quorumRemains():
 			return
 		case leader == "":
 		default:
-			parted := record.Parted{From: l.o.Calls.Self, Term: l.o.Raft.CurrentTerm()}
-			if _, err := l.o.Calls.Ask(ctx, leader, parted, patience); err == nil {
+			release := record.Parted{From: l.o.RPC.Self, Term: l.o.Raft.CurrentTerm()}
+			if _, err := l.o.RPC.Request(ctx, leader, release, timeout); err == nil {
 				return
 			}
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(replication.Poll):
+		case <-time.After(replication.PollInterval):
 		}
 	}
 }
 
-// leadable reports whether those that stay are enough to elect a leader.
-func (l *Leases) leadable() bool {
+// quorumRemains reports whether the other active members include enough voters to elect a leader
+// without this member.
+func (l *Leases) quorumRemains() bool {
 	voters, staying := map[string]bool{}, 0
-	for _, id := range replication.Voters(l.o.Raft.Latest()) {
+	for _, id := range replication.Voters(l.o.Raft.LatestConfiguration()) {
 		voters[id] = true
 	}
-	for _, p := range l.others() {
-		if p.Settled() && voters[p.Store] {
+	for _, p := range l.otherMembers() {
+		if p.IsActive() && voters[p.Store] {
 			staying++
 		}
 	}

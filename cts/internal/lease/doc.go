@@ -1,110 +1,120 @@
-// Package lease decides who may answer session reads, and for how long a
-// change must wait until nobody can answer as if it had not happened.
+// Package lease implements the read lease protocol. It decides which members may serve reads from
+// their local copy, and how long a write must wait until no member can return data from before the
+// write.
 //
-// Pure: no goroutine, lock, clock or network. Time comes in as a duration since
-// any fixed point of the member's own clock. That clock must be monotonic and
-// run on while the machine sleeps (CLOCK_BOOTTIME); clocks of two members may
-// show anything, but while one runs 100 ms the other runs at most 105. No value
-// is safe for concurrent use: each needs a mutex of its caller's.
+// The package is pure: it uses no goroutines, locks, clocks or network. Times are passed in as
+// durations since an arbitrary origin on the member's own clock. That clock must be monotonic and
+// keep running during suspend (CLOCK_BOOTTIME). The clocks of two members may have any offset, but
+// their rates may differ by at most 5 percent. No type is safe for concurrent use.
 //
-// # Parts
+// # Roles
 //
-// A [Holder] is every member, voter or not, the leader too. Every
-// [Timing.Renew] it notes the time, asks the leader, and is given a [Grant]: a
-// lease of D from the time noted, usable once the member has applied the index
-// Need. It reads its own copy while a lease is usable, and only then. While nobody reads
-// it asks half as often ([Timing.Ample]).
+// Every member, including non-voters and the leader, has a [Holder]. Every [Timing.RenewInterval],
+// the member reads its clock and requests a [Grant] from the leader. The grant is a lease of
+// duration D from that clock reading. It is usable once the member has applied the log index
+// MinIndex. The member serves local reads only while it has a usable lease. An idle member renews
+// half as often ([Timing.IdleRenewThreshold]).
 //
-// A [Granter] is the leader's table. It grants while it knows that within the
-// last V a majority of voters still was in its term. Every [Timing.Round] it
-// notes the time and asks each voter, itself among them, for its term; less often while
-// it does not read ([Timing.Rest]). Nothing below depends on how often. Their
-// answers also give the leader a lease of its own: it lives for [Timing.Own] from
-// the last instant after which a majority confirmed the term ([Granter.Own]).
-// Before a new leader asks the first voter it gives up all that others granted it
-// ([Holder.Elected]).
+// The leader has a [Granter]. It grants leases while a quorum of voters has confirmed its term
+// within the last V. Every [Timing.ConfirmInterval], it reads its clock and asks each voter,
+// including itself, for its term. It asks less often while it serves no reads
+// ([Timing.IdleConfirmInterval]). The proof does not depend on these intervals.
 //
-// A [Voter] is what a voter remembers to answer that question.
+// The voters' responses also give the leader its own lease, which lasts for [Timing.LeaderLease]
+// from the latest instant after which a quorum confirmed the term ([Granter.GrantSelf]). Before a
+// new leader asks any voter, it gives up all leases from other leaders ([Holder.BecomeLeader]).
 //
-// # What a change waits for
+// A [Voter] holds the state that a voter needs to respond to these term queries.
 //
-// A logout is committed at index i and applied by the leader. Then
-// [Granter.Holders] names all others that may hold a lease. Each of them
-// acknowledges a tombstone of that session (or that it has applied i), or its
-// time runs out. Then the logout is acknowledged. A member that is to leave
-// gets no grants any more, and is removed when its time has run out
+// # What a write waits for
+//
+// Suppose that a logout is committed at index i and the leader has applied it. [Granter.Holders]
+// then lists all other members that may hold a lease. The logout is acknowledged once each of them
+// has acknowledged a tombstone for the session, has applied i, or has let its lease expire. A
+// member that is being removed gets no more grants, and is removed after its lease has expired
 // ([Granter.Evict]).
 //
-// A member that stops does not let others wait for its time. It gives up all leases and
-// asks for none; then it tells the leader, which forgets what it granted
-// ([Granter.Parted]), and what older leaders may have granted. Its word is that of a term,
-// which it keeps on disk: a later process of it takes no lease of an older one. It is that
-// of a process as well: if it comes late, the next process may have a lease already.
+// A member that shuts down releases its lease, so that writes need not wait for it. It drops all
+// its leases, stops renewing and notifies the leader ([Granter.Release]). The leader then
+// disregards its own grants to that member and those of earlier leaders. A release applies to one
+// raft term. The member has stored that term on disk, so its next process accepts no lease from an
+// older term. A release also applies to only one process, because the next process may already hold
+// a lease when a delayed release arrives.
 //
-// # Why a read that starts after the acknowledgement does not see the session
+// # Proof: a read that starts after the acknowledgment does not see the session
 //
-// Let leader L of term T have acknowledged, and let member N read under a lease
-// that L' granted in term T'. N has neither tombstone nor index i.
+// Suppose that leader L of term T has acknowledged the logout, and that member N reads under a
+// lease that leader L' granted in term T'. Suppose also that N has neither the tombstone nor index
+// i.
 //
-// T' = T, granted after Holders was called: Need is at least i
-// ([Granter.Holders] sees to it), so N cannot use the lease. Granted before: N
-// was in the table, and L waited for the time there. N counts D from before it
-// asked, L counts D and the drift from after it was asked, so N's lease ended first.
+// Case T' = T. If the lease was granted after the call to [Granter.Holders], its MinIndex is at
+// least i, so N cannot use it. If it was granted before, Holders listed N and L waited for the
+// lease to expire. N counts D from before it sent the request, and L counts D plus clock drift from
+// after it received the request, so N's lease ended first.
 //
-// T' > T: L' began by applying an entry of its own term, before which stands
-// everything that was ever committed, i included. So Need is at least i.
+// Case T' > T. Before it granted leases, L' applied an entry from term T', which follows all
+// earlier committed entries including i. So MinIndex is at least i.
 //
-// T' < T: say L' relied on a majority M' of its configuration C' that answered
-// "term T'" after tv. It granted less than V after tv, so the lease ends at most
-// V + D after tv, by the slowest clock ([Timing.Wait] by any). L treats all
-// members as holders until Wait after an instant that is not before tv. It has two such instants:
+// Case T' < T. L' relied on a quorum M' of its configuration C' that responded "term T'" after some
+// instant tv. It granted the lease less than V after tv, so the lease ends at most V + D after tv
+// on the slowest clock, or [Timing.Wait] after tv on any clock. L treats all members as lease
+// holders until Wait after an instant that is not before tv. L has two such instants.
 //
-// Its election. The first leader after T' was chosen by a majority of C' or of
-// the configuration next to it, which shares a voter with M'. That voter
-// answered T' before it voted for a higher term, so after tv. Any further
-// configuration was written by that leader or a later one.
+// The first instant is L's election. The first leader after T' was elected by a quorum of C' or of
+// an adjacent configuration, and that quorum shares a voter with M'. This voter responded "term T'"
+// before it voted in a higher term, so it voted after tv. Any further configuration was written by
+// that leader or a later one.
 //
-// The quiet of a majority M of its own configuration C, usually much earlier:
-// after a crash of L' the waiting is mostly over when L is elected. Each voter of
-// M answered "term T" and said for how long it had given no answer for an older
-// term, nor met a new configuration, nor been restarted. C is committed and each
-// of M has applied it. Let x be the latest instant among those that M named.
-//   - C is C' or next to it: M and M' share a voter. Its answer to L' was
-//     given after tv, and x is not before that answer: the voter remembers it, or has been
-//     restarted since. Having answered T it never again answers T'.
-//   - C is further from C': it was written after L' granted, by L' or by a
-//     leader elected after tv. Each voter of M met C after that, and remembers it or has been restarted since.
+// The second instant is the start of the quiet period of a quorum M of L's configuration C. It is
+// usually much earlier, so after a crash of L' most of the wait is over when L is elected. Each
+// voter in M responded "term T" and reported its quiet period: the time since it last responded in
+// an older term, applied a new configuration or restarted. C is committed, and every voter in M has
+// applied it. Let x be the latest start of a quiet period in M.
 //
-// N is L' itself: its own lease ends Own after tv, so Own is what is waited for then,
-// instead of V + D. But L must know that N holds no lease of anybody else's either; see below.
+//   - If C is C' or adjacent to it, M and M' share a voter. That voter responded to L' after tv,
+//     and x is not before this response, because the voter remembers it or has restarted since.
+//     After responding in T, it never responds in T' again.
+//   - If C is further from C', it was written after L' granted the lease, either by L' or by a
+//     leader elected after tv. Every voter in M applied C after that, and remembers when or has
+//     restarted since.
 //
-// The second case is why a Voter is told the configuration's index. Without it, a cluster
-// that replaced most of its voters within one lease could choose a leader by a
-// majority that no older leader had ever asked, and that would truthfully claim a long quiet.
+// If N is L' itself, its own lease ends LeaderLease after tv, so L waits for LeaderLease instead of
+// V + D. For this, L must know that N holds no lease from another leader, which the next section
+// shows.
 //
-// # Why a former leader is waited for no longer than for its own lease
+// The case of a distant configuration is the reason why a Voter tracks the configuration index.
+// Without it, a cluster that replaced most of its voters within one lease duration could elect a
+// leader with a quorum that no earlier leader ever queried. That quorum would truthfully report a
+// long quiet period.
 //
-// When a leader dies, logouts would wait for V + D, though it had nothing but its own
-// lease. So each voter of M also says which older term it answered for last, and who led
-// in it and asked, if that was under C and in this process. Let F be the one who is named for
-// the highest such term B, when all of M know theirs. F holds no lease that another leader L"
-// granted in a term T" before T, whenever that was:
+// # Proof: writes wait only for a former leader's own lease
 //
-// T" < B: F asked as the leader of B, so it had given up what it held by then, and B was its
-// raft's term, on its disk. Since then it takes no grant of an older term ([Holder.Granted]).
+// After a leader crash, logouts would wait for V + D although the leader held only its own short
+// lease. To avoid this, each voter in M also reports the last older term in which it responded, and
+// the leader that queried it in that term. It reports them only if that happened under C and in its
+// current process. Suppose that all voters in M report a leader. Let B be the highest reported term
+// and F its leader. Then F holds no lease that another leader L" granted in any term T" before T.
 //
-// T" = B: a term has one leader.
+// Case T" < B. F sent queries as the leader of B, so it had already given up its leases, and B was
+// its raft term on disk. Since then it has accepted no grant from an older term
+// ([Holder.AddGrant]).
 //
-// T" > B: a majority M" of a configuration C" answered T" before L" granted. If C" is C or next to it, a
-// voter of both would name T" or a later term, or know none. If it is further away, C was written
-// by L" or later, in a term of T" or later. But the voter that named B had applied C
-// when it answered for B, and a log has no entry of a term after raft's own.
+// Case T" = B. A term has only one leader.
 //
-// What F gave itself in any older term ends, by the argument before, Own after x.
+// Case T" > B. A quorum M" of a configuration C" responded in T" before L" granted the lease. If C"
+// is C or adjacent to it, a voter in both quorums would report T", a later term or no leader. If C"
+// is further away, C was written by L" or a later leader, in term T" or later. But the voter that
+// reported B had applied C when it responded in B, and a log never has an entry from a term after
+// raft's current term.
 //
-// What is not assumed: anything about election timeouts, heartbeats, votes after
-// a restart, delay of messages, or wall clocks. What remains: a machine whose clock
-// itself is stopped, as by a hypervisor, serves after it wakes for what its
-// clock says is left of D. And the steps of raft.RecoverCluster
-// are outside of the argument: every member must have been stopped for Wait.
+// By the argument of the previous section, any lease that F granted itself in an older term ends
+// LeaderLease after x.
+//
+// # Assumptions
+//
+// The proofs assume nothing about election timeouts, heartbeats, votes after a restart, message
+// delays or wall clocks. Two limits remain. If a machine's clock is stopped, for example by a
+// hypervisor, the member serves reads after it resumes for the remainder of D on its clock. The
+// proofs also do not cover raft.RecoverCluster, before which every member must have been stopped
+// for Wait.
 package lease

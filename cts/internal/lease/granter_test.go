@@ -10,9 +10,9 @@ import (
 // voters a, b, c and the non-voter d, configuration 7.
 func leader() *Granter {
 	g := NewGranter(timing(), "a")
-	g.Configured(Configuration{Index: 7, Committed: true, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
-	g.Elected(5, 10*time.Second)
-	g.Ready(5)
+	g.SetConfiguration(Configuration{Index: 7, Committed: true, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
+	g.BecomeLeader(5, 10*time.Second)
+	g.MarkReady(5)
 	return g
 }
 
@@ -20,7 +20,7 @@ func leader() *Granter {
 func confirmed() *Granter {
 	g := leader()
 	for _, v := range []string{"a", "b"} {
-		g.Answered(v, 10*time.Second, 10*time.Second+ms, Answer{Term: 5, Config: 7})
+		g.RecordTermResponse(v, 10*time.Second, 10*time.Second+ms, TermResponse{Term: 5, Config: 7})
 	}
 	return g
 }
@@ -34,40 +34,40 @@ func TestGrantOnlyWhen(t *testing.T) {
 		refuse error
 	}{
 		"all is well":            {confirmed, "b", at, nil},
-		"itself":                 {confirmed, "a", at, ErrLeader},
+		"itself":                 {confirmed, "a", at, ErrRequesterIsLeader},
 		"a non-voter":            {confirmed, "d", at, nil},
 		"a stranger":             {confirmed, "x", at, ErrNotMember},
 		"nobody has confirmed":   {leader, "b", at, ErrUnverified},
-		"just fresh enough":      {confirmed, "b", 10*time.Second + timing().Verify() - 1, nil},
-		"confirmed too long ago": {confirmed, "b", 10*time.Second + timing().Verify(), ErrUnverified},
+		"just fresh enough":      {confirmed, "b", 10*time.Second + timing().MaxConfirmationAge() - 1, nil},
+		"confirmed too long ago": {confirmed, "b", 10*time.Second + timing().MaxConfirmationAge(), ErrUnverified},
 		"a minority has confirmed": {func() *Granter {
 			g := leader()
-			g.Answered("a", 10*time.Second, at, Answer{Term: 5, Config: 7})
-			g.Answered("b", 10*time.Second, at, Answer{Term: 6, Config: 7})
-			g.Answered("c", 10*time.Second, at, Answer{Term: 4, Config: 7})
-			g.Answered("d", 10*time.Second, at, Answer{Term: 5, Config: 7})
+			g.RecordTermResponse("a", 10*time.Second, at, TermResponse{Term: 5, Config: 7})
+			g.RecordTermResponse("b", 10*time.Second, at, TermResponse{Term: 6, Config: 7})
+			g.RecordTermResponse("c", 10*time.Second, at, TermResponse{Term: 4, Config: 7})
+			g.RecordTermResponse("d", 10*time.Second, at, TermResponse{Term: 5, Config: 7})
 			return g
 		}, "b", at, ErrUnverified},
 		"a majority of the voters before, not of those now": {func() *Granter {
 			g := confirmed()
-			g.Configured(Configuration{Index: 8, Committed: true, Voters: []string{"a", "b", "c", "d"}})
+			g.SetConfiguration(Configuration{Index: 8, Committed: true, Voters: []string{"a", "b", "c", "d"}})
 			return g
 		}, "b", at, ErrUnverified},
 		"never in office": {func() *Granter { return NewGranter(timing(), "a") }, "b", at, ErrNotLeader},
-		"office lost":     {func() *Granter { g := confirmed(); g.Lost(); return g }, "b", at, ErrNotLeader},
+		"office lost":     {func() *Granter { g := confirmed(); g.StepDown(); return g }, "b", at, ErrNotLeader},
 		"another office": {func() *Granter {
 			g := confirmed()
-			g.Elected(6, at)
-			g.Ready(5)
+			g.BecomeLeader(6, at)
+			g.MarkReady(5)
 			return g
 		}, "b", at, ErrNotReady},
 		"a change under way": {func() *Granter {
 			g := confirmed()
-			g.Configured(Configuration{Index: 7, Voters: []string{"a", "b", "c", "d"}})
+			g.SetConfiguration(Configuration{Index: 7, Voters: []string{"a", "b", "c", "d"}})
 			return g
-		}, "b", at, ErrChanging},
+		}, "b", at, ErrConfigChanging},
 		"being removed": {func() *Granter { g := confirmed(); g.Evict("d"); return g }, "d", at, ErrEvicted},
-		"kept":          {func() *Granter { g := confirmed(); g.Evict("d"); g.Keep("d"); return g }, "d", at, nil},
+		"kept":          {func() *Granter { g := confirmed(); g.Evict("d"); g.CancelEviction("d"); return g }, "d", at, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := c.g()
@@ -75,7 +75,7 @@ func TestGrantOnlyWhen(t *testing.T) {
 			if !errors.Is(err, c.refuse) {
 				t.Fatalf("got %v, want %v", err, c.refuse)
 			}
-			if err == nil && got != (Grant{Term: 5, Need: 40}) {
+			if err == nil && got != (Grant{Term: 5, MinIndex: 40}) {
 				t.Errorf("granted %+v", got)
 			}
 		})
@@ -88,7 +88,7 @@ func TestGrantNeedsWhatHoldersWaitFor(t *testing.T) {
 		t.Fatal("no holders in office")
 	}
 	got, err := g.Grant("b", "1", 10*time.Second, 40)
-	if err != nil || got.Need != 50 {
+	if err != nil || got.MinIndex != 50 {
 		t.Fatalf("granted %+v, %v", got, err)
 	}
 }
@@ -96,39 +96,39 @@ func TestGrantNeedsWhatHoldersWaitFor(t *testing.T) {
 func TestHoldersAfterAnElection(t *testing.T) {
 	const at = 10*time.Second + 5*ms
 	wait := timing().Wait()
-	quiet := func(d time.Duration) Answer { return Answer{Term: 5, Config: 7, Quiet: d} }
+	quiet := func(d time.Duration) TermResponse { return TermResponse{Term: 5, Config: 7, Quiet: d} }
 	for name, c := range map[string]struct {
 		do   func(g *Granter)
 		want time.Duration
 	}{
 		"nobody has answered":  {func(*Granter) {}, 10*time.Second + wait},
-		"a minority was quiet": {func(g *Granter) { g.Answered("b", at, at, quiet(time.Hour)) }, 10*time.Second + wait},
+		"a minority was quiet": {func(g *Granter) { g.RecordTermResponse("b", at, at, quiet(time.Hour)) }, 10*time.Second + wait},
 		"a majority was quiet": {func(g *Granter) {
-			g.Answered("b", at, at, quiet(time.Second))
-			g.Answered("c", at, at, quiet(time.Hour))
-		}, at - quicker(time.Second) + wait},
+			g.RecordTermResponse("b", at, at, quiet(time.Second))
+			g.RecordTermResponse("c", at, at, quiet(time.Hour))
+		}, at - subtractDrift(time.Second) + wait},
 		"the quickest of two answers": {func(g *Granter) {
-			g.Answered("c", at, at, quiet(time.Hour))
-			g.Answered("b", at, at, quiet(time.Second))
-			g.Answered("b", at, at+70*ms, quiet(time.Second))
-		}, at - quicker(time.Second) + wait},
+			g.RecordTermResponse("c", at, at, quiet(time.Hour))
+			g.RecordTermResponse("b", at, at, quiet(time.Second))
+			g.RecordTermResponse("b", at, at+70*ms, quiet(time.Second))
+		}, at - subtractDrift(time.Second) + wait},
 		"not of this configuration": {func(g *Granter) {
-			g.Answered("b", at, at, quiet(time.Hour))
-			g.Answered("c", at, at, Answer{Term: 5, Config: 6, Quiet: time.Hour})
+			g.RecordTermResponse("b", at, at, quiet(time.Hour))
+			g.RecordTermResponse("c", at, at, TermResponse{Term: 5, Config: 6, Quiet: time.Hour})
 		}, 10*time.Second + wait},
 		"answers of two configurations": {func(g *Granter) {
-			g.Answered("b", at, at, quiet(time.Hour))
-			g.Configured(Configuration{Index: 9, Committed: true, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
-			g.Answered("c", at, at, Answer{Term: 5, Config: 9, Quiet: time.Hour})
+			g.RecordTermResponse("b", at, at, quiet(time.Hour))
+			g.SetConfiguration(Configuration{Index: 9, Committed: true, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
+			g.RecordTermResponse("c", at, at, TermResponse{Term: 5, Config: 9, Quiet: time.Hour})
 		}, 10*time.Second + wait},
 		"a change under way": {func(g *Granter) {
-			g.Configured(Configuration{Index: 7, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
-			g.Answered("b", at, at, quiet(time.Hour))
-			g.Answered("c", at, at, quiet(time.Hour))
+			g.SetConfiguration(Configuration{Index: 7, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
+			g.RecordTermResponse("b", at, at, quiet(time.Hour))
+			g.RecordTermResponse("c", at, at, quiet(time.Hour))
 		}, 10*time.Second + wait},
 		"a majority was quiet just now": {func(g *Granter) {
-			g.Answered("b", at, at, quiet(0))
-			g.Answered("c", at, at, quiet(0))
+			g.RecordTermResponse("b", at, at, quiet(0))
+			g.RecordTermResponse("c", at, at, quiet(0))
 		}, 10*time.Second + wait},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -139,7 +139,7 @@ func TestHoldersAfterAnElection(t *testing.T) {
 				t.Fatalf("holders %v, %v", got, ok)
 			}
 			for i, m := range []string{"b", "c", "d"} {
-				if got[i] != (Possible{m, c.want}) {
+				if got[i] != (PossibleHolder{m, c.want}) {
 					t.Errorf("holder %v, want %s until %v", got[i], m, c.want)
 				}
 			}
@@ -153,24 +153,24 @@ func TestHoldersAfterAnElection(t *testing.T) {
 // What members may hold that led before: no more than they gave themselves.
 func TestFormerLeaders(t *testing.T) {
 	const at = 10*time.Second + 5*ms
-	wait, own := at+timing().Wait(), at-quicker(50*ms)+slower(timing().Own)
-	said := func(before uint64, led string) Answer {
-		return Answer{Term: 5, Config: 7, Quiet: 50 * ms, Before: before, Led: led}
+	wait, own := at+timing().Wait(), at-subtractDrift(50*ms)+addDrift(timing().LeaderLease)
+	said := func(before uint64, led string) TermResponse {
+		return TermResponse{Term: 5, Config: 7, Quiet: 50 * ms, Before: before, Led: led}
 	}
 	for name, c := range map[string]struct {
-		b, c Answer
+		b, c TermResponse
 		want map[string]time.Duration
 	}{
 		"all name one":            {said(4, "c"), said(4, "c"), map[string]time.Duration{"c": own}},
 		"the last one counts":     {said(4, "d"), said(3, "c"), map[string]time.Duration{"d": own}},
 		"one does not know":       {said(4, "c"), said(4, ""), nil},
-		"another configuration":   {said(4, "c"), Answer{Term: 5, Config: 6, Quiet: 50 * ms, Before: 4, Led: "c"}, nil},
-		"an answer for this term": {said(4, "c"), Answer{Term: 4, Config: 7, Quiet: 50 * ms, Before: 3, Led: "c"}, nil},
+		"another configuration":   {said(4, "c"), TermResponse{Term: 5, Config: 6, Quiet: 50 * ms, Before: 4, Led: "c"}, nil},
+		"an answer for this term": {said(4, "c"), TermResponse{Term: 4, Config: 7, Quiet: 50 * ms, Before: 3, Led: "c"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := leader()
-			g.Answered("b", at, at, c.b)
-			g.Answered("c", at, at, c.c)
+			g.RecordTermResponse("b", at, at, c.b)
+			g.RecordTermResponse("c", at, at, c.c)
 			held, _ := g.Holders(at, 5, 1)
 			if len(held) != 3 {
 				t.Fatalf("holders %v", held)
@@ -180,8 +180,8 @@ func TestFormerLeaders(t *testing.T) {
 				if led && h.Until != want || !led && (h.Until <= own || h.Until > wait) {
 					t.Errorf("%s may hold a lease until %v, want %v", h.Member, h.Until, want)
 				}
-				if early := (Possible{h.Member, at}); g.Until(early) != at || g.Until(Possible{h.Member, time.Hour}) != h.Until {
-					t.Errorf("%s as known by now: %v, %v", h.Member, g.Until(early), g.Until(Possible{h.Member, time.Hour}))
+				if early := (PossibleHolder{h.Member, at}); g.CurrentExpiry(early) != at || g.CurrentExpiry(PossibleHolder{h.Member, time.Hour}) != h.Until {
+					t.Errorf("%s as known by now: %v, %v", h.Member, g.CurrentExpiry(early), g.CurrentExpiry(PossibleHolder{h.Member, time.Hour}))
 				}
 				if led && g.Evict(h.Member) != want {
 					t.Errorf("%s may be removed at %v, want %v", h.Member, g.Evict(h.Member), want)
@@ -193,18 +193,18 @@ func TestFormerLeaders(t *testing.T) {
 
 // What a leader gives itself counts from when a majority confirmed its term.
 func TestOwnLease(t *testing.T) {
-	if since, g, err := confirmed().Own(40); err != nil || since != 10*time.Second || g != (Grant{Term: 5, Need: 40}) {
+	if since, g, err := confirmed().GrantSelf(40); err != nil || since != 10*time.Second || g != (Grant{Term: 5, MinIndex: 40}) {
 		t.Errorf("since %v %+v, %v", since, g, err)
 	}
 	changing, outside := confirmed(), confirmed()
-	changing.Configured(Configuration{Index: 7, Voters: []string{"a", "b", "c", "d"}})
-	outside.Configured(Configuration{Index: 8, Committed: true, Voters: []string{"b", "c"}})
+	changing.SetConfiguration(Configuration{Index: 7, Voters: []string{"a", "b", "c", "d"}})
+	outside.SetConfiguration(Configuration{Index: 8, Committed: true, Voters: []string{"b", "c"}})
 	elected := NewGranter(timing(), "a")
-	elected.Elected(5, 0)
+	elected.BecomeLeader(5, 0)
 	for want, g := range map[error]*Granter{
-		ErrNotLeader: NewGranter(timing(), "a"), ErrNotReady: elected, ErrUnverified: leader(), ErrChanging: changing, ErrNotMember: outside,
+		ErrNotLeader: NewGranter(timing(), "a"), ErrNotReady: elected, ErrUnverified: leader(), ErrConfigChanging: changing, ErrNotMember: outside,
 	} {
-		if _, _, err := g.Own(40); !errors.Is(err, want) {
+		if _, _, err := g.GrantSelf(40); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)
 		}
 	}
@@ -216,7 +216,7 @@ func settled(t *testing.T) (*Granter, time.Duration) {
 	g := confirmed()
 	at := 10*time.Second + timing().Wait()
 	for _, v := range []string{"a", "b"} {
-		g.Answered(v, at, at, Answer{Term: 5, Config: 7})
+		g.RecordTermResponse(v, at, at, TermResponse{Term: 5, Config: 7})
 	}
 	if h, ok := g.Holders(at, 5, 1); !ok || len(h) != 0 {
 		t.Fatalf("holders %v, %v", h, ok)
@@ -235,14 +235,14 @@ func TestHoldersAreThoseGranted(t *testing.T) {
 	g, at := settled(t)
 	grant(t, g, "b", at)
 	grant(t, g, "b", at+100*ms)
-	want := Possible{"b", at + 100*ms + timing().Bound()}
+	want := PossibleHolder{"b", at + 100*ms + timing().LeaseWithDrift()}
 	if got, ok := g.Holders(at+200*ms, 5, 1); !ok || len(got) != 1 || got[0] != want {
 		t.Errorf("holders %v, %v, want %v", got, ok, want)
 	}
 	if got, ok := g.Holders(at+200*ms, 6, 1); ok {
 		t.Errorf("for an entry of a later term it names %v", got)
 	}
-	g.Lost()
+	g.StepDown()
 	if got, ok := g.Holders(at+200*ms, 5, 1); ok {
 		t.Errorf("out of office it names %v", got)
 	}
@@ -255,7 +255,7 @@ func TestEvict(t *testing.T) {
 	}
 	g, at := settled(t)
 	grant(t, g, "d", at)
-	if got, want := g.Evict("d"), at+timing().Bound(); got != want {
+	if got, want := g.Evict("d"), at+timing().LeaseWithDrift(); got != want {
 		t.Errorf("its own grant: until %v, want %v", got, want)
 	}
 }
@@ -263,7 +263,7 @@ func TestEvict(t *testing.T) {
 // Nothing waits for a member that has given its leases up, until it gets another.
 func TestParted(t *testing.T) {
 	const at = 10 * time.Second
-	parted := func(g *Granter, run string, term uint64) bool { return g.Parted("b", run, at, term) }
+	parted := func(g *Granter, run string, term uint64) bool { return g.Release("b", run, at, term) }
 	holders := func(g *Granter) (names string) {
 		held, _ := g.Holders(at, g.term, 1)
 		for _, p := range held {
@@ -279,7 +279,7 @@ func TestParted(t *testing.T) {
 	if !parted(g, "1", 5) || holders(g) != "cd" {
 		t.Errorf("a word of its term does not count: %s", holders(g))
 	}
-	if _, err := g.Grant("b", "1", at, 40); !errors.Is(err, ErrParted) || holders(g) != "cd" {
+	if _, err := g.Grant("b", "1", at, 40); !errors.Is(err, ErrReleased) || holders(g) != "cd" {
 		t.Errorf("a question that is later than that word: %v, %s", err, holders(g))
 	}
 	if _, err := g.Grant("b", "2", at, 40); err != nil {
@@ -294,11 +294,11 @@ func TestParted(t *testing.T) {
 	if until := g.Evict("b"); until != at {
 		t.Errorf("it may be removed at %v, want %v", until, at)
 	}
-	g.Lost()
+	g.StepDown()
 	if parted(g, "2", 5) {
 		t.Error("a word to a member that does not lead counts")
 	}
-	g.Elected(7, at)
+	g.BecomeLeader(7, at)
 	if holders(g) != "bcd" {
 		t.Errorf("in the next office only %s may hold leases", holders(g))
 	}
@@ -308,12 +308,12 @@ func TestRemovedWithoutEvict(t *testing.T) {
 	three := Configuration{Index: 8, Committed: true, Voters: []string{"a", "b", "c"}}
 	g, at := settled(t)
 	grant(t, g, "d", at)
-	g.Configured(three)
+	g.SetConfiguration(three)
 	if got, _ := g.Holders(at, 5, 1); len(got) != 1 || got[0].Member != "d" {
 		t.Errorf("holders %v, want d", got)
 	}
 	g = confirmed()
-	g.Configured(three)
+	g.SetConfiguration(three)
 	if got, _ := g.Holders(10*time.Second, 5, 1); len(got) != 3 {
 		t.Errorf("holders %v, want b, c, d", got)
 	}
@@ -324,17 +324,17 @@ func TestFreeze(t *testing.T) {
 	expire := func(t *testing.T, g *Granter, m string, at time.Duration) time.Duration {
 		t.Helper()
 		for _, v := range []string{"a", "b"} {
-			g.Answered(v, at, at, Answer{Term: 5, Config: 7})
+			g.RecordTermResponse(v, at, at, TermResponse{Term: 5, Config: 7})
 		}
 		grant(t, g, m, at)
-		p := Possible{m, at + timing().Bound()}
-		g.Expired(p, p.Until)
-		g.Expired(p, p.Until) // a second logout that waited for the same lease
+		p := PossibleHolder{m, at + timing().LeaseWithDrift()}
+		g.RecordExpiry(p, p.Until)
+		g.RecordExpiry(p, p.Until) // a second logout that waited for the same lease
 		return p.Until
 	}
 	try := func(g *Granter, m string, at time.Duration) error {
 		for _, v := range []string{"a", "b"} {
-			g.Answered(v, at, at, Answer{Term: 5, Config: 7})
+			g.RecordTermResponse(v, at, at, TermResponse{Term: 5, Config: 7})
 		}
 		_, err := g.Grant(m, "1", at, 40)
 		return err

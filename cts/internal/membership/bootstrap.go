@@ -22,34 +22,34 @@ import (
 
 const (
 	voteVersion = 1
-	// interval is how often a member without a cluster looks for one, and a leader at
-	// who is alive.
-	interval = 200 * time.Millisecond
-	// voteTimeout bounds the wait for one vote.
+	// reconcileInterval is how often a member without a cluster tries to bootstrap one, and how
+	// often the leader checks for membership changes.
+	reconcileInterval = 200 * time.Millisecond
+	// voteTimeout limits the wait for one member's bootstrap vote.
 	voteTimeout = time.Second
 )
 
-// voteJSON is the content of a vote's file. It is there from the first vote
-// until this member is in a cluster, and at the one that founds a cluster until
-// enough others have joined.
+// voteJSON is the format of the bootstrap vote file. The file exists from a member's first vote
+// until it is in a cluster. On the bootstrapping member, it remains until the expected voters have
+// joined.
 type voteJSON struct {
 	Version int
 	roster.Promise
 }
 
-// vote says who may found a cluster, as far as this member is asked.
-type vote struct {
+// bootstrapVote is this member's persistent vote for the candidate that may bootstrap the cluster.
+type bootstrapVote struct {
 	path string
 
-	mu      sync.Mutex // also held from winning until there is a cluster
+	mu      sync.Mutex // guards promise, and is also held from winning the vote until the cluster exists
 	promise roster.Promise
 }
 
-// Recover reads the vote that an earlier process gave. A *disk.DamagedError says that it is not
-// what was written.
-func (c *Cluster) Recover() error {
+// LoadBootstrapVote loads the vote that an earlier process saved, if any. It returns a
+// *disk.DamagedError if the file is unreadable or corrupt.
+func (c *Cluster) LoadBootstrapVote() error {
 	path := c.vote.path
-	data, err := os.ReadFile(path) //nolint:gosec // a file of our own folder
+	data, err := os.ReadFile(path) //nolint:gosec // the path is inside our own data directory
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -67,9 +67,10 @@ func (c *Cluster) Recover() error {
 	return nil
 }
 
-// give decides on a request and keeps the promise. mu is held.
-func (v *vote) give(self roster.Newcomer, r roster.Request) error {
-	next, err := v.promise.Give(self, r)
+// cast votes for the requesting candidate if the rules allow it, and saves the vote to disk before
+// it returns. The caller must hold v.mu.
+func (v *bootstrapVote) cast(self roster.BootstrapMember, req roster.VoteRequest) error {
+	next, err := v.promise.Vote(self, req)
 	if err != nil || next == v.promise {
 		return err
 	}
@@ -84,8 +85,8 @@ func (v *vote) give(self roster.Newcomer, r roster.Request) error {
 	return nil
 }
 
-// forget drops the promise: it is of no meaning any more.
-func (v *vote) forget() error {
+// clear discards the bootstrap vote and deletes its file, once the cluster no longer needs it.
+func (v *bootstrapVote) clear() error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.promise = roster.Promise{}
@@ -95,19 +96,19 @@ func (v *vote) forget() error {
 	return nil
 }
 
-func (c *Cluster) newcomer() roster.Newcomer {
-	return roster.Newcomer{Store: c.o.Calls.Self, Expect: c.o.Expect, InCluster: c.o.Raft.InCluster()}
+func (c *Cluster) bootstrapSelf() roster.BootstrapMember {
+	return roster.BootstrapMember{Store: c.opts.RPC.Self, Expect: c.opts.Expect, InCluster: c.opts.Raft.InCluster()}
 }
 
-// answerVote answers a candidate.
-func (c *Cluster) answerVote(r record.Promise) (record.Message, error) {
-	expect := int(min(r.Expect, 1<<20)) //nolint:gosec // bounded
+// handleVoteRequest handles a bootstrap candidate's request for this member's vote.
+func (c *Cluster) handleVoteRequest(req record.Promise) (record.Message, error) {
+	expect := int(min(req.Expect, 1<<20)) //nolint:gosec // the value is clamped to 1<<20
 	v := &c.vote
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	err := v.give(c.newcomer(), roster.Request{Candidate: r.Candidate, Expect: expect, Have: r.Have})
-	if held, ok := errors.AsType[*roster.HeldError](err); ok {
-		return nil, record.Refused(held.Error())
+	err := v.cast(c.bootstrapSelf(), roster.VoteRequest{Candidate: req.Candidate, Expect: expect, Votes: req.Have})
+	if denied, ok := errors.AsType[*roster.VoteDeniedError](err); ok {
+		return nil, record.Refused(denied.Error())
 	}
 	if err != nil {
 		return nil, err
@@ -115,122 +116,124 @@ func (c *Cluster) answerVote(r record.Promise) (record.Message, error) {
 	return record.Ack{}, nil
 }
 
-// found looks for a cluster, or founds one with others, until this member is in
-// one.
-func (c *Cluster) found() {
-	tick := time.NewTicker(c.o.Calls.Slow(interval))
+// bootstrapLoop repeatedly tries to bootstrap a cluster, until this member has created one or has
+// been added to one. It logs why it is waiting whenever the reason changes.
+func (c *Cluster) bootstrapLoop() {
+	tick := time.NewTicker(c.opts.RPC.Scale(reconcileInterval))
 	defer tick.Stop()
-	said := ""
-	for !c.o.Raft.InCluster() {
-		if why := c.tryToFound(); why != said {
-			said = why
-			if why != "" {
-				c.o.Log.Info("not in a cluster yet", "why", why)
+	lastReason := ""
+	for !c.opts.Raft.InCluster() {
+		if reason := c.tryBootstrap(); reason != lastReason {
+			lastReason = reason
+			if reason != "" {
+				c.opts.Log.Info("not in a cluster yet", "why", reason)
 			}
 		}
 		select {
-		case <-c.o.Calls.Life.Done():
+		case <-c.opts.RPC.Ctx.Done():
 			return
 		case <-tick.C:
 		}
 	}
 }
 
-// tryToFound founds a cluster if it may. Else it says why not.
-func (c *Cluster) tryToFound() string {
-	var alive []roster.Newcomer
-	for _, p := range c.o.Calls.Peers() {
-		alive = append(alive, roster.Newcomer{Store: p.Store, Expect: p.Expect, InCluster: p.Cluster != [16]byte{}})
+// tryBootstrap collects bootstrap votes if this member is the candidate, and creates the cluster if
+// it wins. It returns "" on success, and otherwise the reason for the log.
+func (c *Cluster) tryBootstrap() string {
+	var alive []roster.BootstrapMember
+	for _, p := range c.opts.RPC.Peers() {
+		alive = append(alive, roster.BootstrapMember{Store: p.Store, Expect: p.Expect, InCluster: p.Cluster != [16]byte{}})
 	}
-	self := c.newcomer()
-	ballot, err := roster.Bootstrap(self, c.o.Join, alive)
+	self := c.bootstrapSelf()
+	ballot, err := roster.PlanBootstrap(self, c.opts.Join, alive)
 	if err != nil {
 		return err.Error()
 	}
-	have := []string{c.o.Calls.Self}
-	request := roster.Request{Candidate: c.o.Calls.Self, Expect: c.o.Expect, Have: have}
+	votes := []string{c.opts.RPC.Self}
+	request := roster.VoteRequest{Candidate: c.opts.RPC.Self, Expect: c.opts.Expect, Votes: votes}
 	c.vote.mu.Lock()
-	err = c.vote.give(self, request)
+	err = c.vote.cast(self, request)
 	c.vote.mu.Unlock()
 	if err != nil {
 		return err.Error()
 	}
-	why := ""
-	for _, id := range slices.DeleteFunc(ballot.Ask, func(id string) bool { return id == c.o.Calls.Self }) {
-		r := record.Promise{Candidate: c.o.Calls.Self, Expect: uint64(c.o.Expect), Have: have} //nolint:gosec // positive
-		if _, err := c.o.Calls.Ask(c.o.Calls.Life, id, r, c.o.Calls.Slow(voteTimeout)); err != nil {
-			why = fmt.Sprintf("member %s did not vote for the bootstrap: %v", id, err)
+	reason := ""
+	for _, id := range slices.DeleteFunc(ballot.Electors, func(id string) bool { return id == c.opts.RPC.Self }) {
+		req := record.Promise{Candidate: c.opts.RPC.Self, Expect: uint64(c.opts.Expect), Have: votes} //nolint:gosec // Expect is never negative
+		if _, err := c.opts.RPC.Request(c.opts.RPC.Ctx, id, req, c.opts.RPC.Scale(voteTimeout)); err != nil {
+			reason = fmt.Sprintf("member %s did not vote for the bootstrap: %v", id, err)
 			continue
 		}
-		have = append(have, id)
+		votes = append(votes, id)
 	}
-	won, err := c.bootstrap(have)
+	won, err := c.bootstrapIfElected(votes)
 	if err != nil {
 		return err.Error()
 	}
-	if !won && why == "" {
-		why = "another member may bootstrap the cluster"
+	if !won && reason == "" {
+		reason = "another member may bootstrap the cluster"
 	}
 	if won {
-		c.o.Log.Info("bootstrapping a new cluster", "with", have)
+		c.opts.Log.Info("bootstrapping a new cluster", "with", votes)
 		return ""
 	}
-	return why
+	return reason
 }
 
-// bootstrap begins a cluster of this member alone if the promises of have let
-// it; the others are added through its log.
-func (c *Cluster) bootstrap(have []string) (won bool, err error) {
+// bootstrapIfElected creates a raft cluster with only this member if it has enough votes. The other
+// members are added later through configuration changes.
+func (c *Cluster) bootstrapIfElected(votes []string) (won bool, err error) {
 	v := &c.vote
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if !v.promise.Won(c.newcomer(), have) {
+	if !v.promise.HasWon(c.bootstrapSelf(), votes) {
 		return false, nil
 	}
-	c.forms()
-	return true, c.o.Raft.Found()
+	c.beginForming()
+	return true, c.opts.Raft.BootstrapSelf()
 }
 
-// formed lets a founded cluster be used once it has the voters that it was
-// founded for: before, one loss could lose what was acknowledged.
-func (c *Cluster) formed(applied raft.Configuration) {
+// finishForming makes a newly bootstrapped cluster available once it has its expected number of
+// voters. Before that, a single failure could lose acknowledged writes.
+func (c *Cluster) finishForming(applied raft.Configuration) {
 	if !c.forming.Load() {
 		return
 	}
 	voters := len(replication.Voters(applied))
-	if voters < votersFor(c.o.Expect) {
+	if voters < votersFor(c.opts.Expect) {
 		return
 	}
-	if err := c.vote.forget(); err != nil {
-		c.o.Log.Warn("cannot remove the bootstrap vote file", "err", err)
+	if err := c.vote.clear(); err != nil {
+		c.opts.Log.Warn("cannot remove the bootstrap vote file", "err", err)
 		return
 	}
 	c.forming.Store(false)
-	c.o.Gate.Set(coherence.Forming, "")
-	c.open()
-	c.o.Log.Info("cluster formed", "voters", voters)
+	c.opts.Gate.Set(coherence.Forming, "")
+	c.startGrantingLeases()
+	c.opts.Log.Info("cluster formed", "voters", voters)
 }
 
-// votersFor is how many of so many members vote.
+// votersFor returns the number of voters in a cluster with the given number of members.
 func votersFor(members int) int {
 	if members <= 2 {
 		return members
 	}
-	return min(members-1+members%2, roster.DefaultPolicy().Voters)
+	return min(members-1+members%2, roster.DefaultPolicy().MaxVoters)
 }
 
-// Resume goes on with a founding, or a restore, that a restart has interrupted. raft must
-// have been started.
-func (c *Cluster) Resume() error {
-	if c.o.Raft.InCluster() && c.vote.promise.To == c.o.Calls.Self {
-		c.forms()
+// RestoreStartupState keeps the store unavailable if a restart interrupted the cluster's bootstrap
+// or a restore from backup. It also refreshes the members' protocol versions. Raft must already be
+// started.
+func (c *Cluster) RestoreStartupState() error {
+	if c.opts.Raft.InCluster() && c.vote.promise.To == c.opts.RPC.Self {
+		c.beginForming()
 	}
 	c.refreshProtocols()
 	return c.checkRestore()
 }
 
-// forms keeps the store from answering until enough members have joined.
-func (c *Cluster) forms() {
+// beginForming makes the store unavailable until the expected members have joined the new cluster.
+func (c *Cluster) beginForming() {
 	c.forming.Store(true)
-	c.o.Gate.Set(coherence.Forming, fmt.Sprintf("the cluster is waiting for %d members", c.o.Expect))
+	c.opts.Gate.Set(coherence.Forming, fmt.Sprintf("the cluster is waiting for %d members", c.opts.Expect))
 }

@@ -17,7 +17,7 @@ func TestDamagedPromiseIsRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		var damaged *disk.DamagedError
-		if err := membership.New(membership.Options{Vote: path}).Recover(); !errors.As(err, &damaged) {
+		if err := membership.New(membership.Options{VoteFile: path}).LoadBootstrapVote(); !errors.As(err, &damaged) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -1,6 +1,6 @@
-// Package membership is who belongs to the cluster, and who leads it: how one is founded,
-// who is taken in, gets a vote and is removed, who replaces a leader that is lost or leaves,
-// and what a new leader does first. Package roster has the rules.
+// Package membership manages the members and the leader of the raft cluster: bootstrap, adding,
+// promoting and removing members, leader failover, leadership transfer, and the initialization of a
+// new leader. Package roster has the rules.
 package membership
 
 import (
@@ -19,91 +19,97 @@ import (
 	"sojourn/cts/record"
 )
 
-// Options of a Cluster.
+// Options holds the dependencies and settings of a Cluster.
 type Options struct {
 	Raft   *replication.Node
-	Calls  *replication.Endpoint
+	RPC    *replication.Endpoint
 	State  *state.Machine
 	Gate   *coherence.Gate
 	Writes Writes
 	Leases *coherence.Leases
 	Log    *slog.Logger
-	// Clock is that of the leases.
+	// Clock is the clock that measures read leases.
 	Clock func() time.Duration
-	// Name is what the operator calls this member.
+	// Name is the display name that the operator gave this member.
 	Name string
-	// Disk is how full its disk is.
-	Disk func() disk.Level
-	// Join and Expect say with whom a cluster is founded, as in cts.Config.
+	// DiskLevel returns how full this member's disk is.
+	DiskLevel func() disk.Level
+	// Join and Expect control how the cluster is bootstrapped, as described in cts.Config.
 	Join   bool
 	Expect int
-	// Vote is where the vote lies that this member gives while one is founded.
-	Vote string
+	// VoteFile is the path of the file that stores this member's bootstrap vote.
+	VoteFile string
 }
 
-// Writes are how a member writes, and how it begins and ends to do so as the leader.
+// Writes is the store's write path, with the controls that start and stop it when leadership
+// changes.
 type Writes interface {
 	coherence.Writes
-	// Force carries a command out in a term, whatever keeps the store from answering.
+	// ForceCommit commits a command in the given raft term, even if the store is otherwise
+	// unavailable.
 	Force(ctx context.Context, term uint64, c record.Command) (record.Done, error)
-	// Lead has this member write in a term, and those who wait for that go on; 0 ends it.
+	// SetLeaderTerm makes this member accept writes as the leader of term, and wakes the writes
+	// that wait for a leader. Term 0 stops it.
 	Lead(term uint64)
-	// Suspend keeps new writes away from this member until Resume. What it returns is
-	// closed when those that had begun here have ended.
+	// SuspendWrites stops this member from starting new writes until they are resumed. The returned
+	// channel is closed when the running writes have finished.
 	Suspend() <-chan struct{}
 	Resume()
 }
 
-// Cluster is this member's part in the cluster.
+// Cluster manages this member's role in the raft cluster.
 type Cluster struct {
-	o      Options
+	opts   Options
 	policy roster.Policy
-	vote   vote
-	// forming: this member has founded a cluster, and not enough others have joined yet.
+	vote   bootstrapVote
+	// forming is true while a cluster that this member bootstrapped waits for its expected voters.
 	forming atomic.Bool
-	// id is the cluster's, nil until it is known; named is sent to when it may have
-	// become so.
-	id    atomic.Pointer[[16]byte]
-	named chan struct{}
-	since atomic.Int64  // when this member was elected, by the clock
-	stood atomic.Uint64 // the last term whose leader this member asked to replace
+	// id is the cluster ID, or nil until it is known. idChanged receives a signal when the stored
+	// ID may have changed.
+	id             atomic.Pointer[[16]byte]
+	idChanged      chan struct{}
+	electedAt      atomic.Int64  // when this member became the leader, on Options.Clock
+	challengedTerm atomic.Uint64 // the last term whose leader this member tried to replace with an early election
 
-	handing sync.Mutex // held while leadership is handed over
-	// changing is held while the configuration is changed; evicting is the member
-	// whose lease is being waited out.
-	changing sync.Mutex
+	transferMu sync.Mutex // held during a leadership transfer
+	// changeMu is held during a raft configuration change. It also guards evicting, the member
+	// whose read lease must expire before it is removed.
+	changeMu sync.Mutex
 	evicting string
 }
 
-// New returns a Cluster. Recover and Resume come before Run.
-func New(o Options) *Cluster {
-	return &Cluster{o: o, policy: roster.DefaultPolicy(), vote: vote{path: o.Vote}, named: make(chan struct{}, 1)}
+// New returns a Cluster. Call LoadBootstrapVote and RestoreStartupState before Run.
+func New(opts Options) *Cluster {
+	return &Cluster{opts: opts, policy: roster.DefaultPolicy(), vote: bootstrapVote{path: opts.VoteFile}, idChanged: make(chan struct{}, 1)}
 }
 
-// FoundsAlone reports whether an empty folder begins a cluster without asking.
-func (c *Cluster) FoundsAlone() bool { return !c.o.Join && c.o.Expect <= 1 }
+// BootstrapsAlone reports whether a member with an empty data directory creates a one-member
+// cluster at once, without a bootstrap vote.
+func (c *Cluster) BootstrapsAlone() bool { return !c.opts.Join && c.opts.Expect <= 1 }
 
-// Run takes this member's part until the store's life ends. raft must have been started.
+// Run runs the background loops for leadership, failover, bootstrap and membership changes until
+// the store shuts down. Raft must already be started.
 func (c *Cluster) Run() {
-	var all sync.WaitGroup
-	for _, run := range []func(){c.lead, c.replaceLost, c.name, c.found, c.reconcile} {
-		all.Go(run)
+	var wg sync.WaitGroup
+	for _, run := range []func(){c.leadershipLoop, c.failoverLoop, c.announceClusterIDLoop, c.bootstrapLoop, c.reconcileLoop} {
+		wg.Go(run)
 	}
-	all.Wait()
+	wg.Wait()
 }
 
-// Named is told when the cluster's id may have changed. It does not wait.
-func (c *Cluster) Named() { replication.Signal(c.named) }
+// NotifyClusterID signals that the stored cluster ID may have changed. It does not block.
+func (c *Cluster) NotifyClusterID() { replication.Signal(c.idChanged) }
 
-// Answer answers what other members ask about leaders and members.
-func (c *Cluster) Answer(ctx context.Context, request record.Message) (record.Message, error) {
+// HandleMembershipRequest handles bootstrap vote requests, status requests and failover surveys
+// from other members.
+func (c *Cluster) HandleMembershipRequest(ctx context.Context, request record.Message) (record.Message, error) {
 	switch r := request.(type) {
 	case record.Promise:
-		return c.answerVote(r)
+		return c.handleVoteRequest(r)
 	case record.Status:
-		return c.condition(), nil
+		return c.localStatus(), nil
 	case record.Lost:
-		return c.lost(ctx, r), nil
+		return c.handleSurvey(ctx, r), nil
 	default:
 		panic(fmt.Sprintf("membership: request of type %T", r))
 	}

@@ -9,54 +9,58 @@ import (
 	"sojourn/cts/record"
 )
 
-// Whoever leads decides whether there is room for a write: so the lead goes to a member whose
-// disk has some.
+// The leader's free disk space decides whether a write is accepted, so leadership moves to a member
+// that has space.
 
-// Relieve passes leadership on to a member with more room, if this one leads, is low on disk
-// and there is one.
-func (c *Cluster) Relieve(ctx context.Context) {
-	level := c.o.Disk()
-	if level == disk.Plenty || !c.o.Raft.Leads() {
+// TransferIfLowOnDisk transfers leadership if this member is the leader and is low on disk space,
+// and an eligible member has more.
+func (c *Cluster) TransferIfLowOnDisk(ctx context.Context) {
+	level := c.opts.DiskLevel()
+	if level == disk.Plenty || !c.opts.Raft.IsLeader() {
 		return
 	}
-	c.handing.Lock()
-	defer c.handing.Unlock()
-	if successors := c.successors(level - 1); len(successors) > 0 && c.o.Raft.Leads() {
-		c.o.Log.Warn("transferring leadership because this member is low on disk space", "level", level.String())
-		c.handOver(ctx, successors)
+	c.transferMu.Lock()
+	defer c.transferMu.Unlock()
+	if successors := c.eligibleSuccessors(level - 1); len(successors) > 0 && c.opts.Raft.IsLeader() {
+		c.opts.Log.Warn("transferring leadership because this member is low on disk space", "level", level.String())
+		c.transferTo(ctx, successors)
 	}
 }
 
-// Relieved reports whether another member will lead soon, since it has more room than this one.
-func (c *Cluster) Relieved() bool { return c.roomier(c.o.Calls.Self, c.o.Disk()) }
+// WillTransferForDisk reports whether this member is low on disk space and another voter has more,
+// so that the other voter will soon take over as the leader.
+func (c *Cluster) WillTransferForDisk() bool {
+	return c.voterHasMoreSpace(c.opts.RPC.Self, c.opts.DiskLevel())
+}
 
-// roomier reports whether some other voter than the one that leads has more room.
-func (c *Cluster) roomier(leader string, level disk.Level) bool {
+// voterHasMoreSpace reports whether an active voter other than leader has more free disk space than
+// level.
+func (c *Cluster) voterHasMoreSpace(leader string, level disk.Level) bool {
 	if level == disk.Plenty {
 		return false
 	}
-	voters := replication.Voters(c.o.Raft.Latest())
-	for _, p := range c.o.Calls.Peers() {
-		if p.Store != leader && p.Settled() && p.Disk < int(level) && slices.Contains(voters, p.Store) {
+	voters := replication.Voters(c.opts.Raft.LatestConfiguration())
+	for _, p := range c.opts.RPC.Peers() {
+		if p.Store != leader && p.IsActive() && p.Disk < int(level) && slices.Contains(voters, p.Store) {
 			return true
 		}
 	}
 	return false
 }
 
-// Room is nil unless nothing new is stored in the whole cluster, since the member that leads
-// is low on disk and nobody could take its place who is not. The error names it.
-func (c *Cluster) Room() error {
-	name, level, leader := c.o.Name, c.o.Disk(), c.o.Raft.Other()
+// CheckLeaderDiskSpace returns an error if the whole cluster rejects new data, because the leader
+// is low on disk space and no other voter has more. The error names the leader.
+func (c *Cluster) CheckLeaderDiskSpace() error {
+	name, level, leader := c.opts.Name, c.opts.DiskLevel(), c.opts.Raft.RemoteLeader()
 	if leader != "" {
 		level = disk.Plenty
-		for _, p := range c.o.Calls.Peers() {
+		for _, p := range c.opts.RPC.Peers() {
 			if p.Store == leader {
-				name, level = p.Name, disk.Level(p.Disk) //nolint:gosec // it has two bits
+				name, level = p.Name, disk.Level(p.Disk) //nolint:gosec // the disk level has only two bits
 			}
 		}
 	}
-	if level == disk.Plenty || leader == "" && !c.o.Raft.Leads() || c.roomier(leader, level) {
+	if level == disk.Plenty || leader == "" && !c.opts.Raft.IsLeader() || c.voterHasMoreSpace(leader, level) {
 		return nil
 	}
 	return record.Unavailable("%s", level.Refusal(name))

@@ -15,206 +15,211 @@ import (
 )
 
 const (
-	// SilenceTime, turnTime and patienceTime are those of roster.Failover.
-	SilenceTime  = 400 * time.Millisecond
-	turnTime     = 100 * time.Millisecond
-	patienceTime = replication.ElectionTimeout
-	// probeTime bounds the attempt to reach a leader that may be gone, surveyTime the
-	// question to another voter, which makes that attempt, and lateTime the wait for
-	// the others once a majority agrees.
-	probeTime  = 100 * time.Millisecond
-	surveyTime = 150 * time.Millisecond
-	lateTime   = 10 * time.Millisecond
-	// probePause is between attempts that tell nothing: the process may be on its way
-	// out.
-	probePause = time.Millisecond
+	// SilenceTimeout, turnDuration and candidacyTimeout are the leader failover timeouts, which
+	// roster.Failover describes.
+	SilenceTimeout   = 400 * time.Millisecond
+	turnDuration     = 100 * time.Millisecond
+	candidacyTimeout = replication.ElectionTimeout
+	// probeTimeout limits the probe of a suspected leader. surveyTimeout limits a request to
+	// another voter, which includes that voter's probe. stragglerTimeout limits the wait for the
+	// remaining voters once a quorum agrees.
+	probeTimeout     = 100 * time.Millisecond
+	surveyTimeout    = 150 * time.Millisecond
+	stragglerTimeout = 10 * time.Millisecond
+	// probeRetryDelay is the delay after an inconclusive probe of the leader, whose process may be
+	// in the middle of exiting.
+	probeRetryDelay = time.Millisecond
 )
 
-// led is the leader that this member follows, and its term.
-type led struct {
-	store string // empty for nobody
+// leaderInfo identifies the leader that this member follows, and the raft term.
+type leaderInfo struct {
+	store string // the leader's store ID, or empty if there is no leader
 	term  uint64
 }
 
-func (c *Cluster) follows() led {
-	term := c.o.Raft.CurrentTerm() // first: a leader of an older term is not taken for one of this
-	return led{c.o.Raft.Other(), term}
+func (c *Cluster) currentLeader() leaderInfo {
+	term := c.opts.Raft.CurrentTerm() // read the term first, so that an old leader is never paired with a newer term
+	return leaderInfo{c.opts.Raft.RemoteLeader(), term}
 }
 
-// still reports whether this member follows the same leader as before.
-func (c *Cluster) still(l led) bool {
-	return c.o.Raft.State() == raft.Follower && c.follows() == l
+// stillFollows reports whether this member is still a follower of the same leader in the same term.
+func (c *Cluster) stillFollows(leader leaderInfo) bool {
+	return c.opts.Raft.State() == raft.Follower && c.currentLeader() == leader
 }
 
-// replaceLost has this member or a better one elected soon after the leader is lost.
-func (c *Cluster) replaceLost() {
-	timing := roster.Failover{Silence: c.o.Calls.Slow(SilenceTime), Turn: c.o.Calls.Slow(turnTime), Patience: c.o.Calls.Slow(patienceTime)}
-	vacant := timing.Turn // how long an election may go on that nobody has won
-	for c.o.Calls.Life.Err() == nil {
-		changed := c.o.Raft.Leaders.Next()
-		leader := c.follows()
-		quiet := vacant
+// failoverLoop watches for a failed leader and triggers an election sooner than raft's timeout
+// would. It reacts to a closed raft stream, a silent leader, or an election without a winner.
+func (c *Cluster) failoverLoop() {
+	timing := roster.Failover{SilenceTimeout: c.opts.RPC.Scale(SilenceTimeout), TurnDuration: c.opts.RPC.Scale(turnDuration), CandidacyTimeout: c.opts.RPC.Scale(candidacyTimeout)}
+	electionWait := timing.TurnDuration // how long to wait for a running election before starting another
+	for c.opts.RPC.Ctx.Err() == nil {
+		changed := c.opts.Raft.LeaderChanged.Next()
+		leader := c.currentLeader()
+		wait := electionWait
 		if leader.store != "" {
-			vacant = timing.Turn
-			quiet = max(timing.Silence-time.Since(c.o.Raft.LastContact()), timing.Turn)
+			electionWait = timing.TurnDuration
+			wait = max(timing.SilenceTimeout-time.Since(c.opts.Raft.LastContact()), timing.TurnDuration)
 		}
 		select {
-		case <-c.o.Calls.Life.Done():
+		case <-c.opts.RPC.Ctx.Done():
 		case <-changed:
-		case <-time.After(quiet):
+		case <-time.After(wait):
 			switch {
 			case leader.store == "":
-				vacant = min(2*vacant, timing.Patience) // elections take longer here
-				c.replace(leader, timing)
-			case time.Since(c.o.Raft.LastContact()) >= timing.Silence:
-				c.replace(leader, timing)
+				electionWait = min(2*electionWait, timing.CandidacyTimeout) // back off, because elections evidently take longer in this cluster
+				c.tryFailover(leader, timing)
+			case time.Since(c.opts.Raft.LastContact()) >= timing.SilenceTimeout:
+				c.tryFailover(leader, timing)
 			}
-		case <-c.o.Raft.Severed:
+		case <-c.opts.Raft.StreamClosed:
 			if leader.store != "" {
-				c.replace(leader, timing)
+				c.tryFailover(leader, timing)
 			}
 		}
 	}
 }
 
-// replace has this member stand for election if others have lost the leader too, and
-// none of them is better.
-func (c *Cluster) replace(leader led, timing roster.Failover) {
+// tryFailover starts an election if a quorum of voters has lost the leader and no better candidate
+// starts one in time. It returns when the leader changes or recovers, or the attempt times out.
+func (c *Cluster) tryFailover(leader leaderInfo, timing roster.Failover) {
 	var candidacy *roster.Candidacy
-	for c.votes() && c.o.Calls.Life.Err() == nil {
-		changed := c.o.Raft.Leaders.Next()
-		if !c.still(leader) || !c.sees(c.o.Calls.Life, leader, timing.Suspicious) {
+	for c.isVoter() && c.opts.RPC.Ctx.Err() == nil {
+		changed := c.opts.Raft.LeaderChanged.Next()
+		if !c.stillFollows(leader) || !c.leaderLooksDown(c.opts.RPC.Ctx, leader, timing.SuspectsLeader) {
 			return
 		}
 		if candidacy == nil {
-			candidacy = roster.NewCandidacy(timing, c.o.Clock())
+			candidacy = roster.NewCandidacy(timing, c.opts.Clock())
 		}
-		survey, opinions := c.survey(leader)
-		step := candidacy.Next(c.o.Clock(), survey, opinions)
+		survey, reports := c.surveyVoters(leader)
+		decision := candidacy.Next(c.opts.Clock(), survey, reports)
 		switch {
-		case step.GiveUp || !c.still(leader):
+		case decision.GiveUp || !c.stillFollows(leader):
 			return
-		case step.Stand:
-			c.o.Log.Info("leader is down: starting an election", "member", leader.store, "leader", leader.store, "term", leader.term)
-			c.stood.Store(leader.term)
-			if err := c.o.Raft.Stand(); err != nil {
-				c.stood.Store(0)
-				c.o.Log.Info("cannot start an election now", "err", err)
+		case decision.StartElection:
+			c.opts.Log.Info("leader is down: starting an election", "member", leader.store, "leader", leader.store, "term", leader.term)
+			c.challengedTerm.Store(leader.term)
+			if err := c.opts.Raft.StartElection(); err != nil {
+				c.challengedTerm.Store(0)
+				c.opts.Log.Info("cannot start an election now", "err", err)
 			}
-			step.Wait = timing.Turn
+			decision.Wait = timing.TurnDuration
 		}
-		c.pause(changed, step.Wait)
+		c.waitForChange(changed, decision.Wait)
 	}
 }
 
-// pause waits until the leader changes, but not for long.
-func (c *Cluster) pause(changed <-chan struct{}, d time.Duration) {
-	over := time.NewTimer(d)
-	defer over.Stop()
+// waitForChange blocks until changed is closed, the timeout passes or the store shuts down.
+func (c *Cluster) waitForChange(changed <-chan struct{}, timeout time.Duration) {
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
 	select {
 	case <-changed:
-	case <-over.C:
-	case <-c.o.Calls.Life.Done():
+	case <-timer.C:
+	case <-c.opts.RPC.Ctx.Done():
 	}
 }
 
-// sees reports whether what this member knows of its leader is bad enough. If its
-// silence does not say so, this member tries to reach it.
-func (c *Cluster) sees(ctx context.Context, leader led, bad func(roster.Sign) bool) bool {
-	if leader.store == "" { // an election that nobody has won
+// leaderLooksDown reports whether isDown accepts this member's evidence of a leader failure. It
+// probes the leader only if the time since the last contact is not evidence enough.
+func (c *Cluster) leaderLooksDown(ctx context.Context, leader leaderInfo, isDown func(roster.LeaderHealth) bool) bool {
+	if leader.store == "" { // there is no leader, because the last election had no winner
 		return true
 	}
-	sign := roster.Sign{Silent: time.Since(c.o.Raft.LastContact())}
-	if bad(sign) {
+	health := roster.LeaderHealth{SilentFor: time.Since(c.opts.Raft.LastContact())}
+	if isDown(health) {
 		return true
 	}
-	sign.Gone = c.gone(ctx, leader)
-	return bad(sign)
+	health.Gone = c.probeLeaderGone(ctx, leader)
+	return isDown(health)
 }
 
-// gone reports whether a leader certainly leads no more: its process is not there, or
-// says so itself. Silence is no proof, and nor is another store at its address.
-func (c *Cluster) gone(ctx context.Context, leader led) bool {
-	ctx, cancel := context.WithTimeout(ctx, c.o.Calls.Slow(probeTime))
+// probeLeaderGone reports whether the leader has certainly stopped leading, because it refuses
+// connections or reports another leader or term. A timeout, or a different store at its address,
+// does not count as proof.
+func (c *Cluster) probeLeaderGone(ctx context.Context, leader leaderInfo) bool {
+	ctx, cancel := context.WithTimeout(ctx, c.opts.RPC.Scale(probeTimeout))
 	defer cancel()
 	for ctx.Err() == nil {
-		answer, err := c.o.Calls.Ask(ctx, leader.store, record.Status{}, c.o.Calls.Slow(probeTime))
+		resp, err := c.opts.RPC.Request(ctx, leader.store, record.Status{}, c.opts.RPC.Scale(probeTimeout))
 		if err == nil {
-			is, ok := answer.(record.Condition)
-			return ok && is.Store == leader.store && (is.Leader != leader.store || is.Term != leader.term)
+			status, ok := resp.(record.Condition)
+			return ok && status.Store == leader.store && (status.Leader != leader.store || status.Term != leader.term)
 		}
 		if errors.Is(err, replication.ErrRefused) {
 			return true
 		}
-		c.pause(nil, probePause)
+		c.waitForChange(nil, probeRetryDelay)
 	}
 	return false
 }
 
-// votes reports whether this member has a vote.
-func (c *Cluster) votes() bool {
-	applied, _ := c.o.Raft.Configuration()
-	return slices.Contains(replication.Voters(applied), c.o.Calls.Self)
+// isVoter reports whether this member is a voter in the applied raft configuration.
+func (c *Cluster) isVoter() bool {
+	applied, _ := c.opts.Raft.AppliedConfiguration()
+	return slices.Contains(replication.Voters(applied), c.opts.RPC.Self)
 }
 
-// survey asks the other voters whether they have lost the leader too. It waits for no
-// more than a majority that has, or not for long.
-func (c *Cluster) survey(leader led) (roster.Survey, []roster.Opinion) {
-	applied, _ := c.o.Raft.Configuration()
+// surveyVoters asks the other voters in parallel whether they have lost the leader too. Once a
+// quorum agrees, it waits only stragglerTimeout for the remaining reports.
+func (c *Cluster) surveyVoters(leader leaderInfo) (roster.Survey, []roster.VoterReport) {
+	applied, _ := c.opts.Raft.AppliedConfiguration()
 	voters := replication.Voters(applied)
-	ctx, cancel := context.WithTimeout(c.o.Calls.Life, c.o.Calls.Slow(surveyTime))
-	survey := roster.Survey{Leader: leader.store, Self: c.o.Calls.Self, End: c.o.Raft.End(), Voters: len(voters)}
-	said := make(chan roster.Opinion, len(voters))
-	var asking sync.WaitGroup
-	defer func() { cancel(); asking.Wait() }()
+	ctx, cancel := context.WithTimeout(c.opts.RPC.Ctx, c.opts.RPC.Scale(surveyTimeout))
+	survey := roster.Survey{Leader: leader.store, Self: c.opts.RPC.Self, LogEnd: c.opts.Raft.LastLogPosition(), Voters: len(voters)}
+	results := make(chan roster.VoterReport, len(voters))
+	var wg sync.WaitGroup
+	defer func() { cancel(); wg.Wait() }()
 	asked := 0
 	for _, id := range voters {
-		if id == c.o.Calls.Self {
+		if id == c.opts.RPC.Self {
 			continue
 		}
 		asked++
-		asking.Go(func() { said <- c.opinion(ctx, id, leader) })
+		wg.Go(func() { results <- c.requestReport(ctx, id, leader) })
 	}
-	var late <-chan time.Time
-	var all []roster.Opinion
+	var stragglers <-chan time.Time
+	var reports []roster.VoterReport
 	for range asked {
 		select {
-		case o := <-said:
-			all = append(all, o)
-		case <-late:
-			return survey, all
+		case report := <-results:
+			reports = append(reports, report)
+		case <-stragglers:
+			return survey, reports
 		}
-		if late == nil && survey.Agreed(all) {
-			late = time.After(c.o.Calls.Slow(lateTime))
+		if stragglers == nil && survey.QuorumLostLeader(reports) {
+			stragglers = time.After(c.opts.RPC.Scale(stragglerTimeout))
 		}
 	}
-	return survey, all
+	return survey, reports
 }
 
-// opinion asks another voter for its own. Who does not answer has lost nobody.
-func (c *Cluster) opinion(ctx context.Context, voter string, leader led) roster.Opinion {
-	o := roster.Opinion{Voter: voter}
-	answer, err := c.o.Calls.Ask(ctx, voter, record.Lost{Leader: leader.store, Term: leader.term}, c.o.Calls.Slow(surveyTime))
-	if is, ok := answer.(record.LostIs); err == nil && ok {
-		o.Lost, o.Later, o.End = is.Lost, is.Term > leader.term, roster.Position{Term: is.LastTerm, Index: is.LastIndex}
+// requestReport asks one voter whether it has lost the leader. A voter that does not respond counts
+// as not having lost it.
+func (c *Cluster) requestReport(ctx context.Context, voter string, leader leaderInfo) roster.VoterReport {
+	report := roster.VoterReport{Voter: voter}
+	resp, err := c.opts.RPC.Request(ctx, voter, record.Lost{Leader: leader.store, Term: leader.term}, c.opts.RPC.Scale(surveyTimeout))
+	if status, ok := resp.(record.LostIs); err == nil && ok {
+		report.LostLeader, report.InLaterTerm, report.LogEnd = status.Lost, status.Term > leader.term, roster.LogPosition{Term: status.LastTerm, Index: status.LastIndex}
 	}
-	return o
+	return report
 }
 
-// lost answers another voter's survey. Who asks for votes says so before raft does, which
-// writes the new term to the disk first.
-func (c *Cluster) lost(ctx context.Context, r record.Lost) record.LostIs {
-	end, now := c.o.Raft.End(), c.follows()
-	answer := record.LostIs{Term: now.term, LastTerm: end.Term, LastIndex: end.Index}
+// handleSurvey responds to a voter that asks whether this member has lost the leader. If this
+// member has just started an election, it reports the next term early, because raft first writes
+// that term to disk.
+func (c *Cluster) handleSurvey(ctx context.Context, req record.Lost) record.LostIs {
+	end, current := c.opts.Raft.LastLogPosition(), c.currentLeader()
+	resp := record.LostIs{Term: current.term, LastTerm: end.Term, LastIndex: end.Index}
 	switch {
-	case now.term == r.Term && c.stood.Load() == r.Term:
-		answer.Term++
-	case c.o.Raft.Leads() || now.term != r.Term:
-	case now.store == "": // raft's timers were quicker
-		answer.Lost = true
-	case now.store == r.Leader:
-		timing := roster.Failover{Silence: c.o.Calls.Slow(SilenceTime)}
-		answer.Lost = c.sees(ctx, now, timing.Lost)
+	case current.term == req.Term && c.challengedTerm.Load() == req.Term:
+		resp.Term++
+	case c.opts.Raft.IsLeader() || current.term != req.Term:
+	case current.store == "": // raft's own timeout has already dropped the leader
+		resp.Lost = true
+	case current.store == req.Leader:
+		timing := roster.Failover{SilenceTimeout: c.opts.RPC.Scale(SilenceTimeout)}
+		resp.Lost = c.leaderLooksDown(ctx, current, timing.ConfirmsLoss)
 	}
-	return answer
+	return resp
 }

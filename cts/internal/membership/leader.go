@@ -9,121 +9,126 @@ import (
 	"sojourn/cts/record"
 )
 
-// RestoreIncomplete is why a store does not answer whose restore has not ended.
+// RestoreIncomplete is the error message of a store that is unavailable because a restore from
+// backup did not finish.
 const RestoreIncomplete = "restore incomplete: run restore again"
 
-// retryPause is how long a leader waits that could not begin to write before it tries
-// again: it leads on, so nobody else will.
-const retryPause = 100 * time.Millisecond
+// leaderInitRetryDelay is how long a new leader waits before it retries a failed initialization. It
+// must retry, because it stays the leader and no other member can write.
+const leaderInitRetryDelay = 100 * time.Millisecond
 
-// lead follows this member in and out of leadership. A new leader first has
-// everything before its term applied, and only then writes and grants leases.
-func (c *Cluster) lead() {
-	var term uint64            // led in, and nothing written yet
-	var again <-chan time.Time // when to try once more
+// leadershipLoop reacts when this member gains or loses raft leadership. A new leader applies all
+// entries from earlier terms before it accepts writes and grants read leases.
+func (c *Cluster) leadershipLoop() {
+	var term uint64            // the term in which this member was last elected
+	var retry <-chan time.Time // fires when a failed leader initialization should be retried
 	begin := func() {
-		first := again == nil
-		again = nil
+		first := retry == nil
+		retry = nil
 		if err := c.becomeLeader(term); err != nil {
 			if first {
-				c.o.Log.Warn("this member is the leader but cannot write yet", "err", err)
+				c.opts.Log.Warn("this member is the leader but cannot write yet", "err", err)
 			}
-			again = time.After(c.o.Calls.Slow(retryPause))
+			retry = time.After(c.opts.RPC.Scale(leaderInitRetryDelay))
 		}
 	}
 	for {
 		select {
-		case <-c.o.Calls.Life.Done():
+		case <-c.opts.RPC.Ctx.Done():
 			return
-		case <-again:
+		case <-retry:
 			begin()
-		case leads := <-c.o.Raft.LeaderCh():
-			again = nil
-			c.o.Writes.Lead(0)
-			c.o.Raft.Resign()
-			c.o.Leases.Resigned()
-			if leads {
-				term = c.o.Raft.CurrentTerm()
-				c.since.Store(int64(c.o.Clock()))
+		case isLeader := <-c.opts.Raft.LeaderCh():
+			retry = nil
+			c.opts.Writes.Lead(0)
+			c.opts.Raft.InterruptReplication()
+			c.opts.Leases.StepDown()
+			if isLeader {
+				term = c.opts.Raft.CurrentTerm()
+				c.electedAt.Store(int64(c.opts.Clock()))
 				begin()
 			}
 		}
 	}
 }
 
-// becomeLeader applies an entry of the new term: all before it is applied then.
+// becomeLeader commits an entry in the new term, which ensures that all earlier entries are
+// applied, and then enables writes and read leases. In a new cluster, that entry sets the cluster
+// ID.
 func (c *Cluster) becomeLeader(term uint64) error {
-	id, err := c.identify()
+	id, err := c.readClusterID()
 	if err != nil {
 		return err
 	}
 	var first record.Command = record.Noop{}
 	if id == [16]byte{} {
-		_, _ = rand.Read(id[:]) // never fails
+		_, _ = rand.Read(id[:]) // crypto/rand.Read never returns an error
 		first = record.ClusterID{ID: id}
 	}
-	if _, err := c.o.Writes.Force(c.o.Calls.Life, term, first); err != nil {
+	if _, err := c.opts.Writes.Force(c.opts.RPC.Ctx, term, first); err != nil {
 		return err
 	}
 	if err := c.checkRestore(); err != nil {
 		return err
 	}
 	c.refreshProtocols()
-	c.o.Leases.Elected(term)
-	c.o.Writes.Lead(term)
-	c.open()
+	c.opts.Leases.BecomeLeader(term)
+	c.opts.Writes.Lead(term)
+	c.startGrantingLeases()
 	return nil
 }
 
-// checkRestore keeps the store from answering while a restore has not ended.
+// checkRestore makes the store unavailable if the database contains the marker of an unfinished
+// restore.
 func (c *Cluster) checkRestore() error {
-	_, restoring, err := c.read(record.RestoreKey())
+	_, restoring, err := c.readKey(record.RestoreKey())
 	if restoring {
-		c.o.Gate.Set(coherence.Restoring, RestoreIncomplete)
+		c.opts.Gate.Set(coherence.Restoring, RestoreIncomplete)
 	}
 	return err
 }
 
-// open lets this member grant leases, if it writes as the leader of a cluster that is
-// formed.
-func (c *Cluster) open() {
-	if term := c.o.Writes.Term(); term != 0 && !c.forming.Load() {
-		c.o.Leases.Open(term)
+// startGrantingLeases lets this member grant read leases if it accepts writes as the leader and the
+// cluster has finished forming.
+func (c *Cluster) startGrantingLeases() {
+	if term := c.opts.Writes.Term(); term != 0 && !c.forming.Load() {
+		c.opts.Leases.StartGranting(term)
 	}
 }
 
-// identify returns the cluster's id, zero until it is known.
-func (c *Cluster) identify() (id [16]byte, err error) {
-	value, _, err := c.read(record.ClusterKey())
+// readClusterID returns the cluster ID from the local database, or zero if it is not set yet.
+func (c *Cluster) readClusterID() (id [16]byte, err error) {
+	value, _, err := c.readKey(record.ClusterKey())
 	copy(id[:], value)
 	return id, err
 }
 
-func (c *Cluster) read(key []byte) (value []byte, ok bool, err error) {
-	err = c.o.State.View(func(v state.View) error {
+func (c *Cluster) readKey(key []byte) (value []byte, ok bool, err error) {
+	err = c.opts.State.View(func(v state.View) error {
 		value, ok, err = v.Get(key)
 		return err
 	})
 	return value, ok, err
 }
 
-// name tells the network which cluster this is, as soon as it is known.
-func (c *Cluster) name() {
+// announceClusterIDLoop reports the cluster ID to the network as soon as it is known, and whenever
+// it changes. It also deletes the bootstrap vote, unless the cluster is still forming.
+func (c *Cluster) announceClusterIDLoop() {
 	for {
-		id, err := c.identify()
+		id, err := c.readClusterID()
 		if known := c.id.Load(); err == nil && id != [16]byte{} && (known == nil || *known != id) {
 			c.id.Store(&id)
-			c.o.Calls.Joined(id)
+			c.opts.RPC.AnnounceClusterID(id)
 			if !c.forming.Load() {
-				if err := c.vote.forget(); err != nil {
-					c.o.Log.Warn("cannot remove the bootstrap vote file", "err", err)
+				if err := c.vote.clear(); err != nil {
+					c.opts.Log.Warn("cannot remove the bootstrap vote file", "err", err)
 				}
 			}
 		}
 		select {
-		case <-c.o.Calls.Life.Done():
+		case <-c.opts.RPC.Ctx.Done():
 			return
-		case <-c.named:
+		case <-c.idChanged:
 		}
 	}
 }

@@ -15,131 +15,130 @@ import (
 	"sojourn/cts/record"
 )
 
-// membersTimeout bounds the wait for what members say of themselves.
+// membersTimeout limits how long Members waits for each member's status.
 const membersTimeout = time.Second
 
-// Member is what is known of one member's store.
+// Member is the status of one member's store.
 type Member struct {
-	// ID is its store's.
+	// ID is the store ID, which identifies the member's data directory.
 	ID, Name, Address string
-	// Known members are in the cluster's configuration; Voter among those that
-	// vote. A member that is not known is about to be taken in, or was removed.
-	Known, Voter bool
-	Leader, Self bool
-	// Alive members are seen by the member that was asked; Answers says that it
-	// told about itself, which all below depends on.
-	Alive, Answers bool
-	// Applied is the log index whose effect can be read there, Lag how many
-	// entries it is behind the leader.
+	// InConfiguration is true if the member is in the raft configuration, and Voter is true if it
+	// also votes. A member outside the configuration is about to be added or has been removed.
+	InConfiguration, Voter bool
+	Leader, Self           bool
+	// Alive is true if the local member considers this one alive. Responded is true if it returned
+	// its status, without which the fields below are zero.
+	Alive, Responded bool
+	// Applied is the last log index that the member has applied, and Lag is the number of entries
+	// that it is behind the leader.
 	Applied, Lag uint64
-	// Lease is how much longer it may answer reads by the lease it has; 0 for
-	// none, and the longest Duration for a member that alone has a vote.
+	// Lease is the remaining time of the member's read lease. It is 0 without a lease, and the
+	// maximum Duration for a sole voter.
 	Lease time.Duration
-	// Sees are the ids of the stores that it sees alive, its own included.
-	Sees []string
+	// LivePeers lists the store IDs that the member considers alive, including its own.
+	LivePeers []string
 }
 
-// Configured lists the ids of the data folders that are members of the cluster,
-// as this one knows it, and of those that vote. It does not block. Both are
-// empty while this member is in no cluster.
-func (c *Cluster) Configured() (all, voters []string) {
-	latest := c.o.Raft.Latest()
+// ConfiguredStores returns the store IDs of all members and of the voters in the latest raft
+// configuration. It does not block. Both lists are empty until this member is in a cluster.
+func (c *Cluster) ConfiguredStores() (all, voters []string) {
+	latest := c.opts.Raft.LatestConfiguration()
 	for _, server := range latest.Servers {
 		all = append(all, string(server.ID))
 	}
 	return all, replication.Voters(latest)
 }
 
-// Addresses tells where the other members of the cluster were when this one heard of them
-// last, by their ids. A member that has just been started knows them from its data folder.
+// Addresses returns the last known addresses of the other members, by store ID. They come from the
+// raft configuration, so they are available right after a restart.
 func (c *Cluster) Addresses() map[string]string {
-	all := map[string]string{}
-	for _, server := range c.o.Raft.Latest().Servers {
-		if string(server.ID) != c.o.Calls.Self {
-			all[string(server.ID)] = string(server.Address)
+	addresses := map[string]string{}
+	for _, server := range c.opts.Raft.LatestConfiguration().Servers {
+		if string(server.ID) != c.opts.RPC.Self {
+			addresses[string(server.ID)] = string(server.Address)
 		}
 	}
-	return all
+	return addresses
 }
 
-// Members lists the members that the cluster's configuration has and those that
-// are alive, in the order of their ids. It asks them, but waits for none longer
-// than a second.
+// Members returns the status of all members that are alive or in the raft configuration, sorted by
+// store ID. It queries the live members in parallel and waits up to membersTimeout for them.
 func (c *Cluster) Members(ctx context.Context) ([]Member, error) {
 	found := map[string]*Member{}
 	member := func(id string) *Member {
 		if found[id] == nil {
-			found[id] = &Member{ID: id, Self: id == c.o.Calls.Self}
+			found[id] = &Member{ID: id, Self: id == c.opts.RPC.Self}
 		}
 		return found[id]
 	}
-	for _, server := range c.o.Raft.Latest().Servers {
+	for _, server := range c.opts.Raft.LatestConfiguration().Servers {
 		m := member(string(server.ID))
-		m.Known, m.Voter, m.Address = true, server.Suffrage == raft.Voter, string(server.Address)
+		m.InConfiguration, m.Voter, m.Address = true, server.Suffrage == raft.Voter, string(server.Address)
 	}
-	for _, p := range c.o.Calls.Peers() {
+	for _, p := range c.opts.RPC.Peers() {
 		m := member(p.Store)
 		m.Alive, m.Address, m.Name = true, p.Address, p.Name
 	}
-	self := member(c.o.Calls.Self)
+	self := member(c.opts.RPC.Self)
 	self.Alive = true
-	_, leader := c.o.Raft.LeaderWithID()
-	var asking sync.WaitGroup
+	_, leader := c.opts.Raft.LeaderWithID()
+	var wg sync.WaitGroup
 	for _, m := range found {
 		m.Leader = m.ID == string(leader)
 		if m.Self {
-			m.said(c.condition())
+			m.applyStatus(c.localStatus())
 			continue
 		}
 		if !m.Alive {
 			continue
 		}
-		asking.Go(func() {
-			answer, err := c.o.Calls.Ask(ctx, m.ID, record.Status{}, c.o.Calls.Slow(membersTimeout))
-			if is, ok := answer.(record.Condition); err == nil && ok && is.Store == m.ID {
-				m.said(is)
+		wg.Go(func() {
+			resp, err := c.opts.RPC.Request(ctx, m.ID, record.Status{}, c.opts.RPC.Scale(membersTimeout))
+			if status, ok := resp.(record.Condition); err == nil && ok && status.Store == m.ID {
+				m.applyStatus(status)
 			}
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	last := self.Applied
-	if at := found[string(leader)]; at != nil && at.Answers {
-		last = max(last, at.Applied)
+	if leaderMember := found[string(leader)]; leaderMember != nil && leaderMember.Responded {
+		last = max(last, leaderMember.Applied)
 	}
-	all := make([]Member, 0, len(found))
+	members := make([]Member, 0, len(found))
 	for _, m := range found {
-		if m.Answers {
+		if m.Responded {
 			m.Lag = last - min(last, m.Applied)
 		}
-		all = append(all, *m)
+		members = append(members, *m)
 	}
-	slices.SortFunc(all, func(a, b Member) int { return strings.Compare(a.ID, b.ID) })
-	return all, nil
+	slices.SortFunc(members, func(a, b Member) int { return strings.Compare(a.ID, b.ID) })
+	return members, nil
 }
 
-func (m *Member) said(is record.Condition) {
-	m.Answers = true
-	m.Name, m.Applied, m.Lease, m.Sees = is.Name, is.Applied, is.Lease, is.Sees
+func (m *Member) applyStatus(status record.Condition) {
+	m.Responded = true
+	m.Name, m.Applied, m.Lease, m.LivePeers = status.Name, status.Applied, status.Lease, status.Sees
 }
 
-// hearsay is how much later than this member the leader may hear that another one is dead.
-const hearsay = 3 * time.Second
+// failureDetectionSkew is how much later than this member the leader may detect that another member
+// is dead. Remove retries for this long.
+const failureDetectionSkew = 3 * time.Second
 
-// Remove takes a member that is not alive out of the cluster. It waits until
-// that member can answer no read any more. record.ErrNoMember: there is none.
-// record.ErrRefused: it cannot be done now, and the text says what to do.
+// Remove removes a dead member from the cluster, after waiting for its read lease to expire. It
+// returns record.ErrNoMember for an unknown store ID. It returns record.ErrRefused, with advice in
+// the message, if the removal is not possible now.
 func (c *Cluster) Remove(ctx context.Context, storeID string) error {
-	late := time.NewTimer(c.o.Calls.Slow(hearsay))
-	defer late.Stop()
+	timeout := time.NewTimer(c.opts.RPC.Scale(failureDetectionSkew))
+	defer timeout.Stop()
 	for {
-		_, err := c.o.Writes.Write(ctx, record.RemoveMember{Store: storeID})
-		alive := slices.ContainsFunc(c.o.Calls.Peers(), func(p placement.Member) bool { return p.Store == storeID })
+		_, err := c.opts.Writes.Write(ctx, record.RemoveMember{Store: storeID})
+		alive := slices.ContainsFunc(c.opts.RPC.Peers(), func(p placement.Member) bool { return p.Store == storeID })
 		if !errors.Is(err, record.ErrRefused) || alive {
 			return err
 		}
 		select {
-		case <-time.After(replication.Poll):
-		case <-late.C:
+		case <-time.After(replication.PollInterval):
+		case <-timeout.C:
 			return err
 		case <-ctx.Done():
 			return err
@@ -147,22 +146,21 @@ func (c *Cluster) Remove(ctx context.Context, storeID string) error {
 	}
 }
 
-// Promote gives a vote to a member that has caught up. Errors are as with
-// Remove.
+// Promote makes a caught-up non-voter a voter. It returns the same errors as Remove.
 func (c *Cluster) Promote(ctx context.Context, storeID string) error {
-	_, err := c.o.Writes.Write(ctx, record.PromoteMember{Store: storeID})
+	_, err := c.opts.Writes.Write(ctx, record.PromoteMember{Store: storeID})
 	return err
 }
 
-// condition is what this member says of itself.
-func (c *Cluster) condition() record.Condition {
-	_, leader := c.o.Raft.LeaderWithID()
-	is := record.Condition{
-		Store: c.o.Calls.Self, Name: c.o.Name, Term: c.o.Raft.CurrentTerm(), Leader: string(leader),
-		Applied: c.o.State.Applied(), Lease: c.o.Leases.Left(),
+// localStatus returns this member's response to a status request.
+func (c *Cluster) localStatus() record.Condition {
+	_, leader := c.opts.Raft.LeaderWithID()
+	status := record.Condition{
+		Store: c.opts.RPC.Self, Name: c.opts.Name, Term: c.opts.Raft.CurrentTerm(), Leader: string(leader),
+		Applied: c.opts.State.Applied(), Lease: c.opts.Leases.Remaining(),
 	}
-	for _, p := range c.o.Calls.Peers() {
-		is.Sees = append(is.Sees, p.Store)
+	for _, p := range c.opts.RPC.Peers() {
+		status.Sees = append(status.Sees, p.Store)
 	}
-	return is
+	return status
 }

@@ -6,31 +6,33 @@ import (
 	"sojourn/internal/realm"
 )
 
-// AllSpeak reports whether every member speaks a protocol. It checks again before it returns false, so
-// the result is true as soon as the last member is upgraded.
-func (c *Cluster) AllSpeak(protocol int) bool {
-	if c.o.Calls.AllSpeak(protocol) {
+// AllSupport reports whether every member supports the given protocol version. It refreshes the
+// cached versions before it returns false, so the result is true as soon as the last member is
+// upgraded.
+func (c *Cluster) AllSupport(protocol int) bool {
+	if c.opts.RPC.AllSupport(protocol) {
 		return true
 	}
 	c.refreshProtocols()
-	return c.o.Calls.AllSpeak(protocol)
+	return c.opts.RPC.AllSupport(protocol)
 }
 
 func (c *Cluster) refreshProtocols() {
-	applied, _ := c.o.Raft.Configuration()
-	c.o.Calls.Look(applied, c.readRuns)
+	applied, _ := c.opts.Raft.AppliedConfiguration()
+	c.opts.RPC.RefreshPeers(applied, c.readRegistryEntry)
 }
 
-// readRuns returns a store's entry in the registry of runs, as far as this member has applied the log.
-// It returns false if there is none, or if the state cannot be read: no request is served then.
-func (c *Cluster) readRuns(store string) (runs.Folder, bool) {
-	value, found, err := c.read(record.DocumentKey(realm.KindIncarnation, realm.Root, store))
+// readRegistryEntry returns a store's entry in the local copy of the process registry. It returns
+// false if there is none, or if the database cannot be read, in which case the member serves no
+// requests anyway.
+func (c *Cluster) readRegistryEntry(store string) (runs.Entry, bool) {
+	value, found, err := c.readKey(record.DocumentKey(realm.KindIncarnation, realm.Root, store))
 	if err != nil || !found {
-		return runs.Folder{}, false
+		return runs.Entry{}, false
 	}
 	document, err := record.DecodeDocument(value)
 	if err != nil {
-		return runs.Folder{}, false
+		return runs.Entry{}, false
 	}
 	entry, err := runs.Decode(document.Body)
 	return entry, err == nil

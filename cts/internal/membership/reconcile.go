@@ -12,155 +12,162 @@ import (
 	"sojourn/cts/record"
 )
 
-// reconcile brings the configuration in line with who is alive, while this
-// member leads: one change at a time.
-func (c *Cluster) reconcile() {
-	tick := time.NewTicker(c.o.Calls.Slow(interval))
+// reconcileLoop periodically updates the raft configuration to match the live members, one change
+// at a time, while this member is the leader. On every member, it also refreshes the peers'
+// protocol versions.
+func (c *Cluster) reconcileLoop() {
+	tick := time.NewTicker(c.opts.RPC.Scale(reconcileInterval))
 	defer tick.Stop()
-	seen := map[string]time.Duration{}
+	lastSeen := map[string]time.Duration{}
 	for {
 		select {
-		case <-c.o.Calls.Life.Done():
+		case <-c.opts.RPC.Ctx.Done():
 			return
 		case <-tick.C:
 		}
-		applied, _ := c.o.Raft.Configuration()
-		c.formed(applied)
-		c.o.Calls.Look(applied, c.readRuns)
-		if c.o.Writes.Term() == 0 {
-			clear(seen)
+		applied, _ := c.opts.Raft.AppliedConfiguration()
+		c.finishForming(applied)
+		c.opts.RPC.RefreshPeers(applied, c.readRegistryEntry)
+		if c.opts.Writes.Term() == 0 {
+			clear(lastSeen)
 			continue
 		}
-		now := c.o.Clock()
-		for _, p := range c.o.Calls.Peers() {
-			seen[p.Store] = now
+		now := c.opts.Clock()
+		for _, p := range c.opts.RPC.Peers() {
+			lastSeen[p.Store] = now
 		}
-		if err := c.reconcileOnce(seen); err != nil {
-			c.o.Log.Warn("cannot change the cluster membership", "err", err)
+		if err := c.reconcileOnce(lastSeen); err != nil {
+			c.opts.Log.Warn("cannot change the cluster membership", "err", err)
 		}
 	}
 }
 
-func (c *Cluster) reconcileOnce(seen map[string]time.Duration) error {
-	if !c.changing.TryLock() {
-		return nil // an operator's change is under way
+// reconcileOnce makes the next automatic membership change, if one is due. It cancels a pending
+// eviction that is no longer needed.
+func (c *Cluster) reconcileOnce(lastSeen map[string]time.Duration) error {
+	if !c.changeMu.TryLock() {
+		return nil // skip this round, because an operator's membership change is in progress
 	}
-	defer c.changing.Unlock()
-	state, index := c.roster(seen)
+	defer c.changeMu.Unlock()
+	state, index := c.rosterState(lastSeen)
 	change, ok := c.policy.Reconcile(state)
-	if remove, is := change.(roster.Remove); !ok || !is || remove.ID != c.evicting {
-		c.keep()
+	if remove, isRemoval := change.(roster.Remove); !ok || !isRemoval || remove.ID != c.evicting {
+		c.cancelEviction()
 	}
 	if !ok {
 		return nil
 	}
-	return c.change(change, index)
+	return c.applyChange(change, index)
 }
 
-// roster is what the leader knows of the members, and the index of the
-// configuration that it goes by.
-func (c *Cluster) roster(seen map[string]time.Duration) (roster.State, uint64) {
-	applied, index := c.o.Raft.Configuration()
-	cluster, last := c.id.Load(), c.o.Raft.LastIndex()
+// rosterState collects the leader's input for membership decisions, and returns it with the log
+// index of the raft configuration that it is based on.
+func (c *Cluster) rosterState(lastSeen map[string]time.Duration) (roster.State, uint64) {
+	applied, index := c.opts.Raft.AppliedConfiguration()
+	cluster, last := c.id.Load(), c.opts.Raft.LastIndex()
 	state := roster.State{
-		Self: c.o.Calls.Self, Committed: c.o.Raft.Settled(applied, index),
-		Now: c.o.Clock(), Elected: time.Duration(c.since.Load()), Seen: seen, Lag: map[string]uint64{},
+		Self: c.opts.RPC.Self, Committed: c.opts.Raft.IsLatestConfiguration(applied, index),
+		Now: c.opts.Clock(), ElectedAt: time.Duration(c.electedAt.Load()), LastSeen: lastSeen, Lag: map[string]uint64{},
 	}
-	for _, p := range c.o.Calls.Peers() {
+	for _, p := range c.opts.RPC.Peers() {
 		if p.Cluster == [16]byte{} || cluster != nil && p.Cluster == *cluster {
 			state.Peers = append(state.Peers, p)
 		}
 	}
-	progress := c.o.Leases.Progress()
+	progress := c.opts.Leases.Progress()
 	for _, server := range applied.Servers {
 		id := string(server.ID)
 		state.Servers = append(state.Servers, roster.Server{
 			ID: id, Address: string(server.Address), Voter: server.Suffrage == raft.Voter,
 		})
-		if has, ok := progress[id]; ok {
-			state.Lag[id] = last - min(last, has)
+		if appliedIndex, ok := progress[id]; ok {
+			state.Lag[id] = last - min(last, appliedIndex)
 		}
 	}
 	return state, index
 }
 
-// change makes one change to the configuration of an index. A removal that has
-// to wait for a lease returns at once, and is done when it is asked for again.
-func (c *Cluster) change(to roster.Change, index uint64) error {
+// applyChange applies one change to the raft configuration at configIndex. If a member that is to
+// be removed may still hold a read lease, it only starts the eviction and returns nil, and a later
+// call completes the removal.
+func (c *Cluster) applyChange(change roster.Change, configIndex uint64) error {
 	var future raft.IndexFuture
-	switch to := to.(type) {
+	switch change := change.(type) {
 	case roster.AddNonvoter:
-		c.o.Log.Info("adding member", "member", to.ID, "address", to.Address)
-		future = c.o.Raft.AddNonvoter(raft.ServerID(to.ID), raft.ServerAddress(to.Address), index, 0)
+		c.opts.Log.Info("adding member", "member", change.ID, "address", change.Address)
+		future = c.opts.Raft.AddNonvoter(raft.ServerID(change.ID), raft.ServerAddress(change.Address), configIndex, 0)
 	case roster.AddVoter:
-		c.o.Leases.NotAlone()
-		c.o.Log.Info("promoting member to voter", "member", to.ID)
-		future = c.o.Raft.AddVoter(raft.ServerID(to.ID), raft.ServerAddress(to.Address), index, 0)
+		c.opts.Leases.EndUnlimitedLease()
+		c.opts.Log.Info("promoting member to voter", "member", change.ID)
+		future = c.opts.Raft.AddVoter(raft.ServerID(change.ID), raft.ServerAddress(change.Address), configIndex, 0)
 	case roster.ChangeAddress:
-		c.o.Log.Info("updating member address", "member", to.ID, "address", to.Address)
-		if to.Voter {
-			future = c.o.Raft.AddVoter(raft.ServerID(to.ID), raft.ServerAddress(to.Address), index, 0)
+		c.opts.Log.Info("updating member address", "member", change.ID, "address", change.Address)
+		if change.Voter {
+			future = c.opts.Raft.AddVoter(raft.ServerID(change.ID), raft.ServerAddress(change.Address), configIndex, 0)
 		} else {
-			future = c.o.Raft.AddNonvoter(raft.ServerID(to.ID), raft.ServerAddress(to.Address), index, 0)
+			future = c.opts.Raft.AddNonvoter(raft.ServerID(change.ID), raft.ServerAddress(change.Address), configIndex, 0)
 		}
 	case roster.Remove:
-		if c.evict(to.ID) > c.o.Clock() {
+		if c.evict(change.ID) > c.opts.Clock() {
 			return nil
 		}
-		c.o.Log.Info("removing member", "member", to.ID, "why", to.Why)
-		future = c.o.Raft.RemoveServer(raft.ServerID(to.ID), index, 0)
+		c.opts.Log.Info("removing member", "member", change.ID, "why", change.Why)
+		future = c.opts.Raft.RemoveServer(raft.ServerID(change.ID), configIndex, 0)
 	default:
-		panic(fmt.Sprintf("membership: change of type %T", to))
+		panic(fmt.Sprintf("membership: change of type %T", change))
 	}
 	err := future.Error()
-	c.keep()
-	c.open()
+	c.cancelEviction()
+	c.startGrantingLeases()
 	if err != nil {
 		return fmt.Errorf("change cluster membership: %w", err)
 	}
 	return nil
 }
 
-// evict begins to take a member's lease away, and returns until when it may have
-// one. changing is held.
+// evict stops granting read leases to a member, and returns the time by which its last lease has
+// expired. The caller must hold c.changeMu.
 func (c *Cluster) evict(id string) time.Duration {
 	c.evicting = id
-	return c.o.Leases.Evict(id)
+	return c.opts.Leases.Evict(id)
 }
 
-// keep takes an eviction back. changing is held.
-func (c *Cluster) keep() {
+// cancelEviction lets the member that is being evicted, if any, get read leases again. The caller
+// must hold c.changeMu.
+func (c *Cluster) cancelEviction() {
 	if c.evicting != "" {
-		c.o.Leases.Keep(c.evicting)
+		c.opts.Leases.CancelEviction(c.evicting)
 		c.evicting = ""
 	}
 }
 
-// DoRemove is Remove where the leader is.
-func (c *Cluster) DoRemove(ctx context.Context, o record.RemoveMember) error {
-	return c.operate(ctx, func(state roster.State) (roster.Change, error) { return c.policy.Removal(state, o.Store) })
+// RemoveOnLeader executes a member removal on the leader, to which Remove forwards the request.
+func (c *Cluster) RemoveOnLeader(ctx context.Context, op record.RemoveMember) error {
+	return c.applyOperatorChange(ctx, func(state roster.State) (roster.Change, error) { return c.policy.PlanRemoval(state, op.Store) })
 }
 
-// DoPromote is Promote where the leader is.
-func (c *Cluster) DoPromote(ctx context.Context, o record.PromoteMember) error {
-	return c.operate(ctx, func(state roster.State) (roster.Change, error) { return c.policy.Promotion(state, o.Store) })
+// PromoteOnLeader executes the promotion of a non-voter on the leader, to which Promote forwards
+// the request.
+func (c *Cluster) PromoteOnLeader(ctx context.Context, op record.PromoteMember) error {
+	return c.applyOperatorChange(ctx, func(state roster.State) (roster.Change, error) { return c.policy.PlanPromotion(state, op.Store) })
 }
 
-// operate makes the change that an operator wants.
-func (c *Cluster) operate(ctx context.Context, decide func(roster.State) (roster.Change, error)) error {
-	c.changing.Lock()
-	defer c.changing.Unlock()
-	defer c.keep()
+// applyOperatorChange applies the membership change that decide returns for an operator's request.
+// Before a removal, it waits for the member's read lease to expire.
+func (c *Cluster) applyOperatorChange(ctx context.Context, decide func(roster.State) (roster.Change, error)) error {
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
+	defer c.cancelEviction()
 	for {
-		if c.o.Writes.Term() == 0 {
+		if c.opts.Writes.Term() == 0 {
 			return record.Elsewhere("no leader")
 		}
-		state, index := c.roster(nil)
+		state, index := c.rosterState(nil)
 		change, err := decide(state)
 		if refused, ok := errors.AsType[*roster.RefusedError](err); ok {
 			return record.Refused(refused.Reason)
 		}
-		if errors.Is(err, roster.ErrUnknown) {
+		if errors.Is(err, roster.ErrUnknownMember) {
 			return record.ErrNoMember
 		}
 		if err != nil {
@@ -168,24 +175,25 @@ func (c *Cluster) operate(ctx context.Context, decide func(roster.State) (roster
 		}
 		remove, isRemoval := change.(roster.Remove)
 		if !isRemoval {
-			return operated(c.change(change, index))
+			return translateRaftError(c.applyChange(change, index))
 		}
-		wait := c.evict(remove.ID) - c.o.Clock()
+		wait := c.evict(remove.ID) - c.opts.Clock()
 		if wait <= 0 {
-			return operated(c.change(change, index))
+			return translateRaftError(c.applyChange(change, index))
 		}
-		lapsed := time.NewTimer(wait)
+		expiry := time.NewTimer(wait)
 		select {
-		case <-lapsed.C:
+		case <-expiry.C:
 		case <-ctx.Done():
-			lapsed.Stop()
+			expiry.Stop()
 			return record.Unavailable("the member's read lease is valid for another %v", wait.Round(time.Millisecond))
 		}
 	}
 }
 
-// operated makes an error of raft one that callers can tell apart.
-func operated(err error) error {
+// translateRaftError converts raft's leadership errors to store errors that show whether the change
+// was certainly not applied or its outcome is unknown.
+func translateRaftError(err error) error {
 	switch {
 	case err == nil:
 		return nil

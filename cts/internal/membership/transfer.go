@@ -14,96 +14,98 @@ import (
 )
 
 const (
-	// finishTime is how long a leader that hands over lets the writes end that it has
-	// begun. One that waits for a dead member's lease is told to be made again.
-	finishTime = 100 * time.Millisecond
-	// successorLag is how many entries a member may have been behind when it was last heard of:
-	// it gets them before it leads, and writes wait for that.
-	successorLag = 10_000
+	// writeDrainTimeout is how long a leader waits for running writes before it transfers
+	// leadership. A write that is still waiting for a dead member's read lease then has to be
+	// retried.
+	writeDrainTimeout = 100 * time.Millisecond
+	// maxSuccessorLag limits how many log entries the next leader may be behind. It must receive
+	// the missing entries before it takes over, and writes wait in the meantime.
+	maxSuccessorLag = 10_000
 )
 
-// HandOver passes leadership on, if this member leads, so that nobody has to wait for
-// an election when it stops. Writes that have begun are ended here, and those that come
-// meanwhile wait for the next leader. It returns when that is found, or when nobody can
-// take over, which the log tells. Another member may make this one the leader again.
-func (c *Cluster) HandOver(ctx context.Context) {
-	c.handing.Lock()
-	defer c.handing.Unlock()
-	if !c.o.Raft.Leads() || c.o.Raft.Alone() {
+// TransferLeadership hands raft leadership to another member if this member leads, so that its
+// shutdown causes no election delay. Running writes finish here, and new writes wait for the next
+// leader. It returns when the transfer has succeeded or failed, and logs the result. This member
+// can become the leader again later.
+func (c *Cluster) TransferLeadership(ctx context.Context) {
+	c.transferMu.Lock()
+	defer c.transferMu.Unlock()
+	if !c.opts.Raft.IsLeader() || c.opts.Raft.IsSoleVoter() {
 		return
 	}
-	successors := c.successors(disk.Full)
+	successors := c.eligibleSuccessors(disk.Full)
 	if len(successors) == 0 {
-		c.o.Log.Info("leadership not transferred: no other member is eligible")
+		c.opts.Log.Info("leadership not transferred: no other member is eligible")
 		return
 	}
-	c.handOver(ctx, successors)
+	c.transferTo(ctx, successors)
 }
 
-// handOver passes leadership on to one of the successors. handing is held.
-func (c *Cluster) handOver(ctx context.Context, successors []raft.Server) {
-	begun := time.Now()
-	quiet := c.o.Writes.Suspend()
-	defer c.o.Writes.Resume()
-	finish := time.NewTimer(c.o.Calls.Slow(finishTime))
+// transferTo suspends writes and tries the successors in turn, until one takes over leadership or
+// the election timeout passes. The caller must hold c.transferMu.
+func (c *Cluster) transferTo(ctx context.Context, successors []raft.Server) {
+	start := time.Now()
+	drained := c.opts.Writes.Suspend()
+	defer c.opts.Writes.Resume()
+	finish := time.NewTimer(c.opts.RPC.Scale(writeDrainTimeout))
 	defer finish.Stop()
 	select {
-	case <-quiet:
+	case <-drained:
 	case <-finish.C:
 	case <-ctx.Done():
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.o.Calls.Slow(replication.ElectionTimeout))
+	ctx, cancel := context.WithTimeout(ctx, c.opts.RPC.Scale(replication.ElectionTimeout))
 	defer cancel()
-	for try := 0; ; try++ {
-		successor := successors[try%len(successors)]
-		err := c.o.Raft.Transfer(ctx, successor)
+	for attempt := 0; ; attempt++ {
+		successor := successors[attempt%len(successors)]
+		err := c.opts.Raft.TransferLeadership(ctx, successor)
 		if err == nil {
-			c.o.Log.Info("leadership transferred", "member", successor.ID, "took", time.Since(begun).Round(time.Millisecond))
+			c.opts.Log.Info("leadership transferred", "member", successor.ID, "took", time.Since(start).Round(time.Millisecond))
 			return
 		}
-		select { // a connection of raft's may have been an old one
-		case <-time.After(replication.Poll):
+		select { // retry after a short delay, because the attempt may have used a stale raft connection
+		case <-time.After(replication.PollInterval):
 		case <-ctx.Done():
 		}
-		if ctx.Err() != nil || !c.o.Raft.Leads() {
-			c.o.Log.Info("leadership transfer failed", "err", err)
+		if ctx.Err() != nil || !c.opts.Raft.IsLeader() {
+			c.opts.Log.Info("leadership transfer failed", "err", err)
 			return
 		}
 	}
 }
 
-// successors are the members that could lead in this one's place, the best first: they vote,
-// stay, have said of late that they are nearly up to date, and their disks are no fuller than
-// that.
-func (c *Cluster) successors(fullest disk.Level) []raft.Server {
+// eligibleSuccessors returns the members that can take over leadership: active voters that are
+// nearly caught up and whose disk level is at most maxLevel. They are sorted by most disk space,
+// then newest protocol, then highest applied index.
+func (c *Cluster) eligibleSuccessors(maxLevel disk.Level) []raft.Server {
 	type candidate struct {
 		raft.Server
 		placement.Member
 		applied uint64
 	}
-	settled := map[string]placement.Member{}
-	for _, p := range c.o.Calls.Peers() {
-		if p.Settled() && p.Disk <= int(fullest) {
-			settled[p.Store] = p
+	active := map[string]placement.Member{}
+	for _, p := range c.opts.RPC.Peers() {
+		if p.IsActive() && p.Disk <= int(maxLevel) {
+			active[p.Store] = p
 		}
 	}
-	last, progress := c.o.Raft.LastIndex(), c.o.Leases.Progress()
-	var all []candidate
-	for _, server := range c.o.Raft.Latest().Servers {
-		peer, there := settled[string(server.ID)]
-		applied, told := progress[string(server.ID)]
-		if server.Suffrage != raft.Voter || server.ID == raft.ServerID(c.o.Calls.Self) || !there ||
-			!told || applied+successorLag < last {
+	last, progress := c.opts.Raft.LastIndex(), c.opts.Leases.Progress()
+	var candidates []candidate
+	for _, server := range c.opts.Raft.LatestConfiguration().Servers {
+		peer, isActive := active[string(server.ID)]
+		applied, reported := progress[string(server.ID)]
+		if server.Suffrage != raft.Voter || server.ID == raft.ServerID(c.opts.RPC.Self) || !isActive ||
+			!reported || applied+maxSuccessorLag < last {
 			continue
 		}
-		all = append(all, candidate{server, peer, applied})
+		candidates = append(candidates, candidate{server, peer, applied})
 	}
-	slices.SortFunc(all, func(a, b candidate) int {
+	slices.SortFunc(candidates, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(a.Disk, b.Disk), cmp.Compare(b.Protocol, a.Protocol), cmp.Compare(b.applied, a.applied), cmp.Compare(a.Store, b.Store))
 	})
-	servers := make([]raft.Server, len(all))
-	for i, one := range all {
-		servers[i] = one.Server
+	servers := make([]raft.Server, len(candidates))
+	for i, cand := range candidates {
+		servers[i] = cand.Server
 	}
 	return servers
 }

@@ -1,8 +1,8 @@
-// Package replication connects the stores of a cluster. It brings the log to every member,
-// and lets members call each other.
+// Package replication connects the stores of a cluster. It replicates the raft log to every member
+// and provides RPC between the stores.
 //
-// [Node] is hashicorp/raft with a transport that mends its faults (pipelines.go, streams.go,
-// transport.go), and with what raft does not tell. [Endpoint] is one store's end of all
-// calls; protocols.go says what members of earlier releases understand. Both stand on a
-// [Network], which is all that a store needs of the cluster around it.
+// [Node] wraps hashicorp/raft. It adds helper methods and a transport that works around problems in
+// the library (pipelines.go, streams.go, transport.go). [Endpoint] sends and serves RPC messages,
+// and tracks the protocol versions of the other members (protocols.go). Both use a [Network], which
+// is the store's only interface to the cluster.
 package replication

@@ -10,43 +10,46 @@ import (
 	"sojourn/cts/record"
 )
 
-// ErrAnswer says that another member's answer was not understood.
-var ErrAnswer = errors.New("cannot decode the response")
+// ErrBadResponse means that another member's response could not be decoded or has an unexpected
+// type.
+var ErrBadResponse = errors.New("cannot decode the response")
 
-// Endpoint is one store's end of all calls. Its Network may be used directly.
+// Endpoint sends and serves RPC messages between the stores of a cluster. Callers may also use the
+// embedded Network directly.
 type Endpoint struct {
 	Network
-	// Self is this store.
+	// Self is this member's store ID.
 	Self string
-	// Life ends when the store waits for no other any more.
-	Life context.Context //nolint:containedctx // lives as long as the store
+	// Ctx is canceled when the store shuts down and stops waiting for other members.
+	Ctx context.Context //nolint:containedctx // the context has the lifetime of the store
 
-	slow  time.Duration
-	clock func() time.Duration
-	known acquaintances
+	slow     time.Duration
+	clock    func() time.Duration
+	peerInfo peerTracker
 
 	mu      sync.Mutex
-	over    bool
+	closed  bool
 	running sync.WaitGroup
 }
 
-// NewEndpoint returns the endpoint of a store. slow multiplies its timings, and clock is the one
-// that leases are measured by.
-func NewEndpoint(life context.Context, n Network, self string, slow int, clock func() time.Duration) *Endpoint {
+// NewEndpoint returns the endpoint for the store with the ID self. slow multiplies all timeouts,
+// and clock must be the clock that measures read leases.
+func NewEndpoint(ctx context.Context, network Network, self string, slow int, clock func() time.Duration) *Endpoint {
 	e := &Endpoint{
-		Network: n, Self: self, Life: life, slow: time.Duration(slow), clock: clock,
-		known: acquaintances{protocols: map[string]int{}, seen: map[string]time.Duration{}, began: clock()},
+		Network: network, Self: self, Ctx: ctx, slow: time.Duration(slow), clock: clock,
+		peerInfo: peerTracker{protocols: map[string]int{}, lastSeen: map[string]time.Duration{}, startedAt: clock()},
 	}
-	e.known.oldest.Store(placement.Protocol)
+	e.peerInfo.minProtocol.Store(placement.Protocol)
 	return e
 }
 
-// Slow is how long d is on this machine.
-func (e *Endpoint) Slow(d time.Duration) time.Duration { return d * e.slow }
+// Scale multiplies d by the configured timing multiplier (cluster.slow).
+func (e *Endpoint) Scale(d time.Duration) time.Duration { return d * e.slow }
 
-// Ask sends a request to a member and returns its answer. A Failure is an error.
-func (e *Endpoint) Ask(ctx context.Context, store string, r record.Message, timeout time.Duration) (record.Message, error) {
-	body, err := record.AppendMessage(nil, r)
+// Request sends req to the member with the given store ID and waits up to timeout for the response.
+// A record.Failure response is returned as an error.
+func (e *Endpoint) Request(ctx context.Context, store string, req record.Message, timeout time.Duration) (record.Message, error) {
+	body, err := record.AppendMessage(nil, req)
 	if err != nil {
 		return nil, err
 	}
@@ -56,62 +59,64 @@ func (e *Endpoint) Ask(ctx context.Context, store string, r record.Message, time
 	if err != nil {
 		return nil, err
 	}
-	answer, err := record.DecodeMessage(body)
+	resp, err := record.DecodeMessage(body)
 	if err != nil {
-		return nil, ErrAnswer
+		return nil, ErrBadResponse
 	}
-	if f, ok := answer.(*record.Failure); ok {
+	if f, ok := resp.(*record.Failure); ok {
 		return nil, record.ErrorOf(f)
 	}
-	return answer, nil
+	return resp, nil
 }
 
-// Serve has other members' requests answered; from is the process that asks.
-func (e *Endpoint) Serve(respond func(ctx context.Context, from string, r record.Message) (record.Message, error)) {
+// Serve registers handler for requests from other members. The handler's argument from is the
+// member ID of the calling process.
+func (e *Endpoint) Serve(handler func(ctx context.Context, from string, req record.Message) (record.Message, error)) {
 	e.Handle(func(ctx context.Context, from string, body []byte) ([]byte, error) {
-		if !e.enter() {
+		if !e.beginTask() {
 			return record.AppendMessage(nil, record.FailureOf(record.Elsewhere("closing")))
 		}
 		defer e.running.Done()
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		defer context.AfterFunc(e.Life, cancel)() //nolint:contextcheck // ctx is the caller's; Close ends it as well
+		defer context.AfterFunc(e.Ctx, cancel)() //nolint:contextcheck // ctx comes from the caller, and closing the store must cancel it too
 		request, err := record.DecodeMessage(body)
 		if err != nil {
 			return record.AppendMessage(nil, &record.Failure{Code: record.CodeProtocol, Text: err.Error()})
 		}
-		answer, err := respond(ctx, from, request)
+		resp, err := handler(ctx, from, request)
 		if err != nil {
-			answer = record.FailureOf(err)
+			resp = record.FailureOf(err)
 		}
-		return record.AppendMessage(nil, answer)
+		return record.AppendMessage(nil, resp)
 	})
 }
 
-// Go runs call beside its caller, until which End waits. After End it does nothing.
-func (e *Endpoint) Go(call func()) {
-	if e.enter() {
+// Go runs fn in a goroutine that Shutdown waits for. It does nothing after Shutdown.
+func (e *Endpoint) Go(fn func()) {
+	if e.beginTask() {
 		go func() {
 			defer e.running.Done()
-			call()
+			fn()
 		}()
 	}
 }
 
-// enter is false when nothing begins any more.
-func (e *Endpoint) enter() bool {
+// beginTask registers a request or goroutine that Shutdown must wait for. It returns false after
+// Shutdown.
+func (e *Endpoint) beginTask() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if !e.over {
+	if !e.closed {
 		e.running.Add(1)
 	}
-	return !e.over
+	return !e.closed
 }
 
-// End takes no more requests and waits for those under way.
-func (e *Endpoint) End() {
+// Shutdown rejects new requests, and waits for running requests and for goroutines started by Go.
+func (e *Endpoint) Shutdown() {
 	e.mu.Lock()
-	e.over = true
+	e.closed = true
 	e.mu.Unlock()
 	e.running.Wait()
 }

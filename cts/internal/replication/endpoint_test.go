@@ -16,7 +16,7 @@ import (
 
 // network keeps who answers calls.
 type network struct {
-	replication.Nobody
+	replication.StandaloneNetwork
 	handler func(ctx context.Context, from string, body []byte) ([]byte, error)
 	peers   []placement.Member
 }
@@ -63,7 +63,7 @@ func TestStrangeRequest(t *testing.T) {
 			t.Errorf("%x is answered by %v", body, got)
 		}
 	}
-	e.End()
+	e.Shutdown()
 	if got := code(nil); got != record.CodeElsewhere {
 		t.Errorf("after the end: %v", got)
 	}
@@ -75,19 +75,19 @@ func TestAllSpeak(t *testing.T) {
 	const before = placement.Protocol - 1
 	n := &network{peers: []placement.Member{{Store: "B", Protocol: before}, {Store: "C", Protocol: placement.Protocol}, {Store: "D", Protocol: placement.Protocol + 1}}}
 	e := replication.NewEndpoint(t.Context(), n, "A", 1, clock)
-	if e.Look(members("A", "C", "D", "E"), registry{}.find); !e.AllSpeak(placement.Protocol) {
+	if e.RefreshPeers(members("A", "C", "D", "E"), registry{}.find); !e.AllSupport(placement.Protocol) {
 		t.Error("who does not apply the log counts")
 	}
-	e.Look(members("A", "B"), registry{}.find)
+	e.RefreshPeers(members("A", "B"), registry{}.find)
 	n.peers = nil
-	if e.Look(members("A", "B"), registry{}.find); e.AllSpeak(placement.Protocol) || !e.AllSpeak(before) {
+	if e.RefreshPeers(members("A", "B"), registry{}.find); e.AllSupport(placement.Protocol) || !e.AllSupport(before) {
 		t.Error("a member of the release before, which is away, does not count")
 	}
 }
 
-type registry map[string]runs.Folder
+type registry map[string]runs.Entry
 
-func (r registry) find(store string) (runs.Folder, bool) {
+func (r registry) find(store string) (runs.Entry, bool) {
 	entry, ok := r[store]
 	return entry, ok
 }
@@ -95,29 +95,29 @@ func (r registry) find(store string) (runs.Folder, bool) {
 // The registry of runs has the protocol of a store that this process has never seen, and shows which of
 // the processes that gossip lists are dead.
 func TestAllSpeakUsesRegistry(t *testing.T) {
-	oldProcess := placement.Member{ID: "old", Store: "B", Protocol: placement.SeventhRelease}
+	oldProcess := placement.Member{ID: "old", Store: "B", Protocol: placement.ProtocolOAuthGrants}
 	newProcess := placement.Member{ID: "new", Store: "B", Protocol: placement.Protocol}
-	notUpgraded := runs.Folder{Current: "old"}
-	upgraded := runs.Folder{Current: "new", Protocol: placement.Protocol, Retired: []runs.Retired{{ID: "old"}}}
+	notUpgraded := runs.Entry{Current: "old"}
+	upgraded := runs.Entry{Current: "new", Protocol: placement.Protocol, Retired: []runs.Retired{{ID: "old"}}}
 	for _, c := range []struct {
 		name           string
 		earlier, alive []placement.Member
-		entry          runs.Folder
+		entry          runs.Entry
 		want           bool
 	}{
 		{name: "never seen, not upgraded", entry: notUpgraded},
 		{name: "never seen, upgraded", entry: upgraded, want: true},
 		{name: "upgraded, and only its killed process is listed", alive: []placement.Member{oldProcess}, entry: upgraded, want: true},
 		{name: "upgraded, and both processes are listed", alive: []placement.Member{newProcess, oldProcess}, entry: upgraded, want: true},
-		{name: "rolled back, not yet registered", alive: []placement.Member{{ID: "older", Store: "B", Protocol: placement.SeventhRelease}}, entry: upgraded},
+		{name: "rolled back, not yet registered", alive: []placement.Member{{ID: "older", Store: "B", Protocol: placement.ProtocolOAuthGrants}}, entry: upgraded},
 		{name: "upgraded and down, after the restore of an old backup", earlier: []placement.Member{newProcess}, entry: notUpgraded, want: true},
 	} {
 		n, entries := &network{peers: c.earlier}, registry{"B": c.entry}
 		e := replication.NewEndpoint(t.Context(), n, "A", 1, clock)
-		e.Look(members("A", "B"), entries.find)
+		e.RefreshPeers(members("A", "B"), entries.find)
 		n.peers = c.alive
-		e.Look(members("A", "B"), entries.find)
-		if got := e.AllSpeak(placement.Protocol); got != c.want || !e.AllSpeak(placement.SeventhRelease) {
+		e.RefreshPeers(members("A", "B"), entries.find)
+		if got := e.AllSupport(placement.Protocol); got != c.want || !e.AllSupport(placement.ProtocolOAuthGrants) {
 			t.Errorf("%s: all members speak the current protocol: %t, want %t", c.name, got, c.want)
 		}
 	}

@@ -7,39 +7,39 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// growingLog is raft's log, and rings when it has grown.
-type growingLog struct {
+// observedLog wraps the raft log store to signal appends and to detect a stalled disk.
+type observedLog struct {
 	*raft.LogCache
-	grown *Notifier
+	appended *Notifier
 
-	flushing func()
-	made     time.Time
-	since    atomic.Int64 // when the write began that is under way, counted from made; 0 for none
+	beforeWrite func()
+	createdAt   time.Time
+	writeStart  atomic.Int64 // start of the running write in nanoseconds since createdAt, or 0 if no write is running
 }
 
-func newGrowingLog(cache *raft.LogCache, flushing func()) *growingLog {
-	if flushing == nil {
-		flushing = func() {}
+func newObservedLog(cache *raft.LogCache, beforeWrite func()) *observedLog {
+	if beforeWrite == nil {
+		beforeWrite = func() {}
 	}
-	return &growingLog{LogCache: cache, grown: NewNotifier(), flushing: flushing, made: time.Now()}
+	return &observedLog{LogCache: cache, appended: NewNotifier(), beforeWrite: beforeWrite, createdAt: time.Now()}
 }
 
 // StoreLogs implements raft.LogStore.
-func (l *growingLog) StoreLogs(logs []*raft.Log) error {
-	defer l.grown.Notify()
-	l.since.Store(max(1, int64(time.Since(l.made))))
-	defer l.since.Store(0)
-	l.flushing()
-	return l.LogCache.StoreLogs(logs) //nolint:wrapcheck // raft's own
+func (l *observedLog) StoreLogs(logs []*raft.Log) error {
+	defer l.appended.Notify()
+	l.writeStart.Store(max(1, int64(time.Since(l.createdAt))))
+	defer l.writeStart.Store(0)
+	l.beforeWrite()
+	return l.LogCache.StoreLogs(logs) //nolint:wrapcheck // the error is passed through to raft
 }
 
-// hangTime is how long a write may take before the disk is taken for one that hangs.
-const hangTime = time.Second
+// diskStallTimeout is how long a log write may take before the disk counts as stalled.
+const diskStallTimeout = time.Second
 
-// hangs reports whether a write has been under way for so long. A leader of which that is true
-// falls silent: raft would go on with its heartbeats, and nobody could write until the disk is
-// well. So the others elect one of their own.
-func (l *growingLog) hangs() bool {
-	since := l.since.Load()
-	return since != 0 && time.Since(l.made)-time.Duration(since) > hangTime
+// isStalled reports whether a log write has been running for longer than diskStallTimeout. A
+// stalled leader stops sending heartbeats, so that the other members elect a new one. Otherwise
+// raft would keep it as the leader, and all writes would block until its disk recovers.
+func (l *observedLog) isStalled() bool {
+	start := l.writeStart.Load()
+	return start != 0 && time.Since(l.createdAt)-time.Duration(start) > diskStallTimeout
 }

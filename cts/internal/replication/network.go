@@ -8,67 +8,71 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// Network is what a store needs of the cluster around it. Its methods may be
-// called concurrently and at any time between Start and the end of Close.
+// Network is the store's interface to the other members. Its methods may be called concurrently, at
+// any time from the store's start until it is closed.
 //
-// A member is named by its store, never by an address: what answers there may be
-// another disk by now, whose vote, term or acknowledged tombstone must not count as
-// that of the member that was meant. A network reaches the process that uses the store,
-// and no other. Which process that is does not matter to the caller. One that was
-// started anew on the same store keeps all promises of the one before: votes, log and
-// the promise to found a cluster are on disk; a voter says for how long it has been
-// running, so it vouches for no term from before; and it has no lease, and gets none
-// before it has applied what the tombstones said that it now acknowledges. A store is
-// locked, so that the process before has ended.
+// Members are addressed by store ID, never by network address. Another data directory may have
+// taken over an address, and its votes, terms and tombstone acknowledgments must not count for the
+// intended member. A Network delivers only to the process that currently uses the store.
+//
+// The caller need not know which process that is, because a restarted process keeps its
+// predecessor's guarantees. Raft votes, the log and the bootstrap vote are on disk. A voter reports
+// how long it has been running, so it confirms no term from before the restart. A new process has
+// no read lease, and gets none until it has applied the entries behind any earlier tombstones. The
+// lock on the data directory ensures that the previous process has exited.
 type Network interface {
-	// Listen returns the listener of raft's streams. It is called once; the
-	// store closes it.
+	// Listen returns the listener for incoming raft streams. The store calls Listen once and closes
+	// the listener.
 	Listen() net.Listener
-	// Dial connects with the listener of a member, which is named by its store.
+	// Dial opens a raft stream to the member with the given store ID.
 	Dial(ctx context.Context, store string) (net.Conn, error)
-	// Call asks a member's handler and returns its answer.
+	// Call sends an RPC request to the member with the given store ID and returns its response.
 	Call(ctx context.Context, store string, body []byte) ([]byte, error)
-	// Handle says who answers calls. It is called once, by Start. Each call runs
-	// on a goroutine of its own; ctx carries the caller's deadline, and from is the
-	// process that calls.
+	// Handle registers the handler for incoming RPC requests. The store calls Handle once at
+	// startup. Each request runs in its own goroutine, ctx carries the caller's deadline, and from
+	// is the member ID of the calling process.
 	Handle(func(ctx context.Context, from string, body []byte) ([]byte, error))
-	// Peers are the members that are alive now, as far as is known here, this one
-	// included.
+	// Peers returns the members that this member currently considers alive, including itself.
 	Peers() []placement.Member
-	// NotDone says of an error of Call that the member certainly did not get it.
-	NotDone(err error) bool
-	// Joined is told, as soon as it is known and once at least, which cluster this
-	// member belongs to.
-	Joined(cluster [16]byte)
-	// Filled is told how full this member's disk is, as placement.Member has it, when that changes.
-	Filled(disk int)
+	// IsUndelivered reports whether an error from Call means that the member certainly did not
+	// receive the request.
+	IsUndelivered(err error) bool
+	// AnnounceClusterID reports this member's cluster ID to the network. The store calls it at
+	// least once, as soon as the ID is known.
+	AnnounceClusterID(cluster [16]byte)
+	// AnnounceDiskLevel reports a change of this member's disk space level (see
+	// placement.Member.Disk) to the network.
+	AnnounceDiskLevel(level int)
 }
 
-var errNobody = errors.New("there is no other member")
+var errStandalone = errors.New("there is no other member")
 
-// Nobody is the network of a member alone.
-type Nobody struct{}
+// StandaloneNetwork is the Network of a single server that has no peers.
+type StandaloneNetwork struct{}
 
-// Listen implements Network.
-func (Nobody) Listen() net.Listener { return nil }
+// Listen implements Network. It returns nil, because a standalone server accepts no raft streams.
+func (StandaloneNetwork) Listen() net.Listener { return nil }
 
-// Dial implements Network.
-func (Nobody) Dial(context.Context, string) (net.Conn, error) { return nil, errNobody }
+// Dial implements Network. It always fails, because there are no other members.
+func (StandaloneNetwork) Dial(context.Context, string) (net.Conn, error) { return nil, errStandalone }
 
-// Call implements Network.
-func (Nobody) Call(context.Context, string, []byte) ([]byte, error) { return nil, errNobody }
+// Call implements Network. It always fails, because there are no other members.
+func (StandaloneNetwork) Call(context.Context, string, []byte) ([]byte, error) {
+	return nil, errStandalone
+}
 
-// Handle implements Network.
-func (Nobody) Handle(func(ctx context.Context, from string, body []byte) ([]byte, error)) {}
+// Handle implements Network. It does nothing, because a standalone server receives no requests.
+func (StandaloneNetwork) Handle(func(ctx context.Context, from string, body []byte) ([]byte, error)) {
+}
 
-// Peers implements Network.
-func (Nobody) Peers() []placement.Member { return nil }
+// Peers implements Network. It returns nil, because a standalone server has no peers.
+func (StandaloneNetwork) Peers() []placement.Member { return nil }
 
-// NotDone implements Network.
-func (Nobody) NotDone(error) bool { return true }
+// IsUndelivered implements Network. It returns true, because no request is ever sent.
+func (StandaloneNetwork) IsUndelivered(error) bool { return true }
 
-// Joined implements Network.
-func (Nobody) Joined([16]byte) {}
+// AnnounceClusterID implements Network. It does nothing, because there are no members to notify.
+func (StandaloneNetwork) AnnounceClusterID([16]byte) {}
 
-// Filled implements Network.
-func (Nobody) Filled(int) {}
+// AnnounceDiskLevel implements Network. It does nothing, because there are no members to notify.
+func (StandaloneNetwork) AnnounceDiskLevel(int) {}

@@ -19,95 +19,99 @@ import (
 )
 
 const (
-	// ElectionTimeout is how long a member waits for a sign of its leader before
-	// raft asks for votes, and leaderTimeout how long a leader goes on without a
-	// sign of the majority.
+	// ElectionTimeout is how long a follower goes without a message from the leader before raft
+	// starts an election. leaderTimeout is how long a leader goes without contact with a quorum
+	// before it steps down.
 	ElectionTimeout = 500 * time.Millisecond
 	leaderTimeout   = 400 * time.Millisecond
-	// CommitTimeout is how long, at most twice, an idle member waits to hear that
-	// the last entry is committed.
+	// CommitTimeout is raft's interval for sending the commit index when there are no new entries.
+	// An idle follower learns of a commit within twice this time.
 	CommitTimeout = 20 * time.Millisecond
-	// Poll is how often a leader is looked for, unless Leaders tells of one earlier.
-	Poll     = 25 * time.Millisecond
-	logCache = 512
-	// never is longer than any process runs.
+	// PollInterval is how often callers check for a leader, unless Node.LeaderChanged signals a
+	// change earlier.
+	PollInterval = 25 * time.Millisecond
+	logCacheSize = 512
+	// never is an interval that is longer than the lifetime of any process.
 	never = 100 * 365 * 24 * time.Hour
 )
 
-// Options of a Node.
+// Options holds the dependencies and settings of a Node.
 type Options struct {
-	Calls *Endpoint
-	// Address is where other members reach this one: only a hint, they look it up. It
-	// may be empty.
+	RPC *Endpoint
+	// Address is this member's address for the raft configuration. It is only a hint and may be
+	// empty, because members look up addresses through the Network.
 	Address string
 	Files   *state.Files
 	Log     *slog.Logger
-	// Trailing is how many entries stay in the log behind a checkpoint, at first.
-	Trailing uint64
-	// Flushing is called before entries are written to the log; nil: nobody is.
-	Flushing func()
+	// TrailingLogs is the initial number of raft log entries to retain after a checkpoint.
+	TrailingLogs uint64
+	// BeforeLogWrite, if not nil, is called before entries are written to the raft log.
+	BeforeLogWrite func()
 }
 
-// Node is this member's part in replicating the log.
+// Node is this member's raft node.
 type Node struct {
-	*raft.Raft // nil until Start
+	*raft.Raft // nil until Start is called
 
-	// Leaders tells when another member leads, or none, or this one has begun to write.
-	Leaders *Notifier
-	// Severed is sent to when a stream of raft's ends that another member has opened.
-	Severed chan struct{}
+	// LeaderChanged is notified when the leader changes or is lost, and when this member starts to
+	// accept writes as the leader.
+	LeaderChanged *Notifier
+	// StreamClosed receives a signal when an incoming raft stream closes, which may mean that the
+	// leader has failed.
+	StreamClosed chan struct{}
 
-	o         Options
+	opts      Options
 	transport *transport
 	decoded   atomic.Pointer[decodedConfiguration]
 }
 
-// New returns a Node that has not been started.
-func New(o Options) *Node {
-	return &Node{o: o, Leaders: NewNotifier(), Severed: make(chan struct{}, 1)}
+// New returns a Node. Call Start to start raft.
+func New(opts Options) *Node {
+	return &Node{opts: opts, LeaderChanged: NewNotifier(), StreamClosed: make(chan struct{}, 1)}
 }
 
-func (n *Node) config() *raft.Config {
+func (n *Node) raftConfig() *raft.Config {
 	c := raft.DefaultConfig()
-	c.LocalID = raft.ServerID(n.o.Calls.Self)
-	c.Logger = disk.HCLog(n.o.Log)
-	c.ElectionTimeout = n.o.Calls.Slow(ElectionTimeout)
-	c.HeartbeatTimeout = c.ElectionTimeout // electNow shortens it
-	c.LeaderLeaseTimeout = n.o.Calls.Slow(leaderTimeout)
+	c.LocalID = raft.ServerID(n.opts.RPC.Self)
+	c.Logger = disk.HCLog(n.opts.Log)
+	c.ElectionTimeout = n.opts.RPC.Scale(ElectionTimeout)
+	c.HeartbeatTimeout = c.ElectionTimeout // electIfSoleVoter shortens this timeout to trigger an election
+	c.LeaderLeaseTimeout = n.opts.RPC.Scale(leaderTimeout)
 	c.CommitTimeout = CommitTimeout
-	c.MaxAppendEntries = 64 // and no BatchApplyCh: what lies in that buffer when raft is shut down is never answered
+	c.MaxAppendEntries = 64 // BatchApplyCh stays off, because commands in its buffer never get a response if raft shuts down
 	c.NoSnapshotRestoreOnStart = true
 	c.ShutdownOnRemove = false
 	c.NoLegacyTelemetry = true
-	c.TrailingLogs = n.o.Trailing
-	// The store takes snapshots, by commands applied instead of entries.
+	c.TrailingLogs = n.opts.TrailingLogs
+	// Disable raft's automatic snapshots. The store triggers them itself, counting applied commands
+	// instead of log entries.
 	c.SnapshotInterval, c.SnapshotThreshold = never, 1<<62
 	return c
 }
 
-// Start starts raft. With alone, an empty log begins a cluster of this member alone.
-// beating is called before each heartbeat to a store, and must not wait.
-func (n *Node) Start(alone bool, beating func(store string)) (err error) {
-	files := n.o.Files
+// Start starts raft. If bootstrap is true and there is no raft state yet, it creates a cluster with
+// only this member. onHeartbeat is called before each heartbeat to a store and must not block.
+func (n *Node) Start(bootstrap bool, onHeartbeat func(store string)) (err error) {
+	files := n.opts.Files
 	defer disk.Catch(files.Path(state.LogDir), &err)
-	config := n.config()
+	config := n.raftConfig()
 	exists, err := raft.HasExistingState(files.Log, files.Log, files.Checkpoints)
 	if err != nil {
 		return fmt.Errorf("check for raft state: %w", err)
 	}
-	cache, err := raft.NewLogCache(logCache, files.Log)
+	cache, err := raft.NewLogCache(logCacheSize, files.Log)
 	if err != nil {
 		return fmt.Errorf("log cache: %w", err)
 	}
-	log := newGrowingLog(cache, n.o.Flushing)
-	n.transport = n.newTransport(log, beating)
+	log := newObservedLog(cache, n.opts.BeforeLogWrite)
+	n.transport = n.newTransport(log, onHeartbeat)
 	defer func() {
 		if n.Raft == nil {
 			err = errors.Join(err, n.transport.Close())
 		}
 	}()
-	if !exists && alone {
-		if err := raft.BootstrapCluster(config, files.Log, files.Log, files.Checkpoints, n.transport, n.onlyThis()); err != nil {
+	if !exists && bootstrap {
+		if err := raft.BootstrapCluster(config, files.Log, files.Log, files.Checkpoints, n.transport, n.selfOnlyConfiguration()); err != nil {
 			return fmt.Errorf("bootstrap cluster: %w", err)
 		}
 	}
@@ -116,33 +120,34 @@ func (n *Node) Start(alone bool, beating func(store string)) (err error) {
 		return fmt.Errorf("start raft: %w", err)
 	}
 	n.transport.raft.Store(n.Raft)
-	return n.electNow()
+	return n.electIfSoleVoter()
 }
 
-// Found begins a cluster of this member alone.
-func (n *Node) Found() error {
-	if err := n.BootstrapCluster(n.onlyThis()).Error(); err != nil {
+// BootstrapSelf creates a raft cluster with this member as its only voter, and triggers an
+// election.
+func (n *Node) BootstrapSelf() error {
+	if err := n.BootstrapCluster(n.selfOnlyConfiguration()).Error(); err != nil {
 		return fmt.Errorf("bootstrap cluster: %w", err)
 	}
-	return n.electNow()
+	return n.electIfSoleVoter()
 }
 
-// onlyThis is the configuration of a cluster of this member.
-func (n *Node) onlyThis() raft.Configuration {
+// selfOnlyConfiguration returns a raft configuration that contains only this member.
+func (n *Node) selfOnlyConfiguration() raft.Configuration {
 	return raft.Configuration{Servers: []raft.Server{{
-		ID: raft.ServerID(n.o.Calls.Self), Address: raft.ServerAddress(n.address()),
+		ID: raft.ServerID(n.opts.RPC.Self), Address: raft.ServerAddress(n.address()),
 	}}}
 }
 
-// electNow lets this member elect itself at once if it is the only one with a
-// vote: nobody else could be leading. raft looks at its timer when it is made
-// shorter.
-func (n *Node) electNow() error {
+// electIfSoleVoter triggers an immediate election if this member is the only voter, since no other
+// member can be the leader. It does so by shortening the heartbeat timeout, which makes raft check
+// its timer.
+func (n *Node) electIfSoleVoter() error {
 	future := n.GetConfiguration()
 	if err := future.Error(); err != nil {
 		return fmt.Errorf("read raft configuration: %w", err)
 	}
-	if !n.soleVoter(future.Configuration()) {
+	if !n.isSoleVoterIn(future.Configuration()) {
 		return nil
 	}
 	reload := n.ReloadableConfig()
@@ -153,18 +158,20 @@ func (n *Node) electNow() error {
 	return nil
 }
 
-// address is what the configuration names as this member's.
+// address returns this member's address for the raft configuration, or its store ID if it has no
+// address.
 func (n *Node) address() string {
-	if n.o.Address == "" {
-		return n.o.Calls.Self // nobody dials it
+	if n.opts.Address == "" {
+		return n.opts.RPC.Self // a placeholder that other members never dial
 	}
-	return n.o.Address
+	return n.opts.Address
 }
 
-// Watch has Leaders tell when raft hears of another leader, or of none.
-func (n *Node) Watch() {
-	heard := make(chan raft.Observation, 16)
-	observer := raft.NewObserver(heard, false, func(o *raft.Observation) bool {
+// WatchLeader notifies LeaderChanged whenever raft observes a new leader or loses the leader. It
+// runs until the store shuts down.
+func (n *Node) WatchLeader() {
+	observations := make(chan raft.Observation, 16)
+	observer := raft.NewObserver(observations, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
 		return ok
 	})
@@ -172,127 +179,134 @@ func (n *Node) Watch() {
 	defer n.DeregisterObserver(observer)
 	for {
 		select {
-		case <-n.o.Calls.Life.Done():
+		case <-n.opts.RPC.Ctx.Done():
 			return
-		case <-heard:
-			n.Leaders.Notify()
+		case <-observations:
+			n.LeaderChanged.Notify()
 		}
 	}
 }
 
-// Leads reports whether this member does; it may not be able to write yet.
-func (n *Node) Leads() bool { return n.State() == raft.Leader }
+// IsLeader reports whether this member is the raft leader. A new leader may not accept writes yet.
+func (n *Node) IsLeader() bool { return n.State() == raft.Leader }
 
-// Other is the store that leads, as far as this member knows; empty when there is
-// none but this one.
-func (n *Node) Other() string {
-	if _, leader := n.LeaderWithID(); string(leader) != n.o.Calls.Self {
+// RemoteLeader returns the store ID of the leader. It returns "" if this member is the leader or
+// knows of none.
+func (n *Node) RemoteLeader() string {
+	if _, leader := n.LeaderWithID(); string(leader) != n.opts.RPC.Self {
 		return string(leader)
 	}
 	return ""
 }
 
-// End is where this member's log ends, as raft compares logs when it votes.
-func (n *Node) End() roster.Position {
-	stats := n.Stats() // the only place where raft tells the term
+// LastLogPosition returns the term and index of the last entry in this member's log, which raft
+// compares in elections.
+func (n *Node) LastLogPosition() roster.LogPosition {
+	stats := n.Stats() // raft exposes the last entry's term only in its statistics
 	var term uint64
-	for _, of := range []string{"last_log_term", "last_snapshot_term"} {
-		n, _ := strconv.ParseUint(stats[of], 10, 64) // it was formatted by raft
+	for _, key := range []string{"last_log_term", "last_snapshot_term"} {
+		n, _ := strconv.ParseUint(stats[key], 10, 64) // raft formatted the number, so parsing cannot fail
 		term = max(term, n)
 	}
-	return roster.Position{Term: term, Index: n.LastIndex()}
+	return roster.LogPosition{Term: term, Index: n.LastIndex()}
 }
 
-// Stand has raft ask for votes now, as if the leader had told it to: then those vote
-// as well who have not noticed yet that the leader is gone.
-func (n *Node) Stand() error {
-	id, addr := raft.ServerID(n.o.Calls.Self), raft.ServerAddress(n.address())
+// StartElection makes raft start an election now, by sending it a leadership transfer message
+// (TimeoutNow). In such an election, members vote even if they have not yet noticed that the leader
+// is gone.
+func (n *Node) StartElection() error {
+	id, addr := raft.ServerID(n.opts.RPC.Self), raft.ServerAddress(n.address())
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(addr)}
-	return n.transport.TimeoutNow(id, addr, &raft.TimeoutNowRequest{RPCHeader: header}, new(raft.TimeoutNowResponse)) //nolint:wrapcheck // logged
+	return n.transport.TimeoutNow(id, addr, &raft.TimeoutNowRequest{RPCHeader: header}, new(raft.TimeoutNowResponse)) //nolint:wrapcheck // the caller only logs the error
 }
 
-// Transfer makes another member the leader.
-func (n *Node) Transfer(ctx context.Context, to raft.Server) error {
-	n.transport.stir(true)
-	defer n.transport.stir(false)
-	handed := make(chan error, 1)
-	go func() { handed <- n.LeadershipTransferToServer(to.ID, to.Address).Error() }()
+// TransferLeadership transfers raft leadership to the given server, and waits for the result or
+// until ctx is done.
+func (n *Node) TransferLeadership(ctx context.Context, to raft.Server) error {
+	n.transport.setEager(true)
+	defer n.transport.setEager(false)
+	done := make(chan error, 1)
+	go func() { done <- n.LeadershipTransferToServer(to.ID, to.Address).Error() }()
 	select {
-	case err := <-handed:
+	case err := <-done:
 		return err
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
-// Resign wakes whoever waits for other members, after raft has lost its office.
-func (n *Node) Resign() { n.transport.release() }
+// InterruptReplication wakes the raft goroutines that are waiting for other members. Call it after
+// this member has lost leadership.
+func (n *Node) InterruptReplication() { n.transport.wakeWaiters() }
 
-// Reached says that a member is there: it has just called.
-func (n *Node) Reached(store string) { n.transport.reached(store) }
+// MarkReachable resumes log replication to a member at once. Call it when a request from that
+// member shows that it is up.
+func (n *Node) MarkReachable(store string) { n.transport.markReachable(store) }
 
-// Close ends raft, and waits for no member that is away.
+// Close shuts down raft without waiting for unreachable members.
 func (n *Node) Close() error {
 	if n.Raft == nil {
 		return nil
 	}
-	down := n.Shutdown()
-	return errors.Join(n.transport.shut(), down.Error())
+	shutdown := n.Shutdown()
+	return errors.Join(n.transport.shutdown(), shutdown.Error())
 }
 
-// decodedConfiguration is remembered: it is asked for dozens of times a second, and
-// hardly ever changes.
+// decodedConfiguration caches the decoded raft configuration, which is read dozens of times a
+// second and rarely changes.
 type decodedConfiguration struct {
-	from []byte
-	to   raft.Configuration
+	encoded []byte
+	config  raft.Configuration
 }
 
-// Configuration is the latest configuration of the cluster that is applied here, and its
-// index. The caller does not change it.
-func (n *Node) Configuration() (raft.Configuration, uint64) {
-	meta := n.o.Files.State.Meta()
+// AppliedConfiguration returns the latest raft configuration that this member has applied, and its
+// log index. The caller must not modify the configuration.
+func (n *Node) AppliedConfiguration() (raft.Configuration, uint64) {
+	meta := n.opts.Files.State.Meta()
 	if len(meta.Config) == 0 {
 		return raft.Configuration{}, 0
 	}
 	last := n.decoded.Load()
-	if last == nil || !bytes.Equal(last.from, meta.Config) {
-		last = &decodedConfiguration{from: meta.Config, to: raft.DecodeConfiguration(meta.Config)}
+	if last == nil || !bytes.Equal(last.encoded, meta.Config) {
+		last = &decodedConfiguration{encoded: meta.Config, config: raft.DecodeConfiguration(meta.Config)}
 		n.decoded.Store(last)
 	}
-	return last.to, meta.ConfigIndex
+	return last.config, meta.ConfigIndex
 }
 
-// Latest is the configuration that raft goes by. It may not be committed.
-func (n *Node) Latest() raft.Configuration { return n.GetConfiguration().Configuration() }
+// LatestConfiguration returns the configuration that raft currently uses, which may not be
+// committed yet.
+func (n *Node) LatestConfiguration() raft.Configuration { return n.GetConfiguration().Configuration() }
 
-// Settled reports whether a configuration that Configuration has returned is the latest: no
-// change is under way.
-func (n *Node) Settled(applied raft.Configuration, index uint64) bool {
-	return index > 0 && slices.Equal(applied.Servers, n.Latest().Servers)
+// IsLatestConfiguration reports whether a result of AppliedConfiguration matches raft's latest
+// configuration, which means that no membership change is in progress.
+func (n *Node) IsLatestConfiguration(applied raft.Configuration, index uint64) bool {
+	return index > 0 && slices.Equal(applied.Servers, n.LatestConfiguration().Servers)
 }
 
-// Alone reports whether this member is the only one with a vote, and no change
-// of that is under way.
-func (n *Node) Alone() bool {
-	applied, index := n.Configuration()
-	return index > 0 && n.soleVoter(applied) && n.soleVoter(n.Latest())
+// IsSoleVoter reports whether this member is the only voter in both the applied and the latest raft
+// configuration.
+func (n *Node) IsSoleVoter() bool {
+	applied, index := n.AppliedConfiguration()
+	return index > 0 && n.isSoleVoterIn(applied) && n.isSoleVoterIn(n.LatestConfiguration())
 }
 
-func (n *Node) soleVoter(c raft.Configuration) bool {
-	all := Voters(c)
-	return len(all) == 1 && all[0] == n.o.Calls.Self
+func (n *Node) isSoleVoterIn(c raft.Configuration) bool {
+	voters := Voters(c)
+	return len(voters) == 1 && voters[0] == n.opts.RPC.Self
 }
 
-// InCluster reports whether this member's log belongs to a cluster already.
-func (n *Node) InCluster() bool { return n.LastIndex() > 0 || len(n.Latest().Servers) > 0 }
+// InCluster reports whether this member has raft state, because it has bootstrapped or joined a
+// cluster.
+func (n *Node) InCluster() bool { return n.LastIndex() > 0 || len(n.LatestConfiguration().Servers) > 0 }
 
-// Voters are the stores that have a vote.
+// Voters returns the store IDs of the voters in a raft configuration.
 func Voters(c raft.Configuration) []string {
-	var all []string
+	var voters []string
 	for _, server := range c.Servers {
 		if server.Suffrage == raft.Voter {
-			all = append(all, string(server.ID))
+			voters = append(voters, string(server.ID))
 		}
 	}
-	return all
+	return voters
 }

@@ -2,45 +2,45 @@ package replication
 
 import "sync"
 
-// Notifier wakes everybody who waits for a change.
+// Notifier broadcasts change notifications to waiting goroutines and registered callbacks.
 type Notifier struct {
 	mu       sync.Mutex
 	changed  chan struct{}
 	watchers map[*func()]struct{}
 }
 
-// NewNotifier returns a Notifier.
+// NewNotifier returns a Notifier without watchers.
 func NewNotifier() *Notifier {
 	return &Notifier{changed: make(chan struct{}), watchers: map[*func()]struct{}{}}
 }
 
-// Notify wakes everybody.
+// Notify closes the channel that Next returned and calls all functions registered with Watch.
 func (n *Notifier) Notify() {
 	n.mu.Lock()
 	close(n.changed)
 	n.changed = make(chan struct{})
-	calls := make([]func(), 0, len(n.watchers))
-	for call := range n.watchers {
-		calls = append(calls, *call)
+	callbacks := make([]func(), 0, len(n.watchers))
+	for fn := range n.watchers {
+		callbacks = append(callbacks, *fn)
 	}
 	n.mu.Unlock()
-	for _, call := range calls {
-		call()
+	for _, fn := range callbacks {
+		fn()
 	}
 }
 
-// Next returns a channel that is closed at the next change.
+// Next returns a channel that the next call to Notify closes.
 func (n *Notifier) Next() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.changed
 }
 
-// Watch has call called at each change, which it must not hold up, until stop.
-func (n *Notifier) Watch(call func()) (stop func()) {
+// Watch registers fn to be called on each Notify, until stop is called. fn must not block.
+func (n *Notifier) Watch(fn func()) (stop func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	key := &call
+	key := &fn
 	n.watchers[key] = struct{}{}
 	return func() {
 		n.mu.Lock()
@@ -49,7 +49,7 @@ func (n *Notifier) Watch(call func()) (stop func()) {
 	}
 }
 
-// Signal wakes whoever receives from c, a channel that has room for one.
+// Signal sends on c without blocking. c must have capacity 1, so that repeated signals coalesce.
 func Signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -9,106 +9,106 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipeline is one that its transport can close. When a leader stops replicating to a
-// member, nobody takes the answers of its pipeline any more, and a send that waits
-// for its place there waits for ever: raft's Shutdown then never ends (seen with raft
-// v1.7.3: pipelineSend, while pipelineDecode has returned). Only closing the pipeline
-// wakes it.
+// pipeline wraps a raft.AppendPipeline to work around two problems in raft v1.7.3.
 //
-// And it is quiet while there is nothing new to say. raft sends a request without
-// entries every 20 to 40 ms, so that the other hears soon what is committed; each one
-// wakes both members. Here the one that says nothing new is held until the log grows,
-// and raft with it, which has nothing else to do then.
+// First, the transport can close it. When a leader stops replicating to a member, pipelineDecode
+// returns and no longer consumes responses. pipelineSend can then block forever, and so does raft's
+// Shutdown. Only closing the pipeline unblocks it.
+//
+// Second, it suppresses redundant requests. Raft sends an empty request every 20 to 40 ms to
+// propagate the commit index, and each one wakes both members. If a request contains nothing new,
+// the pipeline blocks until the log grows. Raft has nothing else to send in the meantime.
 type pipeline struct {
 	raft.AppendPipeline
-	of     *transport
-	closed chan struct{}
+	transport *transport
+	closed    chan struct{}
 
-	told uint64 // what is committed, as the other has heard
+	sentCommitIndex uint64 // the commit index that was last sent to the follower
 }
 
-// longestRest is how long a pipeline says nothing. Then it does, for whoever has started
-// anew meanwhile.
-const longestRest = time.Second
+// maxPipelineIdle limits how long a pipeline suppresses empty requests, so that a follower that has
+// restarted still learns the commit index.
+const maxPipelineIdle = time.Second
 
-// AppendEntries implements raft.AppendPipeline. raft makes one call at a time, and
-// looks at errors alone: there is no future for what was not sent.
+// AppendEntries implements raft.AppendPipeline. It returns a nil future for a suppressed request,
+// which is safe because raft checks only the error. Raft never calls it concurrently.
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if len(args.Entries) == 0 && args.LeaderCommitIndex == p.told && args.PrevLogEntry == p.told && p.rest(p.told) {
-		return nil, nil //nolint:nilnil // see above
+	if len(args.Entries) == 0 && args.LeaderCommitIndex == p.sentCommitIndex && args.PrevLogEntry == p.sentCommitIndex && p.waitForEntries(p.sentCommitIndex) {
+		return nil, nil //nolint:nilnil // raft ignores the future of a suppressed request
 	}
 	future, err := p.AppendPipeline.AppendEntries(args, resp)
 	if err == nil {
-		p.told = args.LeaderCommitIndex
+		p.sentCommitIndex = args.LeaderCommitIndex
 	}
-	return future, err //nolint:wrapcheck // raft's own
+	return future, err //nolint:wrapcheck // the error is passed through to raft
 }
 
-// rest waits until the log goes on after its entry of an index; false: until something
-// has to be sent all the same.
-func (p *pipeline) rest(last uint64) bool {
-	grown := p.of.log.grown.Next()
-	if p.of.restless.Load() {
+// waitForEntries blocks an empty request until the log grows beyond lastIndex or maxPipelineIdle
+// passes. It returns true if the request can be skipped, and false if it must be sent.
+func (p *pipeline) waitForEntries(lastIndex uint64) bool {
+	appended := p.transport.log.appended.Next()
+	if p.transport.eager.Load() {
 		return false
 	}
-	if now, err := p.of.log.LastIndex(); err != nil || now != last {
+	if current, err := p.transport.log.LastIndex(); err != nil || current != lastIndex {
 		return err == nil
 	}
-	limit := time.NewTimer(longestRest)
+	limit := time.NewTimer(maxPipelineIdle)
 	defer limit.Stop()
 	select {
-	case <-grown:
+	case <-appended:
 		return true
 	case <-limit.C:
-		return p.of.log.hangs() // then silence is what the others are to hear
+		return p.transport.log.isStalled() // with a stalled disk, stay silent so that the followers elect a new leader
 	case <-p.closed:
 	}
 	return false
 }
 
-// stir has pipelines say all that raft wants until it is called with false: to hand over,
-// raft waits for each of them to have sent something.
-func (t *transport) stir(restless bool) {
-	t.restless.Store(restless)
-	if restless {
-		t.log.grown.Notify()
+// setEager turns the suppression of empty requests off (true) or back on (false). A leadership
+// transfer needs eager pipelines, because raft waits for them to send a request.
+func (t *transport) setEager(eager bool) {
+	t.eager.Store(eager)
+	if eager {
+		t.log.appended.Notify()
 	}
 }
 
-// AppendEntriesPipeline implements raft.Transport.
+// AppendEntriesPipeline implements raft.Transport. It returns a pipeline that closePipelines can
+// close.
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
 	if err != nil {
 		return nil, fmt.Errorf("pipeline to %s: %w", id, err)
 	}
-	p := &pipeline{AppendPipeline: inner, of: t, closed: make(chan struct{})}
+	p := &pipeline{AppendPipeline: inner, transport: t, closed: make(chan struct{})}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.over {
+	if t.closed {
 		_ = inner.Close()
 		return nil, raft.ErrTransportShutdown
 	}
-	t.open[p] = struct{}{}
+	t.pipelines[p] = struct{}{}
 	return p, nil
 }
 
-// Close implements raft.AppendPipeline. It may be called again.
+// Close implements raft.AppendPipeline. It is safe to call more than once.
 func (p *pipeline) Close() error {
-	p.of.mu.Lock()
-	if _, open := p.of.open[p]; open {
-		delete(p.of.open, p)
+	p.transport.mu.Lock()
+	if _, open := p.transport.pipelines[p]; open {
+		delete(p.transport.pipelines, p)
 		close(p.closed)
 	}
-	p.of.mu.Unlock()
-	return p.AppendPipeline.Close() //nolint:wrapcheck // raft's own
+	p.transport.mu.Unlock()
+	return p.AppendPipeline.Close() //nolint:wrapcheck // the error is passed through to raft
 }
 
-// closePipelines wakes whoever waits in one. A leader in office makes new ones;
-// with forGood there are none any more.
-func (t *transport) closePipelines(forGood bool) {
+// closePipelines closes all open pipelines, which unblocks their senders. A leader then opens new
+// pipelines, unless permanently is true.
+func (t *transport) closePipelines(permanently bool) {
 	t.mu.Lock()
-	open := slices.Collect(maps.Keys(t.open))
-	t.over = t.over || forGood
+	open := slices.Collect(maps.Keys(t.pipelines))
+	t.closed = t.closed || permanently
 	t.mu.Unlock()
 	for _, p := range open {
 		_ = p.Close()

@@ -13,71 +13,78 @@ import (
 	"sojourn/cts/record"
 )
 
-// acquaintances is what this process knows about the other stores.
-type acquaintances struct {
+// peerTracker records the protocol version of each store and when it was last alive.
+type peerTracker struct {
 	mu        sync.Mutex
-	protocols map[string]int // of each store, when it was last seen
-	// seen is when stores were seen last; who was not seen since began is taken to
-	// have been there then.
-	seen   map[string]time.Duration
-	began  time.Duration
-	oldest atomic.Int64 // protocol of those that apply the log
+	protocols map[string]int // protocol version of each store when it was last seen
+	// lastSeen maps a store ID to the time at which the store was last alive. A store without an
+	// entry counts as seen at startedAt.
+	lastSeen    map[string]time.Duration
+	startedAt   time.Duration
+	minProtocol atomic.Int64 // lowest protocol version of all members in the raft configuration
 }
 
-// Look notes which stores are alive, and the oldest protocol of those that apply the log. registered
-// returns a store's entry in the replicated registry of runs, and false if it has none.
-func (e *Endpoint) Look(applied raft.Configuration, registered func(store string) (runs.Folder, bool)) {
-	k := &e.known
-	k.mu.Lock()
-	defer k.mu.Unlock()
+// RefreshPeers records which stores are alive, and recomputes the lowest protocol version of the
+// members in the applied raft configuration. lookupEntry returns a store's entry in the process
+// registry, or false if it has none.
+func (e *Endpoint) RefreshPeers(applied raft.Configuration, lookupEntry func(store string) (runs.Entry, bool)) {
+	t := &e.peerInfo
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	peers, now := e.Peers(), e.clock()
 	for _, p := range peers {
-		k.seen[p.Store], k.protocols[p.Store] = now, p.Protocol
+		t.lastSeen[p.Store], t.protocols[p.Store] = now, p.Protocol
 	}
 	oldest := placement.Protocol
 	for _, s := range applied.Servers {
-		oldest = min(oldest, k.findProtocol(string(s.ID), peers, registered))
+		oldest = min(oldest, t.findProtocol(string(s.ID), peers, lookupEntry))
 	}
-	k.oldest.Store(int64(oldest))
+	t.minProtocol.Store(int64(oldest))
 }
 
-// findProtocol returns a store's protocol from the best source: its running process, its entry in the
-// registry, or the process that was last seen. A store without any of these counts as of this release.
-func (k *acquaintances) findProtocol(store string, peers []placement.Member, registered func(string) (runs.Folder, bool)) int {
+// findProtocol returns a store's protocol version from the best available source: its running
+// process, its entry in the process registry, or the process that was last seen. Without any of
+// these, it assumes this release's version.
+func (t *peerTracker) findProtocol(store string, peers []placement.Member, lookupEntry func(string) (runs.Entry, bool)) int {
 	sameStore := func(p placement.Member) bool { return p.Store == store }
 	older := func(p placement.Member) bool { return sameStore(p) && p.Protocol < placement.Protocol }
 	if slices.ContainsFunc(peers, sameStore) && !slices.ContainsFunc(peers, older) {
-		return placement.Protocol // the usual case needs no read
+		return placement.Protocol // the usual case, which needs no registry lookup
 	}
-	entry, hasEntry := registered(store)
+	entry, hasEntry := lookupEntry(store)
 	for _, p := range peers {
-		if older(p) && !entry.Over(p.ID) { // gossip goes on listing a killed process for some seconds
+		if older(p) && !entry.IsRetired(p.ID) { // gossip still lists a killed process for several seconds
 			return p.Protocol
 		}
 	}
-	lastSeen, wasSeen := k.protocols[store]
+	lastSeen, wasSeen := t.protocols[store]
 	switch {
 	case entry.Protocol != 0:
 		return entry.Protocol
 	case wasSeen:
 		return lastSeen
 	case hasEntry:
-		return placement.SeventhRelease // the last one that registered no protocol
+		return placement.ProtocolOAuthGrants // the last protocol version whose members did not record it in the registry
 	}
 	return placement.Protocol
 }
 
-// SeenAt is when a store was seen last, by the clock of leases.
-func (e *Endpoint) SeenAt(store string) time.Duration {
-	e.known.mu.Lock()
-	defer e.known.mu.Unlock()
-	return max(e.known.began, e.known.seen[store])
+// LastSeen returns when a store was last known to be alive, on the clock that measures read leases.
+// For a store that was never seen, it returns this endpoint's start time.
+func (e *Endpoint) LastSeen(store string) time.Duration {
+	e.peerInfo.mu.Lock()
+	defer e.peerInfo.mu.Unlock()
+	return max(e.peerInfo.startedAt, e.peerInfo.lastSeen[store])
 }
 
-// AllSpeak reports whether every member that applies the log speaks a protocol.
-func (e *Endpoint) AllSpeak(protocol int) bool { return e.known.oldest.Load() >= int64(protocol) }
+// AllSupport reports whether every member in the raft configuration supported the given protocol
+// version at the last RefreshPeers.
+func (e *Endpoint) AllSupport(protocol int) bool {
+	return e.peerInfo.minProtocol.Load() >= int64(protocol)
+}
 
-// ErrOlder says that what is asked for is not known to all members.
-func ErrOlder() error {
+// ErrUpgradeIncomplete returns the error for an operation that is unavailable because a member
+// still runs an older release.
+func ErrUpgradeIncomplete() error {
 	return record.Unavailable("a member of the cluster runs an older release: finish the rolling upgrade first")
 }

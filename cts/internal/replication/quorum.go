@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// Lacking says that too few members are there for anybody to lead, and what to do; it is empty
-// if there are enough, as far as this member knows.
-func (n *Node) Lacking() string {
-	voters := Voters(n.Latest())
+// DescribeQuorumLoss returns a message for the operator if too few voters are alive to elect a
+// leader. It returns "" if this member sees a quorum.
+func (n *Node) DescribeQuorumLoss() string {
+	voters := Voters(n.LatestConfiguration())
 	alive := 0
-	for _, p := range n.o.Calls.Peers() {
+	for _, p := range n.opts.RPC.Peers() {
 		if slices.Contains(voters, p.Store) {
 			alive++
 		}

@@ -4,5 +4,5 @@ package replication
 
 import "syscall"
 
-// ErrRefused is what connecting fails with where nobody listens.
+// ErrRefused is this platform's "connection refused" error.
 const ErrRefused = syscall.ECONNREFUSED

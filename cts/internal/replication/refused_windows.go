@@ -2,5 +2,5 @@ package replication
 
 import "golang.org/x/sys/windows"
 
-// ErrRefused is what connecting fails with where nobody listens.
+// ErrRefused is this platform's "connection refused" error.
 const ErrRefused = windows.WSAECONNREFUSED

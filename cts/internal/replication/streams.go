@@ -11,65 +11,67 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// addresses has raft dial members by their stores: the configuration only has where
-// they were when they were taken in, and somebody else may be there by now.
-type addresses struct {
-	store, own string // this member's, which raft tells the others
+// storeAddressProvider makes raft dial members by store ID. The raft configuration holds only their
+// earlier addresses, which other processes may have taken over.
+type storeAddressProvider struct {
+	selfID, selfAddress string // this member's store ID, and the address that raft advertises for it
 }
 
-// ServerAddr implements raft.ServerAddressProvider.
-func (a addresses) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
-	if string(id) == a.store {
-		return raft.ServerAddress(a.own), nil
+// ServerAddr implements raft.ServerAddressProvider. It returns the store ID as the address of every
+// other member.
+func (a storeAddressProvider) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
+	if string(id) == a.selfID {
+		return raft.ServerAddress(a.selfAddress), nil
 	}
 	return raft.ServerAddress(id), nil
 }
 
-// streams is a raft.StreamLayer by which a member reaches itself, too: raft asks for
-// votes at once only if a message tells it to, and takes that from streams alone.
-// Closed, it closes all that are open: raft leaves streams behind that others have opened.
-type streams struct {
-	network  Network
-	listener net.Listener // nil for nobody
-	address  string
-	severed  chan struct{}   // sent to when a stream ends that another member has opened
-	life     context.Context //nolint:containedctx // ends with Close
-	end      context.CancelFunc
-	pump     sync.Once
-	accepted chan acceptance
+// streamLayer implements raft.StreamLayer on a Network. It also lets a member dial itself, because
+// raft starts an immediate election only on a message from a stream. Close closes all open streams,
+// because raft leaks incoming ones.
+type streamLayer struct {
+	network        Network
+	listener       net.Listener // nil on a standalone server
+	address        string
+	incomingClosed chan struct{}   // receives a signal when a stream from another member closes
+	ctx            context.Context //nolint:containedctx // canceled by Close
+	cancel         context.CancelFunc
+	startOnce      sync.Once
+	accepted       chan acceptResult
 
-	mu   sync.Mutex
-	open map[net.Conn]struct{}
-	over bool
+	mu     sync.Mutex
+	open   map[net.Conn]struct{}
+	closed bool
 }
 
-// acceptance is what Accept returns.
-type acceptance struct {
+// acceptResult carries the return values of Accept through a channel.
+type acceptResult struct {
 	conn net.Conn
 	err  error
 }
 
-// Accept implements net.Listener.
-func (s *streams) Accept() (net.Conn, error) {
-	s.pump.Do(func() { go s.listen() })
+// Accept implements net.Listener. It returns the next stream from another member or from this
+// member itself.
+func (s *streamLayer) Accept() (net.Conn, error) {
+	s.startOnce.Do(func() { go s.acceptLoop() })
 	select {
 	case a := <-s.accepted:
 		return a.conn, a.err
-	case <-s.life.Done():
+	case <-s.ctx.Done():
 		return nil, net.ErrClosed
 	}
 }
 
-// listen takes streams of other members until the layer is closed.
-func (s *streams) listen() {
+// acceptLoop passes streams from other members to Accept until the layer is closed.
+func (s *streamLayer) acceptLoop() {
 	for s.listener != nil {
 		c, err := s.listener.Accept()
 		if err == nil {
-			c, err = s.keep(c, true)
+			c, err = s.track(c, true)
 		}
 		select {
-		case s.accepted <- acceptance{c, err}:
-		case <-s.life.Done():
+		case s.accepted <- acceptResult{c, err}:
+		case <-s.ctx.Done():
 			if err == nil {
 				_ = c.Close()
 			}
@@ -78,85 +80,88 @@ func (s *streams) listen() {
 	}
 }
 
-// Dial implements raft.StreamLayer. What raft takes for an address is a store.
-func (s *streams) Dial(store raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(s.life, timeout)
+// Dial implements raft.StreamLayer. The address argument is a store ID. Dialing this member's own
+// address returns an in-memory pipe.
+func (s *streamLayer) Dial(store raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
 	if string(store) != s.address {
 		c, err := s.network.Dial(ctx, string(store))
 		if err != nil {
 			return nil, fmt.Errorf("open raft connection: %w", err)
 		}
-		return s.keep(c, false)
+		return s.track(c, false)
 	}
-	here, there := net.Pipe()
-	taken, err := s.keep(there, false)
+	client, server := net.Pipe()
+	tracked, err := s.track(server, false)
 	if err != nil {
 		return nil, err
 	}
 	select {
-	case s.accepted <- acceptance{conn: taken}:
-		return s.keep(here, false)
+	case s.accepted <- acceptResult{conn: tracked}:
+		return s.track(client, false)
 	case <-ctx.Done():
-		return nil, ctx.Err() //nolint:wrapcheck // raft names the address
+		return nil, ctx.Err() //nolint:wrapcheck // raft adds the address to the error
 	}
 }
 
-// keep remembers an open stream until it is closed. raft closes those of other members
-// when they cannot be read any more.
-func (s *streams) keep(c net.Conn, theirs bool) (net.Conn, error) {
+// track registers an open stream so that Close can close it. incoming is true for a stream from
+// another member, which raft closes as soon as a read fails.
+func (s *streamLayer) track(c net.Conn, incoming bool) (net.Conn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.over {
+	if s.closed {
 		return nil, errors.Join(net.ErrClosed, c.Close())
 	}
 	s.open[c] = struct{}{}
-	return kept{c, s, theirs}, nil
+	return trackedConn{c, s, incoming}, nil
 }
 
-type kept struct {
+// trackedConn is a raft stream that is registered with its streamLayer.
+type trackedConn struct {
 	net.Conn
-	of     *streams
-	theirs bool
+	layer    *streamLayer
+	incoming bool
 }
 
-// Close implements net.Conn.
-func (c kept) Close() error {
-	if c.theirs {
-		Signal(c.of.severed)
+// Close closes and unregisters the stream. For an incoming stream, it also signals
+// Node.StreamClosed.
+func (c trackedConn) Close() error {
+	if c.incoming {
+		Signal(c.layer.incomingClosed)
 	}
-	c.of.mu.Lock()
-	delete(c.of.open, c.Conn)
-	c.of.mu.Unlock()
+	c.layer.mu.Lock()
+	delete(c.layer.open, c.Conn)
+	c.layer.mu.Unlock()
 	return c.Conn.Close()
 }
 
-// Close implements net.Listener.
-func (s *streams) Close() error {
+// Close implements net.Listener. It closes the listener and all open streams.
+func (s *streamLayer) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.over {
+	if s.closed {
 		return nil
 	}
-	s.over = true
-	s.end()
-	var faults []error
+	s.closed = true
+	s.cancel()
+	var errs []error
 	if s.listener != nil {
-		faults = append(faults, s.listener.Close())
+		errs = append(errs, s.listener.Close())
 	}
 	for c := range s.open {
-		faults = append(faults, c.Close())
+		errs = append(errs, c.Close())
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // Addr implements net.Listener.
-func (s *streams) Addr() net.Addr { return address(s.address) }
+func (s *streamLayer) Addr() net.Addr { return streamAddr(s.address) }
 
-// address is a net.Addr.
-type address string
+// streamAddr is a string that implements net.Addr.
+type streamAddr string
 
 // Network implements net.Addr.
-func (address) Network() string { return "tcp" }
+func (streamAddr) Network() string { return "tcp" }
 
-func (a address) String() string { return string(a) }
+func (a streamAddr) String() string { return string(a) }

@@ -17,126 +17,128 @@ import (
 	"sojourn/cts/internal/disk"
 )
 
-// transport is raft's over the network, with two faults of raft v1.7.3 mended.
+// transport wraps raft's network transport to work around two problems in raft v1.7.3.
 //
-// After each request that failed, raft waits twice as long before it sends entries
-// to that member again, up to ten seconds, and goes on waiting when the member is
-// back. Here raft is not told of failures while it still has to bring its log to
-// the member: the request is made again as soon as a heartbeat gets through, which
-// raft sends all the time. That is safe since raft is with requests that are late
-// and that come twice.
+// After each failed request, raft doubles its backoff for that member, up to ten seconds, and keeps
+// waiting even when the member is back. This transport therefore hides failures from raft for as
+// long as the member needs the log. It retries the request as soon as one of raft's heartbeats
+// succeeds. This is safe because raft tolerates delayed and duplicate requests.
 //
-// The other fault is that of pipelines, see there.
+// The other problem is described at the type pipeline.
 type transport struct {
 	*raft.NetworkTransport
 
-	log *growingLog
-	// beating is called before each heartbeat, and does not wait.
-	beating func(store string)
-	// restless pipelines say what is not new as well.
-	restless atomic.Bool
-	// raft is nil until it has started.
+	log *observedLog
+	// onHeartbeat is called before each raft heartbeat and must not block.
+	onHeartbeat func(store string)
+	// eager is true while pipelines must also send requests that contain nothing new.
+	eager atomic.Bool
+	// raft is nil until Node.Start has created the raft instance.
 	raft atomic.Pointer[raft.Raft]
 
-	mu    sync.Mutex
-	open  map[*pipeline]struct{}
-	over  bool
-	beats map[raft.ServerID]*Notifier
+	mu        sync.Mutex
+	pipelines map[*pipeline]struct{}
+	closed    bool
+	notifiers map[raft.ServerID]*Notifier
 }
 
 const (
-	// transportTimeout bounds each of raft's requests but snapshots, for which it
-	// grows with their size.
+	// transportTimeout limits each raft RPC. For snapshots, raft scales the timeout with their
+	// size.
 	transportTimeout = 2 * time.Second
-	// transportPool is how many idle streams are kept for each member.
-	transportPool = 3
+	// transportPoolSize is the number of idle raft streams that stay open to each member.
+	transportPoolSize = 3
 )
 
-// newTransport connects raft with other members, and with nobody over a network
-// of nobody. raft closes it.
-func (n *Node) newTransport(log *growingLog, beating func(store string)) *transport {
-	life, end := context.WithCancel(context.Background())
-	return &transport{log: log, beating: beating, open: map[*pipeline]struct{}{}, beats: map[raft.ServerID]*Notifier{}, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		ServerAddressProvider: addresses{store: n.o.Calls.Self, own: n.address()},
-		Logger:                disk.HCLog(n.o.Log),
-		Stream: &streams{
-			network: n.o.Calls, listener: n.o.Calls.Listen(), address: n.address(), severed: n.Severed,
-			life: life, end: end, accepted: make(chan acceptance), open: map[net.Conn]struct{}{},
+// newTransport returns the raft transport on the node's Network, which may be a StandaloneNetwork.
+// Raft closes the transport when it shuts down.
+func (n *Node) newTransport(log *observedLog, onHeartbeat func(store string)) *transport {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &transport{log: log, onHeartbeat: onHeartbeat, pipelines: map[*pipeline]struct{}{}, notifiers: map[raft.ServerID]*Notifier{}, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+		ServerAddressProvider: storeAddressProvider{selfID: n.opts.RPC.Self, selfAddress: n.address()},
+		Logger:                disk.HCLog(n.opts.Log),
+		Stream: &streamLayer{
+			network: n.opts.RPC, listener: n.opts.RPC.Listen(), address: n.address(), incomingClosed: n.StreamClosed,
+			ctx: ctx, cancel: cancel, accepted: make(chan acceptResult), open: map[net.Conn]struct{}{},
 		},
-		MaxPool: transportPool, MaxRPCsInFlight: 2, Timeout: n.o.Calls.Slow(transportTimeout),
+		MaxPool: transportPoolSize, MaxRPCsInFlight: 2, Timeout: n.opts.RPC.Scale(transportTimeout),
 	})}
 }
 
-// After a first failure, which may be that of a connection from before a restart,
-// a request is made again after a pause that doubles up to longestPause; then only
-// a heartbeat brings the next attempt.
+// A failed AppendEntries request may have used a stale connection from before a restart, so it is
+// retried with exponential backoff up to maxRetryDelay. After that, only a successful heartbeat
+// triggers a retry.
 const (
-	shortestPause = 10 * time.Millisecond
-	longestPause  = 80 * time.Millisecond
+	minRetryDelay = 10 * time.Millisecond
+	maxRetryDelay = 80 * time.Millisecond
 )
 
-// errHangs is why no heartbeat is sent.
-var errHangs = errors.New("this member's disk is not responding: heartbeats are paused so that another member can become leader")
+// errDiskStalled is returned instead of sending a heartbeat while a write to the raft log is
+// stalled.
+var errDiskStalled = errors.New("this member's disk is not responding: heartbeats are paused so that another member can become leader")
 
-// AppendEntries implements raft.Transport.
+// AppendEntries implements raft.Transport. It retries a failed request until it succeeds or this
+// member no longer replicates to the target. Heartbeats are not retried, and are suppressed while
+// the local disk is stalled.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	beat := t.beat(id)
+	notifier := t.reachableNotifier(id)
 	if isHeartbeat(args) {
-		if t.log.hangs() {
-			return errHangs
+		if t.log.isStalled() {
+			return errDiskStalled
 		}
-		t.beating(string(id))
+		t.onHeartbeat(string(id))
 		err := t.NetworkTransport.AppendEntries(id, target, args, resp)
-		if err == nil || !t.replicates(id, args.Term) {
-			beat.Notify()
+		if err == nil || !t.shouldReplicate(id, args.Term) {
+			notifier.Notify()
 		}
-		return err //nolint:wrapcheck // raft's own
+		return err //nolint:wrapcheck // the error is passed through to raft
 	}
-	for pause := shortestPause; ; pause *= 2 {
-		answered := beat.Next()
-		*resp = raft.AppendEntriesResponse{} // a part of an answer may have come
+	for delay := minRetryDelay; ; delay *= 2 {
+		reachable := notifier.Next()
+		*resp = raft.AppendEntriesResponse{} // a failed attempt may have filled in part of the response
 		err := t.NetworkTransport.AppendEntries(id, target, args, resp)
 		if err == nil {
 			return nil
 		}
-		var again <-chan time.Time
-		if pause <= longestPause {
-			again = time.After(pause)
+		var retryTimer <-chan time.Time
+		if delay <= maxRetryDelay {
+			retryTimer = time.After(delay)
 		}
-		if !t.await(id, args.Term, answered, again) {
+		if !t.awaitRetry(id, args.Term, reachable, retryTimer) {
 			return fmt.Errorf("send log entries to %s: %w", id, err)
 		}
 	}
 }
 
-// InstallSnapshot implements raft.Transport. It cannot be made again here, but raft
-// hears of a failure only when it may try again.
+// InstallSnapshot implements raft.Transport. A snapshot stream cannot be replayed, so a failure is
+// not retried here. It is reported to raft only once the member is reachable again or no longer
+// needs the snapshot.
 func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	answered := t.beat(id).Next()
+	reachable := t.reachableNotifier(id).Next()
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
 	if err != nil {
-		t.await(id, args.Term, answered, nil)
+		t.awaitRetry(id, args.Term, reachable, nil)
 		return fmt.Errorf("send snapshot to %s: %w", id, err)
 	}
 	return nil
 }
 
-// await returns at one of two signs that a member may be reached again; false: raft
-// no longer has to bring its log there.
-func (t *transport) await(id raft.ServerID, term uint64, answered <-chan struct{}, again <-chan time.Time) bool {
-	if !t.replicates(id, term) {
+// awaitRetry blocks until the member is reachable or retryTimer fires. It returns false if this
+// member no longer replicates its log to that member in term.
+func (t *transport) awaitRetry(id raft.ServerID, term uint64, reachable <-chan struct{}, retryTimer <-chan time.Time) bool {
+	if !t.shouldReplicate(id, term) {
 		return false
 	}
 	select {
-	case <-answered:
-	case <-again:
+	case <-reachable:
+	case <-retryTimer:
 	}
-	return t.replicates(id, term)
+	return t.shouldReplicate(id, term)
 }
 
-// replicates reports whether this member, as the leader of a term, has to bring its
-// log to another one.
-func (t *transport) replicates(id raft.ServerID, term uint64) bool {
+// shouldReplicate reports whether this member is still the leader of term and the member id is
+// still in the raft configuration.
+func (t *transport) shouldReplicate(id raft.ServerID, term uint64) bool {
 	r := t.raft.Load()
 	if r == nil || r.State() != raft.Leader || r.CurrentTerm() != term {
 		return false
@@ -145,42 +147,44 @@ func (t *transport) replicates(id raft.ServerID, term uint64) bool {
 	return slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == id })
 }
 
-// reached says that a member is there: it has just called.
-func (t *transport) reached(store string) { t.beat(raft.ServerID(store)).Notify() }
+// markReachable wakes the failed requests to a member, so that they are retried at once.
+func (t *transport) markReachable(store string) { t.reachableNotifier(raft.ServerID(store)).Notify() }
 
-// beat rings when a member has answered a heartbeat, and when whoever waits for that
-// has to see whether it still should.
-func (t *transport) beat(id raft.ServerID) *Notifier {
+// reachableNotifier returns the notifier that failed requests to a member wait on. It fires when
+// the member responds to a heartbeat, and when the waiters must recheck whether they should still
+// replicate.
+func (t *transport) reachableNotifier(id raft.ServerID) *Notifier {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	b := t.beats[id]
+	b := t.notifiers[id]
 	if b == nil {
 		b = NewNotifier()
-		t.beats[id] = b
+		t.notifiers[id] = b
 	}
 	return b
 }
 
-// isHeartbeat reports what raft's transport takes for one, and answers at once.
+// isHeartbeat reports whether r is a heartbeat, which raft's transport handles on a fast path.
 func isHeartbeat(r *raft.AppendEntriesRequest) bool {
 	return len(r.Entries) == 0 && r.PrevLogEntry == 0 && r.PrevLogTerm == 0 && r.LeaderCommitIndex == 0
 }
 
-// release wakes whoever waits for other members, after raft has lost its office.
-func (t *transport) release() {
+// wakeWaiters wakes all requests that are waiting to be retried and closes the pipelines. Call it
+// after this member has lost leadership.
+func (t *transport) wakeWaiters() {
 	t.mu.Lock()
-	beats := slices.Collect(maps.Values(t.beats))
+	notifiers := slices.Collect(maps.Values(t.notifiers))
 	t.mu.Unlock()
-	for _, b := range beats {
+	for _, b := range notifiers {
 		b.Notify()
 	}
 	t.closePipelines(false)
 }
 
-// shut breaks off what is under way, so that raft's Shutdown, which has begun, does
-// not wait for members that are away.
-func (t *transport) shut() error {
-	t.release()
+// shutdown aborts all running requests and closes the transport, so that raft's Shutdown does not
+// wait for unreachable members. Call it after Shutdown has begun.
+func (t *transport) shutdown() error {
+	t.wakeWaiters()
 	t.closePipelines(true)
-	return t.Close() //nolint:wrapcheck // raft's own
+	return t.Close() //nolint:wrapcheck // the error comes from raft's own transport
 }

@@ -5,110 +5,111 @@ import (
 	"slices"
 )
 
-// Newcomer is a member as the search for the first one sees it.
-type Newcomer struct {
+// BootstrapMember holds the facts about a member that decide which member bootstraps the cluster.
+type BootstrapMember struct {
 	Store     string
-	Expect    int  // how many members it was told to expect; below 2 it takes no part in a search
-	InCluster bool // it has a cluster id
+	Expect    int  // the configured initial cluster size; below 2, the member does not take part in a bootstrap vote
+	InCluster bool // true if the member has a cluster ID
 }
 
-// WaitingError is why a member may not try to begin a cluster now. It is meant for the log.
+// WaitingError explains why a member may not bootstrap a cluster yet. The message is intended for
+// the log.
 type WaitingError string
 
 func (w WaitingError) Error() string { return string(w) }
 
-// Ballot is whom a candidate asks for promises, itself included, and how many
-// it must have.
+// Ballot lists the members whose votes a bootstrap candidate requests, including itself, and the
+// number of votes that it needs.
 type Ballot struct {
-	Ask  []string // in order of their ids
-	Need int
+	Electors    []string // store IDs, sorted
+	VotesNeeded int
 }
 
-// Bootstrap decides whether self may try to begin a cluster. join says that it
-// was told of other members; alive are those that are seen, self among them or
-// not. The error is a WaitingError.
-func Bootstrap(self Newcomer, join bool, alive []Newcomer) (Ballot, error) {
+// PlanBootstrap decides whether self may become the bootstrap candidate, and returns its ballot or
+// a WaitingError. join is true if self is configured to join other members. alive lists the live
+// members and may include self.
+func PlanBootstrap(self BootstrapMember, join bool, alive []BootstrapMember) (Ballot, error) {
 	if self.InCluster {
 		return Ballot{}, WaitingError("this member already belongs to a cluster")
 	}
-	alive = slices.DeleteFunc(slices.Clone(alive), func(p Newcomer) bool { return p.Store == self.Store })
-	if i := slices.IndexFunc(alive, func(p Newcomer) bool { return p.InCluster }); i >= 0 {
+	alive = slices.DeleteFunc(slices.Clone(alive), func(p BootstrapMember) bool { return p.Store == self.Store })
+	if i := slices.IndexFunc(alive, func(p BootstrapMember) bool { return p.InCluster }); i >= 0 {
 		return Ballot{}, WaitingError("waiting to be added to an existing cluster: member " + alive[i].Store + " already belongs to it")
 	}
 	if self.Expect < 2 {
 		if join {
 			return Ballot{}, WaitingError("waiting for a cluster to join; to bootstrap a new cluster, start all initial members with the same --expect")
 		}
-		return Ballot{Ask: []string{self.Store}, Need: 1}, nil
+		return Ballot{Electors: []string{self.Store}, VotesNeeded: 1}, nil
 	}
-	ask := []string{self.Store}
+	electors := []string{self.Store}
 	for _, p := range alive {
 		switch {
 		case p.Expect < 2:
 		case p.Expect != self.Expect:
 			return Ballot{}, WaitingError(fmt.Sprintf("member %s expects %d members, but this member expects %d: use the same --expect on all members", p.Store, p.Expect, self.Expect))
 		default:
-			ask = append(ask, p.Store)
+			electors = append(electors, p.Store)
 		}
 	}
-	slices.Sort(ask)
-	ask = slices.Compact(ask)
-	if len(ask) < self.Expect {
-		return Ballot{}, WaitingError(fmt.Sprintf("only %d of the %d expected members have been found", len(ask), self.Expect))
+	slices.Sort(electors)
+	electors = slices.Compact(electors)
+	if len(electors) < self.Expect {
+		return Ballot{}, WaitingError(fmt.Sprintf("only %d of the %d expected members have been found", len(electors), self.Expect))
 	}
-	if ask[0] != self.Store {
-		return Ballot{}, WaitingError("member " + ask[0] + " will bootstrap the cluster")
+	if electors[0] != self.Store {
+		return Ballot{}, WaitingError("member " + electors[0] + " will bootstrap the cluster")
 	}
-	return Ballot{Ask: ask, Need: self.Expect}, nil
+	return Ballot{Electors: electors, VotesNeeded: self.Expect}, nil
 }
 
-// Promise is to whom a member has promised that it may begin the cluster. It
-// must be on disk before anybody is told of it. The zero value is none.
+// Promise is a member's vote for the candidate that may bootstrap the cluster. It must be saved to
+// disk before it is sent. The zero value means that the member has not voted.
 type Promise struct {
 	To string `json:",omitempty"`
 }
 
-// Request is a candidate's question for a promise.
-type Request struct {
+// VoteRequest is a bootstrap candidate's request for a member's vote.
+type VoteRequest struct {
 	Candidate string
 	Expect    int
-	Have      []string // who has promised to the candidate
+	Votes     []string // the members that have already voted for the candidate
 }
 
-// HeldError is why a member does not give its promise.
-type HeldError struct{ Reason string }
+// VoteDeniedError explains why a member does not vote for a bootstrap candidate.
+type VoteDeniedError struct{ Reason string }
 
-func (e *HeldError) Error() string { return e.Reason }
+func (e *VoteDeniedError) Error() string { return e.Reason }
 
-// Give returns the promise of self after a request, its own too. The caller holds
-// one lock from before it reads p until the new promise is on disk, and the same from Won until
-// self has a cluster id. The error is a *HeldError.
-func (p Promise) Give(self Newcomer, r Request) (Promise, error) {
+// Vote returns the promise of self after handling req, which may be its own request, or a
+// *VoteDeniedError. The caller must hold one lock from reading p until the new promise is on disk,
+// and the same lock from HasWon until self has a cluster ID.
+func (p Promise) Vote(self BootstrapMember, req VoteRequest) (Promise, error) {
 	switch {
-	case r.Candidate == "":
-		return p, &HeldError{"the bootstrap candidate has no ID"}
+	case req.Candidate == "":
+		return p, &VoteDeniedError{"the bootstrap candidate has no ID"}
 	case self.InCluster:
-		return p, &HeldError{"member " + self.Store + " already belongs to a cluster"}
-	case max(r.Expect, 1) != max(self.Expect, 1):
-		return p, &HeldError{fmt.Sprintf("member %s expects %d members, but the candidate expects %d: use the same --expect on all members", self.Store, self.Expect, r.Expect)}
-	case r.Expect < 2 && r.Candidate != self.Store:
-		return p, &HeldError{"member " + self.Store + " cannot take part in a bootstrap, because it was started without --expect"}
-	case p.To == "" || p.To == r.Candidate:
-		return Promise{To: r.Candidate}, nil
-	case r.Candidate < p.To && (p.To == self.Store || slices.Contains(r.Have, p.To)):
-		return Promise{To: r.Candidate}, nil // p.To cannot win: it has promised to this candidate
+		return p, &VoteDeniedError{"member " + self.Store + " already belongs to a cluster"}
+	case max(req.Expect, 1) != max(self.Expect, 1):
+		return p, &VoteDeniedError{fmt.Sprintf("member %s expects %d members, but the candidate expects %d: use the same --expect on all members", self.Store, self.Expect, req.Expect)}
+	case req.Expect < 2 && req.Candidate != self.Store:
+		return p, &VoteDeniedError{"member " + self.Store + " cannot take part in a bootstrap, because it was started without --expect"}
+	case p.To == "" || p.To == req.Candidate:
+		return Promise{To: req.Candidate}, nil
+	case req.Candidate < p.To && (p.To == self.Store || slices.Contains(req.Votes, p.To)):
+		return Promise{To: req.Candidate}, nil // switching is safe: p.To cannot win, because it has itself voted for this candidate
 	default:
-		return p, &HeldError{fmt.Sprintf("member %s has already voted for %s to bootstrap the cluster; if that member is permanently gone, empty the data directory of %s, which holds no data yet", self.Store, p.To, self.Store)}
+		return p, &VoteDeniedError{fmt.Sprintf("member %s has already voted for %s to bootstrap the cluster; if that member is permanently gone, empty the data directory of %s, which holds no data yet", self.Store, p.To, self.Store)}
 	}
 }
 
-// Won reports whether self, whose promise p is, may bootstrap with the promises
-// of the members in have.
-func (p Promise) Won(self Newcomer, have []string) bool {
+// HasWon reports whether self may bootstrap the cluster, given its own promise p and the members
+// that voted for it.
+func (p Promise) HasWon(self BootstrapMember, votes []string) bool {
 	if self.InCluster || p.To != self.Store {
 		return false
 	}
-	all := append(slices.Clone(have), self.Store)
+	all := append(slices.Clone(votes), self.Store)
 	slices.Sort(all)
 	return len(slices.Compact(all)) >= max(self.Expect, 1)
 }

@@ -11,46 +11,46 @@ import (
 	"pgregory.net/rapid"
 )
 
-func three(store string) Newcomer { return Newcomer{Store: store, Expect: 3} }
+func three(store string) BootstrapMember { return BootstrapMember{Store: store, Expect: 3} }
 
 func TestBootstrap(t *testing.T) {
 	for name, c := range map[string]struct {
-		self  Newcomer
+		self  BootstrapMember
 		join  bool
-		alive []Newcomer
+		alive []BootstrapMember
 		ask   string
 		need  int
 		wait  string
 	}{
-		"alone, nothing configured": {self: Newcomer{Store: "b"}, ask: "b", need: 1},
-		"alone, expect 1":           {self: Newcomer{Store: "b", Expect: 1}, ask: "b", need: 1},
+		"alone, nothing configured": {self: BootstrapMember{Store: "b"}, ask: "b", need: 1},
+		"alone, expect 1":           {self: BootstrapMember{Store: "b", Expect: 1}, ask: "b", need: 1},
 		"alone, but a cluster is seen": {
-			self: Newcomer{Store: "b"}, alive: []Newcomer{{Store: "x", InCluster: true}},
+			self: BootstrapMember{Store: "b"}, alive: []BootstrapMember{{Store: "x", InCluster: true}},
 			wait: "an existing cluster",
 		},
-		"join without expect":   {self: Newcomer{Store: "b"}, join: true, alive: []Newcomer{three("a")}, wait: "waiting for a cluster to join"},
-		"in a cluster already":  {self: Newcomer{Store: "b", InCluster: true}, wait: "already belongs to a cluster"},
-		"too few":               {self: three("a"), join: true, alive: []Newcomer{three("b")}, wait: "2 of the 3 expected members"},
-		"itself seen, too few":  {self: three("a"), join: true, alive: []Newcomer{three("a"), three("b")}, wait: "2 of the 3"},
-		"seen twice, too few":   {self: three("a"), join: true, alive: []Newcomer{three("b"), three("b")}, wait: "2 of the 3"},
-		"the smallest of three": {self: three("a"), join: true, alive: []Newcomer{three("c"), three("b")}, ask: "a b c", need: 3},
-		"the smallest of five":  {self: three("a"), alive: []Newcomer{three("c"), three("b"), three("e"), three("d")}, ask: "a b c d e", need: 3},
-		"not the smallest":      {self: three("b"), join: true, alive: []Newcomer{three("c"), three("a")}, wait: "member a will bootstrap"},
+		"join without expect":   {self: BootstrapMember{Store: "b"}, join: true, alive: []BootstrapMember{three("a")}, wait: "waiting for a cluster to join"},
+		"in a cluster already":  {self: BootstrapMember{Store: "b", InCluster: true}, wait: "already belongs to a cluster"},
+		"too few":               {self: three("a"), join: true, alive: []BootstrapMember{three("b")}, wait: "2 of the 3 expected members"},
+		"itself seen, too few":  {self: three("a"), join: true, alive: []BootstrapMember{three("a"), three("b")}, wait: "2 of the 3"},
+		"seen twice, too few":   {self: three("a"), join: true, alive: []BootstrapMember{three("b"), three("b")}, wait: "2 of the 3"},
+		"the smallest of three": {self: three("a"), join: true, alive: []BootstrapMember{three("c"), three("b")}, ask: "a b c", need: 3},
+		"the smallest of five":  {self: three("a"), alive: []BootstrapMember{three("c"), three("b"), three("e"), three("d")}, ask: "a b c d e", need: 3},
+		"not the smallest":      {self: three("b"), join: true, alive: []BootstrapMember{three("c"), three("a")}, wait: "member a will bootstrap"},
 		"somebody has a cluster": {
-			self: three("a"), join: true, alive: []Newcomer{three("b"), {Store: "c", Expect: 3, InCluster: true}},
+			self: three("a"), join: true, alive: []BootstrapMember{three("b"), {Store: "c", Expect: 3, InCluster: true}},
 			wait: "member c already belongs to it",
 		},
 		"another expectation": {
-			self: three("a"), join: true, alive: []Newcomer{three("b"), three("c"), {Store: "d", Expect: 5}},
+			self: three("a"), join: true, alive: []BootstrapMember{three("b"), three("c"), {Store: "d", Expect: 5}},
 			wait: "member d expects 5 members, but this member expects 3",
 		},
 		"those without expectation do not count": {
-			self: three("b"), join: true, alive: []Newcomer{{Store: "a"}, three("c")},
+			self: three("b"), join: true, alive: []BootstrapMember{{Store: "a"}, three("c")},
 			wait: "2 of the 3",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := Bootstrap(c.self, c.join, c.alive)
+			got, err := PlanBootstrap(c.self, c.join, c.alive)
 			if c.wait != "" {
 				var w WaitingError
 				if !errors.As(err, &w) || !strings.Contains(err.Error(), c.wait) {
@@ -58,7 +58,7 @@ func TestBootstrap(t *testing.T) {
 				}
 				return
 			}
-			if err != nil || strings.Join(got.Ask, " ") != c.ask || got.Need != c.need {
+			if err != nil || strings.Join(got.Electors, " ") != c.ask || got.VotesNeeded != c.need {
 				t.Errorf("got %+v, %v", got, err)
 			}
 		})
@@ -68,30 +68,30 @@ func TestBootstrap(t *testing.T) {
 func TestPromise(t *testing.T) {
 	for name, c := range map[string]struct {
 		p    Promise
-		self Newcomer
-		r    Request
+		self BootstrapMember
+		r    VoteRequest
 		held string
 	}{
-		"the first":    {Promise{}, three("c"), Request{"b", 3, nil}, ""},
-		"again":        {Promise{"b"}, three("c"), Request{"b", 3, nil}, ""},
-		"to another":   {Promise{"a"}, three("c"), Request{"b", 3, nil}, "has already voted for a to bootstrap"},
-		"to a smaller": {Promise{"b"}, three("c"), Request{"a", 3, nil}, "has already voted for b to bootstrap"},
-		"to a smaller, that the earlier promised to": {Promise{"b"}, three("c"), Request{"a", 3, []string{"b"}}, ""},
-		"to a larger, that the earlier promised to":  {Promise{"a"}, three("c"), Request{"b", 3, []string{"a"}}, "has already voted for a to bootstrap"},
-		"a candidate to a smaller":                   {Promise{"c"}, three("c"), Request{"a", 3, nil}, ""},
-		"a candidate to a larger":                    {Promise{"c"}, three("c"), Request{"d", 3, nil}, "has already voted for c to bootstrap"},
-		"in a cluster":                               {Promise{}, Newcomer{Store: "c", Expect: 3, InCluster: true}, Request{"b", 3, nil}, "already belongs to a cluster"},
-		"in a cluster, promised":                     {Promise{"b"}, Newcomer{Store: "c", Expect: 3, InCluster: true}, Request{"b", 3, nil}, "already belongs to a cluster"},
-		"another expectation":                        {Promise{}, three("c"), Request{"b", 5, nil}, "expects 3 members, but the candidate expects 5"},
-		"told nothing":                               {Promise{}, Newcomer{Store: "c"}, Request{"b", 3, nil}, "use the same --expect"},
-		"both told nothing":                          {Promise{}, Newcomer{Store: "c"}, Request{"b", 0, nil}, "cannot take part"},
-		"itself, alone":                              {Promise{}, Newcomer{Store: "c"}, Request{"c", 1, nil}, ""},
-		"nobody":                                     {Promise{}, three("c"), Request{"", 3, nil}, "has no ID"},
+		"the first":    {Promise{}, three("c"), VoteRequest{"b", 3, nil}, ""},
+		"again":        {Promise{"b"}, three("c"), VoteRequest{"b", 3, nil}, ""},
+		"to another":   {Promise{"a"}, three("c"), VoteRequest{"b", 3, nil}, "has already voted for a to bootstrap"},
+		"to a smaller": {Promise{"b"}, three("c"), VoteRequest{"a", 3, nil}, "has already voted for b to bootstrap"},
+		"to a smaller, that the earlier promised to": {Promise{"b"}, three("c"), VoteRequest{"a", 3, []string{"b"}}, ""},
+		"to a larger, that the earlier promised to":  {Promise{"a"}, three("c"), VoteRequest{"b", 3, []string{"a"}}, "has already voted for a to bootstrap"},
+		"a candidate to a smaller":                   {Promise{"c"}, three("c"), VoteRequest{"a", 3, nil}, ""},
+		"a candidate to a larger":                    {Promise{"c"}, three("c"), VoteRequest{"d", 3, nil}, "has already voted for c to bootstrap"},
+		"in a cluster":                               {Promise{}, BootstrapMember{Store: "c", Expect: 3, InCluster: true}, VoteRequest{"b", 3, nil}, "already belongs to a cluster"},
+		"in a cluster, promised":                     {Promise{"b"}, BootstrapMember{Store: "c", Expect: 3, InCluster: true}, VoteRequest{"b", 3, nil}, "already belongs to a cluster"},
+		"another expectation":                        {Promise{}, three("c"), VoteRequest{"b", 5, nil}, "expects 3 members, but the candidate expects 5"},
+		"told nothing":                               {Promise{}, BootstrapMember{Store: "c"}, VoteRequest{"b", 3, nil}, "use the same --expect"},
+		"both told nothing":                          {Promise{}, BootstrapMember{Store: "c"}, VoteRequest{"b", 0, nil}, "cannot take part"},
+		"itself, alone":                              {Promise{}, BootstrapMember{Store: "c"}, VoteRequest{"c", 1, nil}, ""},
+		"nobody":                                     {Promise{}, three("c"), VoteRequest{"", 3, nil}, "has no ID"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := c.p.Give(c.self, c.r)
+			got, err := c.p.Vote(c.self, c.r)
 			if c.held != "" {
-				var h *HeldError
+				var h *VoteDeniedError
 				if !errors.As(err, &h) || !strings.Contains(err.Error(), c.held) || got != c.p {
 					t.Fatalf("got %v, %v, want held: %s", got, err, c.held)
 				}
@@ -107,7 +107,7 @@ func TestPromise(t *testing.T) {
 func TestWon(t *testing.T) {
 	for name, c := range map[string]struct {
 		p    Promise
-		self Newcomer
+		self BootstrapMember
 		have string
 		want bool
 	}{
@@ -116,10 +116,10 @@ func TestWon(t *testing.T) {
 		"one twice":                 {Promise{"a"}, three("a"), "b b", false},
 		"its own is another's":      {Promise{"0"}, three("a"), "b c d", false},
 		"its own is not given":      {Promise{}, three("a"), "b c d", false},
-		"alone":                     {Promise{"a"}, Newcomer{Store: "a"}, "", true},
-		"in a cluster":              {Promise{"a"}, Newcomer{Store: "a", Expect: 3, InCluster: true}, "b c", false},
+		"alone":                     {Promise{"a"}, BootstrapMember{Store: "a"}, "", true},
+		"in a cluster":              {Promise{"a"}, BootstrapMember{Store: "a", Expect: 3, InCluster: true}, "b c", false},
 	} {
-		if got := c.p.Won(c.self, strings.Fields(c.have)); got != c.want {
+		if got := c.p.HasWon(c.self, strings.Fields(c.have)); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
@@ -127,7 +127,7 @@ func TestWon(t *testing.T) {
 
 // newborn is a member before there is a cluster: its disk, and what it runs.
 type newborn struct {
-	Newcomer
+	BootstrapMember
 	promise Promise         // on disk
 	have    map[string]bool // in memory
 }
@@ -140,28 +140,28 @@ func TestOneCluster(t *testing.T) {
 		expect := rapid.IntRange(n/2+1, n).Draw(rt, "expect")
 		members := make([]*newborn, n)
 		for i := range members {
-			members[i] = &newborn{Newcomer: Newcomer{Store: fmt.Sprint("m", i), Expect: expect}, have: map[string]bool{}}
+			members[i] = &newborn{BootstrapMember: BootstrapMember{Store: fmt.Sprint("m", i), Expect: expect}, have: map[string]bool{}}
 		}
 		begun := 0
 		ask := func(m *newborn, sees, reaches []*newborn) {
-			var alive []Newcomer
+			var alive []BootstrapMember
 			for _, p := range sees {
-				alive = append(alive, p.Newcomer)
+				alive = append(alive, p.BootstrapMember)
 			}
-			b, err := Bootstrap(m.Newcomer, true, alive)
+			b, err := PlanBootstrap(m.BootstrapMember, true, alive)
 			if err != nil {
 				return
 			}
 			for _, p := range append([]*newborn{m}, reaches...) {
-				if !slices.Contains(b.Ask, p.Store) {
+				if !slices.Contains(b.Electors, p.Store) {
 					continue
 				}
-				r := Request{Candidate: m.Store, Expect: expect, Have: slices.Sorted(maps.Keys(m.have))}
-				if given, err := p.promise.Give(p.Newcomer, r); err == nil {
+				r := VoteRequest{Candidate: m.Store, Expect: expect, Votes: slices.Sorted(maps.Keys(m.have))}
+				if given, err := p.promise.Vote(p.BootstrapMember, r); err == nil {
 					p.promise, m.have[p.Store] = given, true
 				}
 			}
-			if m.promise.Won(m.Newcomer, slices.Sorted(maps.Keys(m.have))) {
+			if m.promise.HasWon(m.BootstrapMember, slices.Sorted(maps.Keys(m.have))) {
 				m.InCluster = true
 				begun++
 			}

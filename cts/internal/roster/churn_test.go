@@ -87,8 +87,8 @@ func (w *world) lead() bool {
 
 func (w *world) state() State {
 	s := State{
-		Self: w.leader, Servers: w.servers, Committed: true, Now: w.now, Elected: w.elected,
-		Seen: w.seen, Lag: map[string]uint64{},
+		Self: w.leader, Servers: w.servers, Committed: true, Now: w.now, ElectedAt: w.elected,
+		LastSeen: w.seen, Lag: map[string]uint64{},
 	}
 	for id, addr := range w.alive {
 		if !w.seems(id) {
@@ -144,7 +144,7 @@ func (w *world) check(s State, c Change) error {
 			return errors.New("added though in, dead or elsewhere")
 		}
 	case AddVoter:
-		if e, in := known(c.ID); !in || e.Voter || !w.seems(c.ID) || w.lag[c.ID] > w.policy.PromoteLag {
+		if e, in := known(c.ID); !in || e.Voter || !w.seems(c.ID) || w.lag[c.ID] > w.policy.MaxPromoteLag {
 			return errors.New("promoted though not fit")
 		}
 	case ChangeAddress:
@@ -171,7 +171,7 @@ func (w *world) check(s State, c Change) error {
 			voters++
 		}
 	}
-	if voters > w.policy.Voters {
+	if voters > w.policy.MaxVoters {
 		return fmt.Errorf("%d voters", voters)
 	}
 	if !quorum(next, w.lives) {

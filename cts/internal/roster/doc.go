@@ -1,52 +1,49 @@
-// Package roster decides who belongs to the store's raft group: how the first
-// member of a cluster is found, who is added, promoted, removed; and when one asks for
-// votes since its leader is gone.
+// Package roster holds the membership rules of the store's raft group: which member bootstraps the
+// cluster, which members are added, promoted or removed, and when a follower starts an early
+// election.
 //
-// Pure: it is told what is so and says what to do next. A server is named by
-// its store id, the random name of a data folder; an empty disk is a new
-// server.
+// The package is pure: its functions take the current state and return the next action. A server is
+// identified by its store ID, the random ID of its data directory, so a member with an empty disk
+// is a new server.
 //
-// # The first member
+// # Bootstrap
 //
-// A cluster begins with one member that bootstraps itself alone; everybody else
-// is added through its log. Members that are started with the same Expect
-// find that one by themselves. The smallest id among at least Expect members without a
-// cluster ([Bootstrap]) asks all of them for a promise ([Promise.Give]), and bootstraps
-// with the promises of Expect members, its own among them ([Promise.Won]).
+// A cluster starts with one member, which adds all others through the raft log. Members that are
+// started with the same Expect choose that member by voting. Once at least Expect members without a
+// cluster have found each other, the one with the smallest ID becomes the candidate
+// ([PlanBootstrap]). It requests their votes ([Promise.Vote]), and bootstraps when it has Expect
+// votes including its own ([Promise.HasWon]).
 //
-// Promises are on disk before they are told, so they outlive restarts. A
-// member promises to one candidate. It changes to a smaller one only if the
-// earlier has itself promised to that one and so cannot win any more: without this, members that
-// meet in an unlucky order would split their promises and wait forever.
+// Votes are saved to disk before they are sent, so they survive restarts. A member votes for one
+// candidate. It switches to a candidate with a smaller ID only if its earlier choice has itself
+// voted for that candidate, and so cannot win. Without this rule, members that discover each other
+// in an unlucky order would split the vote and wait forever.
 //
-// Two candidates cannot both win. A candidate wins only while its own promise
-// is to itself, so nobody who promised to a winner has changed or can change,
-// and both would need Expect members of their own. Expect must therefore be
-// more than half of all members that are started with it.
+// Two candidates cannot both win. A candidate wins only while it votes for itself, so none of its
+// voters can have switched, and two winners would need two disjoint sets of Expect members. Expect
+// must therefore be more than half of all members that are started with it.
 //
-// # The members after that
+// # Membership changes
 //
-// The leader compares raft's configuration with who is alive and makes one
-// change at a time ([Policy.Reconcile]). All that live are in it, up to
-// Policy.Voters of them as voters. An odd number of voters is preferred, since
-// an even one needs one more for its majority and bears no more losses: four members are
-// three voters and a non-voter. Two are two voters: each holds everything, and
-// without either of them nothing can be written.
+// The leader compares the raft configuration with the live members and makes one change at a time
+// ([Policy.Reconcile]). All live members are added, and up to Policy.MaxVoters of them become
+// voters. An odd number of voters is preferred, because one more voter increases the quorum without
+// tolerating another failure. Four members are therefore three voters and one non-voter. Two
+// members are both voters: each has all data, and writes need both.
 //
-// A voter that does not come back is removed only while the voters that remain
-// have a living majority and hold two living copies.
+// A dead voter is removed only if a quorum of the remaining voters, and at least two of them, are
+// alive.
 //
-// # When the leader is gone
+// # Leader failover
 //
-// A follower asks for votes long before raft's timers would have it ask ([Failover]).
-// Only when is decided here: who leads is decided by raft, by terms, votes and logs;
-// leases end by clocks and by what voters answer. So a sign that misleads costs an
-// election, and no promise.
+// A follower can start an election long before raft's election timeout ([Failover]). This package
+// decides only when an election starts. Raft decides the winner, and read leases end based on
+// clocks and the voters' responses. A false alarm therefore costs an election but never breaks a
+// guarantee.
 //
-// A follower notices that a connection broke, or that it has heard nothing for a
-// while. It tries the leader ([Sign]), and asks the other voters, each of which tries
-// for itself ([Opinion]). If a majority has lost the leader, the one whose log reaches
-// furthest stands for election at once; the others leave it to those before them for a
-// while ([Candidacy]), since two that stand together may both fail, and then wait for
-// raft's timers.
+// When a follower's connection breaks or the leader is silent for a while, the follower probes the
+// leader ([LeaderHealth]). It then asks the other voters, which probe the leader too
+// ([VoterReport]). If a quorum has lost the leader, the voter with the longest log starts an
+// election at once. The others wait for better candidates first ([Candidacy]), because simultaneous
+// candidates can split the vote and must then wait for raft's timers.
 package roster

@@ -5,126 +5,137 @@ import (
 	"time"
 )
 
-// Failover gives the durations of a follower's search for another leader.
+// Failover holds the timeouts with which followers detect a failed leader and start an early
+// election.
 type Failover struct {
-	// Silence is how long a follower hears nothing of its leader before it asks the
-	// others. Those agree who have heard nothing for half of it, which must be longer
-	// than the time between two heartbeats.
-	Silence time.Duration
-	// Turn is how long a follower leaves the election to each better one.
-	Turn time.Duration
-	// Patience bounds a candidacy: then it is left to raft's timers.
-	Patience time.Duration
+	// SilenceTimeout is how long a follower goes without a message from the leader before it
+	// surveys the other voters. They confirm the loss after half this time, which must be longer
+	// than the heartbeat interval.
+	SilenceTimeout time.Duration
+	// TurnDuration is how long a follower waits for each better candidate to start an election.
+	TurnDuration time.Duration
+	// CandidacyTimeout limits how long a follower tries to start an early election before it falls
+	// back to raft's election timeout.
+	CandidacyTimeout time.Duration
 }
 
-// Sign is what a voter knows about the leader that it follows.
-type Sign struct {
-	// Gone: nobody takes connections where it was, or it says itself that it does not
-	// lead any more.
+// LeaderHealth is a voter's evidence about whether its leader has failed.
+type LeaderHealth struct {
+	// Gone is true if the leader refuses connections or reports that it no longer leads.
 	Gone bool
-	// Silent is how long ago it was last heard.
-	Silent time.Duration
+	// SilentFor is the time since the last message from the leader.
+	SilentFor time.Duration
 }
 
-// Suspicious reports whether a follower asks the others.
-func (t Failover) Suspicious(s Sign) bool { return s.Gone || s.Silent >= t.Silence }
-
-// Lost reports whether a voter that is asked says that it has lost the leader too.
-func (t Failover) Lost(s Sign) bool { return s.Gone || s.Silent >= t.Silence/2 }
-
-// Position is where a log ends.
-type Position struct{ Term, Index uint64 }
-
-// Opinion is what a voter says when another one asks whether it has lost the leader.
-type Opinion struct {
-	Voter string
-	Lost  bool
-	Later bool // it is in a later term than the leader's: somebody asks for votes already
-	End   Position
+// SuspectsLeader reports whether the evidence is strong enough for a follower to ask the other
+// voters if they have lost the leader too.
+func (f Failover) SuspectsLeader(health LeaderHealth) bool {
+	return health.Gone || health.SilentFor >= f.SilenceTimeout
 }
 
-// Survey is what a follower asks for. It has lost the leader itself.
+// ConfirmsLoss reports whether the evidence is strong enough for a surveyed voter to confirm that
+// it has lost the leader too.
+func (f Failover) ConfirmsLoss(health LeaderHealth) bool {
+	return health.Gone || health.SilentFor >= f.SilenceTimeout/2
+}
+
+// LogPosition is the term and index of the last entry in a raft log.
+type LogPosition struct{ Term, Index uint64 }
+
+// VoterReport is a voter's response when another voter asks whether it has lost contact with the
+// leader.
+type VoterReport struct {
+	Voter       string
+	LostLeader  bool
+	InLaterTerm bool // true if the voter's term is higher than the leader's, so an election has already started
+	LogEnd      LogPosition
+}
+
+// Survey describes a follower that has lost its leader and is asking the other voters whether they
+// have too.
 type Survey struct {
 	Leader string
-	Voters int // in the configuration, Self and the leader included
+	Voters int // number of voters in the configuration, including Self and the leader
 	Self   string
-	End    Position // of its log
+	LogEnd LogPosition // last entry in the raft log of Self
 }
 
-// Agreed reports whether a majority has lost the leader, Self included.
-func (s Survey) Agreed(all []Opinion) bool {
+// QuorumLostLeader reports whether a quorum of voters, counting Self, has lost contact with the
+// leader.
+func (s Survey) QuorumLostLeader(reports []VoterReport) bool {
 	lost := 1
-	for _, o := range all {
-		if o.Lost {
+	for _, report := range reports {
+		if report.LostLeader {
 			lost++
 		}
 	}
 	return lost > s.Voters/2
 }
 
-// better reports whether a voter that has lost the leader too is the better candidate:
-// its log reaches further, or as far, and it is first by name.
-func (s Survey) better(o Opinion) bool {
-	if o.Voter == s.Leader { // that one is back, and follows nobody
+// isBetterCandidate reports whether the reporting voter should start the election instead of Self.
+// The more up-to-date log wins, and the smaller ID breaks a tie.
+func (s Survey) isBetterCandidate(report VoterReport) bool {
+	if report.Voter == s.Leader { // the old leader is back, but follows no leader and so starts no early election
 		return false
 	}
-	return cmp.Or(cmp.Compare(o.End.Term, s.End.Term), cmp.Compare(o.End.Index, s.End.Index), cmp.Compare(s.Self, o.Voter)) > 0
+	return cmp.Or(cmp.Compare(report.LogEnd.Term, s.LogEnd.Term), cmp.Compare(report.LogEnd.Index, s.LogEnd.Index), cmp.Compare(s.Self, report.Voter)) > 0
 }
 
-// Candidacy is a follower's from its first survey on, in one term.
+// Candidacy tracks one follower's attempt to start an early election, from its first survey in a
+// term.
 type Candidacy struct {
-	timing Failover
-	begun  time.Duration
-	// ahead are the better candidates, as they last said. One that asks for votes says
-	// no more that it has lost the leader of the term before, and stays. standing is set
-	// when somebody does, even if only others are known who are in its term.
-	ahead    map[string]bool
-	standing bool
+	timing    Failover
+	startedAt time.Duration
+	// betterCandidates holds the voters that should start the election first, according to their
+	// latest reports. A voter that starts an election stops reporting the loss of the old leader,
+	// but stays in this set. electionStarted is true once any voter reports a later term.
+	betterCandidates map[string]bool
+	electionStarted  bool
 }
 
-// NewCandidacy begins one.
-func NewCandidacy(t Failover, now time.Duration) *Candidacy {
-	return &Candidacy{timing: t, begun: now, ahead: map[string]bool{}}
+// NewCandidacy starts an attempt to trigger an early election at the time now.
+func NewCandidacy(timing Failover, now time.Duration) *Candidacy {
+	return &Candidacy{timing: timing, startedAt: now, betterCandidates: map[string]bool{}}
 }
 
-// Step is what a candidate does next.
-type Step struct {
-	Stand  bool          // ask for votes now
-	GiveUp bool          // leave it to raft's timers
-	Wait   time.Duration // otherwise: ask the others again then
+// Decision is a candidate's next action after surveying the other voters.
+type Decision struct {
+	StartElection bool          // start an election now
+	GiveUp        bool          // stop and rely on raft's election timeout
+	Wait          time.Duration // otherwise, survey the voters again after this delay
 }
 
-// Next decides after a survey. While better ones are waited for it asks them again: what
-// the leader sent last may have reached the logs in between, so that each of two took
-// the other for the better one.
-func (c *Candidacy) Next(now time.Duration, s Survey, all []Opinion) Step {
-	for _, o := range all {
+// Next decides, from a survey's reports, whether to start an election, give up or survey again. It
+// repeats the survey while waiting for better candidates, because the leader's last entries may
+// still have been arriving, so that two voters each considered the other better.
+func (c *Candidacy) Next(now time.Duration, s Survey, reports []VoterReport) Decision {
+	for _, report := range reports {
 		switch {
-		case o.Later:
-			c.standing = true
-		case o.Lost && s.better(o):
-			c.ahead[o.Voter] = true
-		case o.Lost:
-			delete(c.ahead, o.Voter)
+		case report.InLaterTerm:
+			c.electionStarted = true
+		case report.LostLeader && s.isBetterCandidate(report):
+			c.betterCandidates[report.Voter] = true
+		case report.LostLeader:
+			delete(c.betterCandidates, report.Voter)
 		}
 	}
-	before := len(c.ahead)
-	if c.standing {
-		before = max(before, 1)
+	waitingFor := len(c.betterCandidates)
+	if c.electionStarted {
+		waitingFor = max(waitingFor, 1)
 	}
-	agreed, since, turn := s.Agreed(all), now-c.begun, time.Duration(before)*c.timing.Turn
-	pause := max(surveyAgain, since/4) // ever less often
+	agreed, elapsed, turn := s.QuorumLostLeader(reports), now-c.startedAt, time.Duration(waitingFor)*c.timing.TurnDuration
+	pause := max(minSurveyInterval, elapsed/4) // back off as the candidacy gets older
 	switch {
-	case agreed && since >= turn:
-		return Step{Stand: true}
-	case since >= c.timing.Patience+turn:
-		return Step{GiveUp: true}
+	case agreed && elapsed >= turn:
+		return Decision{StartElection: true}
+	case elapsed >= c.timing.CandidacyTimeout+turn:
+		return Decision{GiveUp: true}
 	case agreed:
-		return Step{Wait: min(pause, turn-since)}
-	default: // others may notice a little later
-		return Step{Wait: pause}
+		return Decision{Wait: min(pause, turn-elapsed)}
+	default: // no quorum yet, but other voters may notice the loss a little later
+		return Decision{Wait: pause}
 	}
 }
 
-// surveyAgain is the time between the first two surveys.
-const surveyAgain = 2 * time.Millisecond
+// minSurveyInterval is the delay between the first surveys. Later delays grow.
+const minSurveyInterval = 2 * time.Millisecond

@@ -5,88 +5,88 @@ import (
 	"fmt"
 )
 
-// ErrUnknown is wrapped when an operator names a server that is not in the
+// ErrUnknownMember is wrapped when an operator names a server that is not in the raft
 // configuration.
-var ErrUnknown = errors.New("no such member")
+var ErrUnknownMember = errors.New("no such member")
 
-// RefusedError is why an operator's wish is not granted. Its text says what to do instead.
+// RefusedError explains why an operator's membership change is rejected, and what to do instead.
 type RefusedError struct{ Reason string }
 
-func (e *RefusedError) Error() string { return e.Reason }
+func (server *RefusedError) Error() string { return server.Reason }
 
-func refused(format string, args ...any) error { return &RefusedError{fmt.Sprintf(format, args...)} }
+func refusedf(format string, args ...any) error { return &RefusedError{fmt.Sprintf(format, args...)} }
 
-// Removal returns the change by which an operator's wish to remove a member is
-// met. Errors: ErrUnknown, *RefusedError.
+// PlanRemoval returns the raft configuration change for an operator's request to remove a member.
+// The error wraps ErrUnknownMember or is a *RefusedError.
 //
-// A living member is not removed: it would be found and added again. It is to
-// be stopped first. Of two voters none can be removed, since the other alone
-// can decide nothing.
-func (p Policy) Removal(s State, id string) (Change, error) {
-	v := look(s)
-	e, known := v.servers[id]
+// A live member must be stopped first, because the leader would add it again. Neither of two voters
+// can be removed, because the other one alone is not a quorum.
+func (p Policy) PlanRemoval(s State, id string) (Change, error) {
+	v := indexState(s)
+	server, known := v.servers[id]
 	switch {
 	case !known:
-		return nil, fmt.Errorf("remove %s: %w", id, ErrUnknown)
+		return nil, fmt.Errorf("remove %s: %w", id, ErrUnknownMember)
 	case id == s.Self:
-		return nil, refused("member %s is the leader: stop it first, then run the removal on another member", id)
-	case v.lives(id):
-		return nil, refused("member %s is alive and would be added again: stop it first, then remove it", id)
+		return nil, refusedf("member %s is the leader: stop it first, then run the removal on another member", id)
+	case v.isAlive(id):
+		return nil, refusedf("member %s is alive and would be added again: stop it first, then remove it", id)
 	case !s.Committed:
-		return nil, errUnderWay()
+		return nil, errChangeInProgress()
 	}
-	if why := v.refuse(e); why != "" {
-		return nil, refused("member %s cannot be removed: %s", id, why)
+	if reason := v.removalBlocker(server); reason != "" {
+		return nil, refusedf("member %s cannot be removed: %s", id, reason)
 	}
 	return Remove{ID: id, Why: "requested by an operator"}, nil
 }
 
-// Promotion returns the change by which an operator's wish to make a member a
-// voter is met. It may make the number of voters even, and no higher than
-// Voters. Errors: ErrUnknown, *RefusedError.
-func (p Policy) Promotion(s State, id string) (Change, error) {
-	v := look(s)
-	e, known := v.servers[id]
-	lag, told := v.Lag[id]
+// PlanPromotion returns the raft configuration change for an operator's request to make a member a
+// voter. The number of voters may become even, but cannot exceed MaxVoters. The error wraps
+// ErrUnknownMember or is a *RefusedError.
+func (p Policy) PlanPromotion(s State, id string) (Change, error) {
+	v := indexState(s)
+	server, known := v.servers[id]
+	lag, reported := v.Lag[id]
 	switch {
 	case !known:
-		return nil, fmt.Errorf("promote %s: %w", id, ErrUnknown)
-	case e.Voter:
-		return nil, refused("member %s is already a voter", id)
-	case !v.lives(id):
-		return nil, refused("member %s is not alive: start it first, because an unreachable voter makes quorum harder to reach", id)
+		return nil, fmt.Errorf("promote %s: %w", id, ErrUnknownMember)
+	case server.Voter:
+		return nil, refusedf("member %s is already a voter", id)
+	case !v.isAlive(id):
+		return nil, refusedf("member %s is not alive: start it first, because an unreachable voter makes quorum harder to reach", id)
 	case !s.Committed:
-		return nil, errUnderWay()
-	case !told:
-		return nil, refused("member %s has not reported its replication progress yet: try again", id)
-	case lag > p.PromoteLag:
-		return nil, refused("member %s is %d log entries behind, and the limit is %d: try again when it has caught up", id, lag, p.PromoteLag)
-	case v.voters() >= p.Voters:
-		return nil, refused("the cluster has %d voters, and the limit is %d: remove one first", v.voters(), p.Voters)
+		return nil, errChangeInProgress()
+	case !reported:
+		return nil, refusedf("member %s has not reported its replication progress yet: try again", id)
+	case lag > p.MaxPromoteLag:
+		return nil, refusedf("member %s is %d log entries behind, and the limit is %d: try again when it has caught up", id, lag, p.MaxPromoteLag)
+	case v.countVoters() >= p.MaxVoters:
+		return nil, refusedf("the cluster has %d voters, and the limit is %d: remove one first", v.countVoters(), p.MaxVoters)
 	}
-	return AddVoter{ID: id, Address: e.Address}, nil
+	return AddVoter{ID: id, Address: server.Address}, nil
 }
 
-func errUnderWay() error {
-	return refused("another membership change is in progress: try again")
+func errChangeInProgress() error {
+	return refusedf("another membership change is in progress: try again")
 }
 
-// refuse says why a server must not be removed, or nothing. The cluster must go
-// on without it: a majority of the voters that stay is alive, and two copies are.
-func (v view) refuse(gone Server) string {
-	if gone.ID == v.Self {
+// removalBlocker returns the reason why target must not be removed, or "" if removal is safe. The
+// leader is never removed. Removing a voter requires that a quorum of the remaining voters, and at
+// least two, are alive.
+func (v indexedState) removalBlocker(target Server) string {
+	if target.ID == v.Self {
 		return "it is the leader"
 	}
-	if !gone.Voter {
+	if !target.Voter {
 		return ""
 	}
 	voters, alive := 0, 0
-	for _, e := range v.sorted {
-		if !e.Voter || e.ID == gone.ID {
+	for _, server := range v.sorted {
+		if !server.Voter || server.ID == target.ID {
 			continue
 		}
 		voters++
-		if v.lives(e.ID) {
+		if v.isAlive(server.ID) {
 			alive++
 		}
 	}

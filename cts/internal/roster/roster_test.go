@@ -16,7 +16,7 @@ const started = time.Hour // when the leader a of the tables was elected
 // cluster writes a State: servers as "a+" (voter), "b-" (non-voter); alive ids
 // as "a b", or "b@there" at another address than "at-b". The leader is a.
 func cluster(servers, alive string) State {
-	s := State{Self: "a", Committed: true, Now: started, Elected: started, Seen: map[string]time.Duration{}, Lag: map[string]uint64{}}
+	s := State{Self: "a", Committed: true, Now: started, ElectedAt: started, LastSeen: map[string]time.Duration{}, Lag: map[string]uint64{}}
 	for f := range strings.FieldsSeq(servers) {
 		id := f[:len(f)-1]
 		s.Servers = append(s.Servers, Server{ID: id, Address: "at-" + id, Voter: strings.HasSuffix(f, "+")})
@@ -35,7 +35,7 @@ func cluster(servers, alive string) State {
 func (s State) behind(id string, lag uint64) State      { s.Lag[id] = lag; return s }
 func (s State) silent(id string) State                  { delete(s.Lag, id); return s }
 func (s State) after(d time.Duration) State             { s.Now += d; return s }
-func (s State) seen(id string, ago time.Duration) State { s.Seen[id] = s.Now - ago; return s }
+func (s State) seen(id string, ago time.Duration) State { s.LastSeen[id] = s.Now - ago; return s }
 func (s State) uncommitted() State                      { s.Committed = false; return s }
 
 func TestReconcile(t *testing.T) {
@@ -125,7 +125,7 @@ func TestCap(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := DefaultPolicy()
-			p.Voters = c.voters
+			p.MaxVoters = c.voters
 			if got, ok := p.Reconcile(c.s); ok != (c.want != nil) || got != c.want {
 				t.Errorf("got %#v, want %#v", got, c.want)
 			}
@@ -142,25 +142,25 @@ func TestOperator(t *testing.T) {
 		want   Change
 		refuse string
 	}{
-		"remove a dead voter":             {p.Removal, cluster("a+ b+ c+", "a b"), "c", Remove{"c", "requested by an operator"}, ""},
-		"remove a dead non-voter":         {p.Removal, cluster("a+ b-", "a"), "b", Remove{"b", "requested by an operator"}, ""},
-		"remove nobody":                   {p.Removal, cluster("a+ b+ c+", "a b c"), "x", nil, "remove x: no such member"},
-		"remove a peer that is no member": {p.Removal, cluster("a+", "a x").uncommitted(), "x", nil, "no such member"},
-		"remove the leader":               {p.Removal, cluster("a+ b+ c+", "b c"), "a", nil, "is the leader"},
-		"remove a living one":             {p.Removal, cluster("a+ b+ c+", "a b c"), "c", nil, "stop it first"},
-		"remove one of two":               {p.Removal, cluster("a+ b+", "a"), "b", nil, "1 live voter(s) would remain, and at least two"},
-		"remove, no majority":             {p.Removal, cluster("a+ b+ c+ d+ e+", "a b"), "c", nil, "2 of the 4 remaining voters are alive"},
-		"remove during a change":          {p.Removal, cluster("a+ b+ c+", "a b").uncommitted(), "c", nil, "in progress"},
+		"remove a dead voter":             {p.PlanRemoval, cluster("a+ b+ c+", "a b"), "c", Remove{"c", "requested by an operator"}, ""},
+		"remove a dead non-voter":         {p.PlanRemoval, cluster("a+ b-", "a"), "b", Remove{"b", "requested by an operator"}, ""},
+		"remove nobody":                   {p.PlanRemoval, cluster("a+ b+ c+", "a b c"), "x", nil, "remove x: no such member"},
+		"remove a peer that is no member": {p.PlanRemoval, cluster("a+", "a x").uncommitted(), "x", nil, "no such member"},
+		"remove the leader":               {p.PlanRemoval, cluster("a+ b+ c+", "b c"), "a", nil, "is the leader"},
+		"remove a living one":             {p.PlanRemoval, cluster("a+ b+ c+", "a b c"), "c", nil, "stop it first"},
+		"remove one of two":               {p.PlanRemoval, cluster("a+ b+", "a"), "b", nil, "1 live voter(s) would remain, and at least two"},
+		"remove, no majority":             {p.PlanRemoval, cluster("a+ b+ c+ d+ e+", "a b"), "c", nil, "2 of the 4 remaining voters are alive"},
+		"remove during a change":          {p.PlanRemoval, cluster("a+ b+ c+", "a b").uncommitted(), "c", nil, "in progress"},
 
-		"promote":                    {p.Promotion, cluster("a+ b+ c-", "a b c"), "c", AddVoter{"c", "at-c"}, ""},
-		"promote to an even number":  {p.Promotion, cluster("a+ b+ c+ d-", "a b c d"), "d", AddVoter{"d", "at-d"}, ""},
-		"promote nobody":             {p.Promotion, cluster("a+", "a x"), "x", nil, "promote x: no such member"},
-		"promote a voter":            {p.Promotion, cluster("a+ b+", "a b"), "b", nil, "already a voter"},
-		"promote a dead one":         {p.Promotion, cluster("a+ b-", "a"), "b", nil, "not alive"},
-		"promote one behind":         {p.Promotion, cluster("a+ b-", "a b").behind("b", 777), "b", nil, "777 log entries behind, and the limit is 500"},
-		"promote one that is silent": {p.Promotion, cluster("a+ b-", "a b").silent("b"), "b", nil, "not reported its replication progress"},
-		"promote beyond the cap":     {p.Promotion, cluster("a+ b+ c+ d+ e+ f-", "a b c d e f"), "f", nil, "the cluster has 5 voters, and the limit is 5"},
-		"promote during a change":    {p.Promotion, cluster("a+ b-", "a b").uncommitted(), "b", nil, "in progress"},
+		"promote":                    {p.PlanPromotion, cluster("a+ b+ c-", "a b c"), "c", AddVoter{"c", "at-c"}, ""},
+		"promote to an even number":  {p.PlanPromotion, cluster("a+ b+ c+ d-", "a b c d"), "d", AddVoter{"d", "at-d"}, ""},
+		"promote nobody":             {p.PlanPromotion, cluster("a+", "a x"), "x", nil, "promote x: no such member"},
+		"promote a voter":            {p.PlanPromotion, cluster("a+ b+", "a b"), "b", nil, "already a voter"},
+		"promote a dead one":         {p.PlanPromotion, cluster("a+ b-", "a"), "b", nil, "not alive"},
+		"promote one behind":         {p.PlanPromotion, cluster("a+ b-", "a b").behind("b", 777), "b", nil, "777 log entries behind, and the limit is 500"},
+		"promote one that is silent": {p.PlanPromotion, cluster("a+ b-", "a b").silent("b"), "b", nil, "not reported its replication progress"},
+		"promote beyond the cap":     {p.PlanPromotion, cluster("a+ b+ c+ d+ e+ f-", "a b c d e f"), "f", nil, "the cluster has 5 voters, and the limit is 5"},
+		"promote during a change":    {p.PlanPromotion, cluster("a+ b-", "a b").uncommitted(), "b", nil, "in progress"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := c.wish(c.s, c.id)
@@ -171,7 +171,7 @@ func TestOperator(t *testing.T) {
 				return
 			}
 			var r *RefusedError
-			if err == nil || !strings.Contains(err.Error(), c.refuse) || errors.Is(err, ErrUnknown) == errors.As(err, &r) {
+			if err == nil || !strings.Contains(err.Error(), c.refuse) || errors.Is(err, ErrUnknownMember) == errors.As(err, &r) {
 				t.Errorf("got %v, want %s", err, c.refuse)
 			}
 		})

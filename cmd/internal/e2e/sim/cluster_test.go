@@ -59,7 +59,7 @@ func (f *fabric) ListenPacket(addr string) (net.PacketConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return f.Packets(port)
+	return f.ListenUDP(port)
 }
 
 func portOf(addr string) (int, error) {
