@@ -23,118 +23,126 @@ import (
 )
 
 const (
-	// maxWaiting bounds the writes that wait for their place in the log.
-	maxWaiting = 4096
-	// maxTogether and maxTogetherBytes bound what one log entry packs.
-	maxTogether      = 256
-	maxTogetherBytes = 256 << 10
-	// busyTime is how long whoever sends to the actor waits for raft to take an entry.
-	busyTime = time.Millisecond
+	// maxQueuedWrites limits the writes waiting to be proposed to raft. Further writes fail as
+	// unavailable (backpressure).
+	maxQueuedWrites = 4096
+	// maxBatchWrites and maxBatchBytes limit how many writes, and how many bytes, are batched into
+	// one raft log entry.
+	maxBatchWrites = 256
+	maxBatchBytes  = 256 << 10
+	// enqueueTimeout is how long the actor, which runs on a sender's goroutine, blocks until raft
+	// accepts a log entry. After that, a background goroutine retries.
+	enqueueTimeout = time.Millisecond
 )
 
-// Actor is the CTS actor: it persists completed sessions, and whatever else the store keeps,
-// in Badger. Creations, ends and touches come in; those that come together share one entry of
-// raft's log and one flush of the disk; and when they are answered, Badger has them.
+// Actor is the store's write path. It persists sessions and all other data through raft into
+// Badger, using group commit: concurrent writes share one raft log entry and one disk flush. A
+// write returns only after it has been applied to Badger.
 //
-// It is a virtual actor: whoever writes need not know where it is. Each member has one, and
-// writes go to that of the member that leads.
+// It is a virtual actor, so callers need not know where it runs. Every member has an Actor, and
+// writes are forwarded to the one on the leader.
 //
 // # The life of one write
 //
-// Somebody has logged in, at any member, and its Store.Create gets the session.
+// A user has logged in on some member, which calls Store.Create with the new session.
 //
-//  1. Create hands a record.Create to Write (forward.go). If another member leads, the
-//     operation goes there as a whole; if nobody does, it waits for a leader, but not for long.
-//  2. Where the leader is, the rules for its kind decide what it comes to (decide.go,
-//     sessions_write.go): a record.PutSession, or with a quota one that also ends other
-//     sessions. What depends on what is stored is decided under a lock (write.go).
-//  3. The command is sent to the actor. Receive packs what waits into one log entry and hands
-//     that to raft. One entry is on its way at a time: what comes meanwhile gathers in the
-//     next. Whoever sends runs the mailbox, so that a message wakes nobody.
-//  4. raft has a majority of members flush the entry. From then on it is never lost.
-//  5. Every member applies it in one transaction of Badger (internal/state/apply.go), where
-//     each command does what package record says, and tells its memory (observe.go).
-//  6. The actor gives each who waits what its command came to.
-//  7. If a read elsewhere could contradict the write, as after a logout, the leader waits until
-//     all other members know of it (internal/coherence/invalidate.go). Then Create returns.
+//  1. Create passes a record.Create to Write (forward.go). A follower forwards the whole
+//     operation to the leader. If there is no leader, Write waits briefly for one.
+//  2. The leader turns the operation into a raft command (dispatch.go, sessions_write.go): a
+//     record.PutSession or, with a quota, a command that also evicts other sessions. A command
+//     that depends on stored data is prepared under a lock (write.go).
+//  3. The command is sent to the actor. Receive batches the queued commands into one log entry
+//     and proposes it to raft. Only one entry is in flight at a time, and commands that arrive
+//     meanwhile join the next one. The sender's goroutine runs the mailbox, so a message
+//     causes no goroutine wakeup.
+//  4. Raft waits until a quorum of members has flushed the entry. The write is now durable.
+//  5. Every member applies the entry in one Badger transaction (internal/state/apply.go), as
+//     package record defines for each command, and updates its caches (observe.go).
+//  6. The actor delivers each command's result to its waiting caller.
+//  7. If a read on another member could contradict the write, as after a logout, the leader
+//     waits until all members know of it (internal/coherence/invalidate.go). Then Create returns.
 type Actor struct {
-	o      actorOptions
+	opts   actorOptions
 	system *actor.ActorSystem
 	self   *actor.PID
 
-	// In office.
-	locks *locks
-	duty  duty
-	// term is the one in which this member leads and is up to date, 0 while it
-	// does not. What is decided in one term is only carried out in it.
-	term    atomic.Uint64
-	nudging atomic.Bool // an entry that moves an idle log on is under way
+	// The record locks and the count of active writes are used only while this member is the
+	// leader.
+	locks        *stripedLocks
+	activeWrites writeTracker
+	// term is the raft term in which this member is the leader and has applied all earlier entries,
+	// or 0 otherwise. A command that is prepared in one term takes effect only in that term.
+	term        atomic.Uint64
+	noopPending atomic.Bool // true while a no-op entry that announces the commit index is pending
 
-	// What senders look at, too.
-	crowd             atomic.Int64 // who waits
+	// The following fields are also accessed from outside the actor, so they are safe for
+	// concurrent use.
+	queueLen          atomic.Int64 // number of writes waiting to be proposed to raft
 	entries, commands atomic.Uint64
-	waits             telemetry.Histogram // for a place in the log
+	queueLatency      telemetry.Histogram // time that writes wait before being proposed to raft
 	closing           atomic.Bool
-	ended             chan struct{} // closed when every write has come to its end
+	drained           chan struct{} // closed at shutdown, once every write has finished or been rejected
 
-	// What only the actor does.
-	waiting []*write
-	flying  int // writes in the entry that is on its way
-	most    int // that waited or were on their way at one time since the entry before
-	pace    pace
-	// expected is for how many writes the next entry waits, 0 if it does not; due says
-	// that it has waited long enough.
-	expected int
-	due      bool
-	timer    *time.Timer // tells that it is due; nil if nothing has waited yet
+	// The following fields are accessed only from within Receive.
+	queue       []*pendingWrite
+	inFlight    int // number of writes in the log entry that raft is committing
+	peakWriters int // peak number of queued and in-flight writes since the previous entry was proposed
+	pacer       groupCommitPacer
+	// batchTarget is the number of writes that the next log entry is waiting for, or 0 if it is not
+	// waiting. batchTimedOut is set when that wait has expired.
+	batchTarget   int
+	batchTimedOut bool
+	batchTimer    *time.Timer // sends batchTimeout; nil until a batch has been delayed for the first time
 }
 
-// Messages to the actor, beside writes.
+// The messages that the actor receives in addition to writes.
 type (
-	landed struct{}               // the entry has come to its end
-	due    struct{ entry uint64 } // the next entry waits no longer, if it has that number
-	closes struct{}
+	entryFinished struct{}               // the in-flight log entry has been applied or has failed
+	batchTimeout  struct{ entry uint64 } // ends the batching delay, if entry still identifies the next log entry
+	closeRequest  struct{}
 )
 
-// actorOptions are those of an Actor.
+// actorOptions holds the dependencies of an Actor.
 type actorOptions struct {
 	Raft  *replication.Node
 	Calls *replication.Endpoint
 	Gate  *coherence.Gate
 	Log   *slog.Logger
-	// Room reports whether there is room for a write that grows the store, or for one
-	// that does not.
-	Room func(grows bool) error
-	// Decide carries an operation out where the leader is.
-	Decide func(context.Context, record.Operation) (record.Outcome, error)
+	// CheckDiskSpace returns an error if there is too little disk space for a write. Writes that
+	// add data need more free space than other writes.
+	CheckDiskSpace func(addsData bool) error
+	// Execute runs a write operation. It is called only on the leader.
+	Execute func(context.Context, record.Operation) (record.Outcome, error)
 }
 
-// newActor returns an actor, which does not write before this member leads.
-func newActor(o actorOptions) *Actor {
-	a := &Actor{o: o, locks: newLocks(), system: actorsystem.New(o.Log), ended: make(chan struct{})}
+// newActor starts the store's write actor. The actor proposes no log entries until this member
+// becomes the leader.
+func newActor(opts actorOptions) *Actor {
+	a := &Actor{opts: opts, locks: newStripedLocks(), system: actorsystem.New(opts.Log), drained: make(chan struct{})}
 	a.self = a.system.Root.Spawn(actorsystem.Props(func() actor.Actor { return a }))
 	return a
 }
 
-// Close ends the actor once the entry that is on its way has come to its end; what waits is
-// refused. raft is closed after that: it forgets what is committed and not yet applied, and
-// whoever waits for such an entry waits for ever.
+// Close waits for the in-flight log entry, rejects all queued writes and stops the actor. Close the
+// actor before raft, because raft's shutdown abandons entries that are committed but not yet
+// applied, and their callers would block forever.
 func (a *Actor) Close() {
 	a.closing.Store(true)
-	a.tell(closes{})
-	<-a.ended
+	a.sendMessage(closeRequest{})
+	<-a.drained
 	a.system.Shutdown()
 }
 
-func (a *Actor) tell(message any) { a.system.Root.Send(a.self, message) }
+func (a *Actor) sendMessage(message any) { a.system.Root.Send(a.self, message) }
 
-// send gives the actor commands to carry out. It does not call d.release if there is an error.
-func (a *Actor) send(d decision, all ...record.Command) (*write, error) {
-	if d.term == 0 {
+// enqueue queues commands for a single raft log entry and returns the pending write to wait on. If
+// it returns an error, it has not called opts.release.
+func (a *Actor) enqueue(opts writeOptions, commands ...record.Command) (*pendingWrite, error) {
+	if opts.term == 0 {
 		return nil, record.Elsewhere("no leader")
 	}
-	w := &write{begun: time.Now(), term: d.term, done: make(chan outcome, 1), ended: a.ended, release: d.release}
-	for _, c := range all {
+	w := &pendingWrite{queuedAt: time.Now(), term: opts.term, done: make(chan writeResult, 1), actorDrained: a.drained, release: opts.release}
+	for _, c := range commands {
 		b, err := record.Append(nil, c)
 		if err != nil {
 			return nil, err
@@ -144,114 +152,118 @@ func (a *Actor) send(d decision, all ...record.Command) (*write, error) {
 	}
 	switch {
 	case a.closing.Load():
-		w.end(outcome{err: record.Unavailable("closing")})
-	case a.crowd.Add(1) > maxWaiting:
-		a.crowd.Add(-1)
-		w.end(outcome{err: record.Unavailable("the write queue is full (%d writes)", maxWaiting)})
+		w.complete(writeResult{err: record.Unavailable("closing")})
+	case a.queueLen.Add(1) > maxQueuedWrites:
+		a.queueLen.Add(-1)
+		w.complete(writeResult{err: record.Unavailable("the write queue is full (%d writes)", maxQueuedWrites)})
 	default:
-		a.tell(w)
+		a.sendMessage(w)
 	}
 	return w, nil
 }
 
-// Receive implements actor.Actor. A fault ends the process: protoactor would catch it, and the
-// writes that it concerns would wait for ever at a member that goes on leading.
+// Receive implements actor.Actor. It queues writes and proposes them to raft in batches (group
+// commit). A panic deliberately crashes the process: if protoactor recovered it, the affected
+// writes would wait forever on a member that is still the leader.
 func (a *Actor) Receive(c actor.Context) {
 	defer func() {
-		if fault := recover(); fault != nil {
+		if panicValue := recover(); panicValue != nil {
 			stack := debug.Stack()
-			go panic(fmt.Sprintf("store actor: %v\n%s", fault, stack))
+			go panic(fmt.Sprintf("store actor: %v\n%s", panicValue, stack))
 		}
 	}()
 	switch m := c.Message().(type) {
-	case *write:
-		a.waiting = append(a.waiting, m)
-		a.most = max(a.most, a.flying+len(a.waiting))
-	case landed:
-		a.flying = 0
-	case due:
-		a.due = m.entry == a.entries.Load()
-	case closes:
+	case *pendingWrite:
+		a.queue = append(a.queue, m)
+		a.peakWriters = max(a.peakWriters, a.inFlight+len(a.queue))
+	case entryFinished:
+		a.inFlight = 0
+	case batchTimeout:
+		a.batchTimedOut = m.entry == a.entries.Load()
+	case closeRequest:
 	default:
 		return
 	}
 	switch {
-	case a.flying > 0:
+	case a.inFlight > 0:
 	case a.closing.Load():
-		a.refuse()
-	case len(a.waiting) > 0 && a.leaves():
-		a.flush()
+		a.rejectQueued()
+	case len(a.queue) > 0 && a.shouldPropose():
+		a.proposeBatch()
 	}
 }
 
-// leaves reports whether the next entry leaves now. Where others are expected it waits for
-// them, and is told when that has been long enough.
-func (a *Actor) leaves() bool {
-	if a.due || a.expected > 0 {
-		return a.due || len(a.waiting) >= a.expected
+// shouldPropose reports whether the queued writes should be proposed to raft now. If more
+// concurrent writes are expected, it returns false and schedules a batchTimeout message that ends
+// the delay.
+func (a *Actor) shouldPropose() bool {
+	if a.batchTimedOut || a.batchTarget > 0 {
+		return a.batchTimedOut || len(a.queue) >= a.batchTarget
 	}
-	next := due{a.entries.Load()}
-	switch all := a.pace.gathers(); {
-	case len(a.waiting) < all:
-		a.expected = all
-		a.timer = time.AfterFunc(gatherTime, func() { a.tell(next) })
+	timeout := batchTimeout{a.entries.Load()}
+	switch target := a.pacer.targetBatchSize(); {
+	case len(a.queue) < target:
+		a.batchTarget = target
+		a.batchTimer = time.AfterFunc(maxBatchDelay, func() { a.sendMessage(timeout) })
 		return false
-	case a.pace.meet():
-		a.expected = math.MaxInt
-		runtime.Gosched() // others may come at this moment, and stand before this message
-		a.tell(next)
+	case a.pacer.hasConcurrentWriters():
+		a.batchTarget = math.MaxInt
+		runtime.Gosched() // yield, so that concurrent writers can queue ahead of the timeout message
+		a.sendMessage(timeout)
 		return false
 	}
 	return true
 }
 
-// flush has an entry carried through the log with what waits and fits.
-func (a *Actor) flush() {
+// proposeBatch proposes as many queued writes as fit in one raft log entry. A goroutine waits for
+// the commit, delivers the results and then notifies the actor.
+func (a *Actor) proposeBatch() {
 	n, size := 0, 0
-	for ; n < min(len(a.waiting), maxTogether) && a.waiting[n].term == a.waiting[0].term; n++ {
-		if size += a.waiting[n].size; n > 0 && size > maxTogetherBytes {
+	for ; n < min(len(a.queue), maxBatchWrites) && a.queue[n].term == a.queue[0].term; n++ {
+		if size += a.queue[n].size; n > 0 && size > maxBatchBytes {
 			break
 		}
 	}
-	together := a.waiting[:n:n]
-	a.waiting = append([]*write(nil), a.waiting[n:]...)
-	a.crowd.Add(-int64(n))
+	batch := a.queue[:n:n]
+	a.queue = append([]*pendingWrite(nil), a.queue[n:]...)
+	a.queueLen.Add(-int64(n))
 	now := time.Now()
-	for _, w := range together {
-		a.waits.Observe(now.Sub(w.begun))
+	for _, w := range batch {
+		a.queueLatency.Observe(now.Sub(w.queuedAt))
 	}
-	a.pace.flown(now, n, a.most)
-	a.flying, a.most, a.expected, a.due = n, n+len(a.waiting), 0, false
-	if a.timer != nil {
-		a.timer.Stop()
+	a.pacer.recordBatch(now, n, a.peakWriters)
+	a.inFlight, a.peakWriters, a.batchTarget, a.batchTimedOut = n, n+len(a.queue), 0, false
+	if a.batchTimer != nil {
+		a.batchTimer.Stop()
 	}
 	a.entries.Add(1)
 	a.commands.Add(uint64(n))
-	entry := pack(together)
-	future := a.o.Raft.Apply(entry, busyTime)
+	entry := encodeEntry(batch)
+	future := a.opts.Raft.Apply(entry, enqueueTimeout)
 	go func() {
 		err := future.Error()
 		if errors.Is(err, raft.ErrEnqueueTimeout) {
-			future = a.o.Raft.Apply(entry, 0)
+			future = a.opts.Raft.Apply(entry, 0)
 			err = future.Error()
 		}
-		answer(together, future, err)
-		a.tell(landed{})
+		deliverResults(batch, future, err)
+		a.sendMessage(entryFinished{})
 	}()
 }
 
-// pack is the log entry of writes.
-func pack(all []*write) []byte {
-	entry, size := record.Entry{Term: all[0].term, Commands: make([][]byte, 0, len(all))}, 16
-	for _, w := range all {
+// encodeEntry encodes the commands of all writes as one raft log entry.
+func encodeEntry(writes []*pendingWrite) []byte {
+	entry, size := record.Entry{Term: writes[0].term, Commands: make([][]byte, 0, len(writes))}, 16
+	for _, w := range writes {
 		entry.Commands = append(entry.Commands, w.commands...)
 		size += w.size
 	}
 	return record.AppendEntry(make([]byte, 0, size), entry)
 }
 
-// answer tells those who wait what came of their entry.
-func answer(all []*write, future raft.ApplyFuture, err error) {
+// deliverResults completes each write of a raft log entry with the result of the write's first
+// command. If raft failed with err, all of the writes fail.
+func deliverResults(writes []*pendingWrite, future raft.ApplyFuture, err error) {
 	var results state.Results
 	if err == nil {
 		var ok bool
@@ -259,32 +271,32 @@ func answer(all []*write, future raft.ApplyFuture, err error) {
 			results.Err = errors.New("no result")
 		}
 	}
-	first := 0 // of the write's commands
-	for _, w := range all {
-		at := first
-		first += len(w.commands)
+	nextCommand := 0 // position in results.Each of the next write's first command
+	for _, w := range writes {
+		firstCommand := nextCommand
+		nextCommand += len(w.commands)
 		switch {
 		case err != nil:
-			w.end(outcome{err: refusal(err)})
+			w.complete(writeResult{err: classifyRaftError(err)})
 		case results.Err != nil:
-			w.end(outcome{err: record.Unknown("the write could not be applied")})
-		case errors.Is(results.Each[at].Err, record.ErrStale):
-			w.end(outcome{err: record.Elsewhere("the leader has changed")})
+			w.complete(writeResult{err: record.Unknown("the write could not be applied")})
+		case errors.Is(results.Each[firstCommand].Err, record.ErrStale):
+			w.complete(writeResult{err: record.Elsewhere("the leader has changed")})
 		default:
-			w.end(outcome{Done: record.Done{Result: results.Each[at], At: record.Place{Term: w.term, Index: future.Index()}}})
+			w.complete(writeResult{Done: record.Done{Result: results.Each[firstCommand], At: record.Place{Term: w.term, Index: future.Index()}}})
 		}
 	}
 }
 
-// refuse ends what waits when the actor does.
-func (a *Actor) refuse() {
-	for _, w := range a.waiting {
-		w.end(outcome{err: record.Unavailable("closing")})
+// rejectQueued fails all queued writes at shutdown and signals that the actor is drained.
+func (a *Actor) rejectQueued() {
+	for _, w := range a.queue {
+		w.complete(writeResult{err: record.Unavailable("closing")})
 	}
-	a.waiting = nil
+	a.queue = nil
 	select {
-	case <-a.ended:
+	case <-a.drained:
 	default:
-		close(a.ended)
+		close(a.drained)
 	}
 }

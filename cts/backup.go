@@ -15,39 +15,40 @@ import (
 	"sojourn/cts/record"
 )
 
-// backupBoxes are those of keys: none for a plain backup, which has no key.
-func backupBoxes(keys ...[]byte) ([]*disk.Box, error) {
-	var boxes []*disk.Box
+// backupCiphers returns a backup cipher for each non-nil key. The result is empty for unencrypted
+// backups.
+func backupCiphers(keys ...[]byte) ([]*disk.Cipher, error) {
+	var ciphers []*disk.Cipher
 	for _, key := range keys {
 		if key == nil {
 			continue
 		}
-		box, err := disk.NewBox(key, "backup")
+		cipher, err := disk.NewCipher(key, "backup")
 		if err != nil {
 			return nil, err
 		}
-		boxes = append(boxes, box)
+		ciphers = append(ciphers, cipher)
 	}
-	return boxes, nil
+	return ciphers, nil
 }
 
-// writeBackup has a state machine write a backup under a key.
-func writeBackup(to io.Writer, from *state.Machine, c *Config) error {
-	boxes, err := backupBoxes(c.BackupKey)
+// writeBackup writes a backup of the state machine to dst, encrypted with c.BackupKey if that is
+// set.
+func writeBackup(dst io.Writer, fsm *state.Machine, c *Config) error {
+	ciphers, err := backupCiphers(c.BackupKey)
 	if err != nil {
 		return err
 	}
 	note := record.Note{Made: c.Now(), Release: c.Release}.Bytes()
-	return from.Backup(to, note, append(boxes, nil)[0])
+	return fsm.Backup(dst, note, append(ciphers, nil)[0])
 }
 
-// Backup writes everything that is stored, as of one instant, while the store
-// goes on: nothing in it waits for w. It is encrypted when a backup key is
-// configured.
+// Backup writes a point-in-time backup of all data to w. The store keeps serving requests, even if
+// w is slow. The backup is encrypted if a backup key is configured.
 func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(s.ctx, cancel)() //nolint:contextcheck // ctx is the caller's; Close ends it as well
+	defer context.AfterFunc(s.ctx, cancel)() //nolint:contextcheck // closing the store also cancels the caller's ctx
 	err := s.leases.AwaitLease(ctx)
 	if err == nil {
 		err = writeBackup(ctxWriter{ctx, w}, s.fsm, s.config)
@@ -64,9 +65,9 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// ctxWriter fails when its context ends.
+// ctxWriter is an io.Writer that fails once its context is done.
 type ctxWriter struct {
-	ctx context.Context //nolint:containedctx // lives as long as one backup
+	ctx context.Context //nolint:containedctx // the writer lives only as long as one backup
 	w   io.Writer
 }
 
@@ -77,27 +78,29 @@ func (w ctxWriter) Write(p []byte) (int, error) {
 	return w.w.Write(p)
 }
 
-// Restore replaces everything that is stored by what a backup holds. The file is
-// read and checked as a whole first; a file that is not whole is ErrBackup and
-// changes nothing. Then the store is unavailable until it is done, on all
-// members. If that is interrupted it stays so until a restore succeeds. Only the
-// member that leads restores; the error of any other says where that is.
+// Restore replaces all stored data with the backup in r. It verifies the whole backup first, and
+// returns ErrBackup without changing anything if the backup is invalid. During the restore, the
+// store is unavailable on all members. If the restore is interrupted, the store stays unavailable
+// until a restore succeeds. Only the leader can restore, and other members return an error with the
+// leader's address.
 func (s *Store) Restore(ctx context.Context, r io.Reader) error {
-	if !s.restore.TryLock() {
+	if !s.restoreMu.TryLock() {
 		return fmt.Errorf("restore: %w", record.Unavailable("another restore is running"))
 	}
-	defer s.restore.Unlock()
+	defer s.restoreMu.Unlock()
 	if err := s.restoreFrom(ctx, r); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	return nil
 }
 
+// restoreFrom checks that this member can run a restore, saves the backup in r to a temporary file,
+// and replicates it through raft. The caller must hold s.restoreMu.
 func (s *Store) restoreFrom(ctx context.Context, r io.Reader) error {
-	if leader, id := s.raft.LeaderWithID(); leader != "" && string(id) != s.calls.Self {
+	if leader, id := s.raft.LeaderWithID(); leader != "" && string(id) != s.rpc.Self {
 		return record.Unavailable("this member is not the leader: run the restore on the leader, whose cluster address is %s", leader)
 	}
-	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.files.Room(true)); err != nil {
+	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.files.CheckDiskSpace(true)); err != nil {
 		return err
 	}
 	spool, err := s.spoolBackup(ctx, r)
@@ -105,29 +108,31 @@ func (s *Store) restoreFrom(ctx context.Context, r io.Reader) error {
 		return err
 	}
 	defer spool.remove()
-	return s.replay(ctx, spool)
+	return s.replicateBackup(ctx, spool)
 }
 
-// spooled is a backup that was read to its end and is whole.
-type spooled struct {
-	from   io.ReadSeeker
-	boxes  []*disk.Box
-	note   record.Note
-	remove func()
+// spooledBackup is a backup that has been saved to a temporary file and fully verified.
+type spooledBackup struct {
+	src     io.ReadSeeker
+	ciphers []*disk.Cipher
+	note    record.Note
+	remove  func()
 }
 
-// read reads the backup from its beginning, as state.ReadStream does.
-func (b *spooled) read(visit func(pairs []record.Pair) error) (record.Totals, error) {
-	if _, err := b.from.Seek(0, io.SeekStart); err != nil {
+// read reads the backup from the start and calls visit with each chunk of key-value pairs. It
+// returns the key count and checksum recorded in the backup.
+func (b *spooledBackup) read(visit func(pairs []record.Pair) error) (record.Totals, error) {
+	if _, err := b.src.Seek(0, io.SeekStart); err != nil {
 		return record.Totals{}, fmt.Errorf("read: %w", err)
 	}
-	_, totals, err := state.ReadStream(b.from, b.boxes, func(_ state.StreamHeader, pairs []record.Pair) error { return visit(pairs) })
+	_, totals, err := state.ReadStream(b.src, b.ciphers, func(_ state.StreamHeader, pairs []record.Pair) error { return visit(pairs) })
 	return totals, err
 }
 
-// spoolBackup keeps a backup in the store's folder while it is restored; one at a time.
-func (s *Store) spoolBackup(ctx context.Context, r io.Reader) (*spooled, error) {
-	boxes, err := backupBoxes(append([][]byte{s.config.BackupKey}, s.config.OlderBackups...)...)
+// spoolBackup copies the backup in r to a temporary file in the data directory and verifies it. The
+// caller must hold s.restoreMu, because all calls use the same file.
+func (s *Store) spoolBackup(ctx context.Context, r io.Reader) (*spooledBackup, error) {
+	ciphers, err := backupCiphers(append([][]byte{s.config.BackupKey}, s.config.OldBackupKeys...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -135,14 +140,14 @@ func (s *Store) spoolBackup(ctx context.Context, r io.Reader) (*spooled, error) 
 	if err != nil {
 		return nil, fmt.Errorf("write temporary file: %w", err)
 	}
-	b := &spooled{from: file, boxes: boxes, remove: func() {
+	b := &spooledBackup{src: file, ciphers: ciphers, remove: func() {
 		_ = file.Close()
 		_ = os.Remove(file.Name())
 	}}
-	if _, err = io.Copy(roomWriter{ctxWriter{ctx, file}, s}, r); err != nil {
+	if _, err = io.Copy(spaceCheckingWriter{ctxWriter{ctx, file}, s}, r); err != nil {
 		err = fmt.Errorf("write temporary file: %w", err)
 	} else if _, err = file.Seek(0, io.SeekStart); err == nil {
-		b.note, err = readBackup(file, boxes, func(any) {})
+		b.note, err = readBackup(file, ciphers, func(any) {})
 	}
 	if err != nil {
 		b.remove()
@@ -151,26 +156,27 @@ func (s *Store) spoolBackup(ctx context.Context, r io.Reader) (*spooled, error) 
 	return b, nil
 }
 
-// Reseal writes a backup that was made under one key as one that is made under another. What
-// is wrong with it is ErrBackup, which only the end may tell.
-func Reseal(to io.Writer, from io.Reader, oldKey, newKey []byte) error {
-	was, err := backupBoxes(oldKey)
+// ReencryptBackup copies a backup from src to dst, changing its encryption key from oldKey to
+// newKey. It returns ErrBackup if the backup is invalid, possibly after it has written part of the
+// output.
+func ReencryptBackup(dst io.Writer, src io.Reader, oldKey, newKey []byte) error {
+	oldCiphers, err := backupCiphers(oldKey)
 	if err != nil {
 		return err
 	}
-	is, err := disk.NewBox(newKey, "backup")
+	newCipher, err := disk.NewCipher(newKey, "backup")
 	if err != nil {
 		return err
 	}
 	var w *state.StreamWriter
-	_, totals, err := state.ReadStream(from, was, func(h state.StreamHeader, pairs []record.Pair) error {
+	_, totals, err := state.ReadStream(src, oldCiphers, func(h state.StreamHeader, pairs []record.Pair) error {
 		if w == nil {
-			if w, err = state.NewStreamWriter(to, h, is); err != nil {
+			if w, err = state.NewStreamWriter(dst, h, newCipher); err != nil {
 				return err
 			}
 		}
 		for _, p := range pairs {
-			if err := w.Pair(p.Key, p.Value); err != nil {
+			if err := w.WritePair(p.Key, p.Value); err != nil {
 				return err
 			}
 		}
@@ -185,50 +191,52 @@ func Reseal(to io.Writer, from io.Reader, oldKey, newKey []byte) error {
 	return w.Close(totals)
 }
 
-// roomWriter fails when the disk fills.
-type roomWriter struct {
+// spaceCheckingWriter is an io.Writer that fails when the store's disk is nearly full.
+type spaceCheckingWriter struct {
 	ctxWriter
 	store *Store
 }
 
-func (w roomWriter) Write(p []byte) (int, error) {
-	w.store.files.Guard.Look()
-	if err := w.store.files.Room(true); err != nil {
+func (w spaceCheckingWriter) Write(p []byte) (int, error) {
+	w.store.files.SpaceMonitor.Refresh()
+	if err := w.store.files.CheckDiskSpace(true); err != nil {
 		return 0, err
 	}
 	return w.ctxWriter.Write(p)
 }
 
-// replay sends a backup through the log.
-func (s *Store) replay(ctx context.Context, b *spooled) error {
+// replicateBackup restores a verified backup on all members through the raft log. It wipes the
+// store, writes the data in chunks, and waits until every member has applied the final entry.
+func (s *Store) replicateBackup(ctx context.Context, backup *spooledBackup) error {
 	var id [16]byte
-	_, _ = rand.Read(id[:]) // never fails
-	term := s.actor.Term()
-	if _, err := s.restoreStep(ctx, record.Wipe{Restore: id}, term); err != nil {
+	_, _ = rand.Read(id[:]) // crypto/rand.Read never fails
+	term := s.actor.LeaderTerm()
+	if _, err := s.commitRestoreCommand(ctx, record.Wipe{Restore: id}, term); err != nil {
 		return err
 	}
-	totals, err := b.read(func(pairs []record.Pair) error {
-		_, err := s.restoreStep(ctx, record.RestoreChunk{Restore: id, Pairs: pairs}, term)
+	totals, err := backup.read(func(pairs []record.Pair) error {
+		_, err := s.commitRestoreCommand(ctx, record.RestoreChunk{Restore: id, Pairs: pairs}, term)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("%s: %w", membership.RestoreIncomplete, err)
 	}
-	end, err := s.restoreStep(ctx, record.RestoreDone{Restore: id, Totals: totals}, term)
+	done, err := s.commitRestoreCommand(ctx, record.RestoreDone{Restore: id, Totals: totals}, term)
 	if err != nil {
 		return err
 	}
-	return s.leases.AwaitAppliedEverywhere(ctx, end.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, done.At)
 }
 
-// restoreStep carries a command out in a store that is being restored.
-func (s *Store) restoreStep(ctx context.Context, c record.Command, term uint64) (record.Done, error) {
-	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.files.Room(true)); err != nil {
+// commitRestoreCommand commits one raft command of a restore. Unlike normal writes, it is allowed
+// while the store is unavailable because of the restore.
+func (s *Store) commitRestoreCommand(ctx context.Context, cmd record.Command, term uint64) (record.Done, error) {
+	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.files.CheckDiskSpace(true)); err != nil {
 		return record.Done{}, err
 	}
-	step, err := s.actor.Force(ctx, term, c)
+	done, err := s.actor.ForceCommit(ctx, term, cmd)
 	if err == nil {
-		err = step.Err
+		err = done.Err
 	}
-	return step, err
+	return done, err
 }

@@ -16,58 +16,61 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Contents is what a backup has.
-type Contents struct {
-	// Made is when it was made, by which Release; zero where that was an earlier one, which does
-	// not say so.
-	Made    time.Time
+// BackupSummary describes the contents of a backup.
+type BackupSummary struct {
+	// Created and Release are the backup's creation time and the release that created it. Both are
+	// zero for backups from early releases, which did not record them.
+	Created time.Time
 	Release string
-	// Latest is when the newest of its documents and sessions was written: the backup is not older.
-	Latest time.Time
-	// Realms are in the order of their names.
-	Realms []RealmContents
+	// LatestWrite is the time of the newest document or session in the backup. The backup was
+	// created no earlier than this.
+	LatestWrite time.Time
+	// Realms summarizes each realm, sorted by name.
+	Realms []RealmSummary
 }
 
-// RealmContents is what a backup has of one realm.
-type RealmContents struct {
+// RealmSummary counts the objects of one realm in a backup.
+type RealmSummary struct {
 	Realm realm.Name
 	Users, Journeys, Clients,
-	Others, // nodes, scripts, settings, email templates and webhooks
+	Others, // counts nodes, scripts, settings, email templates, webhooks and identity providers
 	Sessions int
 }
 
-// CheckBackup reads a backup to its end, once, and judges it as Restore does with the first of
-// keys as BackupKey and the others as OlderBackups. One that is not whole is ErrBackup.
-func CheckBackup(from io.Reader, keys ...[]byte) (Contents, error) {
-	boxes, err := backupBoxes(keys...)
+// CheckBackup verifies the backup in src as Restore does, in a single pass, and summarizes its
+// contents. keys are the decryption keys to try. It returns ErrBackup if the backup is invalid or
+// incomplete.
+func CheckBackup(src io.Reader, keys ...[]byte) (BackupSummary, error) {
+	ciphers, err := backupCiphers(keys...)
 	if err != nil {
-		return Contents{}, err
+		return BackupSummary{}, err
 	}
-	c := counted{realms: map[realm.Name]*RealmContents{}}
-	c.in(realm.Root)
-	note, err := readBackup(from, boxes, c.count)
+	c := backupCounter{realms: map[realm.Name]*RealmSummary{}}
+	c.forRealm(realm.Root)
+	note, err := readBackup(src, ciphers, c.count)
 	if err != nil {
-		return Contents{}, err
+		return BackupSummary{}, err
 	}
-	found := Contents{Made: note.Made, Release: note.Release, Latest: c.latest}
+	summary := BackupSummary{Created: note.Made, Release: note.Release, LatestWrite: c.latest}
 	for _, name := range slices.Sorted(maps.Keys(c.realms)) {
-		found.Realms = append(found.Realms, *c.realms[name])
+		summary.Realms = append(summary.Realms, *c.realms[name])
 	}
-	return found, nil
+	return summary, nil
 }
 
-// readBackup reads a backup to its end, shows what it holds, as record.OpenPair does, and tells
-// whether it is whole.
-func readBackup(from io.Reader, boxes []*disk.Box, show func(any)) (record.Note, error) {
+// readBackup reads a whole backup, passes each decoded record to visit, and verifies the key count
+// and checksum. It returns the note from the backup's header, which has the creation time and
+// release.
+func readBackup(src io.Reader, ciphers []*disk.Cipher, visit func(any)) (record.Note, error) {
 	var got record.Totals
-	header, want, err := state.ReadStream(from, boxes, func(_ state.StreamHeader, pairs []record.Pair) error {
+	header, want, err := state.ReadStream(src, ciphers, func(_ state.StreamHeader, pairs []record.Pair) error {
 		for _, p := range pairs {
-			holds, err := record.OpenPair(p)
+			decoded, err := record.OpenPair(p)
 			if err != nil {
 				return fmt.Errorf("%w: %w", ErrBackup, err)
 			}
-			state.Add(&got, p.Key, p.Value)
-			show(holds)
+			state.AddToTotals(&got, p.Key, p.Value)
+			visit(decoded)
 		}
 		return nil
 	})
@@ -80,51 +83,56 @@ func readBackup(from io.Reader, boxes []*disk.Box, show func(any)) (record.Note,
 	return record.ReadNote(header.Config), nil
 }
 
-// counted is what was found so far.
-type counted struct {
-	realms map[realm.Name]*RealmContents
+// backupCounter accumulates the counts for a BackupSummary while a backup is read.
+type backupCounter struct {
+	realms map[realm.Name]*RealmSummary
 	latest time.Time
 }
 
-func (c *counted) in(name realm.Name) *RealmContents {
+// forRealm returns the summary of the named realm, creating it if necessary.
+func (c *backupCounter) forRealm(name realm.Name) *RealmSummary {
 	if c.realms[name] == nil {
-		c.realms[name] = &RealmContents{Realm: name}
+		c.realms[name] = &RealmSummary{Realm: name}
 	}
 	return c.realms[name]
 }
 
-func (c *counted) count(holds any) {
-	switch v := holds.(type) {
+// count adds a user, session or document from the backup to its realm's summary, and ignores other
+// records.
+func (c *backupCounter) count(decoded any) {
+	switch v := decoded.(type) {
 	case identity.Identity:
 		if v.Realm != identity.PseudoRealm {
-			c.in(v.Realm).Users++
+			c.forRealm(v.Realm).Users++
 		}
 	case session.Session:
-		c.in(v.Principal.Realm).Sessions++
-		c.seen(v.Created)
+		c.forRealm(v.Principal.Realm).Sessions++
+		c.updateLatest(v.Created)
 	case realm.Document:
-		c.document(v)
+		c.countDocument(v)
 	}
 }
 
-func (c *counted) document(d realm.Document) {
+// countDocument adds a configuration document to its realm's summary and updates the time of the
+// latest write.
+func (c *backupCounter) countDocument(d realm.Document) {
 	if micros, err := strconv.ParseInt(d.Rev, 10, 64); err == nil {
-		c.seen(time.UnixMicro(micros).UTC())
+		c.updateLatest(time.UnixMicro(micros).UTC())
 	}
 	switch d.Kind {
 	case realm.KindRealm:
-		c.in(realm.Name(d.ID))
+		c.forRealm(realm.Name(d.ID))
 	case realm.KindTree:
-		c.in(d.Realm).Journeys++
+		c.forRealm(d.Realm).Journeys++
 	case realm.KindClient:
-		c.in(d.Realm).Clients++
+		c.forRealm(d.Realm).Clients++
 	case realm.KindNode, realm.KindScript, realm.KindSettings, realm.KindGlobal, realm.KindEmailTemplate, realm.KindWebhook, realm.KindIdentityProvider:
-		c.in(d.Realm).Others++
-	case realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys: // the cluster's own
+		c.forRealm(d.Realm).Others++
+	case realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys: // cluster-internal documents are not counted
 	}
 }
 
-func (c *counted) seen(at time.Time) {
+func (c *backupCounter) updateLatest(at time.Time) {
 	if at.After(c.latest) {
 		c.latest = at
 	}

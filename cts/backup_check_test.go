@@ -58,7 +58,7 @@ func TestCheckBackupCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	in := aSession(1, began).Principal.Realm
-	want := map[realm.Name]RealmContents{"/alpha": {Realm: "/alpha", Users: 2, Journeys: 1, Clients: 1, Others: 1}, realm.Root: {Realm: realm.Root}}
+	want := map[realm.Name]RealmSummary{"/alpha": {Realm: "/alpha", Users: 2, Journeys: 1, Clients: 1, Others: 1}, realm.Root: {Realm: realm.Root}}
 	counted := want[in]
 	counted.Realm, counted.Sessions = in, 1
 	want[in] = counted
@@ -67,7 +67,7 @@ func TestCheckBackupCounts(t *testing.T) {
 			t.Errorf("has %+v, want %+v", r, want[r.Realm])
 		}
 	}
-	if len(got.Realms) != len(want) || got.Release != "v1.2.3" || got.Made.Before(began) || got.Latest.Before(began) || got.Latest.After(got.Made) {
+	if len(got.Realms) != len(want) || got.Release != "v1.2.3" || got.Created.Before(began) || got.LatestWrite.Before(began) || got.LatestWrite.After(got.Created) {
 		t.Errorf("has %+v", got)
 	}
 }

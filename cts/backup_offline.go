@@ -14,27 +14,27 @@ import (
 	"sojourn/cts/record"
 )
 
-// BackupFolder writes what Backup does, of a data folder that no process uses: for the member of
-// a cluster that will never have a majority again. It has all that the member's log has, also
-// what the member was not told to be committed: whoever was told of such a write counts on it.
+// BackupDataDir writes a backup of a stopped member's data directory to w, for recovery after a
+// cluster has permanently lost its quorum. The backup includes every entry in the member's raft
+// log, even entries not known to be committed, because they may have been acknowledged to a client.
 //
-// Of c it needs Dir, Key, BackupKey, Now and Log. It works on a copy of the folder below temp, for which
-// there must be room, and which it removes. The folder stays as it is.
-func BackupFolder(ctx context.Context, c Config, temp string, w io.Writer) (err error) {
-	if c.Key != nil && !state.Opens(c.Dir, c.Key) {
+// It uses only the fields Dir, Key, BackupKey, Release, Now and Log of c. It does not modify the
+// data directory. It works on a temporary copy under tempDir, which must have enough free space.
+func BackupDataDir(ctx context.Context, c Config, tempDir string, w io.Writer) (err error) {
+	if c.Key != nil && !state.KeyMatches(c.Dir, c.Key) {
 		return fmt.Errorf("%s is encrypted with a different key: specify the cluster secret or the encryption.keyFile that it was created with", c.Dir)
 	}
-	dir, err := os.MkdirTemp(temp, ".sojourn-backup-")
+	dir, err := os.MkdirTemp(tempDir, ".sojourn-backup-")
 	if err != nil {
 		return fmt.Errorf("copy data directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := state.Copy(ctx, c.Dir, dir); err != nil {
+	if err := state.CopyDataDir(ctx, c.Dir, dir); err != nil {
 		return err
 	}
 	files, err := state.Open(state.Options{
-		Dir: dir, Key: c.Key, Log: c.Log, Boot: state.BootID,
-		State: state.MachineOptions{Observe: func([]record.Effect) {}, Installing: func(bool) {}, Failed: func(error) {}},
+		Dir: dir, Key: c.Key, Log: c.Log, BootID: state.BootID,
+		State: state.MachineOptions{Observe: func([]record.Effect) {}, OnInstall: func(bool) {}, OnFailure: func(error) {}},
 	})
 	if err != nil {
 		return fmt.Errorf("open the copy of %s: %w", c.Dir, err)
@@ -61,7 +61,8 @@ func BackupFolder(ctx context.Context, c Config, temp string, w io.Writer) (err 
 	return writeBackup(ctxWriter{ctx, w}, files.State, &c)
 }
 
-// replayLog applies all entries of the log that are not in the state yet.
+// replayLog applies all raft log entries after the last checkpoint to the state machine, without
+// starting raft.
 func replayLog(ctx context.Context, files *state.Files) error {
 	last, err := files.Log.LastIndex()
 	if err != nil {

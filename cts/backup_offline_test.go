@@ -29,7 +29,7 @@ func TestBackupOfTheLastFolder(t *testing.T) {
 		dir := filepath.Join(c.dir, last)
 		left := *c.member(last).config
 		var backup bytes.Buffer
-		if err := BackupFolder(t.Context(), left, t.TempDir(), &backup); err == nil || !strings.Contains(err.Error(), "in use") {
+		if err := BackupDataDir(t.Context(), left, t.TempDir(), &backup); err == nil || !strings.Contains(err.Error(), "in use") {
 			t.Errorf("while its member runs: %v", err)
 		}
 
@@ -50,7 +50,7 @@ func TestBackupOfTheLastFolder(t *testing.T) {
 
 		before := contents(t, left.Dir)
 		temp := t.TempDir()
-		if err := BackupFolder(t.Context(), left, temp, &backup); err != nil {
+		if err := BackupDataDir(t.Context(), left, temp, &backup); err != nil {
 			t.Fatal(err)
 		}
 		if rest, err := os.ReadDir(temp); err != nil || len(rest) > 0 {

@@ -11,49 +11,52 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// OpenBackup is a whole backup that somebody looks into. It is kept in the store's folder.
-type OpenBackup struct {
-	spool *spooled
-	done  func()
+// BackupReader reads the documents and users of a verified backup, which is held in a temporary
+// file in the data directory.
+type BackupReader struct {
+	spool  *spooledBackup
+	unlock func()
 }
 
-// OpenBackup reads a backup and judges it as Restore does; it changes nothing. The caller closes it:
-// until then nobody else opens or restores one here.
-func (s *Store) OpenBackup(ctx context.Context, r io.Reader) (*OpenBackup, error) {
-	if !s.restore.TryLock() {
+// OpenBackup verifies the backup in r as Restore does and returns a reader for it, without changing
+// any stored data. The caller must close the reader. Until then, no other backup can be opened or
+// restored on this member.
+func (s *Store) OpenBackup(ctx context.Context, r io.Reader) (*BackupReader, error) {
+	if !s.restoreMu.TryLock() {
 		return nil, fmt.Errorf("restore: %w", record.Unavailable("another restore is running"))
 	}
 	spool, err := s.spoolBackup(ctx, r)
 	if err != nil {
-		s.restore.Unlock()
+		s.restoreMu.Unlock()
 		return nil, fmt.Errorf("restore: %w", err)
 	}
-	return &OpenBackup{spool, s.restore.Unlock}, nil
+	return &BackupReader{spool, s.restoreMu.Unlock}, nil
 }
 
-// Close removes it.
-func (b *OpenBackup) Close() {
+// Close deletes the backup's temporary file and allows other restores to run.
+func (b *BackupReader) Close() {
 	b.spool.remove()
-	b.done()
+	b.unlock()
 }
 
-// Made is when it was made, zero where that was an earlier release.
-func (b *OpenBackup) Made() time.Time { return b.spool.note.Made }
+// CreatedAt returns the backup's creation time. It is zero for backups from early releases, which
+// did not record the time.
+func (b *BackupReader) CreatedAt() time.Time { return b.spool.note.Made }
 
-// Each shows all documents, and then all identities, those of a realm one after the other in the
-// order of identity.Key.
-func (b *OpenBackup) Each(document func(realm.Document) error, user func(identity.Identity) error) error {
+// Each calls visitDocument for every configuration document in the backup, and then visitUser for
+// every user. Users are grouped by realm and sorted by identity.Key.
+func (b *BackupReader) Each(visitDocument func(realm.Document) error, visitUser func(identity.Identity) error) error {
 	_, err := b.spool.read(func(pairs []record.Pair) error {
 		for _, p := range pairs {
-			holds, err := record.OpenPair(p)
+			decoded, err := record.OpenPair(p)
 			if err != nil {
 				return err
 			}
-			switch v := holds.(type) {
+			switch v := decoded.(type) {
 			case realm.Document:
-				err = document(v)
+				err = visitDocument(v)
 			case identity.Identity:
-				err = user(v)
+				err = visitUser(v)
 			}
 			if err != nil {
 				return err

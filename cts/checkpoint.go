@@ -11,60 +11,62 @@ import (
 )
 
 const (
-	// checkpointCommands and checkpointInterval are how much may have to be
-	// applied again after a power cut, and how old a checkpoint gets.
+	// A checkpoint is taken after checkpointCommands commands or after checkpointInterval, which
+	// limits how much of the raft log must be replayed after a power loss.
 	checkpointCommands = 20_000
 	checkpointInterval = 30 * time.Second
-	// maxTrailing and trailingBytes bound how much of the log stays behind a
-	// checkpoint for members that lag.
-	maxTrailing   = 20_000
-	minTrailing   = 256
-	trailingBytes = 64 << 20
+	// These constants limit the number and total size of raft log entries that are retained before
+	// a checkpoint, so that lagging members can catch up without a snapshot.
+	maxTrailingLogs  = 20_000
+	minTrailingLogs  = 256
+	maxTrailingBytes = 64 << 20
 )
 
-// checkpoint makes the state durable from time to time, so that the log can be
-// cut and little has to be applied again after a power cut.
-func (s *Store) checkpoint() {
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
+// checkpointLoop periodically flushes the state machine to disk until the store closes. Checkpoints
+// let raft truncate its log, and limit the replay after a power loss.
+func (s *Store) checkpointLoop() {
+	ticker := time.NewTicker(200 * time.Millisecond)
+	defer ticker.Stop()
 	last := time.Now()
-	var before state.Work
+	var previous state.ApplyStats
 	for {
 		select {
 		case <-s.ctx.Done():
 			return
-		case now := <-tick.C:
-			work := s.fsm.Work()
-			due := work.Commands-before.Commands >= checkpointCommands ||
-				(work.Entries > before.Entries && now.Sub(last) >= checkpointInterval)
-			if !due || !s.fsm.Proven() || s.fsm.Err() != nil {
+		case now := <-ticker.C:
+			stats := s.fsm.Stats()
+			due := stats.Commands-previous.Commands >= checkpointCommands ||
+				(stats.Entries > previous.Entries && now.Sub(last) >= checkpointInterval)
+			if !due || !s.fsm.IntegrityVerified() || s.fsm.Err() != nil {
 				continue
 			}
-			s.trail(work)
-			before.Commands, last = work.Commands, now
-			if err := s.takeCheckpoint(); err != nil { // another follows, if nothing else comes either
+			s.adjustTrailingLogs(stats)
+			previous.Commands, last = stats.Commands, now
+			if err := s.takeCheckpoint(); err != nil { // retried after checkpointInterval, even without new writes
 				s.config.Log.Warn("cannot write checkpoint", "err", err)
 				continue
 			}
-			before = work
+			previous = stats
 		}
 	}
 }
 
-// trail sets how many entries stay in the log, by how large they are.
-func (s *Store) trail(work state.Work) {
-	average := max(1, work.Bytes/max(1, work.Entries))
-	keep := min(maxTrailing, max(minTrailing, trailingBytes/average))
-	reload := s.raft.ReloadableConfig()
-	reload.TrailingLogs = keep
-	if err := s.raft.ReloadConfig(reload); err != nil {
+// adjustTrailingLogs sets how many log entries raft retains after a snapshot, based on the average
+// entry size, so that they take about maxTrailingBytes at most.
+func (s *Store) adjustTrailingLogs(stats state.ApplyStats) {
+	average := max(1, stats.Bytes/max(1, stats.Entries))
+	keep := min(maxTrailingLogs, max(minTrailingLogs, maxTrailingBytes/average))
+	config := s.raft.ReloadableConfig()
+	config.TrailingLogs = keep
+	if err := s.raft.ReloadConfig(config); err != nil {
 		s.config.Log.Warn("cannot truncate the raft log", "err", err)
 	}
 }
 
-// takeCheckpoint does nothing while the last one is all that is proven.
+// takeCheckpoint flushes the state machine to disk by taking a raft snapshot. It does nothing until
+// the startup integrity check has passed, because recovery may still need the previous checkpoint.
 func (s *Store) takeCheckpoint() error {
-	if !s.fsm.Proven() {
+	if !s.fsm.IntegrityVerified() {
 		return nil
 	}
 	err := s.raft.Snapshot().Error()

@@ -86,9 +86,9 @@ func (d *denial) deny(t *testing.T, m *member) {
 	until := d.session.MaxExpires()
 	if d.ofUser {
 		who := d.session.Principal
-		err = m.DenyUser(t.Context(), who.Realm, who.Username, d.session.Created.Add(time.Second), until)
+		err = m.RevokeBefore(t.Context(), who.Realm, who.Username, d.session.Created.Add(time.Second), until)
 	} else {
-		err = m.Deny(t.Context(), session.Logout, session.Denial{ID: d.session.ID, Until: until})
+		err = m.Revoke(t.Context(), session.Logout, session.Denial{ID: d.session.ID, Until: until})
 	}
 	if err != nil {
 		if unavailableReason(err) == "" {
@@ -105,7 +105,7 @@ func (d *denial) read(t *testing.T, m *member) {
 	d.mu.Lock()
 	before := d.denied
 	d.mu.Unlock()
-	got, err := m.Denied(t.Context(), d.session)
+	got, err := m.IsRevoked(t.Context(), d.session)
 	d.mu.Lock()
 	after := d.denying
 	d.mu.Unlock()
@@ -123,7 +123,7 @@ func (d *denial) read(t *testing.T, m *member) {
 // denied.
 func TestDenialsInASnapshot(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-		c.change = func(config *Config) { config.segment = 16 << 10 }
+		c.change = func(config *Config) { config.segmentSize = 16 << 10 }
 		for _, name := range []string{"a", "b", "c"} {
 			c.start(name)
 		}
@@ -152,7 +152,7 @@ func TestDenialsInASnapshot(t *testing.T) {
 		for _, d := range []*denial{one, all, over} {
 			d.read(t, back)
 		}
-		if n := back.Denials.stats(); n.Sessions != 2 || n.Users != 1 {
+		if n := back.Revocations.stats(); n.Sessions != 2 || n.Users != 1 {
 			t.Errorf("%d sessions and %d users are denied", n.Sessions, n.Users)
 		}
 	})

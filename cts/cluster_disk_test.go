@@ -42,7 +42,7 @@ func TestLeaderLowOnDisk(t *testing.T) {
 				t.Fatalf("%s leads, with little room on its disk", name)
 			}
 			for _, at := range []string{"a", "b", "c"} {
-				if err := c.member(at).Room(); err != nil {
+				if err := c.member(at).CheckDiskSpace(); err != nil {
 					t.Errorf("%s while others have room: %v", at, err)
 				}
 			}
@@ -57,7 +57,7 @@ func TestLeaderLowOnDisk(t *testing.T) {
 		logins++
 		for _, at := range lean {
 			_, err := c.member(at).Create(t.Context(), session.Creation{Session: aSession(logins, time.Now())})
-			for _, err := range []error{err, c.member(at).Room()} {
+			for _, err := range []error{err, c.member(at).CheckDiskSpace()} {
 				if reason := unavailableReason(err); !strings.HasPrefix(reason, "the disk of ") || !strings.HasSuffix(reason, " is nearly full: new data is rejected") {
 					t.Errorf("at %s, while nobody has room: %v", at, err)
 				}

@@ -28,7 +28,7 @@ func generation(n int) []realm.DocumentWrite {
 // numbers are those that the documents say at one instant; -1 is none.
 func numbers(t *testing.T, s *Store) map[string]bool {
 	found := map[string]bool{}
-	err := s.Together(t.Context(), func(get realm.DocumentGetter) error {
+	err := s.ViewDocuments(t.Context(), func(get realm.DocumentGetter) error {
 		for _, w := range generation(0) {
 			d, err := get(w.Kind, w.Realm, w.ID)
 			if err != nil && !errors.Is(err, realm.ErrNoDocument) {

@@ -72,7 +72,7 @@ func TestElectionThatNobodyWins(t *testing.T) {
 		c.until("candidate", func() bool { return c.member(behind).raft.State() == raft.Candidate })
 		c.heal()
 		lost := time.Now()
-		c.until("a step down", func() bool { return leader.actor.Term() == 0 })
+		c.until("a step down", func() bool { return leader.actor.LeaderTerm() == 0 })
 		login(t, leader, 2)
 		if took := time.Since(lost); took > replication.ElectionTimeout {
 			t.Errorf("the next login took %v", took)
@@ -111,7 +111,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 		c := newCluster(t, time.Millisecond, 3, "")
 		c.change = func(config *Config) {
 			name := config.Name
-			config.flushing = func() {
+			config.beforeLogFlush = func() {
 				if stuck.Load() == name {
 					<-mended
 				}
@@ -237,18 +237,18 @@ func TestWritesWaitForTheOffice(t *testing.T) {
 		c.formed(3)
 		name, leader := c.leader()
 		ask := func(m *member, n uint64) error {
-			_, err := m.respond(t.Context(), "", record.Write{Operation: record.Create{Session: aSession(n, time.Now())}})
+			_, err := m.handlePeerRequest(t.Context(), "", record.Write{Operation: record.Create{Session: aSession(n, time.Now())}})
 			return err
 		}
-		term := leader.actor.Term()
-		leader.actor.Lead(0)
-		time.AfterFunc(time.Second, func() { leader.actor.Lead(term) })
+		term := leader.actor.LeaderTerm()
+		leader.actor.SetLeaderTerm(0)
+		time.AfterFunc(time.Second, func() { leader.actor.SetLeaderTerm(term) })
 		if err := ask(leader, 1); err != nil {
 			t.Errorf("in office after a second: %v", err)
 		}
-		leader.actor.Lead(0)
+		leader.actor.SetLeaderTerm(0)
 		began := time.Now()
-		if err := ask(leader, 2); !record.IsElsewhere(err) || time.Since(began) != patience {
+		if err := ask(leader, 2); !record.IsElsewhere(err) || time.Since(began) != leaderWaitTimeout {
 			t.Errorf("never in office: %v after %v", err, time.Since(began))
 		}
 		follower := c.member(c.others(name)[0])
@@ -256,6 +256,6 @@ func TestWritesWaitForTheOffice(t *testing.T) {
 		if err := ask(follower, 3); !record.IsElsewhere(err) || time.Since(began) > 0 || follower.raft.State() != raft.Follower {
 			t.Errorf("not elected: %v after %v", err, time.Since(began))
 		}
-		leader.actor.Lead(term)
+		leader.actor.SetLeaderTerm(term)
 	})
 }

@@ -76,7 +76,7 @@ func (c *cluster) suffer(r *rand.Rand) {
 			c.stop(name)
 		case 4: // whoever leads
 			for _, n := range c.names() {
-				if c.member(n).actor.Term() != 0 {
+				if c.member(n).actor.LeaderTerm() != 0 {
 					name = n
 				}
 			}

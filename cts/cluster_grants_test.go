@@ -22,7 +22,7 @@ import (
 // grants are those of a member.
 func (m *member) grants(keys *grant.Keys) *grant.Service {
 	return grant.New(grant.Config{
-		Store: m.Store, Keys: func() *grant.Keys { return keys }, Current: m.Current, Now: time.Now, Rand: rand.Reader,
+		Store: m.Store, Keys: func() *grant.Keys { return keys }, Current: m.AwaitReadLease, Now: time.Now, Rand: rand.Reader,
 		Life: func(context.Context, realm.Name) (time.Duration, error) { return time.Hour, nil },
 	})
 }

@@ -281,7 +281,7 @@ func TestChangesAreSeenEverywhere(t *testing.T) {
 // writes go on.
 func TestSnapshotOverTheNetwork(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-		c.change = func(config *Config) { config.segment, config.Key = 16<<10, bytes.Repeat([]byte{7}, 32) }
+		c.change = func(config *Config) { config.segmentSize, config.Key = 16<<10, bytes.Repeat([]byte{7}, 32) }
 		for _, name := range []string{"a", "b", "c"} {
 			c.start(name)
 		}
@@ -355,7 +355,7 @@ func TestRestartWhileRestoring(t *testing.T) {
 		c.formed(3)
 		name, leader := c.leader()
 		x, index := login(t, leader, 1)
-		if _, err := leader.actor.Force(t.Context(), leader.actor.Term(), record.Wipe{Restore: [16]byte{1}}); err != nil {
+		if _, err := leader.actor.ForceCommit(t.Context(), leader.actor.LeaderTerm(), record.Wipe{Restore: [16]byte{1}}); err != nil {
 			t.Fatal(err)
 		}
 		other := c.others(name)[0]

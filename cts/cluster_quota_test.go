@@ -60,7 +60,7 @@ func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
 					t.Errorf("a session that was ended to make room is read as %v", err)
 				}
 			}
-			if found, err := other.SessionsOf(t.Context(), "/alpha", "demo", session.ID{}, logins); err != nil || len(found) > limit {
+			if found, err := other.ListUserSessions(t.Context(), "/alpha", "demo", session.ID{}, logins); err != nil || len(found) > limit {
 				t.Errorf("%d sessions live, %v", len(found), err)
 			}
 		})
@@ -138,7 +138,7 @@ func (c *cluster) atMost(t *testing.T, r *rand.Rand, user string, limit int, end
 	if m == nil {
 		return
 	}
-	found, err := m.SessionsOf(t.Context(), "/alpha", user, session.ID{}, 100)
+	found, err := m.ListUserSessions(t.Context(), "/alpha", user, session.ID{}, 100)
 	if err == nil && len(found) > limit {
 		t.Errorf("%v: %s has %d live sessions of %s", time.Now(), m.config.Name, len(found), user)
 	}
@@ -197,7 +197,7 @@ func TestQuotaOfFarFewer(t *testing.T) {
 	if err != nil || len(made.Ended) == 0 {
 		t.Errorf("Create = %d ended, %v", len(made.Ended), err)
 	}
-	if found, err := s.SessionsOf(t.Context(), "/alpha", "demo", session.ID{}, before); err != nil || len(found) != 5 {
+	if found, err := s.ListUserSessions(t.Context(), "/alpha", "demo", session.ID{}, before); err != nil || len(found) != 5 {
 		t.Errorf("%d sessions live, %v", len(found), err)
 	}
 	keys(t, s)

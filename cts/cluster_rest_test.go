@@ -45,10 +45,10 @@ func TestLeasesAtRest(t *testing.T) {
 		}
 		began := time.Now()
 		for _, name := range c.names() {
-			if !c.member(name).Reads() {
+			if !c.member(name).CanServeReads() {
 				t.Errorf("%s reads nothing", name)
 			}
-			if err := c.member(name).Current(t.Context()); err != nil || time.Since(began) > 20*time.Millisecond {
+			if err := c.member(name).AwaitReadLease(t.Context()); err != nil || time.Since(began) > 20*time.Millisecond {
 				t.Errorf("%s reads after %v: %v", name, time.Since(began), err)
 			}
 		}

@@ -79,7 +79,7 @@ func TestLogoutDoesNotWaitForTheLog(t *testing.T) {
 		if _, err := behind.Session(t.Context(), x.ID, index); !errors.Is(err, session.ErrNotFound) {
 			t.Errorf("session = %v", err)
 		}
-		if found, err := behind.SessionsOf(t.Context(), "/alpha", x.Principal.Username, session.ID{}, 9); err != nil || len(found) > 0 {
+		if found, err := behind.ListUserSessions(t.Context(), "/alpha", x.Principal.Username, session.ID{}, 9); err != nil || len(found) > 0 {
 			t.Errorf("sessions of the user = %v, %v", found, err)
 		}
 		if took > 10*time.Millisecond {
@@ -156,7 +156,7 @@ func TestMinority(t *testing.T) {
 		others := c.others(name)
 		x, index := login(t, old, 1)
 		for range 100 {
-			if !old.Reads() || !c.member(others[0]).Reads() {
+			if !old.CanServeReads() || !c.member(others[0]).CanServeReads() {
 				t.Fatal("a member in good standing says that it does not answer reads")
 			}
 			time.Sleep(7 * time.Millisecond)
@@ -174,7 +174,7 @@ func TestMinority(t *testing.T) {
 		}
 		t.Logf("next leader ready %v after the cut, logout acknowledged after %v", gap, time.Since(cut))
 		for range 50 {
-			if old.Reads() {
+			if old.CanServeReads() {
 				t.Fatal("the minority says that it answers reads")
 			}
 			_, errX := old.Session(brief(t), x.ID, index)
@@ -309,7 +309,7 @@ func TestCatchUp(t *testing.T) {
 			m := c.member(c.others(leader)[n%2])
 			listed := func() bool {
 				t.Helper()
-				all, err := m.SessionsOf(t.Context(), x.Principal.Realm, x.Principal.Username, session.ID{}, 100)
+				all, err := m.ListUserSessions(t.Context(), x.Principal.Realm, x.Principal.Username, session.ID{}, 100)
 				if err != nil {
 					t.Fatal(err)
 				}

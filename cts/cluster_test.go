@@ -86,7 +86,7 @@ func (c *cluster) open(name, folder string) (*member, error) {
 		Log:     slog.New(slog.NewTextHandler(c.t.Output(), nil)).With("member", name),
 		Network: n, Address: host.Addr(raftPort), Name: name, Join: true, Expect: c.expect,
 		Boottime: func() time.Duration { return time.Duration(time.Now().UnixNano()) },
-		boot:     func() (string, error) { return "same", nil },
+		bootID:   func() (string, error) { return "same", nil },
 	}
 	if c.change != nil {
 		c.change(&config)
@@ -99,7 +99,7 @@ func (c *cluster) open(name, folder string) (*member, error) {
 	m := &member{Store: s, host: host, network: n}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	n.store = s.calls.Self
+	n.store = s.rpc.Self
 	c.homes[n.store] = name
 	c.members[name] = m
 	return m, nil
@@ -200,7 +200,7 @@ func (c *cluster) leader(names ...string) (string, *member) {
 	var found string
 	c.until("a leader", func() bool {
 		for _, name := range names {
-			if m := c.member(name); m.actor.Term() != 0 && m.Ready() == nil {
+			if m := c.member(name); m.actor.LeaderTerm() != 0 && m.Ready() == nil {
 				found = name
 				return true
 			}

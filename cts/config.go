@@ -14,139 +14,140 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Network is what a store needs of the cluster around it.
+// Network is the transport and member discovery that a store uses to reach the other members.
 type Network = replication.Network
 
-// Config of a Store.
+// Config configures a Store.
 type Config struct {
-	// Dir is the data folder. It belongs to the store alone and is created when
-	// it is not there. Required.
+	// Dir is the data directory, which must not be used for anything else. It is required, and is
+	// created if it does not exist.
 	Dir string
-	// Key, at least 32 bytes, encrypts everything in Dir; nil leaves it plain.
-	// A folder keeps to what it was created with.
+	// Key (at least 32 bytes) encrypts everything in Dir, and nil disables encryption. The key
+	// cannot be changed after the directory has been created.
 	Key []byte
-	// BackupKey, at least 32 bytes, encrypts backups; nil leaves them plain.
+	// BackupKey (at least 32 bytes) encrypts backups. If it is nil, backups are not encrypted.
 	BackupKey []byte
-	// OlderBackups are keys of backups that can be restored as well.
-	OlderBackups [][]byte
-	// Release is the version of the program, which backups name.
+	// OldBackupKeys are additional keys to try when a backup is restored.
+	OldBackupKeys [][]byte
+	// Release is the Sojourn version, which is recorded in backups.
 	Release string
-	// Log takes what an operator acts on, and more at debug level. Required.
+	// Log receives messages for the operator, and details at debug level. It is required.
 	Log *slog.Logger
-	// Now is the clock by which sessions end; nil is time.Now.
+	// Now is the clock for session expiry. If it is nil, time.Now is used.
 	Now func() time.Time
-	// HotSessions is how many sessions are kept in memory, about a quarter of a KiB
-	// each; fewer if they would take more than a quarter of the runtime's memory limit.
-	// 0 is 1,000,000.
+	// HotSessions is the maximum number of sessions cached in memory, at about 250 bytes each. The
+	// cache is also limited to a quarter of the Go memory limit. 0 means 1,000,000.
 	HotSessions int
-	// SweepInterval is how often ended sessions are deleted, FlushInterval how
-	// often latest accesses are written. 0 is 5 s.
+	// SweepInterval is how often expired sessions are deleted. FlushInterval is how often sessions'
+	// last access times are written. For both, 0 means 5 s.
 	SweepInterval, FlushInterval time.Duration
-	// DiskMin is the free space, in bytes, below which nothing new is stored;
-	// below half of it nothing at all is written. 0 is 512 MiB. DiskBallast is
-	// the size of a file that is given up to get room; 0 is a quarter of
-	// DiskMin, at most 64 MiB.
+	// DiskMin is the free disk space, in bytes, below which new data is rejected. Below half of it,
+	// all writes are rejected. 0 means 512 MiB. DiskBallast is the size of a reserve file that is
+	// deleted when the disk is full. 0 means a quarter of DiskMin, up to 64 MiB.
 	DiskMin, DiskBallast uint64
-	// DiskFree tells the free space of a folder; nil asks the operating system.
+	// DiskFree returns the free bytes on a directory's file system. If it is nil, the operating
+	// system is queried.
 	DiskFree func(dir string) (uint64, error)
-	// OnDocument is called when documents of a kind and realm have changed,
-	// once the change can be read; with neither kind nor realm, all may have
-	// changed. It must not block. May be nil.
+	// OnDocument, if set, is called when documents of a kind and realm have changed and the change
+	// is readable. An empty kind and realm mean that any document may have changed. It must not
+	// block.
 	OnDocument func(kind realm.DocumentKind, r realm.Name)
-	// OnSession is called when a session was created, has ended or has other
-	// properties, once that can be read here: on every member, in the order of the
-	// log, by one goroutine. It must not block, nor call the store. May be nil.
+	// OnSession, if set, is called when a session has been created, has ended or has changed
+	// properties, once the change is readable on this member. Every member calls it from one
+	// goroutine, in raft log order. It must not block or call the store.
 	OnSession func(session.Event)
 
-	// Network connects the store with those of other members; nil is a network
-	// of nobody.
+	// Network connects this store to the stores of the other members. It may be nil for a single
+	// server.
 	Network Network
-	// Address is where other members reach this one, HOST:PORT; Name is what its
-	// operator calls it. Both may be empty without a Network.
+	// Address is the HOST:PORT at which other members reach this member, and Name is the member's
+	// name for operators. Both may be empty if Network is nil.
 	Address, Name string
-	// Join says that there is a cluster to join, or one to be founded with
-	// others. Without it, and with Expect of at most 1, an empty folder begins
-	// a cluster of its own at once.
+	// Join means that this member joins an existing cluster or bootstraps one together with other
+	// members. If Join is false and Expect is at most 1, an empty data directory starts a
+	// one-member cluster immediately.
 	Join bool
-	// Expect is how many members found a new cluster together: a majority of
-	// those that are planned, or all. With Join, at most 1 means that this member
-	// founds none but waits until one takes it in.
+	// Expect is the number of members that bootstrap a new cluster together, which should be all or
+	// a majority of the planned members. If Join is set and Expect is at most 1, this member never
+	// bootstraps and waits for a cluster to add it.
 	Expect int
-	// Slow multiplies all timings of the protocols between members, 1 to 10, for
-	// slow or starved machines. 0 is 1.
+	// Slow multiplies all timeouts between members, for slow or overloaded machines. It ranges from
+	// 1 to 10, and 0 means 1.
 	Slow int
-	// Boottime is the time since the machine was started, the time that it was
-	// suspended included: leases are measured by it. nil is CLOCK_BOOTTIME.
+	// Boottime is the clock for read leases. It returns the time since the machine booted,
+	// including time spent suspended. If it is nil, CLOCK_BOOTTIME is used.
 	Boottime func() time.Duration
 
-	// boot names the running kernel; tests pretend that it was started anew.
-	boot func() (string, error)
-	// segment is the size of a file of the log, 0 for the usual one; tests cut it
-	// short.
-	segment int
-	// flushing is called before entries are written to the log, nil for nobody; tests have a
-	// disk that hangs.
-	flushing func()
-	// beside is how many keys there must be for them to be read through beside the
-	// service, 0 for the usual number; tests have fewer.
-	beside uint64
+	// bootID returns the kernel's boot ID. Tests override it to simulate a reboot.
+	bootID func() (string, error)
+	// segmentSize is the size of a raft log segment file, or 0 for the default. Tests use small
+	// segments.
+	segmentSize int
+	// beforeLogFlush, if set, is called before entries are written to the raft log. Tests use it to
+	// simulate a stalled disk.
+	beforeLogFlush func()
+	// backgroundCheckKeys is the number of keys at or above which the startup integrity check runs
+	// in the background, or 0 for the default. Tests lower it.
+	backgroundCheckKeys uint64
 }
 
-// maxSlow bounds Config.Slow.
+// maxSlow is the largest allowed value of the timeout multiplier Config.Slow.
 const maxSlow = 10
 
+// withDefaults validates c and returns a copy in which unset fields have their default values.
 func (c Config) withDefaults() (Config, error) {
-	var faults []error
+	var errs []error
 	if c.Dir == "" {
-		faults = append(faults, errors.New("a data directory is required"))
+		errs = append(errs, errors.New("a data directory is required"))
 	}
 	if c.Log == nil {
-		faults = append(faults, errors.New("a logger is required"))
+		errs = append(errs, errors.New("a logger is required"))
 	}
 	for name, key := range map[string][]byte{"key": c.Key, "backup key": c.BackupKey} {
-		if key != nil && len(key) < disk.MinSecret {
-			faults = append(faults, fmt.Errorf("%s has %d bytes, the minimum is %d", name, len(key), disk.MinSecret))
+		if key != nil && len(key) < disk.MinSecretLen {
+			errs = append(errs, fmt.Errorf("%s has %d bytes, the minimum is %d", name, len(key), disk.MinSecretLen))
 		}
 	}
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.boot == nil {
-		c.boot = state.BootID
+	if c.bootID == nil {
+		c.bootID = state.BootID
 	}
 	if c.OnDocument == nil {
 		c.OnDocument = func(realm.DocumentKind, realm.Name) {}
 	}
 	if c.Network == nil {
 		if c.Join || c.Expect > 1 {
-			faults = append(faults, errors.New("other members are expected, but no cluster network is configured"))
+			errs = append(errs, errors.New("other members are expected, but no cluster network is configured"))
 		}
 		c.Network = replication.StandaloneNetwork{}
 	}
 	if c.Boottime == nil {
 		c.Boottime = coherence.Boottime
 	}
-	c.Slow = orElse(c.Slow, 1)
+	c.Slow = orDefault(c.Slow, 1)
 	if c.Slow < 1 || c.Slow > maxSlow {
-		faults = append(faults, fmt.Errorf("the timeout multiplier is %d, must be 1 to %d", c.Slow, maxSlow))
+		errs = append(errs, fmt.Errorf("the timeout multiplier is %d, must be 1 to %d", c.Slow, maxSlow))
 	}
-	c.HotSessions = orElse(c.HotSessions, 1_000_000)
-	c.SweepInterval = orElse(c.SweepInterval, 5*time.Second)
-	c.FlushInterval = orElse(c.FlushInterval, 5*time.Second)
-	c.DiskMin = orElse(c.DiskMin, 512<<20)
-	c.DiskBallast = orElse(c.DiskBallast, min(64<<20, c.DiskMin/4))
-	return c, errors.Join(faults...)
+	c.HotSessions = orDefault(c.HotSessions, 1_000_000)
+	c.SweepInterval = orDefault(c.SweepInterval, 5*time.Second)
+	c.FlushInterval = orDefault(c.FlushInterval, 5*time.Second)
+	c.DiskMin = orDefault(c.DiskMin, 512<<20)
+	c.DiskBallast = orDefault(c.DiskBallast, min(64<<20, c.DiskMin/4))
+	return c, errors.Join(errs...)
 }
 
-func orElse[T int | uint64 | time.Duration](value, otherwise T) T {
+func orDefault[T int | uint64 | time.Duration](value, fallback T) T {
 	if value == 0 {
-		return otherwise
+		return fallback
 	}
 	return value
 }
 
-// Encrypted reports whether a data folder is. The error is an fs.ErrNotExist where there is none.
-func Encrypted(dir string) (bool, error) { return state.Encrypted(dir) }
+// IsEncrypted reports whether the data directory dir is encrypted. The error matches fs.ErrNotExist
+// if dir is not a data directory.
+func IsEncrypted(dir string) (bool, error) { return state.IsEncrypted(dir) }
 
-// Opens reports whether there is a data folder that is encrypted under a key.
-func Opens(dir string, key []byte) bool { return state.Opens(dir, key) }
+// KeyMatches reports whether dir is a data directory that is encrypted with key.
+func KeyMatches(dir string, key []byte) bool { return state.KeyMatches(dir, key) }

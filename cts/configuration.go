@@ -11,32 +11,33 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Configuration is the documents by which realms are configured. Each has a revision, and
-// what is written together is read together.
+// Configuration stores the documents that configure realms. Each document has a revision, and
+// documents that are written together become visible together.
 type Configuration struct {
-	ground
-	// revision is the last one given to a document here.
-	revision atomic.Uint64
+	storeDeps
+	// lastRevision is the most recent document revision that this member has assigned.
+	lastRevision atomic.Uint64
 }
 
-// Document returns a stored document, or realm.ErrNoDocument.
+// Document returns a stored configuration document, or realm.ErrNoDocument if it does not exist.
 func (s *Configuration) Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return realm.Document{}, err
 	}
-	return s.document(kind, r, id)
+	return s.readDocument(kind, r, id)
 }
 
-// document is Document for whoever knows that this member is up to date.
-func (s *Configuration) document(kind realm.DocumentKind, r realm.Name, id string) (found realm.Document, err error) {
+// readDocument reads a configuration document without checking the read lease. The caller must know
+// that this member is up to date.
+func (s *Configuration) readDocument(kind realm.DocumentKind, r realm.Name, id string) (doc realm.Document, err error) {
 	err = s.leases.LocalView(func(v state.View) error {
-		found, err = documentIn(v, kind, r, id)
+		doc, err = documentFromView(v, kind, r, id)
 		return err
 	})
-	return found, err
+	return doc, err
 }
 
-func documentIn(v state.View, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
+func documentFromView(v state.View, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 	value, ok, err := v.Get(record.DocumentKey(kind, r, id))
 	if err != nil {
 		return realm.Document{}, err
@@ -47,31 +48,33 @@ func documentIn(v state.View, kind realm.DocumentKind, r realm.Name, id string) 
 	return record.DecodeDocument(value)
 }
 
-// Together calls read, which gets documents as they all are at one instant.
-func (s *Configuration) Together(ctx context.Context, read func(get realm.DocumentGetter) error) error {
+// ViewDocuments calls read with a getter that returns configuration documents from one consistent
+// snapshot of the store.
+func (s *Configuration) ViewDocuments(ctx context.Context, read func(get realm.DocumentGetter) error) error {
 	return s.leases.ConsistentView(ctx, func(v state.View) error {
 		return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
-			return documentIn(v, kind, r, id)
+			return documentFromView(v, kind, r, id)
 		})
 	})
 }
 
-// Documents returns a realm's documents of one kind in the order of their ids.
-func (s *Configuration) Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) (found []realm.Document, err error) {
+// Documents returns all configuration documents of one kind in realm r, sorted by ID.
+func (s *Configuration) Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) (docs []realm.Document, err error) {
 	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Scan(record.DocumentsPrefix(kind, r), nil, func(_, value []byte) (bool, error) {
-			one, err := record.DecodeDocument(value)
+			doc, err := record.DecodeDocument(value)
 			if err == nil {
-				found = append(found, one)
+				docs = append(docs, doc)
 			}
 			return true, err
 		})
 	})
-	return found, err
+	return docs, err
 }
 
-// checkDocument refuses what would not fit.
-func checkDocument(d realm.Document) error {
+// validateDocument returns an error if the document has no ID, or if its body, ID, realm or kind
+// exceeds the store's size limits.
+func validateDocument(d realm.Document) error {
 	if len(d.Body) > realm.MaxDocumentBytes {
 		return record.TooLarge("a document", len(d.Body), realm.MaxDocumentBytes)
 	}
@@ -84,10 +87,9 @@ func checkDocument(d realm.Document) error {
 		record.CheckName("a document kind", string(d.Kind)))
 }
 
-// PutDocument stores a document as a whole and returns it with its new
-// revision. The precondition is met by what is stored in that instant, or the
-// error is realm.ErrConflict. When it returns without an error, every member
-// reads it.
+// PutDocument creates or replaces a configuration document and returns it with its new revision. It
+// checks the precondition p atomically with the write, and returns realm.ErrConflict if p is not
+// met. After a successful call, the document is visible on every member.
 func (s *Configuration) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (
 	stored realm.Document, created bool, err error,
 ) {
@@ -98,8 +100,8 @@ func (s *Configuration) PutDocument(ctx context.Context, d realm.Document, p rea
 	return *result.Document, !result.Existed, nil
 }
 
-// DeleteDocument removes a document and returns it: realm.ErrNoDocument when
-// there is none, realm.ErrConflict when the precondition is not met.
+// DeleteDocument deletes a configuration document and returns it. It returns realm.ErrNoDocument if
+// the document does not exist, and realm.ErrConflict if the precondition p is not met.
 func (s *Configuration) DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (
 	realm.Document, error,
 ) {
@@ -110,13 +112,13 @@ func (s *Configuration) DeleteDocument(ctx context.Context, kind realm.DocumentK
 	return *result.Document, nil
 }
 
-// maxWriteBytes is how many bytes of documents are written in one step: what a member
-// sends to the leader must fit into one message.
+// maxWriteBytes limits the total size of documents that are written atomically, because a follower
+// must forward them to the leader in one message.
 const maxWriteBytes = 3 << 20
 
-// WriteDocuments makes writes in one step: everybody reads either none of them or
-// all. existed says of each document whether it was there. Documents of more than 3 MiB are
-// written one by one in their order, and some are when there is an error.
+// WriteDocuments atomically stores or deletes several documents, and reports whether each one
+// existed before. A batch of more than 3 MiB or record.MaxWrites documents is not atomic: it is
+// written one document at a time, in order, so an error can leave it partly applied.
 func (s *Configuration) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error) {
 	if len(writes) == 0 {
 		return nil, nil
@@ -130,112 +132,118 @@ func (s *Configuration) WriteDocuments(ctx context.Context, writes []realm.Docum
 		return result.Found, err
 	}
 	for _, w := range writes {
-		var there bool
+		var exists bool
 		if w.Delete {
 			_, err = s.DeleteDocument(ctx, w.Kind, w.Realm, w.ID, realm.Precondition{})
-			there = err == nil
+			exists = err == nil
 			if errors.Is(err, realm.ErrNoDocument) {
 				err = nil
 			}
 		} else {
-			_, there, err = s.PutDocument(ctx, w.Document, realm.Precondition{})
-			there = !there // was it created?
+			_, exists, err = s.PutDocument(ctx, w.Document, realm.Precondition{})
+			exists = !exists // PutDocument reported "created", the opposite of "existed"
 		}
 		if err != nil {
 			return existed, err
 		}
-		existed = append(existed, there)
+		existed = append(existed, exists)
 	}
 	return existed, nil
 }
 
-func (s *Configuration) write(ctx context.Context, o record.WriteDocuments) (record.Outcome, error) {
-	keys, more := make([][]byte, len(o.Writes)), steady
-	for i, w := range o.Writes {
-		if err := checkDocument(w.Document); err != nil {
+// executeWriteDocuments runs WriteDocuments on the leader. It commits all writes in one raft log
+// entry and waits until every member has applied it.
+func (s *Configuration) executeWriteDocuments(ctx context.Context, op record.WriteDocuments) (record.Outcome, error) {
+	keys, addsData := make([][]byte, len(op.Writes)), needsNoSpace
+	for i, w := range op.Writes {
+		if err := validateDocument(w.Document); err != nil {
 			return record.Outcome{}, err
 		}
-		keys[i], more = record.DocumentKey(w.Kind, w.Realm, w.ID), more || !w.Delete
+		keys[i], addsData = record.DocumentKey(w.Kind, w.Realm, w.ID), addsData || !w.Delete
 	}
-	existed := make([]bool, len(o.Writes))
-	put, err := s.actor.Change(ctx, more, func(uint64) ([]record.Command, error) {
-		all := make([]record.Command, len(o.Writes))
-		for i, w := range o.Writes {
-			was, err := s.document(w.Kind, w.Realm, w.ID)
+	existed := make([]bool, len(op.Writes))
+	done, err := s.actor.ReadModifyWrite(ctx, addsData, func(uint64) ([]record.Command, error) {
+		commands := make([]record.Command, len(op.Writes))
+		for i, w := range op.Writes {
+			current, err := s.readDocument(w.Kind, w.Realm, w.ID)
 			if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 				return nil, err
 			}
 			existed[i] = err == nil
 			if w.Delete {
-				all[i] = record.DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
+				commands[i] = record.DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
 				continue
 			}
 			d := w.Document
-			d.Rev = s.nextRev(was)
-			all[i] = record.PutDocument{Document: d}
+			d.Rev = s.nextRevision(current)
+			commands[i] = record.PutDocument{Document: d}
 		}
-		return all, nil
+		return commands, nil
 	}, keys...)
 	if err == nil {
-		err = s.leases.AwaitAppliedEverywhere(ctx, put.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, done.At)
 	}
 	return record.Outcome{Found: existed}, err
 }
 
-func (s *Configuration) put(ctx context.Context, o record.StoreDocument) (record.Outcome, error) {
-	d, there := o.Document, false
-	if err := checkDocument(d); err != nil {
+// executePutDocument runs PutDocument on the leader. It checks the precondition and assigns the new
+// revision while holding the document's lock.
+func (s *Configuration) executePutDocument(ctx context.Context, op record.StoreDocument) (record.Outcome, error) {
+	d, exists := op.Document, false
+	if err := validateDocument(d); err != nil {
 		return record.Outcome{}, err
 	}
-	put, err := s.actor.Change(ctx, grows, func(uint64) ([]record.Command, error) {
-		was, err := s.document(d.Kind, d.Realm, d.ID)
-		there = err == nil
-		switch p := o.Precondition; {
+	done, err := s.actor.ReadModifyWrite(ctx, needsSpace, func(uint64) ([]record.Command, error) {
+		current, err := s.readDocument(d.Kind, d.Realm, d.ID)
+		exists = err == nil
+		switch p := op.Precondition; {
 		case err != nil && !errors.Is(err, realm.ErrNoDocument):
 			return nil, err
-		case there && p.IfNoneMatch, p.IfMatch != "" && !matches(p.IfMatch, was, there):
+		case exists && p.IfNoneMatch, p.IfMatch != "" && !matchesRevision(p.IfMatch, current, exists):
 			return nil, realm.ErrConflict
 		}
-		d.Rev = s.nextRev(was)
+		d.Rev = s.nextRevision(current)
 		return []record.Command{record.PutDocument{Document: d}}, nil
 	}, record.DocumentKey(d.Kind, d.Realm, d.ID))
 	if err == nil {
-		err = s.leases.AwaitAppliedEverywhere(ctx, put.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, done.At)
 	}
-	return record.Outcome{Document: &d, Existed: there}, err
+	return record.Outcome{Document: &d, Existed: exists}, err
 }
 
-func (s *Configuration) delete(ctx context.Context, o record.RemoveDocument) (record.Outcome, error) {
-	var was realm.Document
-	gone, err := s.actor.Change(ctx, steady, func(uint64) (_ []record.Command, err error) {
-		if was, err = s.document(o.Kind, o.Realm, o.ID); err != nil {
+// executeDeleteDocument runs DeleteDocument on the leader. It checks the precondition while holding
+// the document's lock.
+func (s *Configuration) executeDeleteDocument(ctx context.Context, op record.RemoveDocument) (record.Outcome, error) {
+	var current realm.Document
+	done, err := s.actor.ReadModifyWrite(ctx, needsNoSpace, func(uint64) (_ []record.Command, err error) {
+		if current, err = s.readDocument(op.Kind, op.Realm, op.ID); err != nil {
 			return nil, err
 		}
-		if p := o.Precondition; p.IfMatch != "" && !matches(p.IfMatch, was, true) {
+		if p := op.Precondition; p.IfMatch != "" && !matchesRevision(p.IfMatch, current, true) {
 			return nil, realm.ErrConflict
 		}
-		return []record.Command{record.DeleteDocument{Kind: o.Kind, Realm: o.Realm, ID: o.ID}}, nil
-	}, record.DocumentKey(o.Kind, o.Realm, o.ID))
+		return []record.Command{record.DeleteDocument{Kind: op.Kind, Realm: op.Realm, ID: op.ID}}, nil
+	}, record.DocumentKey(op.Kind, op.Realm, op.ID))
 	if err == nil {
-		err = s.leases.AwaitAppliedEverywhere(ctx, gone.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, done.At)
 	}
-	return record.Outcome{Document: &was}, err
+	return record.Outcome{Document: &current}, err
 }
 
-func matches(wanted string, was realm.Document, there bool) bool {
-	return there && (wanted == "*" || wanted == was.Rev)
+func matchesRevision(ifMatch string, current realm.Document, exists bool) bool {
+	return exists && (ifMatch == "*" || ifMatch == current.Rev)
 }
 
-// nextRev is a revision that no document of this name has had: the time in
-// microseconds, and in any case more than the last one, also when that document
-// was deleted since.
-func (s *Configuration) nextRev(was realm.Document) string {
-	last, _ := strconv.ParseUint(was.Rev, 10, 64)     // 0 when there is none
-	now := uint64(max(0, s.config.Now().UnixMicro())) //nolint:gosec // not negative
+// nextRevision returns a new revision for the document current. A revision is the time in
+// microseconds, raised if necessary above the current revision and every revision that this member
+// has assigned, so it increases even if the document was deleted in between.
+func (s *Configuration) nextRevision(current realm.Document) string {
+	currentRev, _ := strconv.ParseUint(current.Rev, 10, 64) // 0 for a new document
+	now := uint64(max(0, s.config.Now().UnixMicro()))       //nolint:gosec // the value is never negative
 	for {
-		given := s.revision.Load()
-		next := max(last+1, given+1, now)
-		if s.revision.CompareAndSwap(given, next) {
+		issued := s.lastRevision.Load()
+		next := max(currentRev+1, issued+1, now)
+		if s.lastRevision.CompareAndSwap(issued, next) {
 			return strconv.FormatUint(next, 10)
 		}
 	}

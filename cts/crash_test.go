@@ -40,7 +40,7 @@ func runChild(dir string) int {
 	}
 	c := Config{Dir: dir, Log: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})), DiskMin: 64 << 20}
 	if boot := os.Getenv(childBoot); boot != "" {
-		c.boot = func() (string, error) { return boot, nil }
+		c.bootID = func() (string, error) { return boot, nil }
 	}
 	s, err := Open(context.Background(), c)
 	if err != nil {
@@ -74,7 +74,7 @@ func runChild(dir string) int {
 				say("?", x.ID)
 				_, _, err := s.Delete(context.Background(), session.Logout, x.ID)
 				if err == nil { // as if its holder kept it
-					err = s.Deny(context.Background(), session.Logout, session.Denial{ID: x.ID, Until: x.MaxExpires()})
+					err = s.Revoke(context.Background(), session.Logout, session.Denial{ID: x.ID, Until: x.MaxExpires()})
 				}
 				if err != nil {
 					fmt.Fprintln(os.Stderr, err)
@@ -158,7 +158,7 @@ func check(t *testing.T, s *Store, alive map[session.ID]bool) {
 	lost, risen := 0, 0
 	for id, want := range alive {
 		_, err := s.Session(t.Context(), id, 0)
-		denied, deniedErr := s.Denied(t.Context(), session.Session{ID: id})
+		denied, deniedErr := s.IsRevoked(t.Context(), session.Session{ID: id})
 		if deniedErr != nil {
 			t.Fatal(deniedErr)
 		}
@@ -246,7 +246,7 @@ func TestPowerCut(t *testing.T) {
 			after := filepath.Join(base, "after")
 			mount(t, "ext4", "loop,noatime", copied, after)
 			c := testConfig(t, filepath.Join(after, "cts"))
-			c.boot = func() (string, error) { return "after", nil }
+			c.bootID = func() (string, error) { return "after", nil }
 			s, err := Open(t.Context(), c)
 			if err != nil {
 				t.Fatal(err)

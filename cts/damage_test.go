@@ -204,7 +204,7 @@ func damageAndOpen(t *testing.T, source string, sessions uint64, damage func(t *
 		}
 		damage(t, dir)
 		c := testConfig(t, dir)
-		c.beside = beside
+		c.backgroundCheckKeys = beside
 		openDamaged(t, c, sessions, opens)
 	}
 }
@@ -402,7 +402,7 @@ func TestInterruptedRestore(t *testing.T) {
 	}
 	cutOff, cancel := context.WithCancel(t.Context())
 	file := &afterTwoReads{bytes.NewReader(backup.Bytes()), 0, cancel}
-	if err := s.replay(cutOff, &spooled{from: file}); err == nil {
+	if err := s.replicateBackup(cutOff, &spooledBackup{src: file}); err == nil {
 		t.Fatal("replay went through")
 	}
 	refuses := func(s *Store) {

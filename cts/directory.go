@@ -10,52 +10,54 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// hotIdentities is how many decoded identities are kept in memory.
-const hotIdentities = 10_000
+// identityCacheSize is the maximum number of decoded identities that are cached in memory.
+const identityCacheSize = 10_000
 
-// Directory is the identities of a store: found by name or attribute, and changed one after
-// the other, so that no change is lost.
+// Directory stores identities (users) and finds them by name or attribute. Changes to one identity
+// are serialized, so that no update is lost.
 type Directory struct {
-	ground
-	hot     *memory.Identities
-	indexes indexes
+	storeDeps
+	cache   *memory.IdentityCache
+	indexes searchIndexes
 }
 
-// observe keeps what is in memory up to date with what was applied.
+// observe updates the identity cache and the search indexes with one effect of an applied log
+// entry.
 func (s *Directory) observe(effect record.Effect) {
 	switch e := effect.(type) {
 	case record.IdentityChanged:
-		s.hot.Changed(e.Key)
-		s.indexes.changed(e.Key)
+		s.cache.Invalidate(e.Key)
+		s.indexes.markChanged(e.Key)
 	case record.Restoring, record.Restored:
-		s.hot.Clear()
+		s.cache.Clear()
 		s.indexes.clear()
 	}
 }
 
-// Identity returns a stored identity, or identity.ErrNotFound.
+// Identity returns the named user in realm r, or identity.ErrNotFound.
 func (s *Directory) Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return identity.Identity{}, err
 	}
-	return s.identity(r, name)
+	return s.loadIdentity(r, name)
 }
 
-// identity is Identity for whoever knows that this member is up to date.
-func (s *Directory) identity(r realm.Name, name string) (found identity.Identity, err error) {
+// loadIdentity returns a user from the cache or from Badger without checking the read lease. The
+// caller must know that this member is up to date.
+func (s *Directory) loadIdentity(r realm.Name, name string) (user identity.Identity, err error) {
 	key := record.IdentityKey(r, name)
-	if known, ok := s.hot.Get(key); ok {
-		return known, nil
+	if cached, ok := s.cache.Get(key); ok {
+		return cached, nil
 	}
-	generation := s.hot.Generation()
+	generation := s.cache.Generation()
 	err = s.leases.LocalView(func(v state.View) error {
-		found, err = readIdentity(v, key)
+		user, err = readIdentity(v, key)
 		return err
 	})
 	if err == nil {
-		s.hot.Fill(key, found, generation)
+		s.cache.Fill(key, user, generation)
 	}
-	return found, err
+	return user, err
 }
 
 func readIdentity(v state.View, key []byte) (identity.Identity, error) {
@@ -69,24 +71,24 @@ func readIdentity(v state.View, key []byte) (identity.Identity, error) {
 	return record.DecodeIdentity(value)
 }
 
-// Identities lists a realm's identities in the order of identity.Key, beginning
-// after a name; the empty name begins at the start.
-func (s *Directory) Identities(ctx context.Context, r realm.Name, after string, limit int) (found []identity.Identity, err error) {
-	prefix, last := record.IdentitiesPrefix(r), identity.Key(after)
+// Identities returns up to limit users of realm r, sorted by identity.Key. The page starts after
+// the username after, or at the beginning if after is empty.
+func (s *Directory) Identities(ctx context.Context, r realm.Name, after string, limit int) (users []identity.Identity, err error) {
+	prefix, afterKey := record.IdentitiesPrefix(r), identity.Key(after)
 	err = s.leases.ConsistentView(ctx, func(v state.View) error {
-		return v.Scan(prefix, []byte(last), func(key, value []byte) (bool, error) {
-			if len(found) >= limit {
+		return v.Scan(prefix, []byte(afterKey), func(key, value []byte) (bool, error) {
+			if len(users) >= limit {
 				return false, nil
 			}
-			if string(key[len(prefix):]) == last {
+			if string(key[len(prefix):]) == afterKey {
 				return true, nil
 			}
-			one, err := record.DecodeIdentity(value)
+			user, err := record.DecodeIdentity(value)
 			if err == nil {
-				found = append(found, one)
+				users = append(users, user)
 			}
 			return true, err
 		})
 	})
-	return found, err
+	return users, err
 }

@@ -12,78 +12,83 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// wrappedHashes is the protocol since which members know wrapped hashes, and keep what a
-// lockout knows of places.
-const wrappedHashes = 6
+// wrappedHashProtocol is the first protocol version in which members can verify wrapped password
+// hashes and store client addresses for account lockout.
+const wrappedHashProtocol = 6
 
-// PutIdentity stores an identity as a whole. With createOnly it returns
-// ErrExists if there is one of this name. When it returns without an error,
-// every member reads it; so it is with all writes of identities.
-func (s *Directory) PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) error {
-	if err := s.Verifiable(i.Hash); err != nil {
+// PutIdentity creates or replaces a user. If createOnly is set and the user exists, it returns
+// ErrExists. As with all writes of users, the change is visible on every member after a successful
+// call.
+func (s *Directory) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) error {
+	if err := s.CheckHashSupported(user.Hash); err != nil {
 		return err
 	}
-	_, err := s.actor.Write(ctx, record.StoreIdentity{Identity: i, CreateOnly: createOnly})
+	_, err := s.actor.Write(ctx, record.StoreIdentity{Identity: user, CreateOnly: createOnly})
 	return err
 }
 
-// Verifiable refuses a hash by which some member could log nobody in.
-func (s *Directory) Verifiable(h identity.Hash) error {
-	if password.NeedsWrapSupport(h) && !s.calls.AllSupport(wrappedHashes) {
+// CheckHashSupported returns an error if some member runs an older release that cannot verify
+// passwords against the hash h.
+func (s *Directory) CheckHashSupported(h identity.Hash) error {
+	if password.NeedsWrapSupport(h) && !s.rpc.AllSupport(wrappedHashProtocol) {
 		return replication.ErrUpgradeIncomplete()
 	}
 	return nil
 }
 
-// UpdateIdentity applies a change to what is stored and returns what is stored
-// then. Changes of one identity happen one after the other: none is lost. An
-// identity.Once may be asked for again, here or elsewhere, until it has an
-// answer: it is made once. What its key is remembered with is gone a minute or
-// two after its Until. An identity.Matched that does not hold is realm.ErrConflict.
-func (s *Directory) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	if p, is := c.(identity.SetPassword); is {
-		if err := s.Verifiable(p.Hash); err != nil {
+// UpdateIdentity applies change to a stored user and returns the updated user. Changes to one user
+// are serialized, so none is lost.
+//
+// An identity.Once carries an idempotency key: it can be retried on any member and is applied only
+// once. The key is retained until one or two minutes after its Until time. An
+// identity.CompareAndSet fails with realm.ErrConflict if the user has changed since the caller read
+// it.
+func (s *Directory) UpdateIdentity(ctx context.Context, r realm.Name, name string, change identity.Change) (identity.Identity, error) {
+	if p, ok := change.(identity.SetPassword); ok {
+		if err := s.CheckHashSupported(p.Hash); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	if m, is := c.(identity.CompareAndSet); is {
-		if err := s.Verifiable(m.Hash); err != nil {
+	if m, ok := change.(identity.CompareAndSet); ok {
+		if err := s.CheckHashSupported(m.Hash); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	result, err := s.actor.Write(ctx, record.UpdateIdentity{Realm: r, Name: name, Change: c})
+	result, err := s.actor.Write(ctx, record.UpdateIdentity{Realm: r, Name: name, Change: change})
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	return *result.Identity, passedOver(c, *result.Identity)
+	return *result.Identity, checkAdminApplied(change, *result.Identity)
 }
 
-// passedOver says that a leader of an earlier release has left out what it does not know.
-func passedOver(c identity.Change, now identity.Identity) error {
-	if m, is := c.(identity.CompareAndSet); is && m.Admin != nil && now.IsAdmin() != *m.Admin {
+// checkAdminApplied returns an error if change sets the administrator flag but the stored user does
+// not reflect it. That happens when the leader runs an older release, which ignores the flag.
+func checkAdminApplied(change identity.Change, stored identity.Identity) error {
+	if m, ok := change.(identity.CompareAndSet); ok && m.Admin != nil && stored.IsAdmin() != *m.Admin {
 		return replication.ErrUpgradeIncomplete()
 	}
 	return nil
 }
 
-// DeleteIdentity removes an identity, or returns identity.ErrNotFound.
+// DeleteIdentity deletes the named user in realm r, or returns identity.ErrNotFound.
 func (s *Directory) DeleteIdentity(ctx context.Context, r realm.Name, name string) error {
 	_, err := s.actor.Write(ctx, record.DeleteIdentity{Realm: r, Name: name})
 	return err
 }
 
-// checkIdentity refuses what would not fit into keys.
-func checkIdentity(i identity.Identity) error {
-	if i.Name == "" {
+// validateIdentity returns an error if the user has no name, or if its name, realm or an indexed
+// attribute value does not fit in a database key.
+func validateIdentity(user identity.Identity) error {
+	if user.Name == "" {
 		return errors.New("a user name is required")
 	}
 	err := errors.Join(
-		record.CheckName("a user name", i.Name),
-		record.CheckName("a realm name", string(i.Realm)))
+		record.CheckName("a user name", user.Name),
+		record.CheckName("a realm name", string(user.Realm)))
 	if err != nil {
 		return err
 	}
-	for name, values := range i.Attributes {
+	for name, values := range user.Attributes {
 		if !record.Indexed(name) {
 			continue
 		}
@@ -96,120 +101,128 @@ func checkIdentity(i identity.Identity) error {
 	return nil
 }
 
-func (s *Directory) put(ctx context.Context, o record.StoreIdentity) error {
-	i := o.Identity
-	if err := checkIdentity(i); err != nil {
+// executePutIdentity runs PutIdentity on the leader, and waits until every member has applied the
+// write.
+func (s *Directory) executePutIdentity(ctx context.Context, op record.StoreIdentity) error {
+	user := op.Identity
+	if err := validateIdentity(user); err != nil {
 		return err
 	}
-	put, err := s.actor.Change(ctx, grows, func(uint64) ([]record.Command, error) {
-		if o.CreateOnly {
-			if _, err := s.identity(i.Realm, i.Name); err == nil {
+	done, err := s.actor.ReadModifyWrite(ctx, needsSpace, func(uint64) ([]record.Command, error) {
+		if op.CreateOnly {
+			if _, err := s.loadIdentity(user.Realm, user.Name); err == nil {
 				return nil, record.ErrExists
 			} else if !errors.Is(err, identity.ErrNotFound) {
 				return nil, err
 			}
 		}
-		return []record.Command{record.PutIdentity{Identity: i}}, nil
-	}, record.IdentityKey(i.Realm, i.Name))
+		return []record.Command{record.PutIdentity{Identity: user}}, nil
+	}, record.IdentityKey(user.Realm, user.Name))
 	if err != nil {
 		return err
 	}
-	return s.leases.AwaitAppliedEverywhere(ctx, put.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, done.At)
 }
 
-func (s *Directory) update(ctx context.Context, o record.UpdateIdentity) (record.Outcome, error) {
-	var d verdict
-	// Counting failures must go on when the disk is nearly full.
-	put, err := s.actor.Change(ctx, steady, func(uint64) (all []record.Command, err error) {
-		if d, err = s.judge(o); err == nil {
-			err = checkIdentity(d.after)
+// executeUpdateIdentity runs UpdateIdentity on the leader as a read-modify-write under the user's
+// lock.
+func (s *Directory) executeUpdateIdentity(ctx context.Context, op record.UpdateIdentity) (record.Outcome, error) {
+	var plan updatePlan
+	// An update does not count as new data, so that failed logins are still recorded when the disk
+	// is nearly full.
+	done, err := s.actor.ReadModifyWrite(ctx, needsNoSpace, func(uint64) (commands []record.Command, err error) {
+		if plan, err = s.planUpdate(op); err == nil {
+			err = validateIdentity(plan.updated)
 		}
-		if d.write != nil {
-			all = append(all, d.write)
+		if plan.command != nil {
+			commands = append(commands, plan.command)
 		}
-		return all, err
-	}, record.IdentityKey(o.Realm, o.Name))
-	if err == nil && d.shows {
-		if d.write == nil { // what is there must be known to all
-			put.At.Index = s.leases.Applied()
+		return commands, err
+	}, record.IdentityKey(op.Realm, op.Name))
+	if err == nil && plan.awaitMembers {
+		if plan.command == nil { // nothing was written, but all members must have applied the state that is returned
+			done.At.Index = s.leases.Applied()
 		}
-		err = s.leases.AwaitAppliedEverywhere(ctx, put.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, done.At)
 	}
-	return record.Outcome{Identity: &d.after}, err
+	return record.Outcome{Identity: &plan.updated}, err
 }
 
-func (s *Directory) delete(ctx context.Context, o record.DeleteIdentity) error {
-	gone, err := s.actor.Change(ctx, steady, func(uint64) ([]record.Command, error) {
-		return []record.Command{o}, nil
-	}, record.IdentityKey(o.Realm, o.Name))
+// executeDeleteIdentity runs DeleteIdentity on the leader, and waits until every member has applied
+// the deletion.
+func (s *Directory) executeDeleteIdentity(ctx context.Context, op record.DeleteIdentity) error {
+	done, err := s.actor.ReadModifyWrite(ctx, needsNoSpace, func(uint64) ([]record.Command, error) {
+		return []record.Command{op}, nil
+	}, record.IdentityKey(op.Realm, op.Name))
 	if err != nil {
 		return err
 	}
-	if !gone.Existed {
+	if !done.Existed {
 		return identity.ErrNotFound
 	}
-	return s.leases.AwaitAppliedEverywhere(ctx, gone.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, done.At)
 }
 
-// verdict is what the leader makes of an UpdateIdentity.
-type verdict struct {
-	after identity.Identity // what the caller is told
-	write record.Command    // nil when nothing changes
-	// shows says that every member must have what is stored before the caller
-	// is answered.
-	shows bool
+// updatePlan is the result of evaluating an UpdateIdentity operation on the leader.
+type updatePlan struct {
+	updated identity.Identity // the user to return to the caller
+	command record.Command    // the raft command to commit, or nil if nothing changes
+	// awaitMembers is true if every member must have applied the user's current state before the
+	// update returns.
+	awaitMembers bool
 }
 
-// judge works an update out against what is stored; the caller holds the
-// identity's lock.
-func (s *Directory) judge(o record.UpdateIdentity) (verdict, error) {
-	now, err := s.identity(o.Realm, o.Name)
-	if o.Realm == identity.PseudoRealm && errors.Is(err, identity.ErrNotFound) {
-		now, err = identity.Identity{Realm: o.Realm, Name: o.Name}, nil
+// planUpdate evaluates an update against the stored user, and returns the resulting user and the
+// raft command to commit, if any. The caller must hold the user's lock.
+func (s *Directory) planUpdate(op record.UpdateIdentity) (updatePlan, error) {
+	current, err := s.loadIdentity(op.Realm, op.Name)
+	if op.Realm == identity.PseudoRealm && errors.Is(err, identity.ErrNotFound) {
+		current, err = identity.Identity{Realm: op.Realm, Name: op.Name}, nil
 	}
 	if err != nil {
-		return verdict{}, err
+		return updatePlan{}, err
 	}
-	if m, is := o.Change.(identity.CompareAndSet); is && !m.Matches(now) {
-		return verdict{}, realm.ErrConflict
+	if m, ok := op.Change.(identity.CompareAndSet); ok && !m.Matches(current) {
+		return updatePlan{}, realm.ErrConflict
 	}
-	once, keyed := o.Change.(identity.Once)
-	change := o.Change
-	if keyed {
+	once, hasKey := op.Change.(identity.Once)
+	change := op.Change
+	if hasKey {
 		change = once.Change
 	}
-	change = s.placed(change)
-	d := verdict{after: now, shows: !atLeader(change)}
-	if keyed {
-		kept, made, err := s.made(once)
+	change = s.stripAddressIfUnsupported(change)
+	plan := updatePlan{updated: current, awaitMembers: !isLeaderOnlyChange(change)}
+	if hasKey {
+		saved, applied, err := s.lookupIdempotencyKey(once)
 		if err != nil {
-			return d, err
+			return plan, err
 		}
-		if made {
+		if applied {
 			var ok bool
-			if d.after, ok = once.Replay(now, kept); ok {
-				return d, nil
+			if plan.updated, ok = once.Replay(current, saved); ok {
+				return plan, nil
 			}
 		}
 	}
-	d.after = identity.Apply(now, change)
-	d.shows = d.shows || d.after.Failures != now.Failures // a lock that ends
-	if reserve, is := change.(identity.ReservePermit); is && reserve.Result(d.after) != identity.PermitGranted {
-		return d, nil
+	plan.updated = identity.Apply(current, change)
+	plan.awaitMembers = plan.awaitMembers || plan.updated.Failures != current.Failures // a change in failed logins, such as an expired lockout, must reach all members
+	if reserve, ok := change.(identity.ReservePermit); ok && reserve.Result(plan.updated) != identity.PermitGranted {
+		return plan, nil
 	}
-	d.write = record.PutIdentity{Identity: d.after}
-	if kept, ok := once.RecordResult(d.after); keyed && ok {
-		d.write = record.ChangeIdentity{
-			Key: once.Key, Minute: record.Minute(once.Until) + 1, Kept: kept, Identity: d.after,
+	plan.command = record.PutIdentity{Identity: plan.updated}
+	if saved, ok := once.RecordResult(plan.updated); hasKey && ok {
+		plan.command = record.ChangeIdentity{
+			Key: once.Key, Minute: record.Minute(once.Until) + 1, Kept: saved, Identity: plan.updated,
 		}
 	}
-	return d, nil
+	return plan, nil
 }
 
-// placed is a change without the place that it comes from, unless all members store what
-// follows from that inside failures and permits.
-func (s *Directory) placed(c identity.Change) identity.Change {
-	if s.calls.AllSupport(wrappedHashes) {
+// stripAddressIfUnsupported removes the client address from a lockout change
+// (identity.ReservePermit or identity.SettlePermit) if some member runs a release that cannot store
+// it.
+func (s *Directory) stripAddressIfUnsupported(c identity.Change) identity.Change {
+	if s.rpc.AllSupport(wrappedHashProtocol) {
 		return c
 	}
 	switch c := c.(type) {
@@ -223,9 +236,10 @@ func (s *Directory) placed(c identity.Change) identity.Change {
 	return c
 }
 
-// atLeader reports whether only the leader ever reads what a change leaves.
-func atLeader(c identity.Change) bool {
-	switch c.(type) {
+// isLeaderOnlyChange reports whether change reserves or settles a password attempt. Only the leader
+// reads those permits, so the write need not wait for other members.
+func isLeaderOnlyChange(change identity.Change) bool {
+	switch change.(type) {
 	case identity.ReservePermit, identity.SettlePermit:
 		return true
 	default:
@@ -233,16 +247,17 @@ func atLeader(c identity.Change) bool {
 	}
 }
 
-// made looks for a change's key.
-func (s *Directory) made(once identity.Once) (kept []byte, made bool, err error) {
+// lookupIdempotencyKey reports whether the change with once's idempotency key has already been
+// applied, and returns the result that was saved with the key.
+func (s *Directory) lookupIdempotencyKey(once identity.Once) (saved []byte, applied bool, err error) {
 	err = s.leases.LocalView(func(v state.View) error {
 		value, ok, err := v.Get(record.ChangeKey(record.Minute(once.Until)+1, once.Key))
 		if err != nil || !ok {
 			return err
 		}
-		made = true
-		kept, err = record.DecodeKept(value)
+		applied = true
+		saved, err = record.DecodeKept(value)
 		return err
 	})
-	return kept, made, err
+	return saved, applied, err
 }

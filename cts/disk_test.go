@@ -61,7 +61,7 @@ func TestDiskLevels(t *testing.T) {
 	}
 
 	free.Store(400 << 20)
-	s.files.Guard.Look()
+	s.files.SpaceMonitor.Refresh()
 	if _, err := s.Create(t.Context(), session.Creation{Session: aSession(3, now)}); unavailableReason(err) == "" {
 		t.Errorf("Create when nearly full = %v", err)
 	}
@@ -74,7 +74,7 @@ func TestDiskLevels(t *testing.T) {
 	if _, err := s.UpdateIdentity(t.Context(), "/", "demo", identity.CountLogin{}); err != nil {
 		t.Errorf("counting when nearly full = %v", err)
 	}
-	if answers, room := s.Ready(), s.Room(); answers != nil || !strings.Contains(unavailableReason(room), "nearly full") {
+	if answers, room := s.Ready(), s.CheckDiskSpace(); answers != nil || !strings.Contains(unavailableReason(room), "nearly full") {
 		t.Errorf("when nearly full: Ready = %v, Room = %v", answers, room)
 	}
 
@@ -83,7 +83,7 @@ func TestDiskLevels(t *testing.T) {
 		t.Fatal(err)
 	}
 	free.Store(200 << 20)
-	s.files.Guard.Look()
+	s.files.SpaceMonitor.Refresh()
 	// Who writes may wait for room now. Nobody waits for them.
 	if _, err := s.UpdateIdentity(t.Context(), "/", "demo", identity.CountLogin{}); !strings.Contains(unavailableReason(err), "the disk is full") {
 		t.Errorf("a write after one that waits for room = %v", err)
@@ -100,7 +100,7 @@ func TestDiskLevels(t *testing.T) {
 	}
 
 	free.Store(1 << 30)
-	s.files.Guard.Look()
+	s.files.SpaceMonitor.Refresh()
 	if _, _, err := s.Delete(t.Context(), session.Logout, b.ID); err != nil {
 		t.Errorf("logout after room was made = %v", err)
 	}
@@ -132,7 +132,7 @@ func TestFullDiskHoldsWhatIsCommitted(t *testing.T) {
 	x := aSession(1, time.Now())
 	_, err := s.Create(ctx, session.Creation{Session: x})
 	var down *unavailable.Error
-	if !errors.As(err, &down) || (!down.Unknown && s.files.Guard.Level() == 0) {
+	if !errors.As(err, &down) || (!down.Unknown && s.files.SpaceMonitor.Level() == 0) {
 		t.Fatalf("Create = %v", err)
 	}
 	unknown := down.Unknown
@@ -208,7 +208,7 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(c.Dir, "ballast")); err == nil {
 		t.Error("the ballast is still there")
 	}
-	t.Logf("%d sessions stored, %d MiB free", stored.Load(), s.files.Guard.FreeBytes()>>20)
+	t.Logf("%d sessions stored, %d MiB free", stored.Load(), s.files.SpaceMonitor.FreeBytes()>>20)
 	if _, err := s.Session(t.Context(), first.ID, 0); err != nil {
 		t.Errorf("read on a full disk: %v", err)
 	}
@@ -236,7 +236,7 @@ func fillUp(t *testing.T, path string, left uint64) {
 	}
 	block := make([]byte, 1<<20)
 	for {
-		free, err := disk.Free(filepath.Dir(path))
+		free, err := disk.FreeSpace(filepath.Dir(path))
 		if err == nil && free > left {
 			_, err = f.Write(block)
 		}
@@ -263,7 +263,7 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	free.Store(1 << 30)
 	c.DiskFree = func(string) (uint64, error) { return free.Load(), nil }
 	filled(t, c, 10)
-	free.Store(state.Reserve)
+	free.Store(state.MinFreeToOpen)
 	c.DiskMin = 200 << 20
 	s := openStore(t, c)
 	if err := s.Ready(); err == nil {

@@ -8,56 +8,58 @@ import (
 	"sojourn/cts/record"
 )
 
-// decide carries an operation out at the leader: it is decided, committed,
-// applied here, and seen by every other member that answers reads.
-func (s *Store) decide(ctx context.Context, o record.Operation) (record.Outcome, error) {
-	switch o := o.(type) {
+// execute runs a write operation on the leader by dispatching on its type. It returns once the
+// write is committed and applied locally, and, where the operation requires it, visible on every
+// member that serves reads.
+func (s *Store) execute(ctx context.Context, op record.Operation) (record.Outcome, error) {
+	switch op := op.(type) {
 	case record.Create:
-		return s.create(ctx, o)
+		return s.executeCreate(ctx, op)
 	case record.DeleteSessions:
-		return s.Sessions.delete(ctx, o)
+		return s.Sessions.executeDelete(ctx, op)
 	case record.ChangeProperties:
-		return s.changeProperties(ctx, o)
+		return s.executeSetProperties(ctx, op)
 	case record.Touch:
-		return s.Sessions.write(ctx, o)
+		return s.Sessions.executeTouch(ctx, op)
 	case record.PutToken:
-		return s.Tokens.put(ctx, o)
+		return s.Tokens.executePutToken(ctx, op)
 	case record.Deny:
-		return record.Outcome{}, s.deny(ctx, o)
+		return record.Outcome{}, s.executeRevoke(ctx, op)
 	case record.DenyUser:
-		return record.Outcome{}, s.denyUser(ctx, o)
+		return record.Outcome{}, s.executeRevokeBefore(ctx, op)
 	case record.StoreIdentity:
-		return record.Outcome{}, s.Directory.put(ctx, o)
+		return record.Outcome{}, s.Directory.executePutIdentity(ctx, op)
 	case record.UpdateIdentity:
-		return s.update(ctx, o)
+		return s.executeUpdateIdentity(ctx, op)
 	case record.DeleteIdentity:
-		return record.Outcome{}, s.Directory.delete(ctx, o)
+		return record.Outcome{}, s.Directory.executeDeleteIdentity(ctx, op)
 	case record.StoreDocument:
-		return s.Configuration.put(ctx, o)
+		return s.Configuration.executePutDocument(ctx, op)
 	case record.RemoveDocument:
-		return s.Configuration.delete(ctx, o)
+		return s.Configuration.executeDeleteDocument(ctx, op)
 	case record.WriteDocuments:
-		return s.Configuration.write(ctx, o)
+		return s.Configuration.executeWriteDocuments(ctx, op)
 	case record.RemoveMember:
-		return record.Outcome{}, s.Cluster.RemoveOnLeader(ctx, o)
+		return record.Outcome{}, s.Cluster.RemoveOnLeader(ctx, op)
 	case record.PromoteMember:
-		return record.Outcome{}, s.Cluster.PromoteOnLeader(ctx, o)
+		return record.Outcome{}, s.Cluster.PromoteOnLeader(ctx, op)
 	default:
-		panic(fmt.Sprintf("cts: operation of type %T", o))
+		panic(fmt.Sprintf("cts: operation of type %T", op))
 	}
 }
 
-// respond answers what other members ask; from is the process that asks.
-func (s *Store) respond(ctx context.Context, from string, request record.Message) (record.Message, error) {
+// handlePeerRequest dispatches a request from another member's store to the component that handles
+// it. from identifies the calling process.
+func (s *Store) handlePeerRequest(ctx context.Context, from string, request record.Message) (record.Message, error) {
 	switch r := request.(type) {
 	case record.Write:
-		return s.actor.Answer(ctx, r.Operation)
+		return s.actor.HandleForwardedWrite(ctx, r.Operation)
 	case record.Term, record.Renew, record.Barrier, record.Parted:
 		return s.leases.HandleRequest(ctx, from, r)
 	case record.Promise, record.Status, record.Lost:
 		return s.Cluster.HandleMembershipRequest(ctx, r)
 	case record.Latest:
-		return s.lastAccesses(r)
+		return s.handleAccessQuery(r)
 	default:
 		return nil, errors.New("the request produced no response")
 	}

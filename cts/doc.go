@@ -1,14 +1,14 @@
-// Package cts is the token store: sessions, identities and configuration,
-// replicated by raft and kept in Badger.
+// Package cts is Sojourn's replicated store, named after PingAM's Core Token Service. It holds
+// sessions, tokens, identities and configuration, replicates them with raft and persists them in
+// Badger.
 //
-// A write may be asked of any member: it is carried out where the leader is,
-// through raft's log, and returns when it is durable and can be read. Every
-// member answers reads under a lease, sessions from memory when they are hot; a
-// logout returns when no member calls its session valid. A store that cannot
-// be sure of its answer gives none: it returns a *unavailable.Error,
-// never "no such session". DESIGN.md tells how, and what lies on the disk.
+// Any member accepts a write and forwards it to the leader. A write returns once it is durable and
+// readable, and a logout returns once no member accepts the session. Every member serves reads
+// locally under a read lease, and caches recently used sessions in memory. A member that may have
+// stale data returns a *unavailable.Error, never "no such session". DESIGN.md explains the
+// protocols and the on-disk format.
 //
-// Begin with [Actor], whose comment tells the life of one write; write.go and forward.go are
-// the rest of it. [Store] is the door. What holds for each kind of record stands in files of
-// its name: sessions, directory, configuration, tokens, denials.
+// Start with [Actor], whose comment follows one write through the code, and continue with write.go
+// and forward.go. [Store] is the entry point. The rules for each kind of record are in the files
+// named after it: sessions, directory, configuration, tokens and revocations.
 package cts

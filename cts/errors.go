@@ -6,24 +6,24 @@ import (
 	"sojourn/cts/record"
 )
 
-// Errors that callers tell apart, beside those of the packages that the values come from. A
-// store that has no answer returns a *unavailable.Error.
+// Errors that callers can match with errors.Is, in addition to those of the packages that define
+// the stored types. A store that cannot serve a request returns a *unavailable.Error.
 var (
-	// ErrLimit says that a value is larger than the store takes. The error's text
-	// says which value, and how large it may be.
+	// ErrLimit means that a value exceeds one of the store's size limits. The message names the
+	// value and the limit.
 	ErrLimit = record.ErrTooLarge
-	// ErrExists says that there is an identity of this name already.
+	// ErrExists means that a user with this name already exists.
 	ErrExists = record.ErrExists
-	// ErrNoMember says that the cluster has no such member.
+	// ErrNoMember means that the cluster has no such member.
 	ErrNoMember = record.ErrNoMember
-	// ErrRefused says that a change of the members would harm the cluster. The
-	// error's text says how, and what to do instead.
+	// ErrRefused means that a membership change was rejected because it would harm the cluster. The
+	// message explains why, and what to do instead.
 	ErrRefused = record.ErrRefused
-	// ErrBackup says that a file is not a whole backup that this store can read:
-	// cut short, changed, or under another key. The error's text says which.
+	// ErrBackup means that a backup is truncated, modified or encrypted with a different key. The
+	// message specifies the cause.
 	ErrBackup = state.ErrFormat
 )
 
-// DamagedError says that a file of the data folder is damaged, missing or
-// foreign. It names the file and the remedy.
+// DamagedError reports a file in the data directory that is corrupt, missing or not part of the
+// store. It names the file and the remedy.
 type DamagedError = disk.DamagedError

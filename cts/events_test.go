@@ -71,7 +71,7 @@ func TestEvents(t *testing.T) {
 		}
 		for range 2 { // the second time it is known
 			denial := session.Denial{ID: session.ID{9}, Until: time.Now().Add(time.Hour)}
-			if err := at.Deny(t.Context(), session.Logout, denial); err != nil {
+			if err := at.Revoke(t.Context(), session.Logout, denial); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -110,9 +110,9 @@ func TestEvents(t *testing.T) {
 
 // Nobody is told: nothing is spent on it.
 func TestEventsOfNobodyCostNothing(t *testing.T) {
-	s := &Store{ground: ground{config: &Config{}}}
+	s := &Store{storeDeps: storeDeps{config: &Config{}}}
 	x := aSession(1, time.Now())
-	if n := testing.AllocsPerRun(100, func() { s.tellEnded(record.SessionGone{Session: x}) }); n != 0 {
+	if n := testing.AllocsPerRun(100, func() { s.notifySessionEnded(record.SessionGone{Session: x}) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

@@ -11,150 +11,158 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// patience bounds how long a write waits for a leader that takes it, at the
-// member that was asked for it and at one that is elected and cannot write yet.
-const patience = 2500 * time.Millisecond
+// leaderWaitTimeout limits how long a write waits for a leader that accepts it. It applies both on
+// the member that received the write and on a newly elected leader that cannot write yet.
+const leaderWaitTimeout = 2500 * time.Millisecond
 
-// Term is the one in which this member leads and is up to date, 0 while it does not.
-func (a *Actor) Term() uint64 { return a.term.Load() }
+// LeaderTerm returns the raft term in which this member is the leader and has applied all earlier
+// entries. It returns 0 if this member is not ready to lead.
+func (a *Actor) LeaderTerm() uint64 { return a.term.Load() }
 
-// Lead has this member write in a term, and those who wait for that go on; 0 ends it.
-func (a *Actor) Lead(term uint64) {
+// SetLeaderTerm enables writes on this member for the given raft term, and wakes the writes that
+// are waiting for a leader. A term of 0 disables writes.
+func (a *Actor) SetLeaderTerm(term uint64) {
 	a.term.Store(term)
-	a.o.Raft.LeaderChanged.Notify()
+	a.opts.Raft.LeaderChanged.Notify()
 }
 
-// Write carries an operation out where the leader is. It waits for a leader, but
-// not for long, and asks again what may be asked twice.
-func (a *Actor) Write(ctx context.Context, o record.Operation) (record.Outcome, error) {
-	result, err := a.attempt(ctx, o)
-	if !again(o, err) {
+// Write executes a write operation on the leader, forwarding it if this member is a follower. For
+// up to leaderWaitTimeout, it retries attempts that were certainly not applied, and attempts with
+// an unknown outcome if the operation is idempotent.
+func (a *Actor) Write(ctx context.Context, op record.Operation) (record.Outcome, error) {
+	result, err := a.tryWrite(ctx, op)
+	if !isRetryable(op, err) {
 		return result, err
 	}
-	giveUp := time.NewTimer(a.o.Calls.Scale(patience))
-	defer giveUp.Stop()
-	maybe := record.IsUnknown(err) // an attempt may have been carried out
+	deadline := time.NewTimer(a.opts.Calls.Scale(leaderWaitTimeout))
+	defer deadline.Stop()
+	maybeApplied := record.IsUnknown(err) // true once any attempt may have been applied
 	for {
-		changed := a.o.Raft.LeaderChanged.Next()
-		look := time.NewTimer(replication.PollInterval)
+		changed := a.opts.Raft.LeaderChanged.Next()
+		poll := time.NewTimer(replication.PollInterval)
 		select {
 		case <-changed:
-		case <-look.C:
-		case <-giveUp.C:
-			return record.Outcome{}, a.undone(maybe, err)
+		case <-poll.C:
+		case <-deadline.C:
+			return record.Outcome{}, a.noLeaderError(maybeApplied, err)
 		case <-ctx.Done():
-			return record.Outcome{}, a.undone(maybe, err)
-		case <-a.o.Calls.Ctx.Done():
-			return record.Outcome{}, a.undone(maybe, err)
+			return record.Outcome{}, a.noLeaderError(maybeApplied, err)
+		case <-a.opts.Calls.Ctx.Done():
+			return record.Outcome{}, a.noLeaderError(maybeApplied, err)
 		}
-		look.Stop()
-		if result, err = a.attempt(ctx, o); !again(o, err) {
+		poll.Stop()
+		if result, err = a.tryWrite(ctx, op); !isRetryable(op, err) {
 			return result, err
 		}
-		maybe = maybe || record.IsUnknown(err)
+		maybeApplied = maybeApplied || record.IsUnknown(err)
 	}
 }
 
-// undone is the answer to a write for which there was no leader in time, who may have carried
-// it out, by what the last attempt came to.
-func (a *Actor) undone(maybe bool, last error) error {
-	reason := a.o.Raft.DescribeQuorumLoss()
-	if down, ok := errors.AsType[*unavailable.Error](last); ok && reason == "" {
-		reason = down.Reason
+// noLeaderError returns the error for a write that gave up waiting for a leader. The error reports
+// an unknown outcome if maybeApplied is set, and otherwise "unavailable". Its reason is the loss of
+// quorum, or else is taken from lastErr.
+func (a *Actor) noLeaderError(maybeApplied bool, lastErr error) error {
+	reason := a.opts.Raft.DescribeQuorumLoss()
+	if unavailableErr, ok := errors.AsType[*unavailable.Error](lastErr); ok && reason == "" {
+		reason = unavailableErr.Reason
 	}
-	if maybe {
+	if maybeApplied {
 		return record.Unknown(reason)
 	}
 	return record.Unavailable("%s", reason)
 }
 
-// again reports whether an attempt that ended with err may be repeated.
-func again(o record.Operation, err error) bool {
-	return err != nil && (record.IsElsewhere(err) || record.IsUnknown(err) && record.Idempotent(o))
+// isRetryable reports whether a write that failed with err can safely be retried: either it was not
+// applied because it did not reach the leader, or its outcome is unknown and op is idempotent.
+func isRetryable(op record.Operation, err error) bool {
+	return err != nil && (record.IsElsewhere(err) || record.IsUnknown(err) && record.Idempotent(op))
 }
 
-// attempt carries an operation out here, or asks the leader to, once.
-func (a *Actor) attempt(ctx context.Context, o record.Operation) (record.Outcome, error) {
-	if a.Term() != 0 {
-		return a.perform(ctx, o)
+// tryWrite makes one attempt to execute a write operation, locally if this member is the leader and
+// otherwise by forwarding it to the leader.
+func (a *Actor) tryWrite(ctx context.Context, op record.Operation) (record.Outcome, error) {
+	if a.LeaderTerm() != 0 {
+		return a.executeAsLeader(ctx, op)
 	}
-	if err := a.o.Gate.Err(); err != nil {
+	if err := a.opts.Gate.Err(); err != nil {
 		return record.Outcome{}, err
 	}
-	leader := a.o.Raft.RemoteLeader()
+	leader := a.opts.Raft.RemoteLeader()
 	if leader == "" {
 		return record.Outcome{}, record.Elsewhere("no leader")
 	}
-	body, err := record.AppendMessage(nil, record.Write{Operation: o})
+	body, err := record.AppendMessage(nil, record.Write{Operation: op})
 	if err != nil {
 		return record.Outcome{}, err
 	}
-	ctx, cancel := a.while(ctx, leader)
+	ctx, cancel := a.withLeaderCancel(ctx, leader)
 	defer cancel()
-	answer, err := a.o.Calls.Call(ctx, leader, body)
+	resp, err := a.opts.Calls.Call(ctx, leader, body)
 	switch {
-	case err != nil && a.o.Calls.IsUndelivered(err):
+	case err != nil && a.opts.Calls.IsUndelivered(err):
 		return record.Outcome{}, record.Elsewhere("the leader is unreachable")
 	case err != nil:
 		return record.Outcome{}, record.Unknown("the leader did not respond")
 	}
-	return resultOf(answer)
+	return decodeWriteResponse(resp)
 }
 
-// resultOf reads the answer to a Write.
-func resultOf(body []byte) (record.Outcome, error) {
-	answer, err := record.DecodeMessage(body)
+// decodeWriteResponse decodes the leader's response to a forwarded write into a result or an error.
+func decodeWriteResponse(body []byte) (record.Outcome, error) {
+	resp, err := record.DecodeMessage(body)
 	if err != nil {
 		return record.Outcome{}, record.Unknown("cannot decode the leader's response")
 	}
-	switch said := answer.(type) {
+	switch msg := resp.(type) {
 	case record.Outcome:
-		return said, nil
+		return msg, nil
 	case *record.Failure:
-		return record.Outcome{}, record.ErrorOf(said)
+		return record.Outcome{}, record.ErrorOf(msg)
 	default:
 		return record.Outcome{}, record.Unknown("cannot decode the leader's response")
 	}
 }
 
-// while returns a context that ends when another store than the given one leads, and when
-// this one is closed: what is under way there is then not worth waiting for.
-func (a *Actor) while(ctx context.Context, leader string) (context.Context, context.CancelFunc) {
+// withLeaderCancel returns a context that is canceled when the given leader loses leadership or
+// this store closes, so that a forwarded write stops waiting for its response.
+func (a *Actor) withLeaderCancel(ctx context.Context, leader string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
-	stop := a.o.Raft.LeaderChanged.Watch(func() {
-		if _, now := a.o.Raft.LeaderWithID(); string(now) != leader {
+	stop := a.opts.Raft.LeaderChanged.Watch(func() {
+		if _, currentLeader := a.opts.Raft.LeaderWithID(); string(currentLeader) != leader {
 			cancel()
 		}
 	})
-	unlink := context.AfterFunc(a.o.Calls.Ctx, cancel)
+	stopAfterFunc := context.AfterFunc(a.opts.Calls.Ctx, cancel)
 	return ctx, func() {
 		stop()
-		unlink()
+		stopAfterFunc()
 		cancel()
 	}
 }
 
-// Answer carries an operation out for another member, if this one leads. It waits while
-// this member is elected and does not write yet.
-func (a *Actor) Answer(ctx context.Context, o record.Operation) (record.Outcome, error) {
-	if err := a.awaitOffice(ctx); err != nil {
+// HandleForwardedWrite executes a write operation that another member has forwarded, and fails if
+// this member is not the leader. A newly elected leader first waits until it can write.
+func (a *Actor) HandleForwardedWrite(ctx context.Context, op record.Operation) (record.Outcome, error) {
+	if err := a.awaitLeaderReady(ctx); err != nil {
 		return record.Outcome{}, err
 	}
-	return a.perform(ctx, o)
+	return a.executeAsLeader(ctx, op)
 }
 
-func (a *Actor) awaitOffice(ctx context.Context) error {
-	if a.Term() != 0 {
+// awaitLeaderReady waits up to leaderWaitTimeout until this member, as a newly elected leader, can
+// write. It fails immediately if this member is not the leader.
+func (a *Actor) awaitLeaderReady(ctx context.Context) error {
+	if a.LeaderTerm() != 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, a.o.Calls.Scale(patience))
+	ctx, cancel := context.WithTimeout(ctx, a.opts.Calls.Scale(leaderWaitTimeout))
 	defer cancel()
 	for {
-		changed := a.o.Raft.LeaderChanged.Next()
+		changed := a.opts.Raft.LeaderChanged.Next()
 		switch {
-		case a.Term() != 0:
+		case a.LeaderTerm() != 0:
 			return nil
-		case !a.o.Raft.IsLeader():
+		case !a.opts.Raft.IsLeader():
 			return record.Elsewhere("this member is not the leader")
 		}
 		select {
@@ -165,61 +173,65 @@ func (a *Actor) awaitOffice(ctx context.Context) error {
 	}
 }
 
-func (a *Actor) perform(ctx context.Context, o record.Operation) (record.Outcome, error) {
-	if !a.duty.begin() {
+// executeAsLeader executes a write operation on this member, unless a leadership transfer is in
+// progress.
+func (a *Actor) executeAsLeader(ctx context.Context, op record.Operation) (record.Outcome, error) {
+	if !a.activeWrites.tryBegin() {
 		return record.Outcome{}, record.Elsewhere("a leadership transfer is in progress")
 	}
-	defer a.duty.end()
-	return a.o.Decide(ctx, o)
+	defer a.activeWrites.end()
+	return a.opts.Execute(ctx, op)
 }
 
-// duty counts the writes that this member carries out as the leader, and keeps new
-// ones away while it hands that over.
-type duty struct {
+// writeTracker counts the writes that this member is executing as the leader, and rejects new
+// writes during a leadership transfer.
+type writeTracker struct {
 	mu        sync.Mutex
 	suspended bool
 	running   int
-	quiet     chan struct{} // closed when nothing runs any more; nil when nobody waits
+	drained   chan struct{} // closed when running drops to 0; nil unless SuspendWrites is waiting for that
 }
 
-// begin is false while no write begins here.
-func (d *duty) begin() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if !d.suspended {
-		d.running++
+// tryBegin registers a new write and returns true, or returns false if writes are suspended.
+func (t *writeTracker) tryBegin() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.suspended {
+		t.running++
 	}
-	return !d.suspended
+	return !t.suspended
 }
 
-func (d *duty) end() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.running--; d.running == 0 && d.quiet != nil {
-		close(d.quiet)
-		d.quiet = nil
+// end unregisters a finished write. If it was the last one, end closes the channel that
+// SuspendWrites returned.
+func (t *writeTracker) end() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.running--; t.running == 0 && t.drained != nil {
+		close(t.drained)
+		t.drained = nil
 	}
 }
 
-// Suspend keeps new writes away from this member until Resume. What it returns is closed
-// when those that had begun here have ended.
-func (a *Actor) Suspend() <-chan struct{} {
-	d := &a.duty
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.suspended = true
-	quiet := make(chan struct{})
-	if d.running == 0 {
-		close(quiet)
+// SuspendWrites rejects new writes on this member until ResumeWrites is called. The returned
+// channel is closed once all running writes have finished.
+func (a *Actor) SuspendWrites() <-chan struct{} {
+	t := &a.activeWrites
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.suspended = true
+	drained := make(chan struct{})
+	if t.running == 0 {
+		close(drained)
 	} else {
-		d.quiet = quiet
+		t.drained = drained
 	}
-	return quiet
+	return drained
 }
 
-// Resume lets writes begin here again.
-func (a *Actor) Resume() {
-	a.duty.mu.Lock()
-	defer a.duty.mu.Unlock()
-	a.duty.suspended, a.duty.quiet = false, nil
+// ResumeWrites lets this member execute writes again after SuspendWrites.
+func (a *Actor) ResumeWrites() {
+	a.activeWrites.mu.Lock()
+	defer a.activeWrites.mu.Unlock()
+	a.activeWrites.suspended, a.activeWrites.drained = false, nil
 }

@@ -23,7 +23,7 @@ func TestAgain(t *testing.T) {
 		"refused":                     {record.DeleteSessions{}, record.Unavailable("the disk is full: no writes"), false},
 		"not there":                   {record.DeleteSessions{}, record.ErrNoMember, false},
 	} {
-		if got := again(test.operation, test.err); got != test.want {
+		if got := isRetryable(test.operation, test.err); got != test.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -49,7 +49,7 @@ func TestPromiseIsKept(t *testing.T) {
 	inCluster(t, 2, "b", func(t *testing.T, c *cluster) {
 		b := c.member("b")
 		ask := func(candidate string) error {
-			_, err := c.member("b").respond(t.Context(), "", record.Promise{Candidate: candidate, Expect: 2})
+			_, err := c.member("b").handlePeerRequest(t.Context(), "", record.Promise{Candidate: candidate, Expect: 2})
 			return err
 		}
 		if err := ask("Z1"); err != nil {
@@ -111,7 +111,7 @@ func TestFoundingWaitsForAll(t *testing.T) {
 		}
 		c.formed(3)
 		login(t, m, 1)
-		if _, err := m.respond(t.Context(), "", record.Promise{Candidate: "A", Expect: 3}); !errors.Is(err, ErrRefused) {
+		if _, err := m.handlePeerRequest(t.Context(), "", record.Promise{Candidate: "A", Expect: 3}); !errors.Is(err, ErrRefused) {
 			t.Errorf("a member of a cluster promises: %v", err)
 		}
 		for _, name := range c.names() {
@@ -137,7 +137,7 @@ func TestDifferentTimings(t *testing.T) {
 			if config, _ := m.raft.AppliedConfiguration(); len(replication.Voters(config)) != 2 || len(config.Servers) != 3 || m.Ready() != nil {
 				t.Errorf("%s has %d voters, %v", name, len(replication.Voters(config)), m.Ready())
 			}
-			if _, err := m.respond(t.Context(), "", record.Term{Life: time.Second}); !strings.Contains(unavailableReason(err), "different lease durations") {
+			if _, err := m.handlePeerRequest(t.Context(), "", record.Term{Life: time.Second}); !strings.Contains(unavailableReason(err), "different lease durations") {
 				t.Errorf("it answers another leader's question: %v", err)
 			}
 		}
@@ -153,7 +153,7 @@ func TestFolderOfOneMember(t *testing.T) {
 	if _, err := s.Create(t.Context(), session.Creation{Session: x}); err != nil {
 		t.Fatal(err)
 	}
-	id := s.calls.Self
+	id := s.rpc.Self
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -6,43 +6,44 @@ import (
 )
 
 const (
-	// gatherTime is how long a command waits at most for those of other writers to
-	// come, beside the entries before; and only if commands are less than closely
-	// apart.
-	gatherTime = 6 * time.Millisecond
-	closely    = time.Millisecond
-	// Fewer than many writers are never held up, and enough commands never are.
-	many   = 3
-	enough = 64
+	// maxBatchDelay is the longest that group commit delays a log entry to collect more commands,
+	// in addition to the wait for the previous entry. The delay applies only if commands arrive
+	// less than maxCommandGap apart.
+	maxBatchDelay = 6 * time.Millisecond
+	maxCommandGap = time.Millisecond
+	// A log entry is never delayed with fewer than minBatchWriters concurrent writers, or once it
+	// has maxBatchTarget commands.
+	minBatchWriters = 3
+	maxBatchTarget  = 64
 )
 
-// pace says how many writers there are, as the entries of the last moments show
-// it, and so for how many commands the next entry waits.
-type pace struct {
-	writers float64       // who had a command waiting or on its way at one time
-	every   time.Duration // how far apart commands are
-	last    time.Time
+// groupCommitPacer decides how many commands the next raft log entry should wait for (group
+// commit). It estimates the number of concurrent writers from recent entries.
+type groupCommitPacer struct {
+	writers      float64       // decaying peak of the number of concurrent writes
+	commandGap   time.Duration // moving average of the time between commands
+	lastProposal time.Time
 }
 
-// flown notes an entry of n commands, with the most that were waiting or on their
-// way at one time since the entry before.
-func (p *pace) flown(now time.Time, n, most int) {
+// recordBatch updates the load estimates after a log entry with n commands was proposed.
+// peakWriters is the highest number of queued and in-flight writes since the previous entry.
+func (p *groupCommitPacer) recordBatch(now time.Time, n, peakWriters int) {
 	const weight = 4
-	apart := min(now.Sub(p.last)/time.Duration(n), 2*closely)
-	p.last = now
-	p.every += (apart - p.every) / weight
-	p.writers = max(float64(most), p.writers*(weight-1)/weight)
+	gap := min(now.Sub(p.lastProposal)/time.Duration(n), 2*maxCommandGap)
+	p.lastProposal = now
+	p.commandGap += (gap - p.commandGap) / weight
+	p.writers = max(float64(peakWriters), p.writers*(weight-1)/weight)
 }
 
-// gathers is how many commands, those on their way included, are all that is to be
-// expected. It is one where too few writers meet, or commands are too far apart.
-func (p *pace) gathers() int {
+// targetBatchSize returns how many commands the next log entry should wait for. It returns 1,
+// meaning no delay, if there are few concurrent writers or commands arrive too far apart.
+func (p *groupCommitPacer) targetBatchSize() int {
 	writers := int(math.Round(p.writers))
-	if writers < many || p.every >= closely {
+	if writers < minBatchWriters || p.commandGap >= maxCommandGap {
 		return 1
 	}
-	return min(writers, enough)
+	return min(writers, maxBatchTarget)
 }
 
-// meet reports whether writers met lately, however far apart commands are.
-func (p *pace) meet() bool { return math.Round(p.writers) > 1 }
+// hasConcurrentWriters reports whether writes have recently overlapped, regardless of their rate.
+func (p *groupCommitPacer) hasConcurrentWriters() bool { return math.Round(p.writers) > 1 }

@@ -59,7 +59,7 @@ func TestRestartInTurn(t *testing.T) {
 			}
 			time.Sleep(50 * time.Millisecond)
 			c.retire(name)
-			if !slices.ContainsFunc(others, func(other string) bool { return c.member(other).actor.Term() != 0 }) {
+			if !slices.ContainsFunc(others, func(other string) bool { return c.member(other).actor.LeaderTerm() != 0 }) {
 				t.Errorf("nobody leads when %s has ended", name)
 			}
 			time.Sleep(50 * time.Millisecond)
@@ -103,7 +103,7 @@ func TestReadersOfAFormerLeader(t *testing.T) {
 			read := func(what string, d, patience time.Duration) {
 				for until := time.Now().Add(d); time.Now().Before(until); time.Sleep(time.Millisecond) {
 					begun := time.Now()
-					if err := old.Current(t.Context()); err != nil || time.Since(begun) > patience {
+					if err := old.AwaitReadLease(t.Context()); err != nil || time.Since(begun) > patience {
 						t.Fatalf("%s a reader waits for %v: %v", what, time.Since(begun), err)
 					}
 				}

@@ -29,7 +29,7 @@ func holdSessions(b *testing.B, held uint64) {
 	c, empty := testConfig(b, b.TempDir()), resident(b)
 	s := openStore(b, c)
 	createSessions(b, s, 0, held)
-	time.Sleep(3 * calmInterval) // what a flood of writes took goes back
+	time.Sleep(3 * burstCheckInterval) // what a flood of writes took goes back
 	b.ReportMetric(float64(resident(b)-empty)/1e6, "MB")
 	if err := s.Close(); err != nil {
 		b.Fatal(err)

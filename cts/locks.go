@@ -8,57 +8,61 @@ import (
 	"sojourn/cts/record"
 )
 
-// locks serialise read-modify-write on one key. Keys share 256 locks; nobody
-// holds one while waiting for another of the same goroutine's, but for bulk
-// writes of identities, whose locks are released by the log and not by the holder,
-// and those of several keys, which are taken in their order.
-type locks struct {
-	seed  maphash.Seed
-	slots [256]chan struct{}
+// stripedLocks serializes read-modify-write operations on database keys, which are hashed onto 256
+// locks. To avoid deadlock, a write requests all of its keys in one call, which takes the locks in
+// sorted order.
+type stripedLocks struct {
+	seed    maphash.Seed
+	stripes [256]chan struct{}
 }
 
-func newLocks() *locks {
-	l := &locks{seed: maphash.MakeSeed()}
-	for i := range l.slots {
-		l.slots[i] = make(chan struct{}, 1)
+func newStripedLocks() *stripedLocks {
+	l := &stripedLocks{seed: maphash.MakeSeed()}
+	for i := range l.stripes {
+		l.stripes[i] = make(chan struct{}, 1)
 	}
 	return l
 }
 
-func (l *locks) slot(key []byte) int { return int(maphash.Bytes(l.seed, key) % uint64(len(l.slots))) } //nolint:gosec // below 256
+func (l *stripedLocks) stripeFor(key []byte) int {
+	return int(maphash.Bytes(l.seed, key) % uint64(len(l.stripes)))
+} //nolint:gosec // the result is below 256
 
-// lock waits for the locks of keys, at most until ctx ends.
-func (l *locks) lock(ctx context.Context, keys ...[]byte) (unlock func(), err error) {
+// lock acquires the locks for all keys and returns a function that releases them. It fails if ctx
+// is done first.
+func (l *stripedLocks) lock(ctx context.Context, keys ...[]byte) (unlock func(), err error) {
 	if len(keys) == 1 {
-		return l.take(ctx, l.slot(keys[0]))
+		return l.lockStripe(ctx, l.stripeFor(keys[0]))
 	}
-	slots := make([]int, len(keys))
+	stripes := make([]int, len(keys))
 	for i, key := range keys {
-		slots[i] = l.slot(key)
+		stripes[i] = l.stripeFor(key)
 	}
-	slices.Sort(slots)
+	slices.Sort(stripes)
 	var held []func()
 	unlock = func() {
-		for _, free := range held {
-			free()
+		for _, release := range held {
+			release()
 		}
 	}
-	for _, slot := range slices.Compact(slots) {
-		free, err := l.take(ctx, slot)
+	for _, stripe := range slices.Compact(stripes) {
+		release, err := l.lockStripe(ctx, stripe)
 		if err != nil {
 			unlock()
 			return nil, err
 		}
-		held = append(held, free)
+		held = append(held, release)
 	}
 	return unlock, nil
 }
 
-func (l *locks) take(ctx context.Context, i int) (unlock func(), err error) {
-	slot := l.slots[i]
+// lockStripe acquires lock number i and returns a function that releases it. It fails if ctx is
+// done first.
+func (l *stripedLocks) lockStripe(ctx context.Context, i int) (unlock func(), err error) {
+	stripe := l.stripes[i]
 	select {
-	case slot <- struct{}{}:
-		return func() { <-slot }, nil
+	case stripe <- struct{}{}:
+		return func() { <-stripe }, nil
 	case <-ctx.Done():
 		return nil, record.Unavailable("timed out waiting for another write to the same record")
 	}

@@ -10,99 +10,105 @@ import (
 )
 
 const (
-	// leastGarbage is how much there may be before it is collected, whatever lives.
-	leastGarbage = 48 << 20
-	// calmInterval is how often it is looked whether a flood of writes is over: so many
-	// commands, with no interval of so few between them.
-	calmInterval  = 3 * time.Second
-	floodCommands = 20_000
-	calmCommands  = 300
+	// minGCHeadroom is how many bytes of garbage may always accumulate before a garbage collection,
+	// however small the live heap is.
+	minGCHeadroom = 48 << 20
+	// burstCheckInterval is how often the store checks whether a write burst has ended, to return
+	// memory to the OS. A burst has at least minBurstCommands commands, and ends with an interval
+	// of at most maxQuietCommands.
+	burstCheckInterval = 3 * time.Second
+	minBurstCommands   = 20_000
+	maxQuietCommands   = 300
 )
 
-// hotSessions is how many sessions are kept in memory: as many as are wanted, if they take
-// no more than a quarter of what the runtime may use.
-func hotSessions(wanted int, limit int64) int {
-	return min(wanted, max(1, int(limit/4/memory.SessionBytes)))
+// sessionCacheSize returns the capacity of the session cache: the configured number of sessions,
+// reduced if necessary to fit in a quarter of memoryLimit bytes.
+func sessionCacheSize(configured int, memoryLimit int64) int {
+	return min(configured, max(1, int(memoryLimit/4/memory.BytesPerSession)))
 }
 
-// watchMemory keeps the process as small as what it holds.
+// watchMemory limits the process's memory use until the store closes. It tunes the garbage
+// collector, releases Badger's memory-mapped pages, and returns memory to the OS after write
+// bursts.
 func (s *Store) watchMemory() {
-	look, calm := time.NewTicker(time.Second), time.NewTicker(calmInterval)
-	defer look.Stop()
-	defer calm.Stop()
-	var garbage collector
-	defer garbage.end()
-	var writes flood
+	gcTicker, burstTicker := time.NewTicker(time.Second), time.NewTicker(burstCheckInterval)
+	defer gcTicker.Stop()
+	defer burstTicker.Stop()
+	var tuner gcTuner
+	defer tuner.reset()
+	var bursts burstDetector
 	for {
 		select {
 		case <-s.ctx.Done():
 			return
-		case <-look.C:
-			garbage.pace(s.bytes())
-			if err := s.fsm.Release(); err != nil {
+		case <-gcTicker.C:
+			tuner.adjust(s.cacheBytes())
+			if err := s.fsm.ReleaseMappedPages(); err != nil {
 				s.config.Log.Debug("cannot release the memory of cached tables", "err", err)
 			}
-		case <-calm.C:
-			if writes.over(s.fsm.Work().Commands) {
-				debug.FreeOSMemory() // the runtime would keep what it took for the next one
+		case <-burstTicker.C:
+			if bursts.burstEnded(s.fsm.Stats().Commands) {
+				debug.FreeOSMemory() // the Go runtime would otherwise retain the memory that the burst used
 			}
 		}
 	}
 }
 
-// collector has garbage collected as early as if there were no sessions in memory. The
-// runtime lets as much come together as lives, since looking at what lives is its work;
-// but in sessions there is nothing to look at. How much it lets is one setting of the
-// process.
-type collector struct {
-	usual int // how much there may be without sessions, in percent of what lives; 0 while it is so
+// gcTuner lowers the process-wide GOGC setting so that garbage is collected as early as it would be
+// without the session cache. Go lets garbage grow in proportion to the live heap to amortize the
+// cost of scanning, but cached sessions have no pointers to scan.
+type gcTuner struct {
+	basePercent int // the original GOGC value; 0 until the tuner takes over
 }
 
-func (c *collector) pace(sessions uint64) {
-	now := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/gogc:percent"}}
-	metrics.Read(now)
-	percent := now[1].Value.Uint64()
-	if percent == 0 || percent > math.MaxInt32 || c.usual == 0 && sessions < leastGarbage {
-		return // the operator has said otherwise, or there is next to nothing
+// adjust updates GOGC for a session cache of cacheBytes bytes. It skips changes of less than about
+// 20 percent.
+func (t *gcTuner) adjust(cacheBytes uint64) {
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/gogc:percent"}}
+	metrics.Read(samples)
+	percent := samples[1].Value.Uint64()
+	if percent == 0 || percent > math.MaxInt32 || t.basePercent == 0 && cacheBytes < minGCHeadroom {
+		return // the operator has disabled GOGC pacing, or the cache is too small to matter
 	}
-	if c.usual == 0 {
-		c.usual = int(percent)
+	if t.basePercent == 0 {
+		t.basePercent = int(percent)
 	}
-	want := garbagePercent(c.usual, now[0].Value.Uint64(), sessions)
-	if was := int(percent); 5*want < 4*was || 5*was < 4*want {
+	want := computeGCPercent(t.basePercent, samples[0].Value.Uint64(), cacheBytes)
+	if current := int(percent); 5*want < 4*current || 5*current < 4*want {
 		debug.SetGCPercent(want)
 	}
 }
 
-func (c *collector) end() {
-	if c.usual != 0 {
-		debug.SetGCPercent(c.usual)
+func (t *gcTuner) reset() {
+	if t.basePercent != 0 {
+		debug.SetGCPercent(t.basePercent)
 	}
 }
 
-// garbagePercent is how much garbage there may be in percent of what lives, if it is usual
-// percent without sessions.
-func garbagePercent(usual int, live, sessions uint64) int {
-	live = max(live, sessions, 1)                                // it is what lived at the last collection
-	room := max((live-sessions)*uint64(usual)/100, leastGarbage) //nolint:gosec // positive
-	return min(usual, int(100*room/live))                        //nolint:gosec // small
+// computeGCPercent returns the GOGC value that allows as much garbage as basePercent would if the
+// live heap did not include the session cache. The result is at most basePercent.
+func computeGCPercent(basePercent int, liveBytes, cacheBytes uint64) int {
+	liveBytes = max(liveBytes, cacheBytes, 1)                                      // liveBytes dates from the last collection and may be too low
+	headroom := max((liveBytes-cacheBytes)*uint64(basePercent)/100, minGCHeadroom) //nolint:gosec // basePercent is positive
+	return min(basePercent, int(100*headroom/liveBytes))                           //nolint:gosec // the percentage is small
 }
 
-// flood is a time of many writes.
-type flood struct {
-	before uint64 // commands until the last look
-	came   uint64 // commands of this flood
+// burstDetector detects the end of a burst of writes.
+type burstDetector struct {
+	lastTotal     uint64 // total number of applied commands at the previous check
+	burstCommands uint64 // number of commands in the current burst
 }
 
-// over reports whether one has come to its end, given how many commands there were until now.
-func (f *flood) over(commands uint64) bool {
-	lately := commands - f.before
-	f.before = commands
-	if lately > calmCommands {
-		f.came += lately
+// burstEnded reports whether a write burst has ended since the previous call. totalCommands is the
+// number of commands applied so far.
+func (d *burstDetector) burstEnded(totalCommands uint64) bool {
+	recent := totalCommands - d.lastTotal
+	d.lastTotal = totalCommands
+	if recent > maxQuietCommands {
+		d.burstCommands += recent
 		return false
 	}
-	over := f.came >= floodCommands
-	f.came = 0
-	return over
+	ended := d.burstCommands >= minBurstCommands
+	d.burstCommands = 0
+	return ended
 }

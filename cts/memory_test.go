@@ -9,7 +9,7 @@ import (
 // Memory is given back once after many writes, when they are over, and never because of
 // the few that always come.
 func TestFloodIsOverOnce(t *testing.T) {
-	var writes flood
+	var writes burstDetector
 	commands, over := uint64(0), 0
 	for interval := range 1000 {
 		many := interval >= 6 && interval < 9 || interval == 20
@@ -18,7 +18,7 @@ func TestFloodIsOverOnce(t *testing.T) {
 		} else {
 			commands += 200
 		}
-		if writes.over(commands) {
+		if writes.burstEnded(commands) {
 			over++
 			if interval != 9 && interval != 21 {
 				t.Errorf("over in interval %d", interval)
@@ -44,7 +44,7 @@ func TestGarbagePercent(t *testing.T) {
 		{usual: 200, live: 300 * mib, sessions: 240 * mib, want: 40},
 		{usual: 50, live: 1000 * mib, sessions: 0, want: 50},
 	} {
-		if got := garbagePercent(tt.usual, tt.live, tt.sessions); got != tt.want {
+		if got := computeGCPercent(tt.usual, tt.live, tt.sessions); got != tt.want {
 			t.Errorf("%+v: %d", tt, got)
 		}
 	}
@@ -54,12 +54,12 @@ func TestGarbagePercent(t *testing.T) {
 func TestCollectorEnds(t *testing.T) {
 	before := debug.SetGCPercent(90)
 	defer debug.SetGCPercent(before)
-	var c collector
-	c.pace(1 << 30)
+	var c gcTuner
+	c.adjust(1 << 30)
 	if now := debug.SetGCPercent(50); now >= 90 {
 		t.Errorf("%d %% with a GiB of sessions", now)
 	}
-	c.end()
+	c.reset()
 	if now := debug.SetGCPercent(90); now != 90 {
 		t.Errorf("%d %% afterwards", now)
 	}
@@ -77,7 +77,7 @@ func TestHotSessions(t *testing.T) {
 		{1000, 192 << 20, 1000, 1000},
 		{1000, 0, 1, 1},
 	} {
-		if got := hotSessions(tt.wanted, tt.limit); got < tt.least || got > tt.most {
+		if got := sessionCacheSize(tt.wanted, tt.limit); got < tt.least || got > tt.most {
 			t.Errorf("%d sessions within %d bytes: %d", tt.wanted, tt.limit, got)
 		}
 	}

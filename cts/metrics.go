@@ -7,66 +7,68 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// Metrics are what a store counts, and what it is now.
+// Metrics holds a store's basic counters and gauges.
 type Metrics struct {
-	Commands uint64 // proposed since Open
-	Entries  uint64 // of the log that they were packed into
-	Touches  uint64 // latest accesses written since Open
+	Commands uint64 // writes proposed to raft since the store was opened
+	Entries  uint64 // raft log entries into which those writes were batched
+	Touches  uint64 // session access times written since the store was opened
 
-	Leader    bool
-	Applied   uint64 // log index
-	LastIndex uint64 // log index
-	Denied    int    // sessions denied now
-	DiskLevel int    // 0 plenty, 1 low, 2 full
+	Leader          bool
+	Applied         uint64 // index of the last applied raft log entry
+	LastIndex       uint64 // index of the last entry in the raft log
+	RevokedSessions int    // number of sessions on the revocation list
+	DiskLevel       int    // free disk space: 0 plenty, 1 low, 2 full
 }
 
-// Metrics returns them as they are now.
+// Metrics returns the store's current counters and gauges.
 func (s *Store) Metrics() Metrics {
-	commands, entries := s.actor.Proposed()
+	commands, entries := s.actor.ProposalCounts()
 	return Metrics{
 		Commands: commands, Entries: entries, Touches: s.Sessions.stats().Touches,
-		Leader: s.actor.Term() != 0, Applied: s.fsm.Applied(), LastIndex: s.raft.LastIndex(),
-		Denied: s.Denials.stats().Sessions, DiskLevel: int(s.files.Guard.Level()),
+		Leader: s.actor.LeaderTerm() != 0, Applied: s.fsm.Applied(), LastIndex: s.raft.LastIndex(),
+		RevokedSessions: s.Revocations.stats().Sessions, DiskLevel: int(s.files.SpaceMonitor.Level()),
 	}
 }
 
-// Work is how a store does what it is asked for.
-type Work struct {
-	Tasks []Task // always the same, in the same order
-	// Waiting writes have no place in the log yet, which Waited is how long others waited
-	// for. Both are of the member that leads.
-	Waiting int64
-	Waited  telemetry.Snapshot
-	// Sweeps are the looks for what has ended, FailedSweeps those that failed, and Swept
-	// the sessions that were deleted since they had timed out: at the member that leads.
+// WorkStats holds a store's detailed performance statistics.
+type WorkStats struct {
+	Operations []OperationStats // latency per operation; always the same operations in the same order
+	// QueuedWrites is the number of writes waiting to be proposed to raft, and QueueLatency is how
+	// long earlier writes waited. Only the leader queues writes.
+	QueuedWrites int64
+	QueueLatency telemetry.Snapshot
+	// Sweeps and FailedSweeps record the successful and failed scans for expired records. Swept
+	// counts the expired sessions that were deleted. Only the leader sweeps.
 	Sweeps, FailedSweeps telemetry.Snapshot
 	Swept                uint64
 
-	Term uint64 // of raft
-	// Lease is how much longer reads are answered; Endless for a member that needs none.
-	Lease    time.Duration
-	DiskFree uint64 // bytes
-	// Flushes are those of this member's log: each write waits for one at the member that leads,
-	// and for others until they are a majority.
-	Flushes telemetry.Snapshot
-	Misses  uint64 // sessions that were asked for and not in memory
-	// Tables and Bytes are Badger's, by its level.
-	Tables []int
-	Bytes  []int64
+	Term uint64 // current raft term
+	// LeaseRemaining is the time until this member's read lease expires, or UnlimitedLease if it
+	// needs no lease.
+	LeaseRemaining time.Duration
+	DiskFree       uint64 // free disk space in bytes
+	// Flushes records the fsync latency of this member's raft log. Every write waits for an fsync
+	// on the leader and on enough other members to form a quorum.
+	Flushes     telemetry.Snapshot
+	CacheMisses uint64 // session lookups that missed the in-memory cache
+	// Tables and TableBytes are the number and total size of Badger's tables at each LSM level.
+	Tables     []int
+	TableBytes []int64
 }
 
-// Endless is the lease of a member that alone has a vote.
-const Endless = time.Duration(math.MaxInt64)
+// UnlimitedLease is the remaining read lease reported by a member that is the only voter, which
+// needs no lease.
+const UnlimitedLease = time.Duration(math.MaxInt64)
 
-// Work tells how it was done since Open.
-func (s *Store) Work() Work {
+// WorkStats returns the store's performance statistics since it was opened.
+func (s *Store) WorkStats() WorkStats {
 	stats := s.Sessions.stats()
-	w := Work{
-		Tasks: s.tasks.Tasks(), Sweeps: stats.Sweeps, FailedSweeps: stats.FailedSweeps, Swept: stats.Swept,
-		Term: s.raft.CurrentTerm(), Lease: s.leases.Remaining(), DiskFree: s.files.Guard.FreeBytes(), Misses: stats.Misses,
+	w := WorkStats{
+		Operations: s.opStats.Snapshot(), Sweeps: stats.Sweeps, FailedSweeps: stats.FailedSweeps, Swept: stats.Swept,
+		Term: s.raft.CurrentTerm(), LeaseRemaining: s.leases.Remaining(), DiskFree: s.files.SpaceMonitor.FreeBytes(), CacheMisses: stats.Misses,
 	}
-	w.Flushes = s.files.Log.Flushes.Snapshot()
-	w.Waiting, w.Waited = s.actor.Queue()
-	w.Tables, w.Bytes = s.fsm.Tables()
+	w.Flushes = s.files.Log.FlushLatency.Snapshot()
+	w.QueuedWrites, w.QueueLatency = s.actor.QueueStats()
+	w.Tables, w.TableBytes = s.fsm.TableStats()
 	return w
 }

@@ -7,21 +7,22 @@ import (
 	"sojourn/cts/session"
 )
 
-// observe tells everybody what was applied.
+// observe passes the effects of applied log entries to the in-memory caches and to the OnSession
+// and OnDocument callbacks.
 func (s *Store) observe(effects []record.Effect) {
 	for _, effect := range effects {
 		s.Sessions.observe(effect)
-		s.Denials.observe(effect)
+		s.Revocations.observe(effect)
 		s.Directory.observe(effect)
 		switch e := effect.(type) {
 		case record.SessionStored:
-			s.tellStored(e)
+			s.notifySessionStored(e)
 		case record.SessionGone:
-			s.tellEnded(e)
+			s.notifySessionEnded(e)
 		case record.Denied:
 			if !e.Again {
-				x := session.Session{ID: e.ID, ClientSide: true}
-				s.tellEnded(record.SessionGone{Session: x, Reason: e.Reason, At: e.At, Index: e.Index})
+				sess := session.Session{ID: e.ID, ClientSide: true}
+				s.notifySessionEnded(record.SessionGone{Session: sess, Reason: e.Reason, At: e.At, Index: e.Index})
 			}
 		case record.DocumentChanged:
 			s.config.OnDocument(e.Kind, e.Realm)
@@ -30,23 +31,23 @@ func (s *Store) observe(effects []record.Effect) {
 		case record.Restoring:
 			s.gate.Set(coherence.Restoring, membership.RestoreIncomplete)
 		case record.Restored:
-			if !s.replacing {
-				s.reload()
+			if !s.installingSnapshot {
+				s.reloadRevocations()
 			}
 			s.gate.Set(coherence.Restoring, "")
 			s.config.OnDocument("", "")
-			s.Cluster.NotifyClusterID() // it may be a snapshot of another member
+			s.Cluster.NotifyClusterID() // a snapshot from another member may have changed the cluster ID
 		}
 	}
 }
 
-// tellStored says that a session is there, or has changed.
-func (s *Store) tellStored(e record.SessionStored) {
+// notifySessionStored reports a created or changed session to the OnSession callback.
+func (s *Store) notifySessionStored(e record.SessionStored) {
 	if s.config.OnSession == nil {
 		return
 	}
 	event := session.Event{
-		Kind: session.EventChanged, Session: e.Session, Changed: e.Changed, Index: e.Index, At: s.config.Now(), Local: s.actor.Term() != 0,
+		Kind: session.EventChanged, Session: e.Session, Changed: e.Changed, Index: e.Index, At: s.config.Now(), Local: s.actor.LeaderTerm() != 0,
 	}
 	if e.New {
 		event.Kind, event.At = session.EventCreated, e.Session.Created
@@ -54,30 +55,32 @@ func (s *Store) tellStored(e record.SessionStored) {
 	s.config.OnSession(event)
 }
 
-// tellEnded says that a session has ended.
-func (s *Store) tellEnded(e record.SessionGone) {
+// notifySessionEnded reports an ended session to the OnSession callback.
+func (s *Store) notifySessionEnded(e record.SessionGone) {
 	if s.config.OnSession != nil {
 		s.config.OnSession(session.Event{
-			Kind: session.EventEnded, Session: e.Session, Reason: e.Reason, Index: e.Index, At: e.At, Local: s.actor.Term() != 0,
+			Kind: session.EventEnded, Session: e.Session, Reason: e.Reason, Index: e.Index, At: e.At, Local: s.actor.LeaderTerm() != 0,
 		})
 	}
 }
 
-// installing closes the gate while a snapshot of another member takes the
-// store's place.
-func (s *Store) installing(running bool) {
-	s.replacing = running
+// onSnapshotInstall marks the store as unavailable while a snapshot from another member is being
+// installed. When running is false, it reloads the revocation list and makes the store available
+// again.
+func (s *Store) onSnapshotInstall(running bool) {
+	s.installingSnapshot = running
 	if running {
 		s.gate.Set(coherence.Installing, "this member is catching up")
 		return
 	}
-	s.reload()
+	s.reloadRevocations()
 	s.gate.Set(coherence.Installing, "")
 }
 
-// reload reads the denials when everything in the store is new.
-func (s *Store) reload() {
-	if err := s.Denials.load(); err != nil {
+// reloadRevocations rebuilds the in-memory revocation list after a restore or a snapshot has
+// replaced all data. An error is fatal for the store.
+func (s *Store) reloadRevocations() {
+	if err := s.Revocations.load(); err != nil {
 		s.gate.Fail(err)
 	}
 }

@@ -10,103 +10,104 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// taskKind is what an operation was about.
-type taskKind byte
+// recordKind is the kind of record that an operation accesses, as a metrics label.
+type recordKind byte
 
-// The kinds: tokens have those that follow Denials.
+// The record kinds. Those after kindRevocation are kinds of generic tokens.
 const (
-	aboutSessions taskKind = iota
-	aboutDenials
-	aboutJourneys
-	aboutSuspended
-	aboutTransactions
-	aboutAllowlists
-	aboutOthers
-	taskKinds
+	kindSession recordKind = iota
+	kindRevocation
+	kindJourney
+	kindSuspended
+	kindTransaction
+	kindAllowlist
+	kindOther
+	numRecordKinds
 )
 
-// Of is the kind of a token.
-func aboutToken(k token.Kind) taskKind {
+// kindOfToken returns the metrics label for a kind of generic token.
+func kindOfToken(k token.Kind) recordKind {
 	switch k {
 	case token.Journey:
-		return aboutJourneys
+		return kindJourney
 	case token.Suspended:
-		return aboutSuspended
+		return kindSuspended
 	case token.Transaction:
-		return aboutTransactions
+		return kindTransaction
 	case token.Allowlist:
-		return aboutAllowlists
+		return kindAllowlist
 	default:
-		return aboutOthers
+		return kindOther
 	}
 }
 
-// taskOperation is what was to be done.
-type taskOperation byte
+// operationType is the type of a store operation, as a metrics label.
+type operationType byte
 
-// The operations.
+// The operation types.
 const (
-	taskCreate taskOperation = iota
-	taskRead
-	taskUpdate
-	taskDelete
-	taskQuery
-	taskOperations
+	opCreate operationType = iota
+	opRead
+	opUpdate
+	opDelete
+	opQuery
+	numOperationTypes
 )
 
-// taskLog counts what a member's store was asked for: how often, how long it took, and how
-// often there was no answer. Its zero value is ready.
-type taskLog struct {
-	counts [taskKinds][taskOperations]struct{ done, refused telemetry.Histogram }
+// operationRecorder records latency histograms of store operations by record kind and operation
+// type, separately for operations that failed as unavailable. The zero value is ready to use.
+type operationRecorder struct {
+	counts [numRecordKinds][numOperationTypes]struct{ done, refused telemetry.Histogram }
 }
 
-// Done notes the end of an operation that began at an instant. An answer of any kind is
-// one, such as that there is no such session. What counts as refused is that the store had
-// none, unless the caller has not waited for it. err is looked at when Done is called, so
-// that it can be deferred.
-func (l *taskLog) Done(ctx context.Context, k taskKind, o taskOperation, begun time.Time, err *error) {
-	took, counts := time.Since(begun), &l.counts[k][o]
-	if *err != nil && unanswered(*err) && !errors.Is(ctx.Err(), context.Canceled) {
-		counts.refused.Observe(took)
+// Observe records the latency of an operation that began at start. An unavailable error is counted
+// separately, unless the caller canceled ctx. Any other result, including "not found", counts as
+// completed. err is a pointer so that Observe can be deferred.
+func (r *operationRecorder) Observe(ctx context.Context, kind recordKind, op operationType, start time.Time, err *error) {
+	elapsed, counts := time.Since(start), &r.counts[kind][op]
+	if *err != nil && isUnavailable(*err) && !errors.Is(ctx.Err(), context.Canceled) {
+		counts.refused.Observe(elapsed)
 		return
 	}
-	counts.done.Observe(took)
+	counts.done.Observe(elapsed)
 }
 
-func unanswered(err error) bool {
+func isUnavailable(err error) bool {
 	_, ok := errors.AsType[*unavailable.Error](err)
 	return ok
 }
 
-// Task is one operation on one kind of token, by AM's names where it has them.
-type Task struct {
-	Token, Operation string
-	Done, Refused    telemetry.Snapshot
+// OperationStats holds the latency histograms of one operation on one kind of token. Token and
+// Operation use PingAM's metric labels where those exist.
+type OperationStats struct {
+	Token, Operation       string
+	Completed, Unavailable telemetry.Snapshot
 }
 
-// Tasks are all that can occur, always in the same order.
-func (l *taskLog) Tasks() []Task {
-	var all []Task
-	for k, kind := range [taskKinds]string{"session", "session-blacklist", "authentication-session", "suspended-auth-session", "transaction", "authentication-whitelist", "other"} {
-		for o, operation := range [taskOperations]string{"create", "read", "update", "delete", "query"} {
-			if occurs(taskKind(k), taskOperation(o)) { //nolint:gosec // small numbers
-				counts := &l.counts[k][o]
-				all = append(all, Task{kind, operation, counts.done.Snapshot(), counts.refused.Snapshot()})
+// Snapshot returns the current statistics of every reported operation, always in the same order.
+func (r *operationRecorder) Snapshot() []OperationStats {
+	var stats []OperationStats
+	for k, kind := range [numRecordKinds]string{"session", "session-blacklist", "authentication-session", "suspended-auth-session", "transaction", "authentication-whitelist", "other"} {
+		for op, operation := range [numOperationTypes]string{"create", "read", "update", "delete", "query"} {
+			if isReported(recordKind(k), operationType(op)) { //nolint:gosec // both indexes are small
+				counts := &r.counts[k][op]
+				stats = append(stats, OperationStats{kind, operation, counts.done.Snapshot(), counts.refused.Snapshot()})
 			}
 		}
 	}
-	return all
+	return stats
 }
 
-// occurs reports whether the store has an operation: a denial stands until its end, and other
-// tokens end by an update.
-func occurs(k taskKind, o taskOperation) bool {
-	switch k {
-	case aboutSessions:
+// isReported reports whether metrics are published for this combination of record kind and
+// operation. Revocations are only created and read, and generic tokens are ended by an update
+// instead of a deletion.
+func isReported(kind recordKind, op operationType) bool {
+	switch kind {
+	case kindSession:
 		return true
-	case aboutDenials:
-		return o == taskCreate || o == taskRead
+	case kindRevocation:
+		return op == opCreate || op == opRead
 	default:
-		return o == taskCreate || o == taskRead || o == taskUpdate
+		return op == opCreate || op == opRead || op == opUpdate
 	}
 }

@@ -37,7 +37,7 @@ func TestHoleIsFoundBesideService(t *testing.T) {
 				}
 			}
 			c := testConfig(t, filepath.Join(t.TempDir(), "cts"))
-			c.beside = 1
+			c.backgroundCheckKeys = 1
 			if err := os.CopyFS(c.Dir, os.DirFS(from.Dir)); err != nil {
 				t.Fatal(err)
 			}
@@ -110,12 +110,12 @@ func loseKey(t *testing.T, dir string, key []byte, index uint64) {
 func TestBackupWaitsForProof(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	filled(t, c, 300)
-	c.beside = 1
+	c.backgroundCheckKeys = 1
 	s := openStore(t, c)
 	if err := s.Backup(t.Context(), new(strings.Builder)); err != nil {
 		t.Fatal(err)
 	}
-	if !s.fsm.Proven() {
+	if !s.fsm.IntegrityVerified() {
 		t.Error("a backup of a store that was not read through")
 	}
 	if _, err := s.Create(t.Context(), session.Creation{Session: aSession(1000, time.Now())}); err != nil {

@@ -14,152 +14,155 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Denials end sessions that their holders keep: single ones, and all that a user had before
-// an instant. All are in memory, and asked with each request.
-type Denials struct {
-	ground
-	all atomic.Pointer[memory.Denials]
+// Revocations is the revocation list for client-side sessions. It revokes individual sessions, or
+// all sessions that a user created before a cutoff time. The whole list is held in memory, because
+// every request checks it.
+type Revocations struct {
+	storeDeps
+	list atomic.Pointer[memory.Revocations]
 }
 
-// newDenials returns the denials of a store, of which none is known before load.
-func newDenials(g ground) *Denials {
-	d := &Denials{ground: g}
-	d.all.Store(memory.NewDenials())
-	return d
+// newRevocations returns a store's revocation list, which is empty until load is called.
+func newRevocations(deps storeDeps) *Revocations {
+	rev := &Revocations{storeDeps: deps}
+	rev.list.Store(memory.NewRevocations())
+	return rev
 }
 
 const (
-	// slack is how far a member's clock may be behind this one's.
-	slack = time.Minute
-	// maxDenials bounds the denied sessions, and so the memory for them: 11 to 22
-	// bytes each.
-	maxDenials = 4 << 20
-	// maxDeniedUsers bounds the users, about 50 bytes each. Every new password of a user
-	// is a denial, for as long as a persistent cookie may live; and every logout is one that
-	// takes back what applications were given, for as long as a refresh token may.
-	maxDeniedUsers = 16 << 20
+	// maxClockSkew is how far another member's clock may lag behind this member's clock.
+	maxClockSkew = time.Minute
+	// maxRevokedSessions limits the number of individually revoked sessions, each of which uses 11
+	// to 22 bytes of memory.
+	maxRevokedSessions = 4 << 20
+	// maxRevokedUsers limits the number of revocation cutoffs, at about 50 bytes each. Every
+	// password change adds one for the lifetime of a persistent cookie. Every logout that revokes
+	// OAuth grants adds one for the lifetime of a refresh token.
+	maxRevokedUsers = 16 << 20
 )
 
-// ErrEndless says that a denial would have to be remembered for ever.
-var ErrEndless = errors.New("a denylist entry must have an expiry time")
+// ErrNoExpiry means that a revocation has no expiry time, so it would have to be stored forever.
+var ErrNoExpiry = errors.New("a denylist entry must have an expiry time")
 
-// Deny says of sessions that their holders keep, at most record.MaxDeny at once,
-// that they are not valid any more. When it returns without an error, no member
-// calls any of them valid. What would have ended by itself already is left out.
-func (s *Denials) Deny(ctx context.Context, reason session.Reason, all ...session.Denial) (err error) {
-	defer s.tasks.Done(ctx, aboutDenials, taskCreate, time.Now(), &err)
+// Revoke adds up to record.MaxRevocations client-side sessions to the revocation list, skipping
+// those that have already expired. After a successful call, no member accepts any of the sessions.
+func (s *Revocations) Revoke(ctx context.Context, reason session.Reason, revocations ...session.Denial) (err error) {
+	defer s.opStats.Observe(ctx, kindRevocation, opCreate, time.Now(), &err)
 	now := s.config.Now()
-	var left []session.Denial
-	for _, d := range all {
-		if d.Until.IsZero() {
-			return ErrEndless
+	var unexpired []session.Denial
+	for _, rev := range revocations {
+		if rev.Until.IsZero() {
+			return ErrNoExpiry
 		}
-		if now.Before(d.Until.Add(slack)) {
-			left = append(left, d)
+		if now.Before(rev.Until.Add(maxClockSkew)) {
+			unexpired = append(unexpired, rev)
 		}
 	}
-	if len(left) == 0 {
+	if len(unexpired) == 0 {
 		return nil
 	}
-	_, err = s.actor.Write(ctx, record.Deny{Reason: reason, Denials: left})
+	_, err = s.actor.Write(ctx, record.Deny{Reason: reason, Denials: unexpired})
 	return err
 }
 
-// DenyUser says that no session is valid any more that a user keeps, and that was
-// created before an instant. None of them may live longer than until. When it
-// returns without an error, no member calls any of them valid. Names compare as
-// identity.Key does.
-func (s *Denials) DenyUser(ctx context.Context, r realm.Name, username string, before, until time.Time) (err error) {
-	defer s.tasks.Done(ctx, aboutDenials, taskCreate, time.Now(), &err)
+// RevokeBefore revokes all of a user's client-side sessions that were created before cutoff. The
+// revocation expires at until, so no affected session may outlive that time. After a successful
+// call, no member accepts any of the sessions. Usernames are compared by identity.Key.
+func (s *Revocations) RevokeBefore(ctx context.Context, r realm.Name, username string, cutoff, until time.Time) (err error) {
+	defer s.opStats.Observe(ctx, kindRevocation, opCreate, time.Now(), &err)
 	if until.IsZero() {
-		return ErrEndless
+		return ErrNoExpiry
 	}
-	_, err = s.actor.Write(ctx, record.DenyUser{Realm: r, Username: username, Before: before, Until: until})
+	_, err = s.actor.Write(ctx, record.DenyUser{Realm: r, Username: username, Before: cutoff, Until: until})
 	return err
 }
 
-// Denied reports whether a session that its holder keeps was denied; its ID,
-// Principal and Created are looked at. It is answered from memory. The error is a
-// *unavailable.Error.
-func (s *Denials) Denied(ctx context.Context, x session.Session) (_ bool, err error) {
-	defer s.tasks.Done(ctx, aboutDenials, taskRead, time.Now(), &err)
+// IsRevoked reports whether a client-side session is on the in-memory revocation list. It uses only
+// the session's ID, Principal and Created fields. Any error is a *unavailable.Error.
+func (s *Revocations) IsRevoked(ctx context.Context, sess session.Session) (_ bool, err error) {
+	defer s.opStats.Observe(ctx, kindRevocation, opRead, time.Now(), &err)
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return false, err
 	}
-	// In this order: a tombstone goes when the denial is here.
-	if s.leases.HasTombstone(x.ID) {
+	// Check the tombstones before the revocation list: a tombstone is removed once the list has the
+	// revocation, so the opposite order could miss both.
+	if s.leases.HasTombstone(sess.ID) {
 		return true, nil
 	}
-	all := s.all.Load()
-	if all.Has(x.ID) || all.HasOf(x) {
+	list := s.list.Load()
+	if list.Has(sess.ID) || list.RevokedByCutoff(sess) {
 		return true, nil
 	}
-	return false, s.unreplaced(all)
+	return false, s.checkListCurrent(list)
 }
 
-// DeniedBefore is the instant that DenyUser was given last for a user: no session
-// that was created before it and is kept by its holder is valid. It is zero when
-// there is none. Errors are as of Denied.
-func (s *Denials) DeniedBefore(ctx context.Context, r realm.Name, username string) (time.Time, error) {
+// RevokedBefore returns the cutoff that RevokeBefore last set for a user, or the zero time if there
+// is none. Client-side sessions created before the cutoff are invalid. Any error is a
+// *unavailable.Error.
+func (s *Revocations) RevokedBefore(ctx context.Context, r realm.Name, username string) (time.Time, error) {
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return time.Time{}, err
 	}
-	all := s.all.Load()
-	return all.Before(r, username), s.unreplaced(all)
+	list := s.list.Load()
+	return list.Cutoff(r, username), s.checkListCurrent(list)
 }
 
-// unreplaced is nil if all is what a reader was to look at to its end. A snapshot
-// of another member takes away the tombstones of what it contains, and only then
-// brings its denials.
-func (s *Denials) unreplaced(all *memory.Denials) error {
+// checkListCurrent returns an error if a lookup in list may have missed a revocation because a
+// snapshot was being installed. Installing a snapshot removes the tombstones that it covers before
+// it replaces the revocation list.
+func (s *Revocations) checkListCurrent(list *memory.Revocations) error {
 	if err := s.gate.Err(); err != nil {
 		return err
 	}
-	if s.all.Load() != all {
+	if s.list.Load() != list {
 		return record.Unavailable("this member was catching up")
 	}
 	return nil
 }
 
-func (s *Denials) deny(ctx context.Context, o record.Deny) error {
-	if n := s.all.Load().Len(); n+len(o.Denials) > maxDenials {
+// executeRevoke runs Revoke on the leader. It commits the revocations and waits until every member
+// rejects the sessions. It fails if the revocation list is full.
+func (s *Revocations) executeRevoke(ctx context.Context, op record.Deny) error {
+	if n := s.list.Load().SessionCount(); n+len(op.Denials) > maxRevokedSessions {
 		return record.Unavailable("the session denylist is full (%d entries): shorten the lifetime of client-side sessions", n)
 	}
-	o.At = s.config.Now()
-	denied, err := s.actor.Do(ctx, decision{term: s.actor.Term()}, o)
+	op.At = s.config.Now()
+	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
 	if err != nil {
 		return err
 	}
-	ids := make([]session.ID, len(o.Denials))
-	for i, d := range o.Denials {
-		ids[i] = d.ID
+	ids := make([]session.ID, len(op.Denials))
+	for i, rev := range op.Denials {
+		ids[i] = rev.ID
 	}
-	return s.leases.AwaitSessionsInvalidated(ctx, denied.At, ids...)
+	return s.leases.AwaitSessionsInvalidated(ctx, done.At, ids...)
 }
 
-func (s *Denials) denyUser(ctx context.Context, o record.DenyUser) error {
-	err := errors.Join(record.CheckName("a user name", o.Username), record.CheckName("a realm name", string(o.Realm)))
+// executeRevokeBefore runs RevokeBefore on the leader. It commits the user's revocation cutoff and
+// waits until every member has applied it. It fails if the revocation list is full.
+func (s *Revocations) executeRevokeBefore(ctx context.Context, op record.DenyUser) error {
+	err := errors.Join(record.CheckName("a user name", op.Username), record.CheckName("a realm name", string(op.Realm)))
 	if err != nil {
 		return err
 	}
-	if n := s.all.Load().Users(); n >= maxDeniedUsers {
+	if n := s.list.Load().UserCount(); n >= maxRevokedUsers {
 		return record.Unavailable("the denylist of users, logouts and OAuth clients is full (%d entries): shorten the refresh token lifetime", n)
 	}
-	denied, err := s.actor.Do(ctx, decision{term: s.actor.Term()}, o)
+	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
 	if err != nil {
 		return err
 	}
-	return s.leases.AwaitAppliedEverywhere(ctx, denied.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, done.At)
 }
 
-// load reads what is denied into memory, in the place of what was there.
-// Nothing is applied meanwhile.
-func (s *Denials) load() error {
-	all := memory.NewDenials()
+// load rebuilds the in-memory revocation list from Badger. No log entries may be applied while it
+// runs.
+func (s *Revocations) load() error {
+	list := memory.NewRevocations()
 	err := s.fsm.View(func(v state.View) error {
 		err := v.Keys(record.DenialsPrefix(), nil, func(key []byte) (bool, error) {
 			if id, ok := record.SessionIDs(key); ok {
-				all.Add(id)
+				list.Add(id)
 			}
 			return true, nil
 		})
@@ -167,9 +170,9 @@ func (s *Denials) load() error {
 			return err
 		}
 		return v.Scan(record.UserDenialsPrefix(), nil, func(key, value []byte) (bool, error) {
-			before, err := record.DecodeUserDenial(value)
+			cutoff, err := record.DecodeUserDenial(value)
 			if user, ok := record.SessionIDs(key); ok && err == nil {
-				all.AddUser(record.UserDigest(user), before)
+				list.AddUser(record.UserDigest(user), cutoff)
 			}
 			return true, err
 		})
@@ -177,34 +180,34 @@ func (s *Denials) load() error {
 	if err != nil {
 		return fmt.Errorf("load the session denylist: %w", err)
 	}
-	s.all.Store(all)
+	s.list.Store(list)
 	return nil
 }
 
-// observe keeps what is in memory up to date with what was applied.
-func (s *Denials) observe(effect record.Effect) {
+// observe updates the in-memory revocation list with one effect of an applied log entry.
+func (s *Revocations) observe(effect record.Effect) {
 	switch e := effect.(type) {
 	case record.Denied:
 		if !e.Again {
-			s.all.Load().Add(e.ID)
+			s.list.Load().Add(e.ID)
 		}
 	case record.DenialOver:
-		s.all.Load().Remove(e.ID)
+		s.list.Load().Remove(e.ID)
 	case record.UserDenied:
-		s.all.Load().AddUser(e.User, e.Before)
+		s.list.Load().AddUser(e.User, e.Before)
 	case record.UserDenialOver:
-		s.all.Load().RemoveUser(e.User)
+		s.list.Load().RemoveUser(e.User)
 	}
 }
 
-// denialStats say what is denied now.
-type denialStats struct {
+// revocationStats describes the current size of the revocation list.
+type revocationStats struct {
 	Sessions, Users int
-	Bytes           int // of memory for them
+	Bytes           int // memory used by the revoked sessions
 }
 
-// stats returns that.
-func (s *Denials) stats() denialStats {
-	all := s.all.Load()
-	return denialStats{Sessions: all.Len(), Users: all.Users(), Bytes: all.Bytes()}
+// stats returns the current size of the revocation list.
+func (s *Revocations) stats() revocationStats {
+	list := s.list.Load()
+	return revocationStats{Sessions: list.SessionCount(), Users: list.UserCount(), Bytes: list.Bytes()}
 }

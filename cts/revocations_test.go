@@ -22,13 +22,13 @@ func denySome(t testing.TB, s *Store, n uint64, until time.Time) {
 	for i := range n {
 		some = append(some, session.Denial{ID: newDenial(i, false).session.ID, Until: until.Add(time.Duration(i%7) * time.Minute)})
 		if len(some) == record.MaxDeny || i == n-1 {
-			if err := s.Deny(t.Context(), session.Logout, some...); err != nil {
+			if err := s.Revoke(t.Context(), session.Logout, some...); err != nil {
 				t.Fatal(err)
 			}
 			some = some[:0]
 		}
 		if i%100 == 0 {
-			if err := s.DenyUser(t.Context(), "/alpha", fmt.Sprint("denied", i), s.config.Now(), until); err != nil {
+			if err := s.RevokeBefore(t.Context(), "/alpha", fmt.Sprint("denied", i), s.config.Now(), until); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -49,20 +49,20 @@ func TestDenialsShrinkToNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	all := s.Denials.stats()
+	all := s.Revocations.stats()
 	if got := keys(t, s); got['n'] != n || got['b'] != 16 || got['k'] != 50 || all.Sessions != n || all.Users != 16 || all.Bytes == 0 {
 		t.Fatalf("%v, in memory %+v", got, all)
 	}
 	clock.advance(59 * time.Minute)
-	if yes, err := s.Denied(t.Context(), newDenial(3, false).session); err != nil || !yes {
+	if yes, err := s.IsRevoked(t.Context(), newDenial(3, false).session); err != nil || !yes {
 		t.Errorf("before the end: denied %v, %v", yes, err)
 	}
 	clock.advance(time.Hour)
 	until(t, "everything swept", func() bool { return len(keys(t, s)) == 0 })
-	if all = s.Denials.stats(); all.Sessions != 0 || all.Users != 0 || all.Bytes != 0 {
+	if all = s.Revocations.stats(); all.Sessions != 0 || all.Users != 0 || all.Bytes != 0 {
 		t.Errorf("left in memory: %+v", all)
 	}
-	if yes, err := s.Denied(t.Context(), newDenial(3, false).session); err != nil || yes {
+	if yes, err := s.IsRevoked(t.Context(), newDenial(3, false).session); err != nil || yes {
 		t.Errorf("after all: denied %v, %v", yes, err)
 	}
 }
@@ -86,12 +86,12 @@ func TestDenialsSurvive(t *testing.T) {
 	}
 	same := func(what string, s *Store) {
 		t.Helper()
-		if all := s.Denials.stats(); all.Sessions != 200 || all.Users != 2 {
+		if all := s.Revocations.stats(); all.Sessions != 200 || all.Users != 2 {
 			t.Errorf("%s: %d sessions and %d users are denied", what, all.Sessions, all.Users)
 		}
 		one := newDenial(100, false).session
 		one.ID, one.Created = session.ID{1}, time.Now().Add(-time.Hour)
-		if yes, err := s.Denied(t.Context(), one); err != nil || !yes {
+		if yes, err := s.IsRevoked(t.Context(), one); err != nil || !yes {
 			t.Errorf("%s: with all of its user: denied %v, %v", what, yes, err)
 		}
 		if now, err := s.Token(t.Context(), p.Kind, p.ID, 0); err != nil || now.Seq != 1 || !bytes.Equal(now.Body, p.Body) {
@@ -100,7 +100,7 @@ func TestDenialsSurvive(t *testing.T) {
 	}
 	same("started again", openStore(t, c))
 	other := openStore(t, testConfig(t, t.TempDir()))
-	if err := other.Deny(t.Context(), session.Logout, session.Denial{ID: session.ID{9}, Until: end}); err != nil {
+	if err := other.Revoke(t.Context(), session.Logout, session.Denial{ID: session.ID{9}, Until: end}); err != nil {
 		t.Fatal(err)
 	}
 	if err := other.Restore(t.Context(), &backup); err != nil {
@@ -112,19 +112,19 @@ func TestDenialsSurvive(t *testing.T) {
 func TestDenyRefuses(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	before := s.Applied()
-	if err := s.Deny(t.Context(), session.Logout, session.Denial{ID: session.ID{1}}); !errors.Is(err, ErrEndless) {
+	if err := s.Revoke(t.Context(), session.Logout, session.Denial{ID: session.ID{1}}); !errors.Is(err, ErrNoExpiry) {
 		t.Errorf("without an end: %v", err)
 	}
-	if err := s.DenyUser(t.Context(), "/", "u", time.Now(), time.Time{}); !errors.Is(err, ErrEndless) {
+	if err := s.RevokeBefore(t.Context(), "/", "u", time.Now(), time.Time{}); !errors.Is(err, ErrNoExpiry) {
 		t.Errorf("a user's without an end: %v", err)
 	}
-	if err := s.Deny(t.Context(), session.Logout, session.Denial{ID: session.ID{1}, Until: time.Now().Add(-time.Hour)}); err != nil {
+	if err := s.Revoke(t.Context(), session.Logout, session.Denial{ID: session.ID{1}, Until: time.Now().Add(-time.Hour)}); err != nil {
 		t.Errorf("what has ended: %v", err)
 	}
 	if s.Applied() != before {
 		t.Error("something was written")
 	}
-	if err := s.DenyUser(t.Context(), "/", string(make([]byte, record.LongestName+1)), time.Now(), time.Now().Add(time.Hour)); !errors.Is(err, ErrLimit) {
+	if err := s.RevokeBefore(t.Context(), "/", string(make([]byte, record.LongestName+1)), time.Now(), time.Now().Add(time.Hour)); !errors.Is(err, ErrLimit) {
 		t.Errorf("a user's with a long name: %v", err)
 	}
 	if _, _, err := s.PutToken(t.Context(), token.Put{Kind: token.Journey, Expires: time.Now().Add(time.Hour), Body: make([]byte, token.MaxBody+1)}); !errors.Is(err, ErrLimit) {
@@ -147,16 +147,16 @@ func TestDeniedDuringASnapshot(t *testing.T) {
 	s := openStore(t, c)
 	x := newDenial(1, false).session
 	s.leases.EndUnlimitedLease() // so that the clock is looked at
-	if err := s.Current(t.Context()); err != nil {
+	if err := s.AwaitReadLease(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	install := func() { s.installing(true) }
+	install := func() { s.onSnapshotInstall(true) }
 	began.Store(&install)
-	if yes, err := s.Denied(t.Context(), x); yes || unavailableReason(err) == "" || began.Load() != nil {
+	if yes, err := s.IsRevoked(t.Context(), x); yes || unavailableReason(err) == "" || began.Load() != nil {
 		t.Errorf("a snapshot comes: denied %t, %v, the clock was not looked at: %t", yes, err, began.Load() != nil)
 	}
-	s.installing(false)
-	if yes, err := s.Denied(t.Context(), x); yes || err != nil {
+	s.onSnapshotInstall(false)
+	if yes, err := s.IsRevoked(t.Context(), x); yes || err != nil {
 		t.Errorf("afterwards: denied %t, %v", yes, err)
 	}
 }
@@ -168,9 +168,9 @@ func BenchmarkOpenWithDenials(b *testing.B) {
 			c := testConfig(b, b.TempDir())
 			s := openStore(b, c)
 			denySome(b, s, n, time.Now().Add(time.Hour))
-			b.ReportMetric(float64(s.Denials.stats().Bytes)/float64(max(n, 1)), "B/denial")
+			b.ReportMetric(float64(s.Revocations.stats().Bytes)/float64(max(n, 1)), "B/denial")
 			for b.Loop() {
-				if err := s.Denials.load(); err != nil {
+				if err := s.Revocations.load(); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -186,7 +186,7 @@ func BenchmarkDenied(b *testing.B) {
 	x := newDenial(1_000_000, false).session
 	b.ReportAllocs()
 	for b.Loop() {
-		if yes, err := s.Denied(b.Context(), x); err != nil || yes {
+		if yes, err := s.IsRevoked(b.Context(), x); err != nil || yes {
 			b.Fatal(yes, err)
 		}
 	}
@@ -195,13 +195,13 @@ func BenchmarkDenied(b *testing.B) {
 // Whoever looked at denials that a snapshot of another member has replaced meanwhile is
 // not told that nothing is denied.
 func TestReplacedWhileRead(t *testing.T) {
-	d := newDenials(ground{gate: coherence.NewGate()})
-	all := d.all.Load()
-	if err := d.unreplaced(all); err != nil {
+	d := newRevocations(storeDeps{gate: coherence.NewGate()})
+	all := d.list.Load()
+	if err := d.checkListCurrent(all); err != nil {
 		t.Errorf("nothing has happened: %v", err)
 	}
-	d.all.Store(memory.NewDenials())
-	if err := d.unreplaced(all); err == nil {
+	d.list.Store(memory.NewRevocations())
+	if err := d.checkListCurrent(all); err == nil {
 		t.Error("a snapshot came, and went unnoticed")
 	}
 }

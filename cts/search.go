@@ -16,161 +16,176 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// The store indexes few attributes, and no release can add one: all members must make the same keys
-// of a command. For any other a member makes an index of its own, in memory, when somebody first
-// searches by it. That knows who may have a value; who has is read from the store.
+// The store persists indexes for only a few attributes. No release can add one, because all members
+// must derive the same keys from a command. For any other attribute, each member builds an
+// in-memory index on the first search. That index only yields candidates, which are then verified
+// against the store.
 
 const (
 	maxIndexes = 256
-	// maxBehind bounds the changes that an index has yet to look at, and the entries that it gains
-	// beyond twice those that it began with. Then it is made anew.
-	maxBehind = 1 << 16
+	// maxIndexBacklog limits an in-memory index's unprocessed changes, and its growth beyond twice
+	// its initial size. An index that exceeds either limit is dropped and rebuilt on the next
+	// search.
+	maxIndexBacklog = 1 << 16
 )
 
-// indexes are those that a member has in memory.
-type indexes struct {
-	mu  sync.Mutex
-	all map[indexed]*index
+// searchIndexes holds this member's in-memory indexes of user attributes.
+type searchIndexes struct {
+	mu    sync.Mutex
+	byKey map[indexKey]*searchIndex
 }
 
-type indexed struct {
-	realm     string // as keys have it
-	attribute string // in small letters
+// indexKey identifies an in-memory index by realm and attribute.
+type indexKey struct {
+	realmPrefix string // prefix of the database keys of the realm's users
+	attribute   string // attribute name in lowercase
 }
 
-type index struct {
-	indexed
+// searchIndex maps the values of one attribute to the users of a realm who may have them. It may
+// contain outdated entries, so searches verify each candidate.
+type searchIndex struct {
+	indexKey
 
-	changed map[string]struct{} // keys of identities, guarded by indexes.mu
+	changed map[string]struct{} // database keys of users changed since the last search; guarded by searchIndexes.mu
 
-	turn          chan struct{}       // is had by who reads or writes what follows
-	holders       map[uint64][]string // by the hash of a value: their keys without the realm
-	next          []byte              // where reading the realm goes on
-	whole         bool                // it was read to its end
-	entries, most int
+	lock                chan struct{}       // cancelable mutex that guards the fields below
+	candidates          map[uint64][]string // maps a value's hash to user keys, without the realm prefix
+	resumeKey           []byte              // key at which an interrupted scan of the realm resumes
+	complete            bool                // true once all users of the realm have been scanned
+	entries, maxEntries int
 }
 
-// changed notes that what is stored under the key of an identity is new.
-func (x *indexes) changed(key []byte) {
+// markChanged records, in every in-memory index of the user's realm, that the user stored under key
+// has changed. It drops any index whose backlog of changes is too large.
+func (x *searchIndexes) markChanged(key []byte) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for of, one := range x.all {
-		if len(key) < len(of.realm) || string(key[:len(of.realm)]) != of.realm {
+	for id, idx := range x.byKey {
+		if len(key) < len(id.realmPrefix) || string(key[:len(id.realmPrefix)]) != id.realmPrefix {
 			continue
 		}
-		if one.changed[string(key)] = struct{}{}; len(one.changed) > maxBehind {
-			delete(x.all, of)
+		if idx.changed[string(key)] = struct{}{}; len(idx.changed) > maxIndexBacklog {
+			delete(x.byKey, id)
 		}
 	}
 }
 
-func (x *indexes) clear() {
+func (x *searchIndexes) clear() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.all = nil
+	x.byKey = nil
 }
 
-func (x *indexes) of(what indexed) *index {
+// getOrCreate returns the in-memory index for key, creating an empty one if necessary. If there are
+// already maxIndexes indexes, it drops all of them first.
+func (x *searchIndexes) getOrCreate(key indexKey) *searchIndex {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if one, ok := x.all[what]; ok {
-		return one
+	if idx, ok := x.byKey[key]; ok {
+		return idx
 	}
-	if x.all == nil || len(x.all) == maxIndexes {
-		x.all = map[indexed]*index{}
+	if x.byKey == nil || len(x.byKey) == maxIndexes {
+		x.byKey = map[indexKey]*searchIndex{}
 	}
-	one := &index{indexed: what, changed: map[string]struct{}{}, turn: make(chan struct{}, 1), holders: map[uint64][]string{}}
-	x.all[what] = one
-	return one
+	idx := &searchIndex{indexKey: key, changed: map[string]struct{}{}, lock: make(chan struct{}, 1), candidates: map[uint64][]string{}}
+	x.byKey[key] = idx
+	return idx
 }
 
-// news takes the keys of what has changed. It is false for an index that is told of nothing any more.
-func (x *indexes) news(one *index) (map[string]struct{}, bool) {
+// takeChanges returns and clears the keys of the users that have changed since idx was last
+// searched. The boolean is false if idx has been dropped and no longer receives changes.
+func (x *searchIndexes) takeChanges(idx *searchIndex) (map[string]struct{}, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if one.whole && one.entries > one.most && x.all[one.indexed] == one {
-		delete(x.all, one.indexed)
+	if idx.complete && idx.entries > idx.maxEntries && x.byKey[idx.indexKey] == idx {
+		delete(x.byKey, idx.indexKey)
 	}
-	changed := one.changed
-	one.changed = map[string]struct{}{}
-	return changed, x.all[one.indexed] == one
+	changed := idx.changed
+	idx.changed = map[string]struct{}{}
+	return changed, x.byKey[idx.indexKey] == idx
 }
 
-func (x *indexes) drop(one *index) {
+// drop discards the in-memory index idx, so that the next search rebuilds it.
+func (x *searchIndexes) drop(idx *searchIndex) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.all[one.indexed] == one {
-		delete(x.all, one.indexed)
+	if x.byKey[idx.indexKey] == idx {
+		delete(x.byKey, idx.indexKey)
 	}
 }
 
-// SearchIdentity returns the one identity that has a value of an attribute:
-// identity.ErrNotFound for none, identity.ErrAmbiguous for several. Values
-// compare without case. An identity's name counts as its uid, userName and
-// _id. The first search by another attribute than these and mail reads the realm through; if ctx ends
-// before, that is identity.ErrUnavailable, and the next one goes on from there.
-func (s *Directory) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (found identity.Identity, err error) {
+// SearchIdentity returns the only user in realm r whose attribute has the given value, ignoring
+// case. It returns identity.ErrNotFound if no user matches, and identity.ErrAmbiguous if several
+// do. The attributes uid, userName and _id also match the username.
+//
+// The first search by any attribute other than those three and mail scans the whole realm. If ctx
+// is done before the scan finishes, the error is identity.ErrUnavailable, and the next search
+// resumes the scan.
+func (s *Directory) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (match identity.Identity, err error) {
 	if len(value) > record.LongestName || len(attribute) > record.MaxName {
-		return found, identity.ErrNotFound
+		return match, identity.ErrNotFound
 	}
 	if record.Indexed(attribute) {
 		err = s.leases.ConsistentView(ctx, func(v state.View) error {
-			found, err = searchStored(v, r, attribute, value)
+			match, err = searchPersistentIndex(v, r, attribute, value)
 			return err
 		})
-		return found, err
+		return match, err
 	}
 	if err := s.leases.AwaitLease(ctx); err != nil {
-		return found, err
+		return match, err
 	}
 	for current := false; !current; {
-		one := s.indexes.of(indexed{string(record.IdentitiesPrefix(r)), strings.ToLower(attribute)})
+		idx := s.indexes.getOrCreate(indexKey{string(record.IdentitiesPrefix(r)), strings.ToLower(attribute)})
 		select {
-		case one.turn <- struct{}{}:
+		case idx.lock <- struct{}{}:
 		case <-ctx.Done():
-			return found, identity.ErrUnavailable
+			return match, identity.ErrUnavailable
 		}
-		found, current, err = s.searchIn(ctx, one, identity.Key(value))
-		<-one.turn
+		match, current, err = s.searchWithIndex(ctx, idx, identity.Key(value))
+		<-idx.lock
 	}
-	return found, err
+	return match, err
 }
 
-// searchIn searches by an index, if that is a current one. Changes are told when they can be read, so
-// a view from afterwards has them.
-func (s *Directory) searchIn(ctx context.Context, one *index, value string) (found identity.Identity, current bool, err error) {
-	changed, current := s.indexes.news(one)
+// searchWithIndex brings the in-memory index idx up to date and finds the user who has value.
+// current is false if idx has been dropped, and the caller must then retry with a new index.
+// Changes are reported only once they are readable, so the view that it opens afterward includes
+// them.
+func (s *Directory) searchWithIndex(ctx context.Context, idx *searchIndex, value string) (match identity.Identity, current bool, err error) {
+	changed, current := s.indexes.takeChanges(idx)
 	if !current {
-		return found, false, nil
+		return match, false, nil
 	}
-	told := false
+	changesApplied := false
 	err = s.leases.LocalView(func(v state.View) error {
-		if err := one.learn(v, changed); err != nil {
+		if err := idx.applyChanges(v, changed); err != nil {
 			return err
 		}
-		told = true
-		if err := one.fill(ctx, v); err != nil {
+		changesApplied = true
+		if err := idx.build(ctx, v); err != nil {
 			return err
 		}
-		found, err = one.search(v, value)
+		match, err = idx.search(v, value)
 		return err
 	})
-	if !told {
-		s.indexes.drop(one)
+	if !changesApplied {
+		s.indexes.drop(idx)
 	}
-	return found, true, err
+	return match, true, err
 }
 
-// learn looks at identities that have changed.
-func (x *index) learn(v state.View, changed map[string]struct{}) error {
+// applyChanges rereads the changed users and adds their current attribute values to the index.
+// Outdated entries are not removed.
+func (x *searchIndex) applyChanges(v state.View, changed map[string]struct{}) error {
 	for key := range changed {
-		who, err := readIdentity(v, []byte(key))
+		user, err := readIdentity(v, []byte(key))
 		if err != nil && !errors.Is(err, identity.ErrNotFound) {
 			return err
 		}
-		name := key[len(x.realm):]
-		for _, value := range x.values(who) {
-			if !slices.Contains(x.holders[xxhash.Sum64String(value)], name) {
+		name := key[len(x.realmPrefix):]
+		for _, value := range x.normalizedValues(user) {
+			if !slices.Contains(x.candidates[xxhash.Sum64String(value)], name) {
 				x.add(value, name)
 			}
 		}
@@ -178,65 +193,73 @@ func (x *index) learn(v state.View, changed map[string]struct{}) error {
 	return nil
 }
 
-// fill reads what has not been read of the realm.
-func (x *index) fill(ctx context.Context, v state.View) error {
-	if x.whole {
+// build scans the realm's users into the index, resuming where an interrupted scan stopped. It does
+// nothing if the index is complete.
+func (x *searchIndex) build(ctx context.Context, v state.View) error {
+	if x.complete {
 		return nil
 	}
-	err := v.Scan([]byte(x.realm), bytes.Clone(x.next), func(key, stored []byte) (bool, error) {
-		if x.next = append(x.next[:0], key[len(x.realm):]...); ctx.Err() != nil {
+	err := v.Scan([]byte(x.realmPrefix), bytes.Clone(x.resumeKey), func(key, stored []byte) (bool, error) {
+		if x.resumeKey = append(x.resumeKey[:0], key[len(x.realmPrefix):]...); ctx.Err() != nil {
 			return false, identity.ErrUnavailable
 		}
-		who, err := record.DecodeIdentity(stored)
-		for _, value := range x.values(who) {
-			x.add(value, string(x.next))
+		user, err := record.DecodeIdentity(stored)
+		for _, value := range x.normalizedValues(user) {
+			x.add(value, string(x.resumeKey))
 		}
 		return true, err
 	})
-	x.whole, x.most = err == nil, 2*x.entries+maxBehind
+	x.complete, x.maxEntries = err == nil, 2*x.entries+maxIndexBacklog
 	return err
 }
 
-func (x *index) add(value, name string) {
-	at := xxhash.Sum64String(value)
-	x.holders[at] = append(x.holders[at], name)
+// add records the user with the key name as a candidate for the normalized attribute value.
+func (x *searchIndex) add(value, name string) {
+	hash := xxhash.Sum64String(value)
+	x.candidates[hash] = append(x.candidates[hash], name)
 	x.entries++
 }
 
-// values are those that somebody has of the attribute, as they compare.
-func (x *index) values(who identity.Identity) (all []string) {
-	for name, values := range who.Attributes {
+// normalizedValues returns the user's values of the indexed attribute, normalized with identity.Key
+// for comparison.
+func (x *searchIndex) normalizedValues(user identity.Identity) (normalized []string) {
+	for name, values := range user.Attributes {
 		if strings.EqualFold(name, x.attribute) {
 			for _, value := range values {
-				all = append(all, identity.Key(value))
+				normalized = append(normalized, identity.Key(value))
 			}
 		}
 	}
-	return all
+	return normalized
 }
 
-func (x *index) search(v state.View, value string) (found identity.Identity, err error) {
-	holder := ""
-	for _, name := range x.holders[xxhash.Sum64String(value)] {
-		who, err := readIdentity(v, []byte(x.realm+name))
+// search returns the only user who has the normalized attribute value, verifying each candidate
+// from the index against the store. It returns identity.ErrNotFound or identity.ErrAmbiguous if
+// there is not exactly one.
+func (x *searchIndex) search(v state.View, value string) (match identity.Identity, err error) {
+	matchName := ""
+	for _, name := range x.candidates[xxhash.Sum64String(value)] {
+		user, err := readIdentity(v, []byte(x.realmPrefix+name))
 		switch {
 		case err != nil && !errors.Is(err, identity.ErrNotFound):
 			return identity.Identity{}, err
-		case name == holder || !slices.Contains(x.values(who), value):
-		case holder != "":
+		case name == matchName || !slices.Contains(x.normalizedValues(user), value):
+		case matchName != "":
 			return identity.Identity{}, identity.ErrAmbiguous
 		default:
-			found, holder = who, name
+			match, matchName = user, name
 		}
 	}
-	if holder == "" {
-		return found, identity.ErrNotFound
+	if matchName == "" {
+		return match, identity.ErrNotFound
 	}
-	return found, nil
+	return match, nil
 }
 
-// searchStored searches by an attribute that the store indexes.
-func searchStored(v state.View, r realm.Name, attribute, value string) (identity.Identity, error) {
+// searchPersistentIndex returns the only user who has the given value, for an attribute that is
+// indexed in Badger. It returns identity.ErrNotFound or identity.ErrAmbiguous if there is not
+// exactly one.
+func searchPersistentIndex(v state.View, r realm.Name, attribute, value string) (identity.Identity, error) {
 	names := map[string]bool{}
 	if !strings.EqualFold(attribute, "mail") {
 		key := record.IdentityKey(r, value)

@@ -15,78 +15,83 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// Sessions are those that the store keeps: made once, found anywhere, ended for good. When
-// they were last used each member knows in part.
+// Sessions stores server-side sessions. A login creates at most one session, any member can read
+// it, and a deleted session never comes back. Last access times are replicated lazily, so each
+// member knows only some of them.
 type Sessions struct {
-	ground
-	hot *memory.Sessions
+	storeDeps
+	cache *memory.SessionCache
 
-	touches  touches
-	flushing chan struct{} // has room for one; a mutex would stop the time of tests
-	idle     idle
-	touched  atomic.Uint64
+	touches        touchQueue
+	flushLock      chan struct{} // used as a mutex, because blocking on a sync.Mutex would stall the fake clock in tests
+	idleExpired    idleExpiredCache
+	touchesWritten atomic.Uint64
 
 	sweeps, failedSweeps telemetry.Histogram
-	swept                atomic.Uint64 // sessions, where this member leads
+	swept                atomic.Uint64 // expired sessions deleted while this member was the leader
 }
 
-func newSessions(g ground) *Sessions {
-	s := &Sessions{ground: g, flushing: make(chan struct{}, 1)}
-	s.idle.lapsed = map[session.ID]time.Time{}
-	s.touches.pending, s.touches.writing = map[session.ID]time.Time{}, map[session.ID]time.Time{}
-	s.hot = memory.NewSessions(hotSessions(g.config.HotSessions, debug.SetMemoryLimit(-1)), s.touches.add)
+func newSessions(deps storeDeps) *Sessions {
+	s := &Sessions{storeDeps: deps, flushLock: make(chan struct{}, 1)}
+	s.idleExpired.lastAccess = map[session.ID]time.Time{}
+	s.touches.pending, s.touches.inFlight = map[session.ID]time.Time{}, map[session.ID]time.Time{}
+	s.cache = memory.NewSessionCache(sessionCacheSize(deps.config.HotSessions, debug.SetMemoryLimit(-1)), s.touches.add)
 	return s
 }
 
-// Session returns a session that is valid now. index is the log index that its
-// token carries, 0 for none: a member that has not applied it waits, until ctx
-// ends, before it says that there is no such session. Errors are
-// session.ErrNotFound and *unavailable.Error.
+// Session returns the session with this ID if it is currently valid. index is the raft log index
+// from the session token, or 0. A member that has not yet applied that index waits for it, until
+// ctx is done, before reporting that the session does not exist. The error is session.ErrNotFound
+// or a *unavailable.Error.
 func (s *Sessions) Session(ctx context.Context, id session.ID, index uint64) (_ session.Session, err error) {
-	defer s.tasks.Done(ctx, aboutSessions, taskRead, time.Now(), &err)
+	defer s.opStats.Observe(ctx, kindSession, opRead, time.Now(), &err)
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return session.Session{}, err
 	}
 	if s.leases.HasTombstone(id) {
 		return session.Session{}, session.ErrNotFound
 	}
-	return s.session(ctx, id, index)
+	return s.validSession(ctx, id, index)
 }
 
-// session is Session for whoever knows that this member is up to date.
-func (s *Sessions) session(ctx context.Context, id session.ID, index uint64) (session.Session, error) {
-	found, ok := s.hot.Get(id)
+// validSession returns the session with this ID if it has not expired, without checking the read
+// lease. The caller must know that this member is up to date. index is the raft log index from the
+// session token, or 0.
+func (s *Sessions) validSession(ctx context.Context, id session.ID, index uint64) (session.Session, error) {
+	sess, ok := s.cache.Get(id)
 	if !ok {
 		var err error
-		if found, err = s.load(ctx, id, index); err != nil {
+		if sess, err = s.loadAndCache(ctx, id, index); err != nil {
 			return session.Session{}, err
 		}
 	}
-	if now := s.config.Now(); !found.Valid(now) {
-		return s.usedElsewhere(ctx, found, now)
+	if now := s.config.Now(); !sess.Valid(now) {
+		return s.confirmExpiry(ctx, sess, now)
 	}
-	return found, nil
+	return sess, nil
 }
 
-// load reads a session from Badger and keeps it in memory.
-func (s *Sessions) load(ctx context.Context, id session.ID, index uint64) (session.Session, error) {
-	for asked := s.leases.Now(); ; {
+// loadAndCache reads a session from Badger and adds it to the cache. If the session is missing and
+// this member has not yet applied the raft log index, it waits for that index and tries again.
+func (s *Sessions) loadAndCache(ctx context.Context, id session.ID, index uint64) (session.Session, error) {
+	for requestedAt := s.leases.Now(); ; {
 		applied := s.leases.Applied()
-		generation := s.hot.Generation(id)
-		found, ok, err := s.read(id)
+		generation := s.cache.Generation(id)
+		sess, ok, err := s.readFromDisk(id)
 		if err != nil {
 			return session.Session{}, err
 		}
 		if ok {
-			s.hot.Fill(found, generation)
-			return found, nil
+			s.cache.Fill(sess, generation)
+			return sess, nil
 		}
-		// The record is looked for first: after a restore into another cluster
-		// a token may carry an index that this one has not reached.
+		// The token's log index is checked only after the session lookup has failed, because a
+		// session restored from another cluster's backup may have an index that this cluster has
+		// not reached.
 		if index <= applied {
 			return session.Session{}, session.ErrNotFound
 		}
-		written, err := s.leases.AwaitIndexIfWritten(ctx, index, asked)
+		written, err := s.leases.AwaitIndexIfWritten(ctx, index, requestedAt)
 		if err != nil {
 			return session.Session{}, err
 		}
@@ -96,72 +101,74 @@ func (s *Sessions) load(ctx context.Context, id session.ID, index uint64) (sessi
 	}
 }
 
-func (s *Sessions) read(id session.ID) (found session.Session, ok bool, err error) {
+func (s *Sessions) readFromDisk(id session.ID) (sess session.Session, ok bool, err error) {
 	err = s.leases.LocalView(func(v state.View) error {
-		found, ok, err = readSession(v, id)
+		sess, ok, err = readSession(v, id)
 		return err
 	})
-	return found, ok, err
+	return sess, ok, err
 }
 
+// readSession reads a session from v together with its last access time, which is stored under a
+// separate key. It does not check expiry.
 func readSession(v state.View, id session.ID) (session.Session, bool, error) {
 	value, ok, err := v.Get(record.SessionKey(id))
 	if err != nil || !ok {
 		return session.Session{}, false, err
 	}
-	found, _, err := record.DecodeSession(value)
+	sess, _, err := record.DecodeSession(value)
 	if err != nil {
 		return session.Session{}, false, err
 	}
 	access, ok, err := v.Get(record.AccessKey(id))
 	if err == nil && ok {
-		found, err = record.WithAccess(found, access)
+		sess, err = record.WithAccess(sess, access)
 	}
-	return found, err == nil, err
+	return sess, err == nil, err
 }
 
-// Create stores a session and ends the one that it replaces, and those that its
-// quota ends, in the same instant. A journey creates one session: asked again with
-// the same Journey, Create returns what is stored, or session.ErrNotFound if that
-// session has ended meanwhile, and nothing else ends. When it returns without an
-// error, no member calls what it ended valid. It is session.ErrQuota, and nothing
-// has changed, when the quota's action is to deny.
+// Create stores a new session. In the same atomic write, it deletes the session that is being
+// replaced and any sessions that the quota evicts. After a successful call, no member accepts the
+// deleted sessions. If the quota denies the login, Create returns session.ErrQuotaExceeded and
+// changes nothing.
 //
-// A user has never more live sessions than the quota of the latest Create allows,
-// if all have one. Made.Ended lists what the quota ended, but not when the session
-// was found to exist: an attempt whose answer was lost may have ended them.
+// Create is idempotent per journey ID. A retry deletes nothing and returns the stored session, or
+// session.ErrNotFound if that session has ended since.
+//
+// If every Create for a user specifies a quota, the user never has more valid sessions than the
+// latest quota allows. The result lists the evicted sessions, except on a retry: sessions evicted
+// by an attempt whose response was lost are not reported.
 func (s *Sessions) Create(ctx context.Context, c session.Creation) (_ session.Made, err error) {
-	defer s.tasks.Done(ctx, aboutSessions, taskCreate, time.Now(), &err)
-	o := record.Create{Session: c.Session, Quota: c.Quota}
+	defer s.opStats.Observe(ctx, kindSession, opCreate, time.Now(), &err)
+	op := record.Create{Session: c.Session, Quota: c.Quota}
 	if c.Replaces != nil && !c.Keeps {
-		o.Replaces = &c.Replaces.ID
+		op.Replaces = &c.Replaces.ID
 	}
-	if r := c.Release; r != nil && c.Quota.Limit == 0 && s.calls.AllSupport(placement.ProtocolAccountSecurity) {
-		o.Release = &record.UpdateIdentity{Realm: r.Realm, Name: r.User, Change: r.Settle}
+	if r := c.Release; r != nil && c.Quota.Limit == 0 && s.rpc.AllSupport(placement.ProtocolAccountSecurity) {
+		op.Release = &record.UpdateIdentity{Realm: r.Realm, Name: r.User, Change: r.Settle}
 	}
-	result, err := s.actor.Write(ctx, o)
+	result, err := s.actor.Write(ctx, op)
 	if err != nil {
 		return session.Made{}, err
 	}
-	made := session.Made{Index: result.Index, Existed: result.Existed, Ended: result.Ended, Released: o.Release != nil}
+	created := session.Made{Index: result.Index, Existed: result.Existed, Ended: result.Ended, Released: op.Release != nil}
 	if result.Session == nil {
-		made.Existed = true
-		return made, session.ErrNotFound
+		created.Existed = true
+		return created, session.ErrNotFound
 	}
-	made.Session = *result.Session
-	return made, nil
+	created.Session = *result.Session
+	return created, nil
 }
 
-// Delete ends sessions, at most record.MaxDelete at once. existed says which
-// of them there were; after a change of leader it may be false for one that this
-// call itself has ended. gave are those in which applications were given something, as
-// they were at their end. When it returns without an error, no member calls any
-// of them valid.
-func (s *Sessions) Delete(ctx context.Context, reason session.Reason, ids ...session.ID) (existed []bool, gave []session.Session, err error) {
+// Delete deletes up to record.MaxDelete sessions. After a successful call, no member accepts any of
+// them. existed reports which sessions existed, but after a leader change it may be false for a
+// session that this call deleted. withGrants holds the final state of the deleted sessions that had
+// authorized OAuth grants.
+func (s *Sessions) Delete(ctx context.Context, reason session.Reason, ids ...session.ID) (existed []bool, withGrants []session.Session, err error) {
 	if len(ids) == 0 {
 		return nil, nil, nil
 	}
-	defer s.tasks.Done(ctx, aboutSessions, taskDelete, time.Now(), &err)
+	defer s.opStats.Observe(ctx, kindSession, opDelete, time.Now(), &err)
 	result, err := s.actor.Write(ctx, record.DeleteSessions{Reason: reason, IDs: ids})
 	if err != nil {
 		return nil, nil, err
@@ -169,10 +176,10 @@ func (s *Sessions) Delete(ctx context.Context, reason session.Reason, ids ...ses
 	return result.Found, result.Ended, nil
 }
 
-// SetProperties changes properties of a valid session: an empty value removes
-// one. It returns the session as stored then, and as every member has it.
+// SetProperties updates the properties of a valid session, and an empty value removes a property.
+// It returns the updated session once every member has applied the change.
 func (s *Sessions) SetProperties(ctx context.Context, id session.ID, changes map[string]string) (_ session.Session, err error) {
-	defer s.tasks.Done(ctx, aboutSessions, taskUpdate, time.Now(), &err)
+	defer s.opStats.Observe(ctx, kindSession, opUpdate, time.Now(), &err)
 	result, err := s.actor.Write(ctx, record.ChangeProperties{ID: id, Changes: changes})
 	if err != nil {
 		return session.Session{}, err
@@ -180,77 +187,78 @@ func (s *Sessions) SetProperties(ctx context.Context, id session.ID, changes map
 	return *result.Session, nil
 }
 
-// SessionsOf returns a user's valid sessions, at most limit, in the order of their
-// ids, beginning after an id; the zero ID begins at the start. User names compare
-// without case.
-func (s *Sessions) SessionsOf(
+// ListUserSessions returns up to limit valid sessions of a user, sorted by ID. The page starts
+// after the ID after, or at the beginning if after is zero. Usernames are case-insensitive.
+func (s *Sessions) ListUserSessions(
 	ctx context.Context, r realm.Name, username string, after session.ID, limit int,
 ) ([]session.Session, error) {
 	now := s.config.Now()
-	return s.listOf(ctx, r, username, after, limit, func(v state.View, id session.ID) (session.Session, bool, error) {
-		one, ok, err := s.one(v, id)
-		return one, ok && one.Valid(now), err
+	return s.listUserSessions(ctx, r, username, after, limit, func(v state.View, id session.ID) (session.Session, bool, error) {
+		sess, ok, err := s.lookupSession(v, id)
+		return sess, ok && sess.Valid(now), err
 	})
 }
 
-// AllOf is SessionsOf for whoever ends sessions: those are in it as well that are
-// over by what this member knows, and those that are being ended. Another member
-// may know of a later access, and call them valid.
-func (s *Sessions) AllOf(
+// ListAllUserSessions is like ListUserSessions, but includes sessions that are being deleted or
+// look expired on this member. Use it to revoke a user's sessions, because another member may have
+// seen more recent use and still accept them.
+func (s *Sessions) ListAllUserSessions(
 	ctx context.Context, r realm.Name, username string, after session.ID, limit int,
 ) ([]session.Session, error) {
-	return s.listOf(ctx, r, username, after, limit, readSession)
+	return s.listUserSessions(ctx, r, username, after, limit, readSession)
 }
 
-// listOf lists the sessions of a user that read returns.
-func (s *Sessions) listOf(
+// listUserSessions returns up to limit sessions of a user whose IDs sort after the ID after. It
+// loads each session with read, which can exclude a session by returning false.
+func (s *Sessions) listUserSessions(
 	ctx context.Context, r realm.Name, username string, after session.ID, limit int,
 	read func(state.View, session.ID) (session.Session, bool, error),
-) (found []session.Session, err error) {
-	defer s.tasks.Done(ctx, aboutSessions, taskQuery, time.Now(), &err)
+) (sessions []session.Session, err error) {
+	defer s.opStats.Observe(ctx, kindSession, opQuery, time.Now(), &err)
 	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Keys(record.UserPrefix(r, username), after[:], func(key []byte) (bool, error) {
 			id, ok := record.SessionIDs(key)
-			if !ok || len(found) >= limit {
+			if !ok || len(sessions) >= limit {
 				return false, nil
 			}
 			if id == after {
 				return true, nil
 			}
-			one, ok, err := read(v, id)
+			sess, ok, err := read(v, id)
 			if ok {
-				found = append(found, one)
+				sessions = append(sessions, sess)
 			}
 			return true, err
 		})
 	})
-	return found, err
+	return sessions, err
 }
 
-// CatchUp waits until this member has applied everything that any member has
-// acknowledged before the call: what is listed then lacks nothing.
+// CatchUp waits until this member has applied every write that any member acknowledged before the
+// call, so that a subsequent listing is complete.
 func (s *Sessions) CatchUp(ctx context.Context) error { return s.leases.CatchUp(ctx) }
 
-// one is a session as the memory has it, or else Badger.
-func (s *Sessions) one(v state.View, id session.ID) (session.Session, bool, error) {
+// lookupSession returns a session from the cache or else from v, without checking its expiry. A
+// session whose deletion is committed but not yet applied counts as missing.
+func (s *Sessions) lookupSession(v state.View, id session.ID) (session.Session, bool, error) {
 	if s.leases.HasTombstone(id) {
 		return session.Session{}, false, nil
 	}
-	if hot, ok := s.hot.Get(id); ok {
-		return hot, true, nil
+	if cached, ok := s.cache.Get(id); ok {
+		return cached, true, nil
 	}
 	return readSession(v, id)
 }
 
-// SessionsIn lists a realm's valid sessions in the order of their ids, beginning
-// after an id; the zero ID begins at the start. It reads through the sessions
-// of all realms until it has limit of them.
-func (s *Sessions) SessionsIn(ctx context.Context, r realm.Name, after session.ID, limit int) (found []session.Session, err error) {
-	defer s.tasks.Done(ctx, aboutSessions, taskQuery, time.Now(), &err)
+// ListRealmSessions returns up to limit valid sessions of realm r, sorted by ID. The page starts
+// after the ID after, or at the beginning if after is zero. There is no index by realm, so it may
+// scan the sessions of all realms.
+func (s *Sessions) ListRealmSessions(ctx context.Context, r realm.Name, after session.ID, limit int) (sessions []session.Session, err error) {
+	defer s.opStats.Observe(ctx, kindSession, opQuery, time.Now(), &err)
 	now := s.config.Now()
 	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Keys(record.SessionsPrefix(), after[:], func(key []byte) (bool, error) {
-			if len(found) >= limit {
+			if len(sessions) >= limit {
 				return false, nil
 			}
 			if ctx.Err() != nil {
@@ -260,12 +268,12 @@ func (s *Sessions) SessionsIn(ctx context.Context, r realm.Name, after session.I
 			if !ok || id == after {
 				return true, nil
 			}
-			one, ok, err := s.one(v, id)
-			if ok && one.Principal.Realm == r && one.Valid(now) {
-				found = append(found, one)
+			sess, ok, err := s.lookupSession(v, id)
+			if ok && sess.Principal.Realm == r && sess.Valid(now) {
+				sessions = append(sessions, sess)
 			}
 			return true, err
 		})
 	})
-	return found, err
+	return sessions, err
 }

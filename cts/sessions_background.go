@@ -9,77 +9,81 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// run writes latest accesses, and deletes what has ended, until the store's life ends.
-func (s *Sessions) run() {
-	var both sync.WaitGroup
-	both.Go(func() { s.every(s.config.FlushInterval, s.flush) })
-	both.Go(func() {
-		s.every(s.config.SweepInterval, func() {
-			for s.calls.Ctx.Err() == nil && s.sweep() {
+// runBackgroundTasks periodically writes sessions' last access times and deletes expired records,
+// until the store closes.
+func (s *Sessions) runBackgroundTasks() {
+	var wg sync.WaitGroup
+	wg.Go(func() { s.runEvery(s.config.FlushInterval, s.flushAccessTimes) })
+	wg.Go(func() {
+		s.runEvery(s.config.SweepInterval, func() {
+			for s.rpc.Ctx.Err() == nil && s.sweepExpired() {
 			}
 		})
 	})
-	both.Wait()
+	wg.Wait()
 }
 
-func (s *Sessions) every(interval time.Duration, do func()) {
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
+// runEvery calls fn once per interval until the store closes.
+func (s *Sessions) runEvery(interval time.Duration, fn func()) {
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
 	for {
 		select {
-		case <-s.calls.Ctx.Done():
+		case <-s.rpc.Ctx.Done():
 			return
-		case <-tick.C:
-			do()
+		case <-ticker.C:
+			fn()
 		}
 	}
 }
 
-// settle writes all latest accesses that are known here alone.
-func (s *Sessions) settle() {
-	s.hot.Settle()
-	s.flush()
+// flushAllAccessTimes replicates every session access time that only this member knows, including
+// those whose periodic write is not due yet.
+func (s *Sessions) flushAllAccessTimes() {
+	s.cache.FlushAccessTimes()
+	s.flushAccessTimes()
 }
 
-// observe keeps what is in memory up to date with what was applied.
+// observe updates the session cache with one effect of an applied log entry.
 func (s *Sessions) observe(effect record.Effect) {
 	switch e := effect.(type) {
 	case record.SessionStored:
-		s.hot.Stored(e.Session, e.Encoded)
+		s.cache.Put(e.Session, e.Encoded)
 	case record.SessionGone:
-		s.hot.Gone(e.Session.ID)
-		if (e.Reason == session.IdleTimeout || e.Reason == session.MaxTimeout) && s.actor.Term() != 0 {
+		s.cache.Remove(e.Session.ID)
+		if (e.Reason == session.IdleTimeout || e.Reason == session.MaxTimeout) && s.actor.LeaderTerm() != 0 {
 			s.swept.Add(1)
 		}
 	case record.SessionTouched:
-		s.hot.Touched(e.ID, e.At)
+		s.cache.MarkAccessStored(e.ID, e.At)
 	case record.Restoring, record.Restored:
-		s.hot.Settle()
-		s.hot.Clear()
+		s.cache.FlushAccessTimes()
+		s.cache.Clear()
 	}
 }
 
-// bytes is the memory that sessions take.
-func (s *Sessions) bytes() uint64 { return s.hot.Bytes() }
+// cacheBytes returns the amount of memory that the session cache uses.
+func (s *Sessions) cacheBytes() uint64 { return s.cache.Bytes() }
 
-// sessionStats are counts since New, and a gauge.
+// sessionStats holds session counters since the store was opened, and the current number of
+// unwritten access times.
 type sessionStats struct {
-	Touches uint64 // latest accesses written
-	Misses  uint64 // sessions asked for that were not in memory
-	Waiting int    // latest accesses to be written
+	Touches        uint64 // last access times written to the store
+	Misses         uint64 // session lookups that missed the in-memory cache
+	PendingTouches int    // last access times waiting to be written
 
-	// Sweeps are the looks for what has ended, and FailedSweeps those that found nothing
-	// out, at a member that leads. Swept counts the sessions that were then deleted.
+	// Sweeps and FailedSweeps record the leader's successful and failed scans for expired records.
+	// Swept counts the expired sessions that were deleted.
 	Sweeps, FailedSweeps telemetry.Snapshot
 	Swept                uint64
 }
 
-// stats returns them as they are now.
+// stats returns the current session statistics.
 func (s *Sessions) stats() sessionStats {
 	s.touches.mu.Lock()
 	defer s.touches.mu.Unlock()
 	return sessionStats{
-		Touches: s.touched.Load(), Misses: s.hot.Misses(), Waiting: len(s.touches.pending),
+		Touches: s.touchesWritten.Load(), Misses: s.cache.Misses(), PendingTouches: len(s.touches.pending),
 		Sweeps: s.sweeps.Snapshot(), FailedSweeps: s.failedSweeps.Snapshot(), Swept: s.swept.Load(),
 	}
 }

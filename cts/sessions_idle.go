@@ -13,186 +13,202 @@ import (
 )
 
 const (
-	// latestWait bounds how long another member is asked for latest accesses.
-	latestWait = time.Second
-	// maxLapsed bounds the sessions that are known to have ended by idleness.
-	maxLapsed = 10_000
+	// accessQueryTimeout limits how long a member waits for another member to report sessions' last
+	// access times.
+	accessQueryTimeout = time.Second
+	// maxIdleExpired limits the cache of sessions that are confirmed to have reached their idle
+	// timeout.
+	maxIdleExpired = 10_000
 )
 
-// A member knows of each use of a session that it is asked for itself, and of others
-// when they are written, which is now and then. So a session that looks idle may be
-// in use elsewhere: before it is called invalid, or deleted, the others are asked.
-// Who cannot be asked counts for as long as a use that they know of would.
+// A member immediately knows of the session accesses that it serves, but learns of accesses on
+// other members only when they are periodically replicated. A session that looks idle may therefore
+// be in use elsewhere, so a member queries the others before it rejects or deletes the session. An
+// unreachable member matters only for as long as an access that it served could keep the session
+// valid.
 
-// idle is what a member remembers for that.
-type idle struct {
+// idleExpiredCache remembers sessions that are confirmed to have reached their idle timeout, to
+// avoid querying the other members again. It is emptied when it is full.
+type idleExpiredCache struct {
 	mu sync.Mutex
-	// lapsed are sessions that nobody has used since the access that is noted.
-	lapsed map[session.ID]time.Time
+	// lastAccess maps each idle-expired session to the access time after which no member saw it
+	// used.
+	lastAccess map[session.ID]time.Time
 }
 
-func (i *idle) hasLapsed(x session.Session) bool {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	at, ok := i.lapsed[x.ID]
-	return ok && at.Equal(x.LastAccess)
+// contains reports whether sess is confirmed to have reached its idle timeout, and its last access
+// time has not changed since.
+func (c *idleExpiredCache) contains(sess session.Session) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	at, ok := c.lastAccess[sess.ID]
+	return ok && at.Equal(sess.LastAccess)
 }
 
-func (i *idle) lapse(x session.Session) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if len(i.lapsed) >= maxLapsed {
-		clear(i.lapsed)
+// add records that sess has reached its idle timeout on all members. If the cache is full, it is
+// emptied first.
+func (c *idleExpiredCache) add(sess session.Session) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.lastAccess) >= maxIdleExpired {
+		clear(c.lastAccess)
 	}
-	i.lapsed[x.ID] = x.LastAccess
+	c.lastAccess[sess.ID] = sess.LastAccess
 }
 
-// usedElsewhere returns a session that has ended by what is known here, if another
-// member knows of a later use. It is session.ErrNotFound when that is certain not to
-// be so, and unavailable when it is not known.
-func (s *Sessions) usedElsewhere(ctx context.Context, x session.Session, now time.Time) (session.Session, error) {
-	if longest := x.MaxExpires(); !longest.IsZero() && !now.Before(longest) || s.idle.hasLapsed(x) {
+// confirmExpiry asks the other members about a session that looks expired on this member. It
+// returns the updated session if a more recent access keeps it valid, and session.ErrNotFound if it
+// has certainly expired. It returns "unavailable" if a member that may have seen recent use does
+// not respond.
+func (s *Sessions) confirmExpiry(ctx context.Context, sess session.Session, now time.Time) (session.Session, error) {
+	if maxExpiry := sess.MaxExpires(); !maxExpiry.IsZero() && !now.Before(maxExpiry) || s.idleExpired.contains(sess) {
 		return session.Session{}, session.ErrNotFound
 	}
-	others := s.latest(ctx, x.ID)
-	if used := x.Touched(others.at[0]); used.Valid(now) {
-		s.Touch(x.ID, used.LastAccess)
+	peers := s.queryPeerAccessTimes(ctx, sess.ID)
+	if used := sess.Touched(peers.latest[0]); used.Valid(now) {
+		s.Touch(sess.ID, used.LastAccess)
 		return used, nil
 	}
-	// After SweepAt whatever was known elsewhere has been written.
-	if others.unasked && s.leases.Now()-others.silent < x.Policy.MaxIdle && now.Before(record.SweepAt(x)) {
+	// A member that did not respond matters only if it was seen within the idle timeout. After
+	// record.SweepTime, any access that it served would already have been replicated.
+	if peers.incomplete && s.leases.Now()-peers.missingLastSeen < sess.Policy.MaxIdle && now.Before(record.SweepAt(sess)) {
 		return session.Session{}, record.Unavailable("cannot check the idle timeout: a member that may have seen the session more recently is not responding")
 	}
-	s.idle.lapse(x)
+	s.idleExpired.add(sess)
 	return session.Session{}, session.ErrNotFound
 }
 
-// heardOf is what other members know of sessions.
-type heardOf struct {
-	at []time.Time // the latest accesses, zero for none
-	// unasked says that a member did not answer that was seen after silent, by the
-	// clock of leases.
-	unasked bool
-	silent  time.Duration
-	// failed says that one is there and did not answer.
-	failed bool
+// peerAccessTimes holds the last access times that the other members reported for a list of
+// sessions.
+type peerAccessTimes struct {
+	latest []time.Time // latest reported access of each session; zero if none
+	// incomplete is true if some member did not respond. missingLastSeen is the latest time, on the
+	// read lease clock, at which such a member was seen alive.
+	incomplete      bool
+	missingLastSeen time.Duration
+	// livePeerFailed is true if a member that is considered alive did not respond.
+	livePeerFailed bool
 }
 
-// latest asks all other members of the cluster for the latest accesses of sessions.
-func (s *Sessions) latest(ctx context.Context, ids ...session.ID) heardOf {
-	all := heardOf{at: make([]time.Time, len(ids))}
+// queryPeerAccessTimes asks all other members in parallel for the last access times of the given
+// sessions, and returns the latest time for each session.
+func (s *Sessions) queryPeerAccessTimes(ctx context.Context, ids ...session.ID) peerAccessTimes {
+	result := peerAccessTimes{latest: make([]time.Time, len(ids))}
 	members, _ := s.raft.AppliedConfiguration()
 	var mu sync.Mutex
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, server := range members.Servers {
 		store := string(server.ID)
-		if store == s.calls.Self {
+		if store == s.rpc.Self {
 			continue
 		}
-		asking.Go(func() {
-			asked := slices.ContainsFunc(s.calls.Peers(), func(p placement.Member) bool { return p.Store == store })
-			var answer record.Message
-			if asked {
-				answer, _ = s.calls.Request(ctx, store, record.Latest{IDs: ids}, s.calls.Scale(latestWait))
+		wg.Go(func() {
+			alive := slices.ContainsFunc(s.rpc.Peers(), func(p placement.Member) bool { return p.Store == store })
+			var resp record.Message
+			if alive {
+				resp, _ = s.rpc.Request(ctx, store, record.Latest{IDs: ids}, s.rpc.Scale(accessQueryTimeout))
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			a, ok := answer.(record.Accesses)
+			a, ok := resp.(record.Accesses)
 			if !ok || len(a.At) != len(ids) {
-				all.unasked, all.failed = true, all.failed || asked
-				all.silent = max(all.silent, s.calls.LastSeen(store))
+				result.incomplete, result.livePeerFailed = true, result.livePeerFailed || alive
+				result.missingLastSeen = max(result.missingLastSeen, s.rpc.LastSeen(store))
 				return
 			}
 			for i, at := range a.At {
-				if at.After(all.at[i]) {
-					all.at[i] = at
+				if at.After(result.latest[i]) {
+					result.latest[i] = at
 				}
 			}
 		})
 	}
-	asking.Wait()
-	return all
+	wg.Wait()
+	return result
 }
 
-// lastAccesses tells another member the latest accesses that are known here.
-func (s *Sessions) lastAccesses(r record.Latest) (record.Message, error) {
-	answer := record.Accesses{At: make([]time.Time, len(r.IDs))}
-	for i, id := range r.IDs {
-		at, err := s.lastAccess(id)
+// handleAccessQuery responds to another member's query with the last access times that this member
+// knows for the requested sessions.
+func (s *Sessions) handleAccessQuery(req record.Latest) (record.Message, error) {
+	resp := record.Accesses{At: make([]time.Time, len(req.IDs))}
+	for i, id := range req.IDs {
+		at, err := s.localLastAccess(id)
 		if err != nil {
 			return nil, err
 		}
-		answer.At[i] = at
+		resp.At[i] = at
 	}
-	return answer, nil
+	return resp, nil
 }
 
-// lastAccess is the latest access that this member knows of, zero for none.
-func (s *Sessions) lastAccess(id session.ID) (time.Time, error) {
-	waiting := s.touches.latest(id) // before the store is read, which gets it next
-	at, found := s.hot.Last(id)
+// localLastAccess returns the last access time that this member knows for a session, including
+// accesses that are not yet replicated. It returns the zero time if it knows none.
+func (s *Sessions) localLastAccess(id session.ID) (time.Time, error) {
+	queued := s.touches.latest(id) // read the queue first, because access times move from the queue to the store
+	at, found := s.cache.LastAccess(id)
 	if !found {
-		stored, _, err := s.read(id)
+		stored, _, err := s.readFromDisk(id)
 		if err != nil {
 			return at, err
 		}
 		at = stored.LastAccess
 	}
-	if waiting.After(at) {
-		at = waiting
+	if queued.After(at) {
+		at = queued
 	}
 	return at, nil
 }
 
-// unused leaves out of what is due the sessions that are in use, by what members
-// know that is not written yet, and has that written. Those that look idle wait for
-// members that are there and do not answer.
-func (s *Sessions) unused(dues []record.Due, now time.Time, term uint64) (left []record.Due, err error) {
+// filterStillInUse checks the sessions that are due for idle expiry against the unreplicated access
+// times on all members, and returns the candidates to pass to record.Expire. It commits any newer
+// access times first, so that sessions still in use are not deleted. If a live member does not
+// respond, it omits the sessions that look idle.
+func (s *Sessions) filterStillInUse(candidates []record.Due, now time.Time, term uint64) (expired []record.Due, err error) {
 	var ids []session.ID
 	var idle []session.Session
 	err = s.leases.LocalView(func(v state.View) error {
-		for _, d := range dues {
+		for _, d := range candidates {
 			if d.Kind != record.DueSession {
 				continue
 			}
-			x, ok, err := readSession(v, d.ID)
+			sess, ok, err := readSession(v, d.ID)
 			if err != nil {
 				return err
 			}
-			longest := x.MaxExpires()
-			if ok && !now.Before(record.SweepAt(x)) && (longest.IsZero() || now.Before(longest)) {
-				ids, idle = append(ids, x.ID), append(idle, x)
+			maxExpiry := sess.MaxExpires()
+			if ok && !now.Before(record.SweepAt(sess)) && (maxExpiry.IsZero() || now.Before(maxExpiry)) {
+				ids, idle = append(ids, sess.ID), append(idle, sess)
 			}
 		}
 		return nil
 	})
 	if err != nil || len(ids) == 0 {
-		return dues, err
+		return candidates, err
 	}
-	others := s.latest(s.calls.Ctx, ids...)
-	spared := map[session.ID]bool{}
+	peers := s.queryPeerAccessTimes(s.rpc.Ctx, ids...)
+	postponed := map[session.ID]bool{}
 	var used []record.Access
-	for i, x := range idle {
-		own, err := s.lastAccess(x.ID)
+	for i, sess := range idle {
+		local, err := s.localLastAccess(sess.ID)
 		if err != nil {
 			return nil, err
 		}
-		x = x.Touched(own).Touched(others.at[i])
-		if now.Before(record.SweepAt(x)) {
-			used = append(used, record.Access{ID: x.ID, At: x.LastAccess})
-		} else if others.failed {
-			spared[x.ID] = true
+		sess = sess.Touched(local).Touched(peers.latest[i])
+		if now.Before(record.SweepAt(sess)) {
+			used = append(used, record.Access{ID: sess.ID, At: sess.LastAccess})
+		} else if peers.livePeerFailed {
+			postponed[sess.ID] = true
 		}
 	}
 	if len(used) > 0 {
-		if _, err := s.actor.Do(s.calls.Ctx, decision{term: term}, record.Touch{Accesses: used}); err != nil {
+		if _, err := s.actor.Commit(s.rpc.Ctx, writeOptions{term: term}, record.Touch{Accesses: used}); err != nil {
 			return nil, err
 		}
 	}
-	for _, d := range dues {
-		if d.Kind != record.DueSession || !spared[d.ID] {
-			left = append(left, d)
+	for _, d := range candidates {
+		if d.Kind != record.DueSession || !postponed[d.ID] {
+			expired = append(expired, d)
 		}
 	}
-	return left, nil
+	return expired, nil
 }

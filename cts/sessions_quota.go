@@ -8,91 +8,92 @@ import (
 	"sojourn/cts/session"
 )
 
-// createWithin is Create with a quota, where the leader is. Sessions of one user
-// are created one after the other: each finds all that were created before it.
-func (s *Sessions) createWithin(ctx context.Context, o record.Create) (record.Outcome, error) {
-	who := o.Session.Principal
-	var ends []session.Eviction
-	put, err := s.actor.Change(ctx, grows, func(term uint64) ([]record.Command, error) {
+// createWithQuota runs Create on the leader for a login with a session quota. It holds a per-user
+// lock, so each login counts all sessions created before it.
+func (s *Sessions) createWithQuota(ctx context.Context, op record.Create) (record.Outcome, error) {
+	user := op.Session.Principal
+	var evictions []session.Eviction
+	done, err := s.actor.ReadModifyWrite(ctx, needsSpace, func(term uint64) ([]record.Command, error) {
 		var err error
-		ends, err = s.evictions(o)
-		for err == nil && len(ends) > record.MaxDelete {
-			ends, err = s.endSome(ctx, ends, term)
+		evictions, err = s.planEvictions(op)
+		for err == nil && len(evictions) > record.MaxDelete {
+			evictions, err = s.evictBatch(ctx, evictions, term)
 		}
 		if err != nil {
 			return nil, err
 		}
-		c := record.CreateSession{Put: record.PutSession{Session: o.Session, Replaces: o.Replaces}}
-		for _, e := range ends {
+		c := record.CreateSession{Put: record.PutSession{Session: op.Session, Replaces: op.Replaces}}
+		for _, e := range evictions {
 			c.Ends = append(c.Ends, record.End{ID: e.Session.ID, Reason: e.Reason})
 		}
 		return []record.Command{c}, nil
-	}, record.UserPrefix(who.Realm, who.Username))
+	}, record.UserPrefix(user.Realm, user.Username))
 	if err != nil {
 		return record.Outcome{}, err
 	}
-	result := created(put)
-	if put.Existed {
-		// An earlier attempt may have ended others, and not have come this far.
-		return result, s.leases.AwaitAppliedEverywhere(ctx, put.At)
+	result := creationOutcome(done)
+	if done.Existed {
+		// This is a retry. The earlier attempt may have evicted sessions without waiting for the
+		// other members, so wait for them now.
+		return result, s.leases.AwaitAppliedEverywhere(ctx, done.At)
 	}
-	var gone []session.ID
-	if o.Replaces != nil {
-		gone = append(gone, *o.Replaces)
+	var deletedIDs []session.ID
+	if op.Replaces != nil {
+		deletedIDs = append(deletedIDs, *op.Replaces)
 	}
-	for i, found := range put.Found {
+	for i, found := range done.Found {
 		if found {
-			gone = append(gone, ends[i].Session.ID)
-			result.Ended = append(result.Ended, ends[i].Session)
+			deletedIDs = append(deletedIDs, evictions[i].Session.ID)
+			result.Ended = append(result.Ended, evictions[i].Session)
 		}
 	}
-	if len(gone) == 0 {
+	if len(deletedIDs) == 0 {
 		return result, nil
 	}
-	return result, s.leases.AwaitSessionsInvalidated(ctx, put.At, gone...)
+	return result, s.leases.AwaitSessionsInvalidated(ctx, done.At, deletedIDs...)
 }
 
-// evictions are the sessions that end so that one may begin within its quota. The
-// caller holds the user's lock.
-func (s *Sessions) evictions(o record.Create) (ends []session.Eviction, err error) {
+// planEvictions returns the sessions that must be evicted so that the new session fits within the
+// user's quota. The caller must hold the user's lock.
+func (s *Sessions) planEvictions(op record.Create) (evictions []session.Eviction, err error) {
 	err = s.leases.LocalView(func(v state.View) error {
-		if existed, err := exists(v, o.Session); existed || err != nil {
+		if existed, err := sessionWasCreated(v, op.Session); existed || err != nil {
 			return err
 		}
-		who := o.Session.Principal
+		user := op.Session.Principal
 		var ids []session.ID
-		err := v.Keys(record.UserPrefix(who.Realm, who.Username), nil, func(key []byte) (bool, error) {
+		err := v.Keys(record.UserPrefix(user.Realm, user.Username), nil, func(key []byte) (bool, error) {
 			id, ok := record.SessionIDs(key)
-			if ok && (o.Replaces == nil || id != *o.Replaces) {
+			if ok && (op.Replaces == nil || id != *op.Replaces) {
 				ids = append(ids, id)
 			}
 			return true, nil
 		})
-		if err != nil || len(ids) < o.Quota.Limit {
+		if err != nil || len(ids) < op.Quota.Limit {
 			return err
 		}
 		others := make([]session.Session, 0, len(ids))
 		for _, id := range ids {
-			one, ok, err := s.one(v, id)
+			sess, ok, err := s.lookupSession(v, id)
 			if err != nil {
 				return err
 			}
 			if ok {
-				others = append(others, one)
+				others = append(others, sess)
 			}
 		}
-		ends, err = session.Evict(o.Quota, s.config.Now(), others)
+		evictions, err = session.Evict(op.Quota, s.config.Now(), others)
 		return err
 	})
-	return ends, err
+	return evictions, err
 }
 
-// exists reports whether a session was created before, by its journey or under
-// its id.
-func exists(v state.View, x session.Session) (bool, error) {
-	keys := [][]byte{record.SessionKey(x.ID)}
-	if x.Journey != [16]byte{} {
-		keys = append(keys, record.JourneyKey(x.Journey))
+// sessionWasCreated reports whether sess is already stored, or its login has already created a
+// session.
+func sessionWasCreated(v state.View, sess session.Session) (bool, error) {
+	keys := [][]byte{record.SessionKey(sess.ID)}
+	if sess.Journey != [16]byte{} {
+		keys = append(keys, record.JourneyKey(sess.Journey))
 	}
 	for _, key := range keys {
 		if _, ok, err := v.Get(key); ok || err != nil {
@@ -102,19 +103,20 @@ func exists(v state.View, x session.Session) (bool, error) {
 	return false, nil
 }
 
-// endSome ends some sessions and returns those that are left: if the limit was
-// much higher before, one command does not take all. They would end in any case.
-func (s *Sessions) endSome(ctx context.Context, ends []session.Eviction, term uint64) ([]session.Eviction, error) {
-	c := record.DeleteSessions{Reason: ends[0].Reason, At: s.config.Now()}
-	for _, e := range ends[:record.MaxDelete] {
+// evictBatch deletes up to record.MaxDelete of the evicted sessions and returns the rest. It is
+// needed when the quota has been lowered so far that the evictions do not fit in one command.
+// Deleting them early is safe, because they exceed the quota in any case.
+func (s *Sessions) evictBatch(ctx context.Context, evictions []session.Eviction, term uint64) ([]session.Eviction, error) {
+	c := record.DeleteSessions{Reason: evictions[0].Reason, At: s.config.Now()}
+	for _, e := range evictions[:record.MaxDelete] {
 		if e.Reason != c.Reason {
 			break
 		}
 		c.IDs = append(c.IDs, e.Session.ID)
 	}
-	gone, err := s.actor.Do(ctx, decision{term: term}, c)
+	done, err := s.actor.Commit(ctx, writeOptions{term: term}, c)
 	if err != nil {
 		return nil, err
 	}
-	return ends[len(c.IDs):], s.leases.AwaitSessionsInvalidated(ctx, gone.At, c.IDs...)
+	return evictions[len(c.IDs):], s.leases.AwaitSessionsInvalidated(ctx, done.At, c.IDs...)
 }

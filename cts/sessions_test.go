@@ -47,7 +47,7 @@ func keys(t testing.TB, s *Store) map[byte]int {
 		want = meta.Totals
 		return v.Scan(nil, nil, func(key, value []byte) (bool, error) {
 			if !record.Own(key) {
-				state.Add(&got, key, value)
+				state.AddToTotals(&got, key, value)
 				kinds[key[0]]++
 			}
 			return true, nil
@@ -109,7 +109,7 @@ func TestSweepMindsTouches(t *testing.T) {
 		written := s.Metrics().Touches
 		s.Touch(x.ID, clock.now())
 		until(t, "touch written", func() bool { return s.Metrics().Touches > written })
-		s.sweep()
+		s.sweepExpired()
 		if _, err := s.Session(t.Context(), x.ID, 0); err != nil {
 			t.Fatal(err)
 		}
@@ -142,8 +142,8 @@ func TestTouchIsWritten(t *testing.T) {
 		clock.advance(20 * time.Second)
 		s.Touch(x.ID, clock.now())
 	}
-	if s.Sessions.stats().Waiting != 1 {
-		t.Errorf("%d accesses wait to be written", s.Sessions.stats().Waiting)
+	if s.Sessions.stats().PendingTouches != 1 {
+		t.Errorf("%d accesses wait to be written", s.Sessions.stats().PendingTouches)
 	}
 	if got, err := s.Session(t.Context(), x.ID, 0); err != nil || !got.LastAccess.Equal(clock.now()) {
 		t.Errorf("latest access %v, %v, want %v", got.LastAccess, err, clock.now())
@@ -170,7 +170,7 @@ func TestSessionWaitsForItsIndex(t *testing.T) {
 		t.Errorf("an index beyond the log = %v", err)
 	}
 	// As on a member that follows and lags: it cannot know where the log ends.
-	s.actor.Lead(0)
+	s.actor.SetLeaderTerm(0)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := s.Session(ctx, session.ID{1}, s.Applied()+1); unavailableReason(err) == "" {
@@ -185,7 +185,7 @@ func TestSessionWaitsForItsIndex(t *testing.T) {
 		found <- err
 	}()
 	until(t, "reader waits", func() bool { return s.Sessions.stats().Misses > 2 })
-	if _, err := s.actor.Do(t.Context(), decision{term: term, grows: true}, record.PutSession{Session: x}); err != nil {
+	if _, err := s.actor.Commit(t.Context(), writeOptions{term: term, addsData: true}, record.PutSession{Session: x}); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-found; err != nil {
@@ -243,7 +243,7 @@ func TestClosedStoreSaysUnavailable(t *testing.T) {
 func TestStaleDecisionIsNotCarriedOut(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	x := aSession(1, time.Now())
-	_, err := s.actor.Do(t.Context(), decision{term: s.actor.Term() + 1, grows: true}, record.PutSession{Session: x})
+	_, err := s.actor.Commit(t.Context(), writeOptions{term: s.actor.LeaderTerm() + 1, addsData: true}, record.PutSession{Session: x})
 	if unavailableReason(err) == "" {
 		t.Errorf("a decision of another term = %v", err)
 	}
@@ -360,7 +360,7 @@ func TestStartWithManySessions(t *testing.T) {
 		}
 		c := testConfig(t, dir)
 		if boot != "" {
-			c.boot = func() (string, error) { return boot, nil }
+			c.bootID = func() (string, error) { return boot, nil }
 		}
 		began := time.Now()
 		s := openStore(t, c)

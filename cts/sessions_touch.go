@@ -11,95 +11,102 @@ import (
 )
 
 const (
-	// maxTouches bounds the latest accesses that wait to be written.
-	maxTouches = 1 << 20
-	// flushTimeout bounds one try to write them.
+	// maxPendingTouches limits the number of session access times waiting to be written. Further
+	// ones are dropped.
+	maxPendingTouches = 1 << 20
+	// flushTimeout limits one attempt to write all pending session access times.
 	flushTimeout = 10 * time.Second
 )
 
-// touches are the latest accesses that wait to be written, and those that are
+// touchQueue holds the session access times that are waiting to be written to the store or are
 // being written.
-type touches struct {
-	mu      sync.Mutex
-	pending map[session.ID]time.Time
-	writing map[session.ID]time.Time
-	dropped int // because too many waited
+type touchQueue struct {
+	mu       sync.Mutex
+	pending  map[session.ID]time.Time
+	inFlight map[session.ID]time.Time
+	dropped  int // number of access times dropped because the queue was full
 }
 
-// latest is the latest of a session's, zero for none.
-func (t *touches) latest(id session.ID) time.Time {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if at := t.pending[id]; at.After(t.writing[id]) {
+// latest returns the latest pending or in-flight access time of a session, or the zero time if
+// there is none.
+func (q *touchQueue) latest(id session.ID) time.Time {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if at := q.pending[id]; at.After(q.inFlight[id]) {
 		return at
 	}
-	return t.writing[id]
+	return q.inFlight[id]
 }
 
-// written forgets what take has returned last.
-func (t *touches) written() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	clear(t.writing)
+// clearInFlight forgets the batch that takeBatch last returned, after the attempt to write it has
+// finished.
+func (q *touchQueue) clearInFlight() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	clear(q.inFlight)
 }
 
-// Touch notes an access of a session at now. It counts at once here, and is
-// written at most once per the session's touch interval, some seconds later:
-// what a crash loses is less than both together.
+// Touch records that a session was accessed at now. The access takes effect on this member
+// immediately. It is replicated a few seconds later, at most once per touch interval of the
+// session, so a crash loses at most that delay plus the interval.
 func (s *Sessions) Touch(id session.ID, now time.Time) {
-	due, found := s.hot.Touch(id, now)
+	due, found := s.cache.Touch(id, now)
 	if !found {
-		generation := s.hot.Generation(id)
-		stored, ok, err := s.read(id)
+		generation := s.cache.Generation(id)
+		stored, ok, err := s.readFromDisk(id)
 		if err != nil || !ok {
 			return
 		}
-		s.hot.Fill(stored, generation)
-		due, _ = s.hot.Touch(id, now)
+		s.cache.Fill(stored, generation)
+		due, _ = s.cache.Touch(id, now)
 	}
 	if due {
 		s.touches.add(id, now)
 	}
 }
 
-func (t *touches) add(id session.ID, at time.Time) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	waiting, ok := t.pending[id]
-	if !ok && len(t.pending) >= maxTouches {
-		t.dropped++
+// add queues a session's access time for writing, keeping only the latest time per session. If the
+// queue is full, the access time is dropped and counted.
+func (q *touchQueue) add(id session.ID, at time.Time) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	queued, ok := q.pending[id]
+	if !ok && len(q.pending) >= maxPendingTouches {
+		q.dropped++
 		return
 	}
-	if at.After(waiting) {
-		t.pending[id] = at
+	if at.After(queued) {
+		q.pending[id] = at
 	}
 }
 
-// take removes and returns up to one command's worth, and how many were dropped before.
-func (t *touches) take() (accesses []record.Access, dropped int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	dropped, t.dropped = t.dropped, 0
-	accesses = make([]record.Access, 0, min(len(t.pending), record.MaxTouches))
-	for id, at := range t.pending {
+// takeBatch returns as many pending access times as fit in one raft command, and marks them as in
+// flight. It also returns how many were dropped since the previous call.
+func (q *touchQueue) takeBatch() (accesses []record.Access, dropped int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	dropped, q.dropped = q.dropped, 0
+	accesses = make([]record.Access, 0, min(len(q.pending), record.MaxTouches))
+	for id, at := range q.pending {
 		if len(accesses) == record.MaxTouches {
 			break
 		}
 		accesses = append(accesses, record.Access{ID: id, At: at})
-		t.writing[id] = at
-		delete(t.pending, id)
+		q.inFlight[id] = at
+		delete(q.pending, id)
 	}
 	return accesses, dropped
 }
 
-// flush writes all latest accesses that wait. What cannot be written waits on.
-func (s *Sessions) flush() {
-	s.flushing <- struct{}{}
-	defer func() { <-s.flushing }()
+// flushAccessTimes writes all pending session access times to the store. If a write fails, its
+// access times are queued again.
+func (s *Sessions) flushAccessTimes() {
+	s.flushLock <- struct{}{}
+	defer func() { <-s.flushLock }()
 	ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
 	defer cancel()
 	for {
-		accesses, dropped := s.touches.take()
+		accesses, dropped := s.touches.takeBatch()
 		if dropped > 0 {
 			s.config.Log.Warn("dropped updates of session access times because the write queue is full: idle sessions may expire early", "lost", dropped)
 		}
@@ -107,59 +114,61 @@ func (s *Sessions) flush() {
 			return
 		}
 		result, err := s.actor.Write(ctx, record.Touch{Accesses: accesses})
-		if err == nil { // who asks this member for them finds them in the store now
+		if err == nil { // wait until the write is applied locally, so that queries from other members still find these access times
 			err = s.leases.AwaitApplied(ctx, result.Index)
 		}
 		if err != nil {
 			for _, a := range accesses {
 				s.touches.add(a.ID, a.At)
 			}
-			s.touches.written()
+			s.touches.clearInFlight()
 			s.config.Log.Debug("cannot write session access times", "err", err)
 			return
 		}
-		s.touches.written()
-		s.touched.Add(uint64(len(accesses)))
+		s.touches.clearInFlight()
+		s.touchesWritten.Add(uint64(len(accesses)))
 	}
 }
 
-// sweep deletes one command's worth of what has ended and reports whether there may be
-// more. Reads look at the clock themselves, so a late sweep makes no session live longer.
-func (s *Sessions) sweep() bool {
-	term := s.actor.Term()
+// sweepExpired deletes one batch of expired records if this member is the leader, and reports
+// whether more may remain. Reads check expiry themselves, so a late sweep never extends a session.
+func (s *Sessions) sweepExpired() bool {
+	term := s.actor.LeaderTerm()
 	if term == 0 {
 		return false
 	}
 	now := s.config.Now()
-	dues, err := s.dues(now)
-	if err == nil && len(dues) > 0 {
-		dues, err = s.unused(dues, now, term)
+	candidates, err := s.scanExpiryIndex(now)
+	if err == nil && len(candidates) > 0 {
+		candidates, err = s.filterStillInUse(candidates, now, term)
 	}
-	if err != nil || len(dues) == 0 {
+	if err != nil || len(candidates) == 0 {
 		return false
 	}
-	if _, err := s.actor.Do(s.calls.Ctx, decision{term: term}, record.Expire{At: now, Dues: dues}); err != nil {
+	if _, err := s.actor.Commit(s.rpc.Ctx, writeOptions{term: term}, record.Expire{At: now, Dues: candidates}); err != nil {
 		s.config.Log.Debug("cannot delete expired sessions", "err", err)
 		return false
 	}
-	return len(dues) == record.MaxExpire
+	return len(candidates) == record.MaxExpire
 }
 
-func (s *Sessions) dues(now time.Time) (dues []record.Due, err error) {
-	begun, minute := time.Now(), record.Minute(now)
+// scanExpiryIndex returns up to record.MaxExpire entries of the expiry index that are due at now,
+// and records the duration of the scan.
+func (s *Sessions) scanExpiryIndex(now time.Time) (candidates []record.Due, err error) {
+	start, minute := time.Now(), record.Minute(now)
 	err = s.leases.LocalView(func(v state.View) error {
 		return v.Keys(record.DuePrefix(), nil, func(key []byte) (bool, error) {
 			d, ok := record.ParseDue(key)
 			if ok && d.Minute <= minute {
-				dues = append(dues, d)
+				candidates = append(candidates, d)
 			}
-			return ok && d.Minute <= minute && len(dues) < record.MaxExpire, nil
+			return ok && d.Minute <= minute && len(candidates) < record.MaxExpire, nil
 		})
 	})
-	if took := time.Since(begun); err == nil {
-		s.sweeps.Observe(took)
+	if elapsed := time.Since(start); err == nil {
+		s.sweeps.Observe(elapsed)
 	} else {
-		s.failedSweeps.Observe(took)
+		s.failedSweeps.Observe(elapsed)
 	}
-	return dues, err
+	return candidates, err
 }

@@ -9,82 +9,89 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-func (s *Store) create(ctx context.Context, o record.Create) (record.Outcome, error) {
+// executeCreate runs Create on the leader. If the new session replaces another, it waits until no
+// member accepts the old session.
+func (s *Store) executeCreate(ctx context.Context, op record.Create) (record.Outcome, error) {
 	err := errors.Join(
-		record.CheckName("a user name", o.Session.Principal.Username),
-		record.CheckName("a realm name", string(o.Session.Principal.Realm)))
+		record.CheckName("a user name", op.Session.Principal.Username),
+		record.CheckName("a realm name", string(op.Session.Principal.Realm)))
 	if err != nil {
 		return record.Outcome{}, err
 	}
-	if o.Quota.Limit > 0 {
-		return s.createWithin(ctx, o)
+	if op.Quota.Limit > 0 {
+		return s.createWithQuota(ctx, op)
 	}
-	put, err := s.putSession(ctx, o)
+	done, err := s.putSession(ctx, op)
 	if err != nil {
 		return record.Outcome{}, err
 	}
-	if o.Replaces != nil {
-		// Also when the session existed: then an earlier try did not come this far.
-		if err := s.leases.AwaitSessionsInvalidated(ctx, put.At, *o.Replaces); err != nil {
+	if op.Replaces != nil {
+		// Wait until all members reject the replaced session. A retry waits too, because the
+		// earlier attempt may have failed before this step.
+		if err := s.leases.AwaitSessionsInvalidated(ctx, done.At, *op.Replaces); err != nil {
 			return record.Outcome{}, err
 		}
 	}
-	return created(put), nil
+	return creationOutcome(done), nil
 }
 
-// putSession writes a session, together with the release of its login's permit if there is one. That
-// saves a login one commit.
-func (s *Store) putSession(ctx context.Context, o record.Create) (record.Done, error) {
-	put := record.PutSession{Session: o.Session, Replaces: o.Replaces}
-	if o.Release == nil {
-		return s.actor.Do(ctx, decision{term: s.actor.Term(), grows: true}, put)
+// putSession commits a new session. If op also releases the login's password attempt permit, the
+// updated user is written in the same log entry, which saves the login one raft commit.
+func (s *Store) putSession(ctx context.Context, op record.Create) (record.Done, error) {
+	cmd := record.PutSession{Session: op.Session, Replaces: op.Replaces}
+	if op.Release == nil {
+		return s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: true}, cmd)
 	}
-	return s.actor.Change(ctx, grows, func(uint64) ([]record.Command, error) {
-		who, err := s.identity(o.Release.Realm, o.Release.Name)
+	return s.actor.ReadModifyWrite(ctx, needsSpace, func(uint64) ([]record.Command, error) {
+		user, err := s.loadIdentity(op.Release.Realm, op.Release.Name)
 		if errors.Is(err, identity.ErrNotFound) {
-			return []record.Command{put}, nil
+			return []record.Command{cmd}, nil
 		}
-		return []record.Command{put, record.PutIdentity{Identity: identity.Apply(who, o.Release.Change)}}, err
-	}, record.IdentityKey(o.Release.Realm, o.Release.Name))
+		return []record.Command{cmd, record.PutIdentity{Identity: identity.Apply(user, op.Release.Change)}}, err
+	}, record.IdentityKey(op.Release.Realm, op.Release.Name))
 }
 
-// created is what a session's creation came to.
-func created(put record.Done) record.Outcome {
-	result := record.Outcome{Index: put.Index, Existed: put.Existed}
-	if !errors.Is(put.Err, record.ErrGone) {
-		result.Session = &put.Session
+// creationOutcome converts the result of a command that creates a session into the response for the
+// caller. The response has no session if a retried login's session has already ended.
+func creationOutcome(done record.Done) record.Outcome {
+	result := record.Outcome{Index: done.Index, Existed: done.Existed}
+	if !errors.Is(done.Err, record.ErrGone) {
+		result.Session = &done.Session
 	}
 	return result
 }
 
-func (s *Sessions) delete(ctx context.Context, o record.DeleteSessions) (record.Outcome, error) {
-	o.At = s.config.Now()
-	gone, err := s.actor.Do(ctx, decision{term: s.actor.Term()}, o)
+// executeDelete runs Delete on the leader, and waits until no member accepts the deleted sessions.
+func (s *Sessions) executeDelete(ctx context.Context, op record.DeleteSessions) (record.Outcome, error) {
+	op.At = s.config.Now()
+	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
 	if err != nil {
 		return record.Outcome{}, err
 	}
-	return record.Outcome{Found: gone.Found, Ended: gone.Gave}, s.leases.AwaitSessionsInvalidated(ctx, gone.At, o.IDs...)
+	return record.Outcome{Found: done.Found, Ended: done.Gave}, s.leases.AwaitSessionsInvalidated(ctx, done.At, op.IDs...)
 }
 
-func (s *Sessions) changeProperties(ctx context.Context, o record.ChangeProperties) (record.Outcome, error) {
-	put, err := s.actor.Change(ctx, grows, func(uint64) ([]record.Command, error) {
-		now, err := s.session(ctx, o.ID, 0)
+// executeSetProperties runs SetProperties on the leader. It merges the changes while holding the
+// session's lock, and waits until every member has applied them.
+func (s *Sessions) executeSetProperties(ctx context.Context, op record.ChangeProperties) (record.Outcome, error) {
+	done, err := s.actor.ReadModifyWrite(ctx, needsSpace, func(uint64) ([]record.Command, error) {
+		current, err := s.validSession(ctx, op.ID, 0)
 		if err != nil {
 			return nil, err
 		}
-		return []record.Command{record.SetProperties{ID: o.ID, Properties: now.WithProperties(o.Changes).Properties}}, nil
-	}, record.SessionKey(o.ID))
+		return []record.Command{record.SetProperties{ID: op.ID, Properties: current.WithProperties(op.Changes).Properties}}, nil
+	}, record.SessionKey(op.ID))
 	if err != nil {
 		return record.Outcome{}, err
 	}
-	if errors.Is(put.Err, record.ErrNoSession) {
+	if errors.Is(done.Err, record.ErrNoSession) {
 		return record.Outcome{}, session.ErrNotFound
 	}
-	return record.Outcome{Session: &put.Session}, s.leases.AwaitAppliedEverywhere(ctx, put.At)
+	return record.Outcome{Session: &done.Session}, s.leases.AwaitAppliedEverywhere(ctx, done.At)
 }
 
-// write notes latest accesses.
-func (s *Sessions) write(ctx context.Context, o record.Touch) (record.Outcome, error) {
-	written, err := s.actor.Do(ctx, decision{term: s.actor.Term()}, o)
-	return record.Outcome{Index: written.At.Index}, err
+// executeTouch commits a batch of session access times on the leader.
+func (s *Sessions) executeTouch(ctx context.Context, op record.Touch) (record.Outcome, error) {
+	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
+	return record.Outcome{Index: done.At.Index}, err
 }

@@ -9,7 +9,7 @@ import (
 
 func (s *suite) denied(t *testing.T, what string, x session.Session, want bool) {
 	t.Helper()
-	if got, err := s.Denied(t.Context(), x); err != nil || got != want {
+	if got, err := s.IsRevoked(t.Context(), x); err != nil || got != want {
 		t.Errorf("%s: denied = %v, %v", what, got, err)
 	}
 }
@@ -19,7 +19,7 @@ func (s *suite) denials(t *testing.T) {
 	a, b, c := oneOf(1, now), oneOf(2, now), oneOf(3, now)
 	end := now.Add(2 * time.Hour)
 	for range 2 { // again it is the same
-		if err := s.Deny(t.Context(), session.Logout, session.Denial{ID: a.ID, Until: end}, session.Denial{ID: b.ID, Until: end}); err != nil {
+		if err := s.Revoke(t.Context(), session.Logout, session.Denial{ID: a.ID, Until: end}, session.Denial{ID: b.ID, Until: end}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -28,7 +28,7 @@ func (s *suite) denials(t *testing.T) {
 	s.denied(t, "another", c, false)
 	s.clock.Advance(2*time.Hour + 30*time.Second)
 	s.denied(t, "until a clock that is behind has come to its end", a, true)
-	if err := s.Deny(t.Context(), session.Logout); err != nil {
+	if err := s.Revoke(t.Context(), session.Logout); err != nil {
 		t.Errorf("of none: %v", err)
 	}
 }
@@ -38,14 +38,14 @@ func (s *suite) userDenials(t *testing.T) {
 	before, after := oneOf(1, now), oneOf(4, now.Add(time.Minute)) // both are User1's
 	of, realm := oneOf(2, now), oneOf(1, now)
 	realm.Principal.Realm = "/beta"
-	if err := s.DenyUser(t.Context(), "/alpha", "USER1", now.Add(time.Minute), now.Add(3*time.Hour)); err != nil {
+	if err := s.RevokeBefore(t.Context(), "/alpha", "USER1", now.Add(time.Minute), now.Add(3*time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	s.denied(t, "created before", before, true)
 	s.denied(t, "created then", after, false)
 	s.denied(t, "another user's", of, false)
 	s.denied(t, "another realm's", realm, false)
-	if err := s.DenyUser(t.Context(), "/alpha", "user1", now.Add(time.Second), now.Add(time.Hour)); err != nil {
+	if err := s.RevokeBefore(t.Context(), "/alpha", "user1", now.Add(time.Second), now.Add(time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	before.Created = now.Add(30 * time.Second)

@@ -333,7 +333,7 @@ func (s *suite) writes(t *testing.T) {
 	if err != nil || !slices.Equal(existed, []bool{false, true, true, false}) {
 		t.Fatalf("WriteDocuments = %v, %v", existed, err)
 	}
-	err = s.Together(t.Context(), func(get realm.DocumentGetter) error {
+	err = s.ViewDocuments(t.Context(), func(get realm.DocumentGetter) error {
 		for _, id := range []string{"new", "old"} {
 			if d, err := get(realm.KindNode, "/alpha", id); err != nil || string(d.Body) != "2" || d.Rev == old.Rev {
 				t.Errorf("%s = %+v, %v", id, d, err)

@@ -237,25 +237,25 @@ func (s *suite) lists(t *testing.T) {
 		return text.String()
 	}
 	for _, test := range []struct{ name, got, want string }{
-		{"of a user", ids(s.SessionsOf(t.Context(), "/alpha", "USER1", session.ID{}, 10)), "2 5 8 "},
-		{"limited", ids(s.SessionsOf(t.Context(), "/alpha", "user1", session.ID{}, 2)), "2 5 "},
-		{"a page of a user", ids(s.SessionsOf(t.Context(), "/alpha", "user1", oneOf(1, s.clock.Now()).ID, 2)), "5 8 "},
-		{"other realm", ids(s.SessionsOf(t.Context(), "/beta", "user1", session.ID{}, 10)), "101 "},
-		{"nobody", ids(s.SessionsOf(t.Context(), "/alpha", "user", session.ID{}, 10)), ""},
-		{"of a realm", ids(s.SessionsIn(t.Context(), "/alpha", session.ID{}, 100)), "1 2 3 4 5 6 7 8 9 "},
-		{"a page", ids(s.SessionsIn(t.Context(), "/alpha", oneOf(3, s.clock.Now()).ID, 3)), "5 6 7 "},
+		{"of a user", ids(s.ListUserSessions(t.Context(), "/alpha", "USER1", session.ID{}, 10)), "2 5 8 "},
+		{"limited", ids(s.ListUserSessions(t.Context(), "/alpha", "user1", session.ID{}, 2)), "2 5 "},
+		{"a page of a user", ids(s.ListUserSessions(t.Context(), "/alpha", "user1", oneOf(1, s.clock.Now()).ID, 2)), "5 8 "},
+		{"other realm", ids(s.ListUserSessions(t.Context(), "/beta", "user1", session.ID{}, 10)), "101 "},
+		{"nobody", ids(s.ListUserSessions(t.Context(), "/alpha", "user", session.ID{}, 10)), ""},
+		{"of a realm", ids(s.ListRealmSessions(t.Context(), "/alpha", session.ID{}, 100)), "1 2 3 4 5 6 7 8 9 "},
+		{"a page", ids(s.ListRealmSessions(t.Context(), "/alpha", oneOf(3, s.clock.Now()).ID, 3)), "5 6 7 "},
 	} {
 		if test.got != test.want {
 			t.Errorf("%s = %q, want %q", test.name, test.got, test.want)
 		}
 	}
 	s.clock.Advance(time.Hour)
-	if got := ids(s.SessionsIn(t.Context(), "/alpha", session.ID{}, 100)); got != "" {
+	if got := ids(s.ListRealmSessions(t.Context(), "/alpha", session.ID{}, 100)); got != "" {
 		t.Errorf("ended sessions are listed: %s", got)
 	}
-	all := ids(s.AllOf(t.Context(), "/alpha", "USER1", session.ID{}, 2)) + "; " +
-		ids(s.AllOf(t.Context(), "/alpha", "user1", oneOf(4, s.clock.Now()).ID, 10))
-	if of := ids(s.SessionsOf(t.Context(), "/alpha", "user1", session.ID{}, 10)); of != "" || all != "2 5 ; 8 " {
+	all := ids(s.ListAllUserSessions(t.Context(), "/alpha", "USER1", session.ID{}, 2)) + "; " +
+		ids(s.ListAllUserSessions(t.Context(), "/alpha", "user1", oneOf(4, s.clock.Now()).ID, 10))
+	if of := ids(s.ListUserSessions(t.Context(), "/alpha", "user1", session.ID{}, 10)); of != "" || all != "2 5 ; 8 " {
 		t.Errorf("of a user are listed %q, and to be ended %q", of, all)
 	}
 }

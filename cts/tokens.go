@@ -13,101 +13,105 @@ import (
 	"sojourn/cts/token"
 )
 
-// Tokens are read at any member, and replaced only by who has seen what they replace.
-type Tokens struct{ ground }
+// Tokens stores generic expiring tokens, such as the state of a login in progress. Any member can
+// read a token, and updates use compare-and-set.
+type Tokens struct{ storeDeps }
 
-// Token returns a token that has not ended. A member that has not applied index
-// waits for it, until ctx ends. With index 0 the token may be an earlier one than
-// the latest acknowledged, which a PutToken that goes on from it will tell; but
-// that there is none is certain also then: for that a member catches up, which costs a
-// write. Errors are token.ErrNotFound and *unavailable.Error.
+// Token returns an unexpired token. A member that has not yet applied the raft log index waits for
+// it until ctx is done. The error is token.ErrNotFound or a *unavailable.Error.
+//
+// If index is 0, the token may be stale, in which case a PutToken based on it fails its
+// compare-and-set. token.ErrNotFound is reliable even then, because the member first catches up
+// with the leader, at the cost of one write.
 func (s *Tokens) Token(ctx context.Context, k token.Kind, id token.ID, index uint64) (_ token.Token, err error) {
-	defer s.tasks.Done(ctx, aboutToken(k), taskRead, time.Now(), &err)
-	asked := s.leases.Now()
+	defer s.opStats.Observe(ctx, kindOfToken(k), opRead, time.Now(), &err)
+	requestedAt := s.leases.Now()
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return token.Token{}, err
 	}
 	if index > s.leases.Applied() {
-		if _, err := s.leases.AwaitIndexIfWritten(ctx, index, asked); err != nil {
+		if _, err := s.leases.AwaitIndexIfWritten(ctx, index, requestedAt); err != nil {
 			return token.Token{}, err
 		}
 	}
-	found, ok, err := s.readToken(k, id)
+	tok, ok, err := s.readToken(k, id)
 	if err == nil && !ok && index == 0 {
 		if err = s.leases.CatchUp(ctx); err == nil {
-			found, ok, err = s.readToken(k, id)
+			tok, ok, err = s.readToken(k, id)
 		}
 	}
-	return s.unended(found, ok, err)
+	return s.checkUnexpired(tok, ok, err)
 }
 
-// LatestToken is Token for whoever needs the latest that was acknowledged before
-// the call, wherever that was. It costs a write.
+// LatestToken is like Token, but reflects every write that any member acknowledged before the call
+// (a linearizable read). It costs one raft write.
 func (s *Tokens) LatestToken(ctx context.Context, k token.Kind, id token.ID) (_ token.Token, err error) {
-	defer s.tasks.Done(ctx, aboutToken(k), taskRead, time.Now(), &err)
+	defer s.opStats.Observe(ctx, kindOfToken(k), opRead, time.Now(), &err)
 	if err := s.leases.CatchUp(ctx); err != nil {
 		return token.Token{}, err
 	}
-	return s.unended(s.readToken(k, id))
+	return s.checkUnexpired(s.readToken(k, id))
 }
 
-// unended is what was read, if it has not ended.
-func (s *Tokens) unended(found token.Token, ok bool, err error) (token.Token, error) {
+// checkUnexpired passes through the result of readToken, but returns token.ErrNotFound for a
+// missing or expired token.
+func (s *Tokens) checkUnexpired(tok token.Token, ok bool, err error) (token.Token, error) {
 	switch {
 	case err != nil:
 		return token.Token{}, err
-	case !ok || !s.config.Now().Before(found.Expires):
+	case !ok || !s.config.Now().Before(tok.Expires):
 		return token.Token{}, token.ErrNotFound
 	}
-	return found, nil
+	return tok, nil
 }
 
-func (s *Tokens) readToken(k token.Kind, id token.ID) (found token.Token, ok bool, err error) {
+func (s *Tokens) readToken(k token.Kind, id token.ID) (tok token.Token, ok bool, err error) {
 	err = s.leases.LocalView(func(v state.View) error {
-		value, there, err := v.Get(record.TokenKey(k, id))
-		if err != nil || !there {
+		value, exists, err := v.Get(record.TokenKey(k, id))
+		if err != nil || !exists {
 			return err
 		}
 		ok = true
-		found, err = record.DecodeToken(k, id, value)
+		tok, err = record.DecodeToken(k, id, value)
 		return err
 	})
-	return found, ok, err
+	return tok, ok, err
 }
 
-// TokensOf returns the tokens of a kind whose ids begin with a prefix, in the order of their ids
-// and at most limit, as this member has them.
-func (s *Tokens) TokensOf(ctx context.Context, k token.Kind, prefix []byte, limit int) (found []token.Token, err error) {
-	defer s.tasks.Done(ctx, aboutToken(k), taskQuery, time.Now(), &err)
+// ListTokens returns up to limit unexpired tokens of kind k whose IDs start with prefix, sorted by
+// ID. It reads this member's local copy, which may lack the latest writes.
+func (s *Tokens) ListTokens(ctx context.Context, k token.Kind, prefix []byte, limit int) (tokens []token.Token, err error) {
+	defer s.opStats.Observe(ctx, kindOfToken(k), opQuery, time.Now(), &err)
 	now := s.config.Now()
 	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Scan(record.TokensPrefix(k, prefix), nil, func(key, value []byte) (bool, error) {
 			id, ok := record.TokenID(key)
-			if !ok || len(found) >= limit {
+			if !ok || len(tokens) >= limit {
 				return false, nil
 			}
-			one, err := record.DecodeToken(k, id, bytes.Clone(value))
-			if err == nil && now.Before(one.Expires) {
-				found = append(found, one)
+			tok, err := record.DecodeToken(k, id, bytes.Clone(value))
+			if err == nil && now.Before(tok.Expires) {
+				tokens = append(tokens, tok)
 			}
 			return true, err
 		})
 	})
-	return found, err
+	return tokens, err
 }
 
-// PutToken replaces the token whose Seq the writer has seen, or makes a new one
-// when that is 0. now is what is stored then, and won says that this is what p
-// put. Asked again with the same p, it has the same outcome until somebody else
-// replaces the token. token.ErrNotFound: what was to be replaced is not there any
-// more. An id must not be used again after its token has ended.
-func (s *Tokens) PutToken(ctx context.Context, p token.Put) (now token.Token, won bool, err error) {
-	operation := taskUpdate
+// PutToken is a compare-and-set: it replaces the token if its sequence number is p.Seq, or creates
+// the token if p.Seq is 0. It returns the token as now stored, and whether that is the value from
+// p. Retrying with the same p gives the same result until another writer replaces the token.
+//
+// It returns token.ErrNotFound if the token to replace no longer exists. A token's ID must not be
+// reused after the token has expired.
+func (s *Tokens) PutToken(ctx context.Context, p token.Put) (current token.Token, swapped bool, err error) {
+	operation := opUpdate
 	if p.Seq == 0 {
-		operation = taskCreate
+		operation = opCreate
 	}
-	defer s.tasks.Done(ctx, aboutToken(p.Kind), operation, time.Now(), &err)
-	if p.Kind == token.Grant && !s.calls.AllSupport(placement.ProtocolOAuthGrants) { // a logout at an earlier one would leave it
+	defer s.opStats.Observe(ctx, kindOfToken(p.Kind), operation, time.Now(), &err)
+	if p.Kind == token.Grant && !s.rpc.AllSupport(placement.ProtocolOAuthGrants) { // a member of an older release would not revoke the grant at logout
 		return token.Token{}, false, replication.ErrUpgradeIncomplete()
 	}
 	result, err := s.actor.Write(ctx, record.PutToken{Put: p})
@@ -117,26 +121,26 @@ func (s *Tokens) PutToken(ctx context.Context, p token.Put) (now token.Token, wo
 	if result.Token == nil {
 		return token.Token{}, false, record.Unknown("cannot decode the leader's response")
 	}
-	now = *result.Token
+	current = *result.Token
 	if result.Won {
-		now.Body = p.Body
+		current.Body = p.Body
 	}
-	return now, result.Won, nil
+	return current, result.Won, nil
 }
 
-// put is PutToken where the leader is. It needs no lock: whether what it
-// replaces is still there is found when it is applied.
-func (s *Tokens) put(ctx context.Context, o record.PutToken) (record.Outcome, error) {
-	o.At = s.config.Now()
-	put, err := s.actor.Do(ctx, decision{term: s.actor.Term(), grows: true}, o)
+// executePutToken runs PutToken on the leader. It needs no lock, because the state machine performs
+// the compare-and-set when it applies the command.
+func (s *Tokens) executePutToken(ctx context.Context, op record.PutToken) (record.Outcome, error) {
+	op.At = s.config.Now()
+	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: true}, op)
 	switch {
 	case err != nil:
 		return record.Outcome{}, err
-	case errors.Is(put.Err, record.ErrNoToken):
+	case errors.Is(done.Err, record.ErrNoToken):
 		return record.Outcome{}, token.ErrNotFound
 	}
-	if put.Won {
-		put.Token.Body = nil // the caller has it
+	if done.Won {
+		done.Token.Body = nil // the caller already has the body, so omit it from the response
 	}
-	return record.Outcome{Token: put.Token, Won: put.Won}, nil
+	return record.Outcome{Token: done.Token, Won: done.Won}, nil
 }

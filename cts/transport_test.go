@@ -19,7 +19,7 @@ func TestBackWithinASecond(t *testing.T) {
 	for name, written := range map[string]uint64{"entries": 10, "snapshot": 150} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-				c.change = func(config *Config) { config.segment = 16 << 10 }
+				c.change = func(config *Config) { config.segmentSize = 16 << 10 }
 				for _, name := range []string{"a", "b", "c"} {
 					c.start(name)
 				}

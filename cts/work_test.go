@@ -11,16 +11,16 @@ import (
 
 // refused counts what a member had no answer to.
 func (m *member) refused() (all uint64) {
-	for _, task := range m.Work().Tasks {
-		all += task.Refused.Count()
+	for _, task := range m.WorkStats().Operations {
+		all += task.Unavailable.Count()
 	}
 	return all
 }
 
 func (m *member) done(kind, operation string) uint64 {
-	for _, task := range m.Work().Tasks {
+	for _, task := range m.WorkStats().Operations {
 		if task.Token == kind && task.Operation == operation {
-			return task.Done.Count()
+			return task.Completed.Count()
 		}
 	}
 	return 0
@@ -82,12 +82,12 @@ func TestWorkOfTheLeader(t *testing.T) {
 		if _, err := other.Create(t.Context(), session.Creation{Session: short}); err != nil {
 			t.Fatal(err)
 		}
-		logins := leader.Work()
-		if logins.Waiting != 0 || logins.Waited.Count() == 0 || logins.Term == 0 || logins.Lease <= 0 {
-			t.Errorf("%d wait, %d waited, term %d, lease %s", logins.Waiting, logins.Waited.Count(), logins.Term, logins.Lease)
+		logins := leader.WorkStats()
+		if logins.QueuedWrites != 0 || logins.QueueLatency.Count() == 0 || logins.Term == 0 || logins.LeaseRemaining <= 0 {
+			t.Errorf("%d wait, %d waited, term %d, lease %s", logins.QueuedWrites, logins.QueueLatency.Count(), logins.Term, logins.LeaseRemaining)
 		}
 		time.Sleep(3 * time.Minute)
-		after, follower := leader.Work(), other.Work()
+		after, follower := leader.WorkStats(), other.WorkStats()
 		if after.Swept != 1 || after.Sweeps.Count() == 0 || after.FailedSweeps.Count() != 0 {
 			t.Errorf("the leader swept %d, in %d looks of which %d failed", after.Swept, after.Sweeps.Count(), after.FailedSweeps.Count())
 		}

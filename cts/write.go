@@ -11,55 +11,59 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// write is a message to the actor: a command, or several that are carried out in one step.
-type write struct {
-	commands [][]byte
-	size     int
-	begun    time.Time
-	term     uint64
-	done     chan outcome
-	ended    <-chan struct{} // closed when nothing is answered any more
-	// release is called once when the command is done or can never be; nil for
-	// none. Until then its locks are held, even if nobody waits any more.
+// pendingWrite is a message that asks the actor to commit one or more commands atomically.
+type pendingWrite struct {
+	commands     [][]byte
+	size         int
+	queuedAt     time.Time
+	term         uint64
+	done         chan writeResult
+	actorDrained <-chan struct{} // closed once the actor has stopped and delivers no more results
+	// release, if set, is called once when the write has been applied or can no longer be applied.
+	// It frees the write's locks, which stay held until then even if the caller has stopped
+	// waiting.
 	release func()
 }
 
-type outcome struct {
+type writeResult struct {
 	record.Done
 	err error
 }
 
-func (w *write) end(o outcome) {
+// complete releases the write's locks and delivers result to the waiting caller.
+func (w *pendingWrite) complete(result writeResult) {
 	if w.release != nil {
 		w.release()
 	}
-	w.done <- o // has room for it
+	w.done <- result // the channel is buffered, so this never blocks
 }
 
-// wait returns what the first command came to, or that it is not known when ctx ends.
-func (w *write) wait(ctx context.Context) (record.Done, error) {
+// wait blocks until the write completes and returns the result of its first command. If ctx is done
+// first, it returns an error that reports an unknown outcome.
+func (w *pendingWrite) wait(ctx context.Context) (record.Done, error) {
 	select {
-	case o := <-w.done:
-		return o.Done, o.err
+	case result := <-w.done:
+		return result.Done, result.err
 	default:
 	}
 	select {
-	case o := <-w.done:
-		return o.Done, o.err
+	case result := <-w.done:
+		return result.Done, result.err
 	case <-ctx.Done():
 		return record.Done{}, record.Unknown("the write timed out")
-	case <-w.ended:
+	case <-w.actorDrained:
 		select {
-		case o := <-w.done:
-			return o.Done, o.err
-		default: // it came too late to be refused
+		case result := <-w.done:
+			return result.Done, result.err
+		default: // the write was queued after the actor had stopped
 			return record.Done{}, record.Unavailable("closing")
 		}
 	}
 }
 
-// refusal tells "not done" from "not known".
-func refusal(err error) error {
+// classifyRaftError converts a raft error into one that reports whether the write was certainly not
+// applied, and can be retried on the leader, or has an unknown outcome.
+func classifyRaftError(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return record.Elsewhere("no leader")
@@ -70,95 +74,100 @@ func refusal(err error) error {
 	}
 }
 
-// Whether a write needs room: on a nearly full disk one that grows the store is refused.
+// Values for the addsData argument of ReadModifyWrite. A write that adds data is rejected when the
+// disk is nearly full.
 const (
-	grows  = true
-	steady = false
+	needsSpace   = true
+	needsNoSpace = false
 )
 
-// decision is how a write was decided.
-type decision struct {
-	// term is the one in which that was: in another one the write does nothing.
-	term  uint64
-	grows bool
-	// release is called when nothing of the write can happen any more, whatever its
-	// caller is told; it may be nil.
+// writeOptions describes the conditions under which a write's commands were prepared.
+type writeOptions struct {
+	// term is the raft term in which the commands were prepared. They have no effect in any other
+	// term (fencing).
+	term     uint64
+	addsData bool
+	// release, if set, is called once the write has been applied or can no longer be applied, even
+	// if the caller has already timed out.
 	release func()
 }
 
-// Do has commands carried out in one step, and returns what the first came to. They share a log
-// entry, which every release applies as a whole.
-func (a *Actor) Do(ctx context.Context, d decision, all ...record.Command) (record.Done, error) {
-	err := a.o.Gate.Err()
+// Commit replicates and applies commands atomically, and returns the result of the first one. The
+// commands share one raft log entry, which every release applies as a whole.
+func (a *Actor) Commit(ctx context.Context, opts writeOptions, commands ...record.Command) (record.Done, error) {
+	err := a.opts.Gate.Err()
 	if err == nil {
-		err = a.o.Room(d.grows)
+		err = a.opts.CheckDiskSpace(opts.addsData)
 	}
-	var w *write
+	var w *pendingWrite
 	if err == nil {
-		w, err = a.send(d, all...)
+		w, err = a.enqueue(opts, commands...)
 	}
 	if err == nil {
 		return w.wait(ctx)
 	}
-	if d.release != nil {
-		d.release()
+	if opts.release != nil {
+		opts.release()
 	}
 	return record.Done{}, err
 }
 
-// A decider says what is to be done with records as they are stored. It runs where all that
-// was written before term is applied; if that is over when its commands are, they do nothing.
-type decider func(term uint64) ([]record.Command, error)
+// commandBuilder reads stored records and returns the raft commands that update them. It runs after
+// all entries from before term have been applied. If the term ends before the commands are
+// appended, they have no effect.
+type commandBuilder func(term uint64) ([]record.Command, error)
 
-// Change does what decide makes of the records under keys, which nobody else changes
-// meanwhile. Without commands nothing is written, and Done has the term alone. It does not wait
-// for a lock on a full disk: who has that may wait for room.
-func (a *Actor) Change(ctx context.Context, room bool, decide decider, keys ...[]byte) (record.Done, error) {
-	if err := a.o.Room(false); err != nil {
+// ReadModifyWrite locks keys, calls build, and commits the commands that build returns before it
+// unlocks. If there are no commands, nothing is written and the result holds only the term. On a
+// full disk it fails without locking, because the current lock holder may be waiting for disk
+// space.
+func (a *Actor) ReadModifyWrite(ctx context.Context, addsData bool, build commandBuilder, keys ...[]byte) (record.Done, error) {
+	if err := a.opts.CheckDiskSpace(false); err != nil {
 		return record.Done{}, err
 	}
 	unlock, err := a.locks.lock(ctx, keys...)
 	if err != nil {
 		return record.Done{}, err
 	}
-	term := a.Term()
-	all, err := decide(term)
-	if err != nil || len(all) == 0 {
+	term := a.LeaderTerm()
+	commands, err := build(term)
+	if err != nil || len(commands) == 0 {
 		unlock()
 		return record.Done{At: record.Place{Term: term}}, err
 	}
-	return a.Do(ctx, decision{term: term, grows: room, release: unlock}, all...)
+	return a.Commit(ctx, writeOptions{term: term, addsData: addsData, release: unlock}, commands...)
 }
 
-// Force carries out a command that was decided in a term, whatever keeps the store from
-// answering.
-func (a *Actor) Force(ctx context.Context, term uint64, c record.Command) (record.Done, error) {
-	w, err := a.send(decision{term: term}, c)
+// ForceCommit commits a command that was prepared in the given raft term. Unlike Commit, it
+// proceeds even if the store is marked unavailable or is low on disk space.
+func (a *Actor) ForceCommit(ctx context.Context, term uint64, cmd record.Command) (record.Done, error) {
+	w, err := a.enqueue(writeOptions{term: term}, cmd)
 	if err != nil {
 		return record.Done{}, err
 	}
 	return w.wait(ctx)
 }
 
-// Nudge makes an idle log move on: only with the next entry do members learn at
-// once that the one before is committed.
-func (a *Actor) Nudge() {
-	if !a.nudging.CompareAndSwap(false, true) {
+// ProposeNoop appends a no-op entry to the raft log, unless one is already pending. Followers learn
+// promptly that an entry is committed only when they receive the next entry.
+func (a *Actor) ProposeNoop() {
+	if !a.noopPending.CompareAndSwap(false, true) {
 		return
 	}
-	done := func() { a.nudging.Store(false) }
-	if _, err := a.send(decision{term: a.Term(), release: done}, record.Noop{}); err != nil {
+	done := func() { a.noopPending.Store(false) }
+	if _, err := a.enqueue(writeOptions{term: a.LeaderTerm(), release: done}, record.Noop{}); err != nil {
 		done()
 	}
 }
 
-// Queue tells how many writes wait for their place in the log, and how long those that have
-// one waited for it.
-func (a *Actor) Queue() (waiting int64, waited telemetry.Snapshot) {
-	return a.crowd.Load(), a.waits.Snapshot()
+// QueueStats returns the number of writes waiting to be proposed to raft, and a histogram of how
+// long earlier writes waited.
+func (a *Actor) QueueStats() (queued int64, latency telemetry.Snapshot) {
+	return a.queueLen.Load(), a.queueLatency.Snapshot()
 }
 
-// Proposed counts the writes since Open, and the log entries that they were packed into.
-func (a *Actor) Proposed() (commands, entries uint64) {
+// ProposalCounts returns the number of writes proposed to raft since the store was opened, and the
+// number of log entries into which they were batched.
+func (a *Actor) ProposalCounts() (commands, entries uint64) {
 	return a.commands.Load(), a.entries.Load()
 }

@@ -30,7 +30,7 @@ type Documents interface {
 	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (stored realm.Document, created bool, err error)
 	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
 	// Together calls read, which gets documents as they all are at one instant.
-	Together(ctx context.Context, read func(get realm.DocumentGetter) error) error
+	ViewDocuments(ctx context.Context, read func(get realm.DocumentGetter) error) error
 }
 
 // Catalog knows the realms, their settings, and their trees as plans ready to

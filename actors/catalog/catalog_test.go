@@ -23,13 +23,13 @@ type pausingDocuments struct {
 	going chan struct{}
 }
 
-func (d *pausingDocuments) Together(ctx context.Context, read func(realm.DocumentGetter) error) error {
+func (d *pausingDocuments) ViewDocuments(ctx context.Context, read func(realm.DocumentGetter) error) error {
 	select {
 	case d.pause <- struct{}{}:
 		<-d.going
 	default:
 	}
-	return d.Store.Together(ctx, read)
+	return d.Store.ViewDocuments(ctx, read)
 }
 
 // Aliases are read again when a realm has changed, and not before.
@@ -92,8 +92,8 @@ func (d *countingDocuments) Documents(ctx context.Context, kind realm.DocumentKi
 	return all, err
 }
 
-func (d *countingDocuments) Together(ctx context.Context, read func(realm.DocumentGetter) error) error {
-	return d.Store.Together(ctx, func(get realm.DocumentGetter) error {
+func (d *countingDocuments) ViewDocuments(ctx context.Context, read func(realm.DocumentGetter) error) error {
+	return d.Store.ViewDocuments(ctx, func(get realm.DocumentGetter) error {
 		return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 			d.read++
 			return get(kind, r, id)

@@ -55,7 +55,7 @@ func (c *Catalog) tree(ctx context.Context, cache *realmCache, r realm.Name, nam
 // compiled reads a tree, unless it is the same as old, and compiles it.
 func (c *Catalog) compiled(ctx context.Context, cache *realmCache, r realm.Name, name string, old *compiledTree) (*compiledTree, error) {
 	now := &compiledTree{read: c.now()}
-	err := c.documents.Together(ctx, func(get realm.DocumentGetter) error {
+	err := c.documents.ViewDocuments(ctx, func(get realm.DocumentGetter) error {
 		if old != nil && !old.requires {
 			if same, err := old.unchanged(get, r); same || err != nil {
 				now.from, now.set, now.plan, now.err = old.from, old.set, old.plan, old.err

@@ -1,4 +1,4 @@
-// Package ctstest opens token stores for the tests of other packages.
+// Package ctstest provides stores and a fake clock for the tests of other packages.
 package ctstest
 
 import (
@@ -10,8 +10,8 @@ import (
 	"sojourn/cts"
 )
 
-// Open returns the store of a member alone, empty, which is closed after the test. What a
-// Config needs is set in c.
+// Open returns an empty single-member store that is closed when the test ends. It overrides Dir,
+// Log and DiskMin in c.
 func Open(t testing.TB, c cts.Config) *cts.Store {
 	t.Helper()
 	c.Dir, c.Log, c.DiskMin = t.TempDir(), slog.New(slog.NewTextHandler(t.Output(), nil)), 64<<20
@@ -27,18 +27,18 @@ func Open(t testing.TB, c cts.Config) *cts.Store {
 	return s
 }
 
-// Clock is a clock that tests move.
+// Clock is a fake clock that tests advance manually.
 type Clock struct{ nanos atomic.Int64 }
 
-// NewClock returns a clock that stands at t.
+// NewClock returns a fake clock set to t.
 func NewClock(t time.Time) *Clock {
 	c := &Clock{}
 	c.nanos.Store(t.UnixNano())
 	return c
 }
 
-// Now is the clock's time.
+// Now returns the fake clock's current time.
 func (c *Clock) Now() time.Time { return time.Unix(0, c.nanos.Load()).UTC() }
 
-// Advance moves the clock on.
+// Advance moves the fake clock forward by d.
 func (c *Clock) Advance(d time.Duration) { c.nanos.Add(int64(d)) }

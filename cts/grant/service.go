@@ -23,12 +23,12 @@ type Store interface {
 	// PutToken replaces a token for whoever has seen what it replaces, as cts.Tokens has it.
 	PutToken(ctx context.Context, p token.Put) (now token.Token, won bool, err error)
 	// TokensOf lists at most limit tokens whose ids begin with a prefix, as this member has them.
-	TokensOf(ctx context.Context, k token.Kind, prefix []byte, limit int) ([]token.Token, error)
+	ListTokens(ctx context.Context, k token.Kind, prefix []byte, limit int) ([]token.Token, error)
 	// DenyUser remembers, until an instant, that all of a name was taken back that is from
 	// before another one. It returns when every member knows.
-	DenyUser(ctx context.Context, r realm.Name, name string, before, until time.Time) error
+	RevokeBefore(ctx context.Context, r realm.Name, name string, before, until time.Time) error
 	// DeniedBefore is the latest such instant, zero if there is none. It asks nobody.
-	DeniedBefore(ctx context.Context, r realm.Name, name string) (time.Time, error)
+	RevokedBefore(ctx context.Context, r realm.Name, name string) (time.Time, error)
 }
 
 // Config is what a Service needs, all of it but Told.
@@ -64,7 +64,7 @@ const slack = time.Minute
 // was taken back.
 func (s *Service) Begin(ctx context.Context, g Grant) (Grant, error) {
 	// What a user had is taken back up to a moment that may still come: this is later.
-	before, err := s.config.Store.DeniedBefore(ctx, g.Realm, g.Username)
+	before, err := s.config.Store.RevokedBefore(ctx, g.Realm, g.Username)
 	if err != nil {
 		return Grant{}, err
 	}
@@ -132,7 +132,7 @@ func (s *Service) living(ctx context.Context, t Token) error {
 		most = 2
 	}
 	for _, one := range all[:most] {
-		before, err := s.config.Store.DeniedBefore(ctx, one.in, one.name)
+		before, err := s.config.Store.RevokedBefore(ctx, one.in, one.name)
 		if err != nil {
 			return err
 		}
@@ -238,7 +238,7 @@ func (s *Service) End(ctx context.Context, all ...Grant) error {
 	if len(all) == 0 {
 		return nil
 	}
-	known, err := s.config.Store.TokensOf(ctx, token.Grant, userPrefix(all[0].Realm, all[0].Username), maxRead)
+	known, err := s.config.Store.ListTokens(ctx, token.Grant, userPrefix(all[0].Realm, all[0].Username), maxRead)
 	switch {
 	case err != nil:
 		return err
@@ -283,7 +283,7 @@ func (s *Service) endAll(ctx context.Context, all []Grant) error {
 			before = g.Given
 		}
 	}
-	return s.config.Store.DenyUser(ctx, all[0].Realm, all[0].Username, before.Add(time.Second), now.Add(realm.MaxGrantLifetime+2*slack))
+	return s.config.Store.RevokeBefore(ctx, all[0].Realm, all[0].Username, before.Add(time.Second), now.Add(realm.MaxGrantLifetime+2*slack))
 }
 
 func (s *Service) tell(ctx context.Context, g Grant, ended bool) {
@@ -354,7 +354,7 @@ func (s *Service) end(ctx context.Context, in realm.Name, name string, byNow, by
 // moment, by a clock that is ahead, has a token that is good for a little longer.
 func (s *Service) deny(ctx context.Context, in realm.Name, name string, until time.Time) error {
 	until = until.Add(2 * slack)
-	return s.config.Store.DenyUser(ctx, in, name, until, until)
+	return s.config.Store.RevokeBefore(ctx, in, name, until, until)
 }
 
 // Of lists what a user has given to applications and is still good, the latest first.
@@ -378,7 +378,7 @@ const maxRead = 10_000
 // each calls do with what this member knows of a user's grants that can be continued after an
 // instant, and until when each can be.
 func (s *Service) each(ctx context.Context, r realm.Name, username string, after time.Time, do func(*record, time.Time) error) error {
-	found, err := s.config.Store.TokensOf(ctx, token.Grant, userPrefix(r, username), maxRead)
+	found, err := s.config.Store.ListTokens(ctx, token.Grant, userPrefix(r, username), maxRead)
 	if err != nil {
 		return err
 	}

@@ -53,7 +53,7 @@ func (s *Service) End(ctx context.Context, why session.Cause, all ...session.Ses
 		}
 	}
 	if len(denials) > 0 {
-		if err := s.config.Store.Deny(ctx, why.Reason, denials...); err != nil {
+		if err := s.config.Store.Revoke(ctx, why.Reason, denials...); err != nil {
 			return nil, err
 		}
 	}
@@ -112,7 +112,7 @@ func (s *Service) EndByHandle(ctx context.Context, why session.Cause, handles ..
 		if err := s.endGrants(ctx, why, held...); err != nil {
 			return gone, err
 		}
-		if err := s.config.Store.Deny(ctx, why.Reason, denials...); err != nil {
+		if err := s.config.Store.Revoke(ctx, why.Reason, denials...); err != nil {
 			return gone, err
 		}
 		for _, x := range held {
@@ -149,7 +149,7 @@ func (s *Service) EndAllOf(ctx context.Context, why session.Cause, r realm.Name,
 // EndedSince reports whether a call of EndAllOf or Close for the user has completed since a time. It
 // goes by the denial, which is their last write.
 func (s *Service) EndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error) {
-	before, err := s.config.Store.DeniedBefore(ctx, r, username)
+	before, err := s.config.Store.RevokedBefore(ctx, r, username)
 	return err == nil && !before.Add(-skew).Before(since), err
 }
 
@@ -206,7 +206,7 @@ const skew = 2 * time.Second
 func (s *Service) denyAllOf(ctx context.Context, why session.Cause, r realm.Name, ahead, life time.Duration, usernames ...string) error {
 	for _, username := range usernames {
 		at := s.config.Now().Add(ahead)
-		if err := s.config.Store.DenyUser(ctx, r, username, at, at.Add(life)); err != nil {
+		if err := s.config.Store.RevokeBefore(ctx, r, username, at, at.Add(life)); err != nil {
 			return err
 		}
 		s.loggedOut(ctx, why, r, username)
@@ -246,7 +246,7 @@ func (s *Service) deleteAllOf(ctx context.Context, why session.Cause, r realm.Na
 // deleteStored ends a user's sessions, a batch at a time.
 func (s *Service) deleteStored(ctx context.Context, why session.Cause, r realm.Name, but session.ID, username string) error {
 	for after := (session.ID{}); ; {
-		found, err := s.config.Store.AllOf(ctx, r, username, after, MaxEnd)
+		found, err := s.config.Store.ListAllUserSessions(ctx, r, username, after, MaxEnd)
 		if err != nil || len(found) == 0 {
 			return err
 		}

@@ -37,7 +37,7 @@ func (s *Service) hold(ctx context.Context, x session.Session) (session.Created,
 		return session.Created{}, err
 	}
 	x = x.KeptByHolder()
-	if denied, err := s.config.Store.Denied(ctx, x); err != nil {
+	if denied, err := s.config.Store.IsRevoked(ctx, x); err != nil {
 		return session.Created{}, err
 	} else if denied {
 		return session.Created{}, session.ErrNotFound
@@ -80,7 +80,7 @@ func (s *Service) hold(ctx context.Context, x session.Session) (session.Created,
 // ended just now, and with them those of the next moments, which another clock may have
 // made before: this one is made afterwards.
 func (s *Service) afterAll(ctx context.Context, x session.Session) (time.Time, error) {
-	before, err := s.config.Store.DeniedBefore(ctx, x.Principal.Realm, x.Principal.Username)
+	before, err := s.config.Store.RevokedBefore(ctx, x.Principal.Realm, x.Principal.Username)
 	if err == nil && x.Created.Before(before) && !x.Created.Before(before.Add(-skew)) {
 		return before.Add(time.Microsecond - 1), nil
 	}
@@ -119,7 +119,7 @@ func (s *Service) living(ctx context.Context, x session.Session) (session.Sessio
 	if !x.Valid(s.config.Now()) {
 		return session.Session{}, session.ErrNotFound
 	}
-	denied, err := s.config.Store.Denied(ctx, x)
+	denied, err := s.config.Store.IsRevoked(ctx, x)
 	switch {
 	case err != nil:
 		return session.Session{}, err

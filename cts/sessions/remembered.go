@@ -40,7 +40,7 @@ func (s *Service) Remembers(ctx context.Context, c clientside.Content) (bool, er
 	if !s.config.Now().Before(c.Issued.Add(rememberedLife)) {
 		return false, nil
 	}
-	denied, err := s.config.Store.Denied(ctx, remembered(c))
+	denied, err := s.config.Store.IsRevoked(ctx, remembered(c))
 	return !denied, err
 }
 
@@ -56,5 +56,5 @@ func (s *Service) Forget(ctx context.Context, text string) error {
 		}
 	}
 	until := earlier(c.Expires, c.Issued.Add(rememberedLife))
-	return s.config.Store.Deny(ctx, session.Logout, session.Denial{ID: c.ID, Until: until})
+	return s.config.Store.Revoke(ctx, session.Logout, session.Denial{ID: c.ID, Until: until})
 }

@@ -276,19 +276,19 @@ func (m *store) SetProperties(_ context.Context, id session.ID, changes map[stri
 
 func (m *store) CatchUp(context.Context) error { return m.fail }
 
-func (m *store) SessionsOf(_ context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error) {
+func (m *store) ListUserSessions(_ context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error) {
 	return m.list(after, limit, func(x session.Session) bool {
 		return x.Principal.Realm == r && strings.EqualFold(x.Principal.Username, username) && x.Valid(m.now())
 	})
 }
 
-func (m *store) AllOf(_ context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error) {
+func (m *store) ListAllUserSessions(_ context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error) {
 	return m.list(after, limit, func(x session.Session) bool {
 		return x.Principal.Realm == r && strings.EqualFold(x.Principal.Username, username)
 	})
 }
 
-func (m *store) SessionsIn(_ context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error) {
+func (m *store) ListRealmSessions(_ context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error) {
 	return m.list(after, limit, func(x session.Session) bool { return x.Principal.Realm == r })
 }
 
@@ -305,7 +305,7 @@ func (m *store) list(after session.ID, limit int, wanted func(session.Session) b
 	return all[:min(limit, len(all))], m.fail
 }
 
-func (m *store) Deny(_ context.Context, _ session.Reason, all ...session.Denial) error {
+func (m *store) Revoke(_ context.Context, _ session.Reason, all ...session.Denial) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fail != nil {
@@ -316,7 +316,7 @@ func (m *store) Deny(_ context.Context, _ session.Reason, all ...session.Denial)
 	return nil
 }
 
-func (m *store) DenyUser(_ context.Context, r realm.Name, username string, at, until time.Time) error {
+func (m *store) RevokeBefore(_ context.Context, r realm.Name, username string, at, until time.Time) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fail != nil {
@@ -327,8 +327,8 @@ func (m *store) DenyUser(_ context.Context, r realm.Name, username string, at, u
 	return nil
 }
 
-// Denied forgets what need not be known any more, as the store does.
-func (m *store) Denied(_ context.Context, x session.Session) (bool, error) {
+// IsRevoked forgets what need not be known any more, as the store does.
+func (m *store) IsRevoked(_ context.Context, x session.Session) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fail != nil {
@@ -348,7 +348,7 @@ func (m *store) Denied(_ context.Context, x session.Session) (bool, error) {
 	return false, nil
 }
 
-func (m *store) DeniedBefore(_ context.Context, r realm.Name, username string) (before time.Time, err error) {
+func (m *store) RevokedBefore(_ context.Context, r realm.Name, username string) (before time.Time, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, d := range m.users {

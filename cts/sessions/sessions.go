@@ -41,11 +41,11 @@ type Store interface {
 	CatchUp(ctx context.Context) error
 	// SessionsOf lists at most limit sessions of a user, SessionsIn of a realm, in
 	// the order of their ids and from the first one after after.
-	SessionsOf(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
-	SessionsIn(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
+	ListUserSessions(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
+	ListRealmSessions(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
 	// AllOf lists those of a user as SessionsOf does, and those that this member
 	// takes for ended and another may not.
-	AllOf(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
+	ListAllUserSessions(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
 
 	// Token and PutToken keep a note on each realm whose sessions holders keep, as
 	// cts.Tokens has them.
@@ -54,14 +54,14 @@ type Store interface {
 	// Deny ends sessions that their holders keep. It returns when no member calls
 	// any of them valid any more; so does DenyUser, which ends all of a user that
 	// were created before at, and need not be remembered after until.
-	Deny(ctx context.Context, reason session.Reason, all ...session.Denial) error
-	DenyUser(ctx context.Context, r realm.Name, username string, at, until time.Time) error
+	Revoke(ctx context.Context, reason session.Reason, all ...session.Denial) error
+	RevokeBefore(ctx context.Context, r realm.Name, username string, at, until time.Time) error
 	// Denied reports whether a session that its holder keeps was ended. It asks
 	// nobody else.
-	Denied(ctx context.Context, x session.Session) (bool, error)
+	IsRevoked(ctx context.Context, x session.Session) (bool, error)
 	// DeniedBefore is the latest instant that DenyUser was given for a user, zero
 	// if there is none to remember.
-	DeniedBefore(ctx context.Context, r realm.Name, username string) (time.Time, error)
+	RevokedBefore(ctx context.Context, r realm.Name, username string) (time.Time, error)
 }
 
 // Realms knows the settings of realms, which must not be changed. A realm that
@@ -258,12 +258,12 @@ func (s *Service) SetProperties(ctx context.Context, x session.Session, changes 
 func (s *Service) SessionsOf(
 	ctx context.Context, r realm.Name, username string, after session.ID, limit int,
 ) ([]session.Session, error) {
-	return s.config.Store.SessionsOf(ctx, r, username, after, limit)
+	return s.config.Store.ListUserSessions(ctx, r, username, after, limit)
 }
 
 // Sessions lists those of a realm as SessionsOf does those of a user.
 func (s *Service) Sessions(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error) {
-	return s.config.Store.SessionsIn(ctx, r, after, limit)
+	return s.config.Store.ListRealmSessions(ctx, r, after, limit)
 }
 
 // ByHandle is the valid session that a handle names, if the token store keeps it.

@@ -82,7 +82,7 @@ func (m *Store) Writes() int {
 }
 
 // Together calls read with a way to get documents.
-func (m *Store) Together(ctx context.Context, read func(realm.DocumentGetter) error) error {
+func (m *Store) ViewDocuments(ctx context.Context, read func(realm.DocumentGetter) error) error {
 	return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 		return m.Document(ctx, kind, r, id)
 	})

@@ -103,9 +103,9 @@ func checkBackup(env Env, member *command.Member, file string) (checkedBackup, e
 	if err != nil {
 		return checkedBackup{}, err
 	}
-	found := checkedBackup{File: file, Bytes: read.N, Release: contents.Release, Latest: contents.Latest, Realms: []backupRealm{}}
-	if !contents.Made.IsZero() {
-		found.Made = &contents.Made
+	found := checkedBackup{File: file, Bytes: read.N, Release: contents.Release, Latest: contents.LatestWrite, Realms: []backupRealm{}}
+	if !contents.Created.IsZero() {
+		found.Made = &contents.Created
 	}
 	for _, r := range contents.Realms {
 		found.Users += r.Users

@@ -96,7 +96,7 @@ func (r resources) imported(ctx context.Context, h identity.Hash) (identity.Hash
 		return h, mark, nil
 	}
 	wrapped, err := r.hashing.Wrap(ctx, h)
-	if err == nil && r.Verifiable(wrapped) != nil { // nor may h be: the store knows
+	if err == nil && r.CheckHashSupported(wrapped) != nil { // nor may h be: the store knows
 		return h, mark, nil
 	}
 	return wrapped, mark, err
@@ -183,7 +183,7 @@ func (l lasting) Realm(ctx context.Context, name realm.Name) (*realm.Settings, e
 
 type condition interface {
 	Ready() error
-	Room() error
+	CheckDiskSpace() error
 	Failed() <-chan struct{}
 	Failure() error
 }
@@ -201,7 +201,7 @@ func (h health) Ready() error {
 	if err := h.Answers(); err != nil {
 		return err
 	}
-	return h.store.Room()
+	return h.store.CheckDiskSpace()
 }
 
 // Answers is Ready for who stores nothing.

@@ -16,11 +16,11 @@ import (
 
 // Reseal writes a backup that was made under one cluster secret as one under another.
 func Reseal(to io.Writer, from io.Reader, was, is secret.Secret) error {
-	return cts.Reseal(to, from, was.Derive(secret.Backup), is.Derive(secret.Backup))
+	return cts.ReencryptBackup(to, from, was.Derive(secret.Backup), is.Derive(secret.Backup))
 }
 
 // CheckBackup judges a backup as a restore does in a cluster of this secret, and says what it has.
-func CheckBackup(from io.Reader, s secret.Secret) (cts.Contents, error) {
+func CheckBackup(from io.Reader, s secret.Secret) (cts.BackupSummary, error) {
 	return cts.CheckBackup(from, backupKeys(s)...)
 }
 
@@ -61,7 +61,7 @@ func (a audited) ReturnIdentity(ctx context.Context, who identity.Identity) erro
 func BackupFolder(ctx context.Context, data string, s secret.Secret, release, keyFile, temp string, to io.Writer) error {
 	c := Config{Config: config.Config{Data: data}, Secret: s}
 	dir := filepath.Join(data, storeFolder)
-	encrypted, err := cts.Encrypted(dir)
+	encrypted, err := cts.IsEncrypted(dir)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func BackupFolder(ctx context.Context, data string, s secret.Secret, release, ke
 	if err != nil {
 		return err
 	}
-	return cts.BackupFolder(ctx, cts.Config{
+	return cts.BackupDataDir(ctx, cts.Config{
 		Dir: dir, Key: atRest, BackupKey: s.Derive(secret.Backup), Release: release, Now: time.Now, Log: slog.New(slog.DiscardHandler),
 	}, temp, to)
 }

@@ -171,7 +171,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	}
 	d.registry = newRegistry(d.store.Configuration, d.links.ID(), d.store.ID(), d.configured, c.part("runs"), func() { close(d.removed) })
 	d.keys, err = newKeys(keysConfig{
-		Documents: d.store.Configuration, Reached: d.store.Current, Secret: c.Secret, Realms: catalog, Log: c.part("keys"),
+		Documents: d.store.Configuration, Reached: d.store.AwaitReadLease, Secret: c.Secret, Realms: catalog, Log: c.part("keys"),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("create keys: %w", err)
@@ -301,7 +301,7 @@ func (d *Daemon) Close() error {
 // that waits for others to found a cluster with may need a while; until then
 // Run answers that it is unavailable.
 func (d *Daemon) Await(ctx context.Context) error {
-	if err := d.store.Await(ctx); err != nil {
+	if err := d.store.AwaitReady(ctx); err != nil {
 		return fmt.Errorf("open the token store: %w", err)
 	}
 	patience := registryPatience
@@ -324,7 +324,7 @@ func (d *Daemon) ClusterAddr() string { return d.links.Address() }
 
 // Denied is how many sessions that their holders keep this member knows to have
 // been ended before their time.
-func (d *Daemon) Denied() int { return d.store.Metrics().Denied }
+func (d *Daemon) Denied() int { return d.store.Metrics().RevokedSessions }
 
 // Passwords counts what this member's embedded store did for logins.
 func (d *Daemon) Passwords() userstore.EmbeddedMetrics { return d.passwords.Metrics() }

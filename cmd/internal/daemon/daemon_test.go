@@ -164,7 +164,7 @@ var errFailing = errors.New("the log cannot be applied: bad entry")
 func (f failing) Failed() <-chan struct{} { return f.failed }
 func (f failing) Ready() error            { return f.Failure() }
 
-func (f failing) Room() error { return nil }
+func (f failing) CheckDiskSpace() error { return nil }
 func (f failing) Failure() error {
 	select {
 	case <-f.failed:
@@ -209,7 +209,7 @@ func TestFailedStoreEndsTheMember(t *testing.T) {
 // crowded is a store that answers and has no room for anything new.
 type crowded struct{ failing }
 
-func (crowded) Room() error { return errFailing }
+func (crowded) CheckDiskSpace() error { return errFailing }
 
 func TestHealth(t *testing.T) {
 	store := failing{make(chan struct{})}

@@ -97,7 +97,7 @@ func (d *Daemon) settle(ctx context.Context) {
 		}
 	})
 	defer met.Stop()
-	if d.store.Await(ctx) != nil { // who comes now is told so
+	if d.store.AwaitReady(ctx) != nil { // who comes now is told so
 		return
 	}
 	select {

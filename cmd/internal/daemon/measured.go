@@ -41,7 +41,7 @@ func (m *measured) countEmails() (total smtp.Metrics) {
 func (d *Daemon) sample() metrics.Sample {
 	s := metrics.Sample{
 		Version: d.config.Build.Version, Members: d.countMembers(),
-		Store: d.store.Metrics(), Work: d.store.Work(), Sessions: d.sessions.Metrics(), Grants: d.grants.Metrics(),
+		Store: d.store.Metrics(), Work: d.store.WorkStats(), Sessions: d.sessions.Metrics(), Grants: d.grants.Metrics(),
 		Journeys: d.journeys.Metrics(), Logins: d.measured.logins.Counts(), ByJourney: d.logins.Book.Journeys(),
 		Hashing: d.hashing.Metrics(), Checks: d.passwords.Metrics(),
 		Server: d.measured.server.Metrics(), Requests: d.measured.server.Requests(), Webhooks: d.webhooks.Metrics(), Mail: d.measured.countEmails(),
@@ -61,11 +61,11 @@ func (d *Daemon) sample() metrics.Sample {
 
 // pace is what shows how quick this member is.
 func (d *Daemon) pace() metrics.Measured {
-	work := d.store.Work()
+	work := d.store.WorkStats()
 	m := metrics.Measured{Password: d.hashing.Metrics().VerifyLatency, Flush: work.Flushes}
-	for _, task := range work.Tasks {
+	for _, task := range work.Operations {
 		if task.Token == "session" && task.Operation == "create" {
-			m.Session = task.Done
+			m.Session = task.Completed
 		}
 	}
 	return m

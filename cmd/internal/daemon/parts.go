@@ -37,23 +37,23 @@ func (d *Daemon) storeConfig(atRest []byte, events *dispatcher) cts.Config {
 	c := d.config
 	backups := backupKeys(c.Secret)
 	return cts.Config{
-		Dir:          filepath.Join(c.Data, storeFolder),
-		Key:          atRest,
-		BackupKey:    backups[0],
-		OlderBackups: backups[1:],
-		Release:      c.Build.Version,
-		HotSessions:  c.Limits.Sessions,
-		DiskMin:      uint64(c.Limits.MinFreeDisk), //nolint:gosec // validated to be positive
-		Log:          c.part("cts"),
-		Network:      d.links.Store(),
-		Address:      d.links.Address(),
-		Name:         c.Name,
-		Join:         len(c.Cluster.Join) > 0,
-		Expect:       c.Cluster.Expect,
-		Slow:         c.Cluster.Slow,
-		Boottime:     c.Boottime,
-		OnDocument:   events.changed,
-		OnSession:    events.happened,
+		Dir:           filepath.Join(c.Data, storeFolder),
+		Key:           atRest,
+		BackupKey:     backups[0],
+		OldBackupKeys: backups[1:],
+		Release:       c.Build.Version,
+		HotSessions:   c.Limits.Sessions,
+		DiskMin:       uint64(c.Limits.MinFreeDisk), //nolint:gosec // validated to be positive
+		Log:           c.part("cts"),
+		Network:       d.links.Store(),
+		Address:       d.links.Address(),
+		Name:          c.Name,
+		Join:          len(c.Cluster.Join) > 0,
+		Expect:        c.Cluster.Expect,
+		Slow:          c.Cluster.Slow,
+		Boottime:      c.Boottime,
+		OnDocument:    events.changed,
+		OnSession:     events.happened,
 	}
 }
 
@@ -91,11 +91,11 @@ func (d *Daemon) journeysConfig(
 		Self:     d.links.ID(),
 		View:     d.links.View,
 		Peers:    d.links.Journeys(),
-		Quorum:   d.store.Current,
+		Quorum:   d.store.AwaitReadLease,
 		CutOff:   d.cutOff,
 		Mixed:    d.mixedCluster,
-		Reads:    d.store.Reads,
-		Late:     d.store.Late,
+		Reads:    d.store.CanServeReads,
+		Late:     d.store.IsLeaseOverdue,
 		Replicas: c.Journeys.Replicas,
 		Begun:    d.begun(),
 		Report:   d.moved,
@@ -232,7 +232,7 @@ func (d *Daemon) openLogins(atRest []byte) error {
 // IsPlain reports whether there is a store in a member's folder for data that is not encrypted,
 // and cannot be any more.
 func IsPlain(data string) bool {
-	encrypted, err := cts.Encrypted(filepath.Join(data, storeFolder))
+	encrypted, err := cts.IsEncrypted(filepath.Join(data, storeFolder))
 	return err == nil && !encrypted
 }
 
@@ -248,7 +248,7 @@ func atRestKey(c Config) ([]byte, error) {
 		return readKey(c.Encryption.KeyFile)
 	}
 	for _, s := range c.Secret.All() { // a folder keeps the key that it was created with
-		if key := s.Derive(secret.AtRest); cts.Opens(filepath.Join(c.Data, storeFolder), key) {
+		if key := s.Derive(secret.AtRest); cts.KeyMatches(filepath.Join(c.Data, storeFolder), key) {
 			return key, nil
 		}
 	}

@@ -50,7 +50,7 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 
 // mixedCluster reports whether any member, running or not, is of release 0.3.0 or earlier.
 func (d *Daemon) mixedCluster() bool {
-	if !d.store.AllSpeak(placement.ProtocolAccountSecurity) {
+	if !d.store.AllSupportProtocol(placement.ProtocolAccountSecurity) {
 		return true
 	}
 	// The store notices an older member with a delay. The view lists a killed process for some seconds.

@@ -61,7 +61,7 @@ func (d documents) DeleteDocument(_ context.Context, kind realm.DocumentKind, _ 
 	return was, nil
 }
 
-func (d documents) Together(ctx context.Context, read func(get realm.DocumentGetter) error) error {
+func (d documents) ViewDocuments(ctx context.Context, read func(get realm.DocumentGetter) error) error {
 	return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 		return d.Document(ctx, kind, r, id)
 	})

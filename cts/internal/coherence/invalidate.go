@@ -48,7 +48,7 @@ func (l *Leases) invalidateEverywhere(ctx context.Context, pos record.Place, via
 		return nil
 	}
 	if barrier.Applied > 0 {
-		l.o.Writes.Nudge()
+		l.o.Writes.ProposeNoop()
 	}
 	waiting := make([]*invalidation, len(holders))
 	for i, h := range holders {

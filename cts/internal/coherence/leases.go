@@ -48,12 +48,12 @@ type Options struct {
 type Writes interface {
 	// LeaderTerm returns the raft term in which this member is the leader and has applied all
 	// earlier entries, or 0 otherwise.
-	Term() uint64
+	LeaderTerm() uint64
 	// Write executes a write operation on the leader, forwarding it if necessary.
 	Write(ctx context.Context, o record.Operation) (record.Outcome, error)
 	// ProposeNoop appends an empty entry to an idle raft log. Followers learn at once that an entry
 	// is committed only when they receive the next entry.
-	Nudge()
+	ProposeNoop()
 }
 
 // Leases runs the read lease protocol for this member: as a lease holder, as a voter and, on the

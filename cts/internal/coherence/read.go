@@ -133,14 +133,14 @@ func (l *Leases) AwaitIndexIfWritten(ctx context.Context, index uint64, since ti
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = l.o.State.Wait(ctx, index) // Wait fails if ctx is done, which the loop below checks
+		_ = l.o.State.WaitApplied(ctx, index) // Wait fails if ctx is done, which the loop below checks
 	}()
 	defer func() { <-done }()
 	defer cancel()
 	for {
 		granted := l.changed.Next()
 		l.mu.Lock()
-		neverWritten := l.lastGrantStart > l.conclusiveGrantTime(since) && index > l.lastGrantIndex || l.soleVoter && l.o.Writes.Term() != 0 && index > l.o.Raft.LastIndex()
+		neverWritten := l.lastGrantStart > l.conclusiveGrantTime(since) && index > l.lastGrantIndex || l.soleVoter && l.o.Writes.LeaderTerm() != 0 && index > l.o.Raft.LastIndex()
 		l.mu.Unlock()
 		switch {
 		case l.o.State.Applied() >= index:
@@ -175,7 +175,7 @@ func (l *Leases) CatchUp(ctx context.Context) error {
 // AwaitApplied waits until this member has applied the log entry at index. It returns an
 // "unavailable" error if ctx is done first.
 func (l *Leases) AwaitApplied(ctx context.Context, index uint64) error {
-	if l.o.State.Wait(ctx, index) != nil {
+	if l.o.State.WaitApplied(ctx, index) != nil {
 		return notCaughtUpError()
 	}
 	return nil

@@ -103,7 +103,7 @@ func (l *Leases) renew() {
 	}
 	ctx, cancel := context.WithTimeout(l.o.RPC.Ctx, l.timing.Lease)
 	defer cancel()
-	if l.o.State.Wait(ctx, grant.MinIndex) == nil {
+	if l.o.State.WaitApplied(ctx, grant.MinIndex) == nil {
 		l.mu.Lock()
 		l.publishExpiry()
 		l.mu.Unlock()

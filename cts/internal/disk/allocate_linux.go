@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// allocate takes room for an empty file.
-func allocate(f *os.File, size uint64) error {
-	return unix.Fallocate(int(f.Fd()), 0, 0, int64(size)) //nolint:gosec // sizes are small
+// preallocate reserves size bytes of disk space for the empty file f.
+func preallocate(f *os.File, size uint64) error {
+	return unix.Fallocate(int(f.Fd()), 0, 0, int64(size)) //nolint:gosec // the size is far below MaxInt64
 }

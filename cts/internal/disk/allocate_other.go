@@ -4,8 +4,8 @@ package disk
 
 import "os"
 
-// allocate takes room for an empty file, by writing it.
-func allocate(f *os.File, size uint64) error {
+// preallocate reserves size bytes of disk space for the empty file f by writing zeros to it.
+func preallocate(f *os.File, size uint64) error {
 	zeros := make([]byte, 1<<20)
 	for ; size > 0; size -= uint64(len(zeros)) {
 		zeros = zeros[:min(size, uint64(len(zeros)))]

@@ -16,22 +16,23 @@ import (
 const (
 	saltLen  = 16
 	nonceLen = 12
-	// MinSecret is the least length of a secret, in bytes.
-	MinSecret = 32
-	// Overhead is how many bytes longer than its content a sealed record is.
+	// MinSecretLen is the minimum length of an encryption secret, in bytes.
+	MinSecretLen = 32
+	// SealOverhead is the number of bytes that encryption adds to a record: salt, counter and tag.
 	SealOverhead = saltLen + 8 + 16
-	// maxOpeners bounds how many keys of earlier processes are kept ready.
-	maxOpeners = 64
+	// maxCachedKeys limits the cache of derived AES keys. Decrypting needs one key for each process
+	// that wrote records.
+	maxCachedKeys = 64
 )
 
-// ErrOpen says that a record was not sealed under this secret, for this place,
-// or has been changed.
-var ErrOpen = errors.New("cannot decrypt: the key is wrong or the data is corrupt")
+// ErrDecrypt means that a record was modified, or was encrypted with a different secret or
+// different associated data.
+var ErrDecrypt = errors.New("cannot decrypt: the key is wrong or the data is corrupt")
 
-// DeriveKey returns the key of one purpose.
+// DeriveKey derives a key of length bytes for the given purpose from secret, using HKDF-SHA-256.
 func DeriveKey(secret []byte, purpose string, length int) ([]byte, error) {
-	if len(secret) < MinSecret {
-		return nil, fmt.Errorf("the key has %d bytes, the minimum is %d", len(secret), MinSecret)
+	if len(secret) < MinSecretLen {
+		return nil, fmt.Errorf("the key has %d bytes, the minimum is %d", len(secret), MinSecretLen)
 	}
 	key, err := hkdf.Key(sha256.New, secret, nil, "sojourn cts "+purpose, length)
 	if err != nil {
@@ -40,43 +41,44 @@ func DeriveKey(secret []byte, purpose string, length int) ([]byte, error) {
 	return key, nil
 }
 
-// A Box seals and opens the records of one purpose: AES-256-GCM under keys that are derived
-// from one secret. Each process seals under a
-// fresh key (its salt stands in every record) with a counter as nonce, so that
-// no number of records uses a nonce twice.
+// Cipher encrypts and decrypts records with AES-256-GCM, using keys derived from one secret and
+// purpose. Each Cipher encrypts with a new key, derived from a random salt that is stored in every
+// record. The nonce is a counter, so it never repeats under one key.
 //
 //	salt (16) | counter (8) | ciphertext | tag (16)
-type Box struct {
+type Cipher struct {
 	secret  []byte
 	salt    [saltLen]byte
-	own     cipher.AEAD
+	sealer  cipher.AEAD
 	counter atomic.Uint64
 
-	mu      sync.Mutex
-	openers map[[saltLen]byte]cipher.AEAD
+	mu         sync.Mutex
+	aeadBySalt map[[saltLen]byte]cipher.AEAD
 }
 
-// NewBox returns the box for a purpose.
-func NewBox(secret []byte, purpose string) (*Box, error) {
+// NewCipher returns a Cipher whose keys are derived from secret and purpose.
+func NewCipher(secret []byte, purpose string) (*Cipher, error) {
 	key, err := DeriveKey(secret, purpose, sha256.Size)
 	if err != nil {
 		return nil, err
 	}
-	b := &Box{secret: key, openers: map[[saltLen]byte]cipher.AEAD{}}
-	if _, err := rand.Read(b.salt[:]); err != nil {
+	c := &Cipher{secret: key, aeadBySalt: map[[saltLen]byte]cipher.AEAD{}}
+	if _, err := rand.Read(c.salt[:]); err != nil {
 		return nil, fmt.Errorf("salt: %w", err)
 	}
-	b.own, err = b.opener(b.salt)
-	return b, err
+	c.sealer, err = c.aeadForSalt(c.salt)
+	return c, err
 }
 
-func (b *Box) opener(salt [saltLen]byte) (cipher.AEAD, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if aead, ok := b.openers[salt]; ok {
+// aeadForSalt returns the AES-GCM instance whose key is derived from salt. Instances are cached,
+// and the cache is emptied when it is full.
+func (c *Cipher) aeadForSalt(salt [saltLen]byte) (cipher.AEAD, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if aead, ok := c.aeadBySalt[salt]; ok {
 		return aead, nil
 	}
-	key, err := hkdf.Key(sha256.New, b.secret, salt[:], "record", 32)
+	key, err := hkdf.Key(sha256.New, c.secret, salt[:], "record", 32)
 	if err != nil {
 		return nil, fmt.Errorf("derive record key: %w", err)
 	}
@@ -88,37 +90,38 @@ func (b *Box) opener(salt [saltLen]byte) (cipher.AEAD, error) {
 	if err != nil {
 		return nil, fmt.Errorf("record cipher: %w", err)
 	}
-	if len(b.openers) >= maxOpeners {
-		clear(b.openers)
+	if len(c.aeadBySalt) >= maxCachedKeys {
+		clear(c.aeadBySalt)
 	}
-	b.openers[salt] = aead
+	c.aeadBySalt[salt] = aead
 	return aead, nil
 }
 
-// Seal appends the sealed form of plain to dst. place binds it to where it
-// lies; Open must name the same.
-func (b *Box) Seal(dst, plain, place []byte) []byte {
+// Seal encrypts plaintext and appends the result to dst. The associated data aad binds the record
+// to its location, and Open must be given the same value.
+func (c *Cipher) Seal(dst, plaintext, aad []byte) []byte {
 	var nonce [nonceLen]byte
-	binary.BigEndian.PutUint64(nonce[4:], b.counter.Add(1))
-	dst = append(dst, b.salt[:]...)
+	binary.BigEndian.PutUint64(nonce[4:], c.counter.Add(1))
+	dst = append(dst, c.salt[:]...)
 	dst = append(dst, nonce[4:]...)
-	return b.own.Seal(dst, nonce[:], plain, place)
+	return c.sealer.Seal(dst, nonce[:], plaintext, aad)
 }
 
-// Open appends the content of a sealed record to dst, or returns ErrOpen.
-func (b *Box) Open(dst, sealed, place []byte) ([]byte, error) {
+// Open decrypts a record produced by Seal and appends the plaintext to dst. It returns ErrDecrypt
+// if authentication fails.
+func (c *Cipher) Open(dst, sealed, aad []byte) ([]byte, error) {
 	if len(sealed) < SealOverhead {
-		return dst, ErrOpen
+		return dst, ErrDecrypt
 	}
-	aead, err := b.opener([saltLen]byte(sealed))
+	aead, err := c.aeadForSalt([saltLen]byte(sealed))
 	if err != nil {
 		return dst, err
 	}
 	var nonce [nonceLen]byte
 	copy(nonce[4:], sealed[saltLen:])
-	plain, err := aead.Open(dst, nonce[:], sealed[saltLen+8:], place)
+	plaintext, err := aead.Open(dst, nonce[:], sealed[saltLen+8:], aad)
 	if err != nil {
-		return dst, ErrOpen
+		return dst, ErrDecrypt
 	}
-	return plain, nil
+	return plaintext, nil
 }

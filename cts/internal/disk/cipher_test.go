@@ -8,9 +8,9 @@ import (
 	"sojourn/cts/internal/disk"
 )
 
-func box(t testing.TB, secret byte, purpose string) *disk.Box {
+func box(t testing.TB, secret byte, purpose string) *disk.Cipher {
 	t.Helper()
-	b, err := disk.NewBox(bytes.Repeat([]byte{secret}, disk.MinSecret), purpose)
+	b, err := disk.NewCipher(bytes.Repeat([]byte{secret}, disk.MinSecretLen), purpose)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,21 +37,21 @@ func TestBox(t *testing.T) {
 		"other place":   func() ([]byte, error) { return reader.Open(nil, sealed, []byte("entry 8")) },
 		"too short":     func() ([]byte, error) { return reader.Open(nil, sealed[:disk.SealOverhead-1], place) },
 	} {
-		if got, err := open(); !errors.Is(err, disk.ErrOpen) {
+		if got, err := open(); !errors.Is(err, disk.ErrDecrypt) {
 			t.Errorf("%s: opened to %q, %v", name, got, err)
 		}
 	}
 	for i := range sealed {
 		changed := bytes.Clone(sealed)
 		changed[i] ^= 1
-		if _, err := reader.Open(nil, changed, place); !errors.Is(err, disk.ErrOpen) {
+		if _, err := reader.Open(nil, changed, place); !errors.Is(err, disk.ErrDecrypt) {
 			t.Fatalf("a change of byte %d goes unnoticed: %v", i, err)
 		}
 	}
 }
 
 func TestShortSecret(t *testing.T) {
-	if _, err := disk.NewBox(make([]byte, disk.MinSecret-1), "log"); err == nil {
+	if _, err := disk.NewCipher(make([]byte, disk.MinSecretLen-1), "log"); err == nil {
 		t.Error("a short secret is taken")
 	}
 }

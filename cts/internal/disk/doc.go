@@ -1,12 +1,12 @@
-// Package disk is what the token store has on its disk beside Badger: raft's log
-// ([Log]), the seal of encrypted records ([Box]), and how full the disk is ([Guard]).
-// What is not as it was written is a [DamagedError], with the file and the way out.
+// Package disk implements the store's disk access apart from Badger: the raft write-ahead log
+// ([Log]), record encryption ([Cipher]) and free-space monitoring ([SpaceMonitor]). Corruption is
+// reported as a [DamagedError], which names the file and the remedy.
 //
-// raft-wal trusts the disk to keep what was flushed: it checks only its last
-// batch, and takes the first bad frame for the end of the log. That end could
-// lie before entries that were acknowledged. [OpenLog] tells the two apart.
+// The raft-wal library assumes that flushed data stays intact. It verifies only its last batch, and
+// treats the first corrupt frame as the end of the log, which could drop acknowledged entries.
+// [OpenLog] distinguishes a torn last write from such corruption.
 //
-// Badger writes through memory maps: on a full file system the process dies of
-// SIGBUS in one of Badger's goroutines, where nothing can catch it. So the
-// store stops writing while there is still room for what is under way.
+// Badger writes through memory maps. On a full file system, the process dies of SIGBUS in one of
+// Badger's goroutines, where the signal cannot be recovered. The store therefore stops writing
+// while there is still enough space for the writes in progress.
 package disk

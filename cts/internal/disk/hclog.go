@@ -8,33 +8,34 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// HCLog returns a logger that writes to log. Lines below error become debug lines:
-// raft warns of each election, also of one that a member alone must hold. So do
-// errors that only say that another member cannot be reached: raft repeats them
-// as long as that is so, and who is alive is the membership's to tell.
-func HCLog(log *slog.Logger) hclog.Logger {
+// NewHCLogger adapts log to the hclog interface that the raft libraries use. Messages below error
+// level are logged at debug level, because raft warns about every election, even on a single
+// server. Errors about unreachable members are demoted too, because raft repeats them continuously
+// and the membership layer already reports which members are alive.
+func NewHCLogger(log *slog.Logger) hclog.Logger {
 	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard, Level: hclog.Off})
-	l.RegisterSink(sink{log})
+	l.RegisterSink(slogSink{log})
 	return l
 }
 
-type sink struct{ log *slog.Logger }
+type slogSink struct{ log *slog.Logger }
 
 // Accept implements hclog.SinkAdapter.
-func (s sink) Accept(name string, level hclog.Level, msg string, args ...any) {
-	to := slog.LevelDebug
-	if level == hclog.Error && !unreachable(msg) && !usual(args) {
-		to = slog.LevelError
+func (s slogSink) Accept(name string, level hclog.Level, msg string, args ...any) {
+	slogLevel := slog.LevelDebug
+	if level == hclog.Error && !isUnreachableMessage(msg) && !hasBenignError(args) {
+		slogLevel = slog.LevelError
 	}
 	log := s.log
 	if name != "" {
 		log = log.With("part", name)
 	}
-	log.Log(context.Background(), to, msg, args...) //nolint:sloglint // another library's message
+	log.Log(context.Background(), slogLevel, msg, args...) //nolint:sloglint // the message comes from another library
 }
 
-// unreachable reports whether a line says that another member does not answer.
-func unreachable(msg string) bool {
+// isUnreachableMessage reports whether msg is a raft log message about failed communication with
+// another member.
+func isUnreachableMessage(msg string) bool {
 	switch msg {
 	case "failed to heartbeat to", "failed to appendEntries to", "failed to make requestVote RPC",
 		"failed to pipeline appendEntries", "failed to start pipeline replication to", "failed to send snapshot to",
@@ -46,9 +47,9 @@ func unreachable(msg string) bool {
 	}
 }
 
-// usual reports whether an error is no fault: a member is too far behind for the
-// log, or there is nothing to take a snapshot of.
-func usual(args []any) bool {
+// hasBenignError reports whether the log arguments contain a raft error that occurs in normal
+// operation: a member is too far behind for the log, or there is nothing new to snapshot.
+func hasBenignError(args []any) bool {
 	for _, arg := range args {
 		if err, ok := arg.(error); ok && (err.Error() == "log not found" || err.Error() == "nothing new to snapshot") {
 			return true

@@ -20,35 +20,35 @@ import (
 
 const (
 	metaFile = "wal-meta.db"
-	// segmentSize is how much one file of the log holds, in bytes.
-	segmentSize = 16 << 20
+	// defaultSegmentSize is the default size, in bytes, of one segment file of the raft log.
+	defaultSegmentSize = 16 << 20
 )
 
-// LogOptions are those of a Log.
+// LogOptions configures a Log.
 type LogOptions struct {
-	// Dir holds the log; it is created when it is not there.
+	// Dir is the directory for the log files. It is created if it does not exist.
 	Dir string
-	// Box seals entries; nil leaves them plain.
-	Box *Box
-	Log *slog.Logger
-	// SegmentSize overrides the size of a file, in bytes; 0 is 16 MiB.
+	// Cipher encrypts the log entries. If it is nil, they are stored unencrypted.
+	Cipher *Cipher
+	Log    *slog.Logger
+	// SegmentSize is the size of one segment file in bytes. 0 means 16 MiB.
 	SegmentSize int
 }
 
-// Log is raft's log and stable store: raft-wal, with each entry checked, and encrypted when
-// there is a key.
+// Log is raft's log store and stable store. It wraps raft-wal and adds a checksum to each entry, or
+// authenticated encryption if a key is configured.
 type Log struct {
-	// Flushes are how long entries took until they were on the disk.
-	Flushes telemetry.Histogram
+	// FlushLatency records how long it takes to write and fsync each batch of entries.
+	FlushLatency telemetry.Histogram
 
 	dir   string
 	wal   *wal.WAL
-	codec codec
+	codec recordCodec
 
-	mu    sync.Mutex // guards what StoreLogs uses again
-	bytes []byte
-	logs  []raft.Log
-	refs  []*raft.Log
+	mu      sync.Mutex // guards the buffers below, which StoreLogs reuses
+	buf     []byte
+	logs    []raft.Log
+	logPtrs []*raft.Log
 }
 
 var (
@@ -57,33 +57,35 @@ var (
 	_ raft.MonotonicLogStore = (*Log)(nil)
 )
 
-// OpenLog opens the log. A *disk.DamagedError names what is wrong with its files.
-func OpenLog(o LogOptions) (s *Log, err error) {
-	defer Catch(o.Dir, &err)
-	// Its meta file is read through a memory map: where the file was cut, reading
-	// is a fault that would end the process.
+// OpenLog opens or creates the raft log in opts.Dir. It returns a *DamagedError if a log file is
+// corrupt or missing.
+func OpenLog(opts LogOptions) (s *Log, err error) {
+	defer RecoverAsDamaged(opts.Dir, &err)
+	// raft-wal reads its metadata file through a memory map. If the file is truncated, the read
+	// causes a memory fault, which must become a panic instead of killing the process.
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
+	if err := os.MkdirAll(opts.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create raft log directory: %w", err)
 	}
-	segments, err := filepath.Glob(filepath.Join(o.Dir, "*.wal"))
+	segments, err := filepath.Glob(filepath.Join(opts.Dir, "*.wal"))
 	if err != nil {
 		return nil, fmt.Errorf("list raft log files: %w", err)
 	}
-	meta := filepath.Join(o.Dir, metaFile)
+	meta := filepath.Join(opts.Dir, metaFile)
 	if _, err := os.Stat(meta); len(segments) > 0 && errors.Is(err, fs.ErrNotExist) {
-		// raft-wal would take the log for a new one and delete its files.
-		return nil, Damaged(meta, errors.New("is missing, but the raft log has entries"))
+		// Without its metadata file, raft-wal would treat the log as new and delete the segment
+		// files.
+		return nil, WrapDamaged(meta, errors.New("is missing, but the raft log has entries"))
 	}
-	size := o.SegmentSize
+	size := opts.SegmentSize
 	if size == 0 {
-		size = segmentSize
+		size = defaultSegmentSize
 	}
-	w, err := openWAL(o.Dir, HCLog(o.Log), size)
+	w, err := openWAL(opts.Dir, NewHCLogger(opts.Log), size)
 	if err != nil {
-		return nil, Damaged(o.Dir, fmt.Errorf("open raft log: %w", err))
+		return nil, WrapDamaged(opts.Dir, fmt.Errorf("open raft log: %w", err))
 	}
-	s = &Log{dir: o.Dir, wal: w, codec: newCodec(o.Box)}
+	s = &Log{dir: opts.Dir, wal: w, codec: newRecordCodec(opts.Cipher)}
 	if len(segments) > 0 {
 		if err := s.checkTail(slices.Max(segments)); err != nil {
 			return nil, errors.Join(err, w.Close())
@@ -92,9 +94,9 @@ func OpenLog(o LogOptions) (s *Log, err error) {
 	return s, nil
 }
 
-// Check reads all entries from an index on and returns a *disk.DamagedError for the
-// first that is not what was written. raft panics on such an entry.
-func (s *Log) Check(from uint64) error {
+// Verify reads all log entries starting at fromIndex and returns a *DamagedError for the first one
+// that is corrupt or missing. Raft itself would panic on such an entry.
+func (s *Log) Verify(fromIndex uint64) error {
 	first, err := s.wal.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("read first raft log index: %w", err)
@@ -103,11 +105,11 @@ func (s *Log) Check(from uint64) error {
 	if err != nil {
 		return fmt.Errorf("read last raft log index: %w", err)
 	}
-	if first > from && last >= from {
-		return Damaged(s.dir, fmt.Errorf("the raft log starts at entry %d, so entry %d is missing", first, from))
+	if first > fromIndex && last >= fromIndex {
+		return WrapDamaged(s.dir, fmt.Errorf("the raft log starts at entry %d, so entry %d is missing", first, fromIndex))
 	}
 	var l raft.Log
-	for index := max(from, first); index <= last && index > 0; index++ {
+	for index := max(fromIndex, first); index <= last && index > 0; index++ {
 		if err := s.GetLog(index, &l); err != nil {
 			return err
 		}
@@ -115,8 +117,8 @@ func (s *Log) Check(from uint64) error {
 	return nil
 }
 
-// Empty removes all entries; the next one may have any index.
-func (s *Log) Empty() error {
+// Clear removes all log entries. The next entry that is stored may have any index.
+func (s *Log) Clear() error {
 	first, err := s.wal.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("read first raft log index: %w", err)
@@ -131,10 +133,11 @@ func (s *Log) Empty() error {
 	return nil
 }
 
-// Close closes the files.
+// Close closes the log files.
 func (s *Log) Close() error { return s.wal.Close() }
 
-// IsMonotonic tells raft that the log takes no gaps.
+// IsMonotonic implements raft.MonotonicLogStore. It returns true because the log cannot have gaps
+// between indexes.
 func (s *Log) IsMonotonic() bool { return true }
 
 // FirstIndex implements raft.LogStore.
@@ -143,21 +146,20 @@ func (s *Log) FirstIndex() (uint64, error) { return s.wal.FirstIndex() }
 // LastIndex implements raft.LogStore.
 func (s *Log) LastIndex() (uint64, error) { return s.wal.LastIndex() }
 
-// GetLog implements raft.LogStore. An entry that is not what was written is a
-// *disk.DamagedError.
+// GetLog implements raft.LogStore. It returns a *DamagedError if the entry is corrupt.
 func (s *Log) GetLog(index uint64, l *raft.Log) (err error) {
-	defer Catch(s.dir, &err)
+	defer RecoverAsDamaged(s.dir, &err)
 	if err := s.wal.GetLog(index, l); err != nil {
 		if errors.Is(err, wal.ErrNotFound) {
 			return raft.ErrLogNotFound
 		}
-		return Damaged(s.dir, fmt.Errorf("read entry %d: %w", index, err))
+		return WrapDamaged(s.dir, fmt.Errorf("read entry %d: %w", index, err))
 	}
 	if l.Index != index {
-		return Damaged(s.dir, fmt.Errorf("found entry %d where entry %d was expected", l.Index, index))
+		return WrapDamaged(s.dir, fmt.Errorf("found entry %d where entry %d was expected", l.Index, index))
 	}
-	if _, err := s.codec.open(l); err != nil {
-		return Damaged(s.dir, fmt.Errorf("entry %d: %w", index, err))
+	if _, err := s.codec.decodeRecord(l); err != nil {
+		return WrapDamaged(s.dir, fmt.Errorf("entry %d: %w", index, err))
 	}
 	return nil
 }
@@ -165,31 +167,31 @@ func (s *Log) GetLog(index uint64, l *raft.Log) (err error) {
 // StoreLog implements raft.LogStore.
 func (s *Log) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore: one flush for all.
+// StoreLogs implements raft.LogStore. It writes all entries with a single fsync.
 func (s *Log) StoreLogs(logs []*raft.Log) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.bytes, s.logs, s.refs = s.bytes[:0], s.logs[:0], s.refs[:0]
+	s.buf, s.logs, s.logPtrs = s.buf[:0], s.logs[:0], s.logPtrs[:0]
 	total := 0
 	for _, l := range logs {
 		total += headerLen + SealOverhead + len(l.Data)
 	}
-	s.bytes = slices.Grow(s.bytes, total) // records are slices of it: it must not move
+	s.buf = slices.Grow(s.buf, total) // grow once up front, because the records are slices of this buffer
 	for i, l := range logs {
-		start := len(s.bytes)
-		s.bytes = s.codec.append(s.bytes, l, i)
+		start := len(s.buf)
+		s.buf = s.codec.appendRecord(s.buf, l, i)
 		stored := *l
-		stored.Data = s.bytes[start:len(s.bytes):len(s.bytes)]
+		stored.Data = s.buf[start:len(s.buf):len(s.buf)]
 		s.logs = append(s.logs, stored)
 	}
 	for i := range s.logs {
-		s.refs = append(s.refs, &s.logs[i])
+		s.logPtrs = append(s.logPtrs, &s.logs[i])
 	}
-	begun := time.Now()
-	err := s.wal.StoreLogs(s.refs)
-	s.Flushes.Observe(time.Since(begun))
-	if cap(s.bytes) > 4<<20 {
-		s.bytes = nil
+	startTime := time.Now()
+	err := s.wal.StoreLogs(s.logPtrs)
+	s.FlushLatency.Observe(time.Since(startTime))
+	if cap(s.buf) > 4<<20 {
+		s.buf = nil
 	}
 	clear(s.logs)
 	return err

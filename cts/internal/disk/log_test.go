@@ -26,11 +26,11 @@ func options(t testing.TB, dir string, secret byte) disk.LogOptions {
 	t.Helper()
 	o := disk.LogOptions{Dir: dir, Log: slog.New(slog.NewTextHandler(t.Output(), nil)), SegmentSize: 32 << 10}
 	if secret != 0 {
-		box, err := disk.NewBox(bytes.Repeat([]byte{secret}, disk.MinSecret), "log")
+		box, err := disk.NewCipher(bytes.Repeat([]byte{secret}, disk.MinSecretLen), "log")
 		if err != nil {
 			t.Fatal(err)
 		}
-		o.Box = box
+		o.Cipher = box
 	}
 	return o
 }
@@ -107,11 +107,11 @@ func TestLog(t *testing.T) {
 			if first != 51 || last != 107 || err != nil {
 				t.Errorf("entries %d to %d, %v", first, last, err)
 			}
-			if err := s.Check(51); err != nil {
+			if err := s.Verify(51); err != nil {
 				t.Error(err)
 			}
 			var missing *disk.DamagedError
-			if err := s.Check(50); !errors.As(err, &missing) {
+			if err := s.Verify(50); !errors.As(err, &missing) {
 				t.Errorf("a log that begins too late = %v", err)
 			}
 			if err := s.Close(); err != nil {
@@ -148,7 +148,7 @@ func TestWrongKey(t *testing.T) {
 			s = open(t, options(t, dir, keys[1]))
 			defer s.Close()
 			var damaged *disk.DamagedError
-			if err := s.Check(1); !errors.As(err, &damaged) || !strings.Contains(err.Error(), dir) {
+			if err := s.Verify(1); !errors.As(err, &damaged) || !strings.Contains(err.Error(), dir) {
 				t.Errorf("Check = %v", err)
 			}
 		})
@@ -194,7 +194,7 @@ func TestDamage(t *testing.T) {
 			return
 		}
 		defer s.Close()
-		if err := s.Check(1); err != nil {
+		if err := s.Verify(1); err != nil {
 			if !errors.As(err, &damaged) {
 				t.Fatalf("Check = %v", err)
 			}
@@ -308,7 +308,7 @@ func BenchmarkCheck(b *testing.B) {
 		write(b, s, first, 100)
 	}
 	for b.Loop() {
-		if err := s.Check(1); err != nil {
+		if err := s.Verify(1); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -12,14 +12,15 @@ import (
 	"time"
 )
 
-// Level is how much may be written.
+// Level classifies the free disk space, which determines the kinds of writes that the store
+// accepts.
 type Level int32
 
-// Levels.
+// The levels of free disk space, from most to least.
 const (
 	Plenty Level = iota
-	Low          // free space below the minimum: nothing new
-	Full         // below half of it: nothing at all
+	Low          // free space is below the minimum: new data is rejected
+	Full         // free space is below half the minimum: all writes are rejected
 )
 
 func (l Level) String() string {
@@ -33,162 +34,170 @@ func (l Level) String() string {
 	}
 }
 
-// Refusal is why a write is refused at this level by a member, which may have no name.
-func (l Level) Refusal(member string) string {
-	of := ""
+// RejectionMessage returns the error message for a write that the named member rejects at this
+// level of free disk space. The member name may be empty.
+func (l Level) RejectionMessage(member string) string {
+	suffix := ""
 	if member != "" {
-		of = " of " + member
+		suffix = " of " + member
 	}
 	if l == Full {
-		return "the disk" + of + " is full: all writes are rejected"
+		return "the disk" + suffix + " is full: all writes are rejected"
 	}
-	return "the disk" + of + " is nearly full: new data is rejected"
+	return "the disk" + suffix + " is nearly full: new data is rejected"
 }
 
-// BallastFile is the name of a file that is only there to be given up.
+// BallastFile is the name of a file that reserves disk space. It is deleted when the disk is full.
 const BallastFile = "ballast"
 
-// GuardOptions are those of a Guard.
-type GuardOptions struct {
-	// Dir is on the file system to watch.
+// SpaceMonitorOptions configures a SpaceMonitor.
+type SpaceMonitorOptions struct {
+	// Dir is a directory on the file system to monitor.
 	Dir string
-	// Min is the free space, in bytes, below which the level is Low; below half
-	// of it, Full.
-	Min uint64
-	// Ballast is the size of a file that is kept while there is plenty of room
-	// and removed when there is none, so that deletions have room to work. 0
-	// keeps none.
-	Ballast uint64
-	// Free tells the free space of a folder; nil asks the operating system.
-	Free func(dir string) (uint64, error)
-	Log  *slog.Logger
+	// MinFree is the free space, in bytes, below which the level is Low. Below half of MinFree, the
+	// level is Full.
+	MinFree uint64
+	// BallastSize is the size in bytes of a file that reserves disk space. The file is removed when
+	// the disk is full, so that deletions can still be written. 0 disables the file.
+	BallastSize uint64
+	// FreeSpace returns the free bytes on a directory's file system. If it is nil, the operating
+	// system is queried.
+	FreeSpace func(dir string) (uint64, error)
+	Log       *slog.Logger
 }
 
-// Guard watches one file system.
-type Guard struct {
-	o     GuardOptions
+// SpaceMonitor tracks the free space on one file system and manages the ballast file that reserves
+// some of it.
+type SpaceMonitor struct {
+	opts  SpaceMonitorOptions
 	level atomic.Int32
 	free  atomic.Uint64
 
-	mu      sync.Mutex // one look at a time
-	ballast bool
-	blind   bool // the last look found nothing out
+	mu          sync.Mutex // serializes space checks and changes to the ballast file
+	hasBallast  bool
+	checkFailed bool // the last query for free space returned an error
 }
 
-// NewGuard returns a guard that has looked once.
-func NewGuard(o GuardOptions) (*Guard, error) {
-	if o.Free == nil {
-		o.Free = Free
+// NewSpaceMonitor returns a SpaceMonitor that has already checked the free disk space once.
+func NewSpaceMonitor(opts SpaceMonitorOptions) (*SpaceMonitor, error) {
+	if opts.FreeSpace == nil {
+		opts.FreeSpace = FreeSpace
 	}
-	g := &Guard{o: o}
-	_, err := os.Stat(g.ballastPath())
+	m := &SpaceMonitor{opts: opts}
+	_, err := os.Stat(m.ballastPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("check ballast file: %w", err)
 	}
-	g.ballast = err == nil
-	g.Look()
-	return g, nil
+	m.hasBallast = err == nil
+	m.Refresh()
+	return m, nil
 }
 
-// Level is what the last look found.
-func (g *Guard) Level() Level { return Level(g.level.Load()) }
+// Level returns the level of free disk space as of the last Refresh.
+func (m *SpaceMonitor) Level() Level { return Level(m.level.Load()) }
 
-// FreeBytes is the space that the last look found.
-func (g *Guard) FreeBytes() uint64 { return g.free.Load() }
+// FreeBytes returns the free disk space as of the last Refresh.
+func (m *SpaceMonitor) FreeBytes() uint64 { return m.free.Load() }
 
-// Look asks for the free space now. It takes about a microsecond.
-func (g *Guard) Look() Level {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	free, err := g.o.Free(g.o.Dir)
+// Refresh queries the free disk space and returns the new level. A failed query counts as a full
+// disk. If the disk really is full, Refresh removes the ballast file. A call takes about a
+// microsecond.
+func (m *SpaceMonitor) Refresh() Level {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	free, err := m.opts.FreeSpace(m.opts.Dir)
 	if err != nil {
 		free = 0
-		if !g.blind {
-			g.o.Log.Error("cannot determine free disk space: writes are rejected until the check succeeds", "err", err)
+		if !m.checkFailed {
+			m.opts.Log.Error("cannot determine free disk space: writes are rejected until the check succeeds", "err", err)
 		}
 	}
-	g.blind = err != nil
-	level := g.of(free)
+	m.checkFailed = err != nil
+	level := m.levelFor(free)
 	if level == Full && err == nil {
-		free, level = g.drop(free)
+		free, level = m.removeBallast(free)
 	}
-	g.free.Store(free)
-	if before := Level(g.level.Swap(int32(level))); before != level {
-		g.o.Log.Warn("disk space level changed", "level", level.String(), "was", before.String(), "free", free, "min", g.o.Min)
+	m.free.Store(free)
+	if previous := Level(m.level.Swap(int32(level))); previous != level {
+		m.opts.Log.Warn("disk space level changed", "level", level.String(), "was", previous.String(), "free", free, "min", m.opts.MinFree)
 	}
 	return level
 }
 
-func (g *Guard) of(free uint64) Level {
+func (m *SpaceMonitor) levelFor(free uint64) Level {
 	switch {
-	case free < g.o.Min/2:
+	case free < m.opts.MinFree/2:
 		return Full
-	case free < g.o.Min:
+	case free < m.opts.MinFree:
 		return Low
 	default:
 		return Plenty
 	}
 }
 
-func (g *Guard) ballastPath() string { return filepath.Join(g.o.Dir, BallastFile) }
+func (m *SpaceMonitor) ballastPath() string { return filepath.Join(m.opts.Dir, BallastFile) }
 
-// drop removes the ballast and looks again.
-func (g *Guard) drop(free uint64) (uint64, Level) {
-	if !g.ballast {
+// removeBallast deletes the ballast file, if there is one, to release its reserved space. It
+// returns the resulting free space and level.
+func (m *SpaceMonitor) removeBallast(free uint64) (uint64, Level) {
+	if !m.hasBallast {
 		return free, Full
 	}
-	if err := os.Remove(g.ballastPath()); err != nil {
-		g.o.Log.Error("cannot remove the ballast file to free disk space", "err", err)
+	if err := os.Remove(m.ballastPath()); err != nil {
+		m.opts.Log.Error("cannot remove the ballast file to free disk space", "err", err)
 		return free, Full
 	}
-	g.ballast = false
-	g.o.Log.Warn("disk is full: removed the ballast file to free reserved space", "bytes", g.o.Ballast)
-	if again, err := g.o.Free(g.o.Dir); err == nil {
-		free = again
+	m.hasBallast = false
+	m.opts.Log.Warn("disk is full: removed the ballast file to free reserved space", "bytes", m.opts.BallastSize)
+	if newFree, err := m.opts.FreeSpace(m.opts.Dir); err == nil {
+		free = newFree
 	}
-	return free, g.of(free)
+	return free, m.levelFor(free)
 }
 
-// Refill puts the ballast back when there is room for it twice over. It writes
-// to the disk: not for a thread that must not wait.
-func (g *Guard) Refill() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.ballast || g.o.Ballast == 0 || g.free.Load() < 2*(g.o.Min+g.o.Ballast) {
+// RestoreBallast recreates the ballast file, which reserves disk space, once the free space is at
+// least twice MinFree plus BallastSize. It writes to disk, so do not call it from a goroutine that
+// must not block.
+func (m *SpaceMonitor) RestoreBallast() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.hasBallast || m.opts.BallastSize == 0 || m.free.Load() < 2*(m.opts.MinFree+m.opts.BallastSize) {
 		return
 	}
-	if err := fill(g.ballastPath(), g.o.Ballast); err != nil {
-		g.o.Log.Warn("cannot create the ballast file that reserves disk space", "err", err)
+	if err := createBallast(m.ballastPath(), m.opts.BallastSize); err != nil {
+		m.opts.Log.Warn("cannot create the ballast file that reserves disk space", "err", err)
 		return
 	}
-	g.ballast = true
+	m.hasBallast = true
 }
 
-func fill(path string, size uint64) error {
+// createBallast creates a file at path that reserves size bytes of disk space. It removes the file
+// if the space cannot be allocated.
+func createBallast(path string, size uint64) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return fmt.Errorf("create ballast file: %w", err)
 	}
-	if err = errors.Join(allocate(f, size), f.Close()); err != nil {
+	if err = errors.Join(preallocate(f, size), f.Close()); err != nil {
 		return errors.Join(fmt.Errorf("allocate ballast file: %w", err), os.Remove(path))
 	}
 	return nil
 }
 
-// Admit returns when something may be written, true, or when stop is closed,
-// false.
-func (g *Guard) Admit(stop <-chan struct{}) bool {
-	if g.Look() != Full {
+// WaitForSpace blocks while the disk is full. It returns true once writes are possible, or false if
+// stop is closed first.
+func (m *SpaceMonitor) WaitForSpace(stop <-chan struct{}) bool {
+	if m.Refresh() != Full {
 		return true
 	}
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
+	ticker := time.NewTicker(100 * time.Millisecond)
+	defer ticker.Stop()
 	for {
 		select {
 		case <-stop:
 			return false
-		case <-tick.C:
-			if g.Look() != Full {
+		case <-ticker.C:
+			if m.Refresh() != Full {
 				return true
 			}
 		}

@@ -14,12 +14,12 @@ import (
 	"sojourn/cts/internal/disk"
 )
 
-func guard(t *testing.T, ballast uint64, free func() (uint64, error)) (*disk.Guard, string) {
+func guard(t *testing.T, ballast uint64, free func() (uint64, error)) (*disk.SpaceMonitor, string) {
 	t.Helper()
 	dir := t.TempDir()
-	g, err := disk.NewGuard(disk.GuardOptions{
-		Dir: dir, Min: 1000, Ballast: ballast, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
-		Free: func(string) (uint64, error) { return free() },
+	g, err := disk.NewSpaceMonitor(disk.SpaceMonitorOptions{
+		Dir: dir, MinFree: 1000, BallastSize: ballast, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
+		FreeSpace: func(string) (uint64, error) { return free() },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func TestLevels(t *testing.T) {
 		{2000, errors.New("stale file handle"), disk.Full},
 	} {
 		free, fault = step.free, step.fault
-		if got := g.Look(); got != step.want || g.Level() != step.want {
+		if got := g.Refresh(); got != step.want || g.Level() != step.want {
 			t.Errorf("%d free (%v): %v, want %v", step.free, step.fault, got, step.want)
 		}
 	}
@@ -55,22 +55,22 @@ func TestLevels(t *testing.T) {
 func TestUnknownIsToldOnce(t *testing.T) {
 	var said bytes.Buffer
 	gone := errors.New("no such folder")
-	g, err := disk.NewGuard(disk.GuardOptions{
-		Dir: t.TempDir(), Min: 1000, Log: slog.New(slog.NewTextHandler(&said, nil)), Free: func(string) (uint64, error) { return 5000, gone },
+	g, err := disk.NewSpaceMonitor(disk.SpaceMonitorOptions{
+		Dir: t.TempDir(), MinFree: 1000, Log: slog.New(slog.NewTextHandler(&said, nil)), FreeSpace: func(string) (uint64, error) { return 5000, gone },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range 10 {
-		g.Look()
+		g.Refresh()
 	}
 	if n := strings.Count(said.String(), "cannot determine free disk space"); n != 1 {
 		t.Errorf("said %d times:\n%s", n, said.String())
 	}
 	gone = nil
-	g.Look()
+	g.Refresh()
 	gone = errors.New("gone again")
-	g.Look()
+	g.Refresh()
 	if n := strings.Count(said.String(), "cannot determine free disk space"); n != 2 {
 		t.Errorf("said %d times after it was known:\n%s", n, said.String())
 	}
@@ -80,26 +80,26 @@ func TestBallast(t *testing.T) {
 	free := uint64(1 << 20)
 	g, path := guard(t, 4096, func() (uint64, error) { return free, nil })
 	there := func() bool { _, err := os.Stat(path); return err == nil }
-	g.Refill()
+	g.RestoreBallast()
 	if info, err := os.Stat(path); err != nil || info.Size() != 4096 {
 		t.Fatalf("ballast: %v, %v", info, err)
 	}
 	free = 700
-	if g.Look(); !there() {
+	if g.Refresh(); !there() {
 		t.Error("ballast went while there was room")
 	}
 	free = 100
-	if g.Look(); there() {
+	if g.Refresh(); there() {
 		t.Error("ballast stays on a full disk")
 	}
 	free = 1500
-	g.Look()
-	if g.Refill(); there() {
+	g.Refresh()
+	if g.RestoreBallast(); there() {
 		t.Error("ballast came back where there is not twice the room")
 	}
 	free = 1 << 20
-	g.Look()
-	if g.Refill(); !there() {
+	g.Refresh()
+	if g.RestoreBallast(); !there() {
 		t.Error("ballast did not come back")
 	}
 }
@@ -113,13 +113,13 @@ func TestAdmit(t *testing.T) {
 			}
 			return 5000, nil
 		})
-		if !g.Admit(nil) || time.Since(start) < time.Hour {
+		if !g.WaitForSpace(nil) || time.Since(start) < time.Hour {
 			t.Error("let in on a full disk")
 		}
 		start = time.Now()
 		stop := make(chan struct{})
 		time.AfterFunc(time.Minute, func() { close(stop) })
-		if g.Admit(stop) {
+		if g.WaitForSpace(stop) {
 			t.Error("let in after stop")
 		}
 	})

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Free is the space that this process may still use on dir's file system.
-func Free(dir string) (uint64, error) {
+// FreeSpace returns the number of bytes available to this process on dir's file system.
+func FreeSpace(dir string) (uint64, error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(dir, &s); err != nil {
 		return 0, fmt.Errorf("get free disk space of %s: %w", dir, err)

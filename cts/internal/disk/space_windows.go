@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Free is the space that this process may still use on dir's file system.
-func Free(dir string) (uint64, error) {
+// FreeSpace returns the number of bytes available to this process on dir's file system.
+func FreeSpace(dir string) (uint64, error) {
 	name, err := windows.UTF16PtrFromString(dir)
 	var free uint64
 	if err == nil {

@@ -10,27 +10,27 @@ import (
 	"strings"
 )
 
-// Stray reports whether a name is one that systems give to files and folders of
-// their own, which they leave in any folder.
-func Stray(name string) bool {
+// IsSystemFile reports whether name is a file or directory that an operating system or file server
+// may create in any directory, such as lost+found or .DS_Store.
+func IsSystemFile(name string) bool {
 	switch name {
 	case "lost+found", "Thumbs.db", "ehthumbs.db", "desktop.ini", "Desktop.ini", "$RECYCLE.BIN", "System Volume Information",
 		"@eaDir", "#recycle", "#snapshot", "aquota.user", "aquota.group",
 		".DS_Store", ".AppleDouble", ".fseventsd", ".TemporaryItems", ".apdisk", ".directory", ".snapshot", ".snapshots", ".snap", ".zfs":
 		return true
 	}
-	for _, begin := range []string{"._", ".nfs", ".fuse_hidden", ".Trash", ".Spotlight-", ".DocumentRevisions-", "~snapshot"} {
-		if strings.HasPrefix(name, begin) {
+	for _, prefix := range []string{"._", ".nfs", ".fuse_hidden", ".Trash", ".Spotlight-", ".DocumentRevisions-", "~snapshot"} {
+		if strings.HasPrefix(name, prefix) {
 			return true
 		}
 	}
 	return false
 }
 
-// Sweep removes from a folder that has nothing but files of a library what macOS
-// puts beside a file when it copies it: "._" and the file's name, by whose end the
-// library would take it for one of its own. A folder that is not there has none.
-func Sweep(dir string, log *slog.Logger) error {
+// RemoveAppleDoubleFiles deletes the "._NAME" files that macOS creates when it copies files into
+// dir. Badger and raft-wal would mistake them for their own files because of the extension. A
+// missing directory is not an error.
+func RemoveAppleDoubleFiles(dir string, log *slog.Logger) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("list data directory: %w", err)

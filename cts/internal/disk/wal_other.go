@@ -7,6 +7,6 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 )
 
-func openWAL(dir string, log hclog.Logger, size int) (*wal.WAL, error) {
-	return wal.Open(dir, wal.WithLogger(log), wal.WithSegmentSize(size))
+func openWAL(dir string, log hclog.Logger, segmentSize int) (*wal.WAL, error) {
+	return wal.Open(dir, wal.WithLogger(log), wal.WithSegmentSize(segmentSize))
 }

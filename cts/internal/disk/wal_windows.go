@@ -14,33 +14,34 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// openWAL gives raft-wal files that never flush their folder: Windows refuses that.
-func openWAL(dir string, log hclog.Logger, size int) (*wal.WAL, error) {
-	return wal.Open(dir, wal.WithLogger(log), wal.WithSegmentSize(size),
-		wal.WithSegmentFiler(segment.NewFiler(dir, files{walfs.New()})), wal.WithMetaStore(&meta{}))
+// openWAL opens raft-wal with file system wrappers that never fsync a directory, because Windows
+// does not allow that.
+func openWAL(dir string, log hclog.Logger, segmentSize int) (*wal.WAL, error) {
+	return wal.Open(dir, wal.WithLogger(log), wal.WithSegmentSize(segmentSize),
+		wal.WithSegmentFiler(segment.NewFiler(dir, noDirSyncFS{walfs.New()})), wal.WithMetaStore(&noDirSyncMetaDB{}))
 }
 
-type files struct{ *walfs.FS }
+type noDirSyncFS struct{ *walfs.FS }
 
-func (f files) Create(dir, name string, size uint64) (types.WritableFile, error) {
-	made, err := f.FS.Create(dir, name, size)
+func (f noDirSyncFS) Create(dir, name string, size uint64) (types.WritableFile, error) {
+	created, err := f.FS.Create(dir, name, size)
 	if err != nil {
 		return nil, err
 	}
-	return file{made.(*walfs.File)}, nil
+	return noDirSyncFile{created.(*walfs.File)}, nil
 }
 
-func (files) Delete(dir, name string) error { return os.Remove(filepath.Join(dir, name)) }
+func (noDirSyncFS) Delete(dir, name string) error { return os.Remove(filepath.Join(dir, name)) }
 
-type file struct{ *walfs.File }
+type noDirSyncFile struct{ *walfs.File }
 
-func (f file) Sync() error { return f.File.File.Sync() }
+func (f noDirSyncFile) Sync() error { return f.File.File.Sync() }
 
-type meta struct{ metadb.BoltMetaDB }
+type noDirSyncMetaDB struct{ metadb.BoltMetaDB }
 
-// Load makes the file where there is none. It is whole and has its name when the
-// flush of the folder is refused, and the second try opens it.
-func (m *meta) Load(dir string) (types.PersistentState, error) {
+// Load opens raft-wal's metadata database, creating it if necessary. On Windows, creation fails at
+// the final directory fsync, when the file is already complete, so Load tries a second time.
+func (m *noDirSyncMetaDB) Load(dir string) (types.PersistentState, error) {
 	state, err := m.BoltMetaDB.Load(dir)
 	if errors.Is(err, fs.ErrPermission) {
 		state, err = m.BoltMetaDB.Load(dir)

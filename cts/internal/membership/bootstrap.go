@@ -54,14 +54,14 @@ func (c *Cluster) LoadBootstrapVote() error {
 		return nil
 	}
 	if err != nil {
-		return disk.Damaged(path, err)
+		return disk.WrapDamaged(path, err)
 	}
 	var file voteJSON
 	if err := json.Unmarshal(data, &file); err != nil {
-		return disk.Damaged(path, fmt.Errorf("read: %w", err))
+		return disk.WrapDamaged(path, fmt.Errorf("read: %w", err))
 	}
 	if err := record.CheckVersion("the bootstrap vote", file.Version, voteVersion); err != nil {
-		return disk.Damaged(path, err)
+		return disk.WrapDamaged(path, err)
 	}
 	c.vote.promise = file.Promise
 	return nil
@@ -78,7 +78,7 @@ func (v *bootstrapVote) cast(self roster.BootstrapMember, req roster.VoteRequest
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", v.path, err)
 	}
-	if err := state.WriteFile(v.path, data); err != nil {
+	if err := state.WriteFileAtomic(v.path, data); err != nil {
 		return fmt.Errorf("save bootstrap vote: %w", err)
 	}
 	v.promise = next

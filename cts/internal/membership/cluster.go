@@ -47,14 +47,14 @@ type Writes interface {
 	coherence.Writes
 	// ForceCommit commits a command in the given raft term, even if the store is otherwise
 	// unavailable.
-	Force(ctx context.Context, term uint64, c record.Command) (record.Done, error)
+	ForceCommit(ctx context.Context, term uint64, c record.Command) (record.Done, error)
 	// SetLeaderTerm makes this member accept writes as the leader of term, and wakes the writes
 	// that wait for a leader. Term 0 stops it.
-	Lead(term uint64)
+	SetLeaderTerm(term uint64)
 	// SuspendWrites stops this member from starting new writes until they are resumed. The returned
 	// channel is closed when the running writes have finished.
-	Suspend() <-chan struct{}
-	Resume()
+	SuspendWrites() <-chan struct{}
+	ResumeWrites()
 }
 
 // Cluster manages this member's role in the raft cluster.

@@ -63,5 +63,5 @@ func (c *Cluster) CheckLeaderDiskSpace() error {
 	if level == disk.Plenty || leader == "" && !c.opts.Raft.IsLeader() || c.voterHasMoreSpace(leader, level) {
 		return nil
 	}
-	return record.Unavailable("%s", level.Refusal(name))
+	return record.Unavailable("%s", level.RejectionMessage(name))
 }

@@ -40,7 +40,7 @@ func (c *Cluster) leadershipLoop() {
 			begin()
 		case isLeader := <-c.opts.Raft.LeaderCh():
 			retry = nil
-			c.opts.Writes.Lead(0)
+			c.opts.Writes.SetLeaderTerm(0)
 			c.opts.Raft.InterruptReplication()
 			c.opts.Leases.StepDown()
 			if isLeader {
@@ -65,7 +65,7 @@ func (c *Cluster) becomeLeader(term uint64) error {
 		_, _ = rand.Read(id[:]) // crypto/rand.Read never returns an error
 		first = record.ClusterID{ID: id}
 	}
-	if _, err := c.opts.Writes.Force(c.opts.RPC.Ctx, term, first); err != nil {
+	if _, err := c.opts.Writes.ForceCommit(c.opts.RPC.Ctx, term, first); err != nil {
 		return err
 	}
 	if err := c.checkRestore(); err != nil {
@@ -73,7 +73,7 @@ func (c *Cluster) becomeLeader(term uint64) error {
 	}
 	c.refreshProtocols()
 	c.opts.Leases.BecomeLeader(term)
-	c.opts.Writes.Lead(term)
+	c.opts.Writes.SetLeaderTerm(term)
 	c.startGrantingLeases()
 	return nil
 }
@@ -91,7 +91,7 @@ func (c *Cluster) checkRestore() error {
 // startGrantingLeases lets this member grant read leases if it accepts writes as the leader and the
 // cluster has finished forming.
 func (c *Cluster) startGrantingLeases() {
-	if term := c.opts.Writes.Term(); term != 0 && !c.forming.Load() {
+	if term := c.opts.Writes.LeaderTerm(); term != 0 && !c.forming.Load() {
 		c.opts.Leases.StartGranting(term)
 	}
 }

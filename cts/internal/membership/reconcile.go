@@ -28,7 +28,7 @@ func (c *Cluster) reconcileLoop() {
 		applied, _ := c.opts.Raft.AppliedConfiguration()
 		c.finishForming(applied)
 		c.opts.RPC.RefreshPeers(applied, c.readRegistryEntry)
-		if c.opts.Writes.Term() == 0 {
+		if c.opts.Writes.LeaderTerm() == 0 {
 			clear(lastSeen)
 			continue
 		}
@@ -159,7 +159,7 @@ func (c *Cluster) applyOperatorChange(ctx context.Context, decide func(roster.St
 	defer c.changeMu.Unlock()
 	defer c.cancelEviction()
 	for {
-		if c.opts.Writes.Term() == 0 {
+		if c.opts.Writes.LeaderTerm() == 0 {
 			return record.Elsewhere("no leader")
 		}
 		state, index := c.rosterState(nil)

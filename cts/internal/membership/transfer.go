@@ -45,8 +45,8 @@ func (c *Cluster) TransferLeadership(ctx context.Context) {
 // the election timeout passes. The caller must hold c.transferMu.
 func (c *Cluster) transferTo(ctx context.Context, successors []raft.Server) {
 	start := time.Now()
-	drained := c.opts.Writes.Suspend()
-	defer c.opts.Writes.Resume()
+	drained := c.opts.Writes.SuspendWrites()
+	defer c.opts.Writes.ResumeWrites()
 	finish := time.NewTimer(c.opts.RPC.Scale(writeDrainTimeout))
 	defer finish.Stop()
 	select {

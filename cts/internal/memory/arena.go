@@ -1,50 +1,52 @@
 package memory
 
 const (
-	// usual is a size that most records do not exceed, in bytes.
-	usual = 512
-	// minBlock is the smallest size of a block of records, in bytes.
-	minBlock = 4 << 10
+	// typicalRecordSize is a size in bytes that most encoded sessions do not exceed. It is used for
+	// scratch buffers.
+	typicalRecordSize = 512
+	// minArenaSize is the minimum capacity of an arena, in bytes.
+	minArenaSize = 4 << 10
 )
 
-// records are byte strings in one block. What was added is never changed in
-// place, so that it may be read without the shard's lock.
-type records struct {
-	block []byte
-	live  int // bytes that were added and not dropped
+// arena stores byte strings in one append-only block of memory. Stored bytes are never modified, so
+// they can be read without the shard's lock.
+type arena struct {
+	block     []byte
+	liveBytes int // total size of the records that have not been released
 }
 
-// extent is where a record lies: its start, and in the lower bits its size, which is at
-// least one.
+// extent locates a record in an arena. The high bits hold the start offset, and the low sizeBits
+// bits hold the size, which is at least 1.
 type extent uint64
 
 const sizeBits = 24
 
-func (e extent) start() int { return int(e >> sizeBits) }         //nolint:gosec // add made it
-func (e extent) size() int  { return int(e & (1<<sizeBits - 1)) } // and far fewer bits than an int has
+func (e extent) start() int { return int(e >> sizeBits) }         //nolint:gosec // arena.add built the extent from an int
+func (e extent) size() int  { return int(e & (1<<sizeBits - 1)) } // 24 bits always fit in an int
 
-// newRecords has room for size bytes and a quarter as many again: by the time it is
-// full, and live records are moved to the next, it has taken a quarter of what has to
-// be moved.
-func newRecords(size int) records {
-	return records{block: make([]byte, 0, max(minBlock, size+size/4))}
+// newArena returns an arena with capacity for size bytes plus 25 percent. The headroom amortizes
+// the cost of copying the live records to a new arena when this one is full.
+func newArena(size int) arena {
+	return arena{block: make([]byte, 0, max(minArenaSize, size+size/4))}
 }
 
-func (r *records) fits(size int) bool { return len(r.block)+size <= cap(r.block) }
+func (a *arena) fits(size int) bool { return len(a.block)+size <= cap(a.block) }
 
-// sparse reports whether most of the block is wasted.
-func (r *records) sparse() bool { return cap(r.block) > minBlock && r.live < cap(r.block)/4 }
+// isSparse reports whether live records use less than a quarter of the arena, so that compacting it
+// would free memory.
+func (a *arena) isSparse() bool { return cap(a.block) > minArenaSize && a.liveBytes < cap(a.block)/4 }
 
-func (r *records) add(record []byte) extent {
-	e := extent(len(r.block))<<sizeBits | extent(len(record)) //nolint:gosec // lengths; that of a record is a session's
-	r.block = append(r.block, record...)
-	r.live += len(record)
+// add copies record into the arena and returns its location.
+func (a *arena) add(record []byte) extent {
+	e := extent(len(a.block))<<sizeBits | extent(len(record)) //nolint:gosec // lengths are never negative, and a session's size fits in sizeBits
+	a.block = append(a.block, record...)
+	a.liveBytes += len(record)
 	return e
 }
 
-func (r *records) drop(e extent) { r.live -= e.size() }
+func (a *arena) release(e extent) { a.liveBytes -= e.size() }
 
-func (r *records) at(e extent) []byte {
+func (a *arena) get(e extent) []byte {
 	end := e.start() + e.size()
-	return r.block[e.start():end:end]
+	return a.block[e.start():end:end]
 }

@@ -13,7 +13,7 @@ import (
 // TestSpaceIsGivenBack: neither sessions that have ended nor forms that were
 // replaced may fill the memory.
 func TestSpaceIsGivenBack(t *testing.T) {
-	m, start := NewSessions(few, func(session.ID, time.Time) {}), time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
+	m, start := NewSessionCache(singleShardLimit, func(session.ID, time.Time) {}), time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	one := func(n int, value string) session.Session {
 		s := session.New(session.Policy{}, session.Principal{Username: "demo"}, start)
 		binary.BigEndian.PutUint64(s.ID[:], uint64(n)) //nolint:gosec // small
@@ -21,9 +21,9 @@ func TestSpaceIsGivenBack(t *testing.T) {
 		return s
 	}
 	for range 20 {
-		for n := range few {
+		for n := range singleShardLimit {
 			s := one(n, "0")
-			m.Stored(s, record.AppendSession(nil, s))
+			m.Put(s, record.AppendSession(nil, s))
 		}
 	}
 	s := &m.shards[0]
@@ -31,14 +31,14 @@ func TestSpaceIsGivenBack(t *testing.T) {
 	for i := range s.ring {
 		live += s.ring[i].record.size()
 	}
-	if s.records.live != live || cap(s.records.block) > 2*live {
-		t.Errorf("%d bytes live in %d, want %d and at most twice as many", s.records.live, cap(s.records.block), live)
+	if s.arena.liveBytes != live || cap(s.arena.block) > 2*live {
+		t.Errorf("%d bytes live in %d, want %d and at most twice as many", s.arena.liveBytes, cap(s.arena.block), live)
 	}
-	for n := 10; n < few; n++ {
-		m.Gone(one(n, "").ID)
+	for n := 10; n < singleShardLimit; n++ {
+		m.Remove(one(n, "").ID)
 	}
-	if s.records.live > live/50 || cap(s.records.block) > 2*minBlock {
-		t.Errorf("%d bytes live in %d, were %d", s.records.live, cap(s.records.block), live)
+	if s.arena.liveBytes > live/50 || cap(s.arena.block) > 2*minArenaSize {
+		t.Errorf("%d bytes live in %d, were %d", s.arena.liveBytes, cap(s.arena.block), live)
 	}
 	for n := range 10 {
 		if got, ok := m.Get(one(n, "").ID); !ok || got.Properties["p"] != "0" {
@@ -50,8 +50,8 @@ func TestSpaceIsGivenBack(t *testing.T) {
 // TestRecordsStandStill: who has a record reads it without the lock, while
 // others are added and moved.
 func TestRecordsStandStill(t *testing.T) {
-	r := newRecords(0)
-	held := r.at(r.add([]byte("first")))
+	r := newArena(0)
+	held := r.get(r.add([]byte("first")))
 	for r.fits(6) {
 		r.add([]byte("second"))
 	}

@@ -8,166 +8,175 @@ import (
 )
 
 const (
-	// maxDictionary is how much a dictionary has at most, in bytes.
-	maxDictionary = 4 << 10
-	// shortestPart is what a part is found by, in bytes: naming one takes four.
-	shortestPart = 6
-	// shortestLearned keeps what is alike by chance out of a dictionary, in bytes.
-	shortestLearned = 12
-	partHashBits    = 12
+	// maxDictionaryBytes is the maximum size of a compression dictionary.
+	maxDictionaryBytes = 4 << 10
+	// minMatchLen is the length in bytes of the shortest dictionary match, and of the prefix that
+	// is hashed to find one. Encoding a match takes about four bytes.
+	minMatchLen = 6
+	// minLearnedLen is the length in bytes of the shortest substring that is added to a dictionary.
+	// It keeps coincidental similarities out.
+	minLearnedLen  = 12
+	prefixHashBits = 12
 )
 
-// dictionary has what many records have in common: realms, names of properties, what
-// surrounds a user's name. A packed record names the parts that are in it, so that
-// it is little more than half as long.
+// dictionary is a shared compression dictionary. It holds substrings that many encoded sessions
+// have in common, such as realm and property names. A compressed record refers to those substrings
+// by offset and length, which almost halves its size.
 //
-// A dictionary does not change. A later one begins with what the earlier had, and so
-// reads all that was packed with that.
+// A dictionary is immutable. Each new dictionary extends the previous one, so it can decompress all
+// earlier records.
 type dictionary struct {
 	data []byte
-	// places says where in data something begins, plus one, by a hash of its first
-	// bytes; what came first stays.
-	places [1 << partHashBits]uint16
+	// offsets maps the hash of a substring's first bytes to its offset in data, plus one. On a hash
+	// collision, the earliest offset wins.
+	offsets [1 << prefixHashBits]uint16
 }
 
 func newDictionary(data []byte) *dictionary {
 	d := &dictionary{data: data}
 	for i := 0; i+8 <= len(data); i++ {
-		if place := &d.places[partHash(data[i:])]; *place == 0 {
-			*place = uint16(i + 1) //nolint:gosec // data is shorter than that
+		if offset := &d.offsets[prefixHash(data[i:])]; *offset == 0 {
+			*offset = uint16(i + 1) //nolint:gosec // offsets in a dictionary fit in 16 bits
 		}
 	}
 	return d
 }
 
-// partHash is of the first bytes of b, which has eight.
-func partHash(b []byte) uint64 {
-	const odd = 0x9E3779B97F4A7C15
-	return binary.LittleEndian.Uint64(b) << (64 - 8*shortestPart) * odd >> (64 - partHashBits)
+// prefixHash hashes the first minMatchLen bytes of b, which must be at least 8 bytes long.
+func prefixHash(b []byte) uint64 {
+	const multiplier = 0x9E3779B97F4A7C15
+	return binary.LittleEndian.Uint64(b) << (64 - 8*minMatchLen) * multiplier >> (64 - prefixHashBits)
 }
 
-// find returns where the dictionary has what b begins with, and how much of it; none
-// if that is too short to be named.
-func (d *dictionary) find(b []byte) (place, size int) {
+// matchPrefix looks up a prefix of b in the dictionary and returns the offset and size of the
+// match. The size is 0 if no match of at least minMatchLen bytes is found.
+func (d *dictionary) matchPrefix(b []byte) (offset, size int) {
 	if len(b) < 8 {
 		return 0, 0
 	}
-	place = int(d.places[partHash(b)]) - 1
-	if place < 0 {
+	offset = int(d.offsets[prefixHash(b)]) - 1
+	if offset < 0 {
 		return 0, 0
 	}
-	there := d.data[place:]
-	for size < len(b) && size < len(there) && b[size] == there[size] {
+	candidate := d.data[offset:]
+	for size < len(b) && size < len(candidate) && b[size] == candidate[size] {
 		size++
 	}
-	if size < shortestPart {
+	if size < minMatchLen {
 		return 0, 0
 	}
-	return place, size
+	return offset, size
 }
 
-// next returns how many bytes of a record come before the first part that the dictionary
-// has, and that part: none if there is no other.
-func (d *dictionary) next(record []byte) (own, place, size int) {
-	for own < len(record) {
-		if place, size = d.find(record[own:]); size > 0 {
-			return own, place, size
+// nextMatch finds the first substring of record that is in the dictionary. It returns the number of
+// unmatched bytes before it, and the match's dictionary offset and size. The size is 0 if there is
+// no match.
+func (d *dictionary) nextMatch(record []byte) (literalLen, offset, size int) {
+	for literalLen < len(record) {
+		if offset, size = d.matchPrefix(record[literalLen:]); size > 0 {
+			return literalLen, offset, size
 		}
-		own++
+		literalLen++
 	}
-	return own, 0, 0
+	return literalLen, 0, 0
 }
 
-// pack appends a record to b: bytes of its own with their length before them, a part's
-// place and length, and so on; bytes of its own are the last. own is how many they are.
-func (d *dictionary) pack(b, record []byte) (packed []byte, own int) {
+// compress appends the compressed form of record to dst, and also returns how many bytes had to be
+// copied literally. The output alternates between length-prefixed literals and dictionary
+// references (offset, length), and ends with a literal.
+func (d *dictionary) compress(dst, record []byte) (compressed []byte, literalLen int) {
 	for {
-		n, place, size := d.next(record)
-		b = append(binary.AppendUvarint(b, uint64(n)), record[:n]...) //nolint:gosec // a length
-		own += n
+		n, offset, size := d.nextMatch(record)
+		dst = append(binary.AppendUvarint(dst, uint64(n)), record[:n]...) //nolint:gosec // a length is never negative
+		literalLen += n
 		if size == 0 {
-			return b, own
+			return dst, literalLen
 		}
-		b = binary.AppendUvarint(b, uint64(place)) //nolint:gosec // in data
-		b = binary.AppendUvarint(b, uint64(size))  //nolint:gosec // in data
+		dst = binary.AppendUvarint(dst, uint64(offset)) //nolint:gosec // an offset is never negative
+		dst = binary.AppendUvarint(dst, uint64(size))   //nolint:gosec // a size is never negative
 		record = record[n+size:]
 	}
 }
 
-// unpack appends the record to b that pack made packed of.
-func (d *dictionary) unpack(b, packed []byte) []byte {
-	next := func() int {
-		v, n := binary.Uvarint(packed)
-		packed = packed[n:]
-		return int(v) //nolint:gosec // pack wrote a length
+// decompress reverses compress and appends the original record to dst.
+func (d *dictionary) decompress(dst, compressed []byte) []byte {
+	readUvarint := func() int {
+		v, n := binary.Uvarint(compressed)
+		compressed = compressed[n:]
+		return int(v) //nolint:gosec // compress wrote this value from an int
 	}
 	for {
-		own := next()
-		b = append(b, packed[:own]...)
-		if packed = packed[own:]; len(packed) == 0 {
-			return b
+		literalLen := readUvarint()
+		dst = append(dst, compressed[:literalLen]...)
+		if compressed = compressed[literalLen:]; len(compressed) == 0 {
+			return dst
 		}
-		place := next()
-		b = append(b, d.data[place:place+next()]...)
+		offset := readUvarint()
+		dst = append(dst, d.data[offset:offset+readUvarint()]...)
 	}
 }
 
-// learn returns a dictionary that also has what two records have in common; d if that is
-// nothing new, or too much.
-func (d *dictionary) learn(one, other []byte) *dictionary {
+// learn returns a copy of d extended with the substrings that two records have in common. It
+// returns d itself if there is nothing to add or the result would exceed maxDictionaryBytes.
+func (d *dictionary) learn(first, second []byte) *dictionary {
 	data := bytes.Clone(d.data)
-	alike := newDictionary(one)
-	for len(other) > 0 {
-		own, _, known := d.next(other)
-		for unknown := other[:own]; len(unknown) > 0; {
-			before, _, same := alike.next(unknown)
-			if same >= shortestLearned {
-				data = append(data, unknown[before:before+same]...)
+	firstDict := newDictionary(first)
+	for len(second) > 0 {
+		literalLen, _, matchLen := d.nextMatch(second)
+		for unmatched := second[:literalLen]; len(unmatched) > 0; {
+			skipped, _, commonLen := firstDict.nextMatch(unmatched)
+			if commonLen >= minLearnedLen {
+				data = append(data, unmatched[skipped:skipped+commonLen]...)
 			}
-			unknown = unknown[before+same:]
+			unmatched = unmatched[skipped+commonLen:]
 		}
-		other = other[own+known:]
+		second = second[literalLen+matchLen:]
 	}
-	if len(data) == len(d.data) || len(data) > maxDictionary {
+	if len(data) == len(d.data) || len(data) > maxDictionaryBytes {
 		return d
 	}
 	return newDictionary(data)
 }
 
-// packer packs records with a dictionary that it makes of them.
-type packer struct {
-	dictionary atomic.Pointer[dictionary]
-	strange    atomic.Uint64 // records of which little was in the dictionary
+// compressor compresses records with a dictionary that it builds from the records it sees.
+type compressor struct {
+	dictionary       atomic.Pointer[dictionary]
+	poorlyCompressed atomic.Uint64 // number of records that barely matched the dictionary
 
-	mu   sync.Mutex
-	last []byte // one of them
+	mu         sync.Mutex
+	lastSample []byte // the last poorly compressed record that was sampled
 }
 
-func newPacker() *packer {
-	p := &packer{}
-	p.dictionary.Store(newDictionary(nil))
-	return p
+func newCompressor() *compressor {
+	c := &compressor{}
+	c.dictionary.Store(newDictionary(nil))
+	return c
 }
 
-func (p *packer) pack(b, record []byte) []byte {
-	packed, own := p.dictionary.Load().pack(b, record)
-	if 4*own > 3*len(record) {
-		p.meet(record)
+// compress appends the compressed form of record to dst. A record that compresses poorly may be
+// used to extend the dictionary.
+func (c *compressor) compress(dst, record []byte) []byte {
+	compressed, literalLen := c.dictionary.Load().compress(dst, record)
+	if 4*literalLen > 3*len(record) {
+		c.maybeLearn(record)
 	}
-	return packed
+	return compressed
 }
 
-func (p *packer) unpack(b, packed []byte) []byte { return p.dictionary.Load().unpack(b, packed) }
+func (c *compressor) decompress(dst, compressed []byte) []byte {
+	return c.dictionary.Load().decompress(dst, compressed)
+}
 
-// meet learns from a record of which little is in the dictionary: from the first ones,
-// then from two in a row now and then, since some have nothing in common with others.
-func (p *packer) meet(record []byte) {
-	const first, every = 16, 64
-	if n := p.strange.Add(1); len(record) > maxDictionary || n > first && n%every > 1 {
+// maybeLearn samples a poorly compressed record to extend the dictionary. It samples the first 16
+// such records and then two consecutive ones in every 64, because some records never have anything
+// in common with others.
+func (c *compressor) maybeLearn(record []byte) {
+	const initialSamples, sampleInterval = 16, 64
+	if n := c.poorlyCompressed.Add(1); len(record) > maxDictionaryBytes || n > initialSamples && n%sampleInterval > 1 {
 		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.dictionary.Store(p.dictionary.Load().learn(p.last, record))
-	p.last = bytes.Clone(record)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.dictionary.Store(c.dictionary.Load().learn(c.lastSample, record))
+	c.lastSample = bytes.Clone(record)
 }

@@ -16,7 +16,7 @@ import (
 func TestPackedIsRead(t *testing.T) {
 	parts := []string{"", "/alpha", "id=", ",ou=user,o=alpha,ou=services,ou=am-config", "DataStoreDecisionNode|", "\x00\x01\x02", "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"}
 	rapid.Check(t, func(rt *rapid.T) {
-		p := newPacker()
+		p := newCompressor()
 		var records, packed [][]byte
 		for range rapid.IntRange(1, 30).Draw(rt, "records") {
 			var record []byte
@@ -24,10 +24,10 @@ func TestPackedIsRead(t *testing.T) {
 				record = append(record, rapid.SampledFrom(parts).Draw(rt, "part")...)
 				record = append(record, rapid.SliceOfN(rapid.Byte(), 0, 12).Draw(rt, "own")...)
 			}
-			records, packed = append(records, record), append(packed, p.pack(nil, record))
+			records, packed = append(records, record), append(packed, p.compress(nil, record))
 		}
 		for i, record := range records {
-			if got := p.unpack([]byte("before"), packed[i]); string(got) != "before"+string(record) {
+			if got := p.decompress([]byte("before"), packed[i]); string(got) != "before"+string(record) {
 				rt.Fatalf("record %d is %q, was %q", i, got, record)
 			}
 		}
@@ -38,8 +38,8 @@ func FuzzPack(f *testing.F) {
 	f.Add([]byte("id=demo,ou=user,o=alpha"), []byte("id=other,ou=user,o=alpha"), []byte("id=third,ou=user,o=alpha"))
 	f.Fuzz(func(t *testing.T, one, other, record []byte) {
 		d := newDictionary(nil).learn(one, other)
-		packed, _ := d.pack(nil, record)
-		if got := d.unpack(nil, packed); !bytes.Equal(got, record) {
+		packed, _ := d.compress(nil, record)
+		if got := d.decompress(nil, packed); !bytes.Equal(got, record) {
 			t.Errorf("%q became %q", record, got)
 		}
 	})
@@ -47,13 +47,13 @@ func FuzzPack(f *testing.F) {
 
 // A dictionary stays small, whatever comes, and goes on learning.
 func TestDictionaryStaysSmall(t *testing.T) {
-	p := newPacker()
+	p := newCompressor()
 	for i := range 100_000 {
 		text := fmt.Sprintf("%x", i*i*i)
-		p.pack(nil, bytes.Repeat([]byte(text), 3))
+		p.compress(nil, bytes.Repeat([]byte(text), 3))
 	}
-	if n := len(p.dictionary.Load().data); n > maxDictionary {
-		t.Errorf("%d bytes, at most %d", n, maxDictionary)
+	if n := len(p.dictionary.Load().data); n > maxDictionaryBytes {
+		t.Errorf("%d bytes, at most %d", n, maxDictionaryBytes)
 	}
 }
 
@@ -61,7 +61,7 @@ func TestDictionaryStaysSmall(t *testing.T) {
 func TestBytesOfSession(t *testing.T) {
 	const sessions = 20_000
 	now := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
-	m := NewSessions(sessions, func(session.ID, time.Time) {})
+	m := NewSessionCache(sessions, func(session.ID, time.Time) {})
 	for n := range uint64(2 * sessions) {
 		s := session.New(session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute},
 			session.Principal{Realm: "/alpha", Username: fmt.Sprintf("user%d", n), UniversalID: fmt.Sprintf("id=user%d,ou=user,o=alpha,ou=services,ou=am-config", n)},
@@ -70,12 +70,12 @@ func TestBytesOfSession(t *testing.T) {
 		s.Properties = map[string]string{
 			session.PropertyContextID: fmt.Sprintf("%x-%d", random(4*n+1), 3), session.PropertyNodeType: "DataStoreDecisionNode|",
 		}
-		m.Stored(s, record.AppendSession(nil, s))
+		m.Put(s, record.AppendSession(nil, s))
 	}
 	each := int(m.Bytes()) / m.Len()
 	t.Logf("%d sessions of %d bytes", m.Len(), each)
-	if each > SessionBytes {
-		t.Errorf("%d bytes for each session, at most %d", each, SessionBytes)
+	if each > BytesPerSession {
+		t.Errorf("%d bytes for each session, at most %d", each, BytesPerSession)
 	}
 }
 

@@ -6,10 +6,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Identities keeps decoded identities in memory: each login reads one. It is
-// kept exact as Sessions are: Generation, then read, then Fill. All methods may be
-// called concurrently.
-type Identities struct {
+// IdentityCache is a bounded cache of decoded identities, because every login reads one. To avoid
+// caching stale data after a miss, call Generation, read from the store, and then call Fill. It is
+// safe for concurrent use.
+type IdentityCache struct {
 	limit int
 
 	mu         sync.RWMutex
@@ -17,56 +17,57 @@ type Identities struct {
 	generation uint64
 }
 
-// NewIdentities returns an empty model of at most limit identities.
-func NewIdentities(limit int) *Identities {
-	return &Identities{limit: limit, byKey: map[string]identity.Identity{}}
+// NewIdentityCache returns an empty cache that holds at most limit identities.
+func NewIdentityCache(limit int) *IdentityCache {
+	return &IdentityCache{limit: limit, byKey: map[string]identity.Identity{}}
 }
 
-// Get returns the identity under a key of the store.
-func (m *Identities) Get(key []byte) (identity.Identity, bool) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	who, ok := m.byKey[string(key)]
-	return who, ok
+// Get returns the cached identity for a database key, and whether it was found.
+func (c *IdentityCache) Get(key []byte) (identity.Identity, bool) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	user, ok := c.byKey[string(key)]
+	return user, ok
 }
 
-// Generation counts the changes. Take it before reading what is to be filled
-// in.
-func (m *Identities) Generation() uint64 {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	return m.generation
+// Generation returns a counter that increases with every invalidation. Call it before reading an
+// identity from the store, and pass the result to Fill.
+func (c *IdentityCache) Generation() uint64 {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.generation
 }
 
-// Fill adds what was read from the store, unless an identity has changed since
-// generation. A full model gives up any one of what it has.
-func (m *Identities) Fill(key []byte, who identity.Identity, generation uint64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.generation != generation {
+// Fill caches an identity that was read from the store, unless any identity has changed since
+// Generation returned generation. If the cache is full, it evicts an arbitrary entry.
+func (c *IdentityCache) Fill(key []byte, user identity.Identity, generation uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.generation != generation {
 		return
 	}
-	if len(m.byKey) >= m.limit {
-		for other := range m.byKey {
-			delete(m.byKey, other)
+	if len(c.byKey) >= c.limit {
+		for victim := range c.byKey {
+			delete(c.byKey, victim)
 			break
 		}
 	}
-	m.byKey[string(key)] = who
+	c.byKey[string(key)] = user
 }
 
-// Changed reports that the store has something else under a key, or nothing.
-func (m *Identities) Changed(key []byte) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.generation++
-	delete(m.byKey, string(key))
+// Invalidate drops the cached identity for a database key, after the stored identity was changed or
+// deleted.
+func (c *IdentityCache) Invalidate(key []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.generation++
+	delete(c.byKey, string(key))
 }
 
-// Clear forgets everything.
-func (m *Identities) Clear() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.generation++
-	clear(m.byKey)
+// Clear empties the cache.
+func (c *IdentityCache) Clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.generation++
+	clear(c.byKey)
 }

@@ -8,12 +8,12 @@ import (
 )
 
 func TestIdentitiesForgetWhatChanged(t *testing.T) {
-	m, key := NewIdentities(10), []byte("demo")
+	m, key := NewIdentityCache(10), []byte("demo")
 	m.Fill(key, identity.Identity{Name: "demo", LoginCount: 1}, m.Generation())
 	if who, ok := m.Get(key); !ok || who.LoginCount != 1 {
 		t.Fatalf("filled in, but read %+v %v", who, ok)
 	}
-	m.Changed(key)
+	m.Invalidate(key)
 	if _, ok := m.Get(key); ok {
 		t.Error("known after a change")
 	}
@@ -22,11 +22,11 @@ func TestIdentitiesForgetWhatChanged(t *testing.T) {
 // TestIdentitiesRefuseWhatIsOld: a reader that was overtaken by a change must
 // not bring the old value back.
 func TestIdentitiesRefuseWhatIsOld(t *testing.T) {
-	for name, change := range map[string]func(*Identities){
-		"changed": func(m *Identities) { m.Changed([]byte("demo")) },
-		"cleared": func(m *Identities) { m.Clear() },
+	for name, change := range map[string]func(*IdentityCache){
+		"changed": func(m *IdentityCache) { m.Invalidate([]byte("demo")) },
+		"cleared": func(m *IdentityCache) { m.Clear() },
 	} {
-		m := NewIdentities(10)
+		m := NewIdentityCache(10)
 		generation := m.Generation()
 		change(m)
 		m.Fill([]byte("demo"), identity.Identity{Name: "old"}, generation)
@@ -37,7 +37,7 @@ func TestIdentitiesRefuseWhatIsOld(t *testing.T) {
 }
 
 func TestIdentitiesAreBounded(t *testing.T) {
-	m := NewIdentities(3)
+	m := NewIdentityCache(3)
 	for i := range 10 {
 		m.Fill(fmt.Append(nil, i), identity.Identity{}, m.Generation())
 	}

@@ -11,212 +11,225 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Denials has the sessions and users that are denied, all of them: whoever is not
-// here is not denied. All methods may be called concurrently.
+// Revocations is the complete in-memory revocation list: a session or user that is not listed is
+// not revoked. It is safe for concurrent use.
 //
-// Of a session it has 64 bits, in a table without pointers. Ids are hashes, so
-// that a session is taken for one of n that are denied with a probability of n in
-// 2^64: it then ends early.
-type Denials struct {
-	shards [shardCount]denied
-	count  atomic.Int64
+// Each revoked session is stored as a 64-bit fingerprint in a pointer-free table. Session IDs are
+// hashes, so with n revoked sessions, a valid session is mistaken for a revoked one with
+// probability n/2^64. Such a session ends early.
+type Revocations struct {
+	shards       [shardCount]fingerprintSet
+	sessionCount atomic.Int64
 
-	users atomic.Int64
-	mu    sync.RWMutex
-	user  map[record.UserDigest]int64 // nanoseconds since 1970
+	userCount atomic.Int64
+	mu        sync.RWMutex
+	cutoffs   map[record.UserDigest]int64 // revocation cutoff per user, in Unix nanoseconds
 }
 
-// NewDenials returns an empty set.
-func NewDenials() *Denials { return &Denials{user: map[record.UserDigest]int64{}} }
+// NewRevocations returns an empty revocation list.
+func NewRevocations() *Revocations { return &Revocations{cutoffs: map[record.UserDigest]int64{}} }
 
-// denied is an open-addressed table of marks, 0 where it is free.
-type denied struct {
+// fingerprintSet is an open-addressing hash set of session fingerprints, with linear probing. A
+// slot that holds 0 is free.
+type fingerprintSet struct {
 	mu    sync.RWMutex
-	marks []uint64
+	slots []uint64
 	count int
-	// shared counts the further sessions that have a mark in the table; nil as
-	// long as none has.
-	shared map[uint64]int
-	_      [64]byte // a cache line of its own
+	// collisions counts, for each fingerprint, the additional sessions that share it. It is nil
+	// until the first collision.
+	collisions map[uint64]int
+	_          [64]byte // padding against false sharing between shards
 }
 
-// minMarks is the smallest size of a table that is not empty.
-const minMarks = 16
+// minFingerprintSlots is the smallest size of a non-empty fingerprintSet.
+const minFingerprintSlots = 16
 
-// markOf is a number that stands for an id, not 0.
-func markOf(id session.ID) uint64 {
+// fingerprint returns a nonzero 64-bit hash of a session ID.
+func fingerprint(id session.ID) uint64 {
 	return max(binary.BigEndian.Uint64(id[:8])*0x9E3779B97F4A7C15+binary.BigEndian.Uint64(id[8:]), 1)
 }
 
-func (d *Denials) shard(id session.ID) *denied { return &d.shards[int(id[15])%shardCount] }
-
-// Add denies a session that was not.
-func (d *Denials) Add(id session.ID) {
-	s := d.shard(id)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.add(markOf(id))
-	d.count.Add(1)
+func (rev *Revocations) shard(id session.ID) *fingerprintSet {
+	return &rev.shards[int(id[15])%shardCount]
 }
 
-// Remove forgets a session that was denied.
-func (d *Denials) Remove(id session.ID) {
-	s := d.shard(id)
+// Add adds a session to the revocation list. The session must not already be on the list.
+func (rev *Revocations) Add(id session.ID) {
+	s := rev.shard(id)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.remove(markOf(id)) {
-		d.count.Add(-1)
+	s.add(fingerprint(id))
+	rev.sessionCount.Add(1)
+}
+
+// Remove removes a session from the revocation list.
+func (rev *Revocations) Remove(id session.ID) {
+	s := rev.shard(id)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.remove(fingerprint(id)) {
+		rev.sessionCount.Add(-1)
 	}
 }
 
-// Has reports whether a session is denied.
-func (d *Denials) Has(id session.ID) bool {
-	if d.count.Load() == 0 {
+// Has reports whether the session with this ID has been revoked individually.
+func (rev *Revocations) Has(id session.ID) bool {
+	if rev.sessionCount.Load() == 0 {
 		return false
 	}
-	s := d.shard(id)
+	s := rev.shard(id)
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.count == 0 {
 		return false
 	}
-	return s.marks[s.find(markOf(id))] != 0
+	return s.slots[s.findSlot(fingerprint(id))] != 0
 }
 
-// AddUser denies a user's sessions that were created before an instant.
-func (d *Denials) AddUser(u record.UserDigest, before time.Time) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.user[u] = before.UnixNano()
-	d.users.Store(int64(len(d.user)))
+// AddUser revokes all sessions of a user that were created before cutoff.
+func (rev *Revocations) AddUser(user record.UserDigest, cutoff time.Time) {
+	rev.mu.Lock()
+	defer rev.mu.Unlock()
+	rev.cutoffs[user] = cutoff.UnixNano()
+	rev.userCount.Store(int64(len(rev.cutoffs)))
 }
 
-// RemoveUser forgets that a user's were denied.
-func (d *Denials) RemoveUser(u record.UserDigest) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	delete(d.user, u)
-	d.users.Store(int64(len(d.user)))
+// RemoveUser removes the revocation cutoff that AddUser set for a user.
+func (rev *Revocations) RemoveUser(user record.UserDigest) {
+	rev.mu.Lock()
+	defer rev.mu.Unlock()
+	delete(rev.cutoffs, user)
+	rev.userCount.Store(int64(len(rev.cutoffs)))
 }
 
-// HasOf reports whether a session is denied with others of its user's.
-func (d *Denials) HasOf(x session.Session) bool {
-	before, ok := d.before(x.Principal.Realm, x.Principal.Username)
-	return ok && x.Created.UnixNano() < before
+// RevokedByCutoff reports whether sess was created before its user's revocation cutoff, which
+// AddUser sets.
+func (rev *Revocations) RevokedByCutoff(sess session.Session) bool {
+	cutoff, ok := rev.cutoffNanos(sess.Principal.Realm, sess.Principal.Username)
+	return ok && sess.Created.UnixNano() < cutoff
 }
 
-// Before is the instant before which a user's sessions were denied, zero if none
-// were.
-func (d *Denials) Before(r realm.Name, username string) time.Time {
-	before, ok := d.before(r, username)
+// Cutoff returns a user's revocation cutoff: sessions created before that time are revoked. It
+// returns the zero time if the user has no cutoff.
+func (rev *Revocations) Cutoff(realmName realm.Name, username string) time.Time {
+	cutoff, ok := rev.cutoffNanos(realmName, username)
 	if !ok {
 		return time.Time{}
 	}
-	return time.Unix(0, before).UTC()
+	return time.Unix(0, cutoff).UTC()
 }
 
-func (d *Denials) before(r realm.Name, username string) (int64, bool) {
-	if d.users.Load() == 0 {
+// cutoffNanos returns the time, in Unix nanoseconds, before which a user's sessions are revoked,
+// and whether such a time is set.
+func (rev *Revocations) cutoffNanos(realmName realm.Name, username string) (int64, bool) {
+	if rev.userCount.Load() == 0 {
 		return 0, false
 	}
-	u := record.DigestUser(r, username)
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	before, ok := d.user[u]
-	return before, ok
+	user := record.DigestUser(realmName, username)
+	rev.mu.RLock()
+	defer rev.mu.RUnlock()
+	cutoff, ok := rev.cutoffs[user]
+	return cutoff, ok
 }
 
-// Len is how many sessions are denied, and Users how many users.
-func (d *Denials) Len() int   { return int(d.count.Load()) }
-func (d *Denials) Users() int { return int(d.users.Load()) }
+// SessionCount returns the number of individually revoked sessions. UserCount returns the number of
+// users with a revocation cutoff.
+func (rev *Revocations) SessionCount() int { return int(rev.sessionCount.Load()) }
+func (rev *Revocations) UserCount() int    { return int(rev.userCount.Load()) }
 
-// Bytes is how much memory the denied sessions take.
-func (d *Denials) Bytes() int {
+// Bytes returns the memory used by the fingerprints of revoked sessions.
+func (rev *Revocations) Bytes() int {
 	n := 0
-	for i := range d.shards {
-		s := &d.shards[i]
+	for i := range rev.shards {
+		s := &rev.shards[i]
 		s.mu.RLock()
-		n += 8 * len(s.marks)
+		n += 8 * len(s.slots)
 		s.mu.RUnlock()
 	}
 	return n
 }
 
-// home is where a mark is looked for first.
-func (s *denied) home(mark uint64) int {
-	return int((mark * 0x9E3779B97F4A7C15) >> 32 & uint64(len(s.marks)-1)) //nolint:gosec // below the table's length
+// homeSlot returns the hash table slot at which linear probing for the fingerprint fp starts.
+func (s *fingerprintSet) homeSlot(fp uint64) int {
+	return int((fp * 0x9E3779B97F4A7C15) >> 32 & uint64(len(s.slots)-1)) //nolint:gosec // masked to the table's length
 }
 
-// find returns the place of a mark or, if it is not there, the free one where it
-// would be. The table has a free place.
-func (s *denied) find(mark uint64) int {
-	i := s.home(mark)
-	for s.marks[i] != 0 && s.marks[i] != mark {
-		i = (i + 1) & (len(s.marks) - 1)
+// findSlot returns the slot that holds the fingerprint fp, or else the free slot where fp would be
+// inserted. The table must have a free slot.
+func (s *fingerprintSet) findSlot(fp uint64) int {
+	i := s.homeSlot(fp)
+	for s.slots[i] != 0 && s.slots[i] != fp {
+		i = (i + 1) & (len(s.slots) - 1)
 	}
 	return i
 }
 
-func (s *denied) add(mark uint64) {
-	if 4*(s.count+1) > 3*len(s.marks) {
-		s.resize(max(minMarks, 2*len(s.marks)))
+// add inserts the fingerprint fp, doubling the table when it would be more than three quarters
+// full.
+func (s *fingerprintSet) add(fp uint64) {
+	if 4*(s.count+1) > 3*len(s.slots) {
+		s.resize(max(minFingerprintSlots, 2*len(s.slots)))
 	}
-	i := s.find(mark)
-	if s.marks[i] == mark {
-		if s.shared == nil {
-			s.shared = map[uint64]int{}
+	i := s.findSlot(fp)
+	if s.slots[i] == fp {
+		if s.collisions == nil {
+			s.collisions = map[uint64]int{}
 		}
-		s.shared[mark]++
+		s.collisions[fp]++
 		return
 	}
-	s.marks[i] = mark
+	s.slots[i] = fp
 	s.count++
 }
 
-func (s *denied) remove(mark uint64) bool {
+// remove deletes one occurrence of the fingerprint fp and reports whether it was present. It
+// shrinks the table when it is less than one eighth full.
+func (s *fingerprintSet) remove(fp uint64) bool {
 	if s.count == 0 {
 		return false
 	}
-	i := s.find(mark)
-	if s.marks[i] == 0 {
+	i := s.findSlot(fp)
+	if s.slots[i] == 0 {
 		return false
 	}
-	switch n := s.shared[mark]; {
+	switch n := s.collisions[fp]; {
 	case n > 1:
-		s.shared[mark]--
+		s.collisions[fp]--
 		return true
 	case n == 1:
-		delete(s.shared, mark)
+		delete(s.collisions, fp)
 		return true
 	}
 	s.count--
-	// Those behind it that could not be where it was move up.
+	// Backward-shift deletion: move later entries of the probe sequence into the freed slot, so
+	// that lookups still find them.
 	for j := i; ; {
-		j = (j + 1) & (len(s.marks) - 1)
-		if s.marks[j] == 0 {
+		j = (j + 1) & (len(s.slots) - 1)
+		if s.slots[j] == 0 {
 			break
 		}
-		if home := s.home(s.marks[j]); (j-home)&(len(s.marks)-1) >= (j-i)&(len(s.marks)-1) {
-			s.marks[i] = s.marks[j]
+		if home := s.homeSlot(s.slots[j]); (j-home)&(len(s.slots)-1) >= (j-i)&(len(s.slots)-1) {
+			s.slots[i] = s.slots[j]
 			i = j
 		}
 	}
-	s.marks[i] = 0
+	s.slots[i] = 0
 	switch {
 	case s.count == 0:
-		s.marks = nil
-	case 8*s.count < len(s.marks) && len(s.marks) > minMarks:
-		s.resize(len(s.marks) / 2)
+		s.slots = nil
+	case 8*s.count < len(s.slots) && len(s.slots) > minFingerprintSlots:
+		s.resize(len(s.slots) / 2)
 	}
 	return true
 }
 
-func (s *denied) resize(size int) {
-	old := s.marks
-	s.marks = make([]uint64, size)
-	for _, mark := range old {
-		if mark != 0 {
-			s.marks[s.find(mark)] = mark
+// resize rehashes all fingerprints into a new table of size slots, which must be a power of two.
+func (s *fingerprintSet) resize(size int) {
+	old := s.slots
+	s.slots = make([]uint64, size)
+	for _, fp := range old {
+		if fp != 0 {
+			s.slots[s.findSlot(fp)] = fp
 		}
 	}
 }

@@ -26,7 +26,7 @@ func idOf(n uint64, clash uint64) (id session.ID) {
 // have one mark.
 func TestDenialsAgainstAMap(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		d, want := memory.NewDenials(), map[session.ID]bool{}
+		d, want := memory.NewRevocations(), map[session.ID]bool{}
 		few := rapid.Uint64Range(0, 60)
 		for range rapid.IntRange(1, 300).Draw(rt, "steps") {
 			id := idOf(few.Draw(rt, "n"), 0)
@@ -43,20 +43,20 @@ func TestDenialsAgainstAMap(t *testing.T) {
 				rt.Fatalf("session %d is denied: %v, want %v", n, d.Has(id), want[id])
 			}
 		}
-		if d.Len() != len(want) {
-			rt.Fatalf("%d are denied, want %d", d.Len(), len(want))
+		if d.SessionCount() != len(want) {
+			rt.Fatalf("%d are denied, want %d", d.SessionCount(), len(want))
 		}
 		for id := range want {
 			d.Remove(id)
 		}
-		if d.Len() != 0 || d.Bytes() != 0 {
-			rt.Fatalf("%d are left, in %d bytes", d.Len(), d.Bytes())
+		if d.SessionCount() != 0 || d.Bytes() != 0 {
+			rt.Fatalf("%d are left, in %d bytes", d.SessionCount(), d.Bytes())
 		}
 	})
 }
 
 func TestDenialsWithOneMark(t *testing.T) {
-	d := memory.NewDenials()
+	d := memory.NewRevocations()
 	for clash := range uint64(3) {
 		d.Add(idOf(7, clash))
 	}
@@ -66,26 +66,26 @@ func TestDenialsWithOneMark(t *testing.T) {
 		}
 		d.Remove(idOf(7, clash))
 	}
-	if d.Has(idOf(7, 0)) || d.Len() != 0 || d.Bytes() != 0 {
-		t.Errorf("%d are left, in %d bytes", d.Len(), d.Bytes())
+	if d.Has(idOf(7, 0)) || d.SessionCount() != 0 || d.Bytes() != 0 {
+		t.Errorf("%d are left, in %d bytes", d.SessionCount(), d.Bytes())
 	}
 }
 
 func TestDenialsOfAUsers(t *testing.T) {
-	d := memory.NewDenials()
+	d := memory.NewRevocations()
 	at := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	x := session.New(session.Policy{}, session.Principal{Realm: "/a", Username: "Demo"}, at)
 	u := record.DigestUser("/a", "demo")
 	d.AddUser(u, at)
-	if d.HasOf(x) {
+	if d.RevokedByCutoff(x) {
 		t.Error("created at the instant itself it is denied")
 	}
 	d.AddUser(u, at.Add(1))
-	if !d.HasOf(x) || d.Users() != 1 {
+	if !d.RevokedByCutoff(x) || d.UserCount() != 1 {
 		t.Error("created before the instant it is not denied")
 	}
 	d.RemoveUser(u)
-	if d.HasOf(x) || d.Users() != 0 {
+	if d.RevokedByCutoff(x) || d.UserCount() != 0 {
 		t.Error("forgotten, it is denied")
 	}
 }
@@ -98,7 +98,7 @@ func BenchmarkDenied(b *testing.B) {
 			var before, after runtime.MemStats
 			runtime.GC()
 			runtime.ReadMemStats(&before)
-			d := memory.NewDenials()
+			d := memory.NewRevocations()
 			r := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a test's
 			random := func() (id session.ID) {
 				binary.BigEndian.PutUint64(id[:8], r.Uint64())

@@ -1,14 +1,13 @@
-// Package memory keeps sessions, identities and denials in memory, so that a validation
-// costs no look-up in Badger.
+// Package memory caches sessions, identities and revocations in memory, so that validating a
+// session needs no Badger lookup.
 //
-// The applier keeps it exact: it reports every change after it is committed
-// and before it is published. A reader that missed fills in what it read, unless
-// a change came between: Generation, then read, then Fill.
+// The caches are never stale, because the state machine reports every change after committing it
+// and before publishing its log index. After a cache miss, a reader calls Generation, reads from
+// Badger and calls Fill. Fill discards the value if a change happened in between.
 //
-// Sessions are kept as bytes, one behind the other, without what they have in common,
-// and decoded when they are read. Every collection of garbage would look at each text
-// and map of each session again, thousands of times while the session lives; so it
-// finds a few large blocks that have no pointers.
+// Sessions are stored as dictionary-compressed bytes in a few large pointer-free blocks, and are
+// decoded on each read. Otherwise the garbage collector would scan every string and map of a
+// session thousands of times during its lifetime.
 package memory
 
 import (
@@ -24,232 +23,239 @@ import (
 
 const (
 	shardCount = 64
-	// few is the size up to which one shard does.
-	few = 1024
-	// SessionBytes is how much memory one takes, about.
-	SessionBytes = 250
+	// singleShardLimit is the largest cache capacity, in sessions, for which only one shard is
+	// used.
+	singleShardLimit = 1024
+	// BytesPerSession is the approximate amount of memory that one cached session uses.
+	BytesPerSession = 250
 )
 
-// Sessions holds up to a fixed number of sessions. All methods may be called
-// concurrently.
-type Sessions struct {
-	shards []shard
-	texts  *packer
-	// unwritten is told of the latest access of a session that is forgotten before
-	// the store has it.
-	unwritten func(session.ID, time.Time)
-	misses    atomic.Uint64
+// SessionCache is a bounded, sharded cache of sessions and their last access times. It is safe for
+// concurrent use.
+type SessionCache struct {
+	shards     []shard
+	compressor *compressor
+	// onUnwrittenAccess is called with a session's last access time if the session leaves the cache
+	// before that time has been written to the store.
+	onUnwrittenAccess func(session.ID, time.Time)
+	misses            atomic.Uint64
 }
 
-// A shard evicts by a clock hand: an entry that was used since the hand passed
-// it stays for another round.
+// shard is one partition of a SessionCache. It evicts with the CLOCK (second-chance) algorithm: an
+// entry that was used since the clock hand last passed it survives another round.
 type shard struct {
-	mu         sync.RWMutex
-	index      index // of the ring
-	ring       []entry
-	free       []int32
-	records    records
-	hand       int
-	limit      int
-	generation uint64
-	unwritten  func(session.ID, time.Time)
-	_          [64]byte // a cache line of its own
+	mu                sync.RWMutex
+	index             sessionIndex // maps session IDs to slots in ring
+	ring              []entry
+	freeSlots         []int32
+	arena             arena
+	clockHand         int
+	limit             int
+	generation        uint64
+	onUnwrittenAccess func(session.ID, time.Time)
+	_                 [64]byte // padding against false sharing between shards
 }
 
-// entry is a session's place. It has no pointers.
+// entry is the cache slot of one session. It has no pointers, so the garbage collector does not
+// scan it.
 type entry struct {
-	id       session.ID
-	record   extent // the session but for LastAccess, packed; empty in a free place
-	interval time.Duration
-	used     atomic.Bool
-	last     atomic.Int64 // latest access, nanoseconds since 1970
-	stored   atomic.Int64 // latest access that the store has or is about to
+	id            session.ID
+	record        extent // the compressed session, whose LastAccess is ignored; 0 in a free slot
+	touchInterval time.Duration
+	referenced    atomic.Bool
+	lastAccess    atomic.Int64 // last access time, in Unix nanoseconds
+	storedAccess  atomic.Int64 // last access time that was written to the store or queued for writing
 }
 
-// NewSessions returns a memory of at most limit sessions, with none. unwritten is told of each
-// latest access that would be lost, since its session is forgotten and Touch did not
-// call it due: it must not block, nor call the model.
-func NewSessions(limit int, unwritten func(session.ID, time.Time)) *Sessions {
+// NewSessionCache returns an empty cache for at most limit sessions. onUnwrittenAccess receives
+// each last access time that would be lost because its session leaves the cache before Touch has
+// reported a write as due. The callback must not block or call the cache.
+func NewSessionCache(limit int, onUnwrittenAccess func(session.ID, time.Time)) *SessionCache {
 	n := shardCount
-	if limit <= few {
+	if limit <= singleShardLimit {
 		n = 1
 	}
-	m := &Sessions{shards: make([]shard, n), texts: newPacker(), unwritten: unwritten}
-	for i := range m.shards {
-		m.shards[i] = shard{limit: max(1, limit/n), unwritten: unwritten}
+	c := &SessionCache{shards: make([]shard, n), compressor: newCompressor(), onUnwrittenAccess: onUnwrittenAccess}
+	for i := range c.shards {
+		c.shards[i] = shard{limit: max(1, limit/n), onUnwrittenAccess: onUnwrittenAccess}
 	}
-	return m
+	return c
 }
 
-func (m *Sessions) shard(id session.ID) *shard { return &m.shards[int(id[15])%len(m.shards)] }
+func (c *SessionCache) shard(id session.ID) *shard { return &c.shards[int(id[15])%len(c.shards)] }
 
-// Get returns a session with its exact latest access. What it returns is the
-// caller's own.
-func (m *Sessions) Get(id session.ID) (session.Session, bool) {
-	s := m.shard(id)
+// Get returns a copy of the cached session, with the latest access time known to this member. The
+// caller may modify the copy.
+func (c *SessionCache) Get(id session.ID) (session.Session, bool) {
+	s := c.shard(id)
 	s.mu.RLock()
 	e := s.find(id)
 	if e == nil {
 		s.mu.RUnlock()
-		m.misses.Add(1)
+		c.misses.Add(1)
 		return session.Session{}, false
 	}
-	if !e.used.Load() {
-		e.used.Store(true)
+	if !e.referenced.Load() {
+		e.referenced.Store(true)
 	}
-	packed, last := s.records.at(e.record), e.last.Load()
+	compressed, last := s.arena.get(e.record), e.lastAccess.Load()
 	s.mu.RUnlock()
-	var room [usual]byte
-	found, err := record.ReadSession(m.texts.unpack(room[:0], packed))
+	var buf [typicalRecordSize]byte
+	sess, err := record.ReadSession(c.compressor.decompress(buf[:0], compressed))
 	if err != nil {
 		panic(fmt.Sprintf("model: cached session %v was modified: %v", id, err))
 	}
-	found.LastAccess = time.Unix(0, last).UTC()
-	return found, true
+	sess.LastAccess = time.Unix(0, last).UTC()
+	return sess, true
 }
 
-// Generation counts the changes around an id. Take it before reading what is
-// to be filled in.
-func (m *Sessions) Generation(id session.ID) uint64 {
-	s := m.shard(id)
+// Generation returns the change counter of the shard that holds id. Call it before reading a
+// session from the store, and pass the result to Fill.
+func (c *SessionCache) Generation(id session.ID) uint64 {
+	s := c.shard(id)
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.generation
 }
 
-// Fill adds what was read from the store, unless something near it has changed
-// since generation.
-func (m *Sessions) Fill(found session.Session, generation uint64) {
-	s := m.shard(found.ID)
-	var room, more [usual]byte
-	packed := m.texts.pack(room[:0], record.AppendSession(more[:0], found))
+// Fill caches a session that was read from the store, unless its shard has changed since Generation
+// returned generation.
+func (c *SessionCache) Fill(sess session.Session, generation uint64) {
+	s := c.shard(sess.ID)
+	var buf, encodeBuf [typicalRecordSize]byte
+	compressed := c.compressor.compress(buf[:0], record.AppendSession(encodeBuf[:0], sess))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.generation == generation && s.find(found.ID) == nil {
-		s.add(found, packed)
+	if s.generation == generation && s.find(sess.ID) == nil {
+		s.add(sess, compressed)
 	}
 }
 
-// Stored reports that the store has a session in this form. record is what
-// record.AppendSession makes of it, but for LastAccess; it is copied.
-func (m *Sessions) Stored(found session.Session, record []byte) {
-	s := m.shard(found.ID)
-	var room [usual]byte
-	packed := m.texts.pack(room[:0], record)
+// Put adds or replaces a cached session after it has been written to the store. encoded is the
+// session as record.AppendSession encodes it, except that its LastAccess is ignored. Put copies
+// encoded.
+func (c *SessionCache) Put(sess session.Session, encoded []byte) {
+	s := c.shard(sess.ID)
+	var buf [typicalRecordSize]byte
+	compressed := c.compressor.compress(buf[:0], encoded)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.generation++
-	e := s.find(found.ID)
+	e := s.find(sess.ID)
 	if e == nil {
-		s.add(found, packed)
+		s.add(sess, compressed)
 		return
 	}
-	s.drop(e)
-	s.set(e, found, packed)
-	e.used.Store(true)
-	raise(&e.last, found.LastAccess.UnixNano())
-	raise(&e.stored, found.LastAccess.UnixNano())
+	s.releaseRecord(e)
+	s.setRecord(e, sess, compressed)
+	e.referenced.Store(true)
+	storeMax(&e.lastAccess, sess.LastAccess.UnixNano())
+	storeMax(&e.storedAccess, sess.LastAccess.UnixNano())
 }
 
-// Gone reports that the store has a session no more.
-func (m *Sessions) Gone(id session.ID) {
-	s := m.shard(id)
+// Remove drops a session from the cache after it has been deleted from the store.
+func (c *SessionCache) Remove(id session.ID) {
+	s := c.shard(id)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.generation++
 	if slot := s.index.get(s.ring, id); slot >= 0 {
 		s.remove(slot)
-		s.free = append(s.free, slot)
-		if s.records.sparse() {
-			s.move(0)
+		s.freeSlots = append(s.freeSlots, slot)
+		if s.arena.isSparse() {
+			s.compact(0)
 		}
 	}
 }
 
-// Touched reports that the store knows of an access.
-func (m *Sessions) Touched(id session.ID, at time.Time) {
-	s := m.shard(id)
+// MarkAccessStored updates a cached session's last access time after that time has been written to
+// the store.
+func (c *SessionCache) MarkAccessStored(id session.ID, at time.Time) {
+	s := c.shard(id)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.generation++
 	if e := s.find(id); e != nil {
-		raise(&e.last, at.UnixNano())
-		raise(&e.stored, at.UnixNano())
+		storeMax(&e.lastAccess, at.UnixNano())
+		storeMax(&e.storedAccess, at.UnixNano())
 	}
 }
 
-// Last is a session's latest access as far as it is known here.
-func (m *Sessions) Last(id session.ID) (at time.Time, found bool) {
-	s := m.shard(id)
+// LastAccess returns the last access time of a cached session, as far as this member knows it.
+func (c *SessionCache) LastAccess(id session.ID) (at time.Time, found bool) {
+	s := c.shard(id)
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if e := s.find(id); e != nil {
-		return time.Unix(0, e.last.Load()).UTC(), true
+		return time.Unix(0, e.lastAccess.Load()).UTC(), true
 	}
 	return time.Time{}, false
 }
 
-// Settle tells of all latest accesses that the store does not have.
-func (m *Sessions) Settle() {
-	for i := range m.shards {
-		s := &m.shards[i]
+// FlushAccessTimes passes every cached last access time that has not been written to the store to
+// the onUnwrittenAccess callback.
+func (c *SessionCache) FlushAccessTimes() {
+	for i := range c.shards {
+		s := &c.shards[i]
 		s.mu.RLock()
 		for i := range s.ring {
 			if e := &s.ring[i]; e.record.size() > 0 {
-				s.settle(e)
+				s.flushAccessTime(e)
 			}
 		}
 		s.mu.RUnlock()
 	}
 }
 
-func (s *shard) settle(e *entry) {
-	last := e.last.Load()
-	if stored := e.stored.Load(); last > stored && e.stored.CompareAndSwap(stored, last) {
-		s.unwritten(e.id, time.Unix(0, last))
+// flushAccessTime passes the entry's last access time to the onUnwrittenAccess callback if it is
+// newer than the stored time.
+func (s *shard) flushAccessTime(e *entry) {
+	last := e.lastAccess.Load()
+	if stored := e.storedAccess.Load(); last > stored && e.storedAccess.CompareAndSwap(stored, last) {
+		s.onUnwrittenAccess(e.id, time.Unix(0, last))
 	}
 }
 
-// Clear forgets everything.
-func (m *Sessions) Clear() {
-	for i := range m.shards {
-		s := &m.shards[i]
+// Clear empties the cache.
+func (c *SessionCache) Clear() {
+	for i := range c.shards {
+		s := &c.shards[i]
 		s.mu.Lock()
 		s.generation++
-		s.index, s.ring, s.free, s.hand, s.records = index{}, nil, nil, 0, records{}
+		s.index, s.ring, s.freeSlots, s.clockHand, s.arena = sessionIndex{}, nil, nil, 0, arena{}
 		s.mu.Unlock()
 	}
 }
 
-// Touch notes an access. due says that it must be written to the store, which
-// is said once per the session's touch interval; found, that the session is
-// here.
-func (m *Sessions) Touch(id session.ID, at time.Time) (due, found bool) {
-	s := m.shard(id)
+// Touch records that a session was accessed. due reports that the caller must write the access time
+// to the store, which happens at most once per touch interval of the session. found reports whether
+// the session is cached.
+func (c *SessionCache) Touch(id session.ID, at time.Time) (due, found bool) {
+	s := c.shard(id)
 	s.mu.RLock()
-	defer s.mu.RUnlock() // entries move and change under the lock
+	defer s.mu.RUnlock() // e is valid only while the lock is held
 	e := s.find(id)
 	if e == nil {
 		return false, false
 	}
-	raise(&e.last, at.UnixNano())
-	every := session.Policy{TouchInterval: e.interval}
+	storeMax(&e.lastAccess, at.UnixNano())
+	policy := session.Policy{TouchInterval: e.touchInterval}
 	for {
-		stored := e.stored.Load()
-		if !every.TouchDue(time.Unix(0, stored), at) {
+		stored := e.storedAccess.Load()
+		if !policy.TouchDue(time.Unix(0, stored), at) {
 			return false, true
 		}
-		if e.stored.CompareAndSwap(stored, at.UnixNano()) {
+		if e.storedAccess.CompareAndSwap(stored, at.UnixNano()) {
 			return true, true
 		}
 	}
 }
 
-// Len is how many sessions are here.
-func (m *Sessions) Len() int {
+// Len returns the number of cached sessions.
+func (c *SessionCache) Len() int {
 	n := 0
-	for i := range m.shards {
-		s := &m.shards[i]
+	for i := range c.shards {
+		s := &c.shards[i]
 		s.mu.RLock()
 		n += s.index.count
 		s.mu.RUnlock()
@@ -257,32 +263,33 @@ func (m *Sessions) Len() int {
 	return n
 }
 
-// Bytes is how much memory they take.
-func (m *Sessions) Bytes() uint64 {
+// Bytes returns the amount of memory that the cached sessions use.
+func (c *SessionCache) Bytes() uint64 {
 	n := 0
-	for i := range m.shards {
-		s := &m.shards[i]
+	for i := range c.shards {
+		s := &c.shards[i]
 		s.mu.RLock()
-		n += cap(s.ring)*int(unsafe.Sizeof(entry{})) + 4*cap(s.index.places) + 4*cap(s.free) + cap(s.records.block)
+		n += cap(s.ring)*int(unsafe.Sizeof(entry{})) + 4*cap(s.index.buckets) + 4*cap(s.freeSlots) + cap(s.arena.block)
 		s.mu.RUnlock()
 	}
-	return uint64(n) //nolint:gosec // a size
+	return uint64(n) //nolint:gosec // a size is never negative
 }
 
-// Misses counts calls of Get that found nothing.
-func (m *Sessions) Misses() uint64 { return m.misses.Load() }
+// Misses returns the number of Get calls that found no session.
+func (c *SessionCache) Misses() uint64 { return c.misses.Load() }
 
-func raise(v *atomic.Int64, to int64) {
+// storeMax atomically sets v to the greater of its current value and value.
+func storeMax(v *atomic.Int64, value int64) {
 	for {
 		old := v.Load()
-		if old >= to || v.CompareAndSwap(old, to) {
+		if old >= value || v.CompareAndSwap(old, value) {
 			return
 		}
 	}
 }
 
-// find returns the entry of an id, nil for none. Its place may move as soon as
-// the lock is given up.
+// find returns the cache entry for id, or nil. The pointer is valid only while the shard's lock is
+// held.
 func (s *shard) find(id session.ID) *entry {
 	if slot := s.index.get(s.ring, id); slot >= 0 {
 		return &s.ring[slot]
@@ -290,78 +297,82 @@ func (s *shard) find(id session.ID) *entry {
 	return nil
 }
 
-// add puts a session in, in the place of another when the shard is full.
-func (s *shard) add(found session.Session, packed []byte) {
+// add inserts a session into the shard, evicting another session if the shard is full.
+func (s *shard) add(sess session.Session, compressed []byte) {
 	var slot int32
 	switch {
-	case len(s.free) > 0:
-		slot = s.free[len(s.free)-1]
-		s.free = s.free[:len(s.free)-1]
+	case len(s.freeSlots) > 0:
+		slot = s.freeSlots[len(s.freeSlots)-1]
+		s.freeSlots = s.freeSlots[:len(s.freeSlots)-1]
 	case len(s.ring) < s.limit:
-		slot = int32(len(s.ring)) //nolint:gosec // a shard's limit is far below
-		s.lengthen()
+		slot = int32(len(s.ring)) //nolint:gosec // a shard's limit is far below MaxInt32
+		s.growRing()
 	default:
-		slot = s.victim()
-		s.settle(&s.ring[slot])
+		slot = s.pickVictim()
+		s.flushAccessTime(&s.ring[slot])
 		s.remove(slot)
 	}
 	e := &s.ring[slot]
-	s.set(e, found, packed)
-	e.used.Store(false)
-	e.last.Store(found.LastAccess.UnixNano())
-	e.stored.Store(found.LastAccess.UnixNano())
+	s.setRecord(e, sess, compressed)
+	e.referenced.Store(false)
+	e.lastAccess.Store(sess.LastAccess.UnixNano())
+	e.storedAccess.Store(sess.LastAccess.UnixNano())
 	s.index.add(s.ring, slot)
 }
 
-// lengthen adds a place to the ring, which has never room for more than its limit.
-func (s *shard) lengthen() {
+// growRing appends one slot to the ring of cache entries. The ring's capacity never exceeds the
+// shard's limit.
+func (s *shard) growRing() {
 	if n := len(s.ring); n == cap(s.ring) {
-		longer := make([]entry, n, min(s.limit, n+n/4+8))
-		copy(longer, s.ring)
-		s.ring = longer
+		grown := make([]entry, n, min(s.limit, n+n/4+8))
+		copy(grown, s.ring)
+		s.ring = grown
 	}
 	s.ring = s.ring[:len(s.ring)+1]
 }
 
-// set gives an entry, which has no record, a session.
-func (s *shard) set(e *entry, found session.Session, packed []byte) {
-	if !s.records.fits(len(packed)) {
-		s.move(len(packed))
+// setRecord stores a compressed session in entry e, which must not hold a record yet.
+func (s *shard) setRecord(e *entry, sess session.Session, compressed []byte) {
+	if !s.arena.fits(len(compressed)) {
+		s.compact(len(compressed))
 	}
-	e.id, e.interval = found.ID, found.Policy.TouchEvery()
-	e.record = s.records.add(packed)
+	e.id, e.touchInterval = sess.ID, sess.Policy.TouchEvery()
+	e.record = s.arena.add(compressed)
 }
 
-// victim moves the hand on to an entry that was not used since it last passed.
-func (s *shard) victim() int32 {
+// pickVictim selects the slot to evict with the CLOCK algorithm: it advances the hand to the first
+// entry that has not been used since the hand last passed it.
+func (s *shard) pickVictim() int32 {
 	for {
-		slot := s.hand
-		s.hand = (s.hand + 1) % len(s.ring)
-		if !s.ring[slot].used.Swap(false) {
-			return int32(slot) //nolint:gosec // add made it
+		slot := s.clockHand
+		s.clockHand = (s.clockHand + 1) % len(s.ring)
+		if !s.ring[slot].referenced.Swap(false) {
+			return int32(slot) //nolint:gosec // the ring is far shorter than MaxInt32
 		}
 	}
 }
 
+// remove deletes the session in slot from the index and releases its record. The caller must reuse
+// the slot or add it to the free list.
 func (s *shard) remove(slot int32) {
 	e := &s.ring[slot]
 	s.index.remove(s.ring, e.id)
-	s.drop(e)
+	s.releaseRecord(e)
 }
 
-func (s *shard) drop(e *entry) {
-	s.records.drop(e.record)
+func (s *shard) releaseRecord(e *entry) {
+	s.arena.release(e.record)
 	e.record = 0
 }
 
-// move brings the records together in a block with room for one more and for a quarter
-// as many again.
-func (s *shard) move(more int) {
-	next := newRecords(s.records.live + more)
+// compact copies the shard's live records into a new arena, which has space for extraBytes more
+// plus 25 percent headroom.
+func (s *shard) compact(extraBytes int) {
+	next := newArena(s.arena.liveBytes + extraBytes)
 	for i := range s.ring {
 		if e := &s.ring[i]; e.record.size() > 0 {
-			e.record = next.add(s.records.at(e.record))
+			e.record = next.add(s.arena.get(e.record))
 		}
 	}
-	s.records = next
+	s.arena = next
 }

@@ -34,7 +34,7 @@ func aSession(n int) session.Session {
 func TestSessionsAgainstMap(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		limit := rapid.IntRange(1, 8).Draw(rt, "limit")
-		m, truth := memory.NewSessions(limit, nobody), map[session.ID]session.Session{}
+		m, truth := memory.NewSessionCache(limit, nobody), map[session.ID]session.Session{}
 		for range rapid.IntRange(1, 80).Draw(rt, "steps") {
 			n := rapid.IntRange(0, 11).Draw(rt, "id")
 			at := start.Add(time.Duration(rapid.IntRange(0, 300).Draw(rt, "at")) * time.Second)
@@ -49,7 +49,7 @@ func TestSessionsAgainstMap(t *testing.T) {
 				stored(m, s)
 				truth[id(n)] = s
 			case 1:
-				m.Gone(id(n))
+				m.Remove(id(n))
 				delete(truth, id(n))
 			case 2:
 				if _, found := m.Touch(id(n), at); found {
@@ -57,13 +57,13 @@ func TestSessionsAgainstMap(t *testing.T) {
 				}
 			case 3:
 				if alive {
-					m.Touched(id(n), at)
+					m.MarkAccessStored(id(n), at)
 					truth[id(n)] = was.Touched(at)
 				}
 			case 4:
 				generation := m.Generation(id(n))
 				if rapid.Bool().Draw(rt, "changes meanwhile") {
-					m.Gone(id(n))
+					m.Remove(id(n))
 					delete(truth, id(n))
 				}
 				if alive {
@@ -83,7 +83,7 @@ func TestSessionsAgainstMap(t *testing.T) {
 }
 
 func TestTouchIsDueOncePerInterval(t *testing.T) {
-	m := memory.NewSessions(10, nobody)
+	m := memory.NewSessionCache(10, nobody)
 	if _, found := m.Touch(id(1), start); found {
 		t.Error("found in an empty model")
 	}
@@ -103,7 +103,7 @@ func TestTouchIsDueOncePerInterval(t *testing.T) {
 }
 
 func TestUsedSessionsStay(t *testing.T) {
-	m := memory.NewSessions(100, nobody)
+	m := memory.NewSessionCache(100, nobody)
 	for n := range 100 {
 		stored(m, aSession(n))
 	}
@@ -134,8 +134,8 @@ func login(n int) session.Session {
 	return s
 }
 
-func full() *memory.Sessions {
-	m := memory.NewSessions(100_000, nobody)
+func full() *memory.SessionCache {
+	m := memory.NewSessionCache(100_000, nobody)
 	for n := range 100_000 {
 		stored(m, login(n))
 	}
@@ -173,6 +173,6 @@ func BenchmarkCollect(b *testing.B) {
 }
 
 // stored reports a session as the applier does.
-func stored(m *memory.Sessions, s session.Session) { m.Stored(s, record.AppendSession(nil, s)) }
+func stored(m *memory.SessionCache, s session.Session) { m.Put(s, record.AppendSession(nil, s)) }
 
 func nobody(session.ID, time.Time) {}

@@ -2,67 +2,69 @@ package memory
 
 import "sojourn/cts/session"
 
-// index finds sessions in a ring by their ids: an open-addressed table of places, which
-// does with seven bytes for each.
-type index struct {
-	places []int32 // in the ring, plus one; 0 is free
-	count  int
+// sessionIndex maps session IDs to slots in a cache shard's ring of entries. It is an
+// open-addressing hash table with linear probing, and needs about seven bytes per session.
+type sessionIndex struct {
+	buckets []int32 // ring slot plus one; 0 marks a free bucket
+	count   int
 }
 
-const minIndex = 16
+const minIndexBuckets = 16
 
-// home is where an id is looked for first.
-func (x *index) home(id session.ID) int {
-	return int(markOf(id) * 0x9E3779B97F4A7C15 >> 32 & uint64(len(x.places)-1)) //nolint:gosec // below the table's length
+// homeBucket returns the hash table bucket at which linear probing for id starts.
+func (idx *sessionIndex) homeBucket(id session.ID) int {
+	return int(fingerprint(id) * 0x9E3779B97F4A7C15 >> 32 & uint64(len(idx.buckets)-1)) //nolint:gosec // masked to the table's length
 }
 
-// find returns where an id is in the table or, if it is not there, the free place where it
-// would be. The table has a free place.
-func (x *index) find(ring []entry, id session.ID) int {
-	i := x.home(id)
-	for x.places[i] != 0 && ring[x.places[i]-1].id != id {
-		i = (i + 1) & (len(x.places) - 1)
+// findBucket returns the bucket that holds id, or else the free bucket where id would be inserted.
+// The table must have a free bucket.
+func (idx *sessionIndex) findBucket(ring []entry, id session.ID) int {
+	i := idx.homeBucket(id)
+	for idx.buckets[i] != 0 && ring[idx.buckets[i]-1].id != id {
+		i = (i + 1) & (len(idx.buckets) - 1)
 	}
 	return i
 }
 
-// get returns the place of an id in the ring, -1 for none.
-func (x *index) get(ring []entry, id session.ID) int32 {
-	if x.count == 0 {
+// get returns the position in ring of the session with this ID, or -1 if it is not indexed.
+func (idx *sessionIndex) get(ring []entry, id session.ID) int32 {
+	if idx.count == 0 {
 		return -1
 	}
-	return x.places[x.find(ring, id)] - 1
+	return idx.buckets[idx.findBucket(ring, id)] - 1
 }
 
-// add takes in the id of a place in the ring, which is not there.
-func (x *index) add(ring []entry, place int32) {
-	if 4*(x.count+1) > 3*len(x.places) {
-		old := x.places
-		x.places = make([]int32, max(minIndex, 2*len(old)))
+// add indexes the session in ring[slot], which must not be indexed yet. It grows the table if
+// necessary.
+func (idx *sessionIndex) add(ring []entry, slot int32) {
+	if 4*(idx.count+1) > 3*len(idx.buckets) {
+		old := idx.buckets
+		idx.buckets = make([]int32, max(minIndexBuckets, 2*len(old)))
 		for _, p := range old {
 			if p != 0 {
-				x.places[x.find(ring, ring[p-1].id)] = p
+				idx.buckets[idx.findBucket(ring, ring[p-1].id)] = p
 			}
 		}
 	}
-	x.places[x.find(ring, ring[place].id)] = place + 1
-	x.count++
+	idx.buckets[idx.findBucket(ring, ring[slot].id)] = slot + 1
+	idx.count++
 }
 
-// remove takes out an id that is there. The ring still has it.
-func (x *index) remove(ring []entry, id session.ID) {
-	free := x.find(ring, id)
-	x.count--
-	// Those behind it that could not be where it was move up.
+// remove deletes id from the index. The ID must be indexed, and its entry must still be in ring.
+func (idx *sessionIndex) remove(ring []entry, id session.ID) {
+	free := idx.findBucket(ring, id)
+	idx.count--
+	// Backward-shift deletion: move later entries of the probe sequence into the freed bucket, so
+	// that lookups still find them.
 	for i := free; ; {
-		i = (i + 1) & (len(x.places) - 1)
-		if x.places[i] == 0 {
-			x.places[free] = 0
+		i = (i + 1) & (len(idx.buckets) - 1)
+		if idx.buckets[i] == 0 {
+			idx.buckets[free] = 0
 			return
 		}
-		home := x.home(ring[x.places[i]-1].id)
-		if (i-home)&(len(x.places)-1) >= (i-free)&(len(x.places)-1) {
-			x.places[free] = x.places[i]
+		home := idx.homeBucket(ring[idx.buckets[i]-1].id)
+		if (i-home)&(len(idx.buckets)-1) >= (i-free)&(len(idx.buckets)-1) {
+			idx.buckets[free] = idx.buckets[i]
 			free = i
 		}
 	}

@@ -15,7 +15,7 @@ func TestIndexAgainstMap(t *testing.T) {
 		for i := range ring {
 			ring[i].id = session.ID{15: byte(i)}
 		}
-		var x index
+		var x sessionIndex
 		for range rapid.IntRange(1, 300).Draw(rt, "steps") {
 			place := rapid.Int32Range(0, ids-1).Draw(rt, "place")
 			id := ring[place].id

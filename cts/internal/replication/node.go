@@ -73,7 +73,7 @@ func New(opts Options) *Node {
 func (n *Node) raftConfig() *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(n.opts.RPC.Self)
-	c.Logger = disk.HCLog(n.opts.Log)
+	c.Logger = disk.NewHCLogger(n.opts.Log)
 	c.ElectionTimeout = n.opts.RPC.Scale(ElectionTimeout)
 	c.HeartbeatTimeout = c.ElectionTimeout // electIfSoleVoter shortens this timeout to trigger an election
 	c.LeaderLeaseTimeout = n.opts.RPC.Scale(leaderTimeout)
@@ -93,7 +93,7 @@ func (n *Node) raftConfig() *raft.Config {
 // only this member. onHeartbeat is called before each heartbeat to a store and must not block.
 func (n *Node) Start(bootstrap bool, onHeartbeat func(store string)) (err error) {
 	files := n.opts.Files
-	defer disk.Catch(files.Path(state.LogDir), &err)
+	defer disk.RecoverAsDamaged(files.Path(state.LogDir), &err)
 	config := n.raftConfig()
 	exists, err := raft.HasExistingState(files.Log, files.Log, files.Checkpoints)
 	if err != nil {

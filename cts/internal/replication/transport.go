@@ -56,7 +56,7 @@ func (n *Node) newTransport(log *observedLog, onHeartbeat func(store string)) *t
 	ctx, cancel := context.WithCancel(context.Background())
 	return &transport{log: log, onHeartbeat: onHeartbeat, pipelines: map[*pipeline]struct{}{}, notifiers: map[raft.ServerID]*Notifier{}, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		ServerAddressProvider: storeAddressProvider{selfID: n.opts.RPC.Self, selfAddress: n.address()},
-		Logger:                disk.HCLog(n.opts.Log),
+		Logger:                disk.NewHCLogger(n.opts.Log),
 		Stream: &streamLayer{
 			network: n.opts.RPC, listener: n.opts.RPC.Listen(), address: n.address(), incomingClosed: n.StreamClosed,
 			ctx: ctx, cancel: cancel, accepted: make(chan acceptResult), open: map[net.Conn]struct{}{},

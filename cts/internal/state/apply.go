@@ -9,8 +9,8 @@ import (
 	"sojourn/cts/record"
 )
 
-// Results is the response to a log entry: one result for each of its commands,
-// or why there is none.
+// Results is the state machine's response to a raft log entry. It holds one result for each
+// command, or the error that prevented the entry from being applied.
 type Results struct {
 	Each []record.Result
 	Err  error
@@ -19,22 +19,22 @@ type Results struct {
 // Apply implements raft.FSM.
 func (f *Machine) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 
-// StoreConfiguration implements raft.ConfigurationStore; ApplyBatch stores
-// configurations as they come by.
+// StoreConfiguration implements raft.ConfigurationStore. It does nothing, because ApplyBatch
+// already stores configuration entries.
 func (f *Machine) StoreConfiguration(uint64, raft.Configuration) {}
 
-// ApplyBatch implements raft.BatchingFSM. The response to a command's entry is
-// a Results; entries that were applied before a restart have none.
+// ApplyBatch implements raft.BatchingFSM. It returns a Results for each command entry, and nil for
+// entries that were already applied before a restart.
 func (f *Machine) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
-	b := batch{f: f, next: f.meta}
-	done := 0 // logs before this are committed, or need not be
+	b := batch{fsm: f, nextMeta: f.meta}
+	done := 0 // logs[:done] are committed to Badger or were skipped
 	err := f.Err()
 	for i, l := range logs {
 		if err != nil {
 			break
 		}
-		f.seen = l.Index
+		f.lastSeenIndex = l.Index
 		if l.Index <= f.meta.Applied {
 			done = i + 1
 			continue
@@ -46,8 +46,8 @@ func (f *Machine) ApplyBatch(logs []*raft.Log) []any {
 				break
 			}
 		}
-		alone := wipes(e)
-		if b.size > flushAt || b.tx.outgrown() || alone {
+		needsOwnTx := wipesStore(e)
+		if b.size > maxBatchBytes || b.tx.hasSpilled() || needsOwnTx {
 			if err = b.commit(); err != nil {
 				break
 			}
@@ -57,7 +57,7 @@ func (f *Machine) ApplyBatch(logs []*raft.Log) []any {
 			err = fmt.Errorf("entry %d: %w", l.Index, err)
 			break
 		}
-		if alone {
+		if needsOwnTx {
 			if err = b.commit(); err == nil {
 				done = i + 1
 			}
@@ -68,9 +68,9 @@ func (f *Machine) ApplyBatch(logs []*raft.Log) []any {
 			return responses
 		}
 	}
-	b.drop()
+	b.discard()
 	if errors.Is(err, ErrClosed) {
-		f.err.CompareAndSwap(nil, &err) // what comes next must not be applied without this
+		f.err.CompareAndSwap(nil, &err) // later entries must not be applied without this one
 	} else {
 		f.fail(err)
 	}
@@ -80,10 +80,11 @@ func (f *Machine) ApplyBatch(logs []*raft.Log) []any {
 	return responses
 }
 
-// wipes reports whether an entry empties the store. It must have a transaction
-// of its own, since it reads the store behind it.
-func wipes(e record.Entry) bool {
-	for _, c := range e.Commands {
+// wipesStore reports whether a log entry contains a command that deletes all data. Such an entry
+// needs a separate transaction, because it scans the committed data and would miss uncommitted
+// changes.
+func wipesStore(entry record.Entry) bool {
+	for _, c := range entry.Commands {
 		if len(c) > 0 && record.Op(c[0]) == record.OpWipe {
 			return true
 		}
@@ -91,50 +92,56 @@ func wipes(e record.Entry) bool {
 	return false
 }
 
-// batch is the transaction in which log entries are being applied.
+// batch applies consecutive raft log entries in one transaction.
 type batch struct {
-	f       *Machine
-	tx      *tx
-	next    Meta
-	effects []record.Effect
+	fsm      *Machine
+	tx       *tx
+	nextMeta Meta
+	effects  []record.Effect
 
-	size              int // of the entries, in bytes
+	size              int // total size of the batched log entries, in bytes
 	entries, commands uint64
 }
 
+// begin starts the batch's transaction if it has none yet, waiting first while the disk is full.
 func (b *batch) begin() error {
 	if b.tx != nil {
 		return nil
 	}
-	if !b.f.o.Admit() {
+	if !b.fsm.opts.WaitForSpace() {
 		return ErrClosed
 	}
-	at := b.f.meta.Applied
-	b.tx = &tx{db: b.f.db, txn: b.f.db.NewTransactionAt(at, true), at: at, totals: &b.next.Totals, admit: b.f.o.Admit, changes: b.f.changes[:0]}
+	readIndex := b.fsm.meta.Applied
+	b.tx = &tx{db: b.fsm.db, txn: b.fsm.db.NewTransactionAt(readIndex, true), readIndex: readIndex, totals: &b.nextMeta.Totals, waitForSpace: b.fsm.opts.WaitForSpace, changes: b.fsm.changesBuf[:0]}
 	return nil
 }
 
-func (b *batch) apply(l *raft.Log, e record.Entry) (any, error) {
+// apply applies the raft log entry l within the batch's transaction and returns the response for
+// raft. entry is the decoded data of l if l is a command entry.
+func (b *batch) apply(l *raft.Log, entry record.Entry) (any, error) {
 	if err := b.begin(); err != nil {
 		return nil, err
 	}
 	b.tx.index = l.Index
 	b.size += len(l.Data)
 	b.entries++
-	b.commands += uint64(len(e.Commands))
-	b.next.Applied, b.next.Term = l.Index, l.Term
+	b.commands += uint64(len(entry.Commands))
+	b.nextMeta.Applied, b.nextMeta.Term = l.Index, l.Term
 	switch l.Type {
 	case raft.LogConfiguration:
-		b.next.ConfigIndex, b.next.Config = l.Index, append([]byte(nil), l.Data...)
+		b.nextMeta.ConfigIndex, b.nextMeta.Config = l.Index, append([]byte(nil), l.Data...)
 		return nil, nil
 	case raft.LogCommand:
-		return b.run(l, e)
+		return b.applyCommands(l, entry)
 	default:
 		return nil, nil
 	}
 }
 
-func (b *batch) run(l *raft.Log, e record.Entry) (any, error) {
+// applyCommands applies each command of a log entry and returns their Results. If the entry was
+// prepared in a different raft term than it was appended in, every command fails with
+// record.ErrStaleTerm.
+func (b *batch) applyCommands(l *raft.Log, e record.Entry) (any, error) {
 	results := make([]record.Result, len(e.Commands))
 	for i, data := range e.Commands {
 		if e.Term != l.Term {
@@ -153,40 +160,41 @@ func (b *batch) run(l *raft.Log, e record.Entry) (any, error) {
 	return Results{Each: results}, nil
 }
 
-// commit ends the transaction and publishes what it did.
+// commit commits the batch's transaction to Badger, reports its effects to the Observe callback,
+// and then publishes the new applied index.
 func (b *batch) commit() error {
 	if b.tx == nil {
 		return nil
 	}
-	b.tx.set(record.MetaKey(), b.next.encode())
+	b.tx.set(record.MetaKey(), b.nextMeta.encode())
 	if b.tx.err != nil {
 		return b.tx.err
 	}
-	if err := b.tx.commit(b.next.Applied); err != nil {
+	if err := b.tx.commit(b.nextMeta.Applied); err != nil {
 		return fmt.Errorf("commit: %w", err)
 	}
-	f := b.f
-	if f.changes = nil; cap(b.tx.changes) <= maxSpare {
+	f := b.fsm
+	if f.changesBuf = nil; cap(b.tx.changes) <= maxReusedChanges {
 		clear(b.tx.changes)
-		f.changes = b.tx.changes
+		f.changesBuf = b.tx.changes
 	}
-	f.saved.Lock()
-	f.meta = b.next
-	f.saved.Unlock()
-	f.committed.Store(b.next.Applied)
+	f.metaMu.Lock()
+	f.meta = b.nextMeta
+	f.metaMu.Unlock()
+	f.committed.Store(b.nextMeta.Applied)
 	if len(b.effects) > 0 {
-		f.o.Observe(b.effects)
+		f.opts.Observe(b.effects)
 	}
-	f.applied.publish(b.next.Applied)
+	f.applied.publish(b.nextMeta.Applied)
 	f.entries.Add(b.entries)
 	f.commands.Add(b.commands)
-	f.bytes.Add(uint64(b.size)) //nolint:gosec // a length
+	f.bytes.Add(uint64(b.size)) //nolint:gosec // a length is never negative
 	b.entries, b.commands = 0, 0
 	b.tx, b.effects, b.size = nil, nil, 0
 	return nil
 }
 
-func (b *batch) drop() {
+func (b *batch) discard() {
 	if b.tx != nil {
 		b.tx.txn.Discard()
 	}

@@ -7,33 +7,36 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// change is a key's new value, or that it is gone.
+// change sets or deletes one key.
 type change struct {
 	key, value []byte
-	gone       bool
+	deleted    bool
 }
 
-// writer makes changes of one version in as many Badger transactions as it takes.
-type writer struct {
+// batchWriter writes changes at one version, using as many Badger transactions as necessary.
+type batchWriter struct {
 	db      *badger.DB
 	version uint64
-	// admit is asked before each transaction but the first; false is ErrClosed.
-	admit func() bool
-	txn   *badger.Txn // nil while it has no change
+	// waitForSpace is called before each Badger transaction except the first. If it returns false,
+	// the write fails with ErrClosed.
+	waitForSpace func() bool
+	txn          *badger.Txn // nil while there are no uncommitted changes
 }
 
-func (w *writer) write(c change) error {
+// write adds a change to the current Badger transaction. If that transaction is full, write commits
+// it and starts another.
+func (w *batchWriter) write(c change) error {
 	w.begin()
-	err := c.in(w.txn)
+	err := c.applyTo(w.txn)
 	if errors.Is(err, badger.ErrTxnTooBig) {
-		if err := w.end(); err != nil {
+		if err := w.flush(); err != nil {
 			return err
 		}
-		if !w.admit() {
+		if !w.waitForSpace() {
 			return ErrClosed
 		}
 		w.begin()
-		err = c.in(w.txn)
+		err = c.applyTo(w.txn)
 	}
 	if err != nil {
 		return fmt.Errorf("change key %x: %w", c.key, err)
@@ -41,14 +44,14 @@ func (w *writer) write(c change) error {
 	return nil
 }
 
-func (w *writer) begin() {
+func (w *batchWriter) begin() {
 	if w.txn == nil {
 		w.txn = w.db.NewTransactionAt(w.version, true)
 	}
 }
 
-// end commits what is not committed yet.
-func (w *writer) end() error {
+// flush commits the current Badger transaction, if there is one.
+func (w *batchWriter) flush() error {
 	if w.txn == nil {
 		return nil
 	}

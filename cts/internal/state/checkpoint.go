@@ -16,29 +16,29 @@ import (
 	"sojourn/cts/record"
 )
 
-// Checkpoint is a state of the store that is on the disk as a whole. For raft
-// it is a snapshot that refers to Badger's files instead of holding a copy.
+// Checkpoint describes a state of the store that has been completely flushed to disk. Raft treats
+// it as a snapshot, but it refers to Badger's files instead of holding a copy of the data.
 type Checkpoint struct {
-	Index       uint64 // raft's, of the last entry it includes; 0 for none
+	Index       uint64 // raft index of the last included entry; 0 if there is no checkpoint
 	Term        uint64
-	Config      []byte // as raft encodes it
+	Config      []byte // cluster configuration, in raft's encoding
 	ConfigIndex uint64
-	State       Contents
-	// Installed: it came from another member as a whole. A log that ends before it
-	// has nothing that is not in it.
+	State       Summary
+	// Installed is true if the checkpoint comes from installing another member's snapshot. A raft
+	// log that ends before such a checkpoint is obsolete and can be discarded.
 	Installed bool `json:",omitempty"`
 }
 
-// Contents is what the state machine wrote last at a checkpoint.
-type Contents struct {
+// Summary holds the applied index, key count and checksum that the state machine had last written
+// when a checkpoint was taken.
+type Summary struct {
 	Applied uint64
 	Totals  record.Totals
 }
 
-func (s Contents) String() string { return Meta{Applied: s.Applied, Totals: s.Totals}.String() }
+func (s Summary) String() string { return Meta{Applied: s.Applied, Totals: s.Totals}.String() }
 
-// A checkpoint's file is one line of JSON, a space and the CRC-32C of the JSON
-// in decimal.
+// The checkpoint file contains one line of JSON, a space, and the CRC-32C of the JSON in decimal.
 const (
 	checkpointFile    = "CHECKPOINT"
 	checkpointVersion = 1
@@ -49,50 +49,50 @@ type checkpointJSON struct {
 	Checkpoint
 }
 
-// Checkpoints keeps the last checkpoint. It is raft's snapshot store.
+// Checkpoints stores the latest checkpoint and implements raft.SnapshotStore.
 type Checkpoints struct {
-	dir string
-	key []byte // of snapshots on their way, nil for none
+	dir      string
+	spoolKey []byte // encrypts temporary snapshot files; nil disables encryption
 
 	mu       sync.Mutex
 	last     Checkpoint
-	received Checkpoint // spooled last, of another member
+	received Checkpoint // describes the snapshot most recently received from another member
 	fsm      *Machine
 }
 
 var _ raft.SnapshotStore = (*Checkpoints)(nil)
 
-// OpenCheckpoints reads the last checkpoint kept in dir. key, 32 bytes, encrypts
-// snapshots that lie in dir on their way to or from other members; nil leaves
-// them plain.
-func OpenCheckpoints(dir string, key []byte) (*Checkpoints, error) {
-	c := &Checkpoints{dir: dir, key: key}
+// OpenCheckpoints loads the latest checkpoint from dir. spoolKey (32 bytes) encrypts the temporary
+// files of snapshots that are sent to or received from other members. If it is nil, those files are
+// not encrypted.
+func OpenCheckpoints(dir string, spoolKey []byte) (*Checkpoints, error) {
+	c := &Checkpoints{dir: dir, spoolKey: spoolKey}
 	path := filepath.Join(dir, checkpointFile)
-	data, err := os.ReadFile(path) //nolint:gosec // a file of our own folder
+	data, err := os.ReadFile(path) //nolint:gosec // the path is inside the data directory
 	if errors.Is(err, os.ErrNotExist) {
 		return c, nil
 	}
 	if err != nil {
-		return nil, disk.Damaged(path, err)
+		return nil, disk.WrapDamaged(path, err)
 	}
 	c.last, err = decodeCheckpoint(data)
 	if err != nil {
-		return nil, disk.Damaged(path, err)
+		return nil, disk.WrapDamaged(path, err)
 	}
 	return c, nil
 }
 
 func decodeCheckpoint(data []byte) (Checkpoint, error) {
-	at := max(len(data)-1, 0)
-	for at > 0 && data[at] != ' ' {
-		at--
+	sep := max(len(data)-1, 0)
+	for sep > 0 && data[sep] != ' ' {
+		sep--
 	}
-	sum, err := strconv.ParseUint(string(data[at+min(1, len(data)):]), 10, 32)
-	if err != nil || uint32(sum) != crc32.Checksum(data[:at], crc32.MakeTable(crc32.Castagnoli)) { //nolint:gosec // parsed as 32 bits
+	sum, err := strconv.ParseUint(string(data[sep+min(1, len(data)):]), 10, 32)
+	if err != nil || uint32(sum) != crc32.Checksum(data[:sep], crc32.MakeTable(crc32.Castagnoli)) { //nolint:gosec // the value was parsed as 32 bits
 		return Checkpoint{}, errors.New("is corrupt (checksum mismatch)")
 	}
 	var file checkpointJSON
-	if err := json.Unmarshal(data[:at], &file); err != nil {
+	if err := json.Unmarshal(data[:sep], &file); err != nil {
 		return Checkpoint{}, fmt.Errorf("read: %w", err)
 	}
 	if err := record.CheckVersion("the checkpoint", file.Version, checkpointVersion); err != nil {
@@ -110,42 +110,44 @@ func (c Checkpoint) encode() ([]byte, error) {
 	return strconv.AppendUint(append(data, ' '), uint64(sum), 10), nil
 }
 
-// Last is the last checkpoint; its Index is 0 when there is none.
+// Last returns the latest checkpoint. Its Index is 0 if there is none.
 func (c *Checkpoints) Last() Checkpoint {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.last
 }
 
-func (c *Checkpoints) of(f *Machine) {
+func (c *Checkpoints) setMachine(f *Machine) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.fsm = f
 }
 
+// save durably writes next as the latest checkpoint, and then lets Badger discard older versions of
+// keys.
 func (c *Checkpoints) save(next Checkpoint) error {
 	data, err := next.encode()
 	if err != nil {
 		return err
 	}
-	if err := WriteFile(filepath.Join(c.dir, checkpointFile), data); err != nil {
+	if err := WriteFileAtomic(filepath.Join(c.dir, checkpointFile), data); err != nil {
 		return fmt.Errorf("save checkpoint: %w", err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = next
 	if c.fsm != nil {
-		// Versions below may go only now that the checkpoint is durable.
-		c.fsm.giveUp(next.Index)
+		// Badger may discard older key versions only now that the checkpoint is durable.
+		c.fsm.discardOldVersions(next.Index)
 	}
 	return nil
 }
 
-// WriteFile puts a file in the place of another, or of none, such that a power
-// cut leaves one or the other.
-func WriteFile(path string, data []byte) error {
-	temp := path + ".tmp"
-	f, err := os.OpenFile(temp, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600) //nolint:gosec // a file of our own folder
+// WriteFileAtomic durably creates or replaces the file at path. After a power loss, the path has
+// either its previous state or the complete new content.
+func WriteFileAtomic(path string, data []byte) error {
+	tempPath := path + ".tmp"
+	f, err := os.OpenFile(tempPath, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600) //nolint:gosec // the path is inside the data directory
 	if err != nil {
 		return err
 	}
@@ -156,18 +158,18 @@ func WriteFile(path string, data []byte) error {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if err := os.Rename(temp, path); err != nil {
+	if err := os.Rename(tempPath, path); err != nil {
 		return err
 	}
 	return syncPath(filepath.Dir(path))
 }
 
-// Sync makes everything that is written so far durable. Badger's own Sync
-// leaves out tables that wait to be written; a table's file that is gone has
-// become another, which Badger has flushed.
+// Sync flushes all of Badger's writes to disk. It fsyncs the files directly, because Badger's own
+// Sync skips memtables that are waiting to be written as tables. A memtable file that has
+// disappeared has become a table, which Badger has already flushed.
 func (f *Machine) Sync() error {
 	for _, pattern := range []string{"*.mem", "*.vlog"} {
-		paths, err := filepath.Glob(filepath.Join(f.o.Dir, pattern))
+		paths, err := filepath.Glob(filepath.Join(f.opts.Dir, pattern))
 		if err != nil {
 			return fmt.Errorf("list tables: %w", err)
 		}
@@ -177,100 +179,104 @@ func (f *Machine) Sync() error {
 			}
 		}
 	}
-	if err := syncPath(f.o.Dir); err != nil {
+	if err := syncPath(f.opts.Dir); err != nil {
 		return fmt.Errorf("flush data directory: %w", err)
 	}
 	return nil
 }
 
-// Snapshot implements raft.FSM.
+// Snapshot implements raft.FSM. It copies no data: persisting the result writes a checkpoint. It
+// fails until the startup integrity check has passed.
 func (f *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.Err(); err != nil {
 		return nil, err
 	}
-	if !f.Proven() {
+	if !f.IntegrityVerified() {
 		return nil, errors.New("the store's integrity check has not finished yet")
 	}
-	if f.meta.Applied > f.seen {
-		// raft would file this state under an older index.
-		return nil, fmt.Errorf("entries up to %d are applied, but raft is at %d", f.meta.Applied, f.seen)
+	if f.meta.Applied > f.lastSeenIndex {
+		// Raft would label this snapshot with an index that is older than its data.
+		return nil, fmt.Errorf("entries up to %d are applied, but raft is at %d", f.meta.Applied, f.lastSeenIndex)
 	}
-	return &reference{fsm: f, state: Contents{Applied: f.meta.Applied, Totals: f.meta.Totals}}, nil
+	return &checkpointSnapshot{fsm: f, state: Summary{Applied: f.meta.Applied, Totals: f.meta.Totals}}, nil
 }
 
-// reference is a snapshot that is taken by making Badger's files durable.
-type reference struct {
+// checkpointSnapshot is a raft snapshot that is persisted by flushing Badger's files instead of
+// copying their data.
+type checkpointSnapshot struct {
 	fsm   *Machine
-	state Contents
+	state Summary
 }
 
-// Persist implements raft.FSMSnapshot.
-func (r *reference) Persist(to raft.SnapshotSink) error {
-	s, ok := to.(*sink)
+// Persist implements raft.FSMSnapshot. It flushes Badger's files to disk and then saves the
+// checkpoint.
+func (snap *checkpointSnapshot) Persist(sink raft.SnapshotSink) error {
+	s, ok := sink.(*snapshotSink)
 	if !ok {
-		return fmt.Errorf("unexpected snapshot store type %T", to)
+		return fmt.Errorf("unexpected snapshot store type %T", sink)
 	}
-	if err := r.fsm.Sync(); err != nil {
-		return errors.Join(err, to.Cancel())
+	if err := snap.fsm.Sync(); err != nil {
+		return errors.Join(err, sink.Cancel())
 	}
-	s.next.State = r.state
+	s.checkpoint.State = snap.state
 	return s.Close()
 }
 
 // Release implements raft.FSMSnapshot.
-func (*reference) Release() {}
+func (*checkpointSnapshot) Release() {}
 
 // Create implements raft.SnapshotStore.
 func (c *Checkpoints) Create(_ raft.SnapshotVersion, index, term uint64, config raft.Configuration,
 	configIndex uint64, _ raft.Transport,
 ) (raft.SnapshotSink, error) {
-	return &sink{to: c, next: Checkpoint{
+	return &snapshotSink{checkpoints: c, checkpoint: Checkpoint{
 		Index: index, Term: term, Config: raft.EncodeConfiguration(config), ConfigIndex: configIndex,
 	}}, nil
 }
 
-// sink takes a checkpoint, or with Write a snapshot of another member.
-type sink struct {
-	to    *Checkpoints
-	next  Checkpoint
-	file  *os.File // nil until something is written
-	spool *spool
-	done  bool
+// snapshotSink implements raft.SnapshotSink. If data is written to it, it saves that snapshot to a
+// temporary file. Otherwise, closing it saves a local checkpoint.
+type snapshotSink struct {
+	checkpoints *Checkpoints
+	checkpoint  Checkpoint
+	file        *os.File // temporary snapshot file; nil until the first Write
+	spool       *spool
+	done        bool
 }
 
-func (s *sink) ID() string { return snapshotID(s.next) }
+func (s *snapshotSink) ID() string { return snapshotID(s.checkpoint) }
 
-func (s *sink) Write(p []byte) (int, error) {
+func (s *snapshotSink) Write(p []byte) (int, error) {
 	if s.file == nil {
 		var err error
-		s.file, err = os.OpenFile(s.to.spoolPath(s.ID()), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
+		s.file, err = os.OpenFile(s.checkpoints.spoolPath(s.ID()), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
 		if err != nil {
 			return 0, fmt.Errorf("write snapshot file: %w", err)
 		}
-		if s.spool, err = newSpool(s.file, s.to.key); err != nil {
+		if s.spool, err = newSpoolWriter(s.file, s.checkpoints.spoolKey); err != nil {
 			return 0, err
 		}
 	}
 	return s.spool.Write(p)
 }
 
-// Close implements raft.SnapshotSink; raft calls it twice. What was spooled
-// becomes a checkpoint when it is installed.
-func (s *sink) Close() error {
+// Close implements raft.SnapshotSink. It is idempotent, because raft calls it twice. A snapshot
+// that was received through Write becomes the checkpoint only later, when it is installed.
+func (s *snapshotSink) Close() error {
 	if s.done {
 		return nil
 	}
 	s.done = true
 	if s.file != nil {
-		s.to.mu.Lock()
-		s.to.received = s.next
-		s.to.mu.Unlock()
-		return errors.Join(s.file.Sync(), s.file.Close(), syncPath(s.to.dir))
+		s.checkpoints.mu.Lock()
+		s.checkpoints.received = s.checkpoint
+		s.checkpoints.mu.Unlock()
+		return errors.Join(s.file.Sync(), s.file.Close(), syncPath(s.checkpoints.dir))
 	}
-	return s.to.save(s.next)
+	return s.checkpoints.save(s.checkpoint)
 }
 
-func (s *sink) Cancel() error {
+func (s *snapshotSink) Cancel() error {
 	if s.done || s.file == nil {
 		s.done = true
 		return nil
@@ -281,7 +287,7 @@ func (s *sink) Cancel() error {
 
 func snapshotID(c Checkpoint) string { return fmt.Sprintf("%d-%d", c.Term, c.Index) }
 
-func (c Checkpoint) meta() *raft.SnapshotMeta {
+func (c Checkpoint) snapshotMeta() *raft.SnapshotMeta {
 	m := &raft.SnapshotMeta{
 		Version: raft.SnapshotVersionMax, ID: snapshotID(c), Index: c.Index, Term: c.Term, ConfigurationIndex: c.ConfigIndex,
 	}
@@ -297,5 +303,5 @@ func (c *Checkpoints) List() ([]*raft.SnapshotMeta, error) {
 	if last.Index == 0 {
 		return nil, nil
 	}
-	return []*raft.SnapshotMeta{last.meta()}, nil
+	return []*raft.SnapshotMeta{last.snapshotMeta()}, nil
 }

@@ -12,38 +12,39 @@ import (
 	"sojourn/cts/internal/disk"
 )
 
-// Copy copies a data folder that no process uses, less what a start does without, into a
-// folder that is there and empty. It only reads, and no member can be started meanwhile.
-func Copy(ctx context.Context, from, to string) error {
-	if _, err := Encrypted(from); err != nil {
+// CopyDataDir copies the data directory src into the existing, empty directory dst, skipping files
+// that are not needed to open the store. It fails if a process is using src, and it locks src so
+// that no member can start during the copy. It does not modify src.
+func CopyDataDir(ctx context.Context, src, dst string) error {
+	if _, err := IsEncrypted(src); err != nil {
 		return err
 	}
-	lock, err := os.Open(filepath.Join(from, lockFile)) //nolint:gosec // the operator names the folder
+	lock, err := os.Open(filepath.Join(src, lockFile)) //nolint:gosec // the operator chooses the directory
 	switch {
-	case errors.Is(err, fs.ErrNotExist): // it is a copy already
+	case errors.Is(err, fs.ErrNotExist): // no lock file, so src is itself a copy
 	case err != nil:
 		return fmt.Errorf("lock data directory: %w", err)
 	default:
-		defer lock.Close() //nolint:errcheck // nothing was written
-		if err := hold(lock); errors.Is(err, errHeld) {
-			return fmt.Errorf("data directory %s is in use by another process", from)
+		defer lock.Close() //nolint:errcheck // the file was not written to
+		if err := tryLockFile(lock); errors.Is(err, errLocked) {
+			return fmt.Errorf("data directory %s is in use by another process", src)
 		} else if err != nil {
 			return fmt.Errorf("lock data directory: %w", err)
 		}
 	}
-	err = filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
+	err = filepath.WalkDir(src, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil {
 			err = context.Cause(ctx)
 		}
-		name, inside := filepath.Rel(from, path)
-		if err = errors.Join(err, inside); err != nil || name == "." {
+		name, relErr := filepath.Rel(src, path)
+		if err = errors.Join(err, relErr); err != nil || name == "." {
 			return err
 		}
 		if entry.IsDir() {
 			if name != LogDir && name != StateDir {
 				return fs.SkipDir
 			}
-			return os.Mkdir(filepath.Join(to, name), 0o700)
+			return os.Mkdir(filepath.Join(dst, name), 0o700)
 		}
 		switch name {
 		case lockFile, PromiseFile, RestoreFile, disk.BallastFile:
@@ -52,7 +53,7 @@ func Copy(ctx context.Context, from, to string) error {
 		if !entry.Type().IsRegular() {
 			return nil
 		}
-		return copyFile(path, filepath.Join(to, name))
+		return copyFile(path, filepath.Join(dst, name))
 	})
 	if err != nil {
 		return fmt.Errorf("copy data directory: %w", err)
@@ -60,13 +61,13 @@ func Copy(ctx context.Context, from, to string) error {
 	return nil
 }
 
-func copyFile(from, to string) error {
-	source, err := os.Open(from) //nolint:gosec // a file of the folder
+func copyFile(src, dst string) error {
+	source, err := os.Open(src) //nolint:gosec // the path is inside the data directory
 	if err != nil {
 		return err
 	}
-	defer source.Close()                                                     //nolint:errcheck // nothing was written
-	target, err := os.OpenFile(to, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o600) //nolint:gosec // in the copy
+	defer source.Close()                                                      //nolint:errcheck // the file was not written to
+	target, err := os.OpenFile(dst, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o600) //nolint:gosec // the path is inside the destination directory
 	if err != nil {
 		return err
 	}

@@ -165,7 +165,7 @@ func TestHole(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if newest, err := after.Newest(); err != nil || newest != entries {
+		if newest, err := after.HighestAppliedIndex(); err != nil || newest != entries {
 			t.Fatalf("newest = %d, %v: there is no hole", newest, err)
 		}
 		if err := after.Recover(trust); err != nil {

@@ -19,8 +19,8 @@ import (
 	"sojourn/cts/record"
 )
 
-// Files of a data folder that others open. PromiseFile is there while a cluster is being
-// founded, RestoreFile while a backup is restored.
+// Names in the data directory that other packages use. PromiseFile holds this member's vote while a
+// cluster is being bootstrapped. RestoreFile holds a backup while it is being restored.
 const (
 	PromiseFile = "PROMISE"
 	RestoreFile = "restore.tmp"
@@ -36,8 +36,8 @@ const (
 	formatVersion = 1
 )
 
-// knownFile lists what may lie in a data folder.
-func knownFile(name string) bool {
+// isKnownFile reports whether a file with this name belongs in a data directory.
+func isKnownFile(name string) bool {
 	switch name {
 	case lockFile, formatFile, runFile, PromiseFile, LogDir, StateDir, RestoreFile, "CHECKPOINT", "INSTALLING", disk.BallastFile:
 		return true
@@ -46,119 +46,126 @@ func knownFile(name string) bool {
 	}
 }
 
-// format is the content of formatFile, written once when a folder is created.
-type format struct {
+// dirFormat is the JSON content of the FORMAT file, which is written once when the data directory
+// is created.
+type dirFormat struct {
 	Version int
-	// Member is this member's id for as long as the folder lives: a member that
-	// lost its folder is another one.
+	// Member is the store's ID, which lasts as long as the data directory. A member that loses its
+	// directory gets a new ID.
 	Member string
-	// KeyCheck tells whether the configured key is the one in use; empty
-	// without encryption.
+	// KeyCheck is derived from the encryption key, and detects a wrong key at startup. It is empty
+	// if the directory is not encrypted.
 	KeyCheck string
-	// Sum is the CRC-32C of the others: a member with another id would wait for
-	// a cluster that does not know it.
+	// Sum is the CRC-32C of the other fields. Without it, a member with a corrupt ID would wait for
+	// a cluster that does not know that ID.
 	Sum uint32
 }
 
-func (f format) sum() uint32 {
-	text := fmt.Sprintf("%d %q %q", f.Version, f.Member, f.KeyCheck)
-	return crc32.Checksum([]byte(text), crc32.MakeTable(crc32.Castagnoli))
+func (df dirFormat) checksum() uint32 {
+	fields := fmt.Sprintf("%d %q %q", df.Version, df.Member, df.KeyCheck)
+	return crc32.Checksum([]byte(fields), crc32.MakeTable(crc32.Castagnoli))
 }
 
-// folder is a locked data folder.
-type folder struct {
+// dataDir is a data directory that this process has locked.
+type dataDir struct {
 	dir    string
 	lock   *os.File
-	format format
+	format dirFormat
 
-	mu      sync.Mutex // guards runFile
-	doubted bool
+	mu              sync.Mutex // guards the RUN file and integrityFailed
+	integrityFailed bool
 }
 
-var errHeld = errors.New("locked by another process")
+var errLocked = errors.New("locked by another process")
 
-// openFolder creates or checks a data folder and locks it.
-func openFolder(dir string, key []byte) (_ *folder, err error) {
+// openDataDir locks the data directory dir, creating it if necessary. For an existing directory, it
+// verifies the format version and the encryption key.
+func openDataDir(dir string, key []byte) (_ *dataDir, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create data directory: %w", err)
 	}
-	f := &folder{dir: dir}
-	f.lock, err = os.OpenFile(filepath.Join(dir, lockFile), os.O_CREATE|os.O_RDWR, 0o600)
+	d := &dataDir{dir: dir}
+	d.lock, err = os.OpenFile(filepath.Join(dir, lockFile), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("lock data directory: %w", err)
 	}
 	defer func() {
 		if err != nil {
-			_ = f.close()
+			_ = d.close()
 		}
 	}()
-	if err := hold(f.lock); err != nil {
-		if errors.Is(err, errHeld) {
+	if err := tryLockFile(d.lock); err != nil {
+		if errors.Is(err, errLocked) {
 			return nil, fmt.Errorf("data directory %s is in use by another process", dir)
 		}
 		return nil, fmt.Errorf("lock data directory: %w", err)
 	}
-	names, err := f.names()
+	names, err := d.listFiles()
 	if err != nil {
 		return nil, err
 	}
-	check, err := keyCheck(key)
+	keyCheck, err := deriveKeyCheck(key)
 	if err != nil {
 		return nil, err
 	}
 	if slices.Contains(names, formatFile) {
-		err = f.read(names, check)
+		err = d.loadFormat(names, keyCheck)
 	} else {
-		err = f.create(names, check)
+		err = d.createFormat(names, keyCheck)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return f, nil
+	return d, nil
 }
 
-// Encrypted reports whether a data folder is. The error is an fs.ErrNotExist where there is none.
-func Encrypted(dir string) (bool, error) {
-	check, err := checkOf(dir)
-	return check != "", err
+// IsEncrypted reports whether the data directory dir is encrypted. The error matches fs.ErrNotExist
+// if dir is not a data directory.
+func IsEncrypted(dir string) (bool, error) {
+	keyCheck, err := readKeyCheck(dir)
+	return keyCheck != "", err
 }
 
-// Opens reports whether there is a data folder that is encrypted under a key.
-func Opens(dir string, key []byte) bool {
-	is, err := checkOf(dir)
-	if err != nil || is == "" {
+// KeyMatches reports whether dir is a data directory that is encrypted with key.
+func KeyMatches(dir string, key []byte) bool {
+	stored, err := readKeyCheck(dir)
+	if err != nil || stored == "" {
 		return false
 	}
-	ours, err := keyCheck(key)
-	return err == nil && ours == is
+	derived, err := deriveKeyCheck(key)
+	return err == nil && derived == stored
 }
 
-func checkOf(dir string) (string, error) {
-	data, err := os.ReadFile(filepath.Join(dir, formatFile)) //nolint:gosec // the operator names it
+// readKeyCheck returns the encryption key's check value from the FORMAT file in dir. The value is
+// empty if the directory is not encrypted.
+func readKeyCheck(dir string) (string, error) {
+	data, err := os.ReadFile(filepath.Join(dir, formatFile)) //nolint:gosec // the operator chooses the directory
 	if err != nil {
 		return "", fmt.Errorf("read data directory: %w", err)
 	}
-	var is format
-	if err := json.Unmarshal(data, &is); err != nil {
-		return "", disk.Damaged(filepath.Join(dir, formatFile), err)
+	var stored dirFormat
+	if err := json.Unmarshal(data, &stored); err != nil {
+		return "", disk.WrapDamaged(filepath.Join(dir, formatFile), err)
 	}
-	return is.KeyCheck, nil
+	return stored.KeyCheck, nil
 }
 
-func (f *folder) names() ([]string, error) {
-	entries, err := os.ReadDir(f.dir)
+// listFiles returns the names of the store's files in the data directory. It skips operating system
+// files, and returns a *disk.DamagedError for any unknown file.
+func (d *dataDir) listFiles() ([]string, error) {
+	entries, err := os.ReadDir(d.dir)
 	if err != nil {
 		return nil, fmt.Errorf("list data directory: %w", err)
 	}
-	ours := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == formatFile })
+	initialized := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == formatFile })
 	var names []string
 	for _, entry := range entries {
-		if disk.Stray(entry.Name()) || ours && strings.HasPrefix(entry.Name(), ".") {
+		if disk.IsSystemFile(entry.Name()) || initialized && strings.HasPrefix(entry.Name(), ".") {
 			continue
 		}
-		if !knownFile(entry.Name()) {
+		if !isKnownFile(entry.Name()) {
 			return nil, &disk.DamagedError{
-				Path: f.path(entry.Name()), Err: errors.New("does not belong in a data directory"),
+				Path: d.path(entry.Name()), Err: errors.New("does not belong in a data directory"),
 				Remedy: "move the file away, or use a dedicated data directory",
 			}
 		}
@@ -167,132 +174,144 @@ func (f *folder) names() ([]string, error) {
 	return names, nil
 }
 
-func (f *folder) path(name string) string { return filepath.Join(f.dir, name) }
+func (d *dataDir) path(name string) string { return filepath.Join(d.dir, name) }
 
-func (f *folder) read(names []string, check string) error {
-	path := f.path(formatFile)
-	data, err := os.ReadFile(path) //nolint:gosec // a file of our own folder
+// loadFormat reads the FORMAT file of an existing data directory and verifies its version, checksum
+// and key check value. It also verifies that names, the directory listing, includes the required
+// subdirectories.
+func (d *dataDir) loadFormat(names []string, keyCheck string) error {
+	path := d.path(formatFile)
+	data, err := os.ReadFile(path) //nolint:gosec // the path is inside the data directory
 	if err != nil {
-		return disk.Damaged(path, err)
+		return disk.WrapDamaged(path, err)
 	}
-	if err := json.Unmarshal(data, &f.format); err != nil {
-		return disk.Damaged(path, fmt.Errorf("read: %w", err))
+	if err := json.Unmarshal(data, &d.format); err != nil {
+		return disk.WrapDamaged(path, fmt.Errorf("read: %w", err))
 	}
-	if err := record.CheckVersion("the data directory", f.format.Version, formatVersion); err != nil {
-		return disk.Damaged(path, err)
+	if err := record.CheckVersion("the data directory", d.format.Version, formatVersion); err != nil {
+		return disk.WrapDamaged(path, err)
 	}
 	switch {
-	case f.format.Member == "" || f.format.Sum != f.format.sum():
-		return disk.Damaged(path, errors.New("is corrupt (checksum mismatch)"))
-	case f.format.KeyCheck == check:
-	case f.format.KeyCheck == "":
-		return f.wrongKey("the data directory is not encrypted, but a key is configured",
+	case d.format.Member == "" || d.format.Sum != d.format.checksum():
+		return disk.WrapDamaged(path, errors.New("is corrupt (checksum mismatch)"))
+	case d.format.KeyCheck == keyCheck:
+	case d.format.KeyCheck == "":
+		return d.keyMismatchError("the data directory is not encrypted, but a key is configured",
 			"start without the key; to enable encryption, take a backup and restore it into an empty data directory")
-	case check == "":
-		return f.wrongKey("the data directory is encrypted, but no key is configured", "set encryption.enabled, and encryption.keyFile if one was used")
+	case keyCheck == "":
+		return d.keyMismatchError("the data directory is encrypted, but no key is configured", "set encryption.enabled, and encryption.keyFile if one was used")
 	default:
-		return f.wrongKey("the data directory is encrypted with a different key", "start with the cluster secret or the encryption.keyFile that it was created with")
+		return d.keyMismatchError("the data directory is encrypted with a different key", "start with the cluster secret or the encryption.keyFile that it was created with")
 	}
 	for _, name := range []string{LogDir, StateDir} {
 		if !slices.Contains(names, name) && slices.Contains(names, runFile) {
-			return disk.Damaged(f.path(name), errors.New("is missing"))
+			return disk.WrapDamaged(d.path(name), errors.New("is missing"))
 		}
 	}
 	return nil
 }
 
-func (f *folder) wrongKey(fault, remedy string) error {
-	return &disk.DamagedError{Path: f.path(formatFile), Err: errors.New(fault), Remedy: remedy}
+func (d *dataDir) keyMismatchError(problem, remedy string) error {
+	return &disk.DamagedError{Path: d.path(formatFile), Err: errors.New(problem), Remedy: remedy}
 }
 
-func (f *folder) create(names []string, check string) error {
+// createFormat initializes a new data directory by writing its FORMAT file with a random store ID.
+// It fails if names, the directory listing, shows that the directory already holds data.
+func (d *dataDir) createFormat(names []string, keyCheck string) error {
 	for _, name := range names {
 		if name == LogDir || name == StateDir || name == runFile || name == "CHECKPOINT" {
-			return disk.Damaged(f.path(formatFile), fmt.Errorf("is missing, but %s exists", name))
+			return disk.WrapDamaged(d.path(formatFile), fmt.Errorf("is missing, but %s exists", name))
 		}
 	}
-	f.format = format{Version: formatVersion, Member: rand.Text(), KeyCheck: check}
-	f.format.Sum = f.format.sum()
-	data, err := json.Marshal(f.format)
+	d.format = dirFormat{Version: formatVersion, Member: rand.Text(), KeyCheck: keyCheck}
+	d.format.Sum = d.format.checksum()
+	data, err := json.Marshal(d.format)
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", formatFile, err)
 	}
-	if err := WriteFile(f.path(formatFile), data); err != nil {
+	if err := WriteFileAtomic(d.path(formatFile), data); err != nil {
 		return fmt.Errorf("create data directory: %w", err)
 	}
 	return nil
 }
 
-// keyCheck is a value that tells keys apart and tells nothing about them.
-func keyCheck(key []byte) (string, error) {
+// deriveKeyCheck returns a key check value, which identifies an encryption key without revealing
+// anything about it. The value is empty for a nil key.
+func deriveKeyCheck(key []byte) (string, error) {
 	if key == nil {
 		return "", nil
 	}
-	check, err := disk.DeriveKey(key, "check", 16)
+	keyCheck, err := disk.DeriveKey(key, "check", 16)
 	if err != nil {
 		return "", err
 	}
-	return hex.EncodeToString(check), nil
+	return hex.EncodeToString(keyCheck), nil
 }
 
-// run is the content of runFile: how the last process ended, or that one runs.
-type run struct {
+// shutdownState is the JSON content of the RUN file. It holds the kernel boot ID of the last
+// process that used the data directory, and whether that process shut down cleanly.
+type shutdownState struct {
 	Boot  string
 	Clean bool
-	// Doubted: the newest state was found not to be whole after log entries had been
-	// applied to it. It has no Boot and is not Clean.
+	// Doubted means that the integrity check failed after log entries had already been applied to
+	// the corrupt state. Boot is then empty and Clean is false.
 	Doubted bool `json:",omitempty"`
 }
 
-// last returns how the last process ended. trusted says that all is there that was
-// handed to the kernel: that process closed the folder, or the kernel still is the same.
-func (f *folder) last(boot string) (trusted, doubted bool, err error) {
-	data, err := os.ReadFile(f.path(runFile))
+// readShutdownState reads how the previous process ended from the RUN file. writesIntact is true if
+// no unflushed write can have been lost, because the process shut down cleanly or the machine has
+// not rebooted since. integrityFailed is true if that process found its data corrupt.
+func (d *dataDir) readShutdownState(bootID string) (writesIntact, integrityFailed bool, err error) {
+	data, err := os.ReadFile(d.path(runFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return false, false, nil
 	}
 	if err != nil {
-		return false, false, disk.Damaged(f.path(runFile), err)
+		return false, false, disk.WrapDamaged(d.path(runFile), err)
 	}
-	var last run
+	var last shutdownState
 	if err := json.Unmarshal(data, &last); err != nil {
-		return false, false, nil //nolint:nilerr // not trusted, which is always safe
+		return false, false, nil //nolint:nilerr // assuming that writes were lost is always safe
 	}
-	return last.Clean || (boot != "" && last.Boot == boot), last.Doubted, nil
+	return last.Clean || (bootID != "" && last.Boot == bootID), last.Doubted, nil
 }
 
-// doubt says that the newest state is not whole. It lasts until the next process.
-func (f *folder) doubt() error {
-	f.mu.Lock()
-	f.doubted = true
-	f.mu.Unlock()
-	return f.mark("", false)
+// markIntegrityFailed records in the RUN file that the current data is corrupt, so that the next
+// start rebuilds it. This process never clears the flag.
+func (d *dataDir) markIntegrityFailed() error {
+	d.mu.Lock()
+	d.integrityFailed = true
+	d.mu.Unlock()
+	return d.writeShutdownState("", false)
 }
 
-func (f *folder) mark(boot string, clean bool) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	last := run{Boot: boot, Clean: clean}
-	if f.doubted {
-		last = run{Doubted: true}
+// writeShutdownState records in the RUN file the kernel's boot ID and whether the process has shut
+// down cleanly. After a failed integrity check, it records that failure instead.
+func (d *dataDir) writeShutdownState(bootID string, clean bool) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	last := shutdownState{Boot: bootID, Clean: clean}
+	if d.integrityFailed {
+		last = shutdownState{Doubted: true}
 	}
 	data, err := json.Marshal(last)
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", runFile, err)
 	}
-	if err := WriteFile(f.path(runFile), data); err != nil {
+	if err := WriteFileAtomic(d.path(runFile), data); err != nil {
 		return fmt.Errorf("mark data directory as in use: %w", err)
 	}
 	return nil
 }
 
-func (f *folder) close() error { return f.lock.Close() }
+func (d *dataDir) close() error { return d.lock.Close() }
 
-// BootID names the running kernel.
+// BootID returns the Linux kernel's boot ID, which changes at every reboot. It returns an empty
+// string on systems that have none.
 func BootID() (string, error) {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if errors.Is(err, os.ErrNotExist) {
-		return "", nil // no such kernel: never the same
+		return "", nil // not Linux: an empty boot ID makes recovery assume a reboot
 	}
 	if err != nil {
 		return "", fmt.Errorf("read boot ID: %w", err)

@@ -1,18 +1,17 @@
-// Package state is what raft's log has come to: a state machine on Badger ([Machine]), in
-// the data folder that it shares with the log ([Files]).
+// Package state implements the raft state machine on Badger ([Machine]) and manages the data
+// directory, which also holds the raft log ([Files]).
 //
-// Begin with apply.go, where an entry becomes a transaction, and recover.go, where a start
-// finds the state that the files hold for certain. files.go and folder.go say whose the
-// folder is and how its last process ended; stream.go has the form in which a whole store
-// travels.
+// Start with apply.go, which turns log entries into transactions, and recover.go, which finds a
+// consistent state at startup. files.go and data_dir.go lock the directory and record how the last
+// process ended. stream.go defines the format of backups and snapshots.
 //
-// Badger runs in managed mode and the version of each key is the index of the
-// log entry that wrote it. Versions above the last durable checkpoint are kept.
-// So the store can be read as it was at the checkpoint even when a power cut
-// lost some of what was written after it, and log entries that are applied
-// again read exactly what they read the first time: what survived of later
-// entries has a higher version and is not seen.
+// Badger runs in managed mode, and the version of each key is the index of the log entry that wrote
+// it. Versions since the last durable checkpoint are retained. The store can therefore be read as
+// of the checkpoint even if a power loss destroyed some later writes. Replayed log entries read
+// exactly what they read the first time, because surviving writes of later entries have higher
+// versions and are invisible.
 //
-// Every transaction writes the index and term it stands for, the configuration,
-// and the count and sum of all keys. After a start everything is read and compared.
+// Every transaction also writes its raft index and term, the cluster configuration, and the count
+// and checksum of all keys. At startup, an integrity check scans all data and compares it with that
+// count and checksum.
 package state

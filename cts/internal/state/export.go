@@ -10,111 +10,118 @@ import (
 	"sojourn/cts/record"
 )
 
-// ErrReplaced says that a snapshot of another member took the store's place while
-// somebody read it.
+// ErrReplaced means that a snapshot from another member replaced the store's data during a read.
 var ErrReplaced = errors.New("the store was replaced by a snapshot during the read")
 
-// pageBytes is how much is read from the store at a time, or one pair more.
+// pageBytes is how much data one read transaction exports. A page may exceed it by one key-value
+// pair.
 const pageBytes = 1 << 20
 
-// Backup writes what is stored now, as Stream does, sealed by box. note says something about
-// the backup, as record.Note does.
-func (f *Machine) Backup(to io.Writer, note []byte, box *disk.Box) error {
-	_, err := f.stream(to, func(Meta) StreamHeader { return StreamHeader{Config: note} }, false, box)
+// Backup writes a point-in-time backup of all data to dst, encrypted with cipher unless that is
+// nil. note is an encoded record.BackupInfo, which is stored in the backup's header.
+func (f *Machine) Backup(dst io.Writer, note []byte, cipher *disk.Cipher) error {
+	_, err := f.writeStream(dst, func(Meta) StreamHeader { return StreamHeader{Config: note} }, false, cipher)
 	return err
 }
 
-// Stream writes the store as it is now, with the store's own keys but for its record, and the
-// configuration. It returns what it wrote. Who takes it may be as slow as they like: nobody waits
-// for that, and all that is kept for them is what was there when they began. It waits until the
-// store is known to be whole.
-func (f *Machine) Stream(to io.Writer) (Meta, error) {
-	return f.stream(to, func(m Meta) StreamHeader { return StreamHeader{ConfigIndex: m.ConfigIndex, Config: m.Config} }, true, nil)
+// WriteSnapshot writes a point-in-time copy of the store to dst for another member, and returns the
+// metadata of that state. The copy includes the raft configuration and all metadata keys except
+// record.MetaKey. A slow dst blocks no other operation, and only makes Badger retain the exported
+// key versions. WriteSnapshot first waits for the startup integrity check.
+func (f *Machine) WriteSnapshot(dst io.Writer) (Meta, error) {
+	return f.writeStream(dst, func(m Meta) StreamHeader { return StreamHeader{ConfigIndex: m.ConfigIndex, Config: m.Config} }, true, nil)
 }
 
-func (f *Machine) stream(to io.Writer, begin func(Meta) StreamHeader, own bool, box *disk.Box) (meta Meta, err error) {
-	if err := f.awaitProof(); err != nil {
+// writeStream writes the current state to dst in the format of backups and snapshots, and returns
+// its metadata. It reads one page at a time and holds no lock while it writes to dst.
+// includeMetadata selects whether the store's metadata keys are included.
+func (f *Machine) writeStream(dst io.Writer, makeHeader func(Meta) StreamHeader, includeMetadata bool, cipher *disk.Cipher) (meta Meta, err error) {
+	if err := f.awaitIntegrityCheck(); err != nil {
 		return Meta{}, err
 	}
-	s := standing{f: f}
-	if err := s.begin(); err != nil {
+	r := pinnedReader{fsm: f}
+	if err := r.open(); err != nil {
 		return Meta{}, err
 	}
-	defer s.end()
-	if err := s.view(func(v View) error {
+	defer r.close()
+	if err := r.view(func(v View) error {
 		meta, err = v.Meta()
 		return err
 	}); err != nil {
 		return Meta{}, err
 	}
-	header := begin(meta)
+	header := makeHeader(meta)
 	header.Index, header.Term = meta.Applied, meta.Term
 	var page bytes.Buffer
-	w, err := NewStreamWriter(&page, header, box)
+	w, err := NewStreamWriter(&page, header, cipher)
 	if err != nil {
 		return Meta{}, err
 	}
-	var t record.Totals
-	var next []byte // where the next page begins
+	var totals record.Totals
+	var nextKey []byte // first key of the next page
 	for more := true; more; {
 		more = false
-		err := s.view(func(v View) error {
-			return v.Scan(nil, next, func(key, value []byte) (bool, error) {
+		err := r.view(func(v View) error {
+			return v.Scan(nil, nextKey, func(key, value []byte) (bool, error) {
 				if page.Len() >= pageBytes {
-					next, more = append(next[:0], key...), true
+					nextKey, more = append(nextKey[:0], key...), true
 					return false, nil
 				}
 				switch {
-				case bytes.Equal(key, record.MetaKey()), record.Own(key) && !own:
+				case bytes.Equal(key, record.MetaKey()), record.Own(key) && !includeMetadata:
 					return true, nil
 				case !record.Own(key):
-					Add(&t, key, value)
+					AddToTotals(&totals, key, value)
 				}
-				return true, w.Pair(key, value)
+				return true, w.WritePair(key, value)
 			})
 		})
 		if err == nil && !more {
-			err = w.Close(t)
+			err = w.Close(totals)
 		}
 		if err != nil {
 			return Meta{}, err
 		}
-		if _, err := page.WriteTo(to); err != nil {
+		if _, err := page.WriteTo(dst); err != nil {
 			return Meta{}, fmt.Errorf("write: %w", err)
 		}
 	}
 	return meta, nil
 }
 
-// standing is the store at one index, for whoever reads it piece by piece.
-type standing struct {
-	f        *Machine
+// pinnedReader reads the store at one fixed log index across several short transactions.
+type pinnedReader struct {
+	fsm      *Machine
 	index    uint64
 	installs uint64
 }
 
-func (s *standing) begin() error {
-	s.f.mu.RLock()
-	defer s.f.mu.RUnlock()
-	if s.f.closed {
+// open pins the current log index, so that Badger retains the data at that index until close is
+// called.
+func (r *pinnedReader) open() error {
+	r.fsm.mu.RLock()
+	defer r.fsm.mu.RUnlock()
+	if r.fsm.closed {
 		return ErrClosed
 	}
-	s.index, s.installs = s.f.pin(), s.f.installs
+	r.index, r.installs = r.fsm.pin(), r.fsm.installs
 	return nil
 }
 
-func (s *standing) end() { s.f.unpin(s.index) }
+func (r *pinnedReader) close() { r.fsm.unpin(r.index) }
 
-func (s *standing) view(fn func(View) error) error {
-	s.f.mu.RLock()
-	defer s.f.mu.RUnlock()
+// view calls fn with a read-only view at the pinned log index. It returns ErrReplaced if a snapshot
+// has been installed since the reader was opened.
+func (r *pinnedReader) view(fn func(View) error) error {
+	r.fsm.mu.RLock()
+	defer r.fsm.mu.RUnlock()
 	switch {
-	case s.f.closed:
+	case r.fsm.closed:
 		return ErrClosed
-	case s.f.installs != s.installs:
+	case r.fsm.installs != r.installs:
 		return ErrReplaced
 	}
-	txn := s.f.db.NewTransactionAt(s.index, false)
+	txn := r.fsm.db.NewTransactionAt(r.index, false)
 	defer txn.Discard()
 	return fn(View{txn})
 }

@@ -10,222 +10,235 @@ import (
 	"sojourn/cts/record"
 )
 
-// Reserve is the free space, in bytes, without which the files are not even
-// opened: Badger maps a new table at start, and dies when it cannot fill it.
-const Reserve = 48 << 20
+// MinFreeToOpen is the free disk space, in bytes, that is required to open the store. Badger maps a
+// new memtable file at startup and crashes if the disk cannot hold it.
+const MinFreeToOpen = 48 << 20
 
-// Options of Open.
+// Options configures Open.
 type Options struct {
 	Dir string
-	// Name is what the operator calls the member.
+	// Name is the member's name, which is used in error messages.
 	Name string
-	// Key encrypts everything; nil leaves it plain.
+	// Key encrypts all stored data. If it is nil, the data is not encrypted.
 	Key []byte
 	Log *slog.Logger
-	// DiskMin, DiskBallast and DiskFree are those of disk.GuardOptions.
+	// DiskMin, DiskBallast and DiskFree set MinFree, BallastSize and FreeSpace in
+	// disk.SpaceMonitorOptions.
 	DiskMin, DiskBallast uint64
 	DiskFree             func(dir string) (uint64, error)
-	// Boot names the running kernel.
-	Boot func() (string, error)
-	// Segment is the size of a file of the log, 0 for the usual one.
-	Segment int
-	// State is all but where the state lies.
+	// BootID returns an ID that changes whenever the machine reboots.
+	BootID func() (string, error)
+	// SegmentSize is the size in bytes of a raft log segment file. 0 selects the default.
+	SegmentSize int
+	// State configures the state machine. Open fills in its directory, key, logger, checkpoints and
+	// disk space check.
 	State MachineOptions
 }
 
-// Files is an open data folder, which no other process has.
+// Files is an open, exclusively locked data directory, with the state machine, raft log and
+// checkpoints in it.
 type Files struct {
-	Guard       *disk.Guard
-	State       *Machine
-	Log         *disk.Log // nil before Recover
-	Checkpoints *Checkpoints
+	SpaceMonitor *disk.SpaceMonitor
+	State        *Machine
+	Log          *disk.Log // nil until Recover has been called
+	Checkpoints  *Checkpoints
 
-	o      Options
-	folder *folder
-	boot   string
-	admit  chan struct{} // closed: nothing is applied any more
+	opts        Options
+	dataDir     *dataDir
+	bootID      string
+	stopWaiting chan struct{} // closed at shutdown to abort writes that are waiting for disk space
 
-	// How the last process ended: while a snapshot was being installed, so that all is
-	// there that it had written, with a state that was found not to be whole.
-	half, trusted, doubted bool
+	// These flags describe how the previous process ended: whether it was installing a snapshot,
+	// whether all of its writes survived, and whether its background integrity check had failed.
+	installInterrupted, writesIntact, integrityFailed bool
 }
 
-// Open locks the folder, or creates it, and opens the state. Nothing can be read before
-// Recover. A *disk.DamagedError names a file that is not what was written.
-func Open(o Options) (_ *Files, err error) {
-	s := &Files{o: o, admit: make(chan struct{})}
-	if s.boot, err = o.Boot(); err != nil {
+// Open creates or locks the data directory and opens the state machine. Call Recover before reading
+// any data. A corrupt file is reported as a *disk.DamagedError.
+func Open(opts Options) (_ *Files, err error) {
+	f := &Files{opts: opts, stopWaiting: make(chan struct{})}
+	if f.bootID, err = opts.BootID(); err != nil {
 		return nil, err
 	}
-	if s.folder, err = openFolder(o.Dir, o.Key); err != nil {
+	if f.dataDir, err = openDataDir(opts.Dir, opts.Key); err != nil {
 		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, s.Close(false))
+			err = errors.Join(err, f.Close(false))
 		}
 	}()
-	s.Guard, err = disk.NewGuard(disk.GuardOptions{Dir: o.Dir, Min: o.DiskMin, Ballast: o.DiskBallast, Free: o.DiskFree, Log: o.Log})
+	f.SpaceMonitor, err = disk.NewSpaceMonitor(disk.SpaceMonitorOptions{Dir: opts.Dir, MinFree: opts.DiskMin, BallastSize: opts.DiskBallast, FreeSpace: opts.DiskFree, Log: opts.Log})
 	if err != nil {
 		return nil, err
 	}
-	if free := s.Guard.FreeBytes(); free < Reserve {
-		return nil, fmt.Errorf("only %d bytes are free in %s, and opening the store requires %d: free some disk space", free, o.Dir, Reserve)
+	if free := f.SpaceMonitor.FreeBytes(); free < MinFreeToOpen {
+		return nil, fmt.Errorf("only %d bytes are free in %s, and opening the store requires %d: free some disk space", free, opts.Dir, MinFreeToOpen)
 	}
-	if err = s.openState(); err != nil {
+	if err = f.openState(); err != nil {
 		return nil, err
 	}
-	return s, nil
+	return f, nil
 }
 
-func (s *Files) openState() (err error) {
-	state, log := s.o.State, s.o.Log
+// openState loads the last checkpoint, cleans up after the previous process, and opens the state
+// machine on Badger.
+func (f *Files) openState() (err error) {
+	state, log := f.opts.State, f.opts.Log
 	var spoolKey []byte
-	if s.o.Key != nil {
-		if state.Key, err = disk.DeriveKey(s.o.Key, "state", 32); err != nil {
+	if f.opts.Key != nil {
+		if state.Key, err = disk.DeriveKey(f.opts.Key, "state", 32); err != nil {
 			return err
 		}
-		if spoolKey, err = disk.DeriveKey(s.o.Key, "snapshot", 32); err != nil {
+		if spoolKey, err = disk.DeriveKey(f.opts.Key, "snapshot", 32); err != nil {
 			return err
 		}
 	}
-	if s.Checkpoints, err = OpenCheckpoints(s.o.Dir, spoolKey); err != nil {
+	if f.Checkpoints, err = OpenCheckpoints(f.opts.Dir, spoolKey); err != nil {
 		return err
 	}
-	s.half, err = s.Checkpoints.Clean()
-	if err == nil && s.half {
+	f.installInterrupted, err = f.Checkpoints.RemoveStaleSpools()
+	if err == nil && f.installInterrupted {
 		log.Warn("the previous process stopped while installing a snapshot: installing it again")
-		err = os.RemoveAll(s.Path(StateDir))
+		err = os.RemoveAll(f.Path(StateDir))
 	}
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(disk.Sweep(s.Path(LogDir), log), disk.Sweep(s.Path(StateDir), log)); err != nil {
+	if err := errors.Join(disk.RemoveAppleDoubleFiles(f.Path(LogDir), log), disk.RemoveAppleDoubleFiles(f.Path(StateDir), log)); err != nil {
 		return err
 	}
-	s.trusted, s.doubted, err = s.folder.last(s.boot)
-	if err == nil && s.doubted && s.Checkpoints.Last().Index == 0 {
-		err = os.RemoveAll(s.Path(StateDir)) // all is in the log
+	f.writesIntact, f.integrityFailed, err = f.dataDir.readShutdownState(f.bootID)
+	if err == nil && f.integrityFailed && f.Checkpoints.Last().Index == 0 {
+		err = os.RemoveAll(f.Path(StateDir)) // without a checkpoint, the raft log still has every entry
 	}
 	if err != nil {
 		return err
 	}
-	state.Dir, state.Log, state.Checkpoints = s.Path(StateDir), log, s.Checkpoints
-	state.Admit = func() bool { return s.Guard.Admit(s.admit) }
-	state.Failed = func(err error) { s.o.State.Failed(s.failed(err)) }
-	s.State, err = OpenMachine(state)
+	state.Dir, state.Log, state.Checkpoints = f.Path(StateDir), log, f.Checkpoints
+	state.WaitForSpace = func() bool { return f.SpaceMonitor.WaitForSpace(f.stopWaiting) }
+	state.OnFailure = func(err error) { f.opts.State.OnFailure(f.handleFailure(err)) }
+	f.State, err = OpenMachine(state)
 	return err
 }
 
-// failed says why the state machine has ended.
-func (s *Files) failed(err error) error {
+// handleFailure returns the error to report after the state machine has failed with err. If the
+// data is corrupt, it also records that on disk, so that the next start rebuilds the store.
+func (f *Files) handleFailure(err error) error {
 	if _, damaged := errors.AsType[*disk.DamagedError](err); damaged {
-		return errors.Join(err, s.folder.doubt())
+		return errors.Join(err, f.dataDir.markIntegrityFailed())
 	}
 	return fmt.Errorf("cannot replay the raft log: %w", err)
 }
 
-// Recover makes the state readable, opens the log, and checks that they belong together.
-func (s *Files) Recover() error {
-	path := s.Path(LogDir)
+// Recover brings the state machine to a consistent state, opens the raft log, and verifies that the
+// log has every entry that the state and the last checkpoint require.
+func (f *Files) Recover() error {
+	path := f.Path(LogDir)
 	hadLog, err := disk.HasEntries(path)
 	if err != nil {
 		return fmt.Errorf("check for raft log: %w", err)
 	}
-	newest, err := s.recoverState()
+	newestIndex, err := f.recoverState()
 	if err != nil {
 		return err
 	}
-	if !hadLog && newest > 0 {
+	if !hadLog && newestIndex > 0 {
 		return &disk.DamagedError{Path: path, Err: errors.New("is empty, but the store has data")}
 	}
-	var box *disk.Box
-	if s.o.Key != nil {
-		if box, err = disk.NewBox(s.o.Key, "log"); err != nil {
+	var cipher *disk.Cipher
+	if f.opts.Key != nil {
+		if cipher, err = disk.NewCipher(f.opts.Key, "log"); err != nil {
 			return err
 		}
 	}
-	s.Log, err = disk.OpenLog(disk.LogOptions{Dir: path, Box: box, Log: s.o.Log, SegmentSize: s.o.Segment})
+	f.Log, err = disk.OpenLog(disk.LogOptions{Dir: path, Cipher: cipher, Log: f.opts.Log, SegmentSize: f.opts.SegmentSize})
 	if err != nil {
 		return err
 	}
-	end, err := s.Log.LastIndex()
+	lastIndex, err := f.Log.LastIndex()
 	if err != nil {
 		return fmt.Errorf("read last raft log index: %w", err)
 	}
-	point := s.Checkpoints.Last().Index
-	if 0 < end && end < point && s.Checkpoints.Last().Installed {
-		// The process ended before raft had dropped what the snapshot replaced.
-		if err := s.Log.Empty(); err != nil {
+	checkpointIndex := f.Checkpoints.Last().Index
+	if 0 < lastIndex && lastIndex < checkpointIndex && f.Checkpoints.Last().Installed {
+		// The previous process installed a snapshot, but stopped before raft had deleted the
+		// obsolete log entries.
+		if err := f.Log.Clear(); err != nil {
 			return err
 		}
-		end = 0
+		lastIndex = 0
 	}
-	if 0 < end && end < point {
-		// Nothing is lost, but raft could never append to a log with a hole.
-		return &disk.DamagedError{Path: path, Err: fmt.Errorf("ends at entry %d, but the checkpoint includes entry %d", end, point)}
+	if 0 < lastIndex && lastIndex < checkpointIndex {
+		// No data is lost, but raft could never append to a log that ends before the checkpoint.
+		return &disk.DamagedError{Path: path, Err: fmt.Errorf("ends at entry %d, but the checkpoint includes entry %d", lastIndex, checkpointIndex)}
 	}
-	if end = max(end, point); end < newest {
-		return &disk.DamagedError{Path: path, Err: fmt.Errorf("ends at entry %d, but entry %d was applied", end, newest)}
+	if lastIndex = max(lastIndex, checkpointIndex); lastIndex < newestIndex {
+		return &disk.DamagedError{Path: path, Err: fmt.Errorf("ends at entry %d, but entry %d was applied", lastIndex, newestIndex)}
 	}
-	if err := s.Log.Check(point + 1); err != nil {
+	if err := f.Log.Verify(checkpointIndex + 1); err != nil {
 		return err
 	}
-	return s.folder.mark(s.boot, false)
+	return f.dataDir.writeShutdownState(f.bootID, false)
 }
 
-// recoverState makes the state readable and returns the highest index that anything
-// in it was written for.
-func (s *Files) recoverState() (newest uint64, err error) {
-	if s.half {
-		return 0, s.State.Resume()
+// recoverState brings the state machine to a consistent state, finishing an interrupted snapshot
+// installation if there is one. It returns the highest log index that Badger had applied, which the
+// raft log must reach.
+func (f *Files) recoverState() (newestIndex uint64, err error) {
+	if f.installInterrupted {
+		return 0, f.State.ResumeInstall()
 	}
-	if newest, err = s.State.Newest(); err != nil {
+	if newestIndex, err = f.State.HighestAppliedIndex(); err != nil {
 		return 0, err
 	}
-	if err := s.State.Recover(s.trusted); err != nil {
-		return newest, err
+	if err := f.State.Recover(f.writesIntact); err != nil {
+		return newestIndex, err
 	}
-	return newest, s.State.Rewrite(s.doubted, func() error {
-		s.Guard.Look()
-		if free := s.Guard.FreeBytes(); free < 2*Reserve {
+	return newestIndex, f.State.RewriteIfNeeded(f.integrityFailed, func() error {
+		f.SpaceMonitor.Refresh()
+		if free := f.SpaceMonitor.FreeBytes(); free < 2*MinFreeToOpen {
 			return fmt.Errorf("only %d bytes are free", free)
 		}
 		return nil
 	})
 }
 
-// ID names the folder's store: it is drawn when the folder is created, and goes with it.
-func (s *Files) ID() string { return s.folder.format.Member }
+// ID returns the store's ID, which is generated randomly when the data directory is created and
+// never changes.
+func (f *Files) ID() string { return f.dataDir.format.Member }
 
-// Path is where a file of the folder lies.
-func (s *Files) Path(name string) string { return s.folder.path(name) }
+// Path returns the path of the named file in the data directory.
+func (f *Files) Path(name string) string { return f.dataDir.path(name) }
 
-// Room reports whether there is room for a write. Below the minimum of free space there
-// is for those that need none; below half of it, for none.
-func (s *Files) Room(grows bool) error {
-	if level := s.Guard.Level(); level == disk.Full || level == disk.Low && grows {
-		return record.Unavailable("%s", level.Refusal(s.o.Name))
+// CheckDiskSpace returns an error if there is too little free disk space for a write. Below the
+// configured minimum, it rejects only writes that add data. Below half of the minimum, it rejects
+// all writes.
+func (f *Files) CheckDiskSpace(addsData bool) error {
+	if level := f.SpaceMonitor.Level(); level == disk.Full || level == disk.Low && addsData {
+		return record.Unavailable("%s", level.RejectionMessage(f.opts.Name))
 	}
 	return nil
 }
 
-// Hold has nothing applied any more that waits for room.
-func (s *Files) Hold() { close(s.admit) }
+// StopWaitingForSpace makes the state machine fail with ErrClosed instead of waiting for free disk
+// space, so that a full disk cannot block shutdown.
+func (f *Files) StopWaitingForSpace() { close(f.stopWaiting) }
 
-// Close closes everything and gives the folder up. clean says that raft has ended in
-// order, and everything before it.
-func (s *Files) Close(clean bool) error {
-	var faults []error
-	if s.Log != nil {
-		faults = append(faults, s.Log.Close())
+// Close closes the raft log and the state machine, and unlocks the data directory. Pass clean if
+// raft and all earlier components shut down without errors: Close then records a clean shutdown for
+// the next start.
+func (f *Files) Close(clean bool) error {
+	var errs []error
+	if f.Log != nil {
+		errs = append(errs, f.Log.Close())
 	}
-	if s.State != nil {
-		clean = clean && s.State.Err() == nil
-		faults = append(faults, s.State.Close())
+	if f.State != nil {
+		clean = clean && f.State.Err() == nil
+		errs = append(errs, f.State.Close())
 	}
-	if clean && errors.Join(faults...) == nil {
-		faults = append(faults, s.folder.mark(s.boot, true))
+	if clean && errors.Join(errs...) == nil {
+		errs = append(errs, f.dataDir.writeShutdownState(f.bootID, true))
 	}
-	return errors.Join(append(faults, s.folder.close())...)
+	return errors.Join(append(errs, f.dataDir.close())...)
 }

@@ -7,9 +7,9 @@ import (
 	"os"
 )
 
-// syncPath makes a file or a folder durable.
+// syncPath fsyncs a file or directory.
 func syncPath(path string) error {
-	f, err := os.Open(path) //nolint:gosec // a file of our own folder
+	f, err := os.Open(path) //nolint:gosec // the path is inside the data directory
 	if err != nil {
 		return err
 	}

@@ -5,9 +5,9 @@ import (
 	"os"
 )
 
-// syncPath makes a file durable. Windows flushes no folders, and files only for
-// those who may write. What is written through a memory map stays out: a power
-// cut may take what Badger has not flushed itself.
+// syncPath fsyncs a file, which Windows allows only with write access. It skips directories,
+// because Windows cannot fsync them. Writes through a memory map are not flushed, so a power loss
+// may lose data that Badger has not flushed itself.
 func syncPath(path string) error {
 	if info, err := os.Stat(path); err != nil || info.IsDir() {
 		return err

@@ -10,52 +10,54 @@ import (
 )
 
 const (
-	// beside is for how many keys nobody waits longer than a tenth of a second.
-	beside = 200_000
-	// provenAtOnce is how many keys are read before somebody else gets a turn who
-	// needs the store for themselves.
-	provenAtOnce = 10_000
+	// defaultBackgroundCheckKeys is the number of keys at or above which the startup integrity
+	// check runs in the background. Checking fewer keys delays startup by at most 0.1 s.
+	defaultBackgroundCheckKeys = 200_000
+	// checkBatchKeys is how many keys the integrity check reads before it releases the read lock,
+	// so that Close or a snapshot installation can proceed.
+	checkBatchKeys = 10_000
 )
 
-// proof is that the store has all that it should: its count and sum are read from
-// what is there. A large store serves meanwhile, if
+// integrityCheck tracks the startup scan that verifies the store's key count and checksum. A large
+// store serves requests during the scan if all of these conditions hold:
 //
-//   - the last process closed it, or the kernel that took its writes still runs,
-//   - all tables have their checksums, and
-//   - the files are unbroken, so that they have a state that the store once was in,
-//     from which the log is applied.
+//   - The previous process shut down cleanly, or the machine has not rebooted since.
+//   - All Badger tables have valid checksums.
+//   - The files have no gaps, so they hold a past state of the store onto which the log can be
+//     replayed.
 //
-// What the proof could still find is a fault of Badger's or of ours, or that somebody
-// removed the older of two tables in memory. Until it ends no checkpoint is taken, so
-// the state at the last one and the log behind it stay, and nobody is given a copy of
-// the store. If it fails, the store does: what was applied meanwhile may be wrong as
-// well, and the next process goes back to the checkpoint and writes the store anew from
-// there.
-type proof struct {
-	ended chan struct{} // closed when it is done, whatever came out
-	given bool          // valid when it has ended
+// The scan can then only find a bug in Badger or Sojourn, or that the older of two memtable files
+// was deleted. Until it finishes, the store creates no backup, snapshot or checkpoint, so the last
+// checkpoint and the log after it are retained. If the scan fails, the store fails too, because the
+// entries applied in the meantime may have produced wrong data. The next process then rebuilds the
+// store from the checkpoint.
+type integrityCheck struct {
+	done   chan struct{} // closed when the check has finished, whatever the result
+	passed bool          // valid only after done is closed
 }
 
-func (p *proof) end() {
-	p.given = true
-	close(p.ended)
+func (c *integrityCheck) markPassed() {
+	c.passed = true
+	close(c.done)
 }
 
-// Proven reports whether the store is known to have all that it should.
-func (f *Machine) Proven() bool {
+// IntegrityVerified reports whether the startup check of the store's key count and checksum has
+// finished and passed.
+func (f *Machine) IntegrityVerified() bool {
 	select {
-	case <-f.proof.ended:
-		return f.proof.given
+	case <-f.integrity.done:
+		return f.integrity.passed
 	default:
 		return false
 	}
 }
 
-// awaitProof returns when the store is known to have all that it should.
-func (f *Machine) awaitProof() error {
-	<-f.proof.ended
+// awaitIntegrityCheck blocks until the startup integrity check has finished. It returns an error if
+// the check failed or the store was closed.
+func (f *Machine) awaitIntegrityCheck() error {
+	<-f.integrity.done
 	switch {
-	case f.proof.given:
+	case f.integrity.passed:
 		return nil
 	case f.Err() != nil:
 		return f.Err()
@@ -64,50 +66,52 @@ func (f *Machine) awaitProof() error {
 	}
 }
 
-// prove reads the state that has just been adopted, beside the service.
-func (f *Machine) prove(want Meta) {
-	s := standing{f: f}
-	err := s.begin()
-	f.side.Go(func() {
-		began := time.Now()
+// verifyInBackground starts a goroutine that verifies the recovered data against the key count and
+// checksum in want, while the store serves requests. A mismatch stops the state machine.
+func (f *Machine) verifyInBackground(want Meta) {
+	r := pinnedReader{fsm: f}
+	err := r.open()
+	f.background.Go(func() {
+		start := time.Now()
 		if err == nil {
-			defer s.end()
-			err = s.prove(want)
+			defer r.close()
+			err = r.verifyTotals(want)
 		}
 		switch {
 		case err == nil:
-			f.o.Log.Debug("store integrity check passed", "keys", want.Totals.Count, "took", time.Since(began).Round(time.Millisecond))
-			f.proof.end()
-		case errors.Is(err, ErrReplaced): // by what was proven when it was installed
-			f.proof.end()
+			f.opts.Log.Debug("store integrity check passed", "keys", want.Totals.Count, "took", time.Since(start).Round(time.Millisecond))
+			f.integrity.markPassed()
+		case errors.Is(err, ErrReplaced): // a snapshot replaced the data and was verified during its installation
+			f.integrity.markPassed()
 		case errors.Is(err, ErrClosed):
-			close(f.proof.ended)
+			close(f.integrity.done)
 		default:
-			f.fail(disk.Damaged(f.o.Dir, err))
-			close(f.proof.ended)
+			f.fail(disk.WrapDamaged(f.opts.Dir, err))
+			close(f.integrity.done)
 		}
 	})
 }
 
-// prove compares what is there with what should be.
-func (s *standing) prove(want Meta) (err error) {
-	defer disk.Catch(s.f.o.Dir, &err)
-	var t record.Totals
-	var next []byte // where the next piece begins
+// verifyTotals scans all data at the pinned log index in batches, and returns an error if its key
+// count or checksum differs from want.
+func (r *pinnedReader) verifyTotals(want Meta) (err error) {
+	defer disk.RecoverAsDamaged(r.fsm.opts.Dir, &err)
+	var got record.Totals
+	var nextKey []byte // first key of the next batch
 	for more := true; more; {
 		more = false
-		read := 0
-		err := s.view(func(v View) error {
-			return v.Scan(nil, next, func(key, value []byte) (bool, error) {
-				if s.f.closing.Load() {
+		keysRead := 0
+		err := r.view(func(v View) error {
+			return v.Scan(nil, nextKey, func(key, value []byte) (bool, error) {
+				if r.fsm.closing.Load() {
 					return false, ErrClosed
 				}
-				if read++; read > provenAtOnce {
-					next, more = append(next[:0], key...), true
+				if keysRead++; keysRead > checkBatchKeys {
+					nextKey, more = append(nextKey[:0], key...), true
 					return false, nil
 				}
 				if !record.Own(key) {
-					Add(&t, key, value)
+					AddToTotals(&got, key, value)
 				}
 				return true, nil
 			})
@@ -116,5 +120,5 @@ func (s *standing) prove(want Meta) (err error) {
 			return fmt.Errorf("integrity check: %w", err)
 		}
 	}
-	return compare(t, want)
+	return compareTotals(got, want)
 }

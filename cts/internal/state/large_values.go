@@ -9,68 +9,70 @@ import (
 	"sojourn/cts/record"
 )
 
-// Badger puts a value of a mebibyte or more into its value log, which is never
-// written anew: what has been replaced there keeps its room for ever. Only the
-// largest documents are as long. So they are kept in two parts, the second under
-// a key of its own with the same version; nobody outside of this file sees that.
+// Badger puts values of 1 MiB or more into its value log, which is never compacted, so replaced
+// values would occupy disk space forever. The store therefore splits such values, which only the
+// largest documents reach, into two parts. The second part is stored under an overflow key with the
+// same version. Callers never see the split.
 const (
-	longValue = 1 << 20
-	firstPart = longValue / 2
-	// tagRest begins the keys of second parts.
-	tagRest = '+'
-	// hasRest marks first parts, in Badger's byte for its users.
-	hasRest = 1
+	largeValueSize = 1 << 20
+	firstPartSize  = largeValueSize / 2
+	// overflowKeyPrefix is the first byte of the key that holds the second part of a split value.
+	overflowKeyPrefix = '+'
+	// hasOverflow is the Badger UserMeta byte that marks the first part of a split value.
+	hasOverflow = 1
 )
 
-func restKey(key []byte) []byte { return append([]byte{tagRest}, key...) }
+func overflowKey(key []byte) []byte { return append([]byte{overflowKeyPrefix}, key...) }
 
-// isRest reports whether a key is that of a second part.
-func isRest(key []byte) bool { return len(key) > 0 && key[0] == tagRest }
+// isOverflowKey reports whether key holds the second part of a large value that was split in two.
+func isOverflowKey(key []byte) bool { return len(key) > 0 && key[0] == overflowKeyPrefix }
 
-// in makes the change in one of Badger's transactions. After an error some of it
-// may have been made there.
-func (c change) in(txn *badger.Txn) error {
-	long := !c.gone && len(c.value) >= longValue
-	if !long && record.MayBeLong(c.key) {
-		if err := dropRest(txn, c.key); err != nil {
+// applyTo writes the change to txn, splitting a large value into two parts. After an error, txn may
+// contain part of the change.
+func (c change) applyTo(txn *badger.Txn) error {
+	large := !c.deleted && len(c.value) >= largeValueSize
+	if !large && record.MayBeLong(c.key) {
+		if err := deleteOverflow(txn, c.key); err != nil {
 			return err
 		}
 	}
 	switch {
-	case c.gone:
+	case c.deleted:
 		return txn.Delete(c.key)
-	case !long:
+	case !large:
 		return txn.SetEntry(badger.NewEntry(c.key, c.value))
 	}
-	if err := txn.SetEntry(badger.NewEntry(restKey(c.key), c.value[firstPart:])); err != nil {
+	if err := txn.SetEntry(badger.NewEntry(overflowKey(c.key), c.value[firstPartSize:])); err != nil {
 		return err
 	}
-	return txn.SetEntry(badger.NewEntry(c.key, c.value[:firstPart]).WithMeta(hasRest))
+	return txn.SetEntry(badger.NewEntry(c.key, c.value[:firstPartSize]).WithMeta(hasOverflow))
 }
 
-func dropRest(txn *badger.Txn, key []byte) error {
-	_, err := txn.Get(restKey(key))
+// deleteOverflow deletes the second part of key's value, if the value was large enough to be split
+// in two.
+func deleteOverflow(txn *badger.Txn, key []byte) error {
+	_, err := txn.Get(overflowKey(key))
 	switch {
 	case errors.Is(err, badger.ErrKeyNotFound):
 		return nil
 	case err != nil:
 		return err
 	}
-	return txn.Delete(restKey(key))
+	return txn.Delete(overflowKey(key))
 }
 
-// valueOf returns a copy of an item's value.
-func valueOf(txn *badger.Txn, item *badger.Item) ([]byte, error) {
+// readValue returns a copy of item's value, reassembling it if it was split into two parts.
+func readValue(txn *badger.Txn, item *badger.Item) ([]byte, error) {
 	value, err := item.ValueCopy(nil)
-	if err != nil || item.UserMeta() != hasRest {
+	if err != nil || item.UserMeta() != hasOverflow {
 		return value, err
 	}
-	rest, err := txn.Get(restKey(item.Key()))
+	overflow, err := txn.Get(overflowKey(item.Key()))
 	if err != nil {
 		return nil, fmt.Errorf("read second part of the value: %w", err)
 	}
-	err = rest.Value(func(more []byte) error {
-		value = append(value, more...)
+	err = overflow.Value(func(part []byte) error {
+		value = append(value, part...)
 		return nil
 	})
 	return value, err

@@ -90,7 +90,7 @@ func TestRewrite(t *testing.T) {
 	}
 	for _, room := range []bool{false, true} {
 		m = mustOpen(t, dir, true)
-		err := m.Rewrite(false, func() error {
+		err := m.RewriteIfNeeded(false, func() error {
 			if !room {
 				return errors.New("no room")
 			}

@@ -9,11 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hold locks a file for this process; errHeld says that another one has it.
-func hold(f *os.File) error {
+// tryLockFile takes an exclusive lock on f without blocking. It returns errLocked if another
+// process holds the lock.
+func tryLockFile(f *os.File) error {
 	err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 	if errors.Is(err, unix.EWOULDBLOCK) {
-		return errHeld
+		return errLocked
 	}
 	return err
 }

@@ -19,147 +19,149 @@ import (
 )
 
 const (
-	// memTable is the size of Badger's tables in memory. A change may be 15 % of
-	// it, and so may all changes of one of Badger's transactions.
-	memTable = 8 << 20
-	// earlierTable is what it was in earlier releases.
-	earlierTable = 16 << 20
-	// tableFile is the size of a table's file, at every level: what compactions have in
-	// memory is some fifteen times as much. Each open table is a file descriptor.
-	tableFile = 4 << 20
-	// flushAt is how much of log entries one transaction takes, in bytes: mostly
-	// one of Badger's.
-	flushAt = 512 << 10
-	// maxSpare is for how many changes room is kept for the next transaction.
-	maxSpare = 4096
-	// The largest change must fit.
-	_ = uint(memTable*15/100 - record.MaxCommand)
+	// memTableSize is the size of a Badger memtable in bytes. Badger limits each change, and each
+	// transaction as a whole, to 15 percent of this size.
+	memTableSize = 8 << 20
+	// legacyMemTableSize is the Badger memtable size that earlier releases used.
+	legacyMemTableSize = 16 << 20
+	// tableFileSize is the size of a Badger table (SST) file at every level. Compactions use about
+	// fifteen times this much memory, and each open table uses one file descriptor.
+	tableFileSize = 4 << 20
+	// maxBatchBytes is the total size of log entries above which a batch is committed. A batch of
+	// this size usually fits in one Badger transaction.
+	maxBatchBytes = 512 << 10
+	// maxReusedChanges is the largest capacity of a slice of changes that is reused for the next
+	// transaction.
+	maxReusedChanges = 4096
+	// Compile-time check that the largest command fits in one Badger transaction.
+	_ = uint(memTableSize*15/100 - record.MaxCommand)
 )
 
-// ErrClosed says that the state machine takes no more entries.
+// ErrClosed means that the state machine is closed or is shutting down.
 var ErrClosed = errors.New("the store is closed")
 
-// MachineOptions are those of a Machine.
+// MachineOptions configures a Machine.
 type MachineOptions struct {
-	// Dir holds Badger's files; it is created when it is not there.
+	// Dir is the directory for Badger's files. It is created if it does not exist.
 	Dir string
-	// Key encrypts them: 32 bytes, or nil for plain files.
+	// Key is the 32-byte encryption key for Badger's files, or nil for no encryption.
 	Key []byte
 	Log *slog.Logger
-	// Checkpoints is where checkpoints of this store are kept.
+	// Checkpoints stores this state machine's checkpoints.
 	Checkpoints *Checkpoints
-	// Admit is asked before each transaction of Badger. It waits while nothing may be
-	// written and returns false when the store is closing.
-	Admit func() bool
-	// Observe is told what a transaction has changed, after it is committed and
-	// before it counts as applied. It must not block.
+	// WaitForSpace is called before each Badger write transaction. It blocks while the disk is
+	// full, and returns false if the store is closing.
+	WaitForSpace func() bool
+	// Observe is called with the effects of each transaction, after the commit and before the
+	// applied index advances. It must not block.
 	Observe func([]record.Effect)
-	// Installing is told when the store is about to be replaced by a snapshot of
-	// another member, and when it was. Readers wait meanwhile.
-	Installing func(running bool)
-	// Failed is told once when an entry cannot be applied, or when the store turns out
-	// not to be whole, a *disk.DamagedError; nothing is applied from then on.
-	Failed func(error)
-	// Beside is how many keys a store must have for being read through beside its
-	// service; 0 is usual.
-	Beside uint64
+	// OnInstall is called with true before a snapshot from another member replaces the data, and
+	// with false afterward. Reads block in between.
+	OnInstall func(running bool)
+	// OnFailure is called once if a log entry cannot be applied, or with a *disk.DamagedError if
+	// the integrity check fails. No entries are applied afterward.
+	OnFailure func(error)
+	// BackgroundCheckKeys is the number of keys at or above which the startup integrity check runs
+	// in the background. 0 selects the default.
+	BackgroundCheckKeys uint64
 }
 
-// Machine is the state machine. raft calls Apply, ApplyBatch, Snapshot and Restore
-// from one goroutine; all else may be called concurrently.
+// Machine is the raft state machine, backed by Badger. Raft calls Apply, ApplyBatch, Snapshot and
+// Restore from one goroutine. All other methods are safe for concurrent use.
 type Machine struct {
-	o  MachineOptions
-	db *badger.DB
+	opts MachineOptions
+	db   *badger.DB
 
-	meta      Meta     // of the last transaction; only raft's goroutine
-	seen      uint64   // last index that raft handed over; only raft's goroutine
-	changes   []change // the last transaction's room for them; only raft's goroutine
-	committed atomic.Uint64
-	applied   progress
-	err       atomic.Pointer[error]
+	meta          Meta     // written by the last transaction; only raft's goroutine may read it without metaMu
+	lastSeenIndex uint64   // index of the last entry that raft passed in; used only by raft's goroutine
+	changesBuf    []change // buffer reused between transactions; used only by raft's goroutine
+	committed     atomic.Uint64
+	applied       appliedIndex
+	err           atomic.Pointer[error]
 
-	entries, commands, bytes atomic.Uint64 // applied since Open
+	entries, commands, bytes atomic.Uint64 // totals applied since the state machine was opened
 
-	side     sync.WaitGroup // what runs beside raft's goroutine
-	closing  atomic.Bool
-	unbroken bool // what Open found is a state that the store once was in
-	proof    proof
+	background sync.WaitGroup // tracks the goroutine of the background integrity check
+	closing    atomic.Bool
+	gapFree    bool // at startup, Badger's files showed no sign of a gap in the sequence of writes
+	integrity  integrityCheck
 
-	mu     sync.RWMutex // held to read; Close takes it
+	mu     sync.RWMutex // read-locked during reads; write-locked by Close and snapshot installation
 	closed bool
-	// logged is how much Badger's value log had when it was opened.
-	logged int64
-	// installs counts the snapshots that took the store's place; guarded by mu.
-	installs uint64
-	pins     sync.Mutex     // guards views
-	views    map[uint64]int // open, by index
-	saved    sync.Mutex     // guards meta against Meta
+	// valueLogBytes is the size of Badger's value log at startup.
+	valueLogBytes int64
+	// installs counts the snapshots that have replaced the store's data. It is guarded by mu.
+	installs  uint64
+	pinMu     sync.Mutex     // guards pinCounts
+	pinCounts map[uint64]int // number of open read views at each log index
+	metaMu    sync.Mutex     // guards meta for readers outside raft's goroutine
 }
 
-// OpenMachine opens the files. A *disk.DamagedError names what is wrong with them. Nothing
-// can be read before Recover.
-func OpenMachine(o MachineOptions) (*Machine, error) {
-	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
+// OpenMachine verifies Badger's files and opens the state machine. Call Recover before reading any
+// data. A corrupt file is reported as a *disk.DamagedError.
+func OpenMachine(opts MachineOptions) (*Machine, error) {
+	if err := os.MkdirAll(opts.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create data directory: %w", err)
 	}
-	unbroken, err := CheckTables(o.Dir, o.Key)
+	gapFree, err := CheckTables(opts.Dir, opts.Key)
 	if err != nil {
 		return nil, err
 	}
-	logged, err := valueLog(o.Dir)
+	valueLogBytes, err := valueLogSize(opts.Dir)
 	if err != nil {
 		return nil, err
 	}
-	db, err := openBadger(o)
+	db, err := openBadger(opts)
 	if err != nil {
 		return nil, err
 	}
-	f := &Machine{o: o, db: db, views: map[uint64]int{}, logged: logged, unbroken: unbroken, proof: proof{ended: make(chan struct{})}}
+	f := &Machine{opts: opts, db: db, pinCounts: map[uint64]int{}, valueLogBytes: valueLogBytes, gapFree: gapFree, integrity: integrityCheck{done: make(chan struct{})}}
 	f.applied.changed = make(chan struct{})
-	o.Checkpoints.of(f)
+	opts.Checkpoints.setMachine(f)
 	return f, nil
 }
 
-func openBadger(o MachineOptions) (db *badger.DB, err error) {
-	defer disk.Catch(o.Dir, &err)
-	size, err := tableSize(o.Dir)
+func openBadger(opts MachineOptions) (db *badger.DB, err error) {
+	defer disk.RecoverAsDamaged(opts.Dir, &err)
+	size, err := requiredMemTableSize(opts.Dir)
 	if err != nil {
-		return nil, disk.Damaged(o.Dir, err)
+		return nil, disk.WrapDamaged(opts.Dir, err)
 	}
-	opts := badger.DefaultOptions(o.Dir).
-		WithLogger(badgerLog{o.Log}).
-		WithSyncWrites(false). // raft's log is what makes a write durable
+	badgerOpts := badger.DefaultOptions(opts.Dir).
+		WithLogger(badgerLogger{opts.Log}).
+		WithSyncWrites(false). // the raft log makes writes durable
 		WithCompression(options.None).
 		WithBlockCacheSize(0).
 		WithMemTableSize(size).
 		WithNumMemtables(3).
-		WithBaseTableSize(tableFile).
+		WithBaseTableSize(tableFileSize).
 		WithNumCompactors(2).
-		WithValueThreshold(longValue).  // which no value has
-		WithValueLogFileSize(16 << 20). // stays empty
+		WithValueThreshold(largeValueSize). // never reached, because larger values are split
+		WithValueLogFileSize(16 << 20).     // the value log stays empty
 		WithNumVersionsToKeep(1).
 		WithDetectConflicts(false).
 		WithMetricsEnabled(false).
 		WithChecksumVerificationMode(options.NoVerification)
-	opts.TableSizeMultiplier = 1
-	if o.Key != nil {
-		opts = opts.WithEncryptionKey(o.Key).WithBlockCacheSize(16 << 20).WithIndexCacheSize(32 << 20)
+	badgerOpts.TableSizeMultiplier = 1
+	if opts.Key != nil {
+		badgerOpts = badgerOpts.WithEncryptionKey(opts.Key).WithBlockCacheSize(16 << 20).WithIndexCacheSize(32 << 20)
 	}
-	db, err = badger.OpenManaged(opts)
+	db, err = badger.OpenManaged(badgerOpts)
 	if err != nil {
-		return nil, disk.Damaged(o.Dir, fmt.Errorf("open: %w", err))
+		return nil, disk.WrapDamaged(opts.Dir, fmt.Errorf("open: %w", err))
 	}
 	return db, nil
 }
 
-// flushTime is how long the last tables may take. Badger tries again for ever where they
-// cannot be written, as on a disk that is gone, and raft's log has all that they would have.
-const flushTime = 20 * time.Second
+// closeTimeout limits how long Close waits for Badger to flush its memtables. Badger retries
+// forever if it cannot write, for example on a detached disk. Giving up is safe, because the raft
+// log has the same data.
+const closeTimeout = 20 * time.Second
 
-// Close closes the files, and flushes them. raft must have been shut down.
+// Close flushes and closes the Badger database. Raft must already be shut down.
 func (f *Machine) Close() error {
 	f.closing.Store(true)
-	f.side.Wait()
+	f.background.Wait()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
@@ -168,20 +170,21 @@ func (f *Machine) Close() error {
 	f.closed = true
 	flushed := make(chan error, 1)
 	go func() { flushed <- f.db.Close() }()
-	patience := time.NewTimer(flushTime)
-	defer patience.Stop()
+	timeout := time.NewTimer(closeTimeout)
+	defer timeout.Stop()
 	select {
 	case err := <-flushed:
 		if err != nil {
 			return fmt.Errorf("close data directory: %w", err)
 		}
 		return nil
-	case <-patience.C:
-		return fmt.Errorf("close data directory: timed out writing to %s", f.o.Dir)
+	case <-timeout.C:
+		return fmt.Errorf("close data directory: timed out writing to %s", f.opts.Dir)
 	}
 }
 
-// Err is why nothing can be applied any more, nil while all is well.
+// Err returns the error that has stopped the state machine from applying entries, or nil if it is
+// healthy.
 func (f *Machine) Err() error {
 	if err := f.err.Load(); err != nil {
 		return *err
@@ -189,75 +192,84 @@ func (f *Machine) Err() error {
 	return nil
 }
 
+// fail stops the state machine with a fatal error. Only the first error is logged and passed to the
+// OnFailure callback.
 func (f *Machine) fail(err error) {
 	if f.err.CompareAndSwap(nil, &err) {
-		f.o.Log.Error("storage failure: this member stops serving requests", "err", err)
-		f.o.Failed(err)
+		f.opts.Log.Error("storage failure: this member stops serving requests", "err", err)
+		f.opts.OnFailure(err)
 	}
 }
 
-// Meta is what the last transaction wrote.
+// Meta returns the metadata that the last committed transaction wrote.
 func (f *Machine) Meta() Meta {
-	f.saved.Lock()
-	defer f.saved.Unlock()
+	f.metaMu.Lock()
+	defer f.metaMu.Unlock()
 	return f.meta
 }
 
-// Applied is the index of the last log entry that is applied and observed.
+// Applied returns the index of the last log entry that has been applied and reported to the Observe
+// callback.
 func (f *Machine) Applied() uint64 { return f.applied.index.Load() }
 
-// Wait returns when the entry of an index is applied, or with ctx's error.
-func (f *Machine) Wait(ctx context.Context, index uint64) error { return f.applied.wait(ctx, index) }
-
-// Work is how much was applied since Open.
-type Work struct{ Entries, Commands, Bytes uint64 }
-
-// Work tells how much was applied since Open.
-func (f *Machine) Work() Work {
-	return Work{Entries: f.entries.Load(), Commands: f.commands.Load(), Bytes: f.bytes.Load()}
+// WaitApplied blocks until the log entry at index has been applied or ctx is done.
+func (f *Machine) WaitApplied(ctx context.Context, index uint64) error {
+	return f.applied.wait(ctx, index)
 }
 
-// Size is how much the files take, in bytes, as of the last minute.
+// ApplyStats counts the log entries, commands and bytes applied since the state machine was opened.
+type ApplyStats struct{ Entries, Commands, Bytes uint64 }
+
+// Stats returns the number of log entries, commands and bytes applied since the state machine was
+// opened.
+func (f *Machine) Stats() ApplyStats {
+	return ApplyStats{Entries: f.entries.Load(), Commands: f.commands.Load(), Bytes: f.bytes.Load()}
+}
+
+// Size returns the size of Badger's files in bytes. Badger updates the value once a minute.
 func (f *Machine) Size() int64 {
 	tables, values := f.db.Size()
 	return tables + values
 }
 
-// Tables tells how many tables Badger has at each level, and how much they take, in bytes.
-func (f *Machine) Tables() (tables []int, bytes []int64) {
+// TableStats returns the number of tables and their total size in bytes for each level of Badger's
+// LSM tree.
+func (f *Machine) TableStats() (tables []int, bytes []int64) {
 	for _, level := range f.db.Levels() {
 		tables, bytes = append(tables, level.NumTables), append(bytes, level.Size)
 	}
 	return tables, bytes
 }
 
-// progress is a number that grows, and can be waited for.
-type progress struct {
+// appliedIndex is an increasing log index that goroutines can wait for.
+type appliedIndex struct {
 	index   atomic.Uint64
-	waiting atomic.Int64
+	waiters atomic.Int64
 	mu      sync.Mutex
 	changed chan struct{}
 }
 
-func (p *progress) publish(index uint64) {
-	p.index.Store(index)
-	if p.waiting.Load() == 0 {
+// publish sets the applied log index and wakes all goroutines that are waiting for it to advance.
+func (a *appliedIndex) publish(index uint64) {
+	a.index.Store(index)
+	if a.waiters.Load() == 0 {
 		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	close(p.changed)
-	p.changed = make(chan struct{})
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	close(a.changed)
+	a.changed = make(chan struct{})
 }
 
-func (p *progress) wait(ctx context.Context, index uint64) error {
-	p.waiting.Add(1)
-	defer p.waiting.Add(-1)
+// wait blocks until the applied log index is at least index or ctx is done.
+func (a *appliedIndex) wait(ctx context.Context, index uint64) error {
+	a.waiters.Add(1)
+	defer a.waiters.Add(-1)
 	for {
-		p.mu.Lock()
-		changed := p.changed
-		p.mu.Unlock()
-		if p.index.Load() >= index {
+		a.mu.Lock()
+		changed := a.changed
+		a.mu.Unlock()
+		if a.index.Load() >= index {
 			return nil
 		}
 		select {
@@ -268,13 +280,13 @@ func (p *progress) wait(ctx context.Context, index uint64) error {
 	}
 }
 
-// View is the store at one log index.
+// View is a read-only view of the store at one log index.
 type View struct {
 	txn *badger.Txn
 }
 
-// View calls fn with the store as the last transaction left it. What fn is
-// given is valid only until it returns.
+// View calls fn with a consistent read-only view of the last committed state. The view is valid
+// only until fn returns.
 func (f *Machine) View(fn func(v View) error) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -288,42 +300,45 @@ func (f *Machine) View(fn func(v View) error) error {
 	return fn(View{txn})
 }
 
-// pin keeps what can be read now from being given up.
+// pin returns the last committed log index, and prevents Badger from discarding the data at that
+// index until unpin is called.
 func (f *Machine) pin() (index uint64) {
-	f.pins.Lock()
-	defer f.pins.Unlock()
+	f.pinMu.Lock()
+	defer f.pinMu.Unlock()
 	index = f.committed.Load()
-	f.views[index]++
+	f.pinCounts[index]++
 	return index
 }
 
+// unpin releases a log index returned by pin, so that Badger may discard the key versions retained
+// for it.
 func (f *Machine) unpin(index uint64) {
-	f.pins.Lock()
-	defer f.pins.Unlock()
-	if f.views[index]--; f.views[index] == 0 {
-		delete(f.views, index)
+	f.pinMu.Lock()
+	defer f.pinMu.Unlock()
+	if f.pinCounts[index]--; f.pinCounts[index] == 0 {
+		delete(f.pinCounts, index)
 	}
 }
 
-// giveUp lets versions go that nobody can ask for any more: neither a recovery
-// from the checkpoint nor a view that is still open.
-func (f *Machine) giveUp(checkpoint uint64) {
-	f.pins.Lock()
-	defer f.pins.Unlock()
-	for index := range f.views {
-		checkpoint = min(checkpoint, index)
+// discardOldVersions lets Badger discard key versions that neither crash recovery from
+// checkpointIndex nor any open view still needs.
+func (f *Machine) discardOldVersions(checkpointIndex uint64) {
+	f.pinMu.Lock()
+	defer f.pinMu.Unlock()
+	for index := range f.pinCounts {
+		checkpointIndex = min(checkpointIndex, index)
 	}
-	f.db.SetDiscardTs(checkpoint)
+	f.db.SetDiscardTs(checkpointIndex)
 }
 
-// Get returns a copy of a key's value.
+// Get returns a copy of key's value, and whether the key exists.
 func (v View) Get(key []byte) (value []byte, ok bool, err error) {
 	item, err := v.txn.Get(key)
 	if errors.Is(err, badger.ErrKeyNotFound) {
 		return nil, false, nil
 	}
 	if err == nil {
-		value, err = valueOf(v.txn, item)
+		value, err = readValue(v.txn, item)
 	}
 	if err != nil {
 		return nil, false, fmt.Errorf("read: %w", err)
@@ -331,18 +346,19 @@ func (v View) Get(key []byte) (value []byte, ok bool, err error) {
 	return value, true, nil
 }
 
-// Scan calls visit for the keys with a prefix, beginning with prefix+from, in
-// order, until it says false or fails.
-func (v View) Scan(prefix, from []byte, visit func(key, value []byte) (bool, error)) error {
-	return scan(v.txn, prefix, from, true, visit)
+// Scan calls visit in key order for each key with the given prefix, beginning at prefix+start. It
+// stops when visit returns false or an error.
+func (v View) Scan(prefix, start []byte, visit func(key, value []byte) (bool, error)) error {
+	return scan(v.txn, prefix, start, true, visit)
 }
 
-// Keys is Scan without values.
-func (v View) Keys(prefix, from []byte, visit func(key []byte) (bool, error)) error {
-	return scan(v.txn, prefix, from, false, func(key, _ []byte) (bool, error) { return visit(key) })
+// Keys calls visit in order for each key with the given prefix, beginning at prefix+start. It works
+// like Scan but does not read values.
+func (v View) Keys(prefix, start []byte, visit func(key []byte) (bool, error)) error {
+	return scan(v.txn, prefix, start, false, func(key, _ []byte) (bool, error) { return visit(key) })
 }
 
-// Meta is what the state machine wrote about itself.
+// Meta returns the state machine's metadata as of this view.
 func (v View) Meta() (Meta, error) { return readMeta(v.txn) }
 
 func readMeta(txn *badger.Txn) (Meta, error) {
@@ -360,16 +376,16 @@ func readMeta(txn *badger.Txn) (Meta, error) {
 	return decodeMeta(value)
 }
 
-// badgerLog hands Badger's log lines to slog.
-type badgerLog struct{ log *slog.Logger }
+// badgerLogger forwards Badger's warnings and errors to slog.
+type badgerLogger struct{ log *slog.Logger }
 
-func (l badgerLog) Errorf(format string, args ...any) {
+func (l badgerLogger) Errorf(format string, args ...any) {
 	l.log.Error("badger", "says", strings.TrimSpace(fmt.Sprintf(format, args...)))
 }
 
-func (l badgerLog) Warningf(format string, args ...any) {
+func (l badgerLogger) Warningf(format string, args ...any) {
 	l.log.Warn("badger", "says", strings.TrimSpace(fmt.Sprintf(format, args...)))
 }
 
-func (l badgerLog) Infof(string, ...any)  {}
-func (l badgerLog) Debugf(string, ...any) {}
+func (l badgerLogger) Infof(string, ...any)  {}
+func (l badgerLogger) Debugf(string, ...any) {}

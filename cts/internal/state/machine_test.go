@@ -50,7 +50,7 @@ func open(t testing.TB, dir string) (*member, error) {
 	if err != nil {
 		return nil, err
 	}
-	half, err := points.Clean()
+	half, err := points.RemoveStaleSpools()
 	if err == nil && half {
 		err = os.RemoveAll(filepath.Join(dir, "state"))
 	}
@@ -60,17 +60,17 @@ func open(t testing.TB, dir string) (*member, error) {
 	m := &member{points: points}
 	m.Machine, err = state.OpenMachine(state.MachineOptions{
 		Dir: filepath.Join(dir, "state"), Log: log, Checkpoints: points,
-		Admit: func() bool {
+		WaitForSpace: func() bool {
 			m.admits--
 			return m.admits != 0
 		},
-		Observe: func(e []record.Effect) { m.effects += len(e) },
-		Failed:  func(err error) { m.failure = err },
+		Observe:   func(e []record.Effect) { m.effects += len(e) },
+		OnFailure: func(err error) { m.failure = err },
 
-		Installing: func(bool) {},
+		OnInstall: func(bool) {},
 	})
 	if err == nil && half {
-		err = m.Resume()
+		err = m.ResumeInstall()
 	}
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (m *member) content(t testing.TB) map[string]string {
 		}
 		err = v.Scan(nil, nil, func(key, value []byte) (bool, error) {
 			if !record.Own(key) {
-				state.Add(&got, key, value)
+				state.AddToTotals(&got, key, value)
 			}
 			all[string(key)] = string(value)
 			return true, nil

@@ -6,24 +6,25 @@ import (
 	"path/filepath"
 )
 
-// tableSize is how large tables in memory must be for those that are in the
-// folder. Badger reads each into one of its own, and ends the process if there is
-// no room in it. Their files are made twice as large as the tables; Badger cuts
-// them to what is in them when it opens, so a shorter one may be of any release;
-// half a table leaves enough room for what its index takes beside the file.
-func tableSize(dir string) (int64, error) {
-	found, err := filepath.Glob(filepath.Join(dir, "*.mem"))
+// requiredMemTableSize returns the memtable size that Badger needs to replay the memtable files in
+// dir. Badger exits the process if a file does not fit in one memtable.
+//
+// A memtable file is created at twice the memtable size, but Badger truncates it on opening, so a
+// shorter file may come from a release with larger memtables. A file of up to half the current size
+// is safe, because that leaves enough space for the memtable's index.
+func requiredMemTableSize(dir string) (int64, error) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.mem"))
 	if err != nil {
 		return 0, fmt.Errorf("list data directory: %w", err)
 	}
-	for _, path := range found {
+	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err != nil {
 			return 0, err
 		}
-		if size := info.Size(); size != 2*memTable && size > memTable/2 {
-			return earlierTable, nil
+		if size := info.Size(); size != 2*memTableSize && size > memTableSize/2 {
+			return legacyMemTableSize, nil
 		}
 	}
-	return memTable, nil
+	return memTableSize, nil
 }

@@ -11,15 +11,14 @@ import (
 	"sojourn/cts/record"
 )
 
-// Meta is what the state machine keeps about itself, written with every
-// transaction.
+// Meta is the state machine's metadata, which every transaction writes in this format:
 //
 //	version 1 | applied (8) | term (8) | count (8) | sum (8) | config index (8) | configuration
 type Meta struct {
 	Applied, Term uint64
 	Totals        record.Totals
-	// Config is the latest committed configuration, as raft encodes it, and
-	// ConfigIndex its place in the log.
+	// Config is the latest committed cluster configuration in raft's encoding, and ConfigIndex is
+	// its log index.
 	ConfigIndex uint64
 	Config      []byte
 }
@@ -59,22 +58,24 @@ func decodeMeta(b []byte) (Meta, error) {
 	}, nil
 }
 
-// Add counts one key and its value in; remove takes them out. A sum of hashes has no order, so it can be kept
-// key by key and checked in one scan.
-func Add(t *record.Totals, key, value []byte) {
+// AddToTotals adds one key-value pair to the key count and checksum in t. The checksum is a sum of
+// hashes and is independent of order, so it can be updated incrementally and verified in one scan.
+func AddToTotals(t *record.Totals, key, value []byte) {
 	t.Count++
 	t.Sum += hashPair(key, value)
 }
 
-func remove(t *record.Totals, key, value []byte) {
+// removeFromTotals subtracts one key-value pair from the key count and checksum in t.
+func removeFromTotals(t *record.Totals, key, value []byte) {
 	t.Count--
 	t.Sum -= hashPair(key, value)
 }
 
+// hashPair returns the 64-bit hash that a key-value pair contributes to the store's checksum.
 func hashPair(key, value []byte) uint64 {
-	const odd = 0x9E3779B97F4A7C15
-	h := bits.RotateLeft64(xxhash.Sum64(key), 31)*odd ^ xxhash.Sum64(value)
-	h = (h ^ h>>32) * odd
+	const multiplier = 0x9E3779B97F4A7C15
+	h := bits.RotateLeft64(xxhash.Sum64(key), 31)*multiplier ^ xxhash.Sum64(value)
+	h = (h ^ h>>32) * multiplier
 	return h ^ h>>29
 }
 

@@ -12,77 +12,77 @@ import (
 	"sojourn/cts/record"
 )
 
-// Recover makes the store readable at the state that log entries are to be
-// applied to from here on.
+// Recover selects and verifies the state from which raft resumes applying log entries.
 //
-// With trust (the last process closed the store, or the kernel that took its
-// writes still runs) that is the newest state, if all of it is there. Else, or
-// if not, it is the last checkpoint, and the entries after it are applied
-// again: a power cut may have lost some of what was written since, in any
-// order. A checkpoint that is not all there is a *disk.DamagedError.
+// writesIntact means that the previous process shut down cleanly or that the machine has not
+// rebooted since. Recover then uses the newest state, if it is complete. Otherwise Recover falls
+// back to the last checkpoint and raft replays the later entries, because a power loss may have
+// dropped any of the writes since then. An incomplete checkpoint is reported as a
+// *disk.DamagedError.
 //
-// It reads the whole store, which takes a second or two for a million sessions. A
-// large one whose newest state is to be trusted is read beside its service: see
-// proof.
-func (f *Machine) Recover(trust bool) (err error) {
-	defer disk.Catch(f.o.Dir, &err)
-	from := f.o.Checkpoints.Last()
-	f.giveUp(from.Index)
-	if trust {
-		newest, err := f.newest()
-		if err == nil && newest.Applied < from.State.Applied {
-			err = fmt.Errorf("%v is older than the checkpoint at %v", newest, from.State)
+// Verification reads the whole store, which takes a second or two per million sessions. A large
+// store with intact writes is verified in the background (see integrityCheck).
+func (f *Machine) Recover(writesIntact bool) (err error) {
+	defer disk.RecoverAsDamaged(f.opts.Dir, &err)
+	checkpoint := f.opts.Checkpoints.Last()
+	f.discardOldVersions(checkpoint.Index)
+	if writesIntact {
+		newest, err := f.newestMeta()
+		if err == nil && newest.Applied < checkpoint.State.Applied {
+			err = fmt.Errorf("%v is older than the checkpoint at %v", newest, checkpoint.State)
 		}
-		if err == nil && f.unbroken && newest.Totals.Count >= cmp.Or(f.o.Beside, beside) {
-			f.adopt(newest)
-			f.prove(newest)
+		if err == nil && f.gapFree && newest.Totals.Count >= cmp.Or(f.opts.BackgroundCheckKeys, defaultBackgroundCheckKeys) {
+			f.setRecoveredMeta(newest)
+			f.verifyInBackground(newest)
 			return nil
 		}
 		if err == nil {
-			err = f.verify(newest.Applied, newest)
+			err = f.verifyTotalsAt(newest.Applied, newest)
 		}
 		if err == nil {
-			f.adopt(newest)
-			f.proof.end()
+			f.setRecoveredMeta(newest)
+			f.integrity.markPassed()
 			return nil
 		}
 		if _, ok := errors.AsType[*record.VersionError](err); ok {
-			return disk.Damaged(f.o.Dir, err)
+			return disk.WrapDamaged(f.opts.Dir, err)
 		}
-		f.o.Log.Warn("the latest state is incomplete: recovering from the last checkpoint", "err", err)
+		f.opts.Log.Warn("the latest state is incomplete: recovering from the last checkpoint", "err", err)
 	}
-	found, err := f.metaAt(from.Index)
+	meta, err := f.metaAt(checkpoint.Index)
 	if err != nil {
-		return disk.Damaged(f.o.Dir, err)
+		return disk.WrapDamaged(f.opts.Dir, err)
 	}
-	if found.Applied != from.State.Applied || found.Totals != from.State.Totals {
-		return disk.Damaged(f.o.Dir, fmt.Errorf("the checkpoint was taken at %v, but the store has %v", from.State, found))
+	if meta.Applied != checkpoint.State.Applied || meta.Totals != checkpoint.State.Totals {
+		return disk.WrapDamaged(f.opts.Dir, fmt.Errorf("the checkpoint was taken at %v, but the store has %v", checkpoint.State, meta))
 	}
-	if err := f.verify(from.Index, found); err != nil {
-		return disk.Damaged(f.o.Dir, err)
+	if err := f.verifyTotalsAt(checkpoint.Index, meta); err != nil {
+		return disk.WrapDamaged(f.opts.Dir, err)
 	}
-	f.adopt(found)
-	f.proof.end()
+	f.setRecoveredMeta(meta)
+	f.integrity.markPassed()
 	return nil
 }
 
-func (f *Machine) adopt(m Meta) {
-	f.saved.Lock()
+// setRecoveredMeta makes m the state machine's current metadata and publishes its applied index, so
+// that reads see the recovered state.
+func (f *Machine) setRecoveredMeta(m Meta) {
+	f.metaMu.Lock()
 	f.meta = m
-	f.saved.Unlock()
+	f.metaMu.Unlock()
 	f.committed.Store(m.Applied)
 	f.applied.publish(m.Applied)
 }
 
-// Newest is the highest log index that anything in the store was written for:
-// the log must reach as far, or has lost entries.
-func (f *Machine) Newest() (index uint64, err error) {
-	defer disk.Catch(f.o.Dir, &err)
-	m, err := f.newest()
-	return m.Applied, disk.Damaged(f.o.Dir, err)
+// HighestAppliedIndex returns the index of the newest log entry that was committed to Badger. A
+// raft log that ends before this index has lost entries.
+func (f *Machine) HighestAppliedIndex() (index uint64, err error) {
+	defer disk.RecoverAsDamaged(f.opts.Dir, &err)
+	m, err := f.newestMeta()
+	return m.Applied, disk.WrapDamaged(f.opts.Dir, err)
 }
 
-func (f *Machine) newest() (Meta, error) { return f.metaAt(math.MaxUint64) }
+func (f *Machine) newestMeta() (Meta, error) { return f.metaAt(math.MaxUint64) }
 
 func (f *Machine) metaAt(index uint64) (Meta, error) {
 	txn := f.db.NewTransactionAt(index, false)
@@ -90,29 +90,32 @@ func (f *Machine) metaAt(index uint64) (Meta, error) {
 	return readMeta(txn)
 }
 
-// verify reads all there is at an index and compares it with what should be.
-func (f *Machine) verify(index uint64, want Meta) error {
+// verifyTotalsAt scans all data as of the log index, and returns an error if its key count or
+// checksum differs from want.
+func (f *Machine) verifyTotalsAt(index uint64, want Meta) error {
 	txn := f.db.NewTransactionAt(index, false)
 	defer txn.Discard()
-	got, err := totals(txn)
+	got, err := computeTotals(txn)
 	if err != nil {
 		return fmt.Errorf("integrity check: %w", err)
 	}
-	return compare(got, want)
+	return compareTotals(got, want)
 }
 
-func compare(got record.Totals, want Meta) error {
+func compareTotals(got record.Totals, want Meta) error {
 	if got == want.Totals {
 		return nil
 	}
 	return fmt.Errorf("integrity check failed: found %d keys with sum %016x, expected %v", got.Count, got.Sum, want)
 }
 
-func totals(txn *badger.Txn) (record.Totals, error) {
+// computeTotals returns the count and checksum of all keys visible in txn, excluding the store's
+// metadata keys.
+func computeTotals(txn *badger.Txn) (record.Totals, error) {
 	var t record.Totals
 	err := scan(txn, nil, nil, true, func(key, value []byte) (bool, error) {
 		if !record.Own(key) {
-			Add(&t, key, value)
+			AddToTotals(&t, key, value)
 		}
 		return true, nil
 	})

@@ -14,23 +14,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxResident is how much of the files that are mapped into the process may stay in
-// its resident memory, the program itself included.
-const maxResident = 64 << 20
+// maxResidentFileBytes is how much memory-mapped file data, including the binary itself, may stay
+// in the process's resident set.
+const maxResidentFileBytes = 64 << 20
 
-// Release takes the pages of tables out of the process's resident memory if they have
-// become many. Badger maps its tables, and whatever was written or read once would stay
-// there until the kernel is short of memory: with the number of sessions the process
-// would seem to grow. The pages stay in the kernel's cache for as long as it has room.
-func (f *Machine) Release() error {
-	if resident, err := residentFiles(); err != nil || resident <= maxResident {
+// ReleaseMappedPages removes Badger's memory-mapped tables from the process's resident set (RSS) if
+// mapped files use more than maxResidentFileBytes. Otherwise every page touched would stay resident
+// until the kernel is short of memory, and the process would appear to grow with the number of
+// sessions. The pages remain in the kernel's page cache.
+func (f *Machine) ReleaseMappedPages() error {
+	if resident, err := residentFileBytes(); err != nil || resident <= maxResidentFileBytes {
 		return err
 	}
-	return f.releaseTables()
+	return f.releaseTablePages()
 }
 
-func (f *Machine) releaseTables() error {
-	dir, err := filepath.Abs(f.o.Dir)
+// releaseTablePages finds Badger's table files in /proc/self/maps and removes their pages from the
+// process's resident set.
+func (f *Machine) releaseTablePages() error {
+	dir, err := filepath.Abs(f.opts.Dir)
 	if err == nil {
 		dir, err = filepath.EvalSymlinks(dir)
 	}
@@ -42,31 +44,31 @@ func (f *Machine) releaseTables() error {
 	if f.closed {
 		return nil
 	}
-	// An address may only be used for as long as the table is mapped there. An iterator
-	// holds all tables that there are when it begins: those that were there before and
-	// are there afterwards.
-	before := f.tables(dir)
+	// madvise is safe only while a table is still mapped at its address. An open iterator keeps all
+	// of its tables mapped, which includes every table listed both before and after the iterator
+	// was created.
+	before := f.tablePaths(dir)
 	txn := f.db.NewTransactionAt(math.MaxUint64, false)
 	defer txn.Discard()
-	all := txn.NewIterator(badger.IteratorOptions{})
-	defer all.Close()
-	after := f.tables(dir)
+	iter := txn.NewIterator(badger.IteratorOptions{})
+	defer iter.Close()
+	after := f.tablePaths(dir)
 	maps, err := os.ReadFile("/proc/self/maps")
 	if err != nil {
 		return fmt.Errorf("list mapped files: %w", err)
 	}
-	var faults []error
+	var errs []error
 	for line := range bytes.Lines(maps) {
 		m, ok := parseMapping(string(line))
 		if ok && before[m.path] && after[m.path] {
-			faults = append(faults, m.release())
+			errs = append(errs, m.release())
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// tables are the paths of Badger's tables.
-func (f *Machine) tables(dir string) map[string]bool {
+// tablePaths returns the set of paths of Badger's current table files in dir.
+func (f *Machine) tablePaths(dir string) map[string]bool {
 	paths := map[string]bool{}
 	for _, t := range f.db.Tables() {
 		paths[filepath.Join(dir, fmt.Sprintf("%06d.sst", t.ID))] = true
@@ -74,14 +76,13 @@ func (f *Machine) tables(dir string) map[string]bool {
 	return paths
 }
 
-// residentFiles is how much of mapped files is in the process's resident memory, in
-// bytes.
-func residentFiles() (int, error) {
+// residentFileBytes returns how many bytes of the process's resident memory are mapped from files.
+func residentFileBytes() (int, error) {
 	data, err := os.ReadFile("/proc/self/statm")
 	if err != nil {
 		return 0, fmt.Errorf("resident memory: %w", err)
 	}
-	fields := strings.Fields(string(data)) // size, resident, resident of files, in pages
+	fields := strings.Fields(string(data)) // in pages: total size, resident, resident and file-backed
 	if len(fields) < 3 {
 		return 0, fmt.Errorf("resident memory: %q", data)
 	}
@@ -92,13 +93,14 @@ func residentFiles() (int, error) {
 	return pages * os.Getpagesize(), nil
 }
 
-// mapping is a shared file in the process's memory.
+// mapping is the address range of a shared memory-mapped file.
 type mapping struct {
 	start, end uintptr
 	path       string
 }
 
-// parseMapping reads a line of /proc/self/maps:
+// parseMapping parses a line of /proc/self/maps. ok is false unless the line describes a shared
+// mapping, such as:
 //
 //	7f0a1c000000-7f0a1c7a0000 rw-s 00000000 fe:00 1311 /var/lib/sojourn/cts/state/000600.sst
 func parseMapping(line string) (m mapping, ok bool) {
@@ -106,17 +108,17 @@ func parseMapping(line string) (m mapping, ok bool) {
 	if len(fields) < 6 || !strings.HasSuffix(fields[1], "s") {
 		return mapping{}, false
 	}
-	from, to, _ := strings.Cut(fields[0], "-")
-	start, err1 := strconv.ParseUint(from, 16, 64)
-	end, err2 := strconv.ParseUint(to, 16, 64)
+	startHex, endHex, _ := strings.Cut(fields[0], "-")
+	start, err1 := strconv.ParseUint(startHex, 16, 64)
+	end, err2 := strconv.ParseUint(endHex, 16, 64)
 	if err1 != nil || err2 != nil || end <= start {
 		return mapping{}, false
 	}
 	return mapping{start: uintptr(start), end: uintptr(end), path: strings.TrimLeft(fields[5], " ")}, true
 }
 
-// release gives the pages back to the kernel's cache. Whoever reads them next maps them
-// again: they are a shared file's, so nothing is lost.
+// release removes the mapping's pages from the resident set with MADV_DONTNEED. No data is lost,
+// because the mapping is a shared file and the next access faults the pages back in.
 func (m mapping) release() error {
 	if _, _, errno := unix.Syscall(unix.SYS_MADVISE, m.start, m.end-m.start, unix.MADV_DONTNEED); errno != 0 {
 		return fmt.Errorf("release %s: %w", m.path, errno)

@@ -37,7 +37,7 @@ func TestRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &Machine{o: o, db: db, views: map[uint64]int{}}
+	f := &Machine{opts: o, db: db, pinCounts: map[uint64]int{}}
 	f.committed.Store(3)
 	read := func() (all [][]byte) {
 		if err := f.View(func(v View) error {
@@ -56,7 +56,7 @@ func TestRelease(t *testing.T) {
 	if was := resident(t, "a folder/000001.sst"); len(was) != 1 || was[0] == "0 kB" {
 		t.Fatalf("resident of the table: %q, so nothing is tested", was)
 	}
-	if err := f.releaseTables(); err != nil {
+	if err := f.releaseTablePages(); err != nil {
 		t.Fatal(err)
 	}
 	if is := resident(t, "a folder/000001.sst"); len(is) != 1 || is[0] != "0 kB" {

@@ -2,5 +2,6 @@
 
 package state
 
-// Release does nothing: what is resident of mapped files is the kernel's business here.
-func (*Machine) Release() error { return nil }
+// ReleaseMappedPages does nothing on systems other than Linux, where the kernel alone decides which
+// memory-mapped pages stay resident.
+func (*Machine) ReleaseMappedPages() error { return nil }

@@ -9,16 +9,17 @@ import (
 	"time"
 )
 
-// maxLogged is how large a value log may stay that an earlier release has left.
-const maxLogged = 64 << 20
+// maxValueLogBytes is the size at which a Badger value log left by an earlier release triggers a
+// rewrite of the store.
+const maxValueLogBytes = 64 << 20
 
-// valueLog is how much a folder's value log has.
-func valueLog(dir string) (total int64, err error) {
-	found, err := filepath.Glob(filepath.Join(dir, "*.vlog"))
+// valueLogSize returns the total size in bytes of Badger's value log files in dir.
+func valueLogSize(dir string) (total int64, err error) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.vlog"))
 	if err != nil {
 		return 0, fmt.Errorf("list data directory: %w", err)
 	}
-	for _, path := range found {
+	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err != nil {
 			return 0, fmt.Errorf("inspect value log: %w", err)
@@ -28,49 +29,49 @@ func valueLog(dir string) (total int64, err error) {
 	return total, nil
 }
 
-// Rewrite writes the store anew, as if it came from another member, when an
-// earlier release has left a large value log: nothing else makes that smaller. It
-// is called after Recover and before raft starts. room is asked again and again
-// whether there is still room for a copy; without it the store stays as it is.
+// RewriteIfNeeded rebuilds the database by exporting and reinstalling a snapshot. Call it after
+// Recover and before raft starts. It rebuilds in two cases:
 //
-// It also does so when the store is doubted, since what lies behind the checkpoint that
-// Recover went back to may be wrong. Then it fails without room.
-func (f *Machine) Rewrite(doubted bool, room func() error) error {
-	if f.logged < maxLogged && !doubted || f.meta.Applied == 0 {
+//   - An earlier release left a large value log, which nothing else shrinks. If checkSpace, which
+//     is called before each write of the copy, returns an error, the store is left unchanged.
+//   - integrityFailed is set, so data newer than the recovered checkpoint may be wrong. An error
+//     from checkSpace is then returned.
+func (f *Machine) RewriteIfNeeded(integrityFailed bool, checkSpace func() error) error {
+	if f.valueLogBytes < maxValueLogBytes && !integrityFailed || f.meta.Applied == 0 {
 		return nil
 	}
-	began := time.Now()
-	c := f.o.Checkpoints
-	to := &sink{to: c, next: Checkpoint{Index: f.meta.Applied, Term: f.meta.Term, Config: f.meta.Config, ConfigIndex: f.meta.ConfigIndex}}
-	if _, err := f.Stream(&roomy{to, room}); err != nil {
-		if doubted {
-			return errors.Join(fmt.Errorf("rewrite the store: %w", err), to.Cancel())
+	start := time.Now()
+	c := f.opts.Checkpoints
+	sink := &snapshotSink{checkpoints: c, checkpoint: Checkpoint{Index: f.meta.Applied, Term: f.meta.Term, Config: f.meta.Config, ConfigIndex: f.meta.ConfigIndex}}
+	if _, err := f.WriteSnapshot(&spaceCheckingWriter{sink, checkSpace}); err != nil {
+		if integrityFailed {
+			return errors.Join(fmt.Errorf("rewrite the store: %w", err), sink.Cancel())
 		}
-		f.o.Log.Warn("cannot reclaim the disk space of replaced documents", "bytes", f.logged, "err", err)
-		return to.Cancel()
+		f.opts.Log.Warn("cannot reclaim the disk space of replaced documents", "bytes", f.valueLogBytes, "err", err)
+		return sink.Cancel()
 	}
-	if err := to.Close(); err != nil {
+	if err := sink.Close(); err != nil {
 		return err
 	}
-	_, from, err := c.Open(to.ID())
+	_, snapshot, err := c.Open(sink.ID())
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(f.Restore(from), from.Close()); err != nil {
+	if err := errors.Join(f.Restore(snapshot), snapshot.Close()); err != nil {
 		return fmt.Errorf("rewrite the store: %w", err)
 	}
-	f.o.Log.Info("store rewritten to reclaim disk space", "valueLog", f.logged, "took", time.Since(began).Round(time.Millisecond))
+	f.opts.Log.Info("store rewritten to reclaim disk space", "valueLog", f.valueLogBytes, "took", time.Since(start).Round(time.Millisecond))
 	return nil
 }
 
-// roomy fails when there is no room.
-type roomy struct {
+// spaceCheckingWriter is an io.Writer that checks the free disk space before each write.
+type spaceCheckingWriter struct {
 	io.Writer
-	room func() error
+	checkSpace func() error
 }
 
-func (w *roomy) Write(p []byte) (int, error) {
-	if err := w.room(); err != nil {
+func (w *spaceCheckingWriter) Write(p []byte) (int, error) {
+	if err := w.checkSpace(); err != nil {
 		return 0, err
 	}
 	return w.Writer.Write(p)

@@ -14,52 +14,53 @@ import (
 	"sojourn/cts/record"
 )
 
-// A snapshot goes to another member as a stream. The sender writes the store as
-// it is then, not as it was at the checkpoint; raft is told the index of what
-// was written. The receiver spools the stream, makes it durable, empties its
-// store and fills it. While it does so a marker stands beside the store that names
-// the spool; when the process ends before it is done, the next one does it again.
+// A snapshot is sent to another member as a stream. The sender writes its current state, not the
+// state at its last checkpoint, and reports the matching index to raft. The receiver saves the
+// stream to a spool file, fsyncs it, empties its database and loads the file. During the
+// installation, a marker file names the spool file, so that the next process can repeat an
+// interrupted installation.
 const (
-	spoolPrefix = "snapshot-"
-	marker      = "INSTALLING"
+	spoolPrefix       = "snapshot-"
+	installMarkerFile = "INSTALLING"
 )
 
 func (c *Checkpoints) spoolPath(id string) string { return filepath.Join(c.dir, spoolPrefix+id) }
 
-// Clean removes what snapshots on their way left behind. It reports whether one
-// was being installed into the store when the last process ended: then the store
-// is half a store, which is to be removed, and Resume called.
-func (c *Checkpoints) Clean() (half bool, err error) {
-	path := filepath.Join(c.dir, marker)
-	id, err := os.ReadFile(path) //nolint:gosec // a file of our own folder
-	half = err == nil
+// RemoveStaleSpools deletes temporary snapshot files left by the previous process. It reports
+// whether that process was interrupted while installing a snapshot. In that case the snapshot's
+// file is retained, and the caller must delete the incomplete database and call
+// Machine.ResumeInstall.
+func (c *Checkpoints) RemoveStaleSpools() (interrupted bool, err error) {
+	path := filepath.Join(c.dir, installMarkerFile)
+	id, err := os.ReadFile(path) //nolint:gosec // the path is inside the data directory
+	interrupted = err == nil
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return false, disk.Damaged(path, err)
+		return false, disk.WrapDamaged(path, err)
 	}
 	keep := c.spoolPath(string(id))
-	if _, err := os.Stat(keep); half && (len(id) == 0 || err != nil) {
-		return false, disk.Damaged(path, errors.New("the previous process stopped while installing a snapshot, and the snapshot is missing"))
+	if _, err := os.Stat(keep); interrupted && (len(id) == 0 || err != nil) {
+		return false, disk.WrapDamaged(path, errors.New("the previous process stopped while installing a snapshot, and the snapshot is missing"))
 	}
 	spools, err := filepath.Glob(c.spoolPath("*"))
 	if err != nil {
 		return false, fmt.Errorf("list snapshots: %w", err)
 	}
 	for _, spool := range spools {
-		if half && spool == keep {
+		if interrupted && spool == keep {
 			continue
 		}
 		if err := os.Remove(spool); err != nil {
 			return false, fmt.Errorf("remove snapshot: %w", err)
 		}
 	}
-	return half, nil
+	return interrupted, nil
 }
 
-// Resume installs the snapshot that was being installed when the last process
-// ended. The store must be empty.
-func (f *Machine) Resume() error {
-	c := f.o.Checkpoints
-	id, err := os.ReadFile(filepath.Join(c.dir, marker))
+// ResumeInstall repeats the snapshot installation that the previous process did not finish. The
+// database must be empty.
+func (f *Machine) ResumeInstall() error {
+	c := f.opts.Checkpoints
+	id, err := os.ReadFile(filepath.Join(c.dir, installMarkerFile))
 	if err != nil {
 		return fmt.Errorf("resume snapshot installation: %w", err)
 	}
@@ -67,19 +68,19 @@ func (f *Machine) Resume() error {
 	if err != nil {
 		return fmt.Errorf("resume snapshot installation: %w", err)
 	}
-	from, _, err := readSpool(file, c.key)
+	src, _, err := newSpoolReader(file, c.spoolKey)
 	if err == nil {
-		err = f.install(from)
+		err = f.install(src)
 	}
 	if err != nil {
-		return errors.Join(disk.Damaged(file.Name(), err), file.Close())
+		return errors.Join(disk.WrapDamaged(file.Name(), err), file.Close())
 	}
-	f.proof.end()
-	return from.Close()
+	f.integrity.markPassed()
+	return src.Close()
 }
 
-// Open implements raft.SnapshotStore: the snapshot that was received under this
-// id, or else the store as it is now.
+// Open implements raft.SnapshotStore. It returns the snapshot that was received from another member
+// under this ID if there is one, and otherwise a new snapshot of the store's current state.
 func (c *Checkpoints) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	file, err := os.Open(c.spoolPath(id))
 	if err == nil {
@@ -88,11 +89,11 @@ func (c *Checkpoints) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error)
 		if snapshotID(c.received) != id {
 			return nil, nil, errors.Join(fmt.Errorf("snapshot %s is not the one that was received", id), file.Close())
 		}
-		received, _, err := readSpool(file, c.key)
+		received, _, err := newSpoolReader(file, c.spoolKey)
 		if err != nil {
 			return nil, nil, errors.Join(err, file.Close())
 		}
-		return c.received.meta(), received, nil
+		return c.received.snapshotMeta(), received, nil
 	}
 	if !errors.Is(err, os.ErrNotExist) {
 		return nil, nil, fmt.Errorf("open snapshot: %w", err)
@@ -101,68 +102,72 @@ func (c *Checkpoints) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error)
 	if err != nil {
 		return nil, nil, fmt.Errorf("write snapshot file: %w", err)
 	}
-	is, from, err := c.spoolNow(file)
+	snapMeta, src, err := c.spoolCurrentState(file)
 	if err != nil {
 		return nil, nil, errors.Join(err, (&spool{file: file}).Close())
 	}
-	return is, from, nil
+	return snapMeta, src, nil
 }
 
-// spoolNow writes the store as it is now into a file and begins to read that.
-func (c *Checkpoints) spoolNow(file *os.File) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	to, err := newSpool(file, c.key)
+// spoolCurrentState writes a snapshot of the store's current state to file, and returns the
+// snapshot's metadata and a reader for it.
+func (c *Checkpoints) spoolCurrentState(file *os.File) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	dst, err := newSpoolWriter(file, c.spoolKey)
 	if err != nil {
 		return nil, nil, err
 	}
-	meta, err := c.fsm.Stream(to)
+	meta, err := c.fsm.WriteSnapshot(dst)
 	if err != nil {
 		return nil, nil, err
 	}
-	from, size, err := readSpool(file, c.key)
+	src, size, err := newSpoolReader(file, c.spoolKey)
 	if err != nil {
 		return nil, nil, err
 	}
-	is := Checkpoint{Index: meta.Applied, Term: meta.Term, Config: meta.Config, ConfigIndex: meta.ConfigIndex}.meta()
-	is.Size = size
-	return is, from, nil
+	snapMeta := Checkpoint{Index: meta.Applied, Term: meta.Term, Config: meta.Config, ConfigIndex: meta.ConfigIndex}.snapshotMeta()
+	snapMeta.Size = size
+	return snapMeta, src, nil
 }
 
-// Restore implements raft.FSM: the store becomes what the stream holds. Nobody
-// reads meanwhile: who began before is waited for, who comes later waits.
-func (f *Machine) Restore(from io.ReadCloser) error {
-	f.o.Installing(true)
-	err := f.restore(from)
-	f.o.Installing(false)
+// Restore implements raft.FSM by replacing all data with the snapshot in src. It waits for running
+// reads to finish and blocks new reads until it is done.
+func (f *Machine) Restore(src io.ReadCloser) error {
+	f.opts.OnInstall(true)
+	err := f.restore(src)
+	f.opts.OnInstall(false)
 	if err != nil {
 		f.fail(fmt.Errorf("install snapshot: %w", err))
 	}
 	return err
 }
 
-func (f *Machine) restore(from io.Reader) error {
+// restore empties the database and loads the snapshot in src. It first writes a marker file, so
+// that the next process can repeat the installation after a crash.
+func (f *Machine) restore(src io.Reader) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
 		return ErrClosed
 	}
-	c := f.o.Checkpoints
+	c := f.opts.Checkpoints
 	c.mu.Lock()
 	id := snapshotID(c.received)
 	c.mu.Unlock()
-	if err := WriteFile(filepath.Join(c.dir, marker), []byte(id)); err != nil {
+	if err := WriteFileAtomic(filepath.Join(c.dir, installMarkerFile), []byte(id)); err != nil {
 		return fmt.Errorf("write installation marker: %w", err)
 	}
 	f.installs++
 	if err := f.db.DropAll(); err != nil {
 		return fmt.Errorf("clear the store: %w", err)
 	}
-	return f.install(from)
+	return f.install(src)
 }
 
-// install fills the empty store.
-func (f *Machine) install(from io.Reader) error {
-	l := loader{writer: writer{db: f.db, admit: func() bool { return true }}} // raft waits for it
-	header, want, err := ReadStream(from, nil, l.load)
+// install loads the snapshot in src into the empty database, verifies its checksum, and saves it as
+// the latest checkpoint.
+func (f *Machine) install(src io.Reader) error {
+	l := snapshotLoader{batchWriter: batchWriter{db: f.db, waitForSpace: func() bool { return true }}} // never pause for disk space, because raft is waiting for the installation
+	header, want, err := ReadStream(src, nil, l.load)
 	if err != nil {
 		return err
 	}
@@ -172,56 +177,59 @@ func (f *Machine) install(from io.Reader) error {
 	next := Meta{
 		Applied: header.Index, Term: header.Term, Totals: want, ConfigIndex: header.ConfigIndex, Config: header.Config,
 	}
-	end := []record.Pair{{Key: record.MetaKey(), Value: next.encode()}}
-	if err := errors.Join(l.load(header, end), l.end()); err != nil {
+	metaPair := []record.Pair{{Key: record.MetaKey(), Value: next.encode()}}
+	if err := errors.Join(l.load(header, metaPair), l.flush()); err != nil {
 		return err
 	}
 	if err := f.Sync(); err != nil {
 		return err
 	}
-	if err := f.o.Checkpoints.save(Checkpoint{
+	if err := f.opts.Checkpoints.save(Checkpoint{
 		Index: next.Applied, Term: next.Term, Config: next.Config, ConfigIndex: next.ConfigIndex,
-		State:     Contents{Applied: next.Applied, Totals: next.Totals},
+		State:     Summary{Applied: next.Applied, Totals: next.Totals},
 		Installed: true,
 	}); err != nil {
 		return err
 	}
-	if err := os.Remove(filepath.Join(f.o.Checkpoints.dir, marker)); err != nil {
+	if err := os.Remove(filepath.Join(f.opts.Checkpoints.dir, installMarkerFile)); err != nil {
 		return fmt.Errorf("remove installation marker: %w", err)
 	}
-	f.seen = next.Applied
-	f.saved.Lock()
+	f.lastSeenIndex = next.Applied
+	f.metaMu.Lock()
 	f.meta = next
-	f.saved.Unlock()
+	f.metaMu.Unlock()
 	f.committed.Store(next.Applied)
-	f.o.Observe([]record.Effect{l.effect()})
+	f.opts.Observe([]record.Effect{l.effect()})
 	f.applied.publish(next.Applied)
 	return nil
 }
 
-// loader writes pairs into an empty store, all with the version of the
-// snapshot.
-type loader struct {
-	writer
+// snapshotLoader writes a snapshot's key-value pairs into an empty database, using the snapshot's
+// log index as their version.
+type snapshotLoader struct {
+	batchWriter
 	totals record.Totals
-	// restoring: the sender was being restored from a backup.
+	// restoring is true if the snapshot was taken during an unfinished restore from backup.
 	restoring bool
 }
 
-// effect is what the store has become.
-func (l *loader) effect() record.Effect {
+// effect returns the event to publish after loading the snapshot: record.RestoreStarted if it was
+// taken during an unfinished restore from backup, and otherwise record.RestoreCompleted.
+func (l *snapshotLoader) effect() record.Effect {
 	if l.restoring {
 		return record.Restoring{}
 	}
 	return record.Restored{}
 }
 
-func (l *loader) load(h StreamHeader, pairs []record.Pair) error {
+// load writes key-value pairs from a snapshot to the database, and adds them to the running key
+// count and checksum.
+func (l *snapshotLoader) load(h StreamHeader, pairs []record.Pair) error {
 	l.version = h.Index
 	for _, p := range pairs {
 		l.restoring = l.restoring || bytes.Equal(p.Key, record.RestoreKey())
 		if !record.Own(p.Key) {
-			Add(&l.totals, p.Key, p.Value)
+			AddToTotals(&l.totals, p.Key, p.Value)
 		}
 		if err := l.write(change{key: p.Key, value: p.Value}); err != nil {
 			return err

@@ -10,17 +10,17 @@ import (
 	"os"
 )
 
-// spool is a snapshot in a file of its own, on its way to or from another
-// member. In an encrypted folder it is encrypted: 16 random bytes, then the
-// stream under AES-CTR. The stream has its own check.
+// spool is a temporary file that holds a snapshot being sent to or received from another member. In
+// an encrypted data directory, the file is a random 16-byte IV followed by the snapshot encrypted
+// with AES-CTR. The snapshot format has its own checksum.
 type spool struct {
-	file *os.File
-	key  []byte // 32 bytes, nil for a plain file
-	to   io.Writer
-	from io.Reader
+	file   *os.File
+	key    []byte // 32-byte AES key, or nil for an unencrypted file
+	writer io.Writer
+	reader io.Reader
 }
 
-func (s *spool) cipher(iv []byte) (cipher.Stream, error) {
+func (s *spool) newKeyStream(iv []byte) (cipher.Stream, error) {
 	block, err := aes.NewCipher(s.key)
 	if err != nil {
 		return nil, fmt.Errorf("encrypt snapshot: %w", err)
@@ -28,37 +28,38 @@ func (s *spool) cipher(iv []byte) (cipher.Stream, error) {
 	return cipher.NewCTR(block, iv), nil
 }
 
-// newSpool begins a file that is written.
-func newSpool(file *os.File, key []byte) (*spool, error) {
-	s := &spool{file: file, key: key, to: file}
+// newSpoolWriter prepares file for writing a snapshot. The content is encrypted unless key is nil.
+func newSpoolWriter(file *os.File, key []byte) (*spool, error) {
+	s := &spool{file: file, key: key, writer: file}
 	if key == nil {
 		return s, nil
 	}
 	iv := make([]byte, aes.BlockSize)
-	_, _ = rand.Read(iv) // never fails
-	stream, err := s.cipher(iv)
+	_, _ = rand.Read(iv) // crypto/rand.Read never fails
+	stream, err := s.newKeyStream(iv)
 	if err != nil {
 		return nil, err
 	}
 	if _, err := file.Write(iv); err != nil {
 		return nil, fmt.Errorf("write snapshot file: %w", err)
 	}
-	s.to = cipher.StreamWriter{S: stream, W: file}
+	s.writer = cipher.StreamWriter{S: stream, W: file}
 	return s, nil
 }
 
 // Write implements io.Writer.
 func (s *spool) Write(p []byte) (int, error) {
-	n, err := s.to.Write(p)
+	n, err := s.writer.Write(p)
 	if err != nil {
 		err = fmt.Errorf("write snapshot file: %w", err)
 	}
 	return n, err
 }
 
-// readSpool begins to read a file and returns how long its content is.
-func readSpool(file *os.File, key []byte) (*spool, int64, error) {
-	s := &spool{file: file, key: key, from: file}
+// newSpoolReader prepares to read the snapshot in file from the start, decrypting it unless key is
+// nil. It also returns the snapshot's size in bytes.
+func newSpoolReader(file *os.File, key []byte) (*spool, int64, error) {
+	s := &spool{file: file, key: key, reader: file}
 	size, err := file.Seek(0, io.SeekEnd)
 	if err == nil {
 		_, err = file.Seek(0, io.SeekStart)
@@ -73,16 +74,16 @@ func readSpool(file *os.File, key []byte) (*spool, int64, error) {
 	if _, err := io.ReadFull(file, iv); err != nil {
 		return nil, 0, fmt.Errorf("read snapshot: %w", err)
 	}
-	stream, err := s.cipher(iv)
+	stream, err := s.newKeyStream(iv)
 	if err != nil {
 		return nil, 0, err
 	}
-	s.from = cipher.StreamReader{S: stream, R: file}
+	s.reader = cipher.StreamReader{S: stream, R: file}
 	return s, size - aes.BlockSize, nil
 }
 
 // Read implements io.Reader.
-func (s *spool) Read(p []byte) (int, error) { return s.from.Read(p) }
+func (s *spool) Read(p []byte) (int, error) { return s.reader.Read(p) }
 
-// Close removes the file.
+// Close closes and deletes the temporary snapshot file.
 func (s *spool) Close() error { return errors.Join(s.file.Close(), os.Remove(s.file.Name())) }

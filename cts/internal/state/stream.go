@@ -15,160 +15,169 @@ import (
 )
 
 const (
-	magic     = "sojourn\x00"
-	version   = 1
-	headerLen = len(magic) + 2 + 3*8 + 4
-	maxConfig = 1 << 20
-	maxFrame  = record.MaxCommand + record.ChunkSize + disk.SealOverhead
-	last      = 1 << 31
+	streamMagic     = "sojourn\x00"
+	streamVersion   = 1
+	streamHeaderLen = len(streamMagic) + 2 + 3*8 + 4
+	maxConfigBytes  = 1 << 20
+	maxFrameBytes   = record.MaxCommand + record.ChunkSize + disk.SealOverhead
+	lastFrameFlag   = 1 << 31
 )
 
-// ErrFormat says that a stream is not what was written: cut short, changed,
-// sealed under another key, or something else altogether.
+// ErrFormat means that a backup or snapshot stream is truncated, modified, encrypted with a
+// different key, or not in the stream format at all.
 var ErrFormat = errors.New("invalid or incomplete backup")
 
-// ErrKey is the ErrFormat of a stream that its key does not open.
-var ErrKey error = keyError{}
+// ErrWrongKey means that none of the supplied keys decrypts a stream. It wraps ErrFormat.
+var ErrWrongKey error = wrongKeyError{}
 
-type keyError struct{}
+type wrongKeyError struct{}
 
-func (keyError) Error() string {
+func (wrongKeyError) Error() string {
 	return "it was created with a different cluster secret (pass that secret with --old-secret FILE), or its header is damaged"
 }
-func (keyError) Unwrap() error { return ErrFormat }
+func (wrongKeyError) Unwrap() error { return ErrFormat }
 
-func malformed(format string, args ...any) error {
+func formatErrorf(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrFormat, fmt.Sprintf(format, args...))
 }
 
-// A stream is the form of a whole store outside of it: a backup, or a snapshot on its way to
-// another member.
+// A stream is the serialized form of a whole store. Backups and the snapshots sent to other members
+// both use this format:
 //
-//	magic "sojourn\x00" | version 1 | sealed (0 or 1) | index (8) | term (8) |
+//	magic "sojourn\x00" | version 1 | encrypted (0 or 1) | index (8) | term (8) |
 //	config index (8) | config length (4) | config |
 //	{ length (4) | frame }... | length with the top bit set (4) | last frame | SHA-256 of all before (32)
 //
-// A frame holds pairs of key and value, each with its length (uvarint) before
-// it; the last frame holds the count and sum of all pairs (8 + 8). Sealed frames
-// are bound to the header and their number, so that none can be left out,
-// moved, or taken from another file.
+// A frame holds keys and values, each prefixed with its length as a uvarint. The last frame holds
+// the count and checksum of all pairs (8 + 8). An encrypted frame authenticates the header and its
+// frame number, so frames cannot be dropped, reordered or copied from another file.
 
-// StreamHeader says which state of the store a stream holds.
+// StreamHeader identifies the state of the store that a backup or snapshot stream contains.
 type StreamHeader struct {
 	Index, Term uint64
-	// Config is the configuration as raft encodes it; in a backup what Backup was told to note,
-	// which earlier releases pass over.
+	// In a snapshot, Config is the encoded raft configuration and ConfigIndex is its log index. In
+	// a backup, Config holds the note passed to Machine.Backup, which earlier releases ignore.
 	ConfigIndex uint64
 	Config      []byte
 }
 
-func (h StreamHeader) append(b []byte, sealed bool) []byte {
-	b = append(b, magic...)
-	b = append(b, version, 0)
-	if sealed {
+// appendTo appends the binary encoding of the header to b. encrypted specifies whether the stream's
+// frames are encrypted.
+func (h StreamHeader) appendTo(b []byte, encrypted bool) []byte {
+	b = append(b, streamMagic...)
+	b = append(b, streamVersion, 0)
+	if encrypted {
 		b[len(b)-1] = 1
 	}
 	b = binary.BigEndian.AppendUint64(b, h.Index)
 	b = binary.BigEndian.AppendUint64(b, h.Term)
 	b = binary.BigEndian.AppendUint64(b, h.ConfigIndex)
-	b = binary.BigEndian.AppendUint32(b, uint32(len(h.Config))) //nolint:gosec // a configuration is small
+	b = binary.BigEndian.AppendUint32(b, uint32(len(h.Config))) //nolint:gosec // a configuration is far smaller than 4 GiB
 	return append(b, h.Config...)
 }
 
-// StreamWriter writes one stream.
+// StreamWriter writes a backup or snapshot in the stream format.
 type StreamWriter struct {
-	to     *bufio.Writer
-	sum    hash.Hash
-	box    *disk.Box
-	place  []byte
-	frame  []byte
-	frames uint64
+	dst        *bufio.Writer
+	digest     hash.Hash
+	cipher     *disk.Cipher
+	headerHash []byte
+	frame      []byte
+	frameCount uint64
 }
 
-// NewStreamWriter begins a stream; box seals it, nil leaves it plain.
-func NewStreamWriter(to io.Writer, h StreamHeader, box *disk.Box) (*StreamWriter, error) {
-	w := &StreamWriter{to: bufio.NewWriterSize(to, 1<<16), sum: sha256.New(), box: box}
-	header := h.append(nil, box != nil)
-	id := sha256.Sum256(header)
-	w.place = id[:]
+// NewStreamWriter writes the header h to dst and returns a writer for the rest of the stream. The
+// frames are encrypted with cipher unless it is nil.
+func NewStreamWriter(dst io.Writer, h StreamHeader, cipher *disk.Cipher) (*StreamWriter, error) {
+	w := &StreamWriter{dst: bufio.NewWriterSize(dst, 1<<16), digest: sha256.New(), cipher: cipher}
+	header := h.appendTo(nil, cipher != nil)
+	headerHash := sha256.Sum256(header)
+	w.headerHash = headerHash[:]
 	return w, w.write(header)
 }
 
+// write writes b to the output and adds it to the stream's running SHA-256 digest.
 func (w *StreamWriter) write(b []byte) error {
-	w.sum.Write(b)
-	if _, err := w.to.Write(b); err != nil {
+	w.digest.Write(b)
+	if _, err := w.dst.Write(b); err != nil {
 		return fmt.Errorf("write: %w", err)
 	}
 	return nil
 }
 
-// Pair adds one key and its value.
-func (w *StreamWriter) Pair(key, value []byte) error {
-	w.frame = appendBytes(appendBytes(w.frame, key), value)
+// WritePair adds one key-value pair to the stream.
+func (w *StreamWriter) WritePair(key, value []byte) error {
+	w.frame = appendLengthPrefixed(appendLengthPrefixed(w.frame, key), value)
 	if len(w.frame) < record.ChunkSize {
 		return nil
 	}
-	return w.flush(0)
+	return w.flushFrame(0)
 }
 
-func appendBytes(b, text []byte) []byte {
-	b = binary.AppendUvarint(b, uint64(len(text)))
-	return append(b, text...)
+func appendLengthPrefixed(b, data []byte) []byte {
+	b = binary.AppendUvarint(b, uint64(len(data)))
+	return append(b, data...)
 }
 
-func (w *StreamWriter) flush(flag uint32) error {
+// flushFrame writes the buffered frame with its length prefix, encrypting it if the stream has a
+// cipher. flag is lastFrameFlag for the final frame, and otherwise 0.
+func (w *StreamWriter) flushFrame(flag uint32) error {
 	content := w.frame
-	if w.box != nil {
-		content = w.box.Seal(nil, content, framePlace(w.place, w.frames, flag))
+	if w.cipher != nil {
+		content = w.cipher.Seal(nil, content, frameAssociatedData(w.headerHash, w.frameCount, flag))
 	}
-	w.frames++
+	w.frameCount++
 	w.frame = w.frame[:0]
-	if err := w.write(binary.BigEndian.AppendUint32(nil, uint32(len(content))|flag)); err != nil { //nolint:gosec // at most maxFrame
+	if err := w.write(binary.BigEndian.AppendUint32(nil, uint32(len(content))|flag)); err != nil { //nolint:gosec // a frame has at most maxFrameBytes
 		return err
 	}
 	return w.write(content)
 }
 
-func framePlace(header []byte, number uint64, flag uint32) []byte {
-	b := append([]byte(nil), header...)
-	b = binary.BigEndian.AppendUint64(b, number)
+// frameAssociatedData returns the AEAD associated data that binds an encrypted frame to its stream,
+// its position and its last-frame flag.
+func frameAssociatedData(headerHash []byte, frameNumber uint64, flag uint32) []byte {
+	b := append([]byte(nil), headerHash...)
+	b = binary.BigEndian.AppendUint64(b, frameNumber)
 	return binary.BigEndian.AppendUint32(b, flag)
 }
 
-// Close ends the stream. totals are those of the pairs.
+// Close finishes the stream. totals must be the count and checksum of the key-value pairs that were
+// written.
 func (w *StreamWriter) Close(totals record.Totals) error {
 	if len(w.frame) > 0 {
-		if err := w.flush(0); err != nil {
+		if err := w.flushFrame(0); err != nil {
 			return err
 		}
 	}
 	w.frame = binary.BigEndian.AppendUint64(w.frame, totals.Count)
 	w.frame = binary.BigEndian.AppendUint64(w.frame, totals.Sum)
-	if err := w.flush(last); err != nil {
+	if err := w.flushFrame(lastFrameFlag); err != nil {
 		return err
 	}
-	if err := w.write(w.sum.Sum(nil)); err != nil {
+	if err := w.write(w.digest.Sum(nil)); err != nil {
 		return err
 	}
-	if err := w.to.Flush(); err != nil {
+	if err := w.dst.Flush(); err != nil {
 		return fmt.Errorf("write: %w", err)
 	}
 	return nil
 }
 
-// ReadStream reads a whole stream, which one of the boxes has sealed; none are for a plain one. Pairs are given to visit frame by frame and belong
-// to it. Whoever cannot undo what visit did reads the stream twice, first with
-// a visit that does nothing: only the end tells whether it is whole.
-func ReadStream(from io.Reader, boxes []*disk.Box, visit func(StreamHeader, []record.Pair) error) (StreamHeader, record.Totals, error) {
-	r := reader{from: bufio.NewReaderSize(from, 1<<16), sum: sha256.New(), boxes: boxes}
-	h, err := r.header()
+// ReadStream reads a whole backup or snapshot from src and calls visit with the key-value pairs of
+// each frame, which visit may retain. The stream must be encrypted with one of ciphers, or be
+// unencrypted if ciphers is empty. Some corruption is detected only at the end, so a caller that
+// cannot undo visit should first read the stream once with a visit that does nothing.
+func ReadStream(src io.Reader, ciphers []*disk.Cipher, visit func(StreamHeader, []record.Pair) error) (StreamHeader, record.Totals, error) {
+	r := streamReader{src: bufio.NewReaderSize(src, 1<<16), digest: sha256.New(), ciphers: ciphers}
+	h, err := r.readHeader()
 	if err != nil {
 		return h, record.Totals{}, err
 	}
 	for {
-		pairs, totals, err := r.next()
+		pairs, totals, err := r.readFrame()
 		if err != nil || totals != nil {
-			return h, totalsOf(totals), err
+			return h, totalsOrZero(totals), err
 		}
 		if err := visit(h, pairs); err != nil {
 			return h, record.Totals{}, err
@@ -176,156 +185,165 @@ func ReadStream(from io.Reader, boxes []*disk.Box, visit func(StreamHeader, []re
 	}
 }
 
-func totalsOf(t *record.Totals) record.Totals {
+func totalsOrZero(t *record.Totals) record.Totals {
 	if t == nil {
 		return record.Totals{}
 	}
 	return *t
 }
 
-type reader struct {
-	from   *bufio.Reader
-	sum    hash.Hash
-	boxes  []*disk.Box // once a frame is open, the one that has sealed it
-	place  []byte
-	frames uint64
+type streamReader struct {
+	src        *bufio.Reader
+	digest     hash.Hash
+	ciphers    []*disk.Cipher // candidate keys; narrowed to the matching one after the first frame
+	headerHash []byte
+	frameCount uint64
 }
 
-func (r *reader) read(n int) ([]byte, error) {
-	var b bytes.Buffer // grows as bytes come: a length alone costs nothing
-	if m, err := io.CopyN(&b, r.from, int64(n)); err != nil {
+// read reads exactly n bytes and adds them to the stream's running SHA-256 digest. A truncated
+// stream is reported as ErrFormat.
+func (r *streamReader) read(n int) ([]byte, error) {
+	var b bytes.Buffer // grows as data arrives, so a forged length cannot force a large allocation
+	if m, err := io.CopyN(&b, r.src, int64(n)); err != nil {
 		if errors.Is(err, io.EOF) {
-			return nil, malformed("it ends after %d of %d bytes", m, n)
+			return nil, formatErrorf("it ends after %d of %d bytes", m, n)
 		}
 		return nil, fmt.Errorf("read: %w", err)
 	}
-	r.sum.Write(b.Bytes())
+	r.digest.Write(b.Bytes())
 	return b.Bytes(), nil
 }
 
-func (r *reader) header() (StreamHeader, error) {
-	b, err := r.read(headerLen)
+func (r *streamReader) readHeader() (StreamHeader, error) {
+	b, err := r.read(streamHeaderLen)
 	if err != nil {
 		return StreamHeader{}, err
 	}
-	if string(b[:len(magic)]) != magic {
-		return StreamHeader{}, malformed("it does not start with a backup header")
+	if string(b[:len(streamMagic)]) != streamMagic {
+		return StreamHeader{}, formatErrorf("it does not start with a backup header")
 	}
-	rest := b[len(magic):]
-	if err := record.CheckVersion("the backup", rest[0], version); err != nil {
+	rest := b[len(streamMagic):]
+	if err := record.CheckVersion("the backup", rest[0], streamVersion); err != nil {
 		return StreamHeader{}, err
 	}
-	switch sealed := rest[1]; {
-	case sealed == 1 && len(r.boxes) == 0:
-		return StreamHeader{}, malformed("it is encrypted, but no backup key is configured")
-	case sealed == 0 && len(r.boxes) > 0:
-		return StreamHeader{}, malformed("it is not encrypted, but a backup key is configured")
-	case sealed > 1:
-		return StreamHeader{}, malformed("its header is damaged")
+	switch encrypted := rest[1]; {
+	case encrypted == 1 && len(r.ciphers) == 0:
+		return StreamHeader{}, formatErrorf("it is encrypted, but no backup key is configured")
+	case encrypted == 0 && len(r.ciphers) > 0:
+		return StreamHeader{}, formatErrorf("it is not encrypted, but a backup key is configured")
+	case encrypted > 1:
+		return StreamHeader{}, formatErrorf("its header is damaged")
 	}
 	h := StreamHeader{
 		Index: binary.BigEndian.Uint64(rest[2:]), Term: binary.BigEndian.Uint64(rest[10:]),
 		ConfigIndex: binary.BigEndian.Uint64(rest[18:]),
 	}
 	n := binary.BigEndian.Uint32(rest[26:])
-	if n > maxConfig {
-		return StreamHeader{}, malformed("its header is damaged")
+	if n > maxConfigBytes {
+		return StreamHeader{}, formatErrorf("its header is damaged")
 	}
 	config, err := r.read(int(n))
 	if err != nil {
 		return StreamHeader{}, err
 	}
 	h.Config = append(h.Config, config...)
-	id := sha256.Sum256(append(b, config...))
-	r.place = id[:]
+	headerHash := sha256.Sum256(append(b, config...))
+	r.headerHash = headerHash[:]
 	return h, nil
 }
 
-// next returns the pairs of a frame, or after the last one the totals.
-func (r *reader) next() ([]record.Pair, *record.Totals, error) {
+// readFrame reads the next frame and returns its key-value pairs. For the last frame, it instead
+// returns the stream's key count and checksum, and verifies the trailing digest.
+func (r *streamReader) readFrame() ([]record.Pair, *record.Totals, error) {
 	b, err := r.read(4)
 	if err != nil {
 		return nil, nil, err
 	}
 	n := binary.BigEndian.Uint32(b)
-	flag := n & last
-	if n &^= last; n > maxFrame {
-		return nil, nil, malformed("frame %d has %d bytes", r.frames, n)
+	flag := n & lastFrameFlag
+	if n &^= lastFrameFlag; n > maxFrameBytes {
+		return nil, nil, formatErrorf("frame %d has %d bytes", r.frameCount, n)
 	}
 	content, err := r.read(int(n))
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(r.boxes) > 0 {
-		if content, err = r.open(content, flag); err != nil {
+	if len(r.ciphers) > 0 {
+		if content, err = r.decryptFrame(content, flag); err != nil {
 			return nil, nil, err
 		}
 	}
-	r.frames++
+	r.frameCount++
 	if flag == 0 {
 		pairs, err := decodePairs(content)
 		return pairs, nil, err
 	}
 	if len(content) != 16 {
-		return nil, nil, malformed("its last frame has %d bytes", len(content))
+		return nil, nil, formatErrorf("its last frame has %d bytes", len(content))
 	}
 	totals := &record.Totals{Count: binary.BigEndian.Uint64(content), Sum: binary.BigEndian.Uint64(content[8:])}
-	return nil, totals, r.end()
+	return nil, totals, r.verifyTrailer()
 }
 
-// open opens a sealed frame. The first one tells which box it is.
-func (r *reader) open(sealed []byte, flag uint32) ([]byte, error) {
-	place := framePlace(r.place, r.frames, flag)
-	for i, box := range r.boxes {
-		content, err := box.Open(nil, sealed, place)
+// decryptFrame decrypts one frame of an encrypted stream. For the first frame it tries every
+// cipher, and it uses the one that succeeds for all later frames.
+func (r *streamReader) decryptFrame(ciphertext []byte, flag uint32) ([]byte, error) {
+	aad := frameAssociatedData(r.headerHash, r.frameCount, flag)
+	for i, cipher := range r.ciphers {
+		content, err := cipher.Open(nil, ciphertext, aad)
 		switch {
 		case err == nil:
-			r.boxes = r.boxes[i : i+1]
+			r.ciphers = r.ciphers[i : i+1]
 			return content, nil
-		case r.frames > 0:
-			return nil, malformed("frame %d: %v", r.frames, err)
+		case r.frameCount > 0:
+			return nil, formatErrorf("frame %d: %v", r.frameCount, err)
 		}
 	}
-	return nil, ErrKey
+	return nil, ErrWrongKey
 }
 
-func (r *reader) end() error {
-	want := r.sum.Sum(nil)
+// verifyTrailer verifies the SHA-256 digest at the end of the stream, and that no data follows it.
+func (r *streamReader) verifyTrailer() error {
+	want := r.digest.Sum(nil)
 	got, err := r.read(len(want))
 	if err != nil {
 		return err
 	}
 	if !bytes.Equal(got, want) {
-		return malformed("its checksum is wrong")
+		return formatErrorf("its checksum is wrong")
 	}
-	if _, err := r.from.ReadByte(); !errors.Is(err, io.EOF) {
-		return malformed("unexpected data follows its end")
+	if _, err := r.src.ReadByte(); !errors.Is(err, io.EOF) {
+		return formatErrorf("unexpected data follows its end")
 	}
 	return nil
 }
 
+// decodePairs decodes the length-prefixed keys and values in one frame of a stream. The results
+// share memory with b.
 func decodePairs(b []byte) ([]record.Pair, error) {
 	var pairs []record.Pair
 	for len(b) > 0 {
 		var p record.Pair
 		var ok bool
-		if p.Key, b, ok = cutBytes(b); !ok {
-			return nil, malformed("a key is truncated")
+		if p.Key, b, ok = cutLengthPrefixed(b); !ok {
+			return nil, formatErrorf("a key is truncated")
 		}
-		if p.Value, b, ok = cutBytes(b); !ok {
-			return nil, malformed("a value is truncated")
+		if p.Value, b, ok = cutLengthPrefixed(b); !ok {
+			return nil, formatErrorf("a value is truncated")
 		}
 		if len(p.Key) == 0 {
-			return nil, malformed("a key is empty")
+			return nil, formatErrorf("a key is empty")
 		}
 		pairs = append(pairs, p)
 	}
 	return pairs, nil
 }
 
-func cutBytes(b []byte) (text, rest []byte, ok bool) {
+// cutLengthPrefixed splits b into a leading uvarint-length-prefixed byte string and the remaining
+// bytes. ok is false if b is truncated or malformed.
+func cutLengthPrefixed(b []byte) (data, rest []byte, ok bool) {
 	n, size := binary.Uvarint(b)
-	if size <= 0 || n > uint64(len(b)-size) { //nolint:gosec // size is at most the length
+	if size <= 0 || n > uint64(len(b)-size) { //nolint:gosec // size is at most len(b)
 		return nil, nil, false
 	}
 	b = b[size:]

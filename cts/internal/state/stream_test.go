@@ -13,12 +13,12 @@ import (
 	"sojourn/cts/record"
 )
 
-func box(t testing.TB, secret byte) *disk.Box {
+func box(t testing.TB, secret byte) *disk.Cipher {
 	t.Helper()
 	if secret == 0 {
 		return nil
 	}
-	b, err := disk.NewBox(bytes.Repeat([]byte{secret}, disk.MinSecret), "backup")
+	b, err := disk.NewCipher(bytes.Repeat([]byte{secret}, disk.MinSecretLen), "backup")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +37,7 @@ func write(t testing.TB, secret byte, n int) (data []byte, pairs []record.Pair) 
 		if p.Value == nil {
 			p.Value = []byte{}
 		}
-		if err := w.Pair(p.Key, p.Value); err != nil {
+		if err := w.WritePair(p.Key, p.Value); err != nil {
 			t.Fatal(err)
 		}
 		pairs = append(pairs, p)
@@ -48,9 +48,9 @@ func write(t testing.TB, secret byte, n int) (data []byte, pairs []record.Pair) 
 	return b.Bytes(), pairs
 }
 
-func read(data []byte, boxes ...*disk.Box) (state.StreamHeader, record.Totals, []record.Pair, error) {
+func read(data []byte, boxes ...*disk.Cipher) (state.StreamHeader, record.Totals, []record.Pair, error) {
 	var pairs []record.Pair
-	boxes = slices.DeleteFunc(boxes, func(b *disk.Box) bool { return b == nil })
+	boxes = slices.DeleteFunc(boxes, func(b *disk.Cipher) bool { return b == nil })
 	h, totals, err := state.ReadStream(bytes.NewReader(data), boxes, func(_ state.StreamHeader, p []record.Pair) error {
 		pairs = append(pairs, p...)
 		return nil
@@ -117,7 +117,7 @@ func TestReadByOneOfSeveralKeys(t *testing.T) {
 	if _, _, got, err := read(data, box(t, 1), box(t, 2), box(t, 3)); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%d pairs, %v", len(got), err)
 	}
-	if _, _, _, err := read(data, box(t, 1), box(t, 3)); !errors.Is(err, state.ErrKey) {
+	if _, _, _, err := read(data, box(t, 1), box(t, 3)); !errors.Is(err, state.ErrWrongKey) {
 		t.Error(err)
 	}
 }

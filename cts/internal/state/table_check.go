@@ -20,63 +20,64 @@ import (
 	"sojourn/cts/internal/disk"
 )
 
-// CheckTables reads the list of tables and all tables it names, before Badger
-// does. Badger reads them, at start and whenever it compacts, in goroutines of
-// its own, where damage ends the process; it leaves out a table whose index has
-// a wrong checksum; and without the list it deletes all tables.
+// CheckTables verifies Badger's manifest and the checksums of all tables in it, before Badger opens
+// dir. Badger itself would crash in a background goroutine on a corrupt table, skip a table with a
+// corrupt index, and delete all tables if the manifest is missing.
 //
-// unbroken says that what the files have is a state that the store once was in: if
-// the last writes are missing, nothing is there that came after them. Tables in memory
-// are written in order and read up to the first fault, so one of them ends early at
-// worst; before a second one there may be a hole.
-func CheckTables(dir string, key []byte) (unbroken bool, err error) {
+// gapFree reports that the files hold a past state of the store: the latest writes may be missing,
+// but no write that followed a missing one is present. A memtable file is written sequentially and
+// replayed up to its first error, so a single one can at worst end early. With two memtable files,
+// there may be a gap between them.
+func CheckTables(dir string, key []byte) (gapFree bool, err error) {
 	path := filepath.Join(dir, badger.ManifestFilename)
-	defer disk.Catch(path, &err)
-	inMemory, err := removeEmpty(dir)
+	defer disk.RecoverAsDamaged(path, &err)
+	memTables, err := removeEmptyMemTables(dir)
 	if err != nil {
 		return false, err
 	}
-	file, err := os.Open(path) //nolint:gosec // a file of our own folder
+	file, err := os.Open(path) //nolint:gosec // the path is inside the data directory
 	if errors.Is(err, os.ErrNotExist) {
-		return true, disk.Damaged(path, checkEmpty(dir))
+		return true, disk.WrapDamaged(path, checkNoTables(dir))
 	}
 	if err != nil {
-		return false, disk.Damaged(path, err)
+		return false, disk.WrapDamaged(path, err)
 	}
 	manifest, end, err := badger.ReplayManifestFile(file, 0, badger.DefaultOptions(dir).WithLogger(nil))
-	info, unknown := file.Stat()
-	if err = errors.Join(err, unknown, file.Close()); err != nil {
-		return false, disk.Damaged(path, fmt.Errorf("read: %w", err))
+	info, statErr := file.Stat()
+	if err = errors.Join(err, statErr, file.Close()); err != nil {
+		return false, disk.WrapDamaged(path, fmt.Errorf("read: %w", err))
 	}
-	c := checker{}
+	c := tableChecker{}
 	if key != nil && len(manifest.Tables) > 0 {
-		if err := c.decrypt(dir, key); err != nil {
-			return false, disk.Damaged(filepath.Join(dir, badger.KeyRegistryFileName), err)
+		if err := c.openKeyRegistry(dir, key); err != nil {
+			return false, disk.WrapDamaged(filepath.Join(dir, badger.KeyRegistryFileName), err)
 		}
 	}
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for id, t := range manifest.Tables {
-		group.Go(func() error { return c.table(table.NewFilename(id, dir), t) })
+		group.Go(func() error { return c.verifyTable(table.NewFilename(id, dir), t) })
 	}
 	if err := group.Wait(); err != nil {
 		return false, errors.Join(err, c.close())
 	}
-	unbroken = end == info.Size() && inMemory <= 1 && c.listed(dir, manifest)
-	return unbroken, c.close()
+	gapFree = end == info.Size() && memTables <= 1 && c.manifestIsComplete(dir, manifest)
+	return gapFree, c.close()
 }
 
-// checker reads tables. An encrypted one needs its key and, to be read at all,
-// a cache for its index.
-type checker struct {
+// tableChecker reads and verifies Badger table files. Encrypted tables need the key registry, and
+// Badger cannot read them without an index cache.
+type tableChecker struct {
 	keys  *badger.KeyRegistry
 	cache *ristretto.Cache[uint64, *fb.TableIndex]
-	// newest is the highest version in a table that was read.
-	newest  atomic.Uint64
-	buffers sync.Pool // of *[]byte
+	// maxVersion is the highest key version in any table verified so far.
+	maxVersion atomic.Uint64
+	buffers    sync.Pool // reusable read buffers of type *[]byte
 }
 
-func (c *checker) decrypt(dir string, key []byte) (err error) {
+// openKeyRegistry opens Badger's key registry in dir and creates an index cache, both of which are
+// needed to read encrypted tables.
+func (c *tableChecker) openKeyRegistry(dir string, key []byte) (err error) {
 	c.keys, err = badger.OpenKeyRegistry(badger.KeyRegistryOptions{Dir: dir, ReadOnly: true, EncryptionKey: key})
 	if err != nil {
 		return err
@@ -87,7 +88,7 @@ func (c *checker) decrypt(dir string, key []byte) (err error) {
 	return err
 }
 
-func (c *checker) close() error {
+func (c *tableChecker) close() error {
 	if c.keys == nil {
 		return nil
 	}
@@ -95,63 +96,64 @@ func (c *checker) close() error {
 	return c.keys.Close()
 }
 
-// removeEmpty removes tables in memory that a crash left without a byte. There is
-// nothing in them, and Badger does not open with one (its issue 2207). It returns how
-// many there were, with or without.
-func removeEmpty(dir string) (tables int, err error) {
-	found, err := filepath.Glob(filepath.Join(dir, "*.mem"))
+// removeEmptyMemTables deletes zero-length memtable files left by a crash, because Badger fails to
+// open if one exists (https://github.com/dgraph-io/badger/issues/2207). It returns the total number
+// of memtable files found, including the deleted ones.
+func removeEmptyMemTables(dir string) (total int, err error) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.mem"))
 	if err != nil {
 		return 0, fmt.Errorf("list data directory: %w", err)
 	}
-	for _, path := range found {
+	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err == nil && info.Size() == 0 {
 			err = os.Remove(path)
 		}
 		if err != nil {
-			return 0, disk.Damaged(path, err)
+			return 0, disk.WrapDamaged(path, err)
 		}
 	}
-	return len(found), nil
+	return len(paths), nil
 }
 
-// checkEmpty refuses a folder without a list that has tables.
-func checkEmpty(dir string) error {
+// checkNoTables returns an error if dir contains Badger tables or memtables. It is called when the
+// manifest is missing, which is valid only for a new database.
+func checkNoTables(dir string) error {
 	for _, pattern := range []string{"*.sst", "*.mem"} {
-		found, err := filepath.Glob(filepath.Join(dir, pattern))
+		paths, err := filepath.Glob(filepath.Join(dir, pattern))
 		if err != nil {
 			return fmt.Errorf("list data directory: %w", err)
 		}
-		if len(found) > 0 {
-			return fmt.Errorf("is missing, but %s exists", filepath.Base(found[0]))
+		if len(paths) > 0 {
+			return fmt.Errorf("is missing, but %s exists", filepath.Base(paths[0]))
 		}
 	}
 	return nil
 }
 
-// table reads a table and compares all its checksums.
-func (c *checker) table(path string, t badger.TableManifest) (err error) {
-	defer disk.Catch(path, &err)
+// verifyTable reads the Badger table file at path and verifies all of its checksums.
+func (c *tableChecker) verifyTable(path string, t badger.TableManifest) (err error) {
+	defer disk.RecoverAsDamaged(path, &err)
 	var key *pb.DataKey
 	if c.keys != nil {
 		if key, err = c.keys.DataKey(t.KeyID); err != nil {
-			return disk.Damaged(path, err)
+			return disk.WrapDamaged(path, err)
 		}
 	}
-	return c.open(path, table.Options{
+	return c.withTable(path, table.Options{
 		Compression: t.Compression, BlockSize: 4 << 10, DataKey: key, IndexCache: c.cache,
 	}, func(opened *table.Table) error {
-		raise(&c.newest, opened.MaxVersion())
+		storeMax(&c.maxVersion, opened.MaxVersion())
 		return opened.VerifyChecksum()
 	})
 }
 
-// open calls look with a table that it has read into memory. That is quicker than to
-// map the file, and leaves the process no larger.
-func (c *checker) open(path string, o table.Options, look func(*table.Table) error) error {
-	file, err := os.Open(path) //nolint:gosec // a file of our own folder
+// withTable reads the Badger table file at path into memory and calls fn with it. Reading is faster
+// than memory-mapping the file and does not enlarge the process's resident set.
+func (c *tableChecker) withTable(path string, opts table.Options, fn func(*table.Table) error) error {
+	file, err := os.Open(path) //nolint:gosec // the path is inside the data directory
 	if err != nil {
-		return disk.Damaged(path, err)
+		return disk.WrapDamaged(path, err)
 	}
 	buffer, _ := c.buffers.Get().(*[]byte)
 	if buffer == nil {
@@ -165,57 +167,58 @@ func (c *checker) open(path string, o table.Options, look func(*table.Table) err
 	if err == nil {
 		size := int(info.Size())
 		if cap(*buffer) < size {
-			*buffer = make([]byte, size+size/4) // most tables are about as large
+			*buffer = make([]byte, size+size/4) // headroom lets the buffer be reused, as most tables have a similar size
 		}
 		*buffer = (*buffer)[:size]
 		_, err = io.ReadFull(file, *buffer)
 	}
 	if err = errors.Join(err, file.Close()); err != nil {
-		return disk.Damaged(path, err)
+		return disk.WrapDamaged(path, err)
 	}
 	id, _ := table.ParseFileID(path)
-	opened, err := table.OpenInMemoryTable(*buffer, id, &o)
+	opened, err := table.OpenInMemoryTable(*buffer, id, &opts)
 	if err == nil {
-		err = look(opened)
+		err = fn(opened)
 	}
-	return disk.Damaged(path, err)
+	return disk.WrapDamaged(path, err)
 }
 
-func raise(v *atomic.Uint64, to uint64) {
-	for old := v.Load(); old < to && !v.CompareAndSwap(old, to); old = v.Load() {
+// storeMax atomically sets v to the greater of its current value and value.
+func storeMax(v *atomic.Uint64, value uint64) {
+	for old := v.Load(); old < value && !v.CompareAndSwap(old, value); old = v.Load() {
 	}
 }
 
-// listed reports whether the list of tables has all that count. One that it lacks was
-// being made, or was about to be deleted, and has nothing new; or it is new, and its
-// line in the list is lost.
-func (c *checker) listed(dir string, list badger.Manifest) bool {
+// manifestIsComplete reports whether Badger's manifest lists every table file in dir that may hold
+// new data. An unlisted table is harmless if it was being created or deleted and has nothing newer
+// than the listed tables. Otherwise its manifest entry may have been lost.
+func (c *tableChecker) manifestIsComplete(dir string, manifest badger.Manifest) bool {
 	tables, err := filepath.Glob(filepath.Join(dir, "*.sst"))
 	if err != nil {
 		return false
 	}
 	for _, path := range tables {
 		id, ok := table.ParseFileID(filepath.Base(path))
-		if _, listed := list.Tables[id]; ok && listed {
+		if _, listed := manifest.Tables[id]; ok && listed {
 			continue
 		}
-		if c.keys != nil || !c.old(path) {
+		if c.keys != nil || !c.hasNoNewerData(path) {
 			return false
 		}
 	}
 	return true
 }
 
-// old reports whether a table, which is not encrypted, is whole and has nothing newer
-// than those in the list.
-func (c *checker) old(path string) bool {
-	var newest uint64
-	look := func() (err error) {
-		defer disk.Catch(path, &err)
-		return c.open(path, table.Options{BlockSize: 4 << 10}, func(opened *table.Table) error {
-			newest = opened.MaxVersion()
+// hasNoNewerData reports whether the unencrypted table at path is readable and has no key version
+// newer than those in the tables that the manifest lists.
+func (c *tableChecker) hasNoNewerData(path string) bool {
+	var maxVersion uint64
+	readVersion := func() (err error) {
+		defer disk.RecoverAsDamaged(path, &err)
+		return c.withTable(path, table.Options{BlockSize: 4 << 10}, func(opened *table.Table) error {
+			maxVersion = opened.MaxVersion()
 			return nil
 		})
 	}
-	return look() == nil && newest <= c.newest.Load()
+	return readVersion() == nil && maxVersion <= c.maxVersion.Load()
 }

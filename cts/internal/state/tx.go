@@ -10,25 +10,25 @@ import (
 	"sojourn/cts/record"
 )
 
-// tx is a record.Tx over one Badger transaction, or over several if its changes
-// do not fit into one. The first fault sticks; the transaction is then dropped,
-// not committed.
+// tx implements record.Tx on one Badger transaction, or on several if the changes do not fit in
+// one. The first error is sticky, and the transaction is then discarded instead of committed.
 type tx struct {
-	db     *badger.DB
-	txn    *badger.Txn
-	at     uint64 // reads see versions up to this
-	index  uint64 // the log entry being applied
-	totals *record.Totals
-	admit  func() bool
-	err    error
+	db           *badger.DB
+	txn          *badger.Txn
+	readIndex    uint64 // reads see key versions up to this log index
+	index        uint64 // index of the log entry being applied
+	totals       *record.Totals
+	waitForSpace func() bool
+	err          error
 
-	// changes are all that were made, the first first.
+	// changes lists all changes made in this transaction, in order.
 	changes []change
-	// latest says where in changes a key is for the last time. It is nil while txn
-	// has all changes; from then on txn has none.
+	// latest maps each key to the index of its last entry in changes. It is nil until the changes
+	// outgrow one Badger transaction. From then on, txn is used only for reads.
 	latest map[string]int
-	// emptied says that all keys are gone but those in changes and the store's own.
-	emptied bool
+	// cleared is set by RemoveAll. All keys are then treated as deleted, except for metadata keys
+	// and the keys in changes.
+	cleared bool
 }
 
 func (t *tx) fail(err error) {
@@ -40,9 +40,9 @@ func (t *tx) fail(err error) {
 // Get implements record.Tx.
 func (t *tx) Get(key []byte) ([]byte, bool) {
 	if i, ok := t.latest[string(key)]; ok {
-		return t.changes[i].value, !t.changes[i].gone
+		return t.changes[i].value, !t.changes[i].deleted
 	}
-	if t.emptied && !record.Own(key) {
+	if t.cleared && !record.Own(key) {
 		return nil, false
 	}
 	item, err := t.txn.Get(key)
@@ -53,7 +53,7 @@ func (t *tx) Get(key []byte) ([]byte, bool) {
 		t.fail(fmt.Errorf("read key %x: %w", key, err))
 		return nil, false
 	}
-	value, err := valueOf(t.txn, item)
+	value, err := readValue(t.txn, item)
 	if err != nil {
 		t.fail(fmt.Errorf("read value of %x: %w", key, err))
 		return nil, false
@@ -61,39 +61,43 @@ func (t *tx) Get(key []byte) ([]byte, bool) {
 	return value, true
 }
 
-func (t *tx) change(c change) {
+// addChange records a change and writes it to the Badger transaction. Once that transaction is
+// full, changes are buffered in memory until commit.
+func (t *tx) addChange(c change) {
 	t.changes = append(t.changes, c)
 	if t.latest != nil {
 		t.latest[string(c.key)] = len(t.changes) - 1
 		return
 	}
-	err := c.in(t.txn)
+	err := c.applyTo(t.txn)
 	if errors.Is(err, badger.ErrTxnTooBig) {
-		t.outgrow()
+		t.spill()
 	} else if err != nil {
 		t.fail(fmt.Errorf("change key %x: %w", c.key, err))
 	}
 }
 
-// outgrow keeps the changes out of Badger until commit.
-func (t *tx) outgrow() {
+// spill discards the Badger write transaction and buffers all changes in memory until commit. It is
+// used when the changes do not fit in one Badger transaction.
+func (t *tx) spill() {
 	t.txn.Discard()
-	t.txn = t.db.NewTransactionAt(t.at, false)
+	t.txn = t.db.NewTransactionAt(t.readIndex, false)
 	t.latest = make(map[string]int, 2*len(t.changes))
 	for i, c := range t.changes {
 		t.latest[string(c.key)] = i
 	}
 }
 
-// outgrown reports whether t is more than one of Badger's.
-func (t *tx) outgrown() bool { return t != nil && t.latest != nil }
+// hasSpilled reports whether t's changes have outgrown one Badger transaction and are buffered in
+// memory. It returns false for a nil t.
+func (t *tx) hasSpilled() bool { return t != nil && t.latest != nil }
 
-func (t *tx) set(key, value []byte) { t.change(change{key: key, value: value}) }
+func (t *tx) set(key, value []byte) { t.addChange(change{key: key, value: value}) }
 
 // Insert implements record.Tx.
 func (t *tx) Insert(key, value []byte) {
 	if !record.Own(key) {
-		Add(t.totals, key, value)
+		AddToTotals(t.totals, key, value)
 	}
 	t.set(key, value)
 }
@@ -101,8 +105,8 @@ func (t *tx) Insert(key, value []byte) {
 // Replace implements record.Tx.
 func (t *tx) Replace(key, old, value []byte) {
 	if !record.Own(key) {
-		remove(t.totals, key, old)
-		Add(t.totals, key, value)
+		removeFromTotals(t.totals, key, old)
+		AddToTotals(t.totals, key, value)
 	}
 	t.set(key, value)
 }
@@ -110,50 +114,49 @@ func (t *tx) Replace(key, old, value []byte) {
 // Remove implements record.Tx.
 func (t *tx) Remove(key, old []byte) {
 	if !record.Own(key) {
-		remove(t.totals, key, old)
+		removeFromTotals(t.totals, key, old)
 	}
-	t.change(change{key: key, gone: true})
+	t.addChange(change{key: key, deleted: true})
 }
 
 // Totals implements record.Tx.
 func (t *tx) Totals() record.Totals { return *t.totals }
 
-// RemoveAll implements record.Tx. What is stored is not kept in memory as other
-// changes are, so the entry must have a transaction of its own.
+// RemoveAll implements record.Tx. It writes the deletions directly to Badger instead of buffering
+// them like other changes, so its log entry must not share a transaction with other entries.
 func (t *tx) RemoveAll() {
-	view := t.db.NewTransactionAt(t.at, false)
+	view := t.db.NewTransactionAt(t.readIndex, false)
 	defer view.Discard()
-	w := writer{db: t.db, version: t.index, admit: t.admit}
+	w := batchWriter{db: t.db, version: t.index, waitForSpace: t.waitForSpace}
 	err := scan(view, nil, nil, false, func(key, _ []byte) (bool, error) {
 		if record.Own(key) {
 			return true, nil
 		}
-		return true, w.write(change{key: append([]byte(nil), key...), gone: true})
+		return true, w.write(change{key: append([]byte(nil), key...), deleted: true})
 	})
-	if err = errors.Join(err, w.end()); err != nil {
+	if err = errors.Join(err, w.flush()); err != nil {
 		t.fail(fmt.Errorf("clear the store: %w", err))
 	}
 	t.changes = slices.DeleteFunc(t.changes, func(c change) bool { return !record.Own(c.key) })
-	t.outgrow()
-	t.emptied = true
+	t.spill()
+	t.cleared = true
 	*t.totals = record.Totals{}
 }
 
-// commit makes the changes, the last of them last, with the version of the last
-// log entry.
+// commit writes the changes to Badger in order. version is the index of the last log entry that the
+// transaction applied.
 //
-// Where they do not fit into one Badger transaction, nobody reads the first ones
-// before the last is there: it says that these entries are applied, and readers
-// name the index of an entry that is. If it never comes, the entries are applied
-// again from the state before all of them, perhaps in other batches. A key that
-// was left behind has the value that it has after the entry of its version, so
-// from there on it is right, whether it is written again or not.
+// The changes may need several Badger transactions. Readers do not see a partial result, because
+// they read only at fully applied indexes, and the final change is the metadata that marks the
+// entries as applied. After a crash in between, the entries are replayed from the earlier state,
+// possibly in different batches. A key left by the partial commit is harmless, because it has the
+// correct value for its version whether or not it is written again.
 func (t *tx) commit(version uint64) error {
 	if t.latest == nil {
 		return t.txn.CommitAt(version, nil)
 	}
 	t.txn.Discard()
-	w := writer{db: t.db, version: version, admit: t.admit}
+	w := batchWriter{db: t.db, version: version, waitForSpace: t.waitForSpace}
 	for i, c := range t.changes {
 		if t.latest[string(c.key)] != i {
 			continue
@@ -162,30 +165,31 @@ func (t *tx) commit(version uint64) error {
 			return err
 		}
 	}
-	return w.end()
+	return w.flush()
 }
 
-// scan calls visit for keys with a prefix, from a key on, in order, until it
-// says false. Key and value are only valid during the call.
-func scan(txn *badger.Txn, prefix, from []byte, values bool, visit func(key, value []byte) (bool, error)) error {
-	o := badger.DefaultIteratorOptions
-	o.PrefetchValues = false
-	o.Prefix = prefix
-	it := txn.NewIterator(o)
+// scan calls visit in key order for each key with the given prefix, beginning at prefix+start,
+// until visit returns false or an error. The key and value are valid only during the call. The
+// value is nil unless withValues is set.
+func scan(txn *badger.Txn, prefix, start []byte, withValues bool, visit func(key, value []byte) (bool, error)) error {
+	opts := badger.DefaultIteratorOptions
+	opts.PrefetchValues = false
+	opts.Prefix = prefix
+	it := txn.NewIterator(opts)
 	defer it.Close()
-	for it.Seek(append(append([]byte(nil), prefix...), from...)); it.Valid(); it.Next() {
+	for it.Seek(append(append([]byte(nil), prefix...), start...)); it.Valid(); it.Next() {
 		item := it.Item()
-		if isRest(item.Key()) {
+		if isOverflowKey(item.Key()) {
 			continue
 		}
 		more := true
 		var err error
-		if values && item.UserMeta() == hasRest {
+		if withValues && item.UserMeta() == hasOverflow {
 			var value []byte
-			if value, err = valueOf(txn, item); err == nil {
+			if value, err = readValue(txn, item); err == nil {
 				more, err = visit(item.Key(), value)
 			}
-		} else if values {
+		} else if withValues {
 			err = item.Value(func(value []byte) (err error) {
 				more, err = visit(item.Key(), value)
 				return err

@@ -15,7 +15,7 @@ import (
 func writeTables(t *testing.T, dir string, versions ...uint64) {
 	t.Helper()
 	db, err := badger.OpenManaged(badger.DefaultOptions(dir).
-		WithLogger(nil).WithCompression(options.None).WithMemTableSize(memTable).WithValueLogFileSize(16 << 20))
+		WithLogger(nil).WithCompression(options.None).WithMemTableSize(memTableSize).WithValueLogFileSize(16 << 20))
 	if err != nil {
 		t.Fatal(err)
 	}

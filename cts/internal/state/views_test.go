@@ -44,7 +44,7 @@ func TestStreamIsOfOneInstant(t *testing.T) {
 	m, last := wide(t)
 	want := m.content(t)
 	var got bytes.Buffer
-	_, err := m.Stream(&before{&got, func() {
+	_, err := m.WriteSnapshot(&before{&got, func() {
 		for i := range uint64(20) {
 			m.Apply(entry(t, last+1+i, record.DeleteIdentity{Realm: "/", Name: strings.Repeat("u", int(i)+1)})) //nolint:gosec // small
 		}
@@ -70,10 +70,10 @@ func TestStreamIsOfOneInstant(t *testing.T) {
 func TestStreamOfWhatIsGone(t *testing.T) {
 	m, _ := wide(t)
 	var other bytes.Buffer
-	if _, err := m.Stream(&other); err != nil {
+	if _, err := m.WriteSnapshot(&other); err != nil {
 		t.Fatal(err)
 	}
-	_, err := m.Stream(&before{io.Discard, func() {
+	_, err := m.WriteSnapshot(&before{io.Discard, func() {
 		if err := m.Restore(io.NopCloser(&other)); err != nil {
 			t.Error(err)
 		}
@@ -84,7 +84,7 @@ func TestStreamOfWhatIsGone(t *testing.T) {
 	if err := m.Close(); err != nil {
 		t.Error(err)
 	}
-	if _, err := m.Stream(io.Discard); !errors.Is(err, state.ErrClosed) {
+	if _, err := m.WriteSnapshot(io.Discard); !errors.Is(err, state.ErrClosed) {
 		t.Errorf("%v", err)
 	}
 }

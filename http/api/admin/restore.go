@@ -26,7 +26,7 @@ type Archive interface {
 // after the other, in the order of identity.Key. Made is zero where it is not known.
 type OpenBackup interface {
 	Each(document func(realm.Document) error, user func(identity.Identity) error) error
-	Made() time.Time
+	CreatedAt() time.Time
 	Close()
 }
 
@@ -55,7 +55,7 @@ func (c Config) restoreRealm(r *api.Request) error {
 		return err
 	}
 	defer re.backup.Close()
-	if made := re.backup.Made(); !made.IsZero() {
+	if made := re.backup.CreatedAt(); !made.IsZero() {
 		re.report.Made = &made
 	}
 	if err := re.run(); err != nil {

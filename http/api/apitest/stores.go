@@ -396,7 +396,7 @@ type Backup struct {
 func (b *Backup) OpenBackup(context.Context, io.Reader) (admin.OpenBackup, error) { return b, nil }
 
 // Made implements admin.OpenBackup.
-func (*Backup) Made() time.Time { return time.Time{} }
+func (*Backup) CreatedAt() time.Time { return time.Time{} }
 
 // Close implements admin.OpenBackup.
 func (*Backup) Close() {}

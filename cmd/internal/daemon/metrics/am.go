@@ -39,10 +39,10 @@ func ofAM() []family {
 			tasks,
 		},
 		{"am_cts_task_queue", "Time that writes waited to be appended to the raft log. Measured on the leader.", amTimer, nil, func(r *rows, now, was *Sample) {
-			r.times(&now.Work.Waited, &was.Work.Waited)
+			r.times(&now.Work.QueueLatency, &was.Work.QueueLatency)
 		}},
 		{"am_cts_task_queue_size", "Writes that are waiting to be appended to the raft log. Measured on the leader.", gauge, nil, func(r *rows, now, _ *Sample) {
-			r.number(float64(now.Work.Waiting))
+			r.number(float64(now.Work.QueuedWrites))
 		}},
 		{"am_cts_reaper_search", "Duration of the scans for expired sessions and tokens. Measured on the leader.", amTimer, []string{"outcome"}, func(r *rows, now, was *Sample) {
 			r.times(&now.Work.Sweeps, &was.Work.Sweeps, success)
@@ -110,15 +110,15 @@ func sessionCounts(r *rows, now, _ *Sample) {
 }
 
 func tasks(r *rows, now, was *Sample) {
-	for i := range now.Work.Tasks {
-		task, before := &now.Work.Tasks[i], &cts.Task{}
-		if i < len(was.Work.Tasks) {
-			before = &was.Work.Tasks[i]
+	for i := range now.Work.Operations {
+		task, before := &now.Work.Operations[i], &cts.OperationStats{}
+		if i < len(was.Work.Operations) {
+			before = &was.Work.Operations[i]
 		}
 		for _, of := range [...]struct {
 			outcome  string
 			now, was *telemetry.Snapshot
-		}{{success, &task.Done, &before.Done}, {failure, &task.Refused, &before.Refused}} {
+		}{{success, &task.Completed, &before.Completed}, {failure, &task.Unavailable, &before.Unavailable}} {
 			r.times(of.now, of.was, task.Token, task.Operation, of.outcome)
 		}
 	}

@@ -192,8 +192,8 @@ func ofTheCluster() []family {
 		{
 			"sojourn_lease_seconds", "Remaining time of this member's read lease. Absent if this member is the only voter and needs no lease.",
 			gauge, nil, func(r *rows, now, _ *Sample) {
-				if now.Work.Lease < cts.Endless {
-					r.number(max(now.Work.Lease, time.Duration(0)).Seconds())
+				if now.Work.LeaseRemaining < cts.UnlimitedLease {
+					r.number(max(now.Work.LeaseRemaining, time.Duration(0)).Seconds())
 				}
 			},
 		},
@@ -204,8 +204,8 @@ func ofTheStore() []family {
 	return []family{
 		{"sojourn_store_commands_total", "Writes that this member appended to the raft log.", counter, nil, of(func(s *Sample) float64 { return float64(s.Store.Commands) })},
 		{"sojourn_store_entries_total", "Raft log entries that this member appended. Each entry is a batch of writes and costs one disk flush.", counter, nil, of(func(s *Sample) float64 { return float64(s.Store.Entries) })},
-		{"sojourn_store_misses_total", "Session cache misses: sessions that were read from disk.", counter, nil, of(func(s *Sample) float64 { return float64(s.Work.Misses) })},
-		{"sojourn_store_denied_sessions", "Client-side sessions on the denylist, which were revoked before their expiry.", gauge, nil, of(func(s *Sample) float64 { return float64(s.Store.Denied) })},
+		{"sojourn_store_misses_total", "Session cache misses: sessions that were read from disk.", counter, nil, of(func(s *Sample) float64 { return float64(s.Work.CacheMisses) })},
+		{"sojourn_store_denied_sessions", "Client-side sessions on the denylist, which were revoked before their expiry.", gauge, nil, of(func(s *Sample) float64 { return float64(s.Store.RevokedSessions) })},
 		{
 			"sojourn_disk_flush_seconds", "Time to flush raft log entries to this member's disk. Every login waits for the leader's flush.",
 			histogram, nil, func(r *rows, now, _ *Sample) { r.times(&now.Work.Flushes, &telemetry.Snapshot{}) },
@@ -218,7 +218,7 @@ func ofTheStore() []family {
 			}
 		}},
 		{"sojourn_badger_bytes", "Disk space used by the tables of the Badger storage engine, by level.", gauge, []string{"level"}, func(r *rows, now, _ *Sample) {
-			for level, n := range now.Work.Bytes {
+			for level, n := range now.Work.TableBytes {
 				r.number(float64(n), strconv.Itoa(level))
 			}
 		}},

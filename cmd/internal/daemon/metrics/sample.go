@@ -23,7 +23,7 @@ type Sample struct {
 	Version  string
 	Members  Members
 	Store    cts.Metrics
-	Work     cts.Work
+	Work     cts.WorkStats
 	Sessions sessions.Metrics
 	Grants   grant.Metrics
 	Journeys actors.Metrics

@@ -19,7 +19,7 @@ type Metrics struct {
 	families []family
 	runtime  *prometheus.Registry
 	pages    sync.Pool
-	past     past[cts.Work]
+	past     past[cts.WorkStats]
 }
 
 // New returns the metrics of a member that sample asks.
