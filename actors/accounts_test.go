@@ -158,7 +158,7 @@ type departing struct {
 	depart func()
 }
 
-func (d departing) Create(ctx context.Context, c session.Creation) (session.Created, error) {
+func (d departing) Create(ctx context.Context, c session.CreateRequest) (session.CreateResult, error) {
 	made, err := d.memorySessions.Create(ctx, c)
 	d.depart()
 	return made, err

@@ -170,7 +170,7 @@ func TestOneActivationPerJourney(t *testing.T) {
 	for range senders {
 		requests.Go(func() {
 			for _, ref := range refs {
-				if reply, err := m.answer(t, ref, "demo", "secret"); err != nil || reply.Token != testKeys().Mint(ref.Journey, 1, "01") {
+				if reply, err := m.answer(t, ref, "demo", "secret"); err != nil || reply.Token != testKeys().NewToken(ref.Journey, 1, "01") {
 					t.Errorf("%+v, %v", reply, err)
 					return
 				}

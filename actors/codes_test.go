@@ -198,7 +198,7 @@ func TestLoginsByAnApp(t *testing.T) {
 		}
 		step(codeOf(shown, now), 0.0)
 		ends(true)
-		if age := now.Sub(reply.Done.Session.Proved()); (age < time.Minute) != proves {
+		if age := now.Sub(reply.Done.Session.AuthTime()); (age < time.Minute) != proves {
 			t.Errorf("%s: the user is proven since %v", tree, age)
 		}
 	}

@@ -94,8 +94,8 @@ func (u *testUsers) Create(_ context.Context, who identity.Identity, _ identity.
 	return who, err
 }
 
-func testKeys() session.Keys {
-	return session.Keys{Secret: make([]byte, 32), Mark: make([]byte, 32)}
+func testKeys() session.TokenKeys {
+	return session.TokenKeys{Secret: make([]byte, 32), MACKey: make([]byte, 32)}
 }
 
 // memorySessions keeps one session for each journey, as the token store does.
@@ -151,36 +151,36 @@ func (s *memorySessions) gone() []session.Handle {
 	return slices.Clone(s.over)
 }
 
-func (s *memorySessions) Create(_ context.Context, c session.Creation) (session.Created, error) {
+func (s *memorySessions) Create(_ context.Context, c session.CreateRequest) (session.CreateResult, error) {
 	if err := s.err.Load(); err != nil {
-		return session.Created{}, err
+		return session.CreateResult{}, err
 	}
 	if s.ended.Load() {
-		return session.Created{}, session.ErrNotFound
+		return session.CreateResult{}, session.ErrNotFound
 	}
 	if err := s.refuse.Load(); err != nil {
-		return session.Created{}, *err
+		return session.CreateResult{}, *err
 	}
 	if s.full.Add(-1) == 0 {
-		return session.Created{}, session.ErrQuota
+		return session.CreateResult{}, session.ErrQuotaExceeded
 	}
 	s.calls.Add(1)
 	x := c.Session
 	if c.ClientSide {
 		// Each token of one session is another.
 		token := fmt.Sprintf("%s %d for %s", x.ID, s.made.Add(1), x.Principal.Username)
-		return session.Created{Session: x.KeptByHolder(), Token: session.TokenID(token)}, nil
+		return session.CreateResult{Session: x.AsClientSide(), Token: session.TokenID(token)}, nil
 	}
 	s.replaced.Store(nil)
 	if c.Replaces != nil {
 		s.replaced.Store(&c.Replaces.ID)
 	}
-	token := testKeys().Mint(x.Journey, 1, "01")
+	token := testKeys().NewToken(x.Journey, 1, "01")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if first, ok := s.byJourney[x.Journey]; ok {
-		return session.Created{Session: first, Token: token, Existed: true}, nil
+		return session.CreateResult{Session: first, Token: token, Existed: true}, nil
 	}
 	s.byJourney[x.Journey] = x
-	return session.Created{Session: x, Token: token}, nil
+	return session.CreateResult{Session: x, Token: token}, nil
 }

@@ -103,7 +103,7 @@ func (j *Journey) createSession(ctx context.Context) error {
 	}
 	x := done.Session
 	x.ID, x.Journey = j.all.config.Keys.SessionID(j.id), j.id
-	c := session.Creation{ClientSide: holds(j.settings, x), Quota: j.settings.Quota}
+	c := session.CreateRequest{ClientSide: holds(j.settings, x), Quota: j.settings.Quota}
 	if c.ClientSide {
 		x.ID = j.all.config.Keys.SessionID(holding(j.id, x.Principal))
 	}
@@ -114,8 +114,8 @@ func (j *Journey) createSession(ctx context.Context) error {
 		if !realm.IsSameUser(caller.Principal.UniversalID, x.Principal.UniversalID) {
 			return journey.ErrOtherUser
 		}
-		x = x.Upgrading(*caller)
-		c.Replaces, c.Keeps = caller, j.settings.KeepSessionOnUpgrade
+		x = x.UpgradedFrom(*caller)
+		c.Replaces, c.KeepReplaced = caller, j.settings.KeepSessionOnUpgrade
 	}
 	if j.settings.UpgradeReference && x.Properties[session.PropertyReference] == "" {
 		x = x.WithProperties(map[string]string{session.PropertyReference: x.Property(session.PropertyContextID)})
@@ -134,12 +134,12 @@ func (j *Journey) createSession(ctx context.Context) error {
 	c.Session, c.Release = x, j.permit
 	made, err := j.all.config.Sessions.Create(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.Transaction()), c)
 	j.returnPermit(made.Released)
-	var size *session.SizeError
+	var size *session.TokenSizeError
 	switch {
 	case errors.Is(err, session.ErrNotFound):
 		return journey.ErrGone // its session was created before, and has ended
-	case errors.Is(err, session.ErrQuota):
-		j.done = &journey.Done{Message: session.ErrQuota.Error(), URL: done.FailureURL}
+	case errors.Is(err, session.ErrQuotaExceeded):
+		j.done = &journey.Done{Message: session.ErrQuotaExceeded.Error(), URL: done.FailureURL}
 		j.denied = x.Handle()
 		return nil
 	case errors.As(err, &size):
@@ -158,7 +158,7 @@ func (j *Journey) createSession(ctx context.Context) error {
 		return cmp.Or(err, journey.ErrGone)
 	}
 	done.Session, j.token = made.Session, made.Token
-	if c.ClientSide && !c.Keeps && c.Replaces != nil && (!c.Replaces.ClientSide || j.settings.ClientSide.DenylistEnabled) {
+	if c.ClientSide && !c.KeepReplaced && c.Replaces != nil && (!c.Replaces.ClientSide || j.settings.ClientSide.DenylistEnabled) {
 		j.replaced = c.Replaces
 	}
 	return nil

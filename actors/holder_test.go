@@ -140,8 +140,8 @@ func TestRefusedSession(t *testing.T) {
 		err  error
 		want string
 	}{
-		"quota": {session.ErrQuota, "You have reached your session limit."},
-		"size":  {&session.SizeError{Size: 5000, Limit: session.MaxToken, Largest: []string{"groups"}}, "The session is too large."},
+		"quota": {session.ErrQuotaExceeded, "You have reached your session limit."},
+		"size":  {&session.TokenSizeError{Size: 5000, Limit: session.MaxTokenBytes, Largest: []string{"groups"}}, "The session is too large."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMember(t, time.Now)

@@ -21,7 +21,7 @@ type Sessions interface {
 	// A session that its holder keeps is nothing but its token: nothing is
 	// written, nothing ends, each call makes another token of one session. One
 	// that does not fit into a token is a *session.SizeError.
-	Create(ctx context.Context, c session.Creation) (session.Created, error)
+	Create(ctx context.Context, c session.CreateRequest) (session.CreateResult, error)
 	// End ends sessions and tells which of them were there, EndByHandle of each
 	// handle whether it names no session any more. Both return when no member
 	// calls any of them valid.

@@ -234,7 +234,7 @@ func TestStoredLimits(t *testing.T) {
 	large := inStore().member(t, time.Now)
 	first := large.start(t, "Steps")
 	_, err = large.Resume(t.Context(), journey.ResumeRequest{
-		Ref: first.Ref, Answers: []callback.Answer{say(callback.Name, strings.Repeat("x", token.MaxBody))},
+		Ref: first.Ref, Answers: []callback.Answer{say(callback.Name, strings.Repeat("x", token.MaxBodyBytes))},
 	})
 	if err == nil || errors.Is(err, journey.ErrGone) {
 		t.Errorf("a journey larger than a token: %v", err)
@@ -344,12 +344,12 @@ func TestClientSideEnds(t *testing.T) {
 // clientSide makes sessions that only their holders have.
 type clientSide struct{ *memorySessions }
 
-func (s clientSide) Create(ctx context.Context, c session.Creation) (session.Created, error) {
+func (s clientSide) Create(ctx context.Context, c session.CreateRequest) (session.CreateResult, error) {
 	if !c.ClientSide {
 		return s.memorySessions.Create(ctx, c)
 	}
 	n := s.calls.Add(1)
-	return session.Created{Session: c.Session, Token: session.TokenID(strings.Repeat("t", int(n)))}, nil
+	return session.CreateResult{Session: c.Session, Token: session.TokenID(strings.Repeat("t", int(n)))}, nil
 }
 
 // TestShortenedJourney: a journey whose time a node has cut ends when that is

@@ -139,7 +139,7 @@ func (j *Journey) storeSuspended(ctx context.Context, b *record.Status) error {
 	if err != nil {
 		return err
 	}
-	if len(p.Body) > token.MaxBody {
+	if len(p.Body) > token.MaxBodyBytes {
 		return fmt.Errorf("a suspended login of %d bytes is too large to store", len(p.Body))
 	}
 	if !j.all.admission.add(p.Expires) {

@@ -142,7 +142,7 @@ func (k tokenStore) put(ctx context.Context, j *Journey, b *record.Status) error
 	if p.Body, err = j.all.sealer.Seal(p.Kind, p.ID, raw); err != nil {
 		return err
 	}
-	if len(p.Body) > token.MaxBody {
+	if len(p.Body) > token.MaxBodyBytes {
 		return fmt.Errorf("a login of %d bytes is too large to store", len(p.Body))
 	}
 	if p.Seq == 0 && !j.all.admission.add(p.Expires) {

@@ -112,7 +112,7 @@ type actorOptions struct {
 	// add data need more free space than other writes.
 	CheckDiskSpace func(addsData bool) error
 	// Execute runs a write operation. It is called only on the leader.
-	Execute func(context.Context, record.Operation) (record.Outcome, error)
+	Execute func(context.Context, record.Operation) (record.OperationResult, error)
 }
 
 // newActor starts the store's write actor. The actor proposes no log entries until this member
@@ -139,11 +139,11 @@ func (a *Actor) sendMessage(message any) { a.system.Root.Send(a.self, message) }
 // it returns an error, it has not called opts.release.
 func (a *Actor) enqueue(opts writeOptions, commands ...record.Command) (*pendingWrite, error) {
 	if opts.term == 0 {
-		return nil, record.Elsewhere("no leader")
+		return nil, record.NotLeader("no leader")
 	}
 	w := &pendingWrite{queuedAt: time.Now(), term: opts.term, done: make(chan writeResult, 1), actorDrained: a.drained, release: opts.release}
 	for _, c := range commands {
-		b, err := record.Append(nil, c)
+		b, err := record.AppendCommand(nil, c)
 		if err != nil {
 			return nil, err
 		}
@@ -279,11 +279,11 @@ func deliverResults(writes []*pendingWrite, future raft.ApplyFuture, err error) 
 		case err != nil:
 			w.complete(writeResult{err: classifyRaftError(err)})
 		case results.Err != nil:
-			w.complete(writeResult{err: record.Unknown("the write could not be applied")})
-		case errors.Is(results.Each[firstCommand].Err, record.ErrStale):
-			w.complete(writeResult{err: record.Elsewhere("the leader has changed")})
+			w.complete(writeResult{err: record.UnknownOutcome("the write could not be applied")})
+		case errors.Is(results.Each[firstCommand].Err, record.ErrStaleTerm):
+			w.complete(writeResult{err: record.NotLeader("the leader has changed")})
 		default:
-			w.complete(writeResult{Done: record.Done{Result: results.Each[firstCommand], At: record.Place{Term: w.term, Index: future.Index()}}})
+			w.complete(writeResult{AppliedResult: record.AppliedResult{Result: results.Each[firstCommand], Position: record.LogPosition{Term: w.term, Index: future.Index()}}})
 		}
 	}
 }

@@ -39,7 +39,7 @@ func writeBackup(dst io.Writer, fsm *state.Machine, c *Config) error {
 	if err != nil {
 		return err
 	}
-	note := record.Note{Made: c.Now(), Release: c.Release}.Bytes()
+	note := record.BackupInfo{Created: c.Now(), Release: c.Release}.Encode()
 	return fsm.Backup(dst, note, append(ciphers, nil)[0])
 }
 
@@ -115,17 +115,17 @@ func (s *Store) restoreFrom(ctx context.Context, r io.Reader) error {
 type spooledBackup struct {
 	src     io.ReadSeeker
 	ciphers []*disk.Cipher
-	note    record.Note
+	note    record.BackupInfo
 	remove  func()
 }
 
 // read reads the backup from the start and calls visit with each chunk of key-value pairs. It
 // returns the key count and checksum recorded in the backup.
-func (b *spooledBackup) read(visit func(pairs []record.Pair) error) (record.Totals, error) {
+func (b *spooledBackup) read(visit func(pairs []record.KeyValue) error) (record.Totals, error) {
 	if _, err := b.src.Seek(0, io.SeekStart); err != nil {
 		return record.Totals{}, fmt.Errorf("read: %w", err)
 	}
-	_, totals, err := state.ReadStream(b.src, b.ciphers, func(_ state.StreamHeader, pairs []record.Pair) error { return visit(pairs) })
+	_, totals, err := state.ReadStream(b.src, b.ciphers, func(_ state.StreamHeader, pairs []record.KeyValue) error { return visit(pairs) })
 	return totals, err
 }
 
@@ -169,7 +169,7 @@ func ReencryptBackup(dst io.Writer, src io.Reader, oldKey, newKey []byte) error 
 		return err
 	}
 	var w *state.StreamWriter
-	_, totals, err := state.ReadStream(src, oldCiphers, func(h state.StreamHeader, pairs []record.Pair) error {
+	_, totals, err := state.ReadStream(src, oldCiphers, func(h state.StreamHeader, pairs []record.KeyValue) error {
 		if w == nil {
 			if w, err = state.NewStreamWriter(dst, h, newCipher); err != nil {
 				return err
@@ -211,28 +211,28 @@ func (s *Store) replicateBackup(ctx context.Context, backup *spooledBackup) erro
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // crypto/rand.Read never fails
 	term := s.actor.LeaderTerm()
-	if _, err := s.commitRestoreCommand(ctx, record.Wipe{Restore: id}, term); err != nil {
+	if _, err := s.commitRestoreCommand(ctx, record.Wipe{RestoreID: id}, term); err != nil {
 		return err
 	}
-	totals, err := backup.read(func(pairs []record.Pair) error {
-		_, err := s.commitRestoreCommand(ctx, record.RestoreChunk{Restore: id, Pairs: pairs}, term)
+	totals, err := backup.read(func(pairs []record.KeyValue) error {
+		_, err := s.commitRestoreCommand(ctx, record.RestoreChunk{RestoreID: id, Pairs: pairs}, term)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("%s: %w", membership.RestoreIncomplete, err)
 	}
-	done, err := s.commitRestoreCommand(ctx, record.RestoreDone{Restore: id, Totals: totals}, term)
+	done, err := s.commitRestoreCommand(ctx, record.RestoreDone{RestoreID: id, Totals: totals}, term)
 	if err != nil {
 		return err
 	}
-	return s.leases.AwaitAppliedEverywhere(ctx, done.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 }
 
 // commitRestoreCommand commits one raft command of a restore. Unlike normal writes, it is allowed
 // while the store is unavailable because of the restore.
-func (s *Store) commitRestoreCommand(ctx context.Context, cmd record.Command, term uint64) (record.Done, error) {
+func (s *Store) commitRestoreCommand(ctx context.Context, cmd record.Command, term uint64) (record.AppliedResult, error) {
 	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.files.CheckDiskSpace(true)); err != nil {
-		return record.Done{}, err
+		return record.AppliedResult{}, err
 	}
 	done, err := s.actor.ForceCommit(ctx, term, cmd)
 	if err == nil {

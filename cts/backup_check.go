@@ -51,7 +51,7 @@ func CheckBackup(src io.Reader, keys ...[]byte) (BackupSummary, error) {
 	if err != nil {
 		return BackupSummary{}, err
 	}
-	summary := BackupSummary{Created: note.Made, Release: note.Release, LatestWrite: c.latest}
+	summary := BackupSummary{Created: note.Created, Release: note.Release, LatestWrite: c.latest}
 	for _, name := range slices.Sorted(maps.Keys(c.realms)) {
 		summary.Realms = append(summary.Realms, *c.realms[name])
 	}
@@ -61,11 +61,11 @@ func CheckBackup(src io.Reader, keys ...[]byte) (BackupSummary, error) {
 // readBackup reads a whole backup, passes each decoded record to visit, and verifies the key count
 // and checksum. It returns the note from the backup's header, which has the creation time and
 // release.
-func readBackup(src io.Reader, ciphers []*disk.Cipher, visit func(any)) (record.Note, error) {
+func readBackup(src io.Reader, ciphers []*disk.Cipher, visit func(any)) (record.BackupInfo, error) {
 	var got record.Totals
-	header, want, err := state.ReadStream(src, ciphers, func(_ state.StreamHeader, pairs []record.Pair) error {
+	header, want, err := state.ReadStream(src, ciphers, func(_ state.StreamHeader, pairs []record.KeyValue) error {
 		for _, p := range pairs {
-			decoded, err := record.OpenPair(p)
+			decoded, err := record.DecodeKeyValue(p)
 			if err != nil {
 				return fmt.Errorf("%w: %w", ErrBackup, err)
 			}
@@ -75,12 +75,12 @@ func readBackup(src io.Reader, ciphers []*disk.Cipher, visit func(any)) (record.
 		return nil
 	})
 	if err != nil {
-		return record.Note{}, err
+		return record.BackupInfo{}, err
 	}
 	if got != want {
-		return record.Note{}, fmt.Errorf("%w: its keys do not match its checksum", ErrBackup)
+		return record.BackupInfo{}, fmt.Errorf("%w: its keys do not match its checksum", ErrBackup)
 	}
-	return record.ReadNote(header.Config), nil
+	return record.DecodeBackupInfo(header.Config), nil
 }
 
 // backupCounter accumulates the counts for a BackupSummary while a backup is read.

@@ -39,7 +39,7 @@ func stocked(t *testing.T, c Config) *Store {
 			t.Fatal(err)
 		}
 	}
-	if _, err := s.Create(t.Context(), session.Creation{Session: aSession(1, time.Now())}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(1, time.Now())}); err != nil {
 		t.Fatal(err)
 	}
 	return s

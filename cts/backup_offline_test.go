@@ -91,7 +91,7 @@ func TestMajorityMissing(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		left := c.member("a")
 		_, reading := left.Session(t.Context(), x.ID, 0)
-		_, writing := left.Create(t.Context(), session.Creation{Session: aSession(2, time.Now())})
+		_, writing := left.Create(t.Context(), session.CreateRequest{Session: aSession(2, time.Now())})
 		for what, err := range map[string]error{"ready": left.Ready(), "a read": reading, "a write": writing} {
 			if !strings.HasPrefix(unavailableReason(err), "no quorum: 1 of 2 voting members are reachable, and 2 are required.") {
 				t.Errorf("%s: %v", what, err)

@@ -41,14 +41,14 @@ func (b *BackupReader) Close() {
 
 // CreatedAt returns the backup's creation time. It is zero for backups from early releases, which
 // did not record the time.
-func (b *BackupReader) CreatedAt() time.Time { return b.spool.note.Made }
+func (b *BackupReader) CreatedAt() time.Time { return b.spool.note.Created }
 
 // Each calls visitDocument for every configuration document in the backup, and then visitUser for
 // every user. Users are grouped by realm and sorted by identity.Key.
 func (b *BackupReader) Each(visitDocument func(realm.Document) error, visitUser func(identity.Identity) error) error {
-	_, err := b.spool.read(func(pairs []record.Pair) error {
+	_, err := b.spool.read(func(pairs []record.KeyValue) error {
 		for _, p := range pairs {
-			decoded, err := record.OpenPair(p)
+			decoded, err := record.DecodeKeyValue(p)
 			if err != nil {
 				return err
 			}

@@ -22,7 +22,7 @@ func BenchmarkCluster(b *testing.B) {
 	n := uint64(0)
 	create := func(m *member) (session.ID, error) {
 		n++
-		made, err := m.Create(b.Context(), session.Creation{Session: aSession(n, time.Now())})
+		made, err := m.Create(b.Context(), session.CreateRequest{Session: aSession(n, time.Now())})
 		return made.Session.ID, err
 	}
 	for who, m := range map[string]*member{"leader": leader, "follower": follower} {

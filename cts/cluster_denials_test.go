@@ -88,7 +88,7 @@ func (d *denial) deny(t *testing.T, m *member) {
 		who := d.session.Principal
 		err = m.RevokeBefore(t.Context(), who.Realm, who.Username, d.session.Created.Add(time.Second), until)
 	} else {
-		err = m.Revoke(t.Context(), session.Logout, session.Denial{ID: d.session.ID, Until: until})
+		err = m.Revoke(t.Context(), session.Logout, session.Revocation{ID: d.session.ID, Until: until})
 	}
 	if err != nil {
 		if unavailableReason(err) == "" {

@@ -56,7 +56,7 @@ func TestLeaderLowOnDisk(t *testing.T) {
 		time.Sleep(time.Second)
 		logins++
 		for _, at := range lean {
-			_, err := c.member(at).Create(t.Context(), session.Creation{Session: aSession(logins, time.Now())})
+			_, err := c.member(at).Create(t.Context(), session.CreateRequest{Session: aSession(logins, time.Now())})
 			for _, err := range []error{err, c.member(at).CheckDiskSpace()} {
 				if reason := unavailableReason(err); !strings.HasPrefix(reason, "the disk of ") || !strings.HasSuffix(reason, " is nearly full: new data is rejected") {
 					t.Errorf("at %s, while nobody has room: %v", at, err)

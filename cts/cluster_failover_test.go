@@ -130,7 +130,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 		ctx, end := context.WithTimeout(t.Context(), 10*time.Second)
 		defer end()
 		for n := uint64(2); n < 5; n++ {
-			if _, err := c.member(c.others(name)[n%2]).Create(ctx, session.Creation{Session: aSession(n, time.Now())}); err != nil {
+			if _, err := c.member(c.others(name)[n%2]).Create(ctx, session.CreateRequest{Session: aSession(n, time.Now())}); err != nil {
 				t.Fatalf("login %d: %v", n, err)
 			}
 		}
@@ -237,7 +237,7 @@ func TestWritesWaitForTheOffice(t *testing.T) {
 		c.formed(3)
 		name, leader := c.leader()
 		ask := func(m *member, n uint64) error {
-			_, err := m.handlePeerRequest(t.Context(), "", record.Write{Operation: record.Create{Session: aSession(n, time.Now())}})
+			_, err := m.handlePeerRequest(t.Context(), "", record.WriteRequest{Operation: record.Create{Session: aSession(n, time.Now())}})
 			return err
 		}
 		term := leader.actor.LeaderTerm()
@@ -248,12 +248,12 @@ func TestWritesWaitForTheOffice(t *testing.T) {
 		}
 		leader.actor.SetLeaderTerm(0)
 		began := time.Now()
-		if err := ask(leader, 2); !record.IsElsewhere(err) || time.Since(began) != leaderWaitTimeout {
+		if err := ask(leader, 2); !record.IsNotLeader(err) || time.Since(began) != leaderWaitTimeout {
 			t.Errorf("never in office: %v after %v", err, time.Since(began))
 		}
 		follower := c.member(c.others(name)[0])
 		began = time.Now()
-		if err := ask(follower, 3); !record.IsElsewhere(err) || time.Since(began) > 0 || follower.raft.State() != raft.Follower {
+		if err := ask(follower, 3); !record.IsNotLeader(err) || time.Since(began) > 0 || follower.raft.State() != raft.Follower {
 			t.Errorf("not elected: %v after %v", err, time.Since(began))
 		}
 		leader.actor.SetLeaderTerm(term)

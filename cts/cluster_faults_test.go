@@ -148,7 +148,7 @@ func (c *cluster) client(t *testing.T, h *history, r *rand.Rand, client uint64, 
 		}
 		switch r.IntN(5) {
 		case 0:
-			made, err := m.Create(t.Context(), session.Creation{Session: aSession(client*1_000_000+n, time.Now())})
+			made, err := m.Create(t.Context(), session.CreateRequest{Session: aSession(client*1_000_000+n, time.Now())})
 			if err != nil {
 				h.refuse(t, "login", err)
 				continue

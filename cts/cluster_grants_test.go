@@ -22,8 +22,8 @@ import (
 // grants are those of a member.
 func (m *member) grants(keys *grant.Keys) *grant.Service {
 	return grant.New(grant.Config{
-		Store: m.Store, Keys: func() *grant.Keys { return keys }, Current: m.AwaitReadLease, Now: time.Now, Rand: rand.Reader,
-		Life: func(context.Context, realm.Name) (time.Duration, error) { return time.Hour, nil },
+		Store: m.Store, Keys: func() *grant.Keys { return keys }, CheckKeysCurrent: m.AwaitReadLease, Now: time.Now, Rand: rand.Reader,
+		MaxLifetime: func(context.Context, realm.Name) (time.Duration, error) { return time.Hour, nil },
 	})
 }
 
@@ -79,14 +79,14 @@ func (a *applications) signIn(m *member, r *mathrand.Rand) {
 	if _, err := rand.Read(g.Session[:]); err != nil {
 		a.Fatal(err)
 	}
-	g, err := m.grants(a.keys).Begin(ctx, g)
+	g, err := m.grants(a.keys).NewGrant(ctx, g)
 	if err != nil {
 		a.refused(err)
 		return
 	}
 	access := m.grants(a.keys).Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour)
 	for turn := range uint64(3) {
-		t := grant.Token{Grant: g, Kind: grant.Refresh, Turn: turn, Expires: time.Now().Add(time.Minute)}
+		t := grant.Token{Grant: g, Kind: grant.Refresh, Seq: turn, Expires: time.Now().Add(time.Minute)}
 		if got, came := a.race(ctx, t, 1+r.IntN(2)*r.IntN(6), r); got == 0 {
 			return // nobody has tokens, or nobody knows
 		} else if came {
@@ -100,7 +100,7 @@ func (a *applications) signIn(m *member, r *mathrand.Rand) {
 	if m = a.member([]string{"a", "b", "c"}[r.IntN(3)]); m == nil {
 		return
 	}
-	if err := m.grants(a.keys).EndSession(ctx, g.Realm, g.Username, g.Session); err != nil {
+	if err := m.grants(a.keys).RevokeSession(ctx, g.Realm, g.Username, g.Session); err != nil {
 		a.refused(err)
 		return
 	}
@@ -123,17 +123,17 @@ func (a *applications) race(ctx context.Context, t grant.Token, many int, r *mat
 		}
 		all.Go(func() {
 			var err error
-			if t.Turn == 0 {
-				err = m.grants(a.keys).Use(ctx, t, time.Hour)
+			if t.Seq == 0 {
+				err = m.grants(a.keys).RedeemCode(ctx, t, time.Hour)
 			} else {
-				err = m.grants(a.keys).Continue(ctx, t, time.Hour, 0)
+				err = m.grants(a.keys).RotateRefreshToken(ctx, t, time.Hour, 0)
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			switch {
 			case err == nil:
 				got++
-			case errors.Is(err, grant.ErrUsed):
+			case errors.Is(err, grant.ErrAlreadyUsed):
 				late = true
 			default:
 				a.refused(err)
@@ -142,7 +142,7 @@ func (a *applications) race(ctx context.Context, t grant.Token, many int, r *mat
 	}
 	all.Wait()
 	if got > 1 {
-		a.Errorf("%d of %d got tokens for turn %d", got, many, t.Turn)
+		a.Errorf("%d of %d got tokens for turn %d", got, many, t.Seq)
 	}
 	if late {
 		a.mu.Lock()
@@ -164,7 +164,7 @@ func (a *applications) isOver(text string) {
 		cancel()
 		if err == nil {
 			a.Errorf("%s calls a token good that was taken back", name)
-		} else if !errors.Is(err, grant.ErrToken) {
+		} else if !errors.Is(err, grant.ErrInvalidToken) {
 			a.refused(err)
 		}
 	}

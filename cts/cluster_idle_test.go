@@ -14,7 +14,7 @@ func lastsIdle(t *testing.T, at *member, every time.Duration) (session.Session, 
 	t.Helper()
 	x := aSession(1, time.Now())
 	x.Policy = session.Policy{MaxSession: 2 * time.Hour, MaxIdle: time.Minute, TouchInterval: every}
-	made, err := at.Create(t.Context(), session.Creation{Session: x})
+	made, err := at.Create(t.Context(), session.CreateRequest{Session: x})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func TestSweepAsksFirst(t *testing.T) {
 		user.network.mu.Lock()
 		user.network.lose = func(_ string, body []byte) bool {
 			request, err := record.DecodeMessage(body)
-			w, ok := request.(record.Write)
+			w, ok := request.(record.WriteRequest)
 			if err != nil || !ok {
 				return false
 			}

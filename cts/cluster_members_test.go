@@ -355,7 +355,7 @@ func TestRestartWhileRestoring(t *testing.T) {
 		c.formed(3)
 		name, leader := c.leader()
 		x, index := login(t, leader, 1)
-		if _, err := leader.actor.ForceCommit(t.Context(), leader.actor.LeaderTerm(), record.Wipe{Restore: [16]byte{1}}); err != nil {
+		if _, err := leader.actor.ForceCommit(t.Context(), leader.actor.LeaderTerm(), record.Wipe{RestoreID: [16]byte{1}}); err != nil {
 			t.Fatal(err)
 		}
 		other := c.others(name)[0]

@@ -29,8 +29,8 @@ func (m *member) update(t *testing.T, c identity.Change) identity.Identity {
 func (m *member) keys(t *testing.T) (n int) {
 	t.Helper()
 	err := m.leases.LocalView(func(v state.View) error {
-		return v.Keys(record.DuePrefix(), nil, func(key []byte) (bool, error) {
-			if d, ok := record.ParseDue(key); ok && d.Kind == record.DueChange {
+		return v.Keys(record.ExpiryPrefix(), nil, func(key []byte) (bool, error) {
+			if d, ok := record.ParseExpiryKey(key); ok && d.Kind == record.ExpiryChange {
 				n++
 			}
 			return true, nil

@@ -14,10 +14,10 @@ import (
 )
 
 // within is a creation of the n-th session of a user.
-func within(n uint64, user string, limit int, action realm.QuotaAction) session.Creation {
+func within(n uint64, user string, limit int, action realm.QuotaAction) session.CreateRequest {
 	x := aSession(n, time.Now())
 	x.Principal.Username = user
-	return session.Creation{Session: x, Quota: realm.Quota{Limit: limit, Action: action}}
+	return session.CreateRequest{Session: x, Quota: realm.Quota{Limit: limit, Action: action}}
 }
 
 // Many logins of one user at once, at five members: never more live
@@ -38,7 +38,7 @@ func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
 	c.formed(5)
 	names := c.names()
 	var mu sync.Mutex
-	var made []session.Made
+	var made []session.StoreResult
 	denied := 0
 	var clients sync.WaitGroup
 	for n := range uint64(logins) {
@@ -49,13 +49,13 @@ func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
 			switch {
 			case err == nil:
 				made = append(made, one)
-			case errors.Is(err, session.ErrQuota):
+			case errors.Is(err, session.ErrQuotaExceeded):
 				denied++
 			default:
 				t.Errorf("login %d: %v", n, err)
 			}
 			mu.Unlock()
-			for _, x := range one.Ended {
+			for _, x := range one.Evicted {
 				if _, err := other.Session(t.Context(), x.ID, 0); !errors.Is(err, session.ErrNotFound) {
 					t.Errorf("a session that was ended to make room is read as %v", err)
 				}
@@ -111,7 +111,7 @@ func TestQuotaUnderFaults(t *testing.T) {
 							if err != nil && unavailableReason(err) == "" && !errors.Is(err, session.ErrNotFound) {
 								t.Errorf("login: %v", err)
 							}
-							c.atMost(t, r, user, limit, made.Ended)
+							c.atMost(t, r, user, limit, made.Evicted)
 						})
 					})
 				}
@@ -194,8 +194,8 @@ func TestQuotaOfFarFewer(t *testing.T) {
 	}
 	clients.Wait()
 	made, err := s.Create(t.Context(), within(before, "demo", 5, realm.DestroyOldest))
-	if err != nil || len(made.Ended) == 0 {
-		t.Errorf("Create = %d ended, %v", len(made.Ended), err)
+	if err != nil || len(made.Evicted) == 0 {
+		t.Errorf("Create = %d ended, %v", len(made.Evicted), err)
 	}
 	if found, err := s.ListUserSessions(t.Context(), "/alpha", "demo", session.ID{}, before); err != nil || len(found) != 5 {
 		t.Errorf("%d sessions live, %v", len(found), err)

@@ -19,9 +19,9 @@ func TestLeasesAtRest(t *testing.T) {
 			n.mu.Lock()
 			n.lose = func(_ string, body []byte) bool {
 				switch r, _ := record.DecodeMessage(body); r.(type) {
-				case record.Term:
+				case record.TermRequest:
 					terms.Add(1)
-				case record.Renew:
+				case record.LeaseRequest:
 					renewals.Add(1)
 				}
 				return false

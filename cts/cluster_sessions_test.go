@@ -16,7 +16,7 @@ import (
 // login creates a session at a member and returns it with its index.
 func login(t *testing.T, at *member, n uint64) (session.Session, uint64) {
 	t.Helper()
-	made, err := at.Create(t.Context(), session.Creation{Session: aSession(n, time.Now())})
+	made, err := at.Create(t.Context(), session.CreateRequest{Session: aSession(n, time.Now())})
 	if err != nil {
 		t.Fatalf("login: %v", err)
 	}
@@ -44,7 +44,7 @@ func TestSessionsOnEveryMember(t *testing.T) {
 				if found, _, err := other.Delete(t.Context(), session.Logout, x.ID); err != nil || !found[0] {
 					t.Errorf("logout %d: %v, %v", n, found, err)
 				}
-			} else if _, err := other.Create(t.Context(), session.Creation{Session: next, Replaces: &session.Session{ID: ended}}); err != nil {
+			} else if _, err := other.Create(t.Context(), session.CreateRequest{Session: next, Replaces: &session.Session{ID: ended}}); err != nil {
 				t.Errorf("upgrade %d: %v", n, err)
 			}
 			for _, m := range []*member{third, at, other} {
@@ -188,7 +188,7 @@ func TestMinority(t *testing.T) {
 			time.Sleep(20 * time.Millisecond)
 		}
 		began := time.Now()
-		_, err := old.Create(t.Context(), session.Creation{Session: aSession(3, time.Now())})
+		_, err := old.Create(t.Context(), session.CreateRequest{Session: aSession(3, time.Now())})
 		if took := time.Since(began); unavailableReason(err) == "" || took > 3*time.Second {
 			t.Errorf("a write at the minority = %v after %v", err, took)
 		}
@@ -216,7 +216,7 @@ func TestLeaderGone(t *testing.T) {
 			go func() {
 				for n := uint64(0); ; n++ {
 					began := time.Now()
-					_, err := c.member(others[n%2]).Create(t.Context(), session.Creation{Session: aSession(1000+100*round+n, time.Now())})
+					_, err := c.member(others[n%2]).Create(t.Context(), session.CreateRequest{Session: aSession(1000+100*round+n, time.Now())})
 					gap = max(gap, time.Since(began))
 					if err != nil || n == 90 {
 						done <- err
@@ -277,7 +277,7 @@ func TestLeaderThatIsDeafGrantsNothing(t *testing.T) {
 		leader.network.mu.Lock()
 		leader.network.lose = func(_ string, body []byte) bool {
 			request, err := record.DecodeMessage(body)
-			_, term := request.(record.Term)
+			_, term := request.(record.TermRequest)
 			return err == nil && term
 		}
 		leader.network.mu.Unlock()

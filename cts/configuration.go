@@ -76,15 +76,15 @@ func (s *Configuration) Documents(ctx context.Context, kind realm.DocumentKind, 
 // exceeds the store's size limits.
 func validateDocument(d realm.Document) error {
 	if len(d.Body) > realm.MaxDocumentBytes {
-		return record.TooLarge("a document", len(d.Body), realm.MaxDocumentBytes)
+		return record.NewTooLargeError("a document", len(d.Body), realm.MaxDocumentBytes)
 	}
 	if d.ID == "" {
 		return errors.New("a document ID is required")
 	}
 	return errors.Join(
-		record.CheckName("a document ID", d.ID),
-		record.CheckName("a realm name", string(d.Realm)),
-		record.CheckName("a document kind", string(d.Kind)))
+		record.CheckNameLength("a document ID", d.ID),
+		record.CheckNameLength("a realm name", string(d.Realm)),
+		record.CheckNameLength("a document kind", string(d.Kind)))
 }
 
 // PutDocument creates or replaces a configuration document and returns it with its new revision. It
@@ -153,11 +153,11 @@ func (s *Configuration) WriteDocuments(ctx context.Context, writes []realm.Docum
 
 // executeWriteDocuments runs WriteDocuments on the leader. It commits all writes in one raft log
 // entry and waits until every member has applied it.
-func (s *Configuration) executeWriteDocuments(ctx context.Context, op record.WriteDocuments) (record.Outcome, error) {
+func (s *Configuration) executeWriteDocuments(ctx context.Context, op record.WriteDocuments) (record.OperationResult, error) {
 	keys, addsData := make([][]byte, len(op.Writes)), needsNoSpace
 	for i, w := range op.Writes {
 		if err := validateDocument(w.Document); err != nil {
-			return record.Outcome{}, err
+			return record.OperationResult{}, err
 		}
 		keys[i], addsData = record.DocumentKey(w.Kind, w.Realm, w.ID), addsData || !w.Delete
 	}
@@ -181,17 +181,17 @@ func (s *Configuration) executeWriteDocuments(ctx context.Context, op record.Wri
 		return commands, nil
 	}, keys...)
 	if err == nil {
-		err = s.leases.AwaitAppliedEverywhere(ctx, done.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 	}
-	return record.Outcome{Found: existed}, err
+	return record.OperationResult{Found: existed}, err
 }
 
 // executePutDocument runs PutDocument on the leader. It checks the precondition and assigns the new
 // revision while holding the document's lock.
-func (s *Configuration) executePutDocument(ctx context.Context, op record.StoreDocument) (record.Outcome, error) {
+func (s *Configuration) executePutDocument(ctx context.Context, op record.StoreDocument) (record.OperationResult, error) {
 	d, exists := op.Document, false
 	if err := validateDocument(d); err != nil {
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	}
 	done, err := s.actor.ReadModifyWrite(ctx, needsSpace, func(uint64) ([]record.Command, error) {
 		current, err := s.readDocument(d.Kind, d.Realm, d.ID)
@@ -206,14 +206,14 @@ func (s *Configuration) executePutDocument(ctx context.Context, op record.StoreD
 		return []record.Command{record.PutDocument{Document: d}}, nil
 	}, record.DocumentKey(d.Kind, d.Realm, d.ID))
 	if err == nil {
-		err = s.leases.AwaitAppliedEverywhere(ctx, done.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 	}
-	return record.Outcome{Document: &d, Existed: exists}, err
+	return record.OperationResult{Document: &d, Existed: exists}, err
 }
 
 // executeDeleteDocument runs DeleteDocument on the leader. It checks the precondition while holding
 // the document's lock.
-func (s *Configuration) executeDeleteDocument(ctx context.Context, op record.RemoveDocument) (record.Outcome, error) {
+func (s *Configuration) executeDeleteDocument(ctx context.Context, op record.RemoveDocument) (record.OperationResult, error) {
 	var current realm.Document
 	done, err := s.actor.ReadModifyWrite(ctx, needsNoSpace, func(uint64) (_ []record.Command, err error) {
 		if current, err = s.readDocument(op.Kind, op.Realm, op.ID); err != nil {
@@ -225,9 +225,9 @@ func (s *Configuration) executeDeleteDocument(ctx context.Context, op record.Rem
 		return []record.Command{record.DeleteDocument{Kind: op.Kind, Realm: op.Realm, ID: op.ID}}, nil
 	}, record.DocumentKey(op.Kind, op.Realm, op.ID))
 	if err == nil {
-		err = s.leases.AwaitAppliedEverywhere(ctx, done.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 	}
-	return record.Outcome{Document: &current}, err
+	return record.OperationResult{Document: &current}, err
 }
 
 func matchesRevision(ifMatch string, current realm.Document, exists bool) bool {

@@ -63,7 +63,7 @@ func runChild(dir string) int {
 				n := next
 				mu.Unlock()
 				x := aSession(n, time.Now())
-				if _, err := s.Create(context.Background(), session.Creation{Session: x}); err != nil {
+				if _, err := s.Create(context.Background(), session.CreateRequest{Session: x}); err != nil {
 					fmt.Fprintln(os.Stderr, err)
 					os.Exit(3)
 				}
@@ -74,7 +74,7 @@ func runChild(dir string) int {
 				say("?", x.ID)
 				_, _, err := s.Delete(context.Background(), session.Logout, x.ID)
 				if err == nil { // as if its holder kept it
-					err = s.Revoke(context.Background(), session.Logout, session.Denial{ID: x.ID, Until: x.MaxExpires()})
+					err = s.Revoke(context.Background(), session.Logout, session.Revocation{ID: x.ID, Until: x.MaxExpires()})
 				}
 				if err != nil {
 					fmt.Fprintln(os.Stderr, err)

@@ -28,7 +28,7 @@ func (s *Directory) observe(effect record.Effect) {
 	case record.IdentityChanged:
 		s.cache.Invalidate(e.Key)
 		s.indexes.markChanged(e.Key)
-	case record.Restoring, record.Restored:
+	case record.RestoreStarted, record.RestoreCompleted:
 		s.cache.Clear()
 		s.indexes.clear()
 	}

@@ -83,17 +83,17 @@ func validateIdentity(user identity.Identity) error {
 		return errors.New("a user name is required")
 	}
 	err := errors.Join(
-		record.CheckName("a user name", user.Name),
-		record.CheckName("a realm name", string(user.Realm)))
+		record.CheckNameLength("a user name", user.Name),
+		record.CheckNameLength("a realm name", string(user.Realm)))
 	if err != nil {
 		return err
 	}
 	for name, values := range user.Attributes {
-		if !record.Indexed(name) {
+		if !record.IsIndexedAttribute(name) {
 			continue
 		}
 		for _, value := range values {
-			if err := record.CheckName("the attribute "+name, value); err != nil {
+			if err := record.CheckNameLength("the attribute "+name, value); err != nil {
 				return err
 			}
 		}
@@ -121,12 +121,12 @@ func (s *Directory) executePutIdentity(ctx context.Context, op record.StoreIdent
 	if err != nil {
 		return err
 	}
-	return s.leases.AwaitAppliedEverywhere(ctx, done.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 }
 
 // executeUpdateIdentity runs UpdateIdentity on the leader as a read-modify-write under the user's
 // lock.
-func (s *Directory) executeUpdateIdentity(ctx context.Context, op record.UpdateIdentity) (record.Outcome, error) {
+func (s *Directory) executeUpdateIdentity(ctx context.Context, op record.UpdateIdentity) (record.OperationResult, error) {
 	var plan updatePlan
 	// An update does not count as new data, so that failed logins are still recorded when the disk
 	// is nearly full.
@@ -141,11 +141,11 @@ func (s *Directory) executeUpdateIdentity(ctx context.Context, op record.UpdateI
 	}, record.IdentityKey(op.Realm, op.Name))
 	if err == nil && plan.awaitMembers {
 		if plan.command == nil { // nothing was written, but all members must have applied the state that is returned
-			done.At.Index = s.leases.Applied()
+			done.Position.Index = s.leases.Applied()
 		}
-		err = s.leases.AwaitAppliedEverywhere(ctx, done.At)
+		err = s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 	}
-	return record.Outcome{Identity: &plan.updated}, err
+	return record.OperationResult{Identity: &plan.updated}, err
 }
 
 // executeDeleteIdentity runs DeleteIdentity on the leader, and waits until every member has applied
@@ -160,7 +160,7 @@ func (s *Directory) executeDeleteIdentity(ctx context.Context, op record.DeleteI
 	if !done.Existed {
 		return identity.ErrNotFound
 	}
-	return s.leases.AwaitAppliedEverywhere(ctx, done.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 }
 
 // updatePlan is the result of evaluating an UpdateIdentity operation on the leader.
@@ -212,7 +212,7 @@ func (s *Directory) planUpdate(op record.UpdateIdentity) (updatePlan, error) {
 	plan.command = record.PutIdentity{Identity: plan.updated}
 	if saved, ok := once.RecordResult(plan.updated); hasKey && ok {
 		plan.command = record.ChangeIdentity{
-			Key: once.Key, Minute: record.Minute(once.Until) + 1, Kept: saved, Identity: plan.updated,
+			IdempotencyKey: once.Key, Minute: record.UnixMinute(once.Until) + 1, SavedResult: saved, Identity: plan.updated,
 		}
 	}
 	return plan, nil
@@ -251,12 +251,12 @@ func isLeaderOnlyChange(change identity.Change) bool {
 // applied, and returns the result that was saved with the key.
 func (s *Directory) lookupIdempotencyKey(once identity.Once) (saved []byte, applied bool, err error) {
 	err = s.leases.LocalView(func(v state.View) error {
-		value, ok, err := v.Get(record.ChangeKey(record.Minute(once.Until)+1, once.Key))
+		value, ok, err := v.Get(record.ChangeKey(record.UnixMinute(once.Until)+1, once.Key))
 		if err != nil || !ok {
 			return err
 		}
 		applied = true
-		saved, err = record.DecodeKept(value)
+		saved, err = record.DecodeChangeResult(value)
 		return err
 	})
 	return saved, applied, err

@@ -52,7 +52,7 @@ func TestDiskLevels(t *testing.T) {
 	now := time.Now()
 	a, b := aSession(1, now), aSession(2, now)
 	for _, x := range []session.Session{a, b} {
-		if _, err := s.Create(t.Context(), session.Creation{Session: x}); err != nil {
+		if _, err := s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -62,7 +62,7 @@ func TestDiskLevels(t *testing.T) {
 
 	free.Store(400 << 20)
 	s.files.SpaceMonitor.Refresh()
-	if _, err := s.Create(t.Context(), session.Creation{Session: aSession(3, now)}); unavailableReason(err) == "" {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(3, now)}); unavailableReason(err) == "" {
 		t.Errorf("Create when nearly full = %v", err)
 	}
 	if _, err := s.Session(t.Context(), a.ID, 0); err != nil {
@@ -130,7 +130,7 @@ func TestFullDiskHoldsWhatIsCommitted(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 	x := aSession(1, time.Now())
-	_, err := s.Create(ctx, session.Creation{Session: x})
+	_, err := s.Create(ctx, session.CreateRequest{Session: x})
 	var down *unavailable.Error
 	if !errors.As(err, &down) || (!down.Unknown && s.files.SpaceMonitor.Level() == 0) {
 		t.Fatalf("Create = %v", err)
@@ -167,7 +167,7 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 	}()
 	now := time.Now()
 	first := aSession(0, now)
-	if _, err := s.Create(t.Context(), session.Creation{Session: first}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: first}); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "ballast is there", func() bool {
@@ -186,7 +186,7 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 					noise[i] = byte('a' + rand.IntN(26)) //nolint:gosec // a test's
 				}
 				x.Properties["noise"] = string(noise)
-				_, err := s.Create(t.Context(), session.Creation{Session: x})
+				_, err := s.Create(t.Context(), session.CreateRequest{Session: x})
 				if err == nil {
 					stored.Add(1)
 					continue

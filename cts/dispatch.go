@@ -11,7 +11,7 @@ import (
 // execute runs a write operation on the leader by dispatching on its type. It returns once the
 // write is committed and applied locally, and, where the operation requires it, visible on every
 // member that serves reads.
-func (s *Store) execute(ctx context.Context, op record.Operation) (record.Outcome, error) {
+func (s *Store) execute(ctx context.Context, op record.Operation) (record.OperationResult, error) {
 	switch op := op.(type) {
 	case record.Create:
 		return s.executeCreate(ctx, op)
@@ -23,16 +23,16 @@ func (s *Store) execute(ctx context.Context, op record.Operation) (record.Outcom
 		return s.Sessions.executeTouch(ctx, op)
 	case record.PutToken:
 		return s.Tokens.executePutToken(ctx, op)
-	case record.Deny:
-		return record.Outcome{}, s.executeRevoke(ctx, op)
-	case record.DenyUser:
-		return record.Outcome{}, s.executeRevokeBefore(ctx, op)
+	case record.RevokeSessions:
+		return record.OperationResult{}, s.executeRevoke(ctx, op)
+	case record.RevokeBefore:
+		return record.OperationResult{}, s.executeRevokeBefore(ctx, op)
 	case record.StoreIdentity:
-		return record.Outcome{}, s.Directory.executePutIdentity(ctx, op)
+		return record.OperationResult{}, s.Directory.executePutIdentity(ctx, op)
 	case record.UpdateIdentity:
 		return s.executeUpdateIdentity(ctx, op)
 	case record.DeleteIdentity:
-		return record.Outcome{}, s.Directory.executeDeleteIdentity(ctx, op)
+		return record.OperationResult{}, s.Directory.executeDeleteIdentity(ctx, op)
 	case record.StoreDocument:
 		return s.Configuration.executePutDocument(ctx, op)
 	case record.RemoveDocument:
@@ -40,9 +40,9 @@ func (s *Store) execute(ctx context.Context, op record.Operation) (record.Outcom
 	case record.WriteDocuments:
 		return s.Configuration.executeWriteDocuments(ctx, op)
 	case record.RemoveMember:
-		return record.Outcome{}, s.Cluster.RemoveOnLeader(ctx, op)
+		return record.OperationResult{}, s.Cluster.RemoveOnLeader(ctx, op)
 	case record.PromoteMember:
-		return record.Outcome{}, s.Cluster.PromoteOnLeader(ctx, op)
+		return record.OperationResult{}, s.Cluster.PromoteOnLeader(ctx, op)
 	default:
 		panic(fmt.Sprintf("cts: operation of type %T", op))
 	}
@@ -52,13 +52,13 @@ func (s *Store) execute(ctx context.Context, op record.Operation) (record.Outcom
 // it. from identifies the calling process.
 func (s *Store) handlePeerRequest(ctx context.Context, from string, request record.Message) (record.Message, error) {
 	switch r := request.(type) {
-	case record.Write:
+	case record.WriteRequest:
 		return s.actor.HandleForwardedWrite(ctx, r.Operation)
-	case record.Term, record.Renew, record.Barrier, record.Parted:
+	case record.TermRequest, record.LeaseRequest, record.BarrierRequest, record.LeaseReleaseRequest:
 		return s.leases.HandleRequest(ctx, from, r)
-	case record.Promise, record.Status, record.Lost:
+	case record.BootstrapVoteRequest, record.StatusRequest, record.LeaderLostRequest:
 		return s.Cluster.HandleMembershipRequest(ctx, r)
-	case record.Latest:
+	case record.LastAccessRequest:
 		return s.handleAccessQuery(r)
 	default:
 		return nil, errors.New("the request produced no response")

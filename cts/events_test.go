@@ -56,7 +56,7 @@ func TestEvents(t *testing.T) {
 			t.Fatal(err)
 		}
 		y := aSession(2, time.Now())
-		if _, err := at.Create(t.Context(), session.Creation{Session: y, Replaces: &x}); err != nil {
+		if _, err := at.Create(t.Context(), session.CreateRequest{Session: y, Replaces: &x}); err != nil {
 			t.Fatal(err)
 		}
 		if _, _, err := at.Delete(t.Context(), session.Destroyed, y.ID); err != nil {
@@ -65,12 +65,12 @@ func TestEvents(t *testing.T) {
 		idle, old := aSession(3, time.Now()), aSession(4, time.Now())
 		idle.Policy.MaxIdle, old.Policy.MaxSession = 2*time.Minute, time.Minute
 		for _, x := range []session.Session{idle, old} {
-			if _, err := at.Create(t.Context(), session.Creation{Session: x}); err != nil {
+			if _, err := at.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		for range 2 { // the second time it is known
-			denial := session.Denial{ID: session.ID{9}, Until: time.Now().Add(time.Hour)}
+			denial := session.Revocation{ID: session.ID{9}, Until: time.Now().Add(time.Hour)}
 			if err := at.Revoke(t.Context(), session.Logout, denial); err != nil {
 				t.Fatal(err)
 			}
@@ -112,7 +112,7 @@ func TestEvents(t *testing.T) {
 func TestEventsOfNobodyCostNothing(t *testing.T) {
 	s := &Store{storeDeps: storeDeps{config: &Config{}}}
 	x := aSession(1, time.Now())
-	if n := testing.AllocsPerRun(100, func() { s.notifySessionEnded(record.SessionGone{Session: x}) }); n != 0 {
+	if n := testing.AllocsPerRun(100, func() { s.notifySessionEnded(record.SessionDeleted{Session: x}) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

@@ -20,7 +20,7 @@ func TestStrayFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Create(t.Context(), session.Creation{Session: x}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {

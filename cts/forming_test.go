@@ -17,7 +17,7 @@ func TestClusterForms(t *testing.T) {
 				t.Logf("formed after %v", time.Since(began))
 				_, leader := c.leader()
 				x := aSession(1, time.Now())
-				if _, err := leader.Create(t.Context(), session.Creation{Session: x}); err != nil {
+				if _, err := leader.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 					t.Fatal(err)
 				}
 			})

@@ -29,14 +29,14 @@ func (a *Actor) SetLeaderTerm(term uint64) {
 // Write executes a write operation on the leader, forwarding it if this member is a follower. For
 // up to leaderWaitTimeout, it retries attempts that were certainly not applied, and attempts with
 // an unknown outcome if the operation is idempotent.
-func (a *Actor) Write(ctx context.Context, op record.Operation) (record.Outcome, error) {
+func (a *Actor) Write(ctx context.Context, op record.Operation) (record.OperationResult, error) {
 	result, err := a.tryWrite(ctx, op)
 	if !isRetryable(op, err) {
 		return result, err
 	}
 	deadline := time.NewTimer(a.opts.Calls.Scale(leaderWaitTimeout))
 	defer deadline.Stop()
-	maybeApplied := record.IsUnknown(err) // true once any attempt may have been applied
+	maybeApplied := record.IsUnknownOutcome(err) // true once any attempt may have been applied
 	for {
 		changed := a.opts.Raft.LeaderChanged.Next()
 		poll := time.NewTimer(replication.PollInterval)
@@ -44,17 +44,17 @@ func (a *Actor) Write(ctx context.Context, op record.Operation) (record.Outcome,
 		case <-changed:
 		case <-poll.C:
 		case <-deadline.C:
-			return record.Outcome{}, a.noLeaderError(maybeApplied, err)
+			return record.OperationResult{}, a.noLeaderError(maybeApplied, err)
 		case <-ctx.Done():
-			return record.Outcome{}, a.noLeaderError(maybeApplied, err)
+			return record.OperationResult{}, a.noLeaderError(maybeApplied, err)
 		case <-a.opts.Calls.Ctx.Done():
-			return record.Outcome{}, a.noLeaderError(maybeApplied, err)
+			return record.OperationResult{}, a.noLeaderError(maybeApplied, err)
 		}
 		poll.Stop()
 		if result, err = a.tryWrite(ctx, op); !isRetryable(op, err) {
 			return result, err
 		}
-		maybeApplied = maybeApplied || record.IsUnknown(err)
+		maybeApplied = maybeApplied || record.IsUnknownOutcome(err)
 	}
 }
 
@@ -67,7 +67,7 @@ func (a *Actor) noLeaderError(maybeApplied bool, lastErr error) error {
 		reason = unavailableErr.Reason
 	}
 	if maybeApplied {
-		return record.Unknown(reason)
+		return record.UnknownOutcome(reason)
 	}
 	return record.Unavailable("%s", reason)
 }
@@ -75,51 +75,51 @@ func (a *Actor) noLeaderError(maybeApplied bool, lastErr error) error {
 // isRetryable reports whether a write that failed with err can safely be retried: either it was not
 // applied because it did not reach the leader, or its outcome is unknown and op is idempotent.
 func isRetryable(op record.Operation, err error) bool {
-	return err != nil && (record.IsElsewhere(err) || record.IsUnknown(err) && record.Idempotent(op))
+	return err != nil && (record.IsNotLeader(err) || record.IsUnknownOutcome(err) && record.IsIdempotent(op))
 }
 
 // tryWrite makes one attempt to execute a write operation, locally if this member is the leader and
 // otherwise by forwarding it to the leader.
-func (a *Actor) tryWrite(ctx context.Context, op record.Operation) (record.Outcome, error) {
+func (a *Actor) tryWrite(ctx context.Context, op record.Operation) (record.OperationResult, error) {
 	if a.LeaderTerm() != 0 {
 		return a.executeAsLeader(ctx, op)
 	}
 	if err := a.opts.Gate.Err(); err != nil {
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	}
 	leader := a.opts.Raft.RemoteLeader()
 	if leader == "" {
-		return record.Outcome{}, record.Elsewhere("no leader")
+		return record.OperationResult{}, record.NotLeader("no leader")
 	}
-	body, err := record.AppendMessage(nil, record.Write{Operation: op})
+	body, err := record.AppendMessage(nil, record.WriteRequest{Operation: op})
 	if err != nil {
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	}
 	ctx, cancel := a.withLeaderCancel(ctx, leader)
 	defer cancel()
 	resp, err := a.opts.Calls.Call(ctx, leader, body)
 	switch {
 	case err != nil && a.opts.Calls.IsUndelivered(err):
-		return record.Outcome{}, record.Elsewhere("the leader is unreachable")
+		return record.OperationResult{}, record.NotLeader("the leader is unreachable")
 	case err != nil:
-		return record.Outcome{}, record.Unknown("the leader did not respond")
+		return record.OperationResult{}, record.UnknownOutcome("the leader did not respond")
 	}
 	return decodeWriteResponse(resp)
 }
 
 // decodeWriteResponse decodes the leader's response to a forwarded write into a result or an error.
-func decodeWriteResponse(body []byte) (record.Outcome, error) {
+func decodeWriteResponse(body []byte) (record.OperationResult, error) {
 	resp, err := record.DecodeMessage(body)
 	if err != nil {
-		return record.Outcome{}, record.Unknown("cannot decode the leader's response")
+		return record.OperationResult{}, record.UnknownOutcome("cannot decode the leader's response")
 	}
 	switch msg := resp.(type) {
-	case record.Outcome:
+	case record.OperationResult:
 		return msg, nil
 	case *record.Failure:
-		return record.Outcome{}, record.ErrorOf(msg)
+		return record.OperationResult{}, record.FailureToError(msg)
 	default:
-		return record.Outcome{}, record.Unknown("cannot decode the leader's response")
+		return record.OperationResult{}, record.UnknownOutcome("cannot decode the leader's response")
 	}
 }
 
@@ -142,9 +142,9 @@ func (a *Actor) withLeaderCancel(ctx context.Context, leader string) (context.Co
 
 // HandleForwardedWrite executes a write operation that another member has forwarded, and fails if
 // this member is not the leader. A newly elected leader first waits until it can write.
-func (a *Actor) HandleForwardedWrite(ctx context.Context, op record.Operation) (record.Outcome, error) {
+func (a *Actor) HandleForwardedWrite(ctx context.Context, op record.Operation) (record.OperationResult, error) {
 	if err := a.awaitLeaderReady(ctx); err != nil {
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	}
 	return a.executeAsLeader(ctx, op)
 }
@@ -163,21 +163,21 @@ func (a *Actor) awaitLeaderReady(ctx context.Context) error {
 		case a.LeaderTerm() != 0:
 			return nil
 		case !a.opts.Raft.IsLeader():
-			return record.Elsewhere("this member is not the leader")
+			return record.NotLeader("this member is not the leader")
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return record.Elsewhere("this member is the leader but cannot write yet")
+			return record.NotLeader("this member is the leader but cannot write yet")
 		}
 	}
 }
 
 // executeAsLeader executes a write operation on this member, unless a leadership transfer is in
 // progress.
-func (a *Actor) executeAsLeader(ctx context.Context, op record.Operation) (record.Outcome, error) {
+func (a *Actor) executeAsLeader(ctx context.Context, op record.Operation) (record.OperationResult, error) {
 	if !a.activeWrites.tryBegin() {
-		return record.Outcome{}, record.Elsewhere("a leadership transfer is in progress")
+		return record.OperationResult{}, record.NotLeader("a leadership transfer is in progress")
 	}
 	defer a.activeWrites.end()
 	return a.opts.Execute(ctx, op)

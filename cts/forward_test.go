@@ -16,10 +16,10 @@ func TestAgain(t *testing.T) {
 		want      bool
 	}{
 		"done":                        {once, nil, false},
-		"not done":                    {once, record.Elsewhere("no leader"), true},
-		"perhaps done, once":          {once, record.Unknown("lost"), false},
-		"perhaps done, as often":      {record.DeleteSessions{}, record.Unknown("lost"), true},
-		"perhaps done, of no journey": {record.Create{}, record.Unknown("lost"), false},
+		"not done":                    {once, record.NotLeader("no leader"), true},
+		"perhaps done, once":          {once, record.UnknownOutcome("lost"), false},
+		"perhaps done, as often":      {record.DeleteSessions{}, record.UnknownOutcome("lost"), true},
+		"perhaps done, of no journey": {record.Create{}, record.UnknownOutcome("lost"), false},
 		"refused":                     {record.DeleteSessions{}, record.Unavailable("the disk is full: no writes"), false},
 		"not there":                   {record.DeleteSessions{}, record.ErrNoMember, false},
 	} {

@@ -49,7 +49,7 @@ func TestPromiseIsKept(t *testing.T) {
 	inCluster(t, 2, "b", func(t *testing.T, c *cluster) {
 		b := c.member("b")
 		ask := func(candidate string) error {
-			_, err := c.member("b").handlePeerRequest(t.Context(), "", record.Promise{Candidate: candidate, Expect: 2})
+			_, err := c.member("b").handlePeerRequest(t.Context(), "", record.BootstrapVoteRequest{Candidate: candidate, ExpectedMembers: 2})
 			return err
 		}
 		if err := ask("Z1"); err != nil {
@@ -93,7 +93,7 @@ func TestFoundingWaitsForAll(t *testing.T) {
 		m := c.member(founder)
 		refuses := func(when string) {
 			t.Helper()
-			_, err := m.Create(t.Context(), session.Creation{Session: aSession(1, time.Now())})
+			_, err := m.Create(t.Context(), session.CreateRequest{Session: aSession(1, time.Now())})
 			_, readErr := m.Session(t.Context(), session.ID{1}, 0)
 			for _, err := range []error{err, readErr, m.Ready()} {
 				if !strings.Contains(unavailableReason(err), "is waiting for 3 members") {
@@ -111,7 +111,7 @@ func TestFoundingWaitsForAll(t *testing.T) {
 		}
 		c.formed(3)
 		login(t, m, 1)
-		if _, err := m.handlePeerRequest(t.Context(), "", record.Promise{Candidate: "A", Expect: 3}); !errors.Is(err, ErrRefused) {
+		if _, err := m.handlePeerRequest(t.Context(), "", record.BootstrapVoteRequest{Candidate: "A", ExpectedMembers: 3}); !errors.Is(err, ErrRefused) {
 			t.Errorf("a member of a cluster promises: %v", err)
 		}
 		for _, name := range c.names() {
@@ -137,7 +137,7 @@ func TestDifferentTimings(t *testing.T) {
 			if config, _ := m.raft.AppliedConfiguration(); len(replication.Voters(config)) != 2 || len(config.Servers) != 3 || m.Ready() != nil {
 				t.Errorf("%s has %d voters, %v", name, len(replication.Voters(config)), m.Ready())
 			}
-			if _, err := m.handlePeerRequest(t.Context(), "", record.Term{Life: time.Second}); !strings.Contains(unavailableReason(err), "different lease durations") {
+			if _, err := m.handlePeerRequest(t.Context(), "", record.TermRequest{LeaseDuration: time.Second}); !strings.Contains(unavailableReason(err), "different lease durations") {
 				t.Errorf("it answers another leader's question: %v", err)
 			}
 		}
@@ -150,7 +150,7 @@ func TestFolderOfOneMember(t *testing.T) {
 	dir := t.TempDir()
 	s := openStore(t, testConfig(t, dir))
 	x := aSession(1, time.Now())
-	if _, err := s.Create(t.Context(), session.Creation{Session: x}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 		t.Fatal(err)
 	}
 	id := s.rpc.Self

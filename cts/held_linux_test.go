@@ -61,7 +61,7 @@ func createSessions(b *testing.B, s *Store, first, many uint64) {
 	for range 64 {
 		clients.Go(func() {
 			for n := next.Add(1); n <= many; n = next.Add(1) {
-				if _, err := s.Create(b.Context(), session.Creation{Session: aSession(first+n-1, now)}); err != nil {
+				if _, err := s.Create(b.Context(), session.CreateRequest{Session: aSession(first+n-1, now)}); err != nil {
 					b.Error(err)
 					return
 				}

@@ -17,20 +17,20 @@ func (s *Store) observe(effects []record.Effect) {
 		switch e := effect.(type) {
 		case record.SessionStored:
 			s.notifySessionStored(e)
-		case record.SessionGone:
+		case record.SessionDeleted:
 			s.notifySessionEnded(e)
-		case record.Denied:
-			if !e.Again {
+		case record.SessionRevoked:
+			if !e.Extended {
 				sess := session.Session{ID: e.ID, ClientSide: true}
-				s.notifySessionEnded(record.SessionGone{Session: sess, Reason: e.Reason, At: e.At, Index: e.Index})
+				s.notifySessionEnded(record.SessionDeleted{Session: sess, Reason: e.Reason, At: e.At, Index: e.Index})
 			}
 		case record.DocumentChanged:
 			s.config.OnDocument(e.Kind, e.Realm)
-		case record.ClusterNamed:
+		case record.ClusterIDSet:
 			s.Cluster.NotifyClusterID()
-		case record.Restoring:
+		case record.RestoreStarted:
 			s.gate.Set(coherence.Restoring, membership.RestoreIncomplete)
-		case record.Restored:
+		case record.RestoreCompleted:
 			if !s.installingSnapshot {
 				s.reloadRevocations()
 			}
@@ -56,7 +56,7 @@ func (s *Store) notifySessionStored(e record.SessionStored) {
 }
 
 // notifySessionEnded reports an ended session to the OnSession callback.
-func (s *Store) notifySessionEnded(e record.SessionGone) {
+func (s *Store) notifySessionEnded(e record.SessionDeleted) {
 	if s.config.OnSession != nil {
 		s.config.OnSession(session.Event{
 			Kind: session.EventEnded, Session: e.Session, Reason: e.Reason, Index: e.Index, At: e.At, Local: s.actor.LeaderTerm() != 0,

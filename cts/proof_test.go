@@ -26,7 +26,7 @@ func TestHoleIsFoundBesideService(t *testing.T) {
 			now := time.Now()
 			var point uint64
 			for i := range uint64(sessions) {
-				if _, err := s.Create(t.Context(), session.Creation{Session: aSession(i, now)}); err != nil {
+				if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(i, now)}); err != nil {
 					t.Fatal(err)
 				}
 				if i == sessions/2 {
@@ -118,7 +118,7 @@ func TestBackupWaitsForProof(t *testing.T) {
 	if !s.fsm.IntegrityVerified() {
 		t.Error("a backup of a store that was not read through")
 	}
-	if _, err := s.Create(t.Context(), session.Creation{Session: aSession(1000, time.Now())}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(1000, time.Now())}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.takeCheckpoint(); err != nil || s.files.Checkpoints.Last().State.Applied != s.Applied() {

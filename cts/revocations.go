@@ -46,10 +46,10 @@ var ErrNoExpiry = errors.New("a denylist entry must have an expiry time")
 
 // Revoke adds up to record.MaxRevocations client-side sessions to the revocation list, skipping
 // those that have already expired. After a successful call, no member accepts any of the sessions.
-func (s *Revocations) Revoke(ctx context.Context, reason session.Reason, revocations ...session.Denial) (err error) {
+func (s *Revocations) Revoke(ctx context.Context, reason session.EndReason, revocations ...session.Revocation) (err error) {
 	defer s.opStats.Observe(ctx, kindRevocation, opCreate, time.Now(), &err)
 	now := s.config.Now()
-	var unexpired []session.Denial
+	var unexpired []session.Revocation
 	for _, rev := range revocations {
 		if rev.Until.IsZero() {
 			return ErrNoExpiry
@@ -61,7 +61,7 @@ func (s *Revocations) Revoke(ctx context.Context, reason session.Reason, revocat
 	if len(unexpired) == 0 {
 		return nil
 	}
-	_, err = s.actor.Write(ctx, record.Deny{Reason: reason, Denials: unexpired})
+	_, err = s.actor.Write(ctx, record.RevokeSessions{Reason: reason, Revocations: unexpired})
 	return err
 }
 
@@ -73,7 +73,7 @@ func (s *Revocations) RevokeBefore(ctx context.Context, r realm.Name, username s
 	if until.IsZero() {
 		return ErrNoExpiry
 	}
-	_, err = s.actor.Write(ctx, record.DenyUser{Realm: r, Username: username, Before: cutoff, Until: until})
+	_, err = s.actor.Write(ctx, record.RevokeBefore{Realm: r, Username: username, Before: cutoff, Until: until})
 	return err
 }
 
@@ -122,8 +122,8 @@ func (s *Revocations) checkListCurrent(list *memory.Revocations) error {
 
 // executeRevoke runs Revoke on the leader. It commits the revocations and waits until every member
 // rejects the sessions. It fails if the revocation list is full.
-func (s *Revocations) executeRevoke(ctx context.Context, op record.Deny) error {
-	if n := s.list.Load().SessionCount(); n+len(op.Denials) > maxRevokedSessions {
+func (s *Revocations) executeRevoke(ctx context.Context, op record.RevokeSessions) error {
+	if n := s.list.Load().SessionCount(); n+len(op.Revocations) > maxRevokedSessions {
 		return record.Unavailable("the session denylist is full (%d entries): shorten the lifetime of client-side sessions", n)
 	}
 	op.At = s.config.Now()
@@ -131,17 +131,17 @@ func (s *Revocations) executeRevoke(ctx context.Context, op record.Deny) error {
 	if err != nil {
 		return err
 	}
-	ids := make([]session.ID, len(op.Denials))
-	for i, rev := range op.Denials {
+	ids := make([]session.ID, len(op.Revocations))
+	for i, rev := range op.Revocations {
 		ids[i] = rev.ID
 	}
-	return s.leases.AwaitSessionsInvalidated(ctx, done.At, ids...)
+	return s.leases.AwaitSessionsInvalidated(ctx, done.Position, ids...)
 }
 
 // executeRevokeBefore runs RevokeBefore on the leader. It commits the user's revocation cutoff and
 // waits until every member has applied it. It fails if the revocation list is full.
-func (s *Revocations) executeRevokeBefore(ctx context.Context, op record.DenyUser) error {
-	err := errors.Join(record.CheckName("a user name", op.Username), record.CheckName("a realm name", string(op.Realm)))
+func (s *Revocations) executeRevokeBefore(ctx context.Context, op record.RevokeBefore) error {
+	err := errors.Join(record.CheckNameLength("a user name", op.Username), record.CheckNameLength("a realm name", string(op.Realm)))
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (s *Revocations) executeRevokeBefore(ctx context.Context, op record.DenyUse
 	if err != nil {
 		return err
 	}
-	return s.leases.AwaitAppliedEverywhere(ctx, done.At)
+	return s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 }
 
 // load rebuilds the in-memory revocation list from Badger. No log entries may be applied while it
@@ -160,8 +160,8 @@ func (s *Revocations) executeRevokeBefore(ctx context.Context, op record.DenyUse
 func (s *Revocations) load() error {
 	list := memory.NewRevocations()
 	err := s.fsm.View(func(v state.View) error {
-		err := v.Keys(record.DenialsPrefix(), nil, func(key []byte) (bool, error) {
-			if id, ok := record.SessionIDs(key); ok {
+		err := v.Keys(record.RevocationsPrefix(), nil, func(key []byte) (bool, error) {
+			if id, ok := record.SessionIDFromKey(key); ok {
 				list.Add(id)
 			}
 			return true, nil
@@ -169,9 +169,9 @@ func (s *Revocations) load() error {
 		if err != nil {
 			return err
 		}
-		return v.Scan(record.UserDenialsPrefix(), nil, func(key, value []byte) (bool, error) {
-			cutoff, err := record.DecodeUserDenial(value)
-			if user, ok := record.SessionIDs(key); ok && err == nil {
+		return v.Scan(record.UserRevocationsPrefix(), nil, func(key, value []byte) (bool, error) {
+			cutoff, err := record.DecodeUserRevocation(value)
+			if user, ok := record.SessionIDFromKey(key); ok && err == nil {
 				list.AddUser(record.UserDigest(user), cutoff)
 			}
 			return true, err
@@ -187,15 +187,15 @@ func (s *Revocations) load() error {
 // observe updates the in-memory revocation list with one effect of an applied log entry.
 func (s *Revocations) observe(effect record.Effect) {
 	switch e := effect.(type) {
-	case record.Denied:
-		if !e.Again {
+	case record.SessionRevoked:
+		if !e.Extended {
 			s.list.Load().Add(e.ID)
 		}
-	case record.DenialOver:
+	case record.RevocationExpired:
 		s.list.Load().Remove(e.ID)
-	case record.UserDenied:
+	case record.UserRevoked:
 		s.list.Load().AddUser(e.User, e.Before)
-	case record.UserDenialOver:
+	case record.UserRevocationExpired:
 		s.list.Load().RemoveUser(e.User)
 	}
 }

@@ -18,10 +18,10 @@ import (
 // denySome denies n sessions, and one user for each hundred of them.
 func denySome(t testing.TB, s *Store, n uint64, until time.Time) {
 	t.Helper()
-	var some []session.Denial
+	var some []session.Revocation
 	for i := range n {
-		some = append(some, session.Denial{ID: newDenial(i, false).session.ID, Until: until.Add(time.Duration(i%7) * time.Minute)})
-		if len(some) == record.MaxDeny || i == n-1 {
+		some = append(some, session.Revocation{ID: newDenial(i, false).session.ID, Until: until.Add(time.Duration(i%7) * time.Minute)})
+		if len(some) == record.MaxRevocations || i == n-1 {
 			if err := s.Revoke(t.Context(), session.Logout, some...); err != nil {
 				t.Fatal(err)
 			}
@@ -100,7 +100,7 @@ func TestDenialsSurvive(t *testing.T) {
 	}
 	same("started again", openStore(t, c))
 	other := openStore(t, testConfig(t, t.TempDir()))
-	if err := other.Revoke(t.Context(), session.Logout, session.Denial{ID: session.ID{9}, Until: end}); err != nil {
+	if err := other.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{9}, Until: end}); err != nil {
 		t.Fatal(err)
 	}
 	if err := other.Restore(t.Context(), &backup); err != nil {
@@ -112,22 +112,22 @@ func TestDenialsSurvive(t *testing.T) {
 func TestDenyRefuses(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	before := s.Applied()
-	if err := s.Revoke(t.Context(), session.Logout, session.Denial{ID: session.ID{1}}); !errors.Is(err, ErrNoExpiry) {
+	if err := s.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}}); !errors.Is(err, ErrNoExpiry) {
 		t.Errorf("without an end: %v", err)
 	}
 	if err := s.RevokeBefore(t.Context(), "/", "u", time.Now(), time.Time{}); !errors.Is(err, ErrNoExpiry) {
 		t.Errorf("a user's without an end: %v", err)
 	}
-	if err := s.Revoke(t.Context(), session.Logout, session.Denial{ID: session.ID{1}, Until: time.Now().Add(-time.Hour)}); err != nil {
+	if err := s.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}, Until: time.Now().Add(-time.Hour)}); err != nil {
 		t.Errorf("what has ended: %v", err)
 	}
 	if s.Applied() != before {
 		t.Error("something was written")
 	}
-	if err := s.RevokeBefore(t.Context(), "/", string(make([]byte, record.LongestName+1)), time.Now(), time.Now().Add(time.Hour)); !errors.Is(err, ErrLimit) {
+	if err := s.RevokeBefore(t.Context(), "/", string(make([]byte, record.MaxNameBytes+1)), time.Now(), time.Now().Add(time.Hour)); !errors.Is(err, ErrLimit) {
 		t.Errorf("a user's with a long name: %v", err)
 	}
-	if _, _, err := s.PutToken(t.Context(), token.Put{Kind: token.Journey, Expires: time.Now().Add(time.Hour), Body: make([]byte, token.MaxBody+1)}); !errors.Is(err, ErrLimit) {
+	if _, _, err := s.PutToken(t.Context(), token.Put{Kind: token.Journey, Expires: time.Now().Add(time.Hour), Body: make([]byte, token.MaxBodyBytes+1)}); !errors.Is(err, ErrLimit) {
 		t.Errorf("a long token: %v", err)
 	}
 }

@@ -122,10 +122,10 @@ func (x *searchIndexes) drop(idx *searchIndex) {
 // is done before the scan finishes, the error is identity.ErrUnavailable, and the next search
 // resumes the scan.
 func (s *Directory) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (match identity.Identity, err error) {
-	if len(value) > record.LongestName || len(attribute) > record.MaxName {
+	if len(value) > record.MaxNameBytes || len(attribute) > record.MaxKeyNameBytes {
 		return match, identity.ErrNotFound
 	}
-	if record.Indexed(attribute) {
+	if record.IsIndexedAttribute(attribute) {
 		err = s.leases.ConsistentView(ctx, func(v state.View) error {
 			match, err = searchPersistentIndex(v, r, attribute, value)
 			return err

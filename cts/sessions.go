@@ -138,10 +138,10 @@ func readSession(v state.View, id session.ID) (session.Session, bool, error) {
 // If every Create for a user specifies a quota, the user never has more valid sessions than the
 // latest quota allows. The result lists the evicted sessions, except on a retry: sessions evicted
 // by an attempt whose response was lost are not reported.
-func (s *Sessions) Create(ctx context.Context, c session.Creation) (_ session.Made, err error) {
+func (s *Sessions) Create(ctx context.Context, c session.CreateRequest) (_ session.StoreResult, err error) {
 	defer s.opStats.Observe(ctx, kindSession, opCreate, time.Now(), &err)
 	op := record.Create{Session: c.Session, Quota: c.Quota}
-	if c.Replaces != nil && !c.Keeps {
+	if c.Replaces != nil && !c.KeepReplaced {
 		op.Replaces = &c.Replaces.ID
 	}
 	if r := c.Release; r != nil && c.Quota.Limit == 0 && s.rpc.AllSupport(placement.ProtocolAccountSecurity) {
@@ -149,9 +149,9 @@ func (s *Sessions) Create(ctx context.Context, c session.Creation) (_ session.Ma
 	}
 	result, err := s.actor.Write(ctx, op)
 	if err != nil {
-		return session.Made{}, err
+		return session.StoreResult{}, err
 	}
-	created := session.Made{Index: result.Index, Existed: result.Existed, Ended: result.Ended, Released: op.Release != nil}
+	created := session.StoreResult{Index: result.Index, Existed: result.Existed, Evicted: result.Ended, Released: op.Release != nil}
 	if result.Session == nil {
 		created.Existed = true
 		return created, session.ErrNotFound
@@ -164,7 +164,7 @@ func (s *Sessions) Create(ctx context.Context, c session.Creation) (_ session.Ma
 // them. existed reports which sessions existed, but after a leader change it may be false for a
 // session that this call deleted. withGrants holds the final state of the deleted sessions that had
 // authorized OAuth grants.
-func (s *Sessions) Delete(ctx context.Context, reason session.Reason, ids ...session.ID) (existed []bool, withGrants []session.Session, err error) {
+func (s *Sessions) Delete(ctx context.Context, reason session.EndReason, ids ...session.ID) (existed []bool, withGrants []session.Session, err error) {
 	if len(ids) == 0 {
 		return nil, nil, nil
 	}
@@ -216,8 +216,8 @@ func (s *Sessions) listUserSessions(
 ) (sessions []session.Session, err error) {
 	defer s.opStats.Observe(ctx, kindSession, opQuery, time.Now(), &err)
 	err = s.leases.ConsistentView(ctx, func(v state.View) error {
-		return v.Keys(record.UserPrefix(r, username), after[:], func(key []byte) (bool, error) {
-			id, ok := record.SessionIDs(key)
+		return v.Keys(record.UserSessionsPrefix(r, username), after[:], func(key []byte) (bool, error) {
+			id, ok := record.SessionIDFromKey(key)
 			if !ok || len(sessions) >= limit {
 				return false, nil
 			}
@@ -264,7 +264,7 @@ func (s *Sessions) ListRealmSessions(ctx context.Context, r realm.Name, after se
 			if ctx.Err() != nil {
 				return false, record.Unavailable("the session query timed out")
 			}
-			id, ok := record.SessionIDs(key)
+			id, ok := record.SessionIDFromKey(key)
 			if !ok || id == after {
 				return true, nil
 			}

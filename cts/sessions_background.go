@@ -49,14 +49,14 @@ func (s *Sessions) observe(effect record.Effect) {
 	switch e := effect.(type) {
 	case record.SessionStored:
 		s.cache.Put(e.Session, e.Encoded)
-	case record.SessionGone:
+	case record.SessionDeleted:
 		s.cache.Remove(e.Session.ID)
 		if (e.Reason == session.IdleTimeout || e.Reason == session.MaxTimeout) && s.actor.LeaderTerm() != 0 {
 			s.swept.Add(1)
 		}
 	case record.SessionTouched:
 		s.cache.MarkAccessStored(e.ID, e.At)
-	case record.Restoring, record.Restored:
+	case record.RestoreStarted, record.RestoreCompleted:
 		s.cache.FlushAccessTimes()
 		s.cache.Clear()
 	}

@@ -65,13 +65,13 @@ func (s *Sessions) confirmExpiry(ctx context.Context, sess session.Session, now 
 		return session.Session{}, session.ErrNotFound
 	}
 	peers := s.queryPeerAccessTimes(ctx, sess.ID)
-	if used := sess.Touched(peers.latest[0]); used.Valid(now) {
+	if used := sess.WithLastAccess(peers.latest[0]); used.Valid(now) {
 		s.Touch(sess.ID, used.LastAccess)
 		return used, nil
 	}
 	// A member that did not respond matters only if it was seen within the idle timeout. After
 	// record.SweepTime, any access that it served would already have been replicated.
-	if peers.incomplete && s.leases.Now()-peers.missingLastSeen < sess.Policy.MaxIdle && now.Before(record.SweepAt(sess)) {
+	if peers.incomplete && s.leases.Now()-peers.missingLastSeen < sess.Policy.MaxIdle && now.Before(record.SweepTime(sess)) {
 		return session.Session{}, record.Unavailable("cannot check the idle timeout: a member that may have seen the session more recently is not responding")
 	}
 	s.idleExpired.add(sess)
@@ -106,11 +106,11 @@ func (s *Sessions) queryPeerAccessTimes(ctx context.Context, ids ...session.ID) 
 			alive := slices.ContainsFunc(s.rpc.Peers(), func(p placement.Member) bool { return p.Store == store })
 			var resp record.Message
 			if alive {
-				resp, _ = s.rpc.Request(ctx, store, record.Latest{IDs: ids}, s.rpc.Scale(accessQueryTimeout))
+				resp, _ = s.rpc.Request(ctx, store, record.LastAccessRequest{IDs: ids}, s.rpc.Scale(accessQueryTimeout))
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			a, ok := resp.(record.Accesses)
+			a, ok := resp.(record.LastAccessResponse)
 			if !ok || len(a.At) != len(ids) {
 				result.incomplete, result.livePeerFailed = true, result.livePeerFailed || alive
 				result.missingLastSeen = max(result.missingLastSeen, s.rpc.LastSeen(store))
@@ -129,8 +129,8 @@ func (s *Sessions) queryPeerAccessTimes(ctx context.Context, ids ...session.ID) 
 
 // handleAccessQuery responds to another member's query with the last access times that this member
 // knows for the requested sessions.
-func (s *Sessions) handleAccessQuery(req record.Latest) (record.Message, error) {
-	resp := record.Accesses{At: make([]time.Time, len(req.IDs))}
+func (s *Sessions) handleAccessQuery(req record.LastAccessRequest) (record.Message, error) {
+	resp := record.LastAccessResponse{At: make([]time.Time, len(req.IDs))}
 	for i, id := range req.IDs {
 		at, err := s.localLastAccess(id)
 		if err != nil {
@@ -163,12 +163,12 @@ func (s *Sessions) localLastAccess(id session.ID) (time.Time, error) {
 // times on all members, and returns the candidates to pass to record.Expire. It commits any newer
 // access times first, so that sessions still in use are not deleted. If a live member does not
 // respond, it omits the sessions that look idle.
-func (s *Sessions) filterStillInUse(candidates []record.Due, now time.Time, term uint64) (expired []record.Due, err error) {
+func (s *Sessions) filterStillInUse(candidates []record.ExpiryEntry, now time.Time, term uint64) (expired []record.ExpiryEntry, err error) {
 	var ids []session.ID
 	var idle []session.Session
 	err = s.leases.LocalView(func(v state.View) error {
 		for _, d := range candidates {
-			if d.Kind != record.DueSession {
+			if d.Kind != record.ExpirySession {
 				continue
 			}
 			sess, ok, err := readSession(v, d.ID)
@@ -176,7 +176,7 @@ func (s *Sessions) filterStillInUse(candidates []record.Due, now time.Time, term
 				return err
 			}
 			maxExpiry := sess.MaxExpires()
-			if ok && !now.Before(record.SweepAt(sess)) && (maxExpiry.IsZero() || now.Before(maxExpiry)) {
+			if ok && !now.Before(record.SweepTime(sess)) && (maxExpiry.IsZero() || now.Before(maxExpiry)) {
 				ids, idle = append(ids, sess.ID), append(idle, sess)
 			}
 		}
@@ -193,8 +193,8 @@ func (s *Sessions) filterStillInUse(candidates []record.Due, now time.Time, term
 		if err != nil {
 			return nil, err
 		}
-		sess = sess.Touched(local).Touched(peers.latest[i])
-		if now.Before(record.SweepAt(sess)) {
+		sess = sess.WithLastAccess(local).WithLastAccess(peers.latest[i])
+		if now.Before(record.SweepTime(sess)) {
 			used = append(used, record.Access{ID: sess.ID, At: sess.LastAccess})
 		} else if peers.livePeerFailed {
 			postponed[sess.ID] = true
@@ -206,7 +206,7 @@ func (s *Sessions) filterStillInUse(candidates []record.Due, now time.Time, term
 		}
 	}
 	for _, d := range candidates {
-		if d.Kind != record.DueSession || !postponed[d.ID] {
+		if d.Kind != record.ExpirySession || !postponed[d.ID] {
 			expired = append(expired, d)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // createWithQuota runs Create on the leader for a login with a session quota. It holds a per-user
 // lock, so each login counts all sessions created before it.
-func (s *Sessions) createWithQuota(ctx context.Context, op record.Create) (record.Outcome, error) {
+func (s *Sessions) createWithQuota(ctx context.Context, op record.Create) (record.OperationResult, error) {
 	user := op.Session.Principal
 	var evictions []session.Eviction
 	done, err := s.actor.ReadModifyWrite(ctx, needsSpace, func(term uint64) ([]record.Command, error) {
@@ -24,18 +24,18 @@ func (s *Sessions) createWithQuota(ctx context.Context, op record.Create) (recor
 		}
 		c := record.CreateSession{Put: record.PutSession{Session: op.Session, Replaces: op.Replaces}}
 		for _, e := range evictions {
-			c.Ends = append(c.Ends, record.End{ID: e.Session.ID, Reason: e.Reason})
+			c.Evictions = append(c.Evictions, record.Eviction{ID: e.Session.ID, Reason: e.Reason})
 		}
 		return []record.Command{c}, nil
-	}, record.UserPrefix(user.Realm, user.Username))
+	}, record.UserSessionsPrefix(user.Realm, user.Username))
 	if err != nil {
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	}
 	result := creationOutcome(done)
 	if done.Existed {
 		// This is a retry. The earlier attempt may have evicted sessions without waiting for the
 		// other members, so wait for them now.
-		return result, s.leases.AwaitAppliedEverywhere(ctx, done.At)
+		return result, s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 	}
 	var deletedIDs []session.ID
 	if op.Replaces != nil {
@@ -50,7 +50,7 @@ func (s *Sessions) createWithQuota(ctx context.Context, op record.Create) (recor
 	if len(deletedIDs) == 0 {
 		return result, nil
 	}
-	return result, s.leases.AwaitSessionsInvalidated(ctx, done.At, deletedIDs...)
+	return result, s.leases.AwaitSessionsInvalidated(ctx, done.Position, deletedIDs...)
 }
 
 // planEvictions returns the sessions that must be evicted so that the new session fits within the
@@ -62,8 +62,8 @@ func (s *Sessions) planEvictions(op record.Create) (evictions []session.Eviction
 		}
 		user := op.Session.Principal
 		var ids []session.ID
-		err := v.Keys(record.UserPrefix(user.Realm, user.Username), nil, func(key []byte) (bool, error) {
-			id, ok := record.SessionIDs(key)
+		err := v.Keys(record.UserSessionsPrefix(user.Realm, user.Username), nil, func(key []byte) (bool, error) {
+			id, ok := record.SessionIDFromKey(key)
 			if ok && (op.Replaces == nil || id != *op.Replaces) {
 				ids = append(ids, id)
 			}
@@ -82,7 +82,7 @@ func (s *Sessions) planEvictions(op record.Create) (evictions []session.Eviction
 				others = append(others, sess)
 			}
 		}
-		evictions, err = session.Evict(op.Quota, s.config.Now(), others)
+		evictions, err = session.SelectEvictions(op.Quota, s.config.Now(), others)
 		return err
 	})
 	return evictions, err
@@ -118,5 +118,5 @@ func (s *Sessions) evictBatch(ctx context.Context, evictions []session.Eviction,
 	if err != nil {
 		return nil, err
 	}
-	return evictions[len(c.IDs):], s.leases.AwaitSessionsInvalidated(ctx, done.At, c.IDs...)
+	return evictions[len(c.IDs):], s.leases.AwaitSessionsInvalidated(ctx, done.Position, c.IDs...)
 }

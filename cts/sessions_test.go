@@ -46,7 +46,7 @@ func keys(t testing.TB, s *Store) map[byte]int {
 		}
 		want = meta.Totals
 		return v.Scan(nil, nil, func(key, value []byte) (bool, error) {
-			if !record.Own(key) {
+			if !record.IsMetadataKey(key) {
 				state.AddToTotals(&got, key, value)
 				kinds[key[0]]++
 			}
@@ -74,7 +74,7 @@ func TestSweepCatchesUp(t *testing.T) {
 	for w := range uint64(8) {
 		writers.Go(func() {
 			for i := w; i < n; i += 8 {
-				if _, err := s.Create(t.Context(), session.Creation{Session: aSession(i, clock.now())}); err != nil {
+				if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(i, clock.now())}); err != nil {
 					t.Error(err)
 				}
 			}
@@ -101,7 +101,7 @@ func TestSweepMindsTouches(t *testing.T) {
 	s := openStore(t, c)
 	x := aSession(1, clock.now())
 	x.Policy.MaxSession = 0
-	if _, err := s.Create(t.Context(), session.Creation{Session: x}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 		t.Fatal(err)
 	}
 	for range 10 {
@@ -134,7 +134,7 @@ func TestTouchIsWritten(t *testing.T) {
 	}
 	x := aSession(1, clock.now())
 	for _, one := range []session.Session{x, aSession(2, clock.now())} { // the second pushes the first out
-		if _, err := s.Create(t.Context(), session.Creation{Session: one}); err != nil {
+		if _, err := s.Create(t.Context(), session.CreateRequest{Session: one}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -198,13 +198,13 @@ func TestWriteThatTakesTooLongIsUnknown(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	x := aSession(1, time.Now())
-	_, err := s.Create(ctx, session.Creation{Session: x})
+	_, err := s.Create(ctx, session.CreateRequest{Session: x})
 	var down *unavailable.Error
 	if err != nil && (!errors.As(err, &down) || !down.Unknown) {
 		t.Fatalf("Create = %v", err)
 	}
 	// Asked again, the same journey has its one session.
-	if _, err = s.Create(t.Context(), session.Creation{Session: x}); err != nil {
+	if _, err = s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 		t.Error(err)
 	}
 	if got := keys(t, s); got['s'] != 1 {
@@ -228,7 +228,7 @@ func TestClosedStoreSaysUnavailable(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, sessionErr := s.Session(t.Context(), session.ID{1}, 0)
-	_, createErr := s.Create(t.Context(), session.Creation{Session: aSession(1, time.Now())})
+	_, createErr := s.Create(t.Context(), session.CreateRequest{Session: aSession(1, time.Now())})
 	_, listErr := s.Documents(t.Context(), realm.KindTree, realm.Root)
 	for what, err := range map[string]error{"Session": sessionErr, "Create": createErr, "Documents": listErr} {
 		if unavailableReason(err) == "" {
@@ -254,15 +254,15 @@ func TestStaleDecisionIsNotCarriedOut(t *testing.T) {
 
 func TestLimits(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
-	long := strings.Repeat("x", record.LongestName+1)
+	long := strings.Repeat("x", record.MaxNameBytes+1)
 	x := aSession(1, time.Now())
 	x.Principal.Username = long
-	_, created := s.Create(t.Context(), session.Creation{Session: x})
+	_, created := s.Create(t.Context(), session.CreateRequest{Session: x})
 	d := realm.Document{Kind: realm.KindTree, Realm: "/", ID: "x", Body: make([]byte, realm.MaxDocumentBytes+1)}
 	_, _, put := s.PutDocument(t.Context(), d, realm.Precondition{})
 	_, _, named := s.PutDocument(t.Context(), realm.Document{Kind: realm.KindTree, Realm: "/", ID: long}, realm.Precondition{})
 	mail := identity.Identity{Realm: "/", Name: "x", Attributes: map[string][]string{"mail": {long}}}
-	wide := identity.Identity{Realm: "/", Name: "x", Attributes: map[string][]string{"sn": {strings.Repeat("x", record.MaxCommand)}}}
+	wide := identity.Identity{Realm: "/", Name: "x", Attributes: map[string][]string{"sn": {strings.Repeat("x", record.MaxCommandBytes)}}}
 	for says, err := range map[string]error{
 		"a user name of 1025 bytes is too large for the store: the maximum is 1024":        created,
 		"a document of 1048577 bytes is too large for the store: the maximum is 1048576":   put,
@@ -296,7 +296,7 @@ func TestConcurrentUse(t *testing.T) {
 		all.Go(func() {
 			for i := range uint64(60) {
 				x := aSession(w*1000+i, time.Now())
-				if _, err := s.Create(t.Context(), session.Creation{Session: x}); err != nil {
+				if _, err := s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 					t.Error(err)
 				}
 				s.Touch(x.ID, time.Now().Add(2*time.Minute))

@@ -145,7 +145,7 @@ func (s *Sessions) sweepExpired() bool {
 	if err != nil || len(candidates) == 0 {
 		return false
 	}
-	if _, err := s.actor.Commit(s.rpc.Ctx, writeOptions{term: term}, record.Expire{At: now, Dues: candidates}); err != nil {
+	if _, err := s.actor.Commit(s.rpc.Ctx, writeOptions{term: term}, record.Expire{At: now, Entries: candidates}); err != nil {
 		s.config.Log.Debug("cannot delete expired sessions", "err", err)
 		return false
 	}
@@ -154,11 +154,11 @@ func (s *Sessions) sweepExpired() bool {
 
 // scanExpiryIndex returns up to record.MaxExpire entries of the expiry index that are due at now,
 // and records the duration of the scan.
-func (s *Sessions) scanExpiryIndex(now time.Time) (candidates []record.Due, err error) {
-	start, minute := time.Now(), record.Minute(now)
+func (s *Sessions) scanExpiryIndex(now time.Time) (candidates []record.ExpiryEntry, err error) {
+	start, minute := time.Now(), record.UnixMinute(now)
 	err = s.leases.LocalView(func(v state.View) error {
-		return v.Keys(record.DuePrefix(), nil, func(key []byte) (bool, error) {
-			d, ok := record.ParseDue(key)
+		return v.Keys(record.ExpiryPrefix(), nil, func(key []byte) (bool, error) {
+			d, ok := record.ParseExpiryKey(key)
 			if ok && d.Minute <= minute {
 				candidates = append(candidates, d)
 			}

@@ -11,25 +11,25 @@ import (
 
 // executeCreate runs Create on the leader. If the new session replaces another, it waits until no
 // member accepts the old session.
-func (s *Store) executeCreate(ctx context.Context, op record.Create) (record.Outcome, error) {
+func (s *Store) executeCreate(ctx context.Context, op record.Create) (record.OperationResult, error) {
 	err := errors.Join(
-		record.CheckName("a user name", op.Session.Principal.Username),
-		record.CheckName("a realm name", string(op.Session.Principal.Realm)))
+		record.CheckNameLength("a user name", op.Session.Principal.Username),
+		record.CheckNameLength("a realm name", string(op.Session.Principal.Realm)))
 	if err != nil {
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	}
 	if op.Quota.Limit > 0 {
 		return s.createWithQuota(ctx, op)
 	}
 	done, err := s.putSession(ctx, op)
 	if err != nil {
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	}
 	if op.Replaces != nil {
 		// Wait until all members reject the replaced session. A retry waits too, because the
 		// earlier attempt may have failed before this step.
-		if err := s.leases.AwaitSessionsInvalidated(ctx, done.At, *op.Replaces); err != nil {
-			return record.Outcome{}, err
+		if err := s.leases.AwaitSessionsInvalidated(ctx, done.Position, *op.Replaces); err != nil {
+			return record.OperationResult{}, err
 		}
 	}
 	return creationOutcome(done), nil
@@ -37,7 +37,7 @@ func (s *Store) executeCreate(ctx context.Context, op record.Create) (record.Out
 
 // putSession commits a new session. If op also releases the login's password attempt permit, the
 // updated user is written in the same log entry, which saves the login one raft commit.
-func (s *Store) putSession(ctx context.Context, op record.Create) (record.Done, error) {
+func (s *Store) putSession(ctx context.Context, op record.Create) (record.AppliedResult, error) {
 	cmd := record.PutSession{Session: op.Session, Replaces: op.Replaces}
 	if op.Release == nil {
 		return s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: true}, cmd)
@@ -53,27 +53,27 @@ func (s *Store) putSession(ctx context.Context, op record.Create) (record.Done, 
 
 // creationOutcome converts the result of a command that creates a session into the response for the
 // caller. The response has no session if a retried login's session has already ended.
-func creationOutcome(done record.Done) record.Outcome {
-	result := record.Outcome{Index: done.Index, Existed: done.Existed}
-	if !errors.Is(done.Err, record.ErrGone) {
+func creationOutcome(done record.AppliedResult) record.OperationResult {
+	result := record.OperationResult{Index: done.Index, Existed: done.Existed}
+	if !errors.Is(done.Err, record.ErrSessionEnded) {
 		result.Session = &done.Session
 	}
 	return result
 }
 
 // executeDelete runs Delete on the leader, and waits until no member accepts the deleted sessions.
-func (s *Sessions) executeDelete(ctx context.Context, op record.DeleteSessions) (record.Outcome, error) {
+func (s *Sessions) executeDelete(ctx context.Context, op record.DeleteSessions) (record.OperationResult, error) {
 	op.At = s.config.Now()
 	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
 	if err != nil {
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	}
-	return record.Outcome{Found: done.Found, Ended: done.Gave}, s.leases.AwaitSessionsInvalidated(ctx, done.At, op.IDs...)
+	return record.OperationResult{Found: done.Found, Ended: done.EndedWithGrants}, s.leases.AwaitSessionsInvalidated(ctx, done.Position, op.IDs...)
 }
 
 // executeSetProperties runs SetProperties on the leader. It merges the changes while holding the
 // session's lock, and waits until every member has applied them.
-func (s *Sessions) executeSetProperties(ctx context.Context, op record.ChangeProperties) (record.Outcome, error) {
+func (s *Sessions) executeSetProperties(ctx context.Context, op record.ChangeProperties) (record.OperationResult, error) {
 	done, err := s.actor.ReadModifyWrite(ctx, needsSpace, func(uint64) ([]record.Command, error) {
 		current, err := s.validSession(ctx, op.ID, 0)
 		if err != nil {
@@ -82,16 +82,16 @@ func (s *Sessions) executeSetProperties(ctx context.Context, op record.ChangePro
 		return []record.Command{record.SetProperties{ID: op.ID, Properties: current.WithProperties(op.Changes).Properties}}, nil
 	}, record.SessionKey(op.ID))
 	if err != nil {
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	}
 	if errors.Is(done.Err, record.ErrNoSession) {
-		return record.Outcome{}, session.ErrNotFound
+		return record.OperationResult{}, session.ErrNotFound
 	}
-	return record.Outcome{Session: &done.Session}, s.leases.AwaitAppliedEverywhere(ctx, done.At)
+	return record.OperationResult{Session: &done.Session}, s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 }
 
 // executeTouch commits a batch of session access times on the leader.
-func (s *Sessions) executeTouch(ctx context.Context, op record.Touch) (record.Outcome, error) {
+func (s *Sessions) executeTouch(ctx context.Context, op record.Touch) (record.OperationResult, error) {
 	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
-	return record.Outcome{Index: done.At.Index}, err
+	return record.OperationResult{Index: done.Position.Index}, err
 }

@@ -19,7 +19,7 @@ func (s *suite) denials(t *testing.T) {
 	a, b, c := oneOf(1, now), oneOf(2, now), oneOf(3, now)
 	end := now.Add(2 * time.Hour)
 	for range 2 { // again it is the same
-		if err := s.Revoke(t.Context(), session.Logout, session.Denial{ID: a.ID, Until: end}, session.Denial{ID: b.ID, Until: end}); err != nil {
+		if err := s.Revoke(t.Context(), session.Logout, session.Revocation{ID: a.ID, Until: end}, session.Revocation{ID: b.ID, Until: end}); err != nil {
 			t.Fatal(err)
 		}
 	}

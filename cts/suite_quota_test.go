@@ -12,10 +12,10 @@ import (
 )
 
 // within is a creation of the n-th of a family of sessions, all of one user.
-func (s *suite) within(n uint64, limit int, action realm.QuotaAction) session.Creation {
+func (s *suite) within(n uint64, limit int, action realm.QuotaAction) session.CreateRequest {
 	x := oneOf(n, s.clock.Now())
 	x.Principal.Username = "One"
-	return session.Creation{Session: x, Quota: realm.Quota{Limit: limit, Action: action}}
+	return session.CreateRequest{Session: x, Quota: realm.Quota{Limit: limit, Action: action}}
 }
 
 // live are the numbers of the user's live sessions.
@@ -41,18 +41,18 @@ func (s *suite) quotas(t *testing.T) {
 		}
 		s.clock.Advance(time.Minute)
 	}
-	if _, err := s.Create(t.Context(), s.within(9, 3, realm.DenyAccess)); !errors.Is(err, session.ErrQuota) || err.Error() != session.ErrQuota.Error() {
+	if _, err := s.Create(t.Context(), s.within(9, 3, realm.DenyAccess)); !errors.Is(err, session.ErrQuotaExceeded) || err.Error() != session.ErrQuotaExceeded.Error() {
 		t.Errorf("one too many = %v", err)
 	}
 	if got := s.live(t); got != "[1 2 3]" {
 		t.Errorf("after a denial %s live", got)
 	}
-	create := func(c session.Creation, want string, ended ...int) {
+	create := func(c session.CreateRequest, want string, ended ...int) {
 		t.Helper()
 		s.clock.Advance(time.Minute)
 		made, err := s.Create(t.Context(), c)
 		var got []int
-		for _, x := range made.Ended {
+		for _, x := range made.Evicted {
 			got = append(got, int(x.ID[15]))
 		}
 		if err != nil || made.Existed || fmt.Sprint(got) != fmt.Sprint(ended) {
@@ -69,7 +69,7 @@ func (s *suite) quotas(t *testing.T) {
 	replacing.Replaces = &session.Session{ID: session.ID{15: 4}}
 	create(replacing, "[2 5 6 7]")
 	kept := s.within(7, 5, realm.DenyAccess)
-	kept.Replaces, kept.Keeps = replacing.Replaces, true
+	kept.Replaces, kept.KeepReplaced = replacing.Replaces, true
 	create(kept, "[2 5 6 7 8]")
 	other := s.within(8, 1, realm.DenyAccess)
 	other.Session.Principal.Username = "Other"
@@ -84,7 +84,7 @@ func (s *suite) quotas(t *testing.T) {
 // makes none.
 func (s *suite) quotaAgain(t *testing.T) {
 	first := s.within(1, 2, realm.DestroyOldest)
-	for _, c := range []session.Creation{first, s.within(2, 2, realm.DestroyOldest), s.within(3, 2, realm.DestroyOldest)} {
+	for _, c := range []session.CreateRequest{first, s.within(2, 2, realm.DestroyOldest), s.within(3, 2, realm.DestroyOldest)} {
 		if _, err := s.Create(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +92,7 @@ func (s *suite) quotaAgain(t *testing.T) {
 	}
 	for _, n := range []uint64{2, 3} {
 		made, err := s.Create(t.Context(), s.within(n, 2, realm.DestroyOldest))
-		if err != nil || !made.Existed || len(made.Ended) > 0 {
+		if err != nil || !made.Existed || len(made.Evicted) > 0 {
 			t.Errorf("again = %+v, %v", made, err)
 		}
 	}
@@ -119,7 +119,7 @@ func (s *suite) quotaRace(t *testing.T) {
 				switch {
 				case err == nil:
 					made++
-				case errors.Is(err, session.ErrQuota):
+				case errors.Is(err, session.ErrQuotaExceeded):
 					denied++
 				default:
 					t.Error(err)

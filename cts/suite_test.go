@@ -83,7 +83,7 @@ type suite struct {
 
 // Create returns when this member has applied it, for readers that do not have the index of
 // a token.
-func (s *suite) Create(ctx context.Context, c session.Creation) (session.Made, error) {
+func (s *suite) Create(ctx context.Context, c session.CreateRequest) (session.StoreResult, error) {
 	made, err := s.Store.Create(ctx, c)
 	if err == nil {
 		_, _ = s.Session(ctx, made.Session.ID, made.Index)
@@ -100,7 +100,7 @@ func (s *suite) onDocument(kind realm.DocumentKind, r realm.Name) {
 func (s *suite) create(t *testing.T, n uint64) session.Session {
 	t.Helper()
 	want := oneOf(n, s.clock.Now())
-	made, err := s.Create(t.Context(), session.Creation{Session: want})
+	made, err := s.Create(t.Context(), session.CreateRequest{Session: want})
 	if err != nil || made.Existed || made.Index == 0 || made.Index > s.Applied() || made.Session.ID != want.ID {
 		t.Fatalf("Create = %+v, %v", made, err)
 	}
@@ -130,14 +130,14 @@ func (s *suite) journeys(t *testing.T) {
 	first := s.create(t, 1)
 	again := oneOf(1, s.clock.Now())
 	again.AuthLevel = 99
-	made, err := s.Create(t.Context(), session.Creation{Session: again})
+	made, err := s.Create(t.Context(), session.CreateRequest{Session: again})
 	if err != nil || !made.Existed || made.Index == 0 || made.Session.AuthLevel != first.AuthLevel {
 		t.Errorf("again = %+v, %v", made, err)
 	}
 	if _, _, err := s.Delete(t.Context(), session.Logout, first.ID); err != nil {
 		t.Fatal(err)
 	}
-	if made, err := s.Create(t.Context(), session.Creation{Session: again}); !made.Existed || !errors.Is(err, session.ErrNotFound) {
+	if made, err := s.Create(t.Context(), session.CreateRequest{Session: again}); !made.Existed || !errors.Is(err, session.ErrNotFound) {
 		t.Errorf("after logout = %v, %v", made.Existed, err)
 	}
 	s.gone(t, first.ID)
@@ -158,7 +158,7 @@ func (s *suite) deletes(t *testing.T) {
 
 func (s *suite) replaces(t *testing.T) {
 	old := s.create(t, 1)
-	if _, err := s.Create(t.Context(), session.Creation{Session: oneOf(2, s.clock.Now()), Replaces: &old}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: oneOf(2, s.clock.Now()), Replaces: &old}); err != nil {
 		t.Fatal(err)
 	}
 	s.gone(t, old.ID)
@@ -222,7 +222,7 @@ func (s *suite) lists(t *testing.T) {
 	}
 	other := oneOf(100, s.clock.Now())
 	other.Principal.Realm = "/beta"
-	if _, err := s.Create(t.Context(), session.Creation{Session: other}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: other}); err != nil {
 		t.Fatal(err)
 	}
 	ids := func(found []session.Session, err error) string {

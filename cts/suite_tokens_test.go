@@ -68,7 +68,7 @@ func (s *suite) tokens(t *testing.T) {
 		t.Errorf("put over nothing = %+v, %v, %v", now, won, err)
 	}
 	long := s.aPut(2, "")
-	long.Body = make([]byte, token.MaxBody+1)
+	long.Body = make([]byte, token.MaxBodyBytes+1)
 	if _, _, err := s.PutToken(t.Context(), long); err == nil {
 		t.Error("a body beyond the limit was taken")
 	}

@@ -85,7 +85,7 @@ func (s *Tokens) ListTokens(ctx context.Context, k token.Kind, prefix []byte, li
 	now := s.config.Now()
 	err = s.leases.ConsistentView(ctx, func(v state.View) error {
 		return v.Scan(record.TokensPrefix(k, prefix), nil, func(key, value []byte) (bool, error) {
-			id, ok := record.TokenID(key)
+			id, ok := record.TokenIDFromKey(key)
 			if !ok || len(tokens) >= limit {
 				return false, nil
 			}
@@ -119,28 +119,28 @@ func (s *Tokens) PutToken(ctx context.Context, p token.Put) (current token.Token
 		return token.Token{}, false, err
 	}
 	if result.Token == nil {
-		return token.Token{}, false, record.Unknown("cannot decode the leader's response")
+		return token.Token{}, false, record.UnknownOutcome("cannot decode the leader's response")
 	}
 	current = *result.Token
-	if result.Won {
+	if result.Swapped {
 		current.Body = p.Body
 	}
-	return current, result.Won, nil
+	return current, result.Swapped, nil
 }
 
 // executePutToken runs PutToken on the leader. It needs no lock, because the state machine performs
 // the compare-and-set when it applies the command.
-func (s *Tokens) executePutToken(ctx context.Context, op record.PutToken) (record.Outcome, error) {
+func (s *Tokens) executePutToken(ctx context.Context, op record.PutToken) (record.OperationResult, error) {
 	op.At = s.config.Now()
 	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: true}, op)
 	switch {
 	case err != nil:
-		return record.Outcome{}, err
+		return record.OperationResult{}, err
 	case errors.Is(done.Err, record.ErrNoToken):
-		return record.Outcome{}, token.ErrNotFound
+		return record.OperationResult{}, token.ErrNotFound
 	}
-	if done.Won {
+	if done.Swapped {
 		done.Token.Body = nil // the caller already has the body, so omit it from the response
 	}
-	return record.Outcome{Token: done.Token, Won: done.Won}, nil
+	return record.OperationResult{Token: done.Token, Swapped: done.Swapped}, nil
 }

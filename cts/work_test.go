@@ -79,7 +79,7 @@ func TestWorkOfTheLeader(t *testing.T) {
 		other := c.member(c.others(name)[0])
 		short := aSession(1, time.Now())
 		short.Policy = session.Policy{MaxSession: time.Second}
-		if _, err := other.Create(t.Context(), session.Creation{Session: short}); err != nil {
+		if _, err := other.Create(t.Context(), session.CreateRequest{Session: short}); err != nil {
 			t.Fatal(err)
 		}
 		logins := leader.WorkStats()

@@ -26,7 +26,7 @@ type pendingWrite struct {
 }
 
 type writeResult struct {
-	record.Done
+	record.AppliedResult
 	err error
 }
 
@@ -40,23 +40,23 @@ func (w *pendingWrite) complete(result writeResult) {
 
 // wait blocks until the write completes and returns the result of its first command. If ctx is done
 // first, it returns an error that reports an unknown outcome.
-func (w *pendingWrite) wait(ctx context.Context) (record.Done, error) {
+func (w *pendingWrite) wait(ctx context.Context) (record.AppliedResult, error) {
 	select {
 	case result := <-w.done:
-		return result.Done, result.err
+		return result.AppliedResult, result.err
 	default:
 	}
 	select {
 	case result := <-w.done:
-		return result.Done, result.err
+		return result.AppliedResult, result.err
 	case <-ctx.Done():
-		return record.Done{}, record.Unknown("the write timed out")
+		return record.AppliedResult{}, record.UnknownOutcome("the write timed out")
 	case <-w.actorDrained:
 		select {
 		case result := <-w.done:
-			return result.Done, result.err
+			return result.AppliedResult, result.err
 		default: // the write was queued after the actor had stopped
-			return record.Done{}, record.Unavailable("closing")
+			return record.AppliedResult{}, record.Unavailable("closing")
 		}
 	}
 }
@@ -66,11 +66,11 @@ func (w *pendingWrite) wait(ctx context.Context) (record.Done, error) {
 func classifyRaftError(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
-		return record.Elsewhere("no leader")
+		return record.NotLeader("no leader")
 	case errors.Is(err, raft.ErrRaftShutdown):
-		return record.Unknown("closing")
+		return record.UnknownOutcome("closing")
 	default:
-		return record.Unknown("the write was not confirmed")
+		return record.UnknownOutcome("the write was not confirmed")
 	}
 }
 
@@ -94,7 +94,7 @@ type writeOptions struct {
 
 // Commit replicates and applies commands atomically, and returns the result of the first one. The
 // commands share one raft log entry, which every release applies as a whole.
-func (a *Actor) Commit(ctx context.Context, opts writeOptions, commands ...record.Command) (record.Done, error) {
+func (a *Actor) Commit(ctx context.Context, opts writeOptions, commands ...record.Command) (record.AppliedResult, error) {
 	err := a.opts.Gate.Err()
 	if err == nil {
 		err = a.opts.CheckDiskSpace(opts.addsData)
@@ -109,7 +109,7 @@ func (a *Actor) Commit(ctx context.Context, opts writeOptions, commands ...recor
 	if opts.release != nil {
 		opts.release()
 	}
-	return record.Done{}, err
+	return record.AppliedResult{}, err
 }
 
 // commandBuilder reads stored records and returns the raft commands that update them. It runs after
@@ -121,29 +121,29 @@ type commandBuilder func(term uint64) ([]record.Command, error)
 // unlocks. If there are no commands, nothing is written and the result holds only the term. On a
 // full disk it fails without locking, because the current lock holder may be waiting for disk
 // space.
-func (a *Actor) ReadModifyWrite(ctx context.Context, addsData bool, build commandBuilder, keys ...[]byte) (record.Done, error) {
+func (a *Actor) ReadModifyWrite(ctx context.Context, addsData bool, build commandBuilder, keys ...[]byte) (record.AppliedResult, error) {
 	if err := a.opts.CheckDiskSpace(false); err != nil {
-		return record.Done{}, err
+		return record.AppliedResult{}, err
 	}
 	unlock, err := a.locks.lock(ctx, keys...)
 	if err != nil {
-		return record.Done{}, err
+		return record.AppliedResult{}, err
 	}
 	term := a.LeaderTerm()
 	commands, err := build(term)
 	if err != nil || len(commands) == 0 {
 		unlock()
-		return record.Done{At: record.Place{Term: term}}, err
+		return record.AppliedResult{Position: record.LogPosition{Term: term}}, err
 	}
 	return a.Commit(ctx, writeOptions{term: term, addsData: addsData, release: unlock}, commands...)
 }
 
 // ForceCommit commits a command that was prepared in the given raft term. Unlike Commit, it
 // proceeds even if the store is marked unavailable or is low on disk space.
-func (a *Actor) ForceCommit(ctx context.Context, term uint64, cmd record.Command) (record.Done, error) {
+func (a *Actor) ForceCommit(ctx context.Context, term uint64, cmd record.Command) (record.AppliedResult, error) {
 	w, err := a.enqueue(writeOptions{term: term}, cmd)
 	if err != nil {
-		return record.Done{}, err
+		return record.AppliedResult{}, err
 	}
 	return w.wait(ctx)
 }

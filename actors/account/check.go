@@ -20,7 +20,7 @@ type Proof struct {
 
 // SessionProof returns the proof that a session holds. Sessions of release 0.3.0 recorded no methods.
 func SessionProof(x session.Session) Proof {
-	return Proof{Methods: ParseMethods(x.Properties[session.PropertyMethods]), At: x.Proved()}
+	return Proof{Methods: ParseMethods(x.Properties[session.PropertyMethods]), At: x.AuthTime()}
 }
 
 // Requirement specifies how strong a Proof must be. The zero value accepts any.

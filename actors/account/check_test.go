@@ -78,7 +78,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestSessionProof(t *testing.T) {
-	x := session.Session{Created: noon(), Properties: map[string]string{session.PropertyMethods: "totp=5", session.PropertyProved: "2026-03-01T11:00:00Z"}}
+	x := session.Session{Created: noon(), Properties: map[string]string{session.PropertyMethods: "totp=5", session.PropertyAuthTime: "2026-03-01T11:00:00Z"}}
 	if p := account.SessionProof(x); p.Methods.String() != "totp=5" || !p.At.Equal(noon().Add(-time.Hour)) {
 		t.Errorf("%+v", p)
 	}

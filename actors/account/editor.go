@@ -23,13 +23,13 @@ type Users interface {
 // Sessions ends a user's sessions, remember-me cookies and OAuth grants.
 type Sessions interface {
 	// EndStored ends the user's server-side sessions, except one.
-	EndStored(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error
+	EndServerSide(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error
 	// EndAllOf ends everything, except one server-side session. Later logins are not affected.
-	EndAllOf(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error
+	EndAllForUser(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error
 	// EndedSince reports whether a call of EndAllOf or Close for the user has completed since a time.
-	EndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error)
+	AllEndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error)
 	// Close ends everything of a user whose account was disabled.
-	Close(ctx context.Context, why session.Cause, r realm.Name, username string) error
+	EndForDisabledAccount(ctx context.Context, why session.Cause, r realm.Name, username string) error
 }
 
 // Editor changes existing accounts. It is safe for concurrent use.
@@ -187,7 +187,7 @@ func (op *operation) completedEarlier(ctx context.Context, who identity.Identity
 	if op.Sessions == nil || op.by.Step == (identity.Digest{}) || marker.Step != op.by.Step {
 		return false, nil
 	}
-	return op.Sessions.EndedSince(ctx, op.realm, who.Name, marker.Logins)
+	return op.Sessions.AllEndedSince(ctx, op.realm, who.Name, marker.Logins)
 }
 
 // finish reports a stored edit, and ends the sessions that it revokes.
@@ -256,7 +256,7 @@ func (op *operation) writeEmbedded(ctx context.Context, before identity.Identity
 	// Sessions also end before the write. If this member failed right after it, nobody could repeat the
 	// request with the old password, and they would stay.
 	if changes.Password && revoked == revokeSessions && op.Sessions != nil && !op.by.Bulk {
-		if err := op.Sessions.EndStored(ctx, op.by.Cause, op.realm, before.Name, op.by.Session); err != nil {
+		if err := op.Sessions.EndServerSide(ctx, op.by.Cause, op.realm, before.Name, op.by.Session); err != nil {
 			return identity.Identity{}, err
 		}
 	}
@@ -373,9 +373,9 @@ func (op *operation) endSessions(ctx context.Context, name string, revoked revoc
 	case op.Sessions == nil || op.by.Bulk || revoked < revokeSessions:
 		return nil
 	case revoked == revokeAccount:
-		return op.Sessions.Close(ctx, op.by.Cause, op.realm, name)
+		return op.Sessions.EndForDisabledAccount(ctx, op.by.Cause, op.realm, name)
 	}
-	return op.Sessions.EndAllOf(ctx, op.by.Cause, op.realm, name, op.by.Session)
+	return op.Sessions.EndAllForUser(ctx, op.by.Cause, op.realm, name, op.by.Session)
 }
 
 // RevokeAll ends a user's sessions and moves the revocation marker. The user need not have an account:
@@ -391,7 +391,7 @@ func (e *Editor) RevokeAll(ctx context.Context, r realm.Name, name string, by Ac
 	if e.Sessions == nil {
 		return withoutMissingAccount(err)
 	}
-	return errors.Join(withoutMissingAccount(err), e.Sessions.EndAllOf(ctx, by.Cause, r, name, by.Session))
+	return errors.Join(withoutMissingAccount(err), e.Sessions.EndAllForUser(ctx, by.Cause, r, name, by.Session))
 }
 
 func withoutMissingAccount(err error) error {

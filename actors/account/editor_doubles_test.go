@@ -148,11 +148,11 @@ func (w *world) ResetPassword(_ context.Context, _ realm.Name, _ string, next id
 	return w.who, nil
 }
 
-func (w *world) EndStored(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
+func (w *world) EndServerSide(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
 	return w.call("end stored" + exception(except))
 }
 
-func (w *world) EndAllOf(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
+func (w *world) EndAllForUser(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
 	err := w.call("end all" + exception(except))
 	if err == nil {
 		w.ended = noon()
@@ -160,11 +160,11 @@ func (w *world) EndAllOf(_ context.Context, _ session.Cause, _ realm.Name, _ str
 	return err
 }
 
-func (w *world) EndedSince(_ context.Context, _ realm.Name, _ string, since time.Time) (bool, error) {
+func (w *world) AllEndedSince(_ context.Context, _ realm.Name, _ string, since time.Time) (bool, error) {
 	return !w.ended.Before(since), nil
 }
 
-func (w *world) Close(context.Context, session.Cause, realm.Name, string) error {
+func (w *world) EndForDisabledAccount(context.Context, session.Cause, realm.Name, string) error {
 	return w.call("close")
 }
 

@@ -62,8 +62,8 @@ func (v *visit) keep(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(body) > token.MaxBody {
-		return v.fault(fmt.Sprintf("the results of earlier calls must be stored before a call with side effects, but exceed %d KiB: request less data", token.MaxBody>>10))
+	if len(body) > token.MaxBodyBytes {
+		return v.fault(fmt.Sprintf("the results of earlier calls must be stored before a call with side effects, but exceed %d KiB: request less data", token.MaxBodyBytes>>10))
 	}
 	expires := v.once.Until.Add(rememberFor)
 	if now := v.scripts.config.Now(); !expires.After(now) {

@@ -188,7 +188,7 @@ func (r *run) forgetProofOfOtherSession() {
 		return
 	}
 	r.s.Login.Methods = account.Methods{}
-	r.s.Ending.SetProperty(session.PropertyProved, sessionProvedAt(r.request.Session))
+	r.s.Ending.SetProperty(session.PropertyAuthTime, sessionProvedAt(r.request.Session))
 }
 
 // lockedOut reports whether a lock refuses this login. A temporary lock stops password guessing, so it

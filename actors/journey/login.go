@@ -196,7 +196,7 @@ func (s *State) proof(env Env, name string) account.Proof {
 	if hasSession(env.Request, name) {
 		p.Methods = p.Methods.Merge(account.ParseMethods(env.Request.Session[session.PropertyMethods]))
 	}
-	if at := s.Ending.Properties[session.PropertyProved]; at != "" { // the journey relies on a session or cookie
+	if at := s.Ending.Properties[session.PropertyAuthTime]; at != "" { // the journey relies on a session or cookie
 		p.At, _ = time.Parse(time.RFC3339, at)
 	}
 	return p

@@ -14,16 +14,16 @@ import (
 
 // proved notes that the user has shown who they are.
 func (r *run) proved() {
-	if _, lent := r.s.Ending.Properties[session.PropertyProved]; lent {
-		r.s.Ending.SetProperty(session.PropertyProved, "")
+	if _, lent := r.s.Ending.Properties[session.PropertyAuthTime]; lent {
+		r.s.Ending.SetProperty(session.PropertyAuthTime, "")
 	}
 }
 
 // lent notes that the browser alone may say who the user is, who showed that at a time before
 // the journey.
 func (r *run) lent(at string) {
-	if _, known := r.s.Ending.Properties[session.PropertyProved]; !known {
-		r.s.Ending.SetProperty(session.PropertyProved, at)
+	if _, known := r.s.Ending.Properties[session.PropertyAuthTime]; !known {
+		r.s.Ending.SetProperty(session.PropertyAuthTime, at)
 	}
 }
 
@@ -36,7 +36,7 @@ func (r *run) lentBySession() {
 
 // sessionProvedAt returns when the user of a session last authenticated. properties may be nil.
 func sessionProvedAt(properties map[string]string) string {
-	return cmp.Or(properties[session.PropertyProved], properties["authInstant"], never())
+	return cmp.Or(properties[session.PropertyAuthTime], properties["authInstant"], never())
 }
 
 // never is the time at which somebody has shown who they are whom a persistent cookie let in.

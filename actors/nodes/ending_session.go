@@ -23,7 +23,7 @@ func setSessionProperties() node.Type {
 			maxSession := c.Minutes("maxSessionTime", "Maximum Session Time", node.AtLeast(1))
 			maxIdle := c.Minutes("maxIdleTime", "Maximum Idle Time", node.AtLeast(1))
 			for name := range properties {
-				if session.Protected(name) {
+				if session.IsProtectedProperty(name) {
 					return nil, fmt.Errorf("properties: %s can be set only by the server", name)
 				}
 			}
@@ -58,7 +58,7 @@ func removeSessionProperties() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			names := map[string]string{}
 			for _, name := range c.List("propertyNames", "Property Names", node.Required) {
-				if session.Protected(name) {
+				if session.IsProtectedProperty(name) {
 					return nil, fmt.Errorf("propertyNames: %s can be changed only by the server", name)
 				}
 				names[name] = ""

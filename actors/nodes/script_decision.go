@@ -78,7 +78,7 @@ func (n *decision) follow(c *node.Context, r script.Result) (node.Action, error)
 		return nil, n.fault(fmt.Sprintf("Invalid outcome from script, '%.80s'", r.Outcome))
 	}
 	for name := range r.Properties {
-		if session.Protected(name) {
+		if session.IsProtectedProperty(name) {
 			return nil, n.fault(fmt.Sprintf("the session property %.80s can be set only by the server", name))
 		}
 	}

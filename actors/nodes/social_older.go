@@ -197,7 +197,7 @@ func (n olderProvider) Process(c *node.Context) (node.Action, error) {
 		names[identity.AttributeLinks] = []any{n.provider.LinkID(vouched.Subject)}
 	}
 	for name, value := range attributes {
-		if n.intoSession && !session.Protected(name) {
+		if n.intoSession && !session.IsProtectedProperty(name) {
 			c.Ending.SetProperty(name, firstText(value))
 		}
 	}

@@ -19,70 +19,72 @@ import (
 	"sojourn/internal/realm"
 )
 
-// AMConfig says which tokens are taken.
+// AMConfig specifies which client-side session tokens from a PingAM deployment are accepted during
+// a migration.
 type AMConfig struct {
-	// Until is when the last of them ends.
+	// Until is the time at which PingAM's tokens stop being accepted.
 	Until time.Time
-	// Signing is AM's statelessSigningType, and SigningKeys what its signatures
-	// are verified with: for HS256 and its like the secret as AM's setting has it,
-	// 16 bytes or more, in base64 or as a text that is the secret; for others the public key, or a certificate, in PEM. None for
-	// NONE; of several any will do.
+	// Signing is PingAM's statelessSigningType setting, and SigningKeys holds the keys that verify
+	// signatures. An HMAC key is a secret of at least 16 bytes, in base64 or as plain text, as in
+	// PingAM's setting. Any other key is a PEM public key or certificate. A token may match any of
+	// the keys. The list must be empty for NONE.
 	Signing     realm.Signing
 	SigningKeys [][]byte
-	// Encryption is statelessEncryptionType, and EncryptionKeys what it is undone
-	// with: for DIRECT and AES_KEYWRAP the secret in base64, for RSA the private
-	// key in PEM.
+	// Encryption is PingAM's statelessEncryptionType setting, and EncryptionKeys holds the
+	// decryption keys: base64 secrets for DIRECT and AES_KEYWRAP, or PEM private keys for RSA.
 	Encryption     realm.Encryption
 	EncryptionKeys [][]byte
-	// Realms says which realm here an AM's realm is; one that is not among them
-	// has its own name.
+	// Realms maps PingAM realm names to Sojourn realm names. A realm that is not in the map keeps
+	// its name.
 	Realms map[realm.Name]realm.Name
-	// Suffix is what universal ids end with here: a user has the one that a login
-	// here gives, not the one of that AM.
+	// Suffix is the DN suffix of universal IDs in this deployment. A migrated session gets the
+	// universal ID that a Sojourn login would give the user, not the one in PingAM's token.
 	Suffix string
 }
 
-// MaxAMKeys bounds the keys of each kind: a token is tried with each.
+// MaxAMKeys limits the number of signing keys and of encryption keys, because each token is tried
+// against every key.
 const MaxAMKeys = 4
 
 var (
-	errUntil         = errors.New("a date is required until which AM's tokens are accepted")
-	errAMUnprotected = errors.New("anyone can forge unsigned tokens that are unencrypted or encrypted with RSA")
-	errNoKey         = errors.New("at least one key is required")
-	errKeys          = fmt.Errorf("at most %d keys are allowed", MaxAMKeys)
-	errSpare         = errors.New("keys are configured, but the algorithm is NONE")
-	errSecret        = errors.New("the secret must have at least 16 bytes, in base64 or as plain text")
-	errDirect        = errors.New("the secret must have 32 bytes, in base64, as A128CBC-HS256 requires")
-	errWrap          = errors.New("the secret must have 16, 24 or 32 bytes, in base64")
-	errPEM           = errors.New("not a PEM-encoded key")
-	errPublic        = errors.New("the key does not match the signing algorithm")
-	errPrivate       = errors.New("an RSA private key of at least 2048 bits is required")
+	errUntilRequired     = errors.New("a date is required until which AM's tokens are accepted")
+	errAMUnprotected     = errors.New("anyone can forge unsigned tokens that are unencrypted or encrypted with RSA")
+	errNoKey             = errors.New("at least one key is required")
+	errTooManyKeys       = fmt.Errorf("at most %d keys are allowed", MaxAMKeys)
+	errUnusedKeys        = errors.New("keys are configured, but the algorithm is NONE")
+	errSecretTooShort    = errors.New("the secret must have at least 16 bytes, in base64 or as plain text")
+	errDirectKeySize     = errors.New("the secret must have 32 bytes, in base64, as A128CBC-HS256 requires")
+	errKeyWrapKeySize    = errors.New("the secret must have 16, 24 or 32 bytes, in base64")
+	errNotPEM            = errors.New("not a PEM-encoded key")
+	errPublicKeyMismatch = errors.New("the key does not match the signing algorithm")
+	errRSAKeyRequired    = errors.New("an RSA private key of at least 2048 bits is required")
 )
 
-// AMReader opens AM's tokens. It is safe for concurrent use.
+// AMReader verifies and decrypts client-side session tokens that PingAM issued. It is safe for
+// concurrent use.
 type AMReader struct {
-	until              time.Time
-	realms             map[realm.Name]realm.Name
-	suffix             string
-	signing            []jose.SignatureAlgorithm // one, or none
-	encryption         []jose.KeyAlgorithm       // one, or none
-	verifies, decrypts []any
+	until                            time.Time
+	realms                           map[realm.Name]realm.Name
+	suffix                           string
+	signing                          []jose.SignatureAlgorithm // accepted signature algorithm; empty if tokens are unsigned
+	encryption                       []jose.KeyAlgorithm       // accepted JWE key algorithms; empty if tokens are unencrypted
+	verificationKeys, decryptionKeys []any
 }
 
-// NewAMReader makes the keys ready. It tells which setting is wrong with a
-// *SettingError.
-func NewAMReader(c AMConfig) (*AMReader, error) {
-	if c.Until.IsZero() {
-		return nil, &AMSettingError{"until", errUntil}
+// NewAMReader validates config and parses its keys. If a setting is invalid, it returns an
+// *AMSettingError.
+func NewAMReader(config AMConfig) (*AMReader, error) {
+	if config.Until.IsZero() {
+		return nil, &AMSettingError{"until", errUntilRequired}
 	}
-	r := &AMReader{until: c.Until, realms: c.Realms, suffix: c.Suffix}
-	if c.Signing != realm.SigningNone {
-		r.signing = []jose.SignatureAlgorithm{jose.SignatureAlgorithm(c.Signing)}
+	r := &AMReader{until: config.Until, realms: config.Realms, suffix: config.Suffix}
+	if config.Signing != realm.SigningNone {
+		r.signing = []jose.SignatureAlgorithm{jose.SignatureAlgorithm(config.Signing)}
 	}
-	if err := keysOf(c.SigningKeys, len(r.signing) > 0, &r.verifies, func(text []byte) ([]any, error) { return verifying(c.Signing, text) }); err != nil {
+	if err := parseKeys(config.SigningKeys, len(r.signing) > 0, &r.verificationKeys, func(encoded []byte) ([]any, error) { return parseVerificationKey(config.Signing, encoded) }); err != nil {
 		return nil, &AMSettingError{"signingKeys", err}
 	}
-	switch c.Encryption {
+	switch config.Encryption {
 	case realm.EncryptionNone:
 	case realm.Direct:
 		r.encryption = []jose.KeyAlgorithm{jose.DIRECT}
@@ -91,18 +93,18 @@ func NewAMReader(c AMConfig) (*AMReader, error) {
 	case realm.RSAEncryption:
 		r.encryption = []jose.KeyAlgorithm{jose.RSA_OAEP_256}
 	default:
-		return nil, &AMSettingError{"encryption", fmt.Errorf("%q is not one of NONE, DIRECT, AES_KEYWRAP, RSA", c.Encryption)}
+		return nil, &AMSettingError{"encryption", fmt.Errorf("%q is not one of NONE, DIRECT, AES_KEYWRAP, RSA", config.Encryption)}
 	}
-	if err := keysOf(c.EncryptionKeys, len(r.encryption) > 0, &r.decrypts, func(text []byte) ([]any, error) { return decrypting(c.Encryption, text) }); err != nil {
+	if err := parseKeys(config.EncryptionKeys, len(r.encryption) > 0, &r.decryptionKeys, func(encoded []byte) ([]any, error) { return parseDecryptionKey(config.Encryption, encoded) }); err != nil {
 		return nil, &AMSettingError{"encryptionKeys", err}
 	}
-	if c.Signing == realm.SigningNone && (c.Encryption == realm.EncryptionNone || c.Encryption == realm.RSAEncryption) {
+	if config.Signing == realm.SigningNone && (config.Encryption == realm.EncryptionNone || config.Encryption == realm.RSAEncryption) {
 		return nil, &AMSettingError{"signing", errAMUnprotected}
 	}
 	return r, nil
 }
 
-// AMSettingError says which setting of an AMConfig is wrong.
+// AMSettingError reports which setting of an AMConfig is invalid, and why.
 type AMSettingError struct {
 	Setting string
 	Err     error
@@ -111,88 +113,94 @@ type AMSettingError struct {
 func (e *AMSettingError) Error() string { return e.Setting + ": " + e.Err.Error() }
 func (e *AMSettingError) Unwrap() error { return e.Err }
 
-func keysOf(texts [][]byte, wanted bool, keys *[]any, read func([]byte) ([]any, error)) error {
+// parseKeys parses each configured key with parse and appends the results to *keys. If required is
+// true, there must be 1 to MaxAMKeys keys. Otherwise there must be none.
+func parseKeys(encodedKeys [][]byte, required bool, keys *[]any, parse func([]byte) ([]any, error)) error {
 	switch {
-	case !wanted && len(texts) > 0:
-		return errSpare
-	case wanted && len(texts) == 0:
+	case !required && len(encodedKeys) > 0:
+		return errUnusedKeys
+	case required && len(encodedKeys) == 0:
 		return errNoKey
-	case len(texts) > MaxAMKeys:
-		return errKeys
+	case len(encodedKeys) > MaxAMKeys:
+		return errTooManyKeys
 	}
-	for i, text := range texts {
-		read, err := read(text)
+	for i, encoded := range encodedKeys {
+		parse, err := parse(encoded)
 		if err != nil {
 			return fmt.Errorf("key %d: %w", i+1, err)
 		}
-		*keys = append(*keys, read...)
+		*keys = append(*keys, parse...)
 	}
 	return nil
 }
 
-// minSecret is AM's: 128 bits.
-const minSecret = 16
+// minSecretBytes is PingAM's minimum length for an HMAC secret, 128 bits.
+const minSecretBytes = 16
 
-// verifying reads a key for a signing algorithm, as all keys that it may mean: AM has
-// taken the setting's text for the secret itself, and later for its base64.
-func verifying(s realm.Signing, text []byte) ([]any, error) {
-	switch s {
+// parseVerificationKey parses a configured key for a signing algorithm. An HMAC secret can yield
+// two keys, because older PingAM versions use the setting's value as is, and newer versions decode
+// it as base64.
+func parseVerificationKey(algorithm realm.Signing, encoded []byte) ([]any, error) {
+	switch algorithm {
 	case realm.HS256, realm.HS384, realm.HS512:
 		var keys []any
-		if key, err := amSecretOf(text); err == nil && len(key) >= minSecret {
-			keys = append(keys, padded(key))
+		if key, err := decodeAMSecret(encoded); err == nil && len(key) >= minSecretBytes {
+			keys = append(keys, padHMACKey(key))
 		}
-		if key := bytes.TrimSpace(text); len(key) >= minSecret {
-			keys = append(keys, padded(key))
+		if key := bytes.TrimSpace(encoded); len(key) >= minSecretBytes {
+			keys = append(keys, padHMACKey(key))
 		}
 		if len(keys) == 0 {
-			return nil, errSecret
+			return nil, errSecretTooShort
 		}
 		return keys, nil
 	case realm.RS256, realm.ES256, realm.ES384, realm.ES512:
-		return public(s, text)
+		return parsePublicKey(algorithm, encoded)
 	case realm.SigningNone:
 	}
-	return nil, fmt.Errorf("%q is not one of NONE, HS256, HS384, HS512, RS256, ES256, ES384, ES512", s)
+	return nil, fmt.Errorf("%q is not one of NONE, HS256, HS384, HS512, RS256, ES256, ES384, ES512", algorithm)
 }
 
-// padded is a secret by which HMAC gives the same: it fills keys up with zeros itself.
-// The library takes none that are shorter than the hash function's digest.
-func padded(secret []byte) []byte {
+// padHMACKey pads secret with zeros to 64 bytes, because go-jose rejects HMAC keys that are shorter
+// than the hash output. The MAC does not change, since HMAC itself pads keys with zeros.
+func padHMACKey(secret []byte) []byte {
 	return append(bytes.Clone(secret), make([]byte, max(0, sha512.Size-len(secret)))...)
 }
 
-func public(s realm.Signing, text []byte) ([]any, error) {
-	block, _ := pem.Decode(text)
+// parsePublicKey parses a PEM public key or certificate and checks that the key suits the signing
+// algorithm. It returns the key in a one-element slice.
+func parsePublicKey(algorithm realm.Signing, encoded []byte) ([]any, error) {
+	block, _ := pem.Decode(encoded)
 	if block == nil {
-		return nil, errPEM
+		return nil, errNotPEM
 	}
 	var key any
 	if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
 		key = certificate.PublicKey
 	} else if key, err = x509.ParsePKIXPublicKey(block.Bytes); err != nil {
-		return nil, errPEM
+		return nil, errNotPEM
 	}
 	curves := map[realm.Signing]elliptic.Curve{realm.ES256: elliptic.P256(), realm.ES384: elliptic.P384(), realm.ES512: elliptic.P521()}
 	switch k := key.(type) {
 	case *rsa.PublicKey:
-		if s == realm.RS256 && k.N.BitLen() >= 2048 {
+		if algorithm == realm.RS256 && k.N.BitLen() >= 2048 {
 			return []any{k}, nil
 		}
 	case *ecdsa.PublicKey:
-		if curves[s] != nil && curves[s] == k.Curve {
+		if curves[algorithm] != nil && curves[algorithm] == k.Curve {
 			return []any{k}, nil
 		}
 	}
-	return nil, errPublic
+	return nil, errPublicKeyMismatch
 }
 
-// decrypting reads a key for an encryption.
-func decrypting(e realm.Encryption, text []byte) ([]any, error) {
-	if e == realm.RSAEncryption {
-		block, _ := pem.Decode(text)
+// parseDecryptionKey parses a configured key for an encryption algorithm: a PEM private key for
+// RSA, or otherwise a base64 secret. It returns the key in a one-element slice.
+func parseDecryptionKey(algorithm realm.Encryption, encoded []byte) ([]any, error) {
+	if algorithm == realm.RSAEncryption {
+		block, _ := pem.Decode(encoded)
 		if block == nil {
-			return nil, errPEM
+			return nil, errNotPEM
 		}
 		key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 		if err != nil {
@@ -201,20 +209,20 @@ func decrypting(e realm.Encryption, text []byte) ([]any, error) {
 		if private, ok := key.(*rsa.PrivateKey); err == nil && ok && private.N.BitLen() >= 2048 {
 			return []any{private}, nil
 		}
-		return nil, errPrivate
+		return nil, errRSAKeyRequired
 	}
-	key, err := amSecretOf(text)
+	key, err := decodeAMSecret(encoded)
 	switch {
-	case e == realm.Direct && (err != nil || len(key) != 32):
-		return nil, errDirect
+	case algorithm == realm.Direct && (err != nil || len(key) != 32):
+		return nil, errDirectKeySize
 	case err != nil || len(key) != 16 && len(key) != 24 && len(key) != 32:
-		return nil, errWrap
+		return nil, errKeyWrapKeySize
 	}
 	return []any{key}, nil
 }
 
-// amSecretOf reads base64 with padding or without, in either alphabet.
-func amSecretOf(text []byte) ([]byte, error) {
-	plain := strings.NewReplacer("-", "+", "_", "/").Replace(strings.TrimRight(string(bytes.TrimSpace(text)), "="))
+// decodeAMSecret decodes a secret in standard or URL-safe base64, with or without padding.
+func decodeAMSecret(encoded []byte) ([]byte, error) {
+	plain := strings.NewReplacer("-", "+", "_", "/").Replace(strings.TrimRight(string(bytes.TrimSpace(encoded)), "="))
 	return base64.RawStdEncoding.DecodeString(plain)
 }

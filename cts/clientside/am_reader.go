@@ -19,116 +19,123 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Limits, in bytes.
+// Limits for tokens that PingAM issued.
 const (
-	// MaxText bounds a token: AM's is a cookie.
-	MaxAMText = 4 << 10
-	// maxClaims bounds what it says, unpacked (AM's limit).
-	maxClaims = 32 << 10
-	// maxName bounds the names in it: of a realm, of a user.
-	maxName = 256
-	// maxLife bounds what a token may say of its whole life: longer is as long.
-	maxLife = 100 * 365 * 24 * time.Hour
+	// MaxAMTokenBytes is the maximum length of a PingAM token, which must fit into a cookie.
+	MaxAMTokenBytes = 4 << 10
+	// maxAMClaimsBytes is the maximum size of a token's claims after decompression. PingAM has the
+	// same limit.
+	maxAMClaimsBytes = 32 << 10
+	// maxUsernameBytes is the maximum length of the username in a token's subject.
+	maxUsernameBytes = 256
+	// maxAMLifetime caps the session lifetime in a token's maxtime claim. Larger values are reduced
+	// to this one.
+	maxAMLifetime = 100 * 365 * 24 * time.Hour
 )
 
-// ErrAMToken says that a text is no token of that AM, or comes too late.
-var ErrAMToken = errors.New("not a valid AM token")
+// ErrInvalidAMToken means that a string is not a valid session token of the configured PingAM
+// deployment, or that such tokens are no longer accepted.
+var ErrInvalidAMToken = errors.New("not a valid AM token")
 
-// claims are those of AM's session, as far as they count here.
-type claims struct {
+// amClaims holds the claims of a PingAM session token that Sojourn uses.
+type amClaims struct {
 	ID      string         `json:"jti"`
 	Subject string         `json:"sub"`
 	Issuer  string         `json:"iss"`
-	Expires *float64       `json:"exp"`     // seconds
-	MaxTime *float64       `json:"maxtime"` // minutes
-	Type    any            `json:"stype"`   // a number, or a word
-	State   any            `json:"state"`   // as Type
+	Expires *float64       `json:"exp"`     // expiry time in Unix seconds
+	MaxTime *float64       `json:"maxtime"` // maximum session lifetime in minutes
+	Type    any            `json:"stype"`   // session type, as a number or a string
+	State   any            `json:"state"`   // session state, as a number or a string
 	Props   map[string]any `json:"props"`
 }
 
-// Open returns the session that a token of AM says, which may have expired. Its
-// id is a hash of the token's jti, so that all tokens of one session are denied
-// together. Its end is not after the configured date and not after MaxHolderLife,
-// since denials are not kept for longer; it began before now, and it is no
-// administrator's. The error is ErrToken, also for what is no session of a user
-// who has logged in.
+// Open verifies a PingAM token and returns its session. The caller must check whether the session
+// has expired. The error is ErrInvalidAMToken, also for a token that is not the session of an
+// authenticated user.
+//
+// The session ID is a hash of the jti claim, so one revocation covers all tokens of a session. The
+// session expires no later than AMConfig.Until, and lasts at most session.MaxClientSideLifetime,
+// because revocations are not retained for longer. Its creation time is never in the future, and it
+// never has administrator rights.
 func (r *AMReader) Open(token string, now time.Time) (session.Session, error) {
-	if len(token) > MaxAMText || !now.Before(r.until) {
-		return session.Session{}, ErrAMToken
+	if len(token) > MaxAMTokenBytes || !now.Before(r.until) {
+		return session.Session{}, ErrInvalidAMToken
 	}
-	text, ok := carried(token)
+	jwt, ok := extractSessionJWT(token)
 	if !ok {
-		return session.Session{}, ErrAMToken
+		return session.Session{}, ErrInvalidAMToken
 	}
-	payload, err := r.payload(text)
+	payload, err := r.verifyAndDecrypt(jwt)
 	if err != nil {
-		return session.Session{}, ErrAMToken
+		return session.Session{}, ErrInvalidAMToken
 	}
-	var c claims
+	var c amClaims
 	if err := json.Unmarshal(payload, &c); err != nil {
-		return session.Session{}, ErrAMToken
+		return session.Session{}, ErrInvalidAMToken
 	}
-	return r.session(c, now)
+	return r.sessionFromClaims(c, now)
 }
 
-// carried is the JWT of a token: all of it, or what is behind the extensions when
-// these say that it is a session's. Journeys have others, by the same keys.
-func carried(token string) (text string, ok bool) {
+// extractSessionJWT returns the JWT in a PingAM token, which is either a bare JWT or has the form
+// random*extensions*JWT. The extensions must mark it as a session token, because PingAM protects
+// its login tokens with the same keys.
+func extractSessionJWT(token string) (jwt string, ok bool) {
 	star := strings.IndexByte(token, '*')
 	if star < 0 {
 		return token, true
 	}
-	text, ok = session.TokenID(token[star:]).Carries()
-	return text, ok && !strings.Contains(text, "*")
+	jwt, ok = session.TokenID(token[star:]).ClientSideJWT()
+	return jwt, ok && !strings.Contains(jwt, "*")
 }
 
-// payload verifies and decrypts a JWT down to its claims.
-func (r *AMReader) payload(text string) ([]byte, error) {
-	packed := false
-	content := []byte(text)
+// verifyAndDecrypt verifies, decrypts and decompresses a PingAM JWT with the configured algorithms,
+// and returns its JSON claims.
+func (r *AMReader) verifyAndDecrypt(jwt string) ([]byte, error) {
+	compressed := false
+	content := []byte(jwt)
 	if len(r.signing) > 0 {
-		signed, err := jose.ParseSignedCompact(text, r.signing)
+		signed, err := jose.ParseSignedCompact(jwt, r.signing)
 		if err != nil {
 			return nil, err
 		}
 		header := signed.Signatures[0].Header
-		if content, err = verify(signed, r.verifies); err != nil {
+		if content, err = verifyWithAnyKey(signed, r.verificationKeys); err != nil {
 			return nil, err
 		}
 		switch header.ExtraHeaders["zip"] {
 		case nil, "NONE":
 		case "DEF":
-			packed = true
+			compressed = true
 		default:
-			return nil, ErrAMToken
+			return nil, ErrInvalidAMToken
 		}
 	}
 	if len(r.encryption) > 0 {
-		if packed {
-			return nil, ErrAMToken // what is encrypted is packed inside
+		if compressed {
+			return nil, ErrInvalidAMToken // an encrypted token may be compressed only inside the JWE
 		}
-		sealed, err := jose.ParseEncryptedCompact(string(content), r.encryption, []jose.ContentEncryption{jose.A128CBC_HS256})
+		encrypted, err := jose.ParseEncryptedCompact(string(content), r.encryption, []jose.ContentEncryption{jose.A128CBC_HS256})
 		if err != nil {
 			return nil, err
 		}
-		if content, err = decrypt(sealed, r.decrypts); err != nil {
+		if content, err = decryptWithAnyKey(encrypted, r.decryptionKeys); err != nil {
 			return nil, err
 		}
 	}
-	if packed {
+	if compressed {
 		var err error
-		content, err = io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(content)), maxClaims+1))
+		content, err = io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(content)), maxAMClaimsBytes+1))
 		if err != nil {
 			return nil, err
 		}
 	}
-	if len(content) > maxClaims {
-		return nil, ErrAMToken
+	if len(content) > maxAMClaimsBytes {
+		return nil, ErrInvalidAMToken
 	}
 	return content, nil
 }
 
-func verify(signed *jose.JSONWebSignature, keys []any) (content []byte, err error) {
+func verifyWithAnyKey(signed *jose.JSONWebSignature, keys []any) (content []byte, err error) {
 	for _, key := range keys {
 		if content, err = signed.Verify(key); err == nil {
 			return content, nil
@@ -137,99 +144,102 @@ func verify(signed *jose.JSONWebSignature, keys []any) (content []byte, err erro
 	return nil, err
 }
 
-func decrypt(sealed *jose.JSONWebEncryption, keys []any) (content []byte, err error) {
+func decryptWithAnyKey(encrypted *jose.JSONWebEncryption, keys []any) (content []byte, err error) {
 	for _, key := range keys {
-		if content, err = sealed.Decrypt(key); err == nil {
+		if content, err = encrypted.Decrypt(key); err == nil {
 			return content, nil
 		}
 	}
 	return nil, err
 }
 
-// session makes a session of what a token says.
-func (r *AMReader) session(c claims, now time.Time) (session.Session, error) {
-	name, inUser, isUser := userOf(c.Subject)
-	in, known := realmOf(c.Issuer, inUser)
-	expires, timed := seconds(c.Expires)
-	if !isUser || !known || !timed || c.ID == "" || !oneOf(c.State, 1, "valid") || !oneOf(c.Type, 0, "user") {
-		return session.Session{}, ErrAMToken
+// sessionFromClaims validates the claims of a PingAM token and converts them to a client-side
+// session.
+func (r *AMReader) sessionFromClaims(c amClaims, now time.Time) (session.Session, error) {
+	name, realmDN, isUser := parseSubject(c.Subject)
+	realmName, validRealm := resolveRealm(c.Issuer, realmDN)
+	expires, hasExpiry := parseUnixSeconds(c.Expires)
+	if !isUser || !validRealm || !hasExpiry || c.ID == "" || !isDefaultClaim(c.State, 1, "valid") || !isDefaultClaim(c.Type, 0, "user") {
+		return session.Session{}, ErrInvalidAMToken
 	}
-	if to, mapped := r.realms[in]; mapped {
-		in = to
+	if target, mapped := r.realms[realmName]; mapped {
+		realmName = target
 	}
-	created := c.created(expires, now)
+	created := c.creationTime(expires, now)
 	if created.After(now) {
-		return session.Session{}, ErrAMToken
+		return session.Session{}, ErrInvalidAMToken
 	}
 	sum := sha256.Sum256([]byte("a session of AM\x00" + c.ID))
-	x := session.Session{
+	sess := session.Session{
 		ID:         session.ID(sum[:16]),
-		Principal:  session.Principal{Realm: in, Username: name, UniversalID: in.UniversalID(name, r.suffix)},
+		Principal:  session.Principal{Realm: realmName, Username: name, UniversalID: realmName.UniversalID(name, r.suffix)},
 		Created:    created,
 		ClientSide: true,
 		Properties: map[string]string{},
 	}
-	x.LastAccess = x.Created
+	sess.LastAccess = sess.Created
 	if expires.After(r.until) {
 		expires = r.until
 	}
-	if x.Policy.MaxSession = min(expires.Sub(created), session.MaxHolderLife); x.Policy.MaxSession <= 0 {
-		return session.Session{}, ErrAMToken
+	if sess.Policy.MaxSession = min(expires.Sub(created), session.MaxClientSideLifetime); sess.Policy.MaxSession <= 0 {
+		return session.Session{}, ErrInvalidAMToken
 	}
 	for name, value := range c.Props {
-		text, ok := value.(string)
+		s, ok := value.(string)
 		switch {
 		case !ok:
 		case name == "AuthLevel":
-			x.AuthLevel = level(text)
-		case name == "Service" && text != "":
-			x.Trees = []string{text}
-		case ours(name):
-			x.Properties[name] = text
+			sess.AuthLevel = parseAuthLevel(s)
+		case name == "Service" && s != "":
+			sess.Trees = []string{s}
+		case isImportedProperty(name):
+			sess.Properties[name] = s
 		}
 	}
-	return x, nil
+	return sess, nil
 }
 
-// ours reports whether a property is kept: of those that the server alone sets
-// only what has the same meaning here.
-func ours(name string) bool {
-	return name == session.PropertyContextID || name == session.PropertyWebhooks || !session.Protected(name)
+// isImportedProperty reports whether a session property from a PingAM token is copied into the
+// Sojourn session. Properties that only the server may set are dropped, except for the audit ID and
+// the logout webhooks, which have the same meaning in Sojourn.
+func isImportedProperty(name string) bool {
+	return name == session.PropertyContextID || name == session.PropertyWebhooks || !session.IsProtectedProperty(name)
 }
 
-// created is when a session began: maxtime before its end. Where that is not said,
-// or not yet (AM's clock is ahead), it counts as made as long before its end as
-// sessions may live, so that whatever has ended all of its user's ends it too.
-func (c claims) created(expires, now time.Time) time.Time {
+// creationTime returns the session's creation time, which is its expiry minus the maxtime claim. If
+// maxtime is missing, or clock skew puts the result in the future, it assumes the earliest possible
+// time, so that a revocation of all of the user's sessions also covers this one.
+func (c amClaims) creationTime(expires, now time.Time) time.Time {
 	if c.MaxTime != nil && *c.MaxTime > 0 {
-		minutes := math.Min(math.Ceil(*c.MaxTime), maxLife.Minutes())
+		minutes := math.Min(math.Ceil(*c.MaxTime), maxAMLifetime.Minutes())
 		if at := expires.Add(-time.Duration(minutes) * time.Minute); !at.After(now) {
 			return at
 		}
 	}
-	return expires.Add(-session.MaxHolderLife)
+	return expires.Add(-session.MaxClientSideLifetime)
 }
 
-// oneOf reports whether a claim that AM leaves out when it is usual is the usual
-// number or word.
-func oneOf(claim any, number float64, word string) bool {
-	if text, ok := claim.(string); ok {
-		return strings.EqualFold(text, word)
+// isDefaultClaim reports whether claim is absent or equals its default value, which PingAM writes
+// either as number or as the case-insensitive string word.
+func isDefaultClaim(claim any, number float64, word string) bool {
+	if s, ok := claim.(string); ok {
+		return strings.EqualFold(s, word)
 	}
 	return claim == nil || claim == number
 }
 
-// userOf reads a universal id: id=demo,ou=user,o=alpha,ou=services,dc=am. The
-// rest says in which realm.
-func userOf(universal string) (name, rest string, ok bool) {
-	name, rest, ok = realm.ParseUniversalID(universal)
-	return name, rest, ok && len(name) <= maxName && !strings.ContainsFunc(name, unicode.IsControl)
+// parseSubject splits a universal ID, such as id=demo,ou=user,o=alpha,ou=services,dc=am, into the
+// username and the realm's DN. It rejects usernames that are too long or contain control
+// characters.
+func parseSubject(universalID string) (name, realmDN string, ok bool) {
+	name, realmDN, ok = realm.ParseUniversalID(universalID)
+	return name, realmDN, ok && len(name) <= maxUsernameBytes && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
-// realmOf reads the realm that a token was made in: its issuer as a path or as a
-// DN, which must be that of the user's id.
-func realmOf(issuer, ofUser string) (realm.Name, bool) {
-	path, ok := realm.ParseDN(ofUser)
+// resolveRealm returns the realm named by realmDN, which comes from the token's subject. It returns
+// false unless issuer is empty or names the same realm, as a path or as a DN.
+func resolveRealm(issuer, realmDN string) (realm.Name, bool) {
+	path, ok := realm.ParseDN(realmDN)
 	if !ok {
 		return "", false
 	}
@@ -239,21 +249,23 @@ func realmOf(issuer, ofUser string) (realm.Name, bool) {
 	if strings.HasPrefix(issuer, "/") {
 		return path, realm.Name(issuer) == path
 	}
-	in, ok := realm.ParseDN(issuer)
-	return path, ok && in == path
+	issuerRealm, ok := realm.ParseDN(issuer)
+	return path, ok && issuerRealm == path
 }
 
-// level reads AM's AuthLevel: a number, or one behind the realm's name.
-func level(text string) int {
-	n, err := strconv.Atoi(text[strings.LastIndexByte(text, ':')+1:])
+// parseAuthLevel parses PingAM's AuthLevel property, a number with an optional "realm:" prefix. It
+// returns 0 for an invalid value.
+func parseAuthLevel(s string) int {
+	n, err := strconv.Atoi(s[strings.LastIndexByte(s, ':')+1:])
 	if err != nil || n < 0 {
 		return 0
 	}
 	return n
 }
 
-// seconds reads a time of this millennium.
-func seconds(n *float64) (time.Time, bool) {
+// parseUnixSeconds converts a JWT timestamp claim to a time. It returns false if the claim is
+// missing, fractional, negative or implausibly large.
+func parseUnixSeconds(n *float64) (time.Time, bool) {
 	if n == nil || *n != math.Trunc(*n) || *n < 0 || *n > 1<<37 {
 		return time.Time{}, false
 	}

@@ -42,7 +42,7 @@ func TestOpen(t *testing.T) {
 						}
 					}
 				}
-				if _, err := newAM(t, signing, encryption).reader().Open(a.token(demo(), false), now); !errors.Is(err, clientside.ErrAMToken) {
+				if _, err := newAM(t, signing, encryption).reader().Open(a.token(demo(), false), now); !errors.Is(err, clientside.ErrInvalidAMToken) {
 					t.Errorf("opened with the keys of another AM: %v", err)
 				}
 			})
@@ -104,7 +104,7 @@ func TestClaims(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			x, err := r.Open(a.token(tc.claims, false), now)
 			switch {
-			case tc.want == "" && !errors.Is(err, clientside.ErrAMToken):
+			case tc.want == "" && !errors.Is(err, clientside.ErrInvalidAMToken):
 				t.Errorf("opened %+v, %v", x, err)
 			case tc.want != "" && (err != nil || x.Principal.Realm != tc.want || x.AuthLevel != tc.level):
 				t.Errorf("opened %+v, %v; want realm %s, level %d", x, err, tc.want, tc.level)
@@ -143,7 +143,7 @@ func TestSecrets(t *testing.T) {
 				if x, err := r.Open(sign(key), now); err != nil || x.Principal.Username != "demo" {
 					t.Errorf("%s with %d bytes: opened %+v, %v", signing, size, x.Principal, err)
 				}
-				if _, err := r.Open(sign(append([]byte{1}, key...)), now); !errors.Is(err, clientside.ErrAMToken) {
+				if _, err := r.Open(sign(append([]byte{1}, key...)), now); !errors.Is(err, clientside.ErrInvalidAMToken) {
 					t.Errorf("%s with %d bytes: opened with another secret: %v", signing, size, err)
 				}
 			}
@@ -189,10 +189,10 @@ func TestEnds(t *testing.T) {
 	}{
 		"before the date": {now.Add(time.Minute), 120, now.Add(time.Minute - 2*time.Hour), now.Add(time.Minute)},
 		"after it":        {now.Add(2 * time.Hour), 240, now.Add(-2 * time.Hour), now.Add(time.Hour)},
-		"no maxtime":      {now.Add(time.Minute), nil, now.Add(time.Minute - session.MaxHolderLife), now.Add(time.Minute)},
+		"no maxtime":      {now.Add(time.Minute), nil, now.Add(time.Minute - session.MaxClientSideLifetime), now.Add(time.Minute)},
 		"a long maxtime":  {now.Add(20 * day), 60 * 24 * 60, now.Add(-40 * day), now.Add(-10 * day)},
 		"an endless one":  {now.Add(time.Minute), 1e18, now.Add(time.Minute - 36500*day), now.Add(time.Minute - 36470*day)},
-		"a clock ahead":   {now.Add(61 * time.Second), 1, now.Add(61*time.Second - session.MaxHolderLife), now.Add(61 * time.Second)},
+		"a clock ahead":   {now.Add(61 * time.Second), 1, now.Add(61*time.Second - session.MaxClientSideLifetime), now.Add(61 * time.Second)},
 		"over":            {now.Add(-time.Minute), 120, now.Add(-time.Minute - 2*time.Hour), now.Add(-time.Minute)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -209,14 +209,14 @@ func TestEnds(t *testing.T) {
 	}
 	late := demo()
 	late["exp"] = now.Add(40 * day).Unix()
-	if x, err := r.Open(a.token(late, false), now); !errors.Is(err, clientside.ErrAMToken) {
+	if x, err := r.Open(a.token(late, false), now); !errors.Is(err, clientside.ErrInvalidAMToken) {
 		t.Errorf("made in the future: %+v, %v", x, err)
 	}
 	text := a.token(demo(), false)
 	if _, err := r.Open(text, a.config.Until.Add(-time.Second)); err != nil {
 		t.Errorf("just before the date: %v", err)
 	}
-	if _, err := r.Open(text, a.config.Until); !errors.Is(err, clientside.ErrAMToken) {
+	if _, err := r.Open(text, a.config.Until); !errors.Is(err, clientside.ErrInvalidAMToken) {
 		t.Errorf("at the date: %v", err)
 	}
 	one, two := demo(), demo()
@@ -266,10 +266,10 @@ func TestOnlyWhatIsConfigured(t *testing.T) {
 		"a journey":                    {r, "*AAJTSQACMDIABHR5cGUACEpXVF9BVVRIAAJTMQACMDE.*" + signed.token(demo(), false)},
 		"no type":                      {r, "AQIC5wM2LY4Sfcx.*AAJTSQACMDE.*" + signed.token(demo(), false)},
 		"a prefix in a prefix":         {r, prefix + prefix + signed.token(demo(), false)},
-		"long":                         {r, strings.Repeat("a", clientside.MaxAMText+1)},
+		"long":                         {r, strings.Repeat("a", clientside.MaxAMTokenBytes+1)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if x, err := tc.r.Open(tc.text, now); !errors.Is(err, clientside.ErrAMToken) {
+			if x, err := tc.r.Open(tc.text, now); !errors.Is(err, clientside.ErrInvalidAMToken) {
 				t.Errorf("opened %+v, %v", x, err)
 			}
 		})
@@ -363,7 +363,7 @@ func FuzzOpen(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, r := range readers {
 			x, err := r.Open(text, now)
-			if err != nil && !errors.Is(err, clientside.ErrAMToken) {
+			if err != nil && !errors.Is(err, clientside.ErrInvalidAMToken) {
 				t.Fatalf("error %v", err)
 			}
 			if err == nil && (x.Principal.Username != "demo" || x.Principal.Realm != "/alpha/eu") {

@@ -8,80 +8,78 @@ import (
 	"encoding/binary"
 )
 
-// Sizes of A128CBC-HS256 (RFC 7518 section 5.2.3), in bytes.
+// Sizes for A128CBC-HS256 (RFC 7518 section 5.2.3), in bytes.
 const (
-	contentKey = 32 // half of it for the hash, half for AES
-	nonceSize  = aes.BlockSize
-	tagSize    = 16
+	contentKeySize = 32 // the first half is the HMAC key, the second half the AES key
+	ivSize         = aes.BlockSize
+	tagSize        = 16
 )
 
-// macRoom is what must be left free in front of a message for mac.
-const macRoom = sha256.BlockSize
+// macHeadroom is the number of scratch bytes that hmacInPlace needs in front of a message.
+const macHeadroom = sha256.BlockSize
 
-// mac is HMAC-SHA-256 (RFC 2104), under a key of at most one block, of what
-// follows the first macRoom bytes. These are overwritten: so that no hash has to
-// be set up, which costs more than hashing a token.
-func mac(key, room []byte) [sha256.Size]byte {
-	var outer [macRoom + sha256.Size]byte
-	inner := room[:macRoom]
+// hmacInPlace returns the HMAC-SHA-256 (RFC 2104) of buf[macHeadroom:], for a key of at most 64
+// bytes. It overwrites the first macHeadroom bytes of buf with the padded key, to avoid the cost of
+// setting up a hash.Hash for each token.
+func hmacInPlace(key, buf []byte) [sha256.Size]byte {
+	var outer [macHeadroom + sha256.Size]byte
+	inner := buf[:macHeadroom]
 	clear(inner)
 	copy(inner, key)
 	copy(outer[:], key)
-	for i := range macRoom {
+	for i := range macHeadroom {
 		inner[i] ^= 0x36
 		outer[i] ^= 0x5c
 	}
-	sum := sha256.Sum256(room)
-	copy(outer[macRoom:], sum[:])
+	sum := sha256.Sum256(buf)
+	copy(outer[macHeadroom:], sum[:])
 	return sha256.Sum256(outer[:])
 }
 
-// content is the encryption of a token's content: A128CBC-HS256 under one key.
-type content struct {
-	mac   []byte
-	block cipher.Block
+// contentCipher implements the JWE content encryption algorithm A128CBC-HS256 for one key.
+type contentCipher struct {
+	macKey []byte
+	block  cipher.Block
 }
 
-func newContent(key []byte) (content, error) {
-	block, err := aes.NewCipher(key[contentKey/2:])
-	return content{key[:contentKey/2], block}, err
+func newContentCipher(key []byte) (contentCipher, error) {
+	block, err := aes.NewCipher(key[contentKeySize/2:])
+	return contentCipher{key[:contentKeySize/2], block}, err
 }
 
-// A frame is what the tag of A128CBC-HS256 is made of, with room in front:
-//
-//	room | header | nonce | ciphertext | length of the header in bits
-//
-// seal encrypts claims and returns nonce and ciphertext inside a new frame, and
-// the tag.
-func (c content) seal(header string, nonce, claims []byte) (ciphertext []byte, tag [sha256.Size]byte) {
+// seal encrypts claims with AES-CBC and returns the ciphertext and the untruncated HMAC tag. The
+// tag also authenticates the JWE header and the IV.
+func (c contentCipher) seal(header string, iv, claims []byte) (ciphertext []byte, tag [sha256.Size]byte) {
 	padding := aes.BlockSize - len(claims)%aes.BlockSize
-	frame, at := newFrame(header, len(claims)+padding)
-	copy(frame[at-nonceSize:], nonce)
-	ciphertext = frame[at : len(frame)-8]
+	buf, offset := newMACBuffer(header, len(claims)+padding)
+	copy(buf[offset-ivSize:], iv)
+	ciphertext = buf[offset : len(buf)-8]
 	for i := copy(ciphertext, claims); i < len(ciphertext); i++ {
 		ciphertext[i] = byte(padding)
 	}
-	cipher.NewCBCEncrypter(c.block, nonce).CryptBlocks(ciphertext, ciphertext)
-	return ciphertext, mac(c.mac, frame)
+	cipher.NewCBCEncrypter(c.block, iv).CryptBlocks(ciphertext, ciphertext)
+	return ciphertext, hmacInPlace(c.macKey, buf)
 }
 
-// open decrypts a ciphertext of some bytes that fill writes, with the nonce in
-// front of it, into a new frame. It reports whether all was as it should be.
-func (c content) open(header string, size int, tag []byte, fill func(nonce, ciphertext []byte) bool) ([]byte, bool) {
+// open verifies the authentication tag in constant time, and then decrypts a ciphertext of size
+// bytes. It calls fill to write the IV and the ciphertext directly into its buffer. It returns
+// false if fill fails, or if the tag or the padding is invalid.
+func (c contentCipher) open(header string, size int, tag []byte, fill func(iv, ciphertext []byte) bool) ([]byte, bool) {
 	if size == 0 || size%aes.BlockSize != 0 {
 		return nil, false
 	}
-	frame, at := newFrame(header, size)
-	nonce, ciphertext := frame[at-nonceSize:at], frame[at:len(frame)-8]
-	if !fill(nonce, ciphertext) {
+	buf, offset := newMACBuffer(header, size)
+	iv, ciphertext := buf[offset-ivSize:offset], buf[offset:len(buf)-8]
+	if !fill(iv, ciphertext) {
 		return nil, false
 	}
-	want := mac(c.mac, frame)
+	want := hmacInPlace(c.macKey, buf)
 	if subtle.ConstantTimeCompare(want[:tagSize], tag) != 1 {
 		return nil, false
 	}
-	// The tag was right: what follows tells nothing to a forger.
-	cipher.NewCBCDecrypter(c.block, nonce).CryptBlocks(ciphertext, ciphertext)
+	// The tag has been verified, so the padding checks after decryption cannot serve as a padding
+	// oracle.
+	cipher.NewCBCDecrypter(c.block, iv).CryptBlocks(ciphertext, ciphertext)
 	padding := int(ciphertext[size-1])
 	if padding == 0 || padding > aes.BlockSize {
 		return nil, false
@@ -94,11 +92,14 @@ func (c content) open(header string, size int, tag []byte, fill func(nonce, ciph
 	return ciphertext[: size-padding : size-padding], true
 }
 
-// newFrame makes a frame for so much ciphertext, which begins at.
-func newFrame(header string, size int) (frame []byte, at int) {
-	at = macRoom + len(header) + nonceSize
-	frame = make([]byte, at+size+8)
-	copy(frame[macRoom:], header)
-	binary.BigEndian.PutUint64(frame[at+size:], 8*uint64(len(header)))
-	return frame, at
+// newMACBuffer allocates the HMAC input of A128CBC-HS256 for size bytes of ciphertext, and returns
+// the offset of the ciphertext in it. The caller fills in the IV and the ciphertext. The layout is:
+//
+//	headroom | header | IV | ciphertext | length of the header in bits
+func newMACBuffer(header string, size int) (buf []byte, offset int) {
+	offset = macHeadroom + len(header) + ivSize
+	buf = make([]byte, offset+size+8)
+	copy(buf[macHeadroom:], header)
+	binary.BigEndian.PutUint64(buf[offset+size:], 8*uint64(len(header)))
+	return buf, offset
 }

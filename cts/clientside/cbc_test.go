@@ -17,10 +17,10 @@ func FuzzContent(f *testing.F) {
 	f.Add([]byte("key"), "header", []byte("nonce"), []byte("claims"), uint16(3))
 	f.Add([]byte{1}, "", []byte{2}, bytes.Repeat([]byte{3}, 64), uint16(70))
 	f.Fuzz(func(t *testing.T, secret []byte, header string, iv, claims []byte, at uint16) {
-		key, nonce := make([]byte, contentKey), make([]byte, nonceSize)
+		key, nonce := make([]byte, contentKeySize), make([]byte, ivSize)
 		copy(key, secret)
 		copy(nonce, iv)
-		ours, err := newContent(key)
+		ours, err := newContentCipher(key)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,10 +57,10 @@ func FuzzContent(f *testing.F) {
 func FuzzMac(f *testing.F) {
 	f.Add([]byte("key"), []byte("message"))
 	f.Fuzz(func(t *testing.T, key, message []byte) {
-		key = key[:min(len(key), macRoom)]
+		key = key[:min(len(key), macHeadroom)]
 		sum := hmac.New(sha256.New, key)
 		sum.Write(message)
-		if got := mac(key, append(bytes.Repeat([]byte{0xa5}, macRoom), message...)); !bytes.Equal(got[:], sum.Sum(nil)) {
+		if got := hmacInPlace(key, append(bytes.Repeat([]byte{0xa5}, macHeadroom), message...)); !bytes.Equal(got[:], sum.Sum(nil)) {
 			t.Fatalf("mac of %x is %x", message, got)
 		}
 	})
@@ -69,7 +69,7 @@ func FuzzMac(f *testing.F) {
 // What has the right tag and the wrong padding is refused: its maker holds the
 // key, but is not us.
 func TestWrongPadding(t *testing.T) {
-	c, err := newContent(secretOf("padding", contentKey))
+	c, err := newContentCipher(secretOf("padding", contentKeySize))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,10 +84,10 @@ func TestWrongPadding(t *testing.T) {
 		"more than a block": {block(17), false},
 		"bytes that differ": {block(3, 2, 3), false},
 	} {
-		frame, at := newFrame("h", len(tc.plain))
+		frame, at := newMACBuffer("h", len(tc.plain))
 		ciphertext := frame[at : len(frame)-8]
-		cipher.NewCBCEncrypter(c.block, frame[at-nonceSize:at]).CryptBlocks(ciphertext, tc.plain)
-		tag := mac(c.mac, frame)
+		cipher.NewCBCEncrypter(c.block, frame[at-ivSize:at]).CryptBlocks(ciphertext, tc.plain)
+		tag := hmacInPlace(c.macKey, frame)
 		_, ok := c.open("h", len(ciphertext), tag[:tagSize], func(_, into []byte) bool { copy(into, ciphertext); return true })
 		if ok != tc.good {
 			t.Errorf("%s: opened %v, want %v", name, ok, tc.good)

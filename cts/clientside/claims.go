@@ -12,61 +12,62 @@ import (
 )
 
 var (
-	errText = errors.New("subject and realm must be UTF-8")
-	errBody = errors.New("the session body must be a JSON object without leading white space")
+	errNotUTF8     = errors.New("subject and realm must be UTF-8")
+	errInvalidBody = errors.New("the session body must be a JSON object without leading white space")
 )
 
-// appendClaims writes the claims of a token. The body of a session follows as it
-// is, that of others as the claim "state", in base64url.
-func appendClaims(p Purpose, c Content) ([]byte, error) {
-	if !utf8.ValidString(c.Subject) || !utf8.ValidString(c.Realm) {
-		return nil, errText
+// encodeClaims returns the JSON claims of a token. For a session token, the fields of content.Body
+// are merged into the claims. For other purposes, the body is stored in base64url in the claim
+// "state".
+func encodeClaims(purpose Purpose, content Content) ([]byte, error) {
+	if !utf8.ValidString(content.Subject) || !utf8.ValidString(content.Realm) {
+		return nil, errNotUTF8
 	}
-	out := make([]byte, 0, 192+2*len(c.Subject)+2*len(c.Realm)+b64.EncodedLen(len(c.Body)))
+	out := make([]byte, 0, 192+2*len(content.Subject)+2*len(content.Realm)+b64.EncodedLen(len(content.Body)))
 	out = append(out, `{"jti":"`...)
-	out = b64.AppendEncode(out, c.ID[:])
+	out = b64.AppendEncode(out, content.ID[:])
 	out = append(out, `","sub":`...)
-	out = appendString(out, c.Subject)
+	out = appendJSONString(out, content.Subject)
 	out = append(out, `,"iss":`...)
-	out = appendString(out, c.Realm)
+	out = appendJSONString(out, content.Realm)
 	out = append(out, `,"iat":`...)
-	out = strconv.AppendInt(out, c.Issued.Unix(), 10)
+	out = strconv.AppendInt(out, content.Issued.Unix(), 10)
 	out = append(out, `,"exp":`...)
-	out = strconv.AppendInt(out, roundUp(c.Expires), 10)
+	out = strconv.AppendInt(out, ceilUnixSeconds(content.Expires), 10)
 	switch {
-	case len(c.Body) == 0:
+	case len(content.Body) == 0:
 		out = append(out, '}')
-	case p != Session:
+	case purpose != Session:
 		out = append(out, `,"state":"`...)
-		out = b64.AppendEncode(out, c.Body)
+		out = b64.AppendEncode(out, content.Body)
 		out = append(out, `"}`...)
-	case string(c.Body) == "{}":
+	case string(content.Body) == "{}":
 		out = append(out, '}')
-	case !bytes.HasPrefix(c.Body, []byte(`{"`)) || !json.Valid(c.Body):
-		return nil, errBody
+	case !bytes.HasPrefix(content.Body, []byte(`{"`)) || !json.Valid(content.Body):
+		return nil, errInvalidBody
 	default:
 		out = append(out, ',')
-		out = append(out, c.Body[1:]...)
+		out = append(out, content.Body[1:]...)
 	}
-	if len(out) > MaxClaims {
-		return nil, ErrSize
+	if len(out) > MaxClaimsBytes {
+		return nil, ErrTooLarge
 	}
 	return out, nil
 }
 
-func appendString(out []byte, text string) []byte {
-	for i := range len(text) {
-		if c := text[i]; c < ' ' || c == '"' || c == '\\' || c > '~' {
-			raw, _ := json.Marshal(text) // a string of UTF-8 has a JSON form
+func appendJSONString(out []byte, s string) []byte {
+	for i := range len(s) {
+		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c > '~' {
+			raw, _ := json.Marshal(s) // marshaling a string cannot fail
 			return append(out, raw...)
 		}
 	}
 	out = append(out, '"')
-	out = append(out, text...)
+	out = append(out, s...)
 	return append(out, '"')
 }
 
-func roundUp(t time.Time) int64 {
+func ceilUnixSeconds(t time.Time) int64 {
 	seconds := t.Unix()
 	if t.Nanosecond() > 0 {
 		seconds++
@@ -74,132 +75,138 @@ func roundUp(t time.Time) int64 {
 	return seconds
 }
 
-// readClaims reads what appendClaims has written. The bytes were made by a
-// holder of the keys; all the same nothing else is taken.
-func readClaims(p Purpose, claims []byte) (Content, error) {
-	var c Content
-	r := reader{rest: claims}
-	r.literal(`{"jti":"`)
-	id := r.take(b64.EncodedLen(len(c.ID)))
-	if n, err := b64.Decode(c.ID[:], id); err != nil || n != len(c.ID) {
-		return Content{}, ErrToken
+// parseClaims parses the JSON that encodeClaims wrote, and may modify claims. Although the claims
+// are already authenticated, it rejects any other layout.
+func parseClaims(purpose Purpose, claims []byte) (Content, error) {
+	var content Content
+	p := claimsParser{rest: claims}
+	p.expect(`{"jti":"`)
+	id := p.next(b64.EncodedLen(len(content.ID)))
+	if n, err := b64.Decode(content.ID[:], id); err != nil || n != len(content.ID) {
+		return Content{}, ErrInvalidToken
 	}
-	r.literal(`","sub":`)
-	c.Subject = r.text()
-	r.literal(`,"iss":`)
-	c.Realm = r.text()
-	r.literal(`,"iat":`)
-	c.Issued = r.time()
-	r.literal(`,"exp":`)
-	c.Expires = r.time()
-	if r.failed || len(r.rest) == 0 {
-		return Content{}, ErrToken
+	p.expect(`","sub":`)
+	content.Subject = p.readString()
+	p.expect(`,"iss":`)
+	content.Realm = p.readString()
+	p.expect(`,"iat":`)
+	content.Issued = p.readTime()
+	p.expect(`,"exp":`)
+	content.Expires = p.readTime()
+	if p.failed || len(p.rest) == 0 {
+		return Content{}, ErrInvalidToken
 	}
-	if len(r.rest) == 1 && r.rest[0] == '}' {
-		return c, nil
+	if len(p.rest) == 1 && p.rest[0] == '}' {
+		return content, nil
 	}
-	if p == Session {
-		if !bytes.HasPrefix(r.rest, []byte(`,"`)) || r.rest[len(r.rest)-1] != '}' {
-			return Content{}, ErrToken
+	if purpose == Session {
+		if !bytes.HasPrefix(p.rest, []byte(`,"`)) || p.rest[len(p.rest)-1] != '}' {
+			return Content{}, ErrInvalidToken
 		}
-		r.rest[0] = '{' // claims are the token's own bytes by now
-		c.Body = r.rest
-		return c, nil
+		p.rest[0] = '{' // reuse the buffer as the body: claims is a private copy
+		content.Body = p.rest
+		return content, nil
 	}
-	r.literal(`,"state":"`)
-	state, end, ok := bytes.Cut(r.rest, []byte(`"`))
-	if r.failed || !ok || string(end) != "}" {
-		return Content{}, ErrToken
+	p.expect(`,"state":"`)
+	state, end, ok := bytes.Cut(p.rest, []byte(`"`))
+	if p.failed || !ok || string(end) != "}" {
+		return Content{}, ErrInvalidToken
 	}
 	body := make([]byte, b64.DecodedLen(len(state)))
 	n, err := b64.Decode(body, state)
 	if err != nil {
-		return Content{}, ErrToken
+		return Content{}, ErrInvalidToken
 	}
-	c.Body = body[:n]
-	return c, nil
+	content.Body = body[:n]
+	return content, nil
 }
 
-// reader takes claims from their beginning.
-type reader struct {
+// claimsParser reads a token's JSON claims sequentially. After the first error, failed stays true
+// and all reads return empty values.
+type claimsParser struct {
 	rest   []byte
 	failed bool
 }
 
-func (r *reader) take(n int) []byte {
-	if r.failed || len(r.rest) < n {
-		r.failed = true
+// next consumes and returns the next n bytes. If fewer remain, it marks the parser as failed and
+// returns nil.
+func (p *claimsParser) next(n int) []byte {
+	if p.failed || len(p.rest) < n {
+		p.failed = true
 		return nil
 	}
-	head := r.rest[:n]
-	r.rest = r.rest[n:]
+	head := p.rest[:n]
+	p.rest = p.rest[n:]
 	return head
 }
 
-func (r *reader) literal(want string) {
-	if string(r.take(len(want))) != want {
-		r.failed = true
+// expect consumes the string want, and marks the parser as failed if the input differs.
+func (p *claimsParser) expect(want string) {
+	if string(p.next(len(want))) != want {
+		p.failed = true
 	}
 }
 
-// text reads a JSON string.
-func (r *reader) text() string {
-	if r.failed || len(r.rest) == 0 || r.rest[0] != '"' {
-		r.failed = true
+// readString consumes a quoted JSON string and returns its unescaped value.
+func (p *claimsParser) readString() string {
+	if p.failed || len(p.rest) == 0 || p.rest[0] != '"' {
+		p.failed = true
 		return ""
 	}
-	for i := 1; i < len(r.rest); i++ {
-		switch r.rest[i] {
+	for i := 1; i < len(p.rest); i++ {
+		switch p.rest[i] {
 		case '\\':
-			i++ // whatever follows does not end the string
+			i++ // skip the escaped character, which may be a quote
 		case '"':
-			raw := r.take(i + 1)
+			raw := p.next(i + 1)
 			if bytes.IndexByte(raw, '\\') < 0 {
 				return string(raw[1:i])
 			}
-			var text string
-			if json.Unmarshal(raw, &text) != nil {
-				r.failed = true
+			var s string
+			if json.Unmarshal(raw, &s) != nil {
+				p.failed = true
 			}
-			return text
+			return s
 		}
 	}
-	r.failed = true
+	p.failed = true
 	return ""
 }
 
-func (r *reader) time() time.Time {
+// readTime consumes a decimal integer and returns it as a time in Unix seconds.
+func (p *claimsParser) readTime() time.Time {
 	n := 0
-	for n < len(r.rest) && (r.rest[n] == '-' || r.rest[n] >= '0' && r.rest[n] <= '9') {
+	for n < len(p.rest) && (p.rest[n] == '-' || p.rest[n] >= '0' && p.rest[n] <= '9') {
 		n++
 	}
-	seconds, err := strconv.ParseInt(string(r.take(n)), 10, 64)
+	seconds, err := strconv.ParseInt(string(p.next(n)), 10, 64)
 	if err != nil {
-		r.failed = true
+		p.failed = true
 	}
 	return time.Unix(seconds, 0).UTC()
 }
 
-// pack compresses claims (RFC 1951).
-func pack(claims []byte) []byte {
+// compress compresses claims with DEFLATE (RFC 1951).
+func compress(claims []byte) []byte {
 	var out bytes.Buffer
 	w, err := flate.NewWriter(&out, flate.BestCompression)
 	if err != nil {
-		panic(err) // for levels that do not exist
+		panic(err) // NewWriter fails only for an invalid compression level
 	}
-	_, _ = w.Write(claims) // into memory
+	_, _ = w.Write(claims) // writes to a bytes.Buffer cannot fail
 	_ = w.Close()
 	return out.Bytes()
 }
 
-var errUnpacked = errors.New("the decompressed token is too large")
+var errDecompressedTooLarge = errors.New("the decompressed token is too large")
 
-// unpack reads at most MaxClaims, whatever the bytes would unfold to.
-func unpack(packed []byte) ([]byte, error) {
-	r := flate.NewReader(bytes.NewReader(packed))
-	claims, err := io.ReadAll(io.LimitReader(r, MaxClaims+1))
-	if err == nil && len(claims) > MaxClaims {
-		err = errUnpacked
+// decompress inflates DEFLATE data. To stop decompression bombs, it fails if the output exceeds
+// MaxClaimsBytes.
+func decompress(compressed []byte) ([]byte, error) {
+	r := flate.NewReader(bytes.NewReader(compressed))
+	claims, err := io.ReadAll(io.LimitReader(r, MaxClaimsBytes+1))
+	if err == nil && len(claims) > MaxClaimsBytes {
+		err = errDecompressedTooLarge
 	}
 	return claims, err
 }

@@ -10,17 +10,17 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Purpose is what a token is for. Each has keys of its own.
+// Purpose is the kind of data that a client-side token holds. Each purpose has separate keys.
 type Purpose byte
 
-// The purposes.
+// The purposes of client-side tokens.
 const (
 	Session          Purpose = iota + 1 // an authenticated session
-	Journey                             // a journey between two requests
-	PersistentCookie                    // who may log in again without a password
+	Journey                             // the state of a login between two requests
+	PersistentCookie                    // a remember-me cookie, for logins without a password
 )
 
-// String is the purpose's name, as it stands in kids.
+// String returns the purpose's name as it appears in key IDs (the JWT kid header).
 func (p Purpose) String() string {
 	switch p {
 	case Session:
@@ -33,55 +33,57 @@ func (p Purpose) String() string {
 	return fmt.Sprintf("Purpose(%d)", byte(p))
 }
 
-// Begins reports whether a text begins as the tokens for p do. Whether it is one, Open tells.
-func (p Purpose) Begins(text string) bool {
-	header := kidBegins + p.String()
-	return strings.HasPrefix(text, b64.EncodeToString([]byte(header[:len(header)/3*3])))
+// HasTokenPrefix reports whether s starts with the encoded JWT header prefix of tokens for this
+// purpose. It does not verify the token; use Codec.Open for that.
+func (p Purpose) HasTokenPrefix(s string) bool {
+	header := headerPrefix + p.String()
+	return strings.HasPrefix(s, b64.EncodeToString([]byte(header[:len(header)/3*3])))
 }
 
-// Content is what a token says.
+// Content holds the claims of a client-side token.
 type Content struct {
-	// ID is the claim jti, Subject sub and Realm iss.
+	// ID, Subject and Realm are stored in the JWT claims jti, sub and iss.
 	ID             [16]byte
 	Subject, Realm string
-	// Issued and Expires count whole seconds in a token: Issued is rounded down,
-	// Expires up.
+	// Issued and Expires are stored in the claims iat and exp as whole seconds. Issued is rounded
+	// down, and Expires is rounded up.
 	Issued, Expires time.Time
-	// Body is opaque. That of a Session is a JSON object (empty for none, and
-	// when opened) whose members stand beside the claims above and must be named
-	// otherwise.
+	// Body is the caller's payload. For a session token, it must be empty or a JSON object. The
+	// object's fields are merged into the JWT claims, so they must not be named jti, sub, iss, iat
+	// or exp.
 	Body []byte
 }
 
-// Limits, in bytes.
+// Size limits for client-side tokens.
 const (
-	// MaxText bounds a token.
-	MaxText = 24 << 10
-	// MaxClaims bounds what a token says, unpacked (AM's limit).
-	MaxClaims = 32 << 10
+	// MaxTokenBytes is the maximum length of an encoded token.
+	MaxTokenBytes = 24 << 10
+	// MaxClaimsBytes is the maximum size of a token's uncompressed claims. PingAM has the same
+	// limit.
+	MaxClaimsBytes = 32 << 10
 )
 
-// What can be wrong with a token.
+// Errors that Codec.Open and Codec.Seal return.
 var (
-	// ErrToken says that a text is no token of this cluster for this purpose:
-	// malformed, forged, made under a key that is gone. Nothing more is said.
-	ErrToken = errors.New("not a valid token of this cluster")
-	// ErrSize says that what should be sealed is more than MaxClaims or would be
-	// more than MaxText.
-	ErrSize = errors.New("the token would be too long")
+	// ErrInvalidToken means that a token is malformed, forged, meant for another purpose, or
+	// protected by a key that is no longer accepted. The error deliberately does not say which.
+	ErrInvalidToken = errors.New("not a valid token of this cluster")
+	// ErrTooLarge means that a new token's claims would exceed MaxClaimsBytes, or that the token
+	// would exceed MaxTokenBytes.
+	ErrTooLarge = errors.New("the token would be too long")
 )
 
-// NewerKeyError is of a text whose kid is newer than all keys of its purpose
-// here. If it is no forgery, this member has yet to learn of the key: it cannot
-// judge the token.
+// NewerKeyError means that a token's key ID (kid) is newer than all keys that this member has for
+// the purpose. Either the token is forged or the member has not received the new key yet, so the
+// member cannot validate the token.
 type NewerKeyError struct{ Purpose Purpose }
 
 func (e *NewerKeyError) Error() string {
 	return fmt.Sprintf("the %s token uses a key that this member does not know yet", e.Purpose)
 }
 
-// MissingKeyError says that there is no key to seal with. An algorithm with a
-// private key has one only once somebody has made it.
+// MissingKeyError means that there is no active key to create a token with. This happens for an
+// asymmetric algorithm whose private key has not been generated yet.
 type MissingKeyError struct {
 	Purpose   Purpose
 	Algorithm Algorithm
@@ -91,107 +93,107 @@ func (e *MissingKeyError) Error() string {
 	return fmt.Sprintf("no key for %s tokens with %s", e.Purpose, e.Algorithm)
 }
 
-// What Check refuses.
+// Errors that ValidateSettings returns.
 var (
 	errUnprotected = errors.New("client-side tokens must be signed or encrypted: " +
 		"with statelessSigningType NONE set statelessEncryptionType to DIRECT or AES_KEYWRAP")
-	errAnybody    = errors.New("client-side tokens that are encrypted with RSA must be signed, because anyone with the public key could forge one: set statelessSigningType")
-	errSigning    = errors.New("statelessSigningType must be one of NONE, HS256, HS384, HS512, RS256, ES256, ES384, ES512")
-	errEncryption = errors.New("statelessEncryptionType must be one of NONE, DIRECT, AES_KEYWRAP, RSA")
+	errRSAUnsigned       = errors.New("client-side tokens that are encrypted with RSA must be signed, because anyone with the public key could forge one: set statelessSigningType")
+	errUnknownSigning    = errors.New("statelessSigningType must be one of NONE, HS256, HS384, HS512, RS256, ES256, ES384, ES512")
+	errUnknownEncryption = errors.New("statelessEncryptionType must be one of NONE, DIRECT, AES_KEYWRAP, RSA")
 )
 
-// Check tells what is wrong with a realm's settings of client-side tokens, in
-// words for whoever sets them.
-func Check(how realm.ClientSide) error {
-	_, signs := signatures()[how.Signing]
-	_, encrypts := encryptions()[how.Encryption]
-	signed, encrypted := how.Signing != realm.SigningNone, how.Encryption != realm.EncryptionNone
+// ValidateSettings checks that a realm's signing and encryption settings for client-side tokens are
+// supported and prevent forgery. Its error messages are written for administrators.
+func ValidateSettings(settings realm.ClientSide) error {
+	_, knownSigning := signingAlgorithms()[settings.Signing]
+	_, knownEncryption := encryptionAlgorithms()[settings.Encryption]
+	signed, encrypted := settings.Signing != realm.SigningNone, settings.Encryption != realm.EncryptionNone
 	switch {
-	case signed && !signs:
-		return errSigning
-	case encrypted && !encrypts:
-		return errEncryption
+	case signed && !knownSigning:
+		return errUnknownSigning
+	case encrypted && !knownEncryption:
+		return errUnknownEncryption
 	case !signed && !encrypted:
 		return errUnprotected
-	case !signed && how.Encryption == realm.RSAEncryption:
-		return errAnybody
+	case !signed && settings.Encryption == realm.RSAEncryption:
+		return errRSAUnsigned
 	}
 	return nil
 }
 
-// Codec seals and opens tokens. It is safe for concurrent use as far as its
-// source of randomness is.
+// Codec creates and verifies client-side tokens. It is safe for concurrent use if its source of
+// randomness is.
 type Codec struct {
 	keys   func() *Keys
 	random io.Reader
 }
 
-// New makes a codec of the keys that keys returns; it is called for each token,
-// so that a key can come and go.
+// New returns a Codec that calls keys for each token, so that key rotations take effect
+// immediately.
 func New(keys func() *Keys, random io.Reader) *Codec { return &Codec{keys, random} }
 
-// Seal makes a token. Settings that Check refuses are refused here too.
+// Seal returns a JWT with the given content, signed and encrypted as settings specify. It rejects
+// settings that fail ValidateSettings.
 //
-// A journey or a persistent cookie is always encrypted, with DIRECT where how
-// says NONE: they hold what their holder must not read, such as the one-time
-// password that a journey waits for.
+// Login state and persistent cookies are always encrypted, with DIRECT if the settings specify
+// NONE, because they contain secrets that the client must not read, such as an expected one-time
+// password.
 //
-// The error is a *MissingKeyError when a key has to be made first, and ErrSize
-// for a content that is too long.
-func (c *Codec) Seal(p Purpose, how realm.ClientSide, content Content) (string, error) {
-	if err := Check(how); err != nil {
+// The error is a *MissingKeyError if a private key must be generated first, and ErrTooLarge if the
+// content is too large.
+func (c *Codec) Seal(purpose Purpose, settings realm.ClientSide, content Content) (string, error) {
+	if err := ValidateSettings(settings); err != nil {
 		return "", err
 	}
-	if p != Session && how.Encryption == realm.EncryptionNone {
-		how.Encryption = realm.Direct
+	if purpose != Session && settings.Encryption == realm.EncryptionNone {
+		settings.Encryption = realm.Direct
 	}
-	signing, encryption, err := c.keys().active(p, how)
+	signingKey, encryptionKey, err := c.keys().selectActiveKeys(purpose, settings)
 	if err != nil {
 		return "", err
 	}
-	claims, err := appendClaims(p, content)
+	claims, err := encodeClaims(purpose, content)
 	if err != nil {
 		return "", err
 	}
-	if how.Compression {
-		claims = pack(claims)
+	if settings.Compression {
+		claims = compress(claims)
 	}
-	text := claims
-	if encryption != nil {
-		if text, err = encryption.seal(how.Compression, claims, c.random); err != nil {
-			return "", fmt.Errorf("encrypt a %s token: %w", p, err)
+	token := claims
+	if encryptionKey != nil {
+		if token, err = encryptionKey.encryptJWE(settings.Compression, claims, c.random); err != nil {
+			return "", fmt.Errorf("encrypt a %s token: %w", purpose, err)
 		}
 	}
-	if signing != nil {
-		layer := nested
-		if encryption == nil {
-			layer = plain(how.Compression)
+	if signingKey != nil {
+		payload := payloadNestedJWE
+		if encryptionKey == nil {
+			payload = claimsPayloadKind(settings.Compression)
 		}
-		if text, err = signing.sign(layer, text); err != nil {
-			return "", fmt.Errorf("sign a %s token: %w", p, err)
+		if token, err = signingKey.signJWS(payload, token); err != nil {
+			return "", fmt.Errorf("sign a %s token: %w", purpose, err)
 		}
 	}
-	if len(text) > MaxText {
-		return "", ErrSize
+	if len(token) > MaxTokenBytes {
+		return "", ErrTooLarge
 	}
-	return string(text), nil
+	return string(token), nil
 }
 
-// Open reads a token that was sealed for the same purpose, whatever it was
-// sealed with. Whether it has expired is the caller's to judge. The error is
-// ErrToken, or a *NewerKeyError.
-func (c *Codec) Open(p Purpose, text string) (Content, error) {
-	if len(text) > MaxText {
-		return Content{}, ErrToken
+// Open verifies and decrypts a token that was created for purpose with any accepted key and
+// algorithm. It does not check the expiry time. The error is ErrInvalidToken or a *NewerKeyError.
+func (c *Codec) Open(purpose Purpose, token string) (Content, error) {
+	if len(token) > MaxTokenBytes {
+		return Content{}, ErrInvalidToken
 	}
-	claims, packed, err := c.keys().open(p, text)
+	claims, compressed, err := c.keys().open(purpose, token)
 	if err != nil {
 		return Content{}, err
 	}
-	if packed {
-		if claims, err = unpack(claims); err != nil {
-			return Content{}, ErrToken
+	if compressed {
+		if claims, err = decompress(claims); err != nil {
+			return Content{}, ErrInvalidToken
 		}
 	}
-	return readClaims(p, claims)
+	return parseClaims(purpose, claims)
 }

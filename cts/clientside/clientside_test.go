@@ -22,14 +22,14 @@ func TestCheck(t *testing.T) {
 		"wrapped only":           {realm.ClientSide{Signing: realm.SigningNone, Encryption: realm.AESKeyWrap}, nil},
 		"signed and RSA":         {realm.ClientSide{Signing: realm.RS256, Encryption: realm.RSAEncryption}, nil},
 		"neither":                {realm.ClientSide{Signing: realm.SigningNone, Encryption: realm.EncryptionNone}, errUnprotected},
-		"RSA alone":              {realm.ClientSide{Signing: realm.SigningNone, Encryption: realm.RSAEncryption}, errAnybody},
-		"no such signing":        {realm.ClientSide{Signing: "none", Encryption: realm.Direct}, errSigning},
-		"a JOSE name":            {realm.ClientSide{Signing: realm.HS256, Encryption: "dir"}, errEncryption},
-		"nothing said":           {realm.ClientSide{}, errSigning},
-		"an algorithm of no use": {realm.ClientSide{Signing: "PS256", Encryption: realm.Direct}, errSigning},
+		"RSA alone":              {realm.ClientSide{Signing: realm.SigningNone, Encryption: realm.RSAEncryption}, errRSAUnsigned},
+		"no such signing":        {realm.ClientSide{Signing: "none", Encryption: realm.Direct}, errUnknownSigning},
+		"a JOSE name":            {realm.ClientSide{Signing: realm.HS256, Encryption: "dir"}, errUnknownEncryption},
+		"nothing said":           {realm.ClientSide{}, errUnknownSigning},
+		"an algorithm of no use": {realm.ClientSide{Signing: "PS256", Encryption: realm.Direct}, errUnknownSigning},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if err := Check(tc.how); !errors.Is(err, tc.want) || err != nil && tc.want == nil {
+			if err := ValidateSettings(tc.how); !errors.Is(err, tc.want) || err != nil && tc.want == nil {
 				t.Errorf("got %v, want %v", err, tc.want)
 			}
 			if _, err := codec(t, allKeys(t)).Seal(Session, tc.how, sample(Session)); !errors.Is(err, tc.want) {
@@ -54,13 +54,13 @@ func TestSealOpen(t *testing.T) {
 					t.Fatalf("opened %+v, %v, want %+v", got, err, want)
 				}
 				for _, other := range Purposes() {
-					if other.Begins(text) != (other == p) {
+					if other.HasTokenPrefix(text) != (other == p) {
 						t.Errorf("it begins as one for %s: %t", other, other != p)
 					}
 					if other == p {
 						continue
 					}
-					if _, err := c.Open(other, text); !errors.Is(err, ErrToken) {
+					if _, err := c.Open(other, text); !errors.Is(err, ErrInvalidToken) {
 						t.Errorf("opened as %s: %v", other, err)
 					}
 				}
@@ -133,7 +133,7 @@ func refused(t *testing.T, c *Codec, text string) {
 	t.Helper()
 	_, err := c.Open(Session, text)
 	var newer *NewerKeyError
-	if !errors.Is(err, ErrToken) && !errors.As(err, &newer) {
+	if !errors.Is(err, ErrInvalidToken) && !errors.As(err, &newer) {
 		t.Errorf("%q: %v", text, err)
 	}
 }
@@ -173,14 +173,14 @@ func TestSealRefuses(t *testing.T) {
 		content Content
 		want    error
 	}{
-		"no UTF-8":              {Content{Subject: "\xff"}, errText},
-		"a body of other kind":  {Content{Body: []byte(`[1]`)}, errBody},
-		"a body that is cut":    {Content{Body: []byte(`{"a":1`)}, errBody},
-		"a body with more":      {Content{Body: []byte(`{"a":1}}`)}, errBody},
-		"white space in front":  {Content{Body: []byte(`{ "a":1}`)}, errBody},
-		"more claims than fit":  {Content{Subject: strings.Repeat("a", MaxClaims)}, ErrSize},
-		"more text than fits":   {Content{Subject: strings.Repeat("a", MaxText/2)}, nil},
-		"and a little too much": {Content{Subject: strings.Repeat("a", MaxText*9/16)}, ErrSize},
+		"no UTF-8":              {Content{Subject: "\xff"}, errNotUTF8},
+		"a body of other kind":  {Content{Body: []byte(`[1]`)}, errInvalidBody},
+		"a body that is cut":    {Content{Body: []byte(`{"a":1`)}, errInvalidBody},
+		"a body with more":      {Content{Body: []byte(`{"a":1}}`)}, errInvalidBody},
+		"white space in front":  {Content{Body: []byte(`{ "a":1}`)}, errInvalidBody},
+		"more claims than fit":  {Content{Subject: strings.Repeat("a", MaxClaimsBytes)}, ErrTooLarge},
+		"more text than fits":   {Content{Subject: strings.Repeat("a", MaxTokenBytes/2)}, nil},
+		"and a little too much": {Content{Subject: strings.Repeat("a", MaxTokenBytes*9/16)}, ErrTooLarge},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := c.Seal(Session, how, tc.content); !errors.Is(err, tc.want) {
@@ -196,21 +196,21 @@ func TestBombIsRefused(t *testing.T) {
 	c := codec(t, allKeys(t))
 	how := realm.ClientSide{Signing: realm.HS256, Encryption: realm.Direct, Compression: true}
 	k := c.keys()
-	signing, encryption, err := k.active(Session, how)
+	signing, encryption, err := k.selectActiveKeys(Session, how)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for size, want := range map[int]error{MaxClaims: nil, MaxClaims + 1: ErrToken, 4 << 20: ErrToken} {
-		frame, err := appendClaims(Session, Content{Body: []byte(`{"a":""}`)})
+	for size, want := range map[int]error{MaxClaimsBytes: nil, MaxClaimsBytes + 1: ErrInvalidToken, 4 << 20: ErrInvalidToken} {
+		frame, err := encodeClaims(Session, Content{Body: []byte(`{"a":""}`)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		claims := bytes.Replace(frame, []byte(`"a":""`), []byte(`"a":"`+strings.Repeat("x", size-len(frame))+`"`), 1)
-		inner, err := encryption.seal(true, pack(claims), bytes.NewReader(make([]byte, 64)))
+		inner, err := encryption.encryptJWE(true, compress(claims), bytes.NewReader(make([]byte, 64)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		text, err := signing.sign(nested, inner)
+		text, err := signing.signJWS(payloadNestedJWE, inner)
 		if err != nil {
 			t.Fatal(err)
 		}

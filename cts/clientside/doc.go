@@ -1,67 +1,64 @@
-// Package clientside seals what a client keeps for the server: a session, a
-// journey, a persistent cookie. The text it makes is a JSON Web Token in AM's
-// layers (am-contract sections 2.2 and 4.4); nobody but the holder of the keys
-// can make one, and nobody else can read one that is encrypted.
+// Package clientside protects the state that clients store on behalf of the server: sessions, login
+// state and persistent cookies. Each token is a JSON Web Token (JWT) with the same JWS and JWE
+// nesting as in PingAM. Creating a token, or reading an encrypted one, requires the keys.
 //
 //	encrypted and signed   JWS( JWE( claims ) )   the default
-//	encrypted only         JWE( claims )          DIRECT and AES_KEYWRAP alone
+//	encrypted only         JWE( claims )          only for DIRECT and AES_KEYWRAP
 //	signed only            JWS( claims )
 //
-// The claims are a JSON object that begins with the same five members, in this
-// order; iat is rounded down and exp up to whole seconds:
+// The claims are a JSON object that always starts with the same five fields in this order. iat is
+// rounded down and exp is rounded up to whole seconds.
 //
 //	{"jti":"<22 of base64url>","sub":"…","iss":"<realm>","iat":1772359200,"exp":1772366400,…}
 //
-// # Which key reads a token
+// # Key selection
 //
-// Each key serves one purpose, one algorithm, one generation, and its kid says
-// so: "session.HS256.1". All headers that a key can stand behind are known
-// beforehand, as text, and a token's header is looked up among them: nothing is
-// ever parsed out of a header, so there is nothing in it that a forger could
-// choose. A token of one purpose has no header that another purpose knows.
+// Each key belongs to one purpose, algorithm and generation, which its key ID (kid) names, as in
+// "session.HS256.1". All valid JWT headers of each key are precomputed, and a token's encoded
+// header is looked up among them. No header field is parsed to select a key or algorithm, which
+// prevents algorithm confusion attacks. Different purposes never share a header.
 //
-// # One spelling
+// # Canonical encoding
 //
-// A token has one spelling: base64url without spare bits, signatures compared as
-// the one text they have, and ECDSA signatures with the lower of their two s. So
-// a token that has been changed in any character is not a token, also where a
-// change would leave its meaning alone.
+// Tokens are not malleable. Base64url must have no unused bits set, signatures must be in canonical
+// form, and ECDSA signatures must use the low-s form. A token in which any character has changed is
+// invalid, even if the change would not alter its meaning.
 //
-// # Rings of keys
+// # Key rings and rotation
 //
-// Each purpose has a ring: generations of keys, of which one is active and makes
-// what is new, and the others are accepted. A ring is a document of the
-// replicated store; where there is none, generation 1 is all there is.
+// A key ring lists the generations of a key. One generation is active and protects new tokens, and
+// the others are accepted only for reading. Each ring is a document in the replicated store. A ring
+// without a document has only generation 1.
 //
-// A rotation has two steps, so that no member meets what it cannot read:
+// A key rotation has two steps, so that no member receives a token that it cannot read:
 //
-//	Announce   a new generation is accepted; the write returns when every
-//	           member that answers has it
-//	Use        it becomes active; those before it are accepted for as long as
-//	           what they protect may live
+//	Announce   adds a new generation, which is accepted but not used; the write
+//	           returns once every member that serves requests has the generation
+//	Activate   makes the new generation active; earlier generations stay accepted
+//	           until the tokens that they protect have expired
 //
-// Whoever finds a generation announced writes the ring as it is before it goes
-// on: whether the announcement has reached all members is known only from a
-// write that has returned. So a rotation can be taken up again after any
-// failure, by anybody, and two at once become one.
+// A member that finds an announced generation writes the ring again, unchanged, before it
+// continues. Only a completed write proves that the announcement has reached all members. Any
+// member can therefore resume a rotation after a failure, and two concurrent rotations merge into
+// one.
 //
-// Symmetric keys are derived from the cluster secret, by purpose and generation,
-// and stored nowhere. Where that secret was changed, a generation says from which.
-// Private keys are made once, and stored sealed.
+// Symmetric keys are derived from the cluster secret, the purpose and the generation, and are never
+// stored. Each generation records which cluster secret it uses, because that secret can be changed.
+// Private keys are generated once and stored encrypted.
 //
-// # Tokens of an AM
+// # Tokens issued by PingAM
 //
-// [AMReader] reads client-side sessions that an AM has signed, so that who is logged in
-// there stays logged in when a realm moves here.
+// [AMReader] reads client-side sessions that PingAM issued, so that users stay logged in when a
+// realm migrates to Sojourn.
 //
-// A token is taken until a date, and only if it has been signed and encrypted
-// exactly as the configuration says: one algorithm for each, and keys for these.
-// What the token's own header says decides nothing; where it says something
-// else, the token is none.
+// PingAM's tokens are accepted until a configured date, and only if they are signed and encrypted
+// with exactly the configured algorithms and keys. A token whose header specifies another algorithm
+// is rejected.
 //
-// AM's tokens are AQIC…*ext*JWT, with the type JWT in ext, or the bare JWT; the
-// claims are those of am-contract section 4.4. What is missing there is decided so that
-// a session can only end sooner: without maxtime it counts as made long ago.
+// A PingAM token is either a bare JWT, or has the form AQIC…*ext*JWT with the type JWT in ext.
+// The reader uses the claims jti, sub, iss, exp, maxtime, stype, state and props. The default for a
+// missing claim can only shorten a session. For example, a session without maxtime is treated as
+// created long ago.
 //
-// The package is pure: keys, time and randomness come in from the caller.
+// The package does no I/O. The caller supplies keys, time and randomness.
 package clientside

@@ -77,7 +77,7 @@ func fuzzed(f *testing.F, p Purpose) {
 		got, err := c.Open(p, text)
 		var newer *NewerKeyError
 		if err != nil {
-			if !errors.Is(err, ErrToken) && !errors.As(err, &newer) {
+			if !errors.Is(err, ErrInvalidToken) && !errors.As(err, &newer) {
 				t.Fatalf("error %v", err)
 			}
 			return
@@ -99,21 +99,21 @@ func FuzzOpenPersistentCookie(f *testing.F) { fuzzed(f, PersistentCookie) }
 // FuzzClaims reads claims that a holder of the keys has made badly.
 func FuzzClaims(f *testing.F) {
 	for _, p := range Purposes() {
-		claims, err := appendClaims(p, sample(p))
+		claims, err := encodeClaims(p, sample(p))
 		if err != nil {
 			f.Fatal(err)
 		}
 		f.Add(byte(p), claims)
-		f.Add(byte(p), pack(claims))
+		f.Add(byte(p), compress(claims))
 	}
 	f.Fuzz(func(t *testing.T, purpose byte, claims []byte) {
-		if unpacked, err := unpack(claims); err == nil && len(unpacked) > MaxClaims {
+		if unpacked, err := decompress(claims); err == nil && len(unpacked) > MaxClaimsBytes {
 			t.Fatalf("unpacked %d bytes", len(unpacked))
 		}
 		p := Purpose(purpose)
-		c, err := readClaims(p, bytes.Clone(claims))
+		c, err := parseClaims(p, bytes.Clone(claims))
 		if err != nil {
-			if !errors.Is(err, ErrToken) {
+			if !errors.Is(err, ErrInvalidToken) {
 				t.Fatalf("error %v", err)
 			}
 			return

@@ -17,33 +17,33 @@ import (
 	josecipher "github.com/go-jose/go-jose/v4/cipher"
 )
 
-// sign wraps text into a signed token.
-func (w *worker) sign(l layer, text []byte) ([]byte, error) {
-	header := w.headers[l]
-	out := make([]byte, macRoom, macRoom+len(header)+1+b64.EncodedLen(len(text))+1+b64.EncodedLen(maxSignature))
+// signJWS signs payload and returns it in JWS compact serialization.
+func (k *preparedKey) signJWS(kind payloadKind, payload []byte) ([]byte, error) {
+	header := k.headers[kind]
+	out := make([]byte, macHeadroom, macHeadroom+len(header)+1+b64.EncodedLen(len(payload))+1+b64.EncodedLen(maxSignatureBytes))
 	out = append(out, header...)
 	out = append(out, '.')
-	out = b64.AppendEncode(out, text)
+	out = b64.AppendEncode(out, payload)
 	var sum [sha256.Size]byte
 	signature := sum[:]
-	if w.Algorithm == HS256 {
-		sum = mac(w.Secret, out)
+	if k.Algorithm == HS256 {
+		sum = hmacInPlace(k.Secret, out)
 	} else {
 		var err error
-		if signature, err = w.signature(out[macRoom:]); err != nil {
+		if signature, err = k.computeSignature(out[macHeadroom:]); err != nil {
 			return nil, err
 		}
 	}
 	out = append(out, '.')
-	return b64.AppendEncode(out, signature)[macRoom:], nil
+	return b64.AppendEncode(out, signature)[macHeadroom:], nil
 }
 
-// maxSignature is about the longest there is, in bytes: that of an RSA key of
-// 4096 bits.
-const maxSignature = 512
+// maxSignatureBytes is the size of the longest expected signature, that of a 4096-bit RSA key.
+const maxSignatureBytes = 512
 
-// hasher is the hash of a signing algorithm.
-func (a Algorithm) hasher() (crypto.Hash, func() hash.Hash) {
+// hashFunc returns the identifier and the constructor of the hash function that a signing algorithm
+// uses.
+func (a Algorithm) hashFunc() (crypto.Hash, func() hash.Hash) {
 	switch a {
 	case HS384, ES384:
 		return crypto.SHA384, sha512.New384
@@ -54,20 +54,22 @@ func (a Algorithm) hasher() (crypto.Hash, func() hash.Hash) {
 	}
 }
 
-func (w *worker) signature(content []byte) ([]byte, error) {
-	id, newHash := w.Algorithm.hasher()
-	if w.Algorithm.Symmetric() {
-		sum := hmac.New(newHash, w.Secret)
-		sum.Write(content)
+// computeSignature returns the raw JWS signature of signingInput. An ECDSA signature is returned as
+// R followed by S, in low-s form so that it is not malleable.
+func (k *preparedKey) computeSignature(signingInput []byte) ([]byte, error) {
+	hashID, newHash := k.Algorithm.hashFunc()
+	if k.Algorithm.Symmetric() {
+		sum := hmac.New(newHash, k.Secret)
+		sum.Write(signingInput)
 		return sum.Sum(nil), nil
 	}
 	h := newHash()
-	h.Write(content)
+	h.Write(signingInput)
 	digest := h.Sum(nil)
-	// Both kinds of signature are deterministic: PKCS #1 v1.5 is by itself,
-	// ECDSA without randomness is (RFC 6979).
-	signature, err := w.Private.Sign(nil, digest, id)
-	key, isEC := w.Private.(*ecdsa.PrivateKey)
+	// Signing needs no source of randomness: RSA PKCS #1 v1.5 is deterministic, and ECDSA with a
+	// nil reader follows RFC 6979.
+	signature, err := k.Private.Sign(nil, digest, hashID)
+	key, isEC := k.Private.(*ecdsa.PrivateKey)
 	if err != nil || !isEC {
 		return signature, err
 	}
@@ -76,7 +78,7 @@ func (w *worker) signature(content []byte) ([]byte, error) {
 		return nil, err
 	}
 	n := key.Params().N
-	if parts.S.Cmp(half(n)) > 0 {
+	if parts.S.Cmp(halfOrder(n)) > 0 {
 		parts.S.Sub(n, parts.S)
 	}
 	size := (n.BitLen() + 7) / 8
@@ -86,32 +88,32 @@ func (w *worker) signature(content []byte) ([]byte, error) {
 	return out, nil
 }
 
-func half(n *big.Int) *big.Int { return new(big.Int).Rsh(n, 1) }
+func halfOrder(n *big.Int) *big.Int { return new(big.Int).Rsh(n, 1) }
 
-// verify checks the signature of what stands behind the first macRoom bytes. It
-// must have its one spelling.
-func (w *worker) verify(signed, signature []byte) bool {
+// verifySignature reports whether signature, in base64url, is valid for buf[macHeadroom:]. It
+// accepts only canonical signatures, and may overwrite the first macHeadroom bytes of buf.
+func (k *preparedKey) verifySignature(buf, signature []byte) bool {
 	raw := make([]byte, b64.DecodedLen(len(signature)))
-	if len(raw) > 2*maxSignature || !decode(raw, signature) {
+	if len(raw) > 2*maxSignatureBytes || !decodeCanonical(raw, signature) {
 		return false
 	}
-	if w.Algorithm == HS256 {
-		sum := mac(w.Secret, signed)
+	if k.Algorithm == HS256 {
+		sum := hmacInPlace(k.Secret, buf)
 		return subtle.ConstantTimeCompare(sum[:], raw) == 1
 	}
-	text := signed[macRoom:]
-	id, newHash := w.Algorithm.hasher()
-	if w.Algorithm.Symmetric() {
-		sum := hmac.New(newHash, w.Secret)
-		sum.Write(text)
+	signingInput := buf[macHeadroom:]
+	hashID, newHash := k.Algorithm.hashFunc()
+	if k.Algorithm.Symmetric() {
+		sum := hmac.New(newHash, k.Secret)
+		sum.Write(signingInput)
 		return hmac.Equal(sum.Sum(nil), raw)
 	}
 	h := newHash()
-	h.Write(text)
+	h.Write(signingInput)
 	digest := h.Sum(nil)
-	switch key := w.Private.(type) {
+	switch key := k.Private.(type) {
 	case *rsa.PrivateKey:
-		return rsa.VerifyPKCS1v15(&key.PublicKey, id, digest, raw) == nil
+		return rsa.VerifyPKCS1v15(&key.PublicKey, hashID, digest, raw) == nil
 	case *ecdsa.PrivateKey:
 		n := key.Params().N
 		size := (n.BitLen() + 7) / 8
@@ -119,96 +121,99 @@ func (w *worker) verify(signed, signature []byte) bool {
 			return false
 		}
 		r, s := new(big.Int).SetBytes(raw[:size]), new(big.Int).SetBytes(raw[size:])
-		return s.Cmp(half(n)) <= 0 && ecdsa.Verify(&key.PublicKey, digest, r, s)
+		return s.Cmp(halfOrder(n)) <= 0 && ecdsa.Verify(&key.PublicKey, digest, r, s)
 	}
 	return false
 }
 
-func (w *worker) encrypts() bool {
-	return w.Algorithm == Direct || w.Algorithm == KeyWrap || w.Algorithm == OAEP
+func (k *preparedKey) isEncryptionKey() bool {
+	return k.Algorithm == Direct || k.Algorithm == KeyWrap || k.Algorithm == OAEP
 }
 
-// seal wraps claims into an encrypted token.
-func (w *worker) seal(packed bool, claims []byte, random io.Reader) ([]byte, error) {
-	header := w.headers[plain(packed)]
-	var fresh [contentKey + nonceSize]byte
-	if _, err := io.ReadFull(random, fresh[:]); err != nil {
+// encryptJWE encrypts claims and returns them in JWE compact serialization. compressed specifies
+// whether the claims have already been compressed.
+func (k *preparedKey) encryptJWE(compressed bool, claims []byte, random io.Reader) ([]byte, error) {
+	header := k.headers[claimsPayloadKind(compressed)]
+	var keyAndIV [contentKeySize + ivSize]byte
+	if _, err := io.ReadFull(random, keyAndIV[:]); err != nil {
 		return nil, err
 	}
-	key, nonce := fresh[:contentKey], fresh[contentKey:]
-	by, wrapped := w.content, []byte(nil)
+	key, iv := keyAndIV[:contentKeySize], keyAndIV[contentKeySize:]
+	enc, wrapped := k.directCipher, []byte(nil)
 	var err error
-	switch w.Algorithm {
+	switch k.Algorithm {
 	case KeyWrap:
-		wrapped, err = josecipher.KeyWrap(w.block, key)
+		wrapped, err = josecipher.KeyWrap(k.wrapCipher, key)
 	case OAEP:
-		private := w.Private.(*rsa.PrivateKey) //nolint:errcheck,forcetypeassert // checked by fits
+		private := k.Private.(*rsa.PrivateKey) //nolint:errcheck,forcetypeassert // matchesAlgorithm has checked the key type
 		wrapped, err = rsa.EncryptOAEP(sha256.New(), random, &private.PublicKey, key, nil)
 	default:
 	}
-	if err == nil && w.Algorithm != Direct {
-		by, err = newContent(key)
+	if err == nil && k.Algorithm != Direct {
+		enc, err = newContentCipher(key)
 	}
 	if err != nil {
 		return nil, err
 	}
-	text, tag := by.seal(header, nonce, claims)
-	out := make([]byte, 0, len(header)+4+b64.EncodedLen(len(wrapped))+b64.EncodedLen(nonceSize)+b64.EncodedLen(len(text))+b64.EncodedLen(tagSize))
+	ciphertext, tag := enc.seal(header, iv, claims)
+	out := make([]byte, 0, len(header)+4+b64.EncodedLen(len(wrapped))+b64.EncodedLen(ivSize)+b64.EncodedLen(len(ciphertext))+b64.EncodedLen(tagSize))
 	out = append(out, header...)
-	for _, part := range [...][]byte{wrapped, nonce, text, tag[:tagSize]} {
+	for _, part := range [...][]byte{wrapped, iv, ciphertext, tag[:tagSize]} {
 		out = append(out, '.')
 		out = b64.AppendEncode(out, part)
 	}
 	return out, nil
 }
 
-// decrypt reads the parts of an encrypted token behind its header.
-func (w *worker) decrypt(l layer, text []byte) ([]byte, error) {
-	wrapped, text, _ := bytes.Cut(text, dot)
-	nonce, text, _ := bytes.Cut(text, dot)
-	sealed, sum, _ := bytes.Cut(text, dot)
-	if len(nonce) != b64.EncodedLen(nonceSize) || len(sum) != b64.EncodedLen(tagSize) {
-		return nil, ErrToken
+// decryptJWE authenticates and decrypts a JWE in compact serialization, and returns its claims.
+// rest is the part of the token after the header and the first dot.
+func (k *preparedKey) decryptJWE(kind payloadKind, rest []byte) ([]byte, error) {
+	wrapped, rest, _ := bytes.Cut(rest, dot)
+	encodedIV, rest, _ := bytes.Cut(rest, dot)
+	encodedCiphertext, encodedTag, _ := bytes.Cut(rest, dot)
+	if len(encodedIV) != b64.EncodedLen(ivSize) || len(encodedTag) != b64.EncodedLen(tagSize) {
+		return nil, ErrInvalidToken
 	}
-	by, err := w.unwrap(wrapped)
+	enc, err := k.unwrapContentKey(wrapped)
 	if err != nil {
-		return nil, ErrToken
+		return nil, ErrInvalidToken
 	}
 	var tag [tagSize]byte
-	if !decode(tag[:], sum) {
-		return nil, ErrToken
+	if !decodeCanonical(tag[:], encodedTag) {
+		return nil, ErrInvalidToken
 	}
-	claims, ok := by.open(w.headers[l], b64.DecodedLen(len(sealed)), tag[:], func(iv, ciphertext []byte) bool {
-		return decode(iv, nonce) && decode(ciphertext, sealed)
+	claims, ok := enc.open(k.headers[kind], b64.DecodedLen(len(encodedCiphertext)), tag[:], func(iv, ciphertext []byte) bool {
+		return decodeCanonical(iv, encodedIV) && decodeCanonical(ciphertext, encodedCiphertext)
 	})
 	if !ok {
-		return nil, ErrToken
+		return nil, ErrInvalidToken
 	}
 	return claims, nil
 }
 
-// unwrap is the encryption of a token whose wrapped key is given as text.
-func (w *worker) unwrap(wrapped []byte) (content, error) {
-	if w.Algorithm == Direct {
+// unwrapContentKey decrypts a JWE's base64url-encoded content encryption key and returns a cipher
+// for it. For direct encryption, wrapped must be empty.
+func (k *preparedKey) unwrapContentKey(wrapped []byte) (contentCipher, error) {
+	if k.Algorithm == Direct {
 		if len(wrapped) > 0 {
-			return content{}, ErrToken
+			return contentCipher{}, ErrInvalidToken
 		}
-		return w.content, nil
+		return k.directCipher, nil
 	}
 	raw := make([]byte, b64.DecodedLen(len(wrapped)))
-	if !decode(raw, wrapped) {
-		return content{}, ErrToken
+	if !decodeCanonical(raw, wrapped) {
+		return contentCipher{}, ErrInvalidToken
 	}
 	var key []byte
 	var err error
-	if w.Algorithm == KeyWrap {
-		key, err = josecipher.KeyUnwrap(w.block, raw)
+	if k.Algorithm == KeyWrap {
+		key, err = josecipher.KeyUnwrap(k.wrapCipher, raw)
 	} else {
-		private := w.Private.(*rsa.PrivateKey) //nolint:errcheck,forcetypeassert // checked by fits
+		private := k.Private.(*rsa.PrivateKey) //nolint:errcheck,forcetypeassert // matchesAlgorithm has checked the key type
 		key, err = rsa.DecryptOAEP(sha256.New(), nil, private, raw, nil)
 	}
-	if err != nil || len(key) != contentKey {
-		return content{}, ErrToken
+	if err != nil || len(key) != contentKeySize {
+		return contentCipher{}, ErrInvalidToken
 	}
-	return newContent(key)
+	return newContentCipher(key)
 }

@@ -20,10 +20,10 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Algorithm is what a key is used with, by its JOSE name (RFC 7518).
+// Algorithm is the JOSE name (RFC 7518) of a signing or key management algorithm.
 type Algorithm string
 
-// The algorithms. AES key wrap has a key of 256 bits, as have AM's secrets.
+// The supported algorithms. AES key wrap uses a 256-bit key, like PingAM's secrets.
 const (
 	HS256   Algorithm = "HS256"
 	HS384   Algorithm = "HS384"
@@ -35,14 +35,14 @@ const (
 	Direct  Algorithm = "dir"
 	KeyWrap Algorithm = "A256KW"
 	OAEP    Algorithm = "RSA-OAEP-256"
-	PS256   Algorithm = "PS256" // of GrantSigning alone
+	PS256   Algorithm = "PS256" // used only by the GrantSigning key ring
 )
 
-// Symmetric reports whether the algorithm's key is a secret of SecretSize bytes,
-// and not a private key.
+// Symmetric reports whether the algorithm uses a shared secret instead of a private key.
 func (a Algorithm) Symmetric() bool { return a.SecretSize() > 0 }
 
-// SecretSize is the length of a symmetric key, in bytes; zero for others.
+// SecretSize returns the key length of a symmetric algorithm in bytes, or zero for an asymmetric
+// algorithm.
 func (a Algorithm) SecretSize() int {
 	switch a {
 	case HS256, Direct, KeyWrap:
@@ -56,178 +56,184 @@ func (a Algorithm) SecretSize() int {
 	return 0
 }
 
-// Algorithms lists those of client-side tokens.
-func Algorithms() []Algorithm {
+// AllAlgorithms returns the algorithms that can sign or encrypt client-side tokens.
+func AllAlgorithms() []Algorithm {
 	return []Algorithm{HS256, HS384, HS512, RS256, ES256, ES384, ES512, Direct, KeyWrap, OAEP}
 }
 
-// signatures and encryptions say which algorithm AM's settings name.
-func signatures() map[realm.Signing]Algorithm {
+// signingAlgorithms maps the values of PingAM's statelessSigningType setting to JOSE algorithms.
+func signingAlgorithms() map[realm.Signing]Algorithm {
 	return map[realm.Signing]Algorithm{
 		realm.HS256: HS256, realm.HS384: HS384, realm.HS512: HS512, realm.RS256: RS256,
 		realm.ES256: ES256, realm.ES384: ES384, realm.ES512: ES512,
 	}
 }
 
-func encryptions() map[realm.Encryption]Algorithm {
+// encryptionAlgorithms maps the values of PingAM's statelessEncryptionType setting to JOSE key
+// management algorithms.
+func encryptionAlgorithms() map[realm.Encryption]Algorithm {
 	return map[realm.Encryption]Algorithm{realm.Direct: Direct, realm.AESKeyWrap: KeyWrap, realm.RSAEncryption: OAEP}
 }
 
-// Needs lists the algorithms that settings which Check takes need keys for.
-func Needs(how realm.ClientSide) []Algorithm {
-	needs := []Algorithm{Direct} // of journeys and persistent cookies, whatever else is set
-	if a, ok := signatures()[how.Signing]; ok {
-		needs = append(needs, a)
+// RequiredAlgorithms returns the algorithms for which a realm with these settings needs keys. The
+// settings must have passed ValidateSettings.
+func RequiredAlgorithms(settings realm.ClientSide) []Algorithm {
+	algorithms := []Algorithm{Direct} // always needed: login state and persistent cookies are always encrypted
+	if a, ok := signingAlgorithms()[settings.Signing]; ok {
+		algorithms = append(algorithms, a)
 	}
-	if a, ok := encryptions()[how.Encryption]; ok && a != Direct {
-		needs = append(needs, a)
+	if a, ok := encryptionAlgorithms()[settings.Encryption]; ok && a != Direct {
+		algorithms = append(algorithms, a)
 	}
-	return needs
+	return algorithms
 }
 
-// Key is a key for one purpose and one algorithm. It prints as [redacted].
+// Key is a signing or encryption key for one purpose and one algorithm. Its key material prints as
+// [redacted].
 type Key struct {
 	Purpose   Purpose
 	Algorithm Algorithm
-	// Generation counts from 1 within purpose and algorithm.
+	// Generation is the key's version number. It starts at 1 for each purpose and algorithm.
 	Generation uint32
-	// Active keys seal; all others only open. One of each purpose and algorithm
-	// may be.
+	// Active is true if the key protects new tokens. Other keys only verify or decrypt existing
+	// tokens. At most one key per purpose and algorithm may be active.
 	Active bool
-	// Secret has Algorithm.SecretSize bytes; of other algorithms Private is set:
-	// an *ecdsa.PrivateKey on the algorithm's curve, or an *rsa.PrivateKey of at
-	// least 2048 bits.
+	// Secret is the key for a symmetric algorithm, and has Algorithm.SecretSize bytes. For other
+	// algorithms, Private is set instead: an *ecdsa.PrivateKey on the algorithm's curve, or an
+	// *rsa.PrivateKey of at least 2048 bits.
 	Secret  []byte
 	Private crypto.Signer
 }
 
-// ID is the kid: what tells the key from all others.
+// ID returns the key's unique ID for the JWT kid header, such as "session.HS256.1".
 func (k Key) ID() string {
 	return k.Purpose.String() + "." + string(k.Algorithm) + "." + strconv.FormatUint(uint64(k.Generation), 10)
 }
 
-// Format writes the kid and [redacted] for every verb.
+// Format prints the key ID and [redacted] for every verb, so that key material never reaches logs.
 func (k Key) Format(f fmt.State, _ rune)   { _, _ = io.WriteString(f, k.ID()+" "+redact.Mark) }
 func (k Key) LogValue() slog.Value         { return slog.StringValue(k.ID() + " " + redact.Mark) }
 func (k Key) MarshalText() ([]byte, error) { return []byte(k.ID() + " " + redact.Mark), nil }
 
-// Keys are all keys that tokens are sealed and opened with at a time. They are
-// never changed: others take their place.
+// Keys is an immutable set of the keys that currently create and verify client-side tokens. A key
+// rotation replaces the whole set.
 type Keys struct {
-	// forms are the headers that a token may have, encoded.
-	forms map[string]form
-	use   map[use]*worker
-	// newest generation of each purpose and algorithm.
-	newest map[use]uint32
+	// headers maps each valid base64url-encoded JWT header to its key and payload kind.
+	headers    map[string]headerInfo
+	activeKeys map[keyUsage]*preparedKey
+	// newest holds the highest key generation for each purpose and algorithm.
+	newest map[keyUsage]uint32
 }
 
-type use struct {
+type keyUsage struct {
 	purpose   Purpose
 	algorithm Algorithm
 }
 
-// form is what a header says.
-type form struct {
-	*worker
-	layer layer
+// headerInfo is the key and the payload kind that a known JWT header stands for.
+type headerInfo struct {
+	*preparedKey
+	payload payloadKind
 }
 
-// layer is what stands inside a token: claims, plain or packed, or for a signed
-// one an encrypted token.
-type layer byte
+// payloadKind specifies what the payload of a JWS or JWE contains: plain claims, compressed claims
+// or, for a JWS, a nested JWE.
+type payloadKind byte
 
 const (
-	claimsLayer layer = iota
-	packedLayer
-	nested
-	layers
+	payloadClaims payloadKind = iota
+	payloadCompressed
+	payloadNestedJWE
+	numPayloadKinds
 )
 
-func plain(packed bool) layer {
-	if packed {
-		return packedLayer
+func claimsPayloadKind(compressed bool) payloadKind {
+	if compressed {
+		return payloadCompressed
 	}
-	return claimsLayer
+	return payloadClaims
 }
 
-// worker is a key with all that can be made ready beforehand.
-type worker struct {
+// preparedKey is a Key with its JWT headers and ciphers precomputed.
+type preparedKey struct {
 	Key
-	headers [layers]string // encoded; empty where the algorithm has no such form
-	block   cipher.Block   // of KeyWrap
-	content content        // of Direct
+	headers      [numPayloadKinds]string // encoded JWT header for each payload kind; "" if unsupported
+	wrapCipher   cipher.Block            // AES cipher that wraps content keys; set only for KeyWrap
+	directCipher contentCipher           // cipher that encrypts the claims; set only for Direct
 }
 
-// NewKeys makes keys ready. It refuses a key that does not fit its algorithm, a
-// second key of the same id, and a second active one of a purpose and algorithm.
-func NewKeys(all []Key) (*Keys, error) {
-	keys := &Keys{forms: map[string]form{}, use: map[use]*worker{}, newest: map[use]uint32{}}
-	for _, k := range all {
-		w, err := newWorker(k)
+// NewKeys builds a key set from list. It returns an error if a key does not match its algorithm, if
+// two keys have the same ID, or if a purpose and algorithm have more than one active key.
+func NewKeys(list []Key) (*Keys, error) {
+	keys := &Keys{headers: map[string]headerInfo{}, activeKeys: map[keyUsage]*preparedKey{}, newest: map[keyUsage]uint32{}}
+	for _, k := range list {
+		prepared, err := prepareKey(k)
 		if err != nil {
 			return nil, fmt.Errorf("key %s: %w", k.ID(), err)
 		}
-		for l, header := range w.headers {
+		for kind, header := range prepared.headers {
 			if header == "" {
 				continue
 			}
-			if _, twice := keys.forms[header]; twice {
-				return nil, fmt.Errorf("key %s: %w", k.ID(), errTwice)
+			if _, duplicate := keys.headers[header]; duplicate {
+				return nil, fmt.Errorf("key %s: %w", k.ID(), errDuplicateKey)
 			}
-			keys.forms[header] = form{w, layer(l)} //nolint:gosec // one of a few
+			keys.headers[header] = headerInfo{prepared, payloadKind(kind)} //nolint:gosec // kind is less than numPayloadKinds
 		}
-		u := use{k.Purpose, k.Algorithm}
-		keys.newest[u] = max(keys.newest[u], k.Generation)
+		usage := keyUsage{k.Purpose, k.Algorithm}
+		keys.newest[usage] = max(keys.newest[usage], k.Generation)
 		if !k.Active {
 			continue
 		}
-		if keys.use[u] != nil {
-			return nil, fmt.Errorf("key %s: %w", k.ID(), errActive)
+		if keys.activeKeys[usage] != nil {
+			return nil, fmt.Errorf("key %s: %w", k.ID(), errAlreadyActive)
 		}
-		keys.use[u] = w
+		keys.activeKeys[usage] = prepared
 	}
 	return keys, nil
 }
 
 var (
-	errTwice     = errors.New("duplicate key")
-	errActive    = errors.New("another key is already active")
-	errPurpose   = errors.New("unknown key purpose")
-	errAlgorithm = errors.New("the key does not match its algorithm")
+	errDuplicateKey   = errors.New("duplicate key")
+	errAlreadyActive  = errors.New("another key is already active")
+	errUnknownPurpose = errors.New("unknown key purpose")
+	errKeyMismatch    = errors.New("the key does not match its algorithm")
 )
 
-// kidBegins is the beginning of every header, up to the kid.
-const kidBegins = `{"typ":"JWT","kid":"`
+// headerPrefix is the start of every JWT header that this package writes, up to the value of kid.
+const headerPrefix = `{"typ":"JWT","kid":"`
 
-func newWorker(k Key) (*worker, error) {
+// prepareKey validates k and precomputes its ciphers and every JWT header that can appear with it.
+func prepareKey(k Key) (*preparedKey, error) {
 	if k.Purpose < Session || k.Purpose > PersistentCookie {
-		return nil, errPurpose
+		return nil, errUnknownPurpose
 	}
-	if !fits(k) {
-		return nil, errAlgorithm
+	if !matchesAlgorithm(k) {
+		return nil, errKeyMismatch
 	}
-	w := &worker{Key: k}
-	kid := kidBegins + k.ID() + `"`
+	prepared := &preparedKey{Key: k}
+	kid := headerPrefix + k.ID() + `"`
 	alg := `,"alg":"` + string(k.Algorithm) + `"}`
-	encoded := func(between string) string { return b64.EncodeToString([]byte(kid + between + alg)) }
+	encodeHeader := func(extraFields string) string { return b64.EncodeToString([]byte(kid + extraFields + alg)) }
 	const enc, zip = `,"enc":"A128CBC-HS256"`, `,"zip":"DEF"`
 	var err error
 	switch k.Algorithm {
 	case Direct:
-		w.content, err = newContent(k.Secret)
+		prepared.directCipher, err = newContentCipher(k.Secret)
 	case KeyWrap:
-		w.block, err = aes.NewCipher(k.Secret)
+		prepared.wrapCipher, err = aes.NewCipher(k.Secret)
 	case OAEP:
 	default:
-		w.headers = [layers]string{encoded(""), encoded(zip), encoded(`,"cty":"JWT"`)}
-		return w, nil
+		prepared.headers = [numPayloadKinds]string{encodeHeader(""), encodeHeader(zip), encodeHeader(`,"cty":"JWT"`)}
+		return prepared, nil
 	}
-	w.headers = [layers]string{encoded(enc), encoded(enc + zip)}
-	return w, err
+	prepared.headers = [numPayloadKinds]string{encodeHeader(enc), encodeHeader(enc + zip)}
+	return prepared, err
 }
 
-// fits reports whether the key is one for its algorithm.
-func fits(k Key) bool {
+// matchesAlgorithm reports whether the key material has the type and size that the key's algorithm
+// requires.
+func matchesAlgorithm(k Key) bool {
 	if size := k.Algorithm.SecretSize(); size > 0 {
 		return len(k.Secret) == size && k.Private == nil
 	}
@@ -238,12 +244,13 @@ func fits(k Key) bool {
 	case *rsa.PrivateKey:
 		return (k.Algorithm == RS256 || k.Algorithm == OAEP) && private.N.BitLen() >= 2048
 	case *ecdsa.PrivateKey:
-		return private.Curve == curve(k.Algorithm) && private.Curve != nil
+		return private.Curve == curveFor(k.Algorithm) && private.Curve != nil
 	}
 	return false
 }
 
-func curve(a Algorithm) elliptic.Curve {
+// curveFor returns the elliptic curve of an ECDSA algorithm, or nil for any other algorithm.
+func curveFor(a Algorithm) elliptic.Curve {
 	switch a {
 	case ES256:
 		return elliptic.P256()
@@ -256,78 +263,82 @@ func curve(a Algorithm) elliptic.Curve {
 	}
 }
 
-// active are the keys to seal with; nil for a layer that is not wanted.
-func (k *Keys) active(p Purpose, how realm.ClientSide) (signing, encryption *worker, err error) {
-	if a, wanted := signatures()[how.Signing]; wanted {
-		if signing = k.use[use{p, a}]; signing == nil {
-			return nil, nil, &MissingKeyError{p, a}
+// selectActiveKeys returns the active signing and encryption keys for new tokens. A key is nil if
+// settings disable signing or encryption. The error is a *MissingKeyError.
+func (k *Keys) selectActiveKeys(purpose Purpose, settings realm.ClientSide) (signing, encryption *preparedKey, err error) {
+	if a, enabled := signingAlgorithms()[settings.Signing]; enabled {
+		if signing = k.activeKeys[keyUsage{purpose, a}]; signing == nil {
+			return nil, nil, &MissingKeyError{purpose, a}
 		}
 	}
-	if a, wanted := encryptions()[how.Encryption]; wanted {
-		if encryption = k.use[use{p, a}]; encryption == nil {
-			return nil, nil, &MissingKeyError{p, a}
+	if a, enabled := encryptionAlgorithms()[settings.Encryption]; enabled {
+		if encryption = k.activeKeys[keyUsage{purpose, a}]; encryption == nil {
+			return nil, nil, &MissingKeyError{purpose, a}
 		}
 	}
 	return signing, encryption, nil
 }
 
-// open verifies and decrypts a token, down to its claims, which may be packed.
-func (k *Keys) open(p Purpose, text string) (claims []byte, packed bool, err error) {
-	room := make([]byte, macRoom+len(text))
-	outer := room[macRoom : macRoom+copy(room[macRoom:], text)]
+// open verifies and decrypts a token and returns its claims. If compressed is true, the caller must
+// still decompress them.
+func (k *Keys) open(purpose Purpose, token string) (claims []byte, compressed bool, err error) {
+	buf := make([]byte, macHeadroom+len(token))
+	outer := buf[macHeadroom : macHeadroom+copy(buf[macHeadroom:], token)]
 	header, rest, _ := bytes.Cut(outer, dot)
-	f, known := k.forms[string(header)]
+	info, known := k.headers[string(header)]
 	switch {
 	case !known:
-		return nil, false, k.unknown(p, header)
-	case f.Purpose != p || f.Algorithm == OAEP: // alone anybody can make one
-		return nil, false, ErrToken
-	case f.encrypts():
-		claims, err = f.decrypt(f.layer, rest)
-		return claims, f.layer == packedLayer, err
+		return nil, false, k.unknownHeaderError(purpose, header)
+	case info.Purpose != purpose || info.Algorithm == OAEP: // RSA encryption without a signature can be forged with the public key
+		return nil, false, ErrInvalidToken
+	case info.isEncryptionKey():
+		claims, err = info.decryptJWE(info.payload, rest)
+		return claims, info.payload == payloadCompressed, err
 	}
-	signed := bytes.LastIndexByte(outer, '.')
-	if signed <= len(header) || !f.verify(room[:macRoom+signed], outer[signed+1:]) {
-		return nil, false, ErrToken
+	signedLen := bytes.LastIndexByte(outer, '.')
+	if signedLen <= len(header) || !info.verifySignature(buf[:macHeadroom+signedLen], outer[signedLen+1:]) {
+		return nil, false, ErrInvalidToken
 	}
-	payload := outer[len(header)+1 : signed]
+	payload := outer[len(header)+1 : signedLen]
 	inner := make([]byte, b64.DecodedLen(len(payload)))
-	if !decode(inner, payload) {
-		return nil, false, ErrToken
+	if !decodeCanonical(inner, payload) {
+		return nil, false, ErrInvalidToken
 	}
-	if f.layer != nested {
-		return inner, f.layer == packedLayer, nil
+	if info.payload != payloadNestedJWE {
+		return inner, info.payload == payloadCompressed, nil
 	}
 	header, rest, _ = bytes.Cut(inner, dot)
-	within, known := k.forms[string(header)]
-	if !known || within.Purpose != p || !within.encrypts() {
-		return nil, false, ErrToken
+	innerInfo, known := k.headers[string(header)]
+	if !known || innerInfo.Purpose != purpose || !innerInfo.isEncryptionKey() {
+		return nil, false, ErrInvalidToken
 	}
-	claims, err = within.decrypt(within.layer, rest)
-	return claims, within.layer == packedLayer, err
+	claims, err = innerInfo.decryptJWE(innerInfo.payload, rest)
+	return claims, innerInfo.payload == payloadCompressed, err
 }
 
-// unknown tells a header with a newer kid from one that is not ours.
-func (k *Keys) unknown(p Purpose, header []byte) error {
+// unknownHeaderError returns the error for a JWT header that matches no key: a *NewerKeyError if
+// its kid could belong to a key that this member has not received yet, and otherwise
+// ErrInvalidToken.
+func (k *Keys) unknownHeaderError(purpose Purpose, header []byte) error {
 	header = header[:min(len(header), 512)]
 	raw := make([]byte, b64.DecodedLen(len(header)))
-	if !decode(raw, header) {
-		return ErrToken
+	if !decodeCanonical(raw, header) {
+		return ErrInvalidToken
 	}
 	_, rest, _ := strings.Cut(string(raw), `"kid":"`)
 	kid, _, _ := strings.Cut(rest, `"`)
-	rest, ours := strings.CutPrefix(kid, p.String()+".")
+	rest, samePurpose := strings.CutPrefix(kid, purpose.String()+".")
 	algorithm, number, _ := strings.Cut(rest, ".")
 	generation, err := strconv.ParseUint(number, 10, 32)
-	newest, there := k.newest[use{p, Algorithm(algorithm)}]
-	if !ours || err != nil || there && uint32(generation) <= newest || !there && !isAlgorithm(algorithm) {
-		return ErrToken
+	newest, hasKeys := k.newest[keyUsage{purpose, Algorithm(algorithm)}]
+	if !samePurpose || err != nil || hasKeys && uint32(generation) <= newest || !hasKeys && !isAlgorithm(algorithm) {
+		return ErrInvalidToken
 	}
-	return &NewerKeyError{p}
+	return &NewerKeyError{purpose}
 }
 
 func isAlgorithm(name string) bool {
-	for _, a := range Algorithms() {
+	for _, a := range AllAlgorithms() {
 		if string(a) == name {
 			return true
 		}
@@ -335,19 +346,20 @@ func isAlgorithm(name string) bool {
 	return false
 }
 
-//nolint:gochecknoglobals // never changed
+//nolint:gochecknoglobals // never modified after initialization
 var (
-	// b64 takes no spare bits; decode no line ends either.
+	// b64 is strict base64url, which rejects unused bits that are set. It still skips line breaks,
+	// so decodeCanonical checks for those.
 	b64 = base64.RawURLEncoding.Strict()
 	dot = []byte(".")
 )
 
-// decode fills dst, which is as long as the text says, and reports whether the
-// text is what dst is spelled as.
-func decode(dst, text []byte) bool {
-	if bytes.IndexByte(text, '\n') >= 0 || bytes.IndexByte(text, '\r') >= 0 || b64.DecodedLen(len(text)) != len(dst) {
+// decodeCanonical decodes base64url from src into dst. It returns false unless src is the canonical
+// encoding of exactly len(dst) bytes.
+func decodeCanonical(dst, src []byte) bool {
+	if bytes.IndexByte(src, '\n') >= 0 || bytes.IndexByte(src, '\r') >= 0 || b64.DecodedLen(len(src)) != len(dst) {
 		return false
 	}
-	n, err := b64.Decode(dst, text)
+	n, err := b64.Decode(dst, src)
 	return err == nil && n == len(dst)
 }

@@ -92,11 +92,11 @@ func TestGenerations(t *testing.T) {
 		"the second, alone":        {later, two, true, false},
 	} {
 		_, err := tc.c.Open(Session, tc.text)
-		if (err == nil) != tc.good || errors.As(err, &newer) != tc.newer || !tc.good && !tc.newer && !errors.Is(err, ErrToken) {
+		if (err == nil) != tc.good || errors.As(err, &newer) != tc.newer || !tc.good && !tc.newer && !errors.Is(err, ErrInvalidToken) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := before.Open(Journey, two); !errors.Is(err, ErrToken) {
+	if _, err := before.Open(Journey, two); !errors.Is(err, ErrInvalidToken) {
 		t.Errorf("a newer key of another purpose: %v", err)
 	}
 	var missing *MissingKeyError
@@ -131,9 +131,9 @@ func TestLayersCannotBeMoved(t *testing.T) {
 		}
 		return string(raw)
 	}
-	signWith := func(p Purpose, l layer, text string) string {
+	signWith := func(p Purpose, l payloadKind, text string) string {
 		t.Helper()
-		out, err := k.use[use{p, HS256}].sign(l, []byte(text))
+		out, err := k.activeKeys[keyUsage{p, HS256}].signJWS(l, []byte(text))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -144,22 +144,22 @@ func TestLayersCannotBeMoved(t *testing.T) {
 	plain := seal(Session, realm.HS256, realm.EncryptionNone)
 	for name, text := range map[string]string{
 		"RSA without a signature":           rsaSealed,
-		"a journey inside a session":        signWith(Session, nested, journey),
-		"a session inside a journey":        signWith(Journey, nested, direct),
-		"signed twice":                      signWith(Session, nested, signWith(Session, nested, direct)),
-		"claims where a token should be":    signWith(Session, nested, inner(plain)),
-		"a token where claims should be":    signWith(Session, claimsLayer, direct),
-		"claims that are not packed, as so": signWith(Session, packedLayer, inner(plain)),
-		"claims of a journey":               signWith(Session, claimsLayer, `{"jti":"AQIDAAAAAAAAAAAAAAAAAA","sub":"","iss":"","iat":1,"exp":2,"state":"AA"`),
-		"claims in another order":           signWith(Session, claimsLayer, `{"sub":"","jti":"AQIDAAAAAAAAAAAAAAAAAA","iss":"","iat":1,"exp":2}`),
-		"no claims":                         signWith(Session, claimsLayer, ""),
-		"text after the claims":             signWith(Session, claimsLayer, inner(plain)+" "),
+		"a journey inside a session":        signWith(Session, payloadNestedJWE, journey),
+		"a session inside a journey":        signWith(Journey, payloadNestedJWE, direct),
+		"signed twice":                      signWith(Session, payloadNestedJWE, signWith(Session, payloadNestedJWE, direct)),
+		"claims where a token should be":    signWith(Session, payloadNestedJWE, inner(plain)),
+		"a token where claims should be":    signWith(Session, payloadClaims, direct),
+		"claims that are not packed, as so": signWith(Session, payloadCompressed, inner(plain)),
+		"claims of a journey":               signWith(Session, payloadClaims, `{"jti":"AQIDAAAAAAAAAAAAAAAAAA","sub":"","iss":"","iat":1,"exp":2,"state":"AA"`),
+		"claims in another order":           signWith(Session, payloadClaims, `{"sub":"","jti":"AQIDAAAAAAAAAAAAAAAAAA","iss":"","iat":1,"exp":2}`),
+		"no claims":                         signWith(Session, payloadClaims, ""),
+		"text after the claims":             signWith(Session, payloadClaims, inner(plain)+" "),
 	} {
-		if got, err := c.Open(Session, text); !errors.Is(err, ErrToken) {
+		if got, err := c.Open(Session, text); !errors.Is(err, ErrInvalidToken) {
 			t.Errorf("%s: opened %+v, %v", name, got, err)
 		}
 	}
-	if _, err := c.Open(Session, signWith(Session, nested, direct)); err != nil {
+	if _, err := c.Open(Session, signWith(Session, payloadNestedJWE, direct)); err != nil {
 		t.Errorf("what is put together as it should be: %v", err)
 	}
 }
@@ -181,13 +181,13 @@ func TestSignaturesHaveNoTwin(t *testing.T) {
 				t.Fatal(err)
 			}
 			half := len(raw) / 2
-			s := new(big.Int).Sub(curve(signatures()[how]).Params().N, new(big.Int).SetBytes(raw[half:]))
+			s := new(big.Int).Sub(curveFor(signingAlgorithms()[how]).Params().N, new(big.Int).SetBytes(raw[half:]))
 			s.FillBytes(raw[half:])
 			twin := text[:at+1] + b64.EncodeToString(raw)
-			if _, err := c.Open(Session, twin); !errors.Is(err, ErrToken) {
+			if _, err := c.Open(Session, twin); !errors.Is(err, ErrInvalidToken) {
 				t.Errorf("%s: the twin is taken: %v", how, err)
 			}
-			if payload, _ := joseVerify(t, all, Session, signatures()[how], twin); len(payload) == 0 {
+			if payload, _ := joseVerify(t, all, Session, signingAlgorithms()[how], twin); len(payload) == 0 {
 				t.Errorf("%s: the twin is no signature at all", how)
 			}
 		}

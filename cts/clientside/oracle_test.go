@@ -28,9 +28,9 @@ func TestGoJoseReadsOurs(t *testing.T) {
 				payload := []byte(text)
 				zip := false
 				if how.Signing != realm.SigningNone {
-					payload, zip = joseVerify(t, all, p, signatures()[how.Signing], text)
+					payload, zip = joseVerify(t, all, p, signingAlgorithms()[how.Signing], text)
 				}
-				encryption, encrypted := encryptions()[how.Encryption]
+				encryption, encrypted := encryptionAlgorithms()[how.Encryption]
 				if !encrypted && p != Session {
 					encryption, encrypted = Direct, true
 				}
@@ -41,7 +41,7 @@ func TestGoJoseReadsOurs(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				want, err := appendClaims(p, sample(p))
+				want, err := encodeClaims(p, sample(p))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -48,7 +48,7 @@ func keyFor(tb testing.TB, p Purpose, a Algorithm, generation uint32, active boo
 	case OAEP:
 		k.Private = privates()["two"]
 	case ES256, ES384, ES512:
-		k.Private, err = ecdsa.GenerateKey(curve(a), rand.Reader)
+		k.Private, err = ecdsa.GenerateKey(curveFor(a), rand.Reader)
 	default:
 		k.Secret = secretOf(k.ID(), a.SecretSize())
 	}
@@ -63,7 +63,7 @@ func allKeys(tb testing.TB) []Key {
 	tb.Helper()
 	var all []Key
 	for _, p := range Purposes() {
-		for _, a := range Algorithms() {
+		for _, a := range AllAlgorithms() {
 			all = append(all, keyFor(tb, p, a, 1, true))
 		}
 	}
@@ -86,7 +86,7 @@ func settings() []realm.ClientSide {
 		for _, e := range []realm.Encryption{realm.EncryptionNone, realm.Direct, realm.AESKeyWrap, realm.RSAEncryption} {
 			for _, zip := range []bool{false, true} {
 				how := realm.ClientSide{Signing: s, Encryption: e, Compression: zip}
-				if Check(how) == nil {
+				if ValidateSettings(how) == nil {
 					all = append(all, how)
 				}
 			}

@@ -10,41 +10,42 @@ import (
 	"sojourn/internal/realm"
 )
 
-// RingID is what a ring's keys are for, and its document's id.
+// RingID names a key ring after the use of its keys. It is also the ID of the ring's document in
+// the replicated store.
 type RingID string
 
-// The purposes. Client-side tokens of each kind have a ring to sign and one to
-// encrypt.
+// The key rings. Each kind of client-side token has one ring for signing and one for encryption.
 const (
-	AuthID            RingID = "authid"     // signs authIds
-	TokenMark         RingID = "token-mark" // marks the tokens of stored sessions
+	AuthID            RingID = "authid"     // signs authId, the token of a login in progress
+	TokenMAC          RingID = "token-mark" // authenticates server-side session tokens
 	SessionSigning    RingID = "session-signing"
 	SessionEncryption RingID = "session-encryption"
 	JourneySigning    RingID = "journey-signing"
 	JourneyEncryption RingID = "journey-encryption"
 	CookieSigning     RingID = "cookie-signing"
 	CookieEncryption  RingID = "cookie-encryption"
-	GrantEncryption   RingID = "oauth2-encryption" // seals what applications are given
-	GrantSigning      RingID = "oauth2-signing"    // signs what they check by themselves
+	GrantEncryption   RingID = "oauth2-encryption" // encrypts OAuth codes, access tokens and refresh tokens
+	GrantSigning      RingID = "oauth2-signing"    // signs tokens that applications verify, such as ID tokens
 )
 
-// RingIDs lists them all.
+// RingIDs returns the IDs of all key rings.
 func RingIDs() []RingID {
 	return []RingID{
-		AuthID, TokenMark, SessionSigning, SessionEncryption, JourneySigning, JourneyEncryption, CookieSigning, CookieEncryption,
+		AuthID, TokenMAC, SessionSigning, SessionEncryption, JourneySigning, JourneyEncryption, CookieSigning, CookieEncryption,
 		GrantEncryption, GrantSigning,
 	}
 }
 
-// Tokens is the purpose of the client-side tokens that p has keys for, and which
-// algorithms these have; none for the other purposes.
-func (p RingID) Tokens() (Purpose, []Algorithm) {
+// PurposeAndAlgorithms returns the kind of client-side token that the ring's keys protect, and the
+// algorithms for which it has keys. It returns 0 and nil for a ring that is not used for
+// client-side tokens.
+func (id RingID) PurposeAndAlgorithms() (Purpose, []Algorithm) {
 	signing := []Algorithm{
 		HS256, HS384, HS512,
 		RS256, ES256, ES384, ES512,
 	}
 	encryption := []Algorithm{Direct, KeyWrap, OAEP}
-	switch p {
+	switch id {
 	case SessionSigning:
 		return Session, signing
 	case SessionEncryption:
@@ -57,74 +58,78 @@ func (p RingID) Tokens() (Purpose, []Algorithm) {
 		return PersistentCookie, signing
 	case CookieEncryption:
 		return PersistentCookie, encryption
-	case AuthID, TokenMark, GrantEncryption, GrantSigning:
+	case AuthID, TokenMAC, GrantEncryption, GrantSigning:
 	}
 	return 0, nil
 }
 
-// RingOf is the purpose whose ring has the key of a client-side token's algorithm.
-func RingOf(tokens Purpose, a Algorithm) (RingID, bool) {
-	for _, p := range RingIDs() {
-		if of, algorithms := p.Tokens(); of == tokens && slices.Contains(algorithms, a) {
-			return p, true
+// RingFor returns the key ring that holds the keys for the given token purpose and algorithm, or
+// false if there is none.
+func RingFor(purpose Purpose, a Algorithm) (RingID, bool) {
+	for _, id := range RingIDs() {
+		if ringPurpose, algorithms := id.PurposeAndAlgorithms(); ringPurpose == purpose && slices.Contains(algorithms, a) {
+			return id, true
 		}
 	}
 	return "", false
 }
 
-// Keep is how long a generation is accepted after another took its place, if
-// nothing longer is configured: what it protects should be over by then.
-func (p RingID) Keep() time.Duration {
-	switch p {
+// DefaultRetention returns how long an old key generation stays accepted after a rotation, unless a
+// longer period is configured. The tokens that the old keys protect should have expired by then.
+func (id RingID) DefaultRetention() time.Duration {
+	switch id {
 	case AuthID, JourneySigning, JourneyEncryption:
 		return 24 * time.Hour
 	case GrantSigning:
-		return realm.MaxGrantLifetime // for logouts: they come with ID tokens of any age
+		return realm.MaxGrantLifetime // a logout request may carry an old ID token as id_token_hint
 	default:
 		return 30 * 24 * time.Hour
 	}
 }
 
-// MaxGenerations bounds a ring: a forged authId or token is checked against
-// every key of it.
+// MaxGenerations limits the size of a key ring, because a forged authId or token is checked against
+// every key in the ring.
 const MaxGenerations = 8
 
 var (
-	// ErrRing is wrapped by what is wrong with a document.
-	ErrRing = errors.New("invalid key ring document")
-	// ErrRingFull says that a ring holds MaxGenerations.
+	// ErrInvalidRing is wrapped by every error that DecodeRing returns for a malformed key ring
+	// document.
+	ErrInvalidRing = errors.New("invalid key ring document")
+	// ErrRingFull means that a key cannot be rotated, because its ring already has MaxGenerations
+	// accepted generations.
 	ErrRingFull = fmt.Errorf("the limit of %d accepted key generations is reached: wait until one expires, or revoke them with --keep 0s", MaxGenerations)
 )
 
-// Ring is the generations of one purpose. It is a value: its methods return
-// another.
+// Ring is a key ring: the current and previous versions (generations) of one key. It is immutable,
+// so methods that change it return a new Ring.
 type Ring struct {
-	// Active is the number of the generation that is used.
+	// Active is the number of the key generation that protects new tokens.
 	Active uint32 `json:"active"`
-	// Generations are in the order of their numbers. One behind the active one
-	// is announced.
+	// Generations is sorted by number. A generation after the active one is announced, which means
+	// that it is accepted but not used yet.
 	Generations []Generation `json:"generations"`
 }
 
-// Generation is one set of keys.
+// Generation is one version of the keys in a ring.
 type Generation struct {
 	Number uint32 `json:"number"`
-	// Since is when it was announced; zero for the first.
+	// Since is the time at which the key generation was announced. It is zero for the first
+	// generation.
 	Since time.Time `json:"since,omitzero"`
-	// Until is when it is not accepted any more; zero while nothing has taken
-	// its place.
+	// Until is the time at which the key generation stops being accepted. It is zero until a newer
+	// generation is activated.
 	Until time.Time `json:"until,omitzero"`
-	// Secret names the cluster secret that its keys follow from, empty for the first that the
-	// cluster had.
+	// Secret identifies the cluster secret from which this generation's keys are derived. It is
+	// empty for the cluster's first secret.
 	Secret string `json:"secret,omitempty"`
-	// Private are its private keys, sealed.
+	// Private holds the generation's encrypted private key for each asymmetric algorithm.
 	Private map[Algorithm][]byte `json:"private,omitempty"`
 }
 
-// FirstRing is the ring of a purpose that has no document.
-func FirstRing() Ring { return Ring{Active: 1, Generations: []Generation{{Number: 1}}} }
+// InitialRing returns the key ring to use while none is stored. It contains only generation 1.
+func InitialRing() Ring { return Ring{Active: 1, Generations: []Generation{{Number: 1}}} }
 
-// ringDocument is a ring as it is stored.
+// ringDocument is the stored JSON form of a Ring.
 type ringDocument struct {
 	Version int `json:"version"`
 	Ring
@@ -132,7 +137,7 @@ type ringDocument struct {
 
 const ringVersion = 1
 
-// Encode writes the document, such as
+// Encode returns the ring as a JSON document, for example:
 //
 //	{"version":1,"active":2,"generations":[{"number":1,"until":"2026-12-22T07:00:00Z"},{"number":2,"since":"2026-11-22T07:00:00Z"}]}
 func (r Ring) Encode() []byte {
@@ -143,108 +148,112 @@ func (r Ring) Encode() []byte {
 	return body
 }
 
-// DecodeRing reads a ring's document. Its error is ErrRing.
+// DecodeRing parses and validates the JSON document of a key ring. Its errors wrap ErrInvalidRing.
 func DecodeRing(body []byte) (Ring, error) {
-	var d ringDocument
-	if err := json.Unmarshal(body, &d); err != nil {
-		return Ring{}, fmt.Errorf("%w: %w", ErrRing, err)
+	var doc ringDocument
+	if err := json.Unmarshal(body, &doc); err != nil {
+		return Ring{}, fmt.Errorf("%w: %w", ErrInvalidRing, err)
 	}
-	if d.Version != ringVersion {
-		return Ring{}, fmt.Errorf("%w: unsupported version %d", ErrRing, d.Version)
+	if doc.Version != ringVersion {
+		return Ring{}, fmt.Errorf("%w: unsupported version %d", ErrInvalidRing, doc.Version)
 	}
-	all := d.Generations
-	if len(all) == 0 || len(all) > MaxGenerations {
-		return Ring{}, fmt.Errorf("%w: %d generations", ErrRing, len(all))
+	generations := doc.Generations
+	if len(generations) == 0 || len(generations) > MaxGenerations {
+		return Ring{}, fmt.Errorf("%w: %d generations", ErrInvalidRing, len(generations))
 	}
 	last := uint32(0)
-	active := false
-	for i, g := range all {
+	hasActive := false
+	for i, g := range generations {
 		if g.Number <= last {
-			return Ring{}, fmt.Errorf("%w: generation %d follows %d", ErrRing, g.Number, last)
+			return Ring{}, fmt.Errorf("%w: generation %d follows %d", ErrInvalidRing, g.Number, last)
 		}
 		last = g.Number
-		active = active || g.Number == d.Active
-		if g.Number < d.Active && g.Until.IsZero() || g.Number >= d.Active && !g.Until.IsZero() {
-			return Ring{}, fmt.Errorf("%w: generation %d has the inconsistent expiry %s while generation %d is active", ErrRing, g.Number, g.Until.Format(time.RFC3339), d.Active)
+		hasActive = hasActive || g.Number == doc.Active
+		if g.Number < doc.Active && g.Until.IsZero() || g.Number >= doc.Active && !g.Until.IsZero() {
+			return Ring{}, fmt.Errorf("%w: generation %d has the inconsistent expiry %s while generation %d is active", ErrInvalidRing, g.Number, g.Until.Format(time.RFC3339), doc.Active)
 		}
 		if g.Since.Year() > 9999 || g.Until.Year() > 9999 {
-			return Ring{}, fmt.Errorf("%w: generation %d has a date out of range", ErrRing, g.Number)
+			return Ring{}, fmt.Errorf("%w: generation %d has a date out of range", ErrInvalidRing, g.Number)
 		}
-		if g.Number > d.Active && i != len(all)-1 {
-			return Ring{}, fmt.Errorf("%w: generation %d is announced but is not the newest", ErrRing, g.Number)
+		if g.Number > doc.Active && i != len(generations)-1 {
+			return Ring{}, fmt.Errorf("%w: generation %d is announced but is not the newest", ErrInvalidRing, g.Number)
 		}
 	}
-	if !active {
-		return Ring{}, fmt.Errorf("%w: the active generation %d is missing", ErrRing, d.Active)
+	if !hasActive {
+		return Ring{}, fmt.Errorf("%w: the active generation %d is missing", ErrInvalidRing, doc.Active)
 	}
-	return d.Ring, nil
+	return doc.Ring, nil
 }
 
-// Announced returns the generation that is accepted and not used yet.
+// Announced returns the key generation that is already accepted but not active yet. It returns
+// false if no rotation is in progress.
 func (r Ring) Announced() (Generation, bool) {
 	last := r.Generations[len(r.Generations)-1]
 	return last, last.Number > r.Active
 }
 
-// Next is the number of the generation that Use would make active after
-// Announce.
-func (r Ring) Next() uint32 {
-	if g, there := r.Announced(); there {
+// NextGeneration returns the number of the key generation that the current or next rotation will
+// activate.
+func (r Ring) NextGeneration() uint32 {
+	if g, announced := r.Announced(); announced {
 		return g.Number
 	}
 	return r.Active + 1
 }
 
-// Announce adds a generation with these private keys, whose others follow from a secret. What is not accepted any
-// more goes. A ring that has one announced is returned as it is; the caller
-// writes it all the same. The error is ErrRingFull.
-func (r Ring) Announce(now time.Time, secret string, private map[Algorithm][]byte) (Ring, error) {
-	if _, there := r.Announced(); there {
+// Announce performs the first step of a key rotation: it adds a generation that is accepted but not
+// active yet, and drops expired generations. The new generation's symmetric keys are derived from
+// the cluster secret secretID. If a generation is already announced, Announce returns the ring
+// unchanged, and the caller must still write it to the store. The error is ErrRingFull.
+func (r Ring) Announce(now time.Time, secretID string, privateKeys map[Algorithm][]byte) (Ring, error) {
+	if _, announced := r.Announced(); announced {
 		return r, nil
 	}
-	all := r.Accepted(now)
-	if len(all) >= MaxGenerations {
+	generations := r.Accepted(now)
+	if len(generations) >= MaxGenerations {
 		return Ring{}, ErrRingFull
 	}
-	next := Generation{Number: r.Active + 1, Since: now.UTC(), Secret: secret, Private: private}
-	return Ring{r.Active, append(all, next)}, nil
+	next := Generation{Number: r.Active + 1, Since: now.UTC(), Secret: secretID, Private: privateKeys}
+	return Ring{r.Active, append(generations, next)}, nil
 }
 
-// Use makes the announced generation active. Those before it are accepted for so
-// much longer, or for less if their end is set already; with nothing to keep
-// they end at once. A ring with nothing announced is returned as it is.
-func (r Ring) Use(now time.Time, keep time.Duration) Ring {
-	next, there := r.Announced()
-	if !there {
+// Activate performs the second step of a key rotation: it makes the announced generation active.
+// Earlier generations stay accepted for retention, or until their existing expiry if that is
+// sooner. With a retention of zero, they are rejected immediately. A ring without an announced
+// generation is returned unchanged.
+func (r Ring) Activate(now time.Time, retention time.Duration) Ring {
+	next, announced := r.Announced()
+	if !announced {
 		return r
 	}
-	until := now.Add(max(keep, 0)).UTC()
-	all := slices.Clone(r.Generations)
-	for i := range all[:len(all)-1] {
-		if all[i].Until.IsZero() || until.Before(all[i].Until) {
-			all[i].Until = until
+	until := now.Add(max(retention, 0)).UTC()
+	generations := slices.Clone(r.Generations)
+	for i := range generations[:len(generations)-1] {
+		if generations[i].Until.IsZero() || until.Before(generations[i].Until) {
+			generations[i].Until = until
 		}
 	}
-	return Ring{next.Number, all}
+	return Ring{next.Number, generations}
 }
 
-// Accepted are the generations that are taken at a time: the active one, the one
-// that is announced, and those whose end is still to come.
+// Accepted returns the key generations that are valid at now: the active generation, an announced
+// generation, and older generations that have not expired.
 func (r Ring) Accepted(now time.Time) []Generation {
-	all := make([]Generation, 0, len(r.Generations)+1)
+	generations := make([]Generation, 0, len(r.Generations)+1)
 	for _, g := range r.Generations {
 		if g.Until.IsZero() || now.Before(g.Until) {
-			all = append(all, g)
+			generations = append(generations, g)
 		}
 	}
-	return all
+	return generations
 }
 
-// Changes is when the next generation ends by itself, or has been published; zero for never.
-func (r Ring) Changes(now time.Time) time.Time {
+// NextChange returns the next time at which a key generation expires or completes its
+// PublicationDelay. It returns the zero time if no such change is pending.
+func (r Ring) NextChange(now time.Time) time.Time {
 	var next time.Time
 	for _, g := range r.Accepted(now) {
-		for _, at := range []time.Time{g.published(), g.Until} {
+		for _, at := range []time.Time{g.publicationEnd(), g.Until} {
 			if at.After(now) && (next.IsZero() || at.Before(next)) {
 				next = at
 			}
@@ -253,8 +262,8 @@ func (r Ring) Changes(now time.Time) time.Time {
 	return next
 }
 
-// Has reports whether the active generation has a private key for an algorithm.
-func (r Ring) Has(a Algorithm) bool {
+// HasPrivateKey reports whether the active key generation has a private key for algorithm a.
+func (r Ring) HasPrivateKey(a Algorithm) bool {
 	for _, g := range r.Generations {
 		if g.Number == r.Active {
 			return len(g.Private[a]) > 0
@@ -263,13 +272,14 @@ func (r Ring) Has(a Algorithm) bool {
 	return false
 }
 
-// Privates lists the algorithms that the active generation has private keys for.
-func (r Ring) Privates() []Algorithm {
-	var all []Algorithm
-	for _, a := range append(Algorithms(), PS256) {
-		if r.Has(a) {
-			all = append(all, a)
+// PrivateKeyAlgorithms returns the algorithms for which the active key generation has a private
+// key.
+func (r Ring) PrivateKeyAlgorithms() []Algorithm {
+	var algorithms []Algorithm
+	for _, a := range append(AllAlgorithms(), PS256) {
+		if r.HasPrivateKey(a) {
+			algorithms = append(algorithms, a)
 		}
 	}
-	return all
+	return algorithms
 }

@@ -20,48 +20,50 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Derive returns the key of a label, size bytes, always the same, of the cluster secret that a
-// generation names. Keys of two labels tell nothing about each other.
-type Derive func(secret, label string, size int) []byte
+// DeriveFunc deterministically derives a key of size bytes for label from the cluster secret that
+// secretID identifies. Keys for different labels are independent.
+type DeriveFunc func(secretID, label string, size int) []byte
 
-func (d Derive) of(secret string) derived {
-	return func(label string, size int) []byte { return d(secret, label, size) }
+func (d DeriveFunc) forSecret(secretID string) labelDeriveFunc {
+	return func(label string, size int) []byte { return d(secretID, label, size) }
 }
 
-type derived func(label string, size int) []byte
+type labelDeriveFunc func(label string, size int) []byte
 
-// Labels of derived keys. One that changes makes everything worthless that its
-// keys protect, so they never do.
+// Labels for key derivation. They must never change, because a new label would invalidate
+// everything that the old keys protect.
 const (
-	labelAuthID    = "sojourn/1/authid-signing"
-	labelTokenMark = "sojourn/1/token-mark"
-	labelGrants    = "sojourn/1/oauth2-encryption"
-	labelTokens    = "sojourn/1/client-side/" // purpose and algorithm follow
-	labelSealing   = "sojourn/1/private-keys"
+	labelAuthID      = "sojourn/1/authid-signing"
+	labelTokenMAC    = "sojourn/1/token-mark"
+	labelGrants      = "sojourn/1/oauth2-encryption"
+	labelTokens      = "sojourn/1/client-side/" // prefix; the token purpose and algorithm are appended
+	labelPrivateKeys = "sojourn/1/private-keys"
 )
 
-// secretSize is the length of the keys of AuthID, TokenMark and GrantEncryption, in bytes.
+// secretSize is the length of the keys in the AuthID, TokenMAC and GrantEncryption rings, in bytes.
 const secretSize = 32
 
-// Secrets are the keys of AuthID, TokenMark or GrantEncryption at a time. They print as
-// [redacted].
+// Secrets holds the currently accepted symmetric keys of the AuthID, TokenMAC or GrantEncryption
+// ring. It prints as [redacted].
 type Secrets struct {
 	Active []byte
-	// Others are accepted.
+	// Others holds the keys that are accepted for verifying or decrypting, but do not protect new
+	// tokens.
 	Others [][]byte
 }
 
-// Format writes [redacted] for every verb, so that no format shows the bytes.
+// Format prints [redacted] for every verb, so that key material never reaches logs.
 func (Secrets) Format(f fmt.State, _ rune)   { _, _ = io.WriteString(f, redact.Mark) }
 func (Secrets) LogValue() slog.Value         { return slog.StringValue(redact.Mark) }
 func (Secrets) MarshalText() ([]byte, error) { return []byte(redact.Mark), nil }
 
-// Secrets derives the keys of p, which is AuthID, TokenMark or GrantEncryption.
-func (r Ring) Secrets(p RingID, derive Derive, now time.Time) Secrets {
-	label := map[RingID]string{AuthID: labelAuthID, TokenMark: labelTokenMark, GrantEncryption: labelGrants}[p]
+// DeriveSecrets derives the symmetric keys of all generations that are accepted at now. id must be
+// AuthID, TokenMAC or GrantEncryption.
+func (r Ring) DeriveSecrets(id RingID, derive DeriveFunc, now time.Time) Secrets {
+	label := map[RingID]string{AuthID: labelAuthID, TokenMAC: labelTokenMAC, GrantEncryption: labelGrants}[id]
 	var s Secrets
 	for _, g := range r.Accepted(now) {
-		key := derive(g.Secret, generationOf(label, g.Number), secretSize)
+		key := derive(g.Secret, generationLabel(label, g.Number), secretSize)
 		if g.Number == r.Active {
 			s.Active = key
 		} else {
@@ -71,26 +73,27 @@ func (r Ring) Secrets(p RingID, derive Derive, now time.Time) Secrets {
 	return s
 }
 
-// generationOf is the label of a generation. That of the first is what it was
-// when there was no other.
-func generationOf(label string, number uint32) string {
+// generationLabel returns the key derivation label for a generation. Generation 1 uses the label
+// without a suffix, so that keys from before rotation was supported stay the same.
+func generationLabel(label string, number uint32) string {
 	if number == 1 {
 		return label
 	}
 	return label + "/" + strconv.FormatUint(uint64(number), 10)
 }
 
-// ClientSide returns the keys of client-side tokens in the ring of p.
-func (r Ring) ClientSide(p RingID, derive Derive, now time.Time) ([]Key, error) {
-	tokens, algorithms := p.Tokens()
-	var all []Key
+// ClientSideKeys returns the keys for client-side tokens from all generations that are accepted at
+// now. It derives the symmetric keys and decrypts the private keys.
+func (r Ring) ClientSideKeys(id RingID, derive DeriveFunc, now time.Time) ([]Key, error) {
+	purpose, algorithms := id.PurposeAndAlgorithms()
+	var keys []Key
 	for _, g := range r.Accepted(now) {
 		for _, a := range algorithms {
-			k := Key{Purpose: tokens, Algorithm: a, Generation: g.Number, Active: g.Number == r.Active}
+			k := Key{Purpose: purpose, Algorithm: a, Generation: g.Number, Active: g.Number == r.Active}
 			if size := a.SecretSize(); size > 0 {
-				k.Secret = derive(g.Secret, generationOf(labelTokens+tokens.String()+"/"+string(a), g.Number), size)
+				k.Secret = derive(g.Secret, generationLabel(labelTokens+purpose.String()+"/"+string(a), g.Number), size)
 			} else if sealed := g.Private[a]; len(sealed) > 0 {
-				private, err := unseal(derive.of(g.Secret), k.ID(), sealed)
+				private, err := openPrivateKey(derive.forSecret(g.Secret), k.ID(), sealed)
 				if err != nil {
 					return nil, fmt.Errorf("private key %s: %w", k.ID(), err)
 				}
@@ -98,41 +101,44 @@ func (r Ring) ClientSide(p RingID, derive Derive, now time.Time) ([]Key, error) 
 			} else {
 				continue
 			}
-			all = append(all, k)
+			keys = append(keys, k)
 		}
 	}
-	return all, nil
+	return keys, nil
 }
 
-// Readable is the ring without private keys that do not open: the store may have been restored
-// from a backup of another cluster, whose secret is not here.
-func (r Ring) Readable(p RingID, derive Derive) Ring {
-	all := slices.Clone(r.Generations)
-	for i, g := range all {
-		all[i].Private = maps.Clone(g.Private)
+// WithoutUnreadableKeys returns a copy of the ring without the private keys that cannot be
+// decrypted. Such keys exist if the store was restored from the backup of a cluster with a
+// different secret.
+func (r Ring) WithoutUnreadableKeys(id RingID, derive DeriveFunc) Ring {
+	generations := slices.Clone(r.Generations)
+	for i, g := range generations {
+		generations[i].Private = maps.Clone(g.Private)
 		for a, sealed := range g.Private {
-			if _, err := unseal(derive.of(g.Secret), p.keyID(a, g.Number), sealed); err != nil {
-				delete(all[i].Private, a)
+			if _, err := openPrivateKey(derive.forSecret(g.Secret), id.keyID(a, g.Number), sealed); err != nil {
+				delete(generations[i].Private, a)
 			}
 		}
 	}
-	return Ring{r.Active, all}
+	return Ring{r.Active, generations}
 }
 
-// rsaBits is the length of new RSA keys: 128 bits of strength (NIST SP 800-57).
+// rsaBits is the size of new RSA keys. It provides 128 bits of security (NIST SP 800-57).
 const rsaBits = 3072
 
-// grantRSABits is that of keys which sign with each sign-in, for some hours, and go: they take a
-// third of the time.
+// grantRSABits is the size of the RSA keys that sign ID tokens. These keys sign at every login and
+// their signatures matter for only a few hours, so a smaller size is used, which signs in a third
+// of the time.
 const grantRSABits = 2048
 
-// MakePrivate makes a private key for an algorithm of the purpose's next
-// generation, sealed under a secret. An RSA key takes a second or so.
-func (r Ring) MakePrivate(p RingID, a Algorithm, secret string, derive Derive, random io.Reader) ([]byte, error) {
+// GeneratePrivateKey generates a private key for the ring's next generation, and returns it
+// encrypted with a key derived from the cluster secret secretID. Generating an RSA key takes about
+// a second.
+func (r Ring) GeneratePrivateKey(id RingID, a Algorithm, secretID string, derive DeriveFunc, random io.Reader) ([]byte, error) {
 	var private crypto.Signer
 	var err error
 	bits := rsaBits
-	if p == GrantSigning {
+	if id == GrantSigning {
 		bits = grantRSABits
 	}
 	switch a {
@@ -150,71 +156,77 @@ func (r Ring) MakePrivate(p RingID, a Algorithm, secret string, derive Derive, r
 	if err != nil {
 		return nil, fmt.Errorf("generate a key for %s: %w", a, err)
 	}
-	return seal(derive.of(secret), p.keyID(a, r.Next()), private, random)
+	return sealPrivateKey(derive.forSecret(secretID), id.keyID(a, r.NextGeneration()), private, random)
 }
 
-// keyID is what a sealed key is bound to.
-func (p RingID) keyID(a Algorithm, generation uint32) string {
-	tokens, _ := p.Tokens()
-	if tokens == 0 {
-		return string(p) + "." + string(a) + "." + strconv.FormatUint(uint64(generation), 10)
+// keyID returns the ID of a private key in this ring. The ID is the additional authenticated data
+// when the key is encrypted.
+func (id RingID) keyID(a Algorithm, generation uint32) string {
+	purpose, _ := id.PurposeAndAlgorithms()
+	if purpose == 0 {
+		return string(id) + "." + string(a) + "." + strconv.FormatUint(uint64(generation), 10)
 	}
-	return Key{Purpose: tokens, Algorithm: a, Generation: generation}.ID()
+	return Key{Purpose: purpose, Algorithm: a, Generation: generation}.ID()
 }
 
-// A sealed key is a version byte, a nonce, and the key in PKCS #8, encrypted
-// with AES-256-GCM under a derived key; the key's id is authenticated with it.
+// An encrypted private key consists of a version byte, a nonce, and the PKCS #8 key encrypted with
+// AES-256-GCM under a derived key. The key's ID is the additional authenticated data.
 const (
-	sealVersion  = 1
-	sealingNonce = 12
+	sealedKeyVersion   = 1
+	sealedKeyNonceSize = 12
 )
 
-var errSealed = errors.New("it was not encrypted with this cluster's secret")
+var errCannotDecryptKey = errors.New("it was not encrypted with this cluster's secret")
 
-func sealing(derive derived) (cipher.AEAD, error) {
-	block, err := aes.NewCipher(derive(labelSealing, secretSize))
+// newPrivateKeyAEAD returns the AES-256-GCM cipher that encrypts stored private keys. Its key is
+// derived from the cluster secret.
+func newPrivateKeyAEAD(derive labelDeriveFunc) (cipher.AEAD, error) {
+	block, err := aes.NewCipher(derive(labelPrivateKeys, secretSize))
 	if err != nil {
 		return nil, err
 	}
 	return cipher.NewGCM(block)
 }
 
-func seal(derive derived, id string, private crypto.Signer, random io.Reader) ([]byte, error) {
-	plain, err := x509.MarshalPKCS8PrivateKey(private)
+// sealPrivateKey encrypts a private key for storage, and binds the ciphertext to keyID.
+func sealPrivateKey(derive labelDeriveFunc, keyID string, private crypto.Signer, random io.Reader) ([]byte, error) {
+	plaintext, err := x509.MarshalPKCS8PrivateKey(private)
 	if err != nil {
 		return nil, err
 	}
-	gcm, err := sealing(derive)
+	gcm, err := newPrivateKeyAEAD(derive)
 	if err != nil {
 		return nil, err
 	}
-	out := make([]byte, 1+sealingNonce, 1+sealingNonce+len(plain)+gcm.Overhead())
-	out[0] = sealVersion
+	out := make([]byte, 1+sealedKeyNonceSize, 1+sealedKeyNonceSize+len(plaintext)+gcm.Overhead())
+	out[0] = sealedKeyVersion
 	if _, err := io.ReadFull(random, out[1:]); err != nil {
 		return nil, err
 	}
-	return gcm.Seal(out, out[1:], plain, []byte(id)), nil
+	return gcm.Seal(out, out[1:], plaintext, []byte(keyID)), nil
 }
 
-func unseal(derive derived, id string, sealed []byte) (crypto.Signer, error) {
-	if len(sealed) < 1+sealingNonce || sealed[0] != sealVersion {
-		return nil, errSealed
+// openPrivateKey decrypts a private key that sealPrivateKey encrypted with the same cluster secret
+// and keyID.
+func openPrivateKey(derive labelDeriveFunc, keyID string, sealed []byte) (crypto.Signer, error) {
+	if len(sealed) < 1+sealedKeyNonceSize || sealed[0] != sealedKeyVersion {
+		return nil, errCannotDecryptKey
 	}
-	gcm, err := sealing(derive)
+	gcm, err := newPrivateKeyAEAD(derive)
 	if err != nil {
 		return nil, err
 	}
-	plain, err := gcm.Open(nil, sealed[1:1+sealingNonce], sealed[1+sealingNonce:], []byte(id))
+	plaintext, err := gcm.Open(nil, sealed[1:1+sealedKeyNonceSize], sealed[1+sealedKeyNonceSize:], []byte(keyID))
 	if err != nil {
-		return nil, errSealed
+		return nil, errCannotDecryptKey
 	}
-	key, err := x509.ParsePKCS8PrivateKey(plain)
+	key, err := x509.ParsePKCS8PrivateKey(plaintext)
 	if err != nil {
-		return nil, errSealed
+		return nil, errCannotDecryptKey
 	}
 	private, ok := key.(crypto.Signer)
 	if !ok {
-		return nil, errSealed
+		return nil, errCannotDecryptKey
 	}
 	return private, nil
 }

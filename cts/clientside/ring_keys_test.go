@@ -28,15 +28,15 @@ func derive(_, label string, size int) []byte {
 // Derived keys for ever: a member of the next release must derive what this one
 // does.
 func TestDerivedKeysStay(t *testing.T) {
-	r := rotated(t, FirstRing(), noon, time.Hour)
+	r := rotated(t, InitialRing(), noon, time.Hour)
 	got := map[string]string{}
-	for _, p := range []RingID{AuthID, TokenMark, GrantEncryption} {
-		s := r.Secrets(p, derive, noon)
+	for _, p := range []RingID{AuthID, TokenMAC, GrantEncryption} {
+		s := r.DeriveSecrets(p, derive, noon)
 		got[string(p)+" 2"] = hex.EncodeToString(s.Active)
 		got[string(p)+" 1"] = hex.EncodeToString(s.Others[0])
 	}
 	for _, p := range []RingID{SessionSigning, SessionEncryption, JourneySigning, JourneyEncryption, CookieSigning, CookieEncryption} {
-		all, err := r.ClientSide(p, derive, noon)
+		all, err := r.ClientSideKeys(p, derive, noon)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,9 +82,9 @@ func TestSealedKeysStay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := FirstRing()
+	r := InitialRing()
 	r.Generations[0].Private = map[Algorithm][]byte{ES256: sealed}
-	all, err := r.ClientSide(SessionSigning, derive, noon)
+	all, err := r.ClientSideKeys(SessionSigning, derive, noon)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,9 +106,9 @@ func TestPrivateKeys(t *testing.T) {
 		SessionSigning:    {RS256, ES256, ES384, ES512},
 		SessionEncryption: {OAEP},
 	} {
-		r, private := FirstRing(), map[Algorithm][]byte{}
+		r, private := InitialRing(), map[Algorithm][]byte{}
 		for _, a := range algorithms {
-			sealed, err := r.MakePrivate(p, a, "", derive, rand.Reader)
+			sealed, err := r.GeneratePrivateKey(p, a, "", derive, rand.Reader)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -118,14 +118,14 @@ func TestPrivateKeys(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.Has(algorithms[0]) {
+		if r.HasPrivateKey(algorithms[0]) {
 			t.Error("a ring has keys that are announced only")
 		}
-		r = r.Use(noon, time.Hour)
-		if got := r.Privates(); len(got) != len(algorithms) {
+		r = r.Activate(noon, time.Hour)
+		if got := r.PrivateKeyAlgorithms(); len(got) != len(algorithms) {
 			t.Errorf("the ring has %v", got)
 		}
-		all, err := r.ClientSide(p, derive, noon)
+		all, err := r.ClientSideKeys(p, derive, noon)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -133,23 +133,23 @@ func TestPrivateKeys(t *testing.T) {
 			t.Error(err)
 		}
 		// In another place a sealed key is none: it names its own.
-		moved := FirstRing()
+		moved := InitialRing()
 		moved.Generations[0].Private = private
-		if _, err := moved.ClientSide(p, derive, noon); !errors.Is(err, errSealed) {
+		if _, err := moved.ClientSideKeys(p, derive, noon); !errors.Is(err, errCannotDecryptKey) {
 			t.Errorf("a key of generation 2 as generation 1: %v", err)
 		}
-		if kept := r.Readable(p, derive).Privates(); len(kept) != len(algorithms) {
+		if kept := r.WithoutUnreadableKeys(p, derive).PrivateKeyAlgorithms(); len(kept) != len(algorithms) {
 			t.Errorf("of keys that open %v are kept", kept)
 		}
 		other := func(_, label string, size int) []byte { return derive("", "other"+label, size) }
-		if _, err := r.ClientSide(p, other, noon); !errors.Is(err, errSealed) {
+		if _, err := r.ClientSideKeys(p, other, noon); !errors.Is(err, errCannotDecryptKey) {
 			t.Errorf("a key of another cluster: %v", err)
 		}
-		if kept := r.Readable(p, other).Privates(); len(kept) > 0 {
+		if kept := r.WithoutUnreadableKeys(p, other).PrivateKeyAlgorithms(); len(kept) > 0 {
 			t.Errorf("of another cluster's keys %v are kept", kept)
 		}
 	}
-	if _, err := FirstRing().MakePrivate(SessionSigning, HS256, "", derive, rand.Reader); err == nil {
+	if _, err := InitialRing().GeneratePrivateKey(SessionSigning, HS256, "", derive, rand.Reader); err == nil {
 		t.Error("made a private key for HS256")
 	}
 }
@@ -163,18 +163,18 @@ func TestEveryBitOfASealedKeyCounts(t *testing.T) {
 		for bit := range 8 {
 			changed := bytes.Clone(sealed)
 			changed[i] ^= 1 << bit
-			if _, err := unseal(Derive(derive).of(""), "session.ES256.1", changed); !errors.Is(err, errSealed) {
+			if _, err := openPrivateKey(DeriveFunc(derive).forSecret(""), "session.ES256.1", changed); !errors.Is(err, errCannotDecryptKey) {
 				t.Fatalf("bit %d of byte %d: %v", bit, i, err)
 			}
 		}
-		if _, err := unseal(Derive(derive).of(""), "session.ES256.1", sealed[:i]); !errors.Is(err, errSealed) {
+		if _, err := openPrivateKey(DeriveFunc(derive).forSecret(""), "session.ES256.1", sealed[:i]); !errors.Is(err, errCannotDecryptKey) {
 			t.Fatalf("cut to %d bytes: %v", i, err)
 		}
 	}
 }
 
 func TestSecretsPrintNothing(t *testing.T) {
-	s := FirstRing().Secrets(AuthID, derive, noon)
+	s := InitialRing().DeriveSecrets(AuthID, derive, noon)
 	var out bytes.Buffer
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%x", "%d", "%q"} {
 		fmt.Fprintf(&out, verb, s)

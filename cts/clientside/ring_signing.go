@@ -6,65 +6,70 @@ import (
 	"time"
 )
 
-// Published is for how long the keys of GrantSigning are public before they sign: applications
-// may keep a set of keys for less than that.
-const Published = time.Hour
+// PublicationDelay is how long a new ID token key is published in the JWKS before it starts
+// signing. Applications may cache the JWKS for less than this time.
+const PublicationDelay = time.Hour
 
-func (g Generation) published() time.Time {
+// publicationEnd returns the time at which the generation's public keys have been published for
+// PublicationDelay. It returns the zero time for the first generation.
+func (g Generation) publicationEnd() time.Time {
 	if g.Since.IsZero() {
 		return time.Time{}
 	}
-	return g.Since.Add(Published)
+	return g.Since.Add(PublicationDelay)
 }
 
-// GrantAlgorithms are those that GrantSigning has private keys for.
+// GrantAlgorithms returns the algorithms for which the GrantSigning ring has private keys.
 func GrantAlgorithms() []Algorithm { return []Algorithm{RS256, PS256, ES256} }
 
-// SigningKey is a key pair of GrantSigning.
+// SigningKey is a key pair from the GrantSigning ring, which signs ID tokens.
 type SigningKey struct {
 	Algorithm Algorithm
 	Private   crypto.Signer
-	Signs     bool // else it is public only
+	Active    bool // true if the key signs new tokens; otherwise it is only published
 }
 
-// SigningKeys are the accepted keys of GrantSigning. One of each algorithm signs.
-func (r Ring) SigningKeys(derive Derive, now time.Time) ([]SigningKey, error) {
-	var all []SigningKey
+// SigningKeys decrypts and returns the ID token signing keys that are accepted at now. For each
+// algorithm, one of the keys is marked as active.
+func (r Ring) SigningKeys(derive DeriveFunc, now time.Time) ([]SigningKey, error) {
+	var keys []SigningKey
 	for _, a := range GrantAlgorithms() {
-		signs := r.Signs(a, now)
+		signing := r.SigningGeneration(a, now)
 		for _, g := range r.Accepted(now) {
 			if len(g.Private[a]) == 0 {
 				continue
 			}
-			private, err := unseal(derive.of(g.Secret), GrantSigning.keyID(a, g.Number), g.Private[a])
+			private, err := openPrivateKey(derive.forSecret(g.Secret), GrantSigning.keyID(a, g.Number), g.Private[a])
 			if err != nil {
 				return nil, fmt.Errorf("private key %s: %w", GrantSigning.keyID(a, g.Number), err)
 			}
-			all = append(all, SigningKey{a, private, g.Number == signs})
+			keys = append(keys, SigningKey{a, private, g.Number == signing})
 		}
 	}
-	return all, nil
+	return keys, nil
 }
 
-// Signs is the number of the generation that signs with an algorithm, zero for none: the latest
-// that has been published for long enough. While there is none, as at first and when those before
-// are not accepted any more, it is the earliest.
-func (r Ring) Signs(a Algorithm, now time.Time) uint32 {
-	var signs uint32
+// SigningGeneration returns the number of the key generation that signs ID tokens with algorithm a,
+// or zero if there is none. This is the newest activated generation that has been published for
+// PublicationDelay. If no generation qualifies, as with the first key or after older keys were
+// revoked, it is the oldest accepted one.
+func (r Ring) SigningGeneration(a Algorithm, now time.Time) uint32 {
+	var signing uint32
 	for _, g := range r.Accepted(now) {
-		if g.Number <= r.Active && len(g.Private[a]) > 0 && (signs == 0 || !now.Before(g.published())) {
-			signs = g.Number
+		if g.Number <= r.Active && len(g.Private[a]) > 0 && (signing == 0 || !now.Before(g.publicationEnd())) {
+			signing = g.Number
 		}
 	}
-	return signs
+	return signing
 }
 
-// MakeRoom lets the oldest generation of a full ring of GrantSigning go, if nothing that it has
-// signed is shown any more. Until then it is accepted: a logout may come with an old ID token.
-func (r Ring) MakeRoom(now time.Time, shown time.Duration) Ring {
-	all := r.Accepted(now)
-	if len(all) == MaxGenerations && now.After(all[1].published().Add(shown)) {
-		all = all[1:]
+// DropOldestIfFull removes the oldest generation from a full GrantSigning ring, provided that it
+// stopped signing more than tokenLifetime ago. Old generations are otherwise retained, because a
+// logout request may carry an old ID token.
+func (r Ring) DropOldestIfFull(now time.Time, tokenLifetime time.Duration) Ring {
+	generations := r.Accepted(now)
+	if len(generations) == MaxGenerations && now.After(generations[1].publicationEnd().Add(tokenLifetime)) {
+		generations = generations[1:]
 	}
-	return Ring{r.Active, all}
+	return Ring{r.Active, generations}
 }

@@ -11,51 +11,51 @@ import (
 // made is a ring's next generation with a key for ES256.
 func made(t *testing.T, r Ring, at time.Time, keep time.Duration) Ring {
 	t.Helper()
-	sealed, err := r.MakePrivate(GrantSigning, ES256, "", derive, rand.Reader)
+	sealed, err := r.GeneratePrivateKey(GrantSigning, ES256, "", derive, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	next, err := r.MakeRoom(at, time.Hour).Announce(at, "", map[Algorithm][]byte{ES256: sealed})
+	next, err := r.DropOldestIfFull(at, time.Hour).Announce(at, "", map[Algorithm][]byte{ES256: sealed})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return next.Use(at, keep)
+	return next.Activate(at, keep)
 }
 
 // An application that has read the keys a moment before a rotation can check what is signed until
 // it reads them again.
 func TestKeysArePublicBeforeTheySign(t *testing.T) {
 	const day = 24 * time.Hour
-	first := made(t, FirstRing(), noon, day)
+	first := made(t, InitialRing(), noon, day)
 	second := made(t, first, noon.Add(day), day)
 	for name, c := range map[string]struct {
 		ring  Ring
 		after time.Duration
 		want  uint32
 	}{
-		"before any":                   {FirstRing(), 0, 0},
+		"before any":                   {InitialRing(), 0, 0},
 		"the first, at once":           {first, 0, 2},
 		"the second, just published":   {second, day, 2},
-		"the second, a little later":   {second, day + Published - 1, 2},
-		"the second, known everywhere": {second, day + Published, 3},
+		"the second, a little later":   {second, day + PublicationDelay - 1, 2},
+		"the second, known everywhere": {second, day + PublicationDelay, 3},
 		"after the first has ended":    {second, 2 * day, 3},
 		"the first became known":       {made(t, first, noon.Add(day), 0), day, 3},
 	} {
 		now := noon.Add(c.after)
-		if got := c.ring.Signs(ES256, now); got != c.want {
+		if got := c.ring.SigningGeneration(ES256, now); got != c.want {
 			t.Errorf("%s: generation %d signs, want %d", name, got, c.want)
 		}
 		all, err := c.ring.SigningKeys(derive, now)
-		signing := slices.DeleteFunc(slices.Clone(all), func(k SigningKey) bool { return !k.Signs })
+		signing := slices.DeleteFunc(slices.Clone(all), func(k SigningKey) bool { return !k.Active })
 		if err != nil || len(signing) != min(1, int(c.want)) {
 			t.Errorf("%s: %d of %d keys sign, %v", name, len(signing), len(all), err)
 		}
 	}
-	if at := second.Changes(noon.Add(day)); !at.Equal(noon.Add(day + Published)) {
+	if at := second.NextChange(noon.Add(day)); !at.Equal(noon.Add(day + PublicationDelay)) {
 		t.Errorf("the keys change at %s", at)
 	}
 	announced, err := first.Announce(noon.Add(day), "", first.Generations[1].Private)
-	if err != nil || announced.Signs(ES256, noon.Add(3*day)) != 2 {
+	if err != nil || announced.SigningGeneration(ES256, noon.Add(3*day)) != 2 {
 		t.Errorf("what is announced signs, and nobody knows whether all members have it: %v", err)
 	}
 }
@@ -63,7 +63,7 @@ func TestKeysArePublicBeforeTheySign(t *testing.T) {
 // Who rotates often loses the oldest keys and no rotation, as long as nothing is shown that they
 // have signed.
 func TestRoomForKeysThatSign(t *testing.T) {
-	r := FirstRing()
+	r := InitialRing()
 	at := noon
 	for range 3 * MaxGenerations {
 		r = made(t, r, at, 1000*time.Hour)
@@ -73,11 +73,11 @@ func TestRoomForKeysThatSign(t *testing.T) {
 		t.Errorf("%d generations are accepted", n)
 	}
 	for range MaxGenerations {
-		full, err := r.MakeRoom(at, 24*time.Hour).Announce(at, "", nil)
+		full, err := r.DropOldestIfFull(at, 24*time.Hour).Announce(at, "", nil)
 		if errors.Is(err, ErrRingFull) {
 			return
 		}
-		r = full.Use(at, 1000*time.Hour)
+		r = full.Activate(at, 1000*time.Hour)
 	}
 	t.Error("keys are given up whose ID tokens are still shown")
 }

@@ -19,7 +19,7 @@ func rotated(t *testing.T, r Ring, at time.Time, keep time.Duration) Ring {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return next.Use(at, keep)
+	return next.Activate(at, keep)
 }
 
 func numbers(all []Generation) []uint32 {
@@ -31,18 +31,18 @@ func numbers(all []Generation) []uint32 {
 }
 
 func TestRotation(t *testing.T) {
-	first := FirstRing()
+	first := InitialRing()
 	announced, err := first.Announce(noon, "", nil)
-	if err != nil || announced.Active != 1 || announced.Next() != 2 || first.Next() != 2 {
+	if err != nil || announced.Active != 1 || announced.NextGeneration() != 2 || first.NextGeneration() != 2 {
 		t.Fatalf("announced %+v, %v", announced, err)
 	}
 	if again, err := announced.Announce(noon.Add(time.Hour), "", nil); err != nil || !reflect.DeepEqual(again, announced) {
 		t.Errorf("announced again: %+v, %v", again, err)
 	}
-	if !reflect.DeepEqual(first.Use(noon, time.Hour), first) {
+	if !reflect.DeepEqual(first.Activate(noon, time.Hour), first) {
 		t.Error("used what is not announced")
 	}
-	used := announced.Use(noon, time.Hour)
+	used := announced.Activate(noon, time.Hour)
 	if _, there := used.Announced(); used.Active != 2 || there {
 		t.Errorf("used %+v", used)
 	}
@@ -51,10 +51,10 @@ func TestRotation(t *testing.T) {
 			t.Errorf("after %s %v are accepted, want %v", at, got, want)
 		}
 	}
-	if got := used.Changes(noon); !got.Equal(noon.Add(time.Hour)) {
+	if got := used.NextChange(noon); !got.Equal(noon.Add(time.Hour)) {
 		t.Errorf("changes at %s", got)
 	}
-	if got := used.Changes(noon.Add(time.Hour)); !got.IsZero() {
+	if got := used.NextChange(noon.Add(time.Hour)); !got.IsZero() {
 		t.Errorf("changes again at %s", got)
 	}
 	if len(first.Generations) != 1 || announced.Generations[0].Until != (time.Time{}) {
@@ -64,7 +64,7 @@ func TestRotation(t *testing.T) {
 
 // A rotation ends older generations sooner, never later.
 func TestKeepIsNeverLonger(t *testing.T) {
-	r := rotated(t, FirstRing(), noon, time.Hour)
+	r := rotated(t, InitialRing(), noon, time.Hour)
 	r = rotated(t, r, noon.Add(time.Minute), 24*time.Hour)
 	if got := r.Generations[0].Until; !got.Equal(noon.Add(time.Hour)) {
 		t.Errorf("generation 1 ends at %s", got)
@@ -76,7 +76,7 @@ func TestKeepIsNeverLonger(t *testing.T) {
 }
 
 func TestFull(t *testing.T) {
-	r := FirstRing()
+	r := InitialRing()
 	for range MaxGenerations - 1 {
 		r = rotated(t, r, noon, time.Hour)
 	}
@@ -93,7 +93,7 @@ func TestFull(t *testing.T) {
 // is active, and what was active is accepted for as long as was promised.
 func TestRingsAreSound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		r, now := FirstRing(), noon
+		r, now := InitialRing(), noon
 		promised := map[uint32]time.Time{} // generation -> accepted until then
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			now = now.Add(time.Duration(rapid.IntRange(0, 600).Draw(t, "minutes")) * time.Minute)
@@ -105,7 +105,7 @@ func TestRingsAreSound(t *testing.T) {
 			case 1:
 				keep := time.Duration(rapid.IntRange(0, 48).Draw(t, "hours")) * time.Hour
 				before := r.Active
-				if r = r.Use(now, keep); r.Active == before {
+				if r = r.Activate(now, keep); r.Active == before {
 					break
 				}
 				for n := range r.Active {
@@ -148,7 +148,7 @@ func TestDecodeRefuses(t *testing.T) {
 		"a negative number":     `{"version":1,"active":1,"generations":[{"number":-1}]}`,
 		"bytes that are no key": `{"version":1,"active":1,"generations":[{"number":1,"private":{"RS256":7}}]}`,
 	} {
-		if r, err := DecodeRing([]byte(body)); !errors.Is(err, ErrRing) {
+		if r, err := DecodeRing([]byte(body)); !errors.Is(err, ErrInvalidRing) {
 			t.Errorf("%s: %+v, %v", name, r, err)
 		}
 	}
@@ -156,7 +156,7 @@ func TestDecodeRefuses(t *testing.T) {
 
 // The stored form, for ever.
 func TestDocument(t *testing.T) {
-	r := rotated(t, FirstRing(), noon, 30*24*time.Hour)
+	r := rotated(t, InitialRing(), noon, 30*24*time.Hour)
 	r.Generations[1].Private = map[Algorithm][]byte{ES256: {1, 2, 3}}
 	const want = `{"version":1,"active":2,"generations":[{"number":1,"until":"2026-12-22T12:00:00Z"},` +
 		`{"number":2,"since":"2026-11-22T12:00:00Z","private":{"ES256":"AQID"}}]}`
@@ -167,11 +167,11 @@ func TestDocument(t *testing.T) {
 
 func TestEveryAlgorithmHasOneRing(t *testing.T) {
 	for _, tokens := range Purposes() {
-		for _, a := range Algorithms() {
-			p, there := RingOf(tokens, a)
+		for _, a := range AllAlgorithms() {
+			p, there := RingFor(tokens, a)
 			count := 0
 			for _, other := range RingIDs() {
-				if of, algorithms := other.Tokens(); of == tokens && slices.Contains(algorithms, a) {
+				if of, algorithms := other.PurposeAndAlgorithms(); of == tokens && slices.Contains(algorithms, a) {
 					count++
 				}
 			}
@@ -180,13 +180,13 @@ func TestEveryAlgorithmHasOneRing(t *testing.T) {
 			}
 		}
 	}
-	if _, there := RingOf(Session, "PS256"); there {
+	if _, there := RingFor(Session, "PS256"); there {
 		t.Error("a ring for an algorithm that nobody knows")
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(FirstRing().Encode())
+	f.Add(InitialRing().Encode())
 	f.Add([]byte(`{"version":1,"active":2,"generations":[{"number":1,"until":"2026-12-22T12:00:00Z"},{"number":2,"private":{"ES256":"AQID"}}]}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		r, err := DecodeRing(body)

@@ -9,68 +9,72 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Binding ties a grant to one client and one account, whose names others may get later. It is zero in a
-// grant of release 0.3.0, which is checked by the time in Grant.Given instead.
+// Binding ties a grant to one client and one account, so that a later client or user with the same
+// name cannot use the grant. It is zero in a grant from release 0.3.0, which is checked against
+// Grant.GrantedAt instead.
 type Binding struct {
-	// ClientID and ClientCreated are the client's StableID and Created.
+	// ClientID and ClientCreated are the OAuth client's permanent ID and creation time.
 	ClientID      string
 	ClientCreated time.Time
 	// UserID is the account's stable ID. It is empty for an LDAP user whose ID was not visible.
 	UserID string
-	// Seen is the account's revocation marker when the grant was issued.
-	Seen time.Time
-	// Methods lists how the user authenticated, as account.Methods writes it.
+	// RevocationMarker is the time at which the account's access had last been revoked when the
+	// grant was issued. A later revocation invalidates the grant.
+	RevocationMarker time.Time
+	// Methods lists how the user authenticated, in the string format of account.Methods.
 	Methods string
 }
 
-// IssuedTo reports whether the grant belongs to this client, and not to an earlier one with its name.
-func (g Grant) IssuedTo(c *realm.Client) bool {
+// IssuedTo reports whether the grant belongs to client, and not to an earlier OAuth client with the
+// same name.
+func (g Grant) IssuedTo(client *realm.Client) bool {
 	if g.ClientID == "" {
-		return g.Client == c.ID && !g.Given.Before(c.Created)
+		return g.Client == client.ID && !g.GrantedAt.Before(client.Created)
 	}
-	return g.Client == c.ID && g.ClientID == c.StableID && g.ClientCreated.Equal(c.Created)
+	return g.Client == client.ID && g.ClientID == client.StableID && g.ClientCreated.Equal(client.Created)
 }
 
-// RevokedBy reports whether the account that has the user's name now revokes the grant: it is another
-// account, or its marker has moved. An empty userID is not compared.
+// RevokedBy reports whether the current state of the user's account invalidates the grant: either
+// userID shows that the username now belongs to another account, or marker shows that access was
+// revoked after the grant was issued. An empty userID is not compared.
 func (g Grant) RevokedBy(userID string, marker identity.Revocation) bool {
-	seen := g.Seen
+	seen := g.RevocationMarker
 	if g.ClientID == "" {
-		seen = g.Given
+		seen = g.GrantedAt
 	}
 	return g.UserID != "" && userID != "" && g.UserID != userID || marker.RevokesToken(seen)
 }
 
-// bindingPrefix starts an encoded Binding. Its second byte is the version.
+// bindingPrefix starts an encoded Binding. Its second byte is the format version.
 const bindingPrefix = "\x00\x01"
 
-// pass encodes the binding as one string. Release 0.3.0 has the name of a journey in that place, which it
-// copies from token to token and never reads. So both releases accept each other's tokens, and a refresh
-// at a 0.3.0 member keeps the binding.
-func (b *Binding) pass(f *octets.Codec) {
+// serialize encodes or decodes the binding as one length-prefixed string. Release 0.3.0 stores a
+// journey name in that field, which it copies to new tokens but never reads. Both releases
+// therefore accept each other's tokens, and a refresh on a 0.3.0 member preserves the binding.
+func (b *Binding) serialize(c *octets.Codec) {
 	var part []byte
-	if f.IsEncoding() {
-		inner := octets.NewEncoder([]byte(bindingPrefix), errForm)
-		b.passFields(&inner)
+	if c.IsEncoding() {
+		inner := octets.NewEncoder([]byte(bindingPrefix), errMalformed)
+		b.serializeFields(&inner)
 		part = inner.Bytes()
-		f.SerializePart(&part)
+		c.SerializePart(&part)
 		return
 	}
-	f.SerializePart(&part)
-	fields, bound := bytes.CutPrefix(part, []byte(bindingPrefix))
-	if !bound {
+	c.SerializePart(&part)
+	fields, hasBinding := bytes.CutPrefix(part, []byte(bindingPrefix))
+	if !hasBinding {
 		if len(part) > 0 && part[0] == bindingPrefix[0] {
-			f.Fail("the token binding has a newer version than this release supports")
+			c.Fail("the token binding has a newer version than this release supports")
 		}
 		return
 	}
-	inner := octets.NewDecoder(fields, errForm)
+	inner := octets.NewDecoder(fields, errMalformed)
 	inner.ShareStrings()
-	if b.passFields(&inner); inner.Finish() != nil {
-		f.Abort(inner.Err())
+	if b.serializeFields(&inner); inner.Finish() != nil {
+		c.Abort(inner.Err())
 	}
 }
 
-func (b *Binding) passFields(f *octets.Codec) {
-	f.Serialize(&b.ClientID, &b.ClientCreated, &b.UserID, &b.Seen, &b.Methods)
+func (b *Binding) serializeFields(c *octets.Codec) {
+	c.Serialize(&b.ClientID, &b.ClientCreated, &b.UserID, &b.RevocationMarker, &b.Methods)
 }

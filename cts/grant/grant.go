@@ -1,9 +1,10 @@
-// Package grant is what applications are given by OAuth 2.0: codes, access tokens and refresh
-// tokens.
+// Package grant issues, validates and revokes OAuth 2.0 authorization codes, access tokens and
+// refresh tokens.
 //
-// Each is a sealed text that says everything by itself: to make one, or to read it, asks nobody.
-// The token store counts how often a grant was continued, so that a code and each refresh token
-// are good once, wherever their copies arrive; and it remembers what was taken back.
+// Each code or token is encrypted (AEAD) and self-contained, so creating or validating one needs no
+// call to another member. The replicated store holds a sequence number for each grant, which
+// implements refresh token rotation with reuse detection: each code and refresh token can be used
+// once in the whole cluster. The store also holds the revocations.
 package grant
 
 import (
@@ -16,65 +17,70 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Grant is what an application may do, for a user or for itself.
+// Grant is the access that an OAuth client has been given, either on behalf of a user or for
+// itself.
 type Grant struct {
 	ID     token.ID
 	Realm  realm.Name
 	Client string
-	// Username is empty where the application acts for itself.
+	// Username is empty if the client acts on its own behalf (client credentials grant).
 	Username string
 	Scopes   []string
-	// Session is the root of the session in which it was given. It ends with that one's logout,
-	// and not when that has timed out.
+	// Session is the OIDC session ID of the session that authorized the grant. Logging out of that
+	// session revokes the grant, but a session timeout does not.
 	Session session.ID
-	// Given is when the user let the application have it, SignedIn when they last showed who
-	// they are, and Level says how.
-	Given, SignedIn time.Time
-	Level           int
-	// ACR and Nonce are told in ID tokens, as the application has asked.
+	// GrantedAt is the time at which the user authorized the client. AuthTime is the time at which
+	// the user last authenticated, and AuthLevel is the authentication level.
+	GrantedAt, AuthTime time.Time
+	AuthLevel           int
+	// ACR and Nonce are the values of the ID token claims acr and nonce, as the client requested
+	// them.
 	ACR, Nonce string
 
 	Binding
 }
 
-// Kind is what a token is good for.
+// Kind is the type of an OAuth token. A token is accepted only for the use that its kind specifies.
 type Kind byte
 
-// The kinds.
+// Kinds of tokens.
 const (
-	Code    Kind = iota + 1 // to be exchanged for tokens, once
-	Access                  // to be shown to whoever serves the application
-	Refresh                 // to be exchanged for further tokens
-	Asked                   // to come back to authorize with: what was asked of whom. No client uses it
+	Code        Kind = iota + 1 // authorization code, which can be exchanged for tokens once
+	Access                      // access token, which the client presents to resource servers
+	Refresh                     // refresh token, which can be exchanged for new tokens
+	AuthRequest                 // state of an authorization request during login or consent; not for clients
 )
 
-// Token is what a sealed text says.
+// Token is the decrypted content of an authorization code, access token or refresh token.
 type Token struct {
 	Grant
 	Kind            Kind
 	Issued, Expires time.Time
-	// Turn is how often the grant had been continued when a refresh token was made. In a token of kind
-	// Asked, it holds the progress of the authorization request.
-	Turn uint64
-	// Redirect and Challenge are those of the request that a code answers.
-	Redirect, Challenge string
+	// Seq is the grant's sequence number when this refresh token was issued, and is used to detect
+	// reuse. In a token of kind AuthRequest, it holds the progress of the authorization request.
+	Seq uint64
+	// RedirectURI and CodeChallenge (PKCE) come from the authorization request for which a code was
+	// issued.
+	RedirectURI, CodeChallenge string
 
-	nonce [nonceSize]byte // no other token has it
+	nonce [nonceSize]byte // AEAD nonce; also the token's unique ID for revocation
 }
 
 var (
-	// ErrToken says that a text is no token of its kind that is good now.
-	ErrToken = errors.New("the token is invalid or expired")
-	// ErrUsed says that a code or refresh token was used before. All that came of it has ended.
-	ErrUsed = errors.New("already used")
+	// ErrInvalidToken means that a token is malformed, of the wrong kind, expired or revoked.
+	ErrInvalidToken = errors.New("the token is invalid or expired")
+	// ErrAlreadyUsed means that a code, refresh token or client assertion was used before. Reuse of
+	// a code or refresh token revokes its whole grant.
+	ErrAlreadyUsed = errors.New("already used")
 )
 
-// What is taken back is remembered as that of a user is, under a realm that there is not: names
-// of realms begin with a slash.
+// OAuth revocations are stored like per-user revocations, under these pseudo-realms. They cannot
+// collide with real realms, whose names start with a slash.
 const (
-	endedGrants   realm.Name = "grant"
-	endedTokens   realm.Name = "token"
-	endedSessions realm.Name = "session"
+	revokedGrants   realm.Name = "grant"
+	revokedTokens   realm.Name = "token"
+	revokedSessions realm.Name = "session"
 )
 
-func name(id []byte) string { return hex.EncodeToString(id) }
+// revocationName encodes the ID of a grant, token or session as its name in the revocation list.
+func revocationName(id []byte) string { return hex.EncodeToString(id) }

@@ -11,17 +11,17 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Once uses up what an application may show once, by the name that it has given it. It is known
-// until an instant. ErrUsed: it was shown before, at whichever member.
-func (s *Service) Once(ctx context.Context, r realm.Name, client, name string, until time.Time) error {
-	var draw [8]byte // two that come at once are not the same put
-	if _, err := io.ReadFull(s.config.Rand, draw[:]); err != nil {
+// ConsumeJTI records the ID (jti) of a client assertion until the given time, to prevent replay. It
+// returns ErrAlreadyUsed if the client has already presented this ID to any member.
+func (s *Service) ConsumeJTI(ctx context.Context, r realm.Name, clientID, jti string, until time.Time) error {
+	var attemptID [8]byte // random, so that the store does not mistake a replay for a retry of this write
+	if _, err := io.ReadFull(s.config.Rand, attemptID[:]); err != nil {
 		return fmt.Errorf("record the use of a client assertion: %w", err)
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r, client, name))
-	_, won, err := s.config.Store.PutToken(ctx, token.Put{Kind: token.Assertion, ID: token.ID(sum[:16]), Expires: until.UTC(), Body: draw[:]})
-	if err == nil && !won {
-		err = ErrUsed
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r, clientID, jti))
+	_, swapped, err := s.config.Store.PutToken(ctx, token.Put{Kind: token.Assertion, ID: token.ID(sum[:16]), Expires: until.UTC(), Body: attemptID[:]})
+	if err == nil && !swapped {
+		err = ErrAlreadyUsed
 	}
 	return err
 }

@@ -17,10 +17,10 @@ func TestOnce(t *testing.T) {
 	var won atomic.Int32
 	for range 8 {
 		used.Go(func() {
-			switch err := s.Once(t.Context(), "/", "app", "1", until); {
+			switch err := s.ConsumeJTI(t.Context(), "/", "app", "1", until); {
 			case err == nil:
 				won.Add(1)
-			case !errors.Is(err, grant.ErrUsed):
+			case !errors.Is(err, grant.ErrAlreadyUsed):
 				t.Error(err)
 			}
 		})
@@ -29,7 +29,7 @@ func TestOnce(t *testing.T) {
 		t.Errorf("%d of 8 were the first", won.Load())
 	}
 	for _, other := range [][2]string{{"app", "2"}, {"other", "1"}, {`app" "1`, ""}} {
-		if err := s.Once(t.Context(), "/", other[0], other[1], until); err != nil {
+		if err := s.ConsumeJTI(t.Context(), "/", other[0], other[1], until); err != nil {
 			t.Errorf("%q: %v", other, err)
 		}
 	}

@@ -16,95 +16,100 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Keys seal tokens and open them. They print as [redacted].
-type Keys struct{ all []cipher.AEAD } // the first seals
+// Keys holds the XChaCha20-Poly1305 keys that encrypt and decrypt OAuth tokens. It prints as
+// [redacted].
+type Keys struct{ ciphers []cipher.AEAD } // the first cipher encrypts; all are tried for decryption
 
-// NewKeys makes secrets ready, of 32 bytes each.
-func NewKeys(s clientside.Secrets) (*Keys, error) {
+// NewKeys creates the token ciphers from secrets, each of which must have 32 bytes.
+func NewKeys(secrets clientside.Secrets) (*Keys, error) {
 	k := &Keys{}
-	for _, secret := range append([][]byte{s.Active}, s.Others...) {
-		one, err := chacha20poly1305.NewX(secret)
+	for _, secret := range append([][]byte{secrets.Active}, secrets.Others...) {
+		aead, err := chacha20poly1305.NewX(secret)
 		if err != nil {
 			return nil, fmt.Errorf("derive the OAuth token key: %w", err)
 		}
-		k.all = append(k.all, one)
+		k.ciphers = append(k.ciphers, aead)
 	}
 	return k, nil
 }
 
-// Format writes [redacted] for every verb.
-func (*Keys) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, redact.Mark) }
+// Format prints [redacted] for every verb, so that key material never reaches logs.
+func (*Keys) Format(c fmt.State, _ rune) { _, _ = io.WriteString(c, redact.Mark) }
 
-// LogValue is that of redact.Mark.
+// LogValue makes slog print [redacted] instead of the keys.
 func (*Keys) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
 const (
-	// version is the first byte of a sealed token.
-	version = 1
-	// maxText bounds a token, in characters.
-	maxText = 8 << 10
-	// nonceSize leaves so much room that each can be drawn, however many tokens are sealed with one
-	// key: strangers have some made.
+	// tokenVersion is the format version, which is the first byte of an encrypted token.
+	tokenVersion = 1
+	// maxTokenBytes is the maximum length of a base64url-encoded token.
+	maxTokenBytes = 8 << 10
+	// nonceSize is the size of an XChaCha20 nonce, which is large enough for random nonces however
+	// many tokens one key encrypts. This matters because unauthenticated requests can cause tokens
+	// to be issued.
 	nonceSize = chacha20poly1305.NonceSizeX
 )
 
-// b64 takes one spelling of each token.
-var b64 = base64.RawURLEncoding.Strict() //nolint:gochecknoglobals // never changed
+// b64 is strict base64url, which rejects an encoding whose unused bits are set.
+var b64 = base64.RawURLEncoding.Strict() //nolint:gochecknoglobals // never modified after initialization
 
 var (
-	// errForm is wrapped by the faults of a token's bytes.
-	errForm = errors.New("malformed OAuth token")
-	// errKey says that no key here opens what may be a token.
-	errKey = errors.New("encrypted with a different key")
+	// errMalformed is wrapped by all errors from decoding the binary form of a token or grant.
+	errMalformed = errors.New("malformed OAuth token")
+	// errUnknownKey means that none of this member's keys can decrypt a token that is otherwise
+	// well formed.
+	errUnknownKey = errors.New("encrypted with a different key")
 )
 
-func (g *Grant) pass(f *octets.Codec) {
-	f.SerializeBytes(g.ID[:])
-	f.Serialize((*string)(&g.Realm), &g.Client, &g.Username, &g.Scopes)
-	f.SerializeBytes(g.Session[:])
-	f.Serialize(&g.Given, &g.SignedIn, &g.Level)
-	g.Binding.pass(f)
-	f.Serialize(&g.ACR, &g.Nonce)
+func (g *Grant) serialize(c *octets.Codec) {
+	c.SerializeBytes(g.ID[:])
+	c.Serialize((*string)(&g.Realm), &g.Client, &g.Username, &g.Scopes)
+	c.SerializeBytes(g.Session[:])
+	c.Serialize(&g.GrantedAt, &g.AuthTime, &g.AuthLevel)
+	g.Binding.serialize(c)
+	c.Serialize(&g.ACR, &g.Nonce)
 }
 
-func (t *Token) pass(f *octets.Codec) {
-	f.Serialize((*byte)(&t.Kind))
-	t.Grant.pass(f)
-	f.Serialize(&t.Issued, &t.Expires, &t.Turn, &t.Redirect, &t.Challenge)
+func (t *Token) serialize(c *octets.Codec) {
+	c.Serialize((*byte)(&t.Kind))
+	t.Grant.serialize(c)
+	c.Serialize(&t.Issued, &t.Expires, &t.Seq, &t.RedirectURI, &t.CodeChallenge)
 }
 
-// seal writes a token: base64url(version, nonce, what it says and a mark over both).
+// seal encrypts t with the active key and returns base64url(version | nonce | ciphertext | tag).
+// The version byte is authenticated too.
 func (k *Keys) seal(t Token) string {
-	f := octets.NewEncoder(nil, errForm)
-	t.pass(&f)
-	plain := f.Bytes()
-	out := make([]byte, 1+nonceSize, 1+nonceSize+len(plain)+chacha20poly1305.Overhead)
-	out[0] = version
-	_, _ = rand.Read(out[1:]) // which never fails
-	return b64.EncodeToString(k.all[0].Seal(out, out[1:], plain, out[:1]))
+	c := octets.NewEncoder(nil, errMalformed)
+	t.serialize(&c)
+	plaintext := c.Bytes()
+	out := make([]byte, 1+nonceSize, 1+nonceSize+len(plaintext)+chacha20poly1305.Overhead)
+	out[0] = tokenVersion
+	_, _ = rand.Read(out[1:]) // crypto/rand.Read never returns an error
+	return b64.EncodeToString(k.ciphers[0].Seal(out, out[1:], plaintext, out[:1]))
 }
 
-// open reads a token. Any key that is accepted may have sealed it.
-func (k *Keys) open(text string) (t Token, err error) {
-	if len(text) > maxText {
-		return Token{}, ErrToken
+// open decrypts and decodes a token, trying each accepted key. It returns errUnknownKey if no key
+// fits, and ErrInvalidToken if the token is malformed.
+func (k *Keys) open(encoded string) (t Token, err error) {
+	if len(encoded) > maxTokenBytes {
+		return Token{}, ErrInvalidToken
 	}
-	raw, err := b64.DecodeString(text)
-	if err != nil || len(raw) <= 1+nonceSize || raw[0] != version {
-		return Token{}, ErrToken
+	raw, err := b64.DecodeString(encoded)
+	if err != nil || len(raw) <= 1+nonceSize || raw[0] != tokenVersion {
+		return Token{}, ErrInvalidToken
 	}
-	for _, key := range k.all {
-		plain, err := key.Open(nil, raw[1:1+nonceSize], raw[1+nonceSize:], raw[:1])
+	for _, key := range k.ciphers {
+		plaintext, err := key.Open(nil, raw[1:1+nonceSize], raw[1+nonceSize:], raw[:1])
 		if err != nil {
 			continue
 		}
-		f := octets.NewDecoder(plain, errForm)
-		f.ShareStrings()
-		if t.pass(&f); f.Finish() != nil {
-			return Token{}, ErrToken
+		c := octets.NewDecoder(plaintext, errMalformed)
+		c.ShareStrings()
+		if t.serialize(&c); c.Finish() != nil {
+			return Token{}, ErrInvalidToken
 		}
 		copy(t.nonce[:], raw[1:])
 		return t, nil
 	}
-	return Token{}, errKey
+	return Token{}, errUnknownKey
 }

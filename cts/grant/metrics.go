@@ -2,29 +2,32 @@ package grant
 
 import "sync/atomic"
 
-// Metrics count what this member gave applications since its start, and took back.
+// Metrics counts the OAuth tokens and grants that this member has issued and revoked since it
+// started.
 type Metrics struct {
-	// Codes, Access and Refresh are the tokens that were made.
+	// Codes, Access and Refresh count the issued authorization codes, access tokens and refresh
+	// tokens.
 	Codes, Access, Refresh uint64
-	// Used are the codes that were exchanged, Continued the refresh tokens, and Own the grants of
-	// applications that act for themselves.
-	Used, Continued, Own uint64
-	// Ended counts grants, and sessions with all that was given in them; EndedTokens access tokens.
-	Ended, EndedTokens uint64
+	// CodesRedeemed and Refreshes count the authorization codes and refresh tokens that were
+	// exchanged for tokens. ClientCredentials counts the grants without a user.
+	CodesRedeemed, Refreshes, ClientCredentials uint64
+	// Revoked counts revocations of a grant or of all grants of a session. RevokedTokens counts
+	// revocations of single access tokens.
+	Revoked, RevokedTokens uint64
 }
 
-// counts are those behind Metrics.
-type counts struct {
-	made                                     [Refresh + 1]atomic.Uint64 // by kind
-	used, continued, own, ended, endedTokens atomic.Uint64
+// counters holds the atomic counters behind Metrics.
+type counters struct {
+	issued                                                              [Refresh + 1]atomic.Uint64 // issued tokens, indexed by Kind
+	codesRedeemed, refreshes, clientCredentials, revoked, revokedTokens atomic.Uint64
 }
 
-// Metrics returns the counts.
+// Metrics returns a snapshot of this member's OAuth token counters.
 func (s *Service) Metrics() Metrics {
-	c := &s.counts
+	c := &s.counters
 	return Metrics{
-		Codes: c.made[Code].Load(), Access: c.made[Access].Load(), Refresh: c.made[Refresh].Load(),
-		Used: c.used.Load(), Continued: c.continued.Load(), Own: c.own.Load(),
-		Ended: c.ended.Load(), EndedTokens: c.endedTokens.Load(),
+		Codes: c.issued[Code].Load(), Access: c.issued[Access].Load(), Refresh: c.issued[Refresh].Load(),
+		CodesRedeemed: c.codesRedeemed.Load(), Refreshes: c.refreshes.Load(), ClientCredentials: c.clientCredentials.Load(),
+		Revoked: c.revoked.Load(), RevokedTokens: c.revokedTokens.Load(),
 	}
 }

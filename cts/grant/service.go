@@ -18,290 +18,313 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Store is the replicated token store. *unavailable.Error means that nothing is known.
+// Store is the part of the replicated store that the Service uses. An *unavailable.Error from any
+// method means that the result is unknown.
 type Store interface {
-	// PutToken replaces a token for whoever has seen what it replaces, as cts.Tokens has it.
-	PutToken(ctx context.Context, p token.Put) (now token.Token, won bool, err error)
-	// TokensOf lists at most limit tokens whose ids begin with a prefix, as this member has them.
-	ListTokens(ctx context.Context, k token.Kind, prefix []byte, limit int) ([]token.Token, error)
-	// DenyUser remembers, until an instant, that all of a name was taken back that is from
-	// before another one. It returns when every member knows.
+	// PutToken creates or replaces a stored token by compare-and-set on its sequence number, and
+	// returns the current token.
+	PutToken(ctx context.Context, put token.Put) (current token.Token, swapped bool, err error)
+	// ListTokens returns up to limit stored tokens whose IDs start with prefix. It reads this
+	// member's local copy.
+	ListTokens(ctx context.Context, kind token.Kind, prefix []byte, limit int) ([]token.Token, error)
+	// RevokeBefore revokes everything that was issued under name before the given time, and retains
+	// the revocation until the time until. It returns once all members have the revocation.
 	RevokeBefore(ctx context.Context, r realm.Name, name string, before, until time.Time) error
-	// DeniedBefore is the latest such instant, zero if there is none. It asks nobody.
+	// RevokedBefore returns the revocation cutoff time for name, or the zero time if there is none.
+	// It does not contact other members.
 	RevokedBefore(ctx context.Context, r realm.Name, name string) (time.Time, error)
 }
 
-// Config is what a Service needs, all of it but Told.
+// Config holds the dependencies of a Service. All fields except OnGrantChange are required.
 type Config struct {
 	Store Store
-	// Keys are asked for with each token: they rotate.
+	// Keys returns the keys that encrypt tokens. It is called for each token, because the keys
+	// rotate.
 	Keys func() *Keys
-	// Current is nil when this member has all keys that others use.
-	Current func(context.Context) error
-	// Life is the longest for which anything is good that a realm gives now, zero if it gives
-	// nothing.
-	Life func(context.Context, realm.Name) (time.Duration, error)
-	// Told hears, if it is not nil, what a user lets an application have, and that somebody took it
-	// back. It must not block.
-	Told func(ctx context.Context, g Grant, ended bool)
-	Now  func() time.Time
-	Rand io.Reader
+	// CheckKeysCurrent returns nil if this member has all keys that other members use, so that it
+	// can safely reject a token that it cannot decrypt.
+	CheckKeysCurrent func(context.Context) error
+	// MaxLifetime returns the longest token lifetime in a realm's current settings, or zero if the
+	// realm issues no tokens.
+	MaxLifetime func(context.Context, realm.Name) (time.Duration, error)
+	// OnGrantChange, if not nil, is called when a grant's authorization code is redeemed and when a
+	// grant is revoked. It must not block.
+	OnGrantChange func(ctx context.Context, g Grant, revoked bool)
+	Now           func() time.Time
+	Rand          io.Reader
 }
 
-// Service gives tokens, and takes them back. It is safe for concurrent use.
+// Service issues, validates and revokes OAuth tokens. It is safe for concurrent use.
 type Service struct {
-	config Config
-	counts counts
+	config   Config
+	counters counters
 }
 
-// New returns a Service.
-func New(c Config) *Service { return &Service{config: c} }
+// New returns a Service that issues and revokes OAuth tokens with the dependencies in config.
+func New(config Config) *Service { return &Service{config: config} }
 
-// slack is how far the clock of a member may be behind that of another.
-const slack = time.Minute
+// maxClockSkew is how far one member's clock may lag behind another's.
+const maxClockSkew = time.Minute
 
-// Begin is a grant of now, with an id of its own. It is ErrToken when what was given in its session
-// was taken back.
-func (s *Service) Begin(ctx context.Context, g Grant) (Grant, error) {
-	// What a user had is taken back up to a moment that may still come: this is later.
-	before, err := s.config.Store.RevokedBefore(ctx, g.Realm, g.Username)
+// NewGrant returns g with a new ID and with GrantedAt set to the current time. It stores nothing.
+// It returns ErrInvalidToken if the grants of g's session have been revoked.
+func (s *Service) NewGrant(ctx context.Context, g Grant) (Grant, error) {
+	// The user's revocation cutoff can be slightly in the future. Date the new grant no earlier
+	// than the cutoff, so that it is not revoked immediately.
+	cutoff, err := s.config.Store.RevokedBefore(ctx, g.Realm, g.Username)
 	if err != nil {
 		return Grant{}, err
 	}
-	g.Given = s.config.Now().UTC()
-	if g.Given.Before(before) {
-		g.Given = before
+	g.GrantedAt = s.config.Now().UTC()
+	if g.GrantedAt.Before(cutoff) {
+		g.GrantedAt = cutoff
 	}
 	copy(g.ID[:], userPrefix(g.Realm, g.Username))
-	if _, err := io.ReadFull(s.config.Rand, g.ID[prefixLen:]); err != nil {
+	if _, err := io.ReadFull(s.config.Rand, g.ID[userPrefixLen:]); err != nil {
 		return Grant{}, fmt.Errorf("generate grant ID: %w", err)
 	}
 	if g.Username == "" {
-		s.counts.own.Add(1)
+		s.counters.clientCredentials.Add(1)
 	}
-	return g, s.living(ctx, Token{Grant: g})
+	return g, s.checkNotRevoked(ctx, Token{Grant: g})
 }
 
-// prefixLen is how many bytes of a grant's id name its user, so that the grants of one can be
-// listed.
-const prefixLen = 8
+// userPrefixLen is the number of leading bytes of a grant ID that identify the user, so that a
+// prefix scan can list a user's grants.
+const userPrefixLen = 8
 
 func userPrefix(r realm.Name, username string) []byte {
 	sum := sha256.Sum256([]byte(string(r) + "\x00" + identity.Key(username)))
-	return sum[:prefixLen]
+	return sum[:userPrefixLen]
 }
 
-// Seal makes a token of a grant, good for a life from now on, and for realm.MaxGrantLife at most.
-func (s *Service) Seal(t Token, life time.Duration) string {
-	if int(t.Kind) < len(s.counts.made) {
-		s.counts.made[t.Kind].Add(1)
+// Seal encrypts t and returns the token string. The token is valid from now for lifetime, which is
+// capped at realm.MaxGrantLifetime.
+func (s *Service) Seal(t Token, lifetime time.Duration) string {
+	if int(t.Kind) < len(s.counters.issued) {
+		s.counters.issued[t.Kind].Add(1)
 	}
 	t.Issued = s.config.Now().UTC().Truncate(time.Second)
-	t.Expires = t.Issued.Add(min(life, realm.MaxGrantLifetime))
+	t.Expires = t.Issued.Add(min(lifetime, realm.MaxGrantLifetime))
 	return s.config.Keys().seal(t)
 }
 
-// Open reads a token of a kind. It is ErrToken for every text that is none, is over, or was taken
-// back, and a *unavailable.Error when this member cannot know. It asks nobody.
-func (s *Service) Open(ctx context.Context, k Kind, text string) (Token, error) {
-	t, err := s.config.Keys().open(text)
-	if errors.Is(err, errKey) { // a member that is cut off may lack it
-		if err := s.config.Current(ctx); err != nil {
+// Open decrypts and validates a token of the given kind, using only local data. It returns
+// ErrInvalidToken if the token is malformed, expired or revoked, and an *unavailable.Error if this
+// member's data may be stale.
+func (s *Service) Open(ctx context.Context, kind Kind, encoded string) (Token, error) {
+	t, err := s.config.Keys().open(encoded)
+	if errors.Is(err, errUnknownKey) { // a partitioned member may have missed a key rotation
+		if err := s.config.CheckKeysCurrent(ctx); err != nil {
 			return Token{}, err
 		}
-		t, err = s.config.Keys().open(text)
+		t, err = s.config.Keys().open(encoded)
 	}
-	if err != nil || t.Kind != k || !s.config.Now().Before(t.Expires) {
-		return Token{}, ErrToken
+	if err != nil || t.Kind != kind || !s.config.Now().Before(t.Expires) {
+		return Token{}, ErrInvalidToken
 	}
-	return t, s.living(ctx, t)
+	return t, s.checkNotRevoked(ctx, t)
 }
 
-// living is ErrToken when a token was taken back: alone, with its grant, with the session in
-// which that was given, or with all that its user had. What belongs to no grant never is.
-func (s *Service) living(ctx context.Context, t Token) error {
+// checkNotRevoked returns ErrInvalidToken if the token has been revoked individually, or through
+// its grant, its session or its user. A token without a grant ID cannot be revoked.
+func (s *Service) checkNotRevoked(ctx context.Context, t Token) error {
 	if t.ID == (token.ID{}) {
 		return nil
 	}
-	all := [...]struct {
-		in   realm.Name
-		name string
-	}{{endedGrants, name(t.ID[:])}, {endedTokens, name(t.nonce[:])}, {endedSessions, name(t.Session[:])}, {t.Realm, t.Username}}
-	most := len(all)
+	keys := [...]struct {
+		realmName realm.Name
+		name      string
+	}{{revokedGrants, revocationName(t.ID[:])}, {revokedTokens, revocationName(t.nonce[:])}, {revokedSessions, revocationName(t.Session[:])}, {t.Realm, t.Username}}
+	n := len(keys)
 	if t.Username == "" {
-		most = 2
+		n = 2
 	}
-	for _, one := range all[:most] {
-		before, err := s.config.Store.RevokedBefore(ctx, one.in, one.name)
+	for _, key := range keys[:n] {
+		cutoff, err := s.config.Store.RevokedBefore(ctx, key.realmName, key.name)
 		if err != nil {
 			return err
 		}
-		if t.Given.Before(before) {
-			return ErrToken
+		if t.GrantedAt.Before(cutoff) {
+			return ErrInvalidToken
 		}
 	}
 	return nil
 }
 
-// record is what the store has of a grant, for its user to see. Draw tells two from each other
-// that would continue it at once with the same words.
-type record struct {
+// grantRecord is the stored form of a grant, from which a user's grants are listed. AttemptID is
+// random, so that the store does not mistake two concurrent, identical refresh requests for one
+// retried write.
+type grantRecord struct {
 	Grant
 
-	Continued time.Time
-	Draw      [8]byte
+	RefreshedAt time.Time
+	AttemptID   [8]byte
 }
 
 const recordVersion = 1
 
-func (r *record) pass(f *octets.Codec) {
+func (r *grantRecord) serialize(c *octets.Codec) {
 	v := byte(recordVersion)
-	if f.Serialize(&v); v != recordVersion {
-		f.Fail("the grant has version %d, but this release reads versions 1 to %d", v, recordVersion)
+	if c.Serialize(&v); v != recordVersion {
+		c.Fail("the grant has version %d, but this release reads versions 1 to %d", v, recordVersion)
 	}
-	r.Grant.pass(f)
-	f.Serialize(&r.Continued)
-	f.SerializeBytes(r.Draw[:])
+	r.Grant.serialize(c)
+	c.Serialize(&r.RefreshedAt)
+	c.SerializeBytes(r.AttemptID[:])
 }
 
-// Use uses a code up. What is given for it, and may be good for a life, can be continued for as
-// long. ErrUsed: somebody was first, and the grant has ended. After a *unavailable.Error the
-// code may be good or not.
-func (s *Service) Use(ctx context.Context, code Token, life time.Duration) error {
-	until := s.config.Now().Add(life)
-	if least := code.Expires.Add(slack); until.Before(least) {
-		until = least // or the code would be good again
+// RedeemCode marks an authorization code as used, and stores its grant for lifetime so that it can
+// be refreshed. If the code was used before, it revokes the grant and returns ErrAlreadyUsed. After
+// an *unavailable.Error, the code may or may not be used up.
+func (s *Service) RedeemCode(ctx context.Context, code Token, lifetime time.Duration) error {
+	until := s.config.Now().Add(lifetime)
+	if minUntil := code.Expires.Add(maxClockSkew); until.Before(minUntil) {
+		until = minUntil // retain the record until the code expires, or the code could be reused
 	}
-	_, won, err := s.put(ctx, code.Grant, 0, until)
+	_, swapped, err := s.advanceSequence(ctx, code.Grant, 0, until)
 	switch {
 	case err != nil:
 		return err
-	case !won:
-		return s.used(ctx, code.Grant)
+	case !swapped:
+		return s.revokeOnReuse(ctx, code.Grant)
 	}
-	s.counts.used.Add(1)
-	s.tell(ctx, code.Grant, false)
+	s.counters.codesRedeemed.Add(1)
+	s.notifyChange(ctx, code.Grant, false)
 	return nil
 }
 
-// Continue uses a refresh token up, for one with the next turn and whatever else may be good for a
-// life. Within the grace after that it lets the same be given once more, to who has not got the
-// answer. Errors are those of Use.
-func (s *Service) Continue(ctx context.Context, t Token, life, grace time.Duration) error {
-	now, won, err := s.put(ctx, t.Grant, t.Turn, s.config.Now().Add(life))
+// RotateRefreshToken implements refresh token rotation with reuse detection. It marks t as used and
+// extends the grant by lifetime, after which the caller issues a refresh token with the next
+// sequence number. A retry within grace also succeeds, in case the response was lost. Any other
+// reuse revokes the grant and returns ErrAlreadyUsed. After an *unavailable.Error, t may or may not
+// be used up.
+func (s *Service) RotateRefreshToken(ctx context.Context, t Token, lifetime, grace time.Duration) error {
+	stored, swapped, err := s.advanceSequence(ctx, t.Grant, t.Seq, s.config.Now().Add(lifetime))
 	switch {
 	case errors.Is(err, token.ErrNotFound):
-		return ErrToken
+		return ErrInvalidToken
 	case err != nil:
 		return err
-	case won:
-		s.counts.continued.Add(1)
+	case swapped:
+		s.counters.refreshes.Add(1)
 		return nil
 	}
-	if grace > 0 && now.Seq == t.Turn+1 {
-		latest, err := opened(now)
-		if err == nil && s.config.Now().Before(latest.Continued.Add(grace)) {
+	if grace > 0 && stored.Seq == t.Seq+1 {
+		rec, err := decodeGrantRecord(stored)
+		if err == nil && s.config.Now().Before(rec.RefreshedAt.Add(grace)) {
 			return nil
 		}
 	}
-	return s.used(ctx, t.Grant)
+	return s.revokeOnReuse(ctx, t.Grant)
 }
 
-func (s *Service) put(ctx context.Context, g Grant, turn uint64, until time.Time) (stored token.Token, won bool, err error) {
+// advanceSequence writes the grant's record by compare-and-set, which increments its sequence
+// number if it still equals seq. The record is retained until the time until. If swapped is false,
+// stored is the current record.
+func (s *Service) advanceSequence(ctx context.Context, g Grant, seq uint64, until time.Time) (stored token.Token, swapped bool, err error) {
 	now := s.config.Now().UTC()
-	if most := now.Add(realm.MaxGrantLifetime + slack); until.After(most) {
-		until = most
+	if maxUntil := now.Add(realm.MaxGrantLifetime + maxClockSkew); until.After(maxUntil) {
+		until = maxUntil
 	}
-	r := record{Grant: g, Continued: now}
-	if _, err := io.ReadFull(s.config.Rand, r.Draw[:]); err != nil {
+	r := grantRecord{Grant: g, RefreshedAt: now}
+	if _, err := io.ReadFull(s.config.Rand, r.AttemptID[:]); err != nil {
 		return stored, false, fmt.Errorf("refresh grant: %w", err)
 	}
-	f := octets.NewEncoder(nil, errForm)
-	r.pass(&f)
-	return s.config.Store.PutToken(ctx, token.Put{Kind: token.Grant, ID: g.ID, Seq: turn, Expires: until.UTC(), Body: f.Bytes()})
+	c := octets.NewEncoder(nil, errMalformed)
+	r.serialize(&c)
+	return s.config.Store.PutToken(ctx, token.Put{Kind: token.Grant, ID: g.ID, Seq: seq, Expires: until.UTC(), Body: c.Bytes()})
 }
 
-// used ends a grant of which a token came twice: one of the two may be a thief's.
-func (s *Service) used(ctx context.Context, g Grant) error {
-	if err := s.End(ctx, g); err != nil {
+// revokeOnReuse revokes a grant whose code or refresh token was presented twice, because one of the
+// two callers may have stolen it. It returns ErrAlreadyUsed if the revocation succeeds.
+func (s *Service) revokeOnReuse(ctx context.Context, g Grant) error {
+	if err := s.Revoke(ctx, g); err != nil {
 		return err
 	}
-	return ErrUsed
+	return ErrAlreadyUsed
 }
 
-// endsAtOnce is how many grants are taken back at a time: the store writes that together.
-const endsAtOnce = 64
+// maxConcurrentRevocations limits how many grants are revoked in parallel. The store batches
+// concurrent writes into one log entry (group commit).
+const maxConcurrentRevocations = 64
 
-// End takes grants of one user back, with all their tokens. It returns when no member calls any of
-// them good, as do those below.
-func (s *Service) End(ctx context.Context, all ...Grant) error {
-	if len(all) == 0 {
+// Revoke revokes grants, which must all belong to the same user, and all their tokens. When it
+// returns, no member accepts those tokens. If the user has maxGrantsPerScan grants or more, it
+// revokes all of them.
+func (s *Service) Revoke(ctx context.Context, grants ...Grant) error {
+	if len(grants) == 0 {
 		return nil
 	}
-	known, err := s.config.Store.ListTokens(ctx, token.Grant, userPrefix(all[0].Realm, all[0].Username), maxRead)
+	stored, err := s.config.Store.ListTokens(ctx, token.Grant, userPrefix(grants[0].Realm, grants[0].Username), maxGrantsPerScan)
 	switch {
 	case err != nil:
 		return err
-	case len(known) == maxRead:
-		err = s.endAll(ctx, all)
+	case len(stored) == maxGrantsPerScan:
+		err = s.revokeAllForUser(ctx, grants)
 	default:
-		err = s.endEach(ctx, all, known)
+		err = s.revokeEach(ctx, grants, stored)
 	}
 	if err == nil {
-		for _, g := range all {
-			s.tell(ctx, g, true)
+		for _, g := range grants {
+			s.notifyChange(ctx, g, true)
 		}
 	}
 	return err
 }
 
-func (s *Service) endEach(ctx context.Context, all []Grant, known []token.Token) error {
-	latest, err := s.latest(ctx, all[0].Realm)
+// revokeEach writes one revocation for each grant. stored holds the user's grant records, whose
+// expiry times determine how long each revocation is retained.
+func (s *Service) revokeEach(ctx context.Context, grants []Grant, stored []token.Token) error {
+	maxExpiry, err := s.maxExpiry(ctx, grants[0].Realm)
 	if err != nil {
 		return err
 	}
-	until := make(map[token.ID]time.Time, len(known))
-	for _, t := range known {
+	until := make(map[token.ID]time.Time, len(stored))
+	for _, t := range stored {
 		until[t.ID] = t.Expires
 	}
-	work, ctx := errgroup.WithContext(ctx)
-	work.SetLimit(endsAtOnce)
-	for _, g := range all {
-		work.Go(func() error { return s.end(ctx, endedGrants, name(g.ID[:]), latest, until[g.ID]) })
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxConcurrentRevocations)
+	for _, g := range grants {
+		group.Go(func() error {
+			return s.revokeUntilExpiry(ctx, revokedGrants, revocationName(g.ID[:]), maxExpiry, until[g.ID])
+		})
 	}
-	return work.Wait()
+	return group.Wait()
 }
 
-// endAll takes back all that the user of grants has, as a new password does. Each grant that is
-// taken back alone is remembered, and whoever has an account can make them by the thousand: this
-// takes the room of one, however often it is done.
-func (s *Service) endAll(ctx context.Context, all []Grant) error {
+// revokeAllForUser revokes all grants and client-side sessions of the user who owns grants, as a
+// password change does. It stores a single revocation, so that a user who creates and revokes
+// thousands of grants cannot fill the revocation list.
+func (s *Service) revokeAllForUser(ctx context.Context, grants []Grant) error {
 	now := s.config.Now()
-	before := now
-	for _, g := range all {
-		if g.Given.After(before) {
-			before = g.Given
+	cutoff := now
+	for _, g := range grants {
+		if g.GrantedAt.After(cutoff) {
+			cutoff = g.GrantedAt
 		}
 	}
-	return s.config.Store.RevokeBefore(ctx, all[0].Realm, all[0].Username, before.Add(time.Second), now.Add(realm.MaxGrantLifetime+2*slack))
+	return s.config.Store.RevokeBefore(ctx, grants[0].Realm, grants[0].Username, cutoff.Add(time.Second), now.Add(realm.MaxGrantLifetime+2*maxClockSkew))
 }
 
-func (s *Service) tell(ctx context.Context, g Grant, ended bool) {
-	if s.config.Told != nil {
-		s.config.Told(ctx, g, ended)
+// notifyChange calls Config.OnGrantChange, if it is set, for a grant that was created or revoked.
+func (s *Service) notifyChange(ctx context.Context, g Grant, revoked bool) {
+	if s.config.OnGrantChange != nil {
+		s.config.OnGrantChange(ctx, g, revoked)
 	}
 }
 
-// EndSession takes back all that was given in a session, which its root names. Realm and username
-// are empty where nobody knows them.
-func (s *Service) EndSession(ctx context.Context, r realm.Name, username string, root session.ID) error {
-	latest, err := s.latest(ctx, r)
+// RevokeSession revokes all grants that are linked to the OIDC session ID sid. When it returns, no
+// member accepts their tokens. The realm and username are empty if they are unknown.
+func (s *Service) RevokeSession(ctx context.Context, r realm.Name, username string, sid session.ID) error {
+	maxExpiry, err := s.maxExpiry(ctx, r)
 	if err != nil {
 		return err
 	}
 	var until time.Time
-	err = s.each(ctx, r, username, latest, func(one *record, expires time.Time) error {
-		if one.Session == root && expires.After(until) {
+	err = s.forEachGrant(ctx, r, username, maxExpiry, func(rec *grantRecord, expires time.Time) error {
+		if rec.Session == sid && expires.After(until) {
 			until = expires
 		}
 		return nil
@@ -309,76 +332,78 @@ func (s *Service) EndSession(ctx context.Context, r realm.Name, username string,
 	if err != nil {
 		return err
 	}
-	return s.end(ctx, endedSessions, name(root[:]), latest, until)
+	return s.revokeUntilExpiry(ctx, revokedSessions, revocationName(sid[:]), maxExpiry, until)
 }
 
-// Gives reports whether a realm gives applications anything now.
-func (s *Service) Gives(ctx context.Context, r realm.Name) (bool, error) {
-	life, err := s.config.Life(ctx, r)
-	return life > 0, err
+// IssuesTokens reports whether the realm is currently configured to issue OAuth tokens.
+func (s *Service) IssuesTokens(ctx context.Context, r realm.Name) (bool, error) {
+	lifetime, err := s.config.MaxLifetime(ctx, r)
+	return lifetime > 0, err
 }
 
-// EndToken takes a single access token back, and leaves its grant as it is.
-func (s *Service) EndToken(ctx context.Context, t Token) error {
-	err := s.deny(ctx, endedTokens, name(t.nonce[:]), t.Expires)
+// RevokeToken revokes a single access token on all members. The token's grant stays valid.
+func (s *Service) RevokeToken(ctx context.Context, t Token) error {
+	err := s.storeRevocation(ctx, revokedTokens, revocationName(t.nonce[:]), t.Expires)
 	if err == nil {
-		s.counts.endedTokens.Add(1)
+		s.counters.revokedTokens.Add(1)
 	}
 	return err
 }
 
-// latest is until when anything is good at most that a realm gives now.
-func (s *Service) latest(ctx context.Context, r realm.Name) (time.Time, error) {
-	life, err := s.config.Life(ctx, r)
-	return s.config.Now().Add(min(life, realm.MaxGrantLifetime)), err
+// maxExpiry returns the latest possible expiry time of a token that the realm issues now.
+func (s *Service) maxExpiry(ctx context.Context, r realm.Name) (time.Time, error) {
+	lifetime, err := s.config.MaxLifetime(ctx, r)
+	return s.config.Now().Add(min(lifetime, realm.MaxGrantLifetime)), err
 }
 
-// end takes grants back for as long as anything of them may be good: by the settings of now, or by
-// those of when it was given.
-func (s *Service) end(ctx context.Context, in realm.Name, name string, byNow, byThen time.Time) error {
-	until := byNow
-	if byThen.After(until) {
-		until = byThen
+// revokeUntilExpiry revokes a grant or a session's grants until all their tokens have expired. It
+// uses the later of two expiry times: one from the realm's current settings, and one from the
+// settings when the tokens were issued.
+func (s *Service) revokeUntilExpiry(ctx context.Context, pseudoRealm realm.Name, name string, currentExpiry, originalExpiry time.Time) error {
+	until := currentExpiry
+	if originalExpiry.After(until) {
+		until = originalExpiry
 	}
 	if !until.After(s.config.Now()) {
 		return nil
 	}
-	err := s.deny(ctx, in, name, until)
+	err := s.storeRevocation(ctx, pseudoRealm, name, until)
 	if err == nil {
-		s.counts.ended.Add(1)
+		s.counters.revoked.Add(1)
 	}
 	return err
 }
 
-// deny remembers until an instant that something was taken back. Whoever continues it at this
-// moment, by a clock that is ahead, has a token that is good for a little longer.
-func (s *Service) deny(ctx context.Context, in realm.Name, name string, until time.Time) error {
-	until = until.Add(2 * slack)
-	return s.config.Store.RevokeBefore(ctx, in, name, until, until)
+// storeRevocation adds name to the revocation list until the given time, plus a margin. The margin
+// covers a token that a member whose clock is ahead issues at the same moment.
+func (s *Service) storeRevocation(ctx context.Context, pseudoRealm realm.Name, name string, until time.Time) error {
+	until = until.Add(2 * maxClockSkew)
+	return s.config.Store.RevokeBefore(ctx, pseudoRealm, name, until, until)
 }
 
-// Of lists what a user has given to applications and is still good, the latest first.
-func (s *Service) Of(ctx context.Context, r realm.Name, username string) ([]Grant, error) {
-	var all []Grant
-	err := s.each(ctx, r, username, s.config.Now(), func(one *record, _ time.Time) error {
-		err := s.living(ctx, Token{Grant: one.Grant})
-		if errors.Is(err, ErrToken) {
+// ListByUser returns a user's grants that have neither expired nor been revoked, newest first.
+func (s *Service) ListByUser(ctx context.Context, r realm.Name, username string) ([]Grant, error) {
+	var grants []Grant
+	err := s.forEachGrant(ctx, r, username, s.config.Now(), func(rec *grantRecord, _ time.Time) error {
+		err := s.checkNotRevoked(ctx, Token{Grant: rec.Grant})
+		if errors.Is(err, ErrInvalidToken) {
 			return nil
 		}
-		all = append(all, one.Grant)
+		grants = append(grants, rec.Grant)
 		return err
 	})
-	slices.SortFunc(all, func(a, b Grant) int { return b.Given.Compare(a.Given) })
-	return all, err
+	slices.SortFunc(grants, func(a, b Grant) int { return b.GrantedAt.Compare(a.GrantedAt) })
+	return grants, err
 }
 
-// maxRead bounds how many grants of a user are looked at. Of so many none is taken back alone.
-const maxRead = 10_000
+// maxGrantsPerScan limits how many of a user's grants are read at once. The grants of a user who
+// reaches this limit can only be revoked all together.
+const maxGrantsPerScan = 10_000
 
-// each calls do with what this member knows of a user's grants that can be continued after an
-// instant, and until when each can be.
-func (s *Service) each(ctx context.Context, r realm.Name, username string, after time.Time, do func(*record, time.Time) error) error {
-	found, err := s.config.Store.ListTokens(ctx, token.Grant, userPrefix(r, username), maxRead)
+// forEachGrant calls fn with the record and expiry time of each of the user's grants that expires
+// later than after. It reads this member's local copy, and stops at the first error from fn.
+func (s *Service) forEachGrant(ctx context.Context, r realm.Name, username string, after time.Time, fn func(*grantRecord, time.Time) error) error {
+	found, err := s.config.Store.ListTokens(ctx, token.Grant, userPrefix(r, username), maxGrantsPerScan)
 	if err != nil {
 		return err
 	}
@@ -386,21 +411,21 @@ func (s *Service) each(ctx context.Context, r realm.Name, username string, after
 		if !t.Expires.After(after) {
 			continue
 		}
-		one, err := opened(t)
-		if err != nil || one.Realm != r || identity.Key(one.Username) != identity.Key(username) {
+		rec, err := decodeGrantRecord(t)
+		if err != nil || rec.Realm != r || identity.Key(rec.Username) != identity.Key(username) {
 			continue
 		}
-		if err := do(&one, t.Expires); err != nil {
+		if err := fn(&rec, t.Expires); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func opened(t token.Token) (record, error) {
-	var r record
-	f := octets.NewDecoder(t.Body, errForm)
-	f.ShareStrings()
-	r.pass(&f)
-	return r, f.Finish()
+func decodeGrantRecord(t token.Token) (grantRecord, error) {
+	var r grantRecord
+	c := octets.NewDecoder(t.Body, errMalformed)
+	c.ShareStrings()
+	r.serialize(&c)
+	return r, c.Finish()
 }

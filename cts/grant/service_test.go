@@ -38,9 +38,9 @@ func newStand(tb testing.TB) *stand {
 		clock: clock, keys: keysOf(tb, 1), life: time.Hour,
 	}
 	s.config = grant.Config{
-		Store: s.store, Keys: func() *grant.Keys { return s.keys }, Current: func(context.Context) error { return s.lacks },
-		Life: func(context.Context, realm.Name) (time.Duration, error) { return s.life, nil },
-		Now:  clock.Now, Rand: rand.Reader,
+		Store: s.store, Keys: func() *grant.Keys { return s.keys }, CheckKeysCurrent: func(context.Context) error { return s.lacks },
+		MaxLifetime: func(context.Context, realm.Name) (time.Duration, error) { return s.life, nil },
+		Now:         clock.Now, Rand: rand.Reader,
 	}
 	s.Service = grant.New(s.config)
 	return s
@@ -67,7 +67,7 @@ func anns() grant.Grant {
 // begin is a grant of now.
 func (s *stand) begin(tb testing.TB, g grant.Grant) grant.Grant {
 	tb.Helper()
-	g, err := s.Begin(tb.Context(), g)
+	g, err := s.NewGrant(tb.Context(), g)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func (s *stand) used(t *testing.T, g grant.Grant, life time.Duration) grant.Gran
 	g = s.begin(t, g)
 	code, err := s.Open(t.Context(), grant.Code, s.Seal(grant.Token{Grant: g, Kind: grant.Code}, 2*time.Minute))
 	if err == nil {
-		err = s.Use(t.Context(), code, life)
+		err = s.RedeemCode(t.Context(), code, life)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func (s *stand) used(t *testing.T, g grant.Grant, life time.Duration) grant.Gran
 func (s *stand) good(t *testing.T, k grant.Kind, text string) bool {
 	t.Helper()
 	_, err := s.Open(t.Context(), k, text)
-	if err != nil && !errors.Is(err, grant.ErrToken) {
+	if err != nil && !errors.Is(err, grant.ErrInvalidToken) {
 		t.Fatal(err)
 	}
 	return err == nil
@@ -105,9 +105,11 @@ func TestWhatIsTakenBack(t *testing.T) {
 		// the same user's in another session.
 		gone [4]bool
 	}{
-		"a token":   {func(s *stand, x grant.Token) error { return s.EndToken(t.Context(), x) }, [4]bool{true}},
-		"a grant":   {func(s *stand, x grant.Token) error { return s.End(t.Context(), x.Grant) }, [4]bool{true, true}},
-		"a session": {func(s *stand, x grant.Token) error { return s.EndSession(t.Context(), x.Realm, x.Username, x.Session) }, [4]bool{true, true, true}},
+		"a token": {func(s *stand, x grant.Token) error { return s.RevokeToken(t.Context(), x) }, [4]bool{true}},
+		"a grant": {func(s *stand, x grant.Token) error { return s.Revoke(t.Context(), x.Grant) }, [4]bool{true, true}},
+		"a session": {func(s *stand, x grant.Token) error {
+			return s.RevokeSession(t.Context(), x.Realm, x.Username, x.Session)
+		}, [4]bool{true, true, true}},
 		"all of a user": {func(s *stand, x grant.Token) error {
 			now := s.clock.Now().Add(2 * time.Second)
 			return s.store.RevokeBefore(t.Context(), x.Realm, "Ann", now, now.Add(s.life))
@@ -150,12 +152,12 @@ func TestManyAreTakenBack(t *testing.T) {
 	var texts []string
 	for range 200 {
 		g := s.begin(t, anns())
-		if err := s.Use(t.Context(), grant.Token{Grant: g, Kind: grant.Code, Expires: s.clock.Now()}, time.Hour); err != nil {
+		if err := s.RedeemCode(t.Context(), grant.Token{Grant: g, Kind: grant.Code, Expires: s.clock.Now()}, time.Hour); err != nil {
 			t.Fatal(err)
 		}
 		all, texts = append(all, g), append(texts, s.Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour))
 	}
-	if err := s.End(t.Context(), all[1:]...); err != nil {
+	if err := s.Revoke(t.Context(), all[1:]...); err != nil {
 		t.Fatal(err)
 	}
 	for i, text := range texts {
@@ -163,7 +165,7 @@ func TestManyAreTakenBack(t *testing.T) {
 			t.Errorf("of %d, of which all but the first were taken back, the one at %d is good: %t", len(all), i, i != 0)
 		}
 	}
-	if left, err := s.Of(t.Context(), all[0].Realm, all[0].Username); err != nil || len(left) != 1 {
+	if left, err := s.ListByUser(t.Context(), all[0].Realm, all[0].Username); err != nil || len(left) != 1 {
 		t.Errorf("%d grants are left, %v", len(left), err)
 	}
 }
@@ -172,9 +174,9 @@ func TestManyAreTakenBack(t *testing.T) {
 func TestLivesBecomeShorter(t *testing.T) {
 	s := newStand(t)
 	g := s.used(t, anns(), 30*24*time.Hour)
-	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Turn: 1}, 30*24*time.Hour)
+	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, 30*24*time.Hour)
 	s.life = 0 // the realm gives nothing any more
-	if err := s.EndSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
+	if err := s.RevokeSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
 		t.Fatal(err)
 	}
 	s.clock.Advance(29 * 24 * time.Hour)
@@ -188,15 +190,15 @@ func TestNoLifeIsEndless(t *testing.T) {
 	s := newStand(t)
 	s.life = 200 * 366 * 24 * time.Hour
 	g := s.used(t, anns(), s.life)
-	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Turn: 1}, s.life)
-	if err := s.EndSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
+	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, s.life)
+	if err := s.RevokeSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
 		t.Fatal(err)
 	}
 	s.clock.Advance(realm.MaxGrantLifetime - time.Second)
 	if s.good(t, grant.Refresh, text) {
 		t.Error("a token that was taken back is good again")
 	}
-	other := s.Seal(grant.Token{Grant: s.begin(t, grant.Grant{Realm: "/alpha", Client: "app", Username: "ben"}), Kind: grant.Refresh, Turn: 1}, s.life)
+	other := s.Seal(grant.Token{Grant: s.begin(t, grant.Grant{Realm: "/alpha", Client: "app", Username: "ben"}), Kind: grant.Refresh, Seq: 1}, s.life)
 	s.clock.Advance(realm.MaxGrantLifetime)
 	if s.good(t, grant.Refresh, other) {
 		t.Error("a token is good for more than a year")
@@ -219,7 +221,7 @@ func TestManyGrants(t *testing.T) {
 	s.Service = grant.New(c)
 	text := func(g grant.Grant) string { return s.Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour) }
 	one, other := s.used(t, anns(), time.Hour), s.used(t, anns(), time.Hour)
-	if err := s.End(t.Context(), one); err != nil || s.good(t, grant.Access, text(one)) || s.good(t, grant.Access, text(other)) {
+	if err := s.Revoke(t.Context(), one); err != nil || s.good(t, grant.Access, text(one)) || s.good(t, grant.Access, text(other)) {
 		t.Errorf("one of very many: %v", err)
 	}
 	if at, err := s.store.RevokedBefore(t.Context(), "grant", fmt.Sprintf("%x", one.ID)); err != nil || !at.IsZero() {
@@ -234,7 +236,7 @@ func TestNothingToTakeBack(t *testing.T) {
 	s := newStand(t)
 	s.life = 0
 	before := s.store.Applied()
-	if err := s.EndSession(t.Context(), "/alpha", "ann", session.ID{1}); err != nil || s.store.Applied() != before {
+	if err := s.RevokeSession(t.Context(), "/alpha", "ann", session.ID{1}); err != nil || s.store.Applied() != before {
 		t.Errorf("%d entries, %v", s.store.Applied()-before, err)
 	}
 }
@@ -248,7 +250,7 @@ func TestOf(t *testing.T) {
 	last := s.used(t, other, time.Hour)
 	s.begin(t, anns()) // whose code nobody has used
 	clients := func() string {
-		all, err := s.Of(t.Context(), "/alpha", "Ann")
+		all, err := s.ListByUser(t.Context(), "/alpha", "Ann")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -261,7 +263,7 @@ func TestOf(t *testing.T) {
 	if got := clients(); got != "[other app]" {
 		t.Errorf("ann has given %s", got)
 	}
-	if err := s.End(t.Context(), last); err != nil {
+	if err := s.Revoke(t.Context(), last); err != nil {
 		t.Fatal(err)
 	}
 	if got := clients(); got != "[app]" {
@@ -277,12 +279,12 @@ func TestOf(t *testing.T) {
 func TestNoGrace(t *testing.T) {
 	s := newStand(t)
 	g := s.used(t, anns(), time.Hour)
-	first := grant.Token{Grant: g, Kind: grant.Refresh, Turn: 1}
-	if err := s.Continue(t.Context(), first, time.Hour, 0); err != nil {
+	first := grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}
+	if err := s.RotateRefreshToken(t.Context(), first, time.Hour, 0); err != nil {
 		t.Fatal(err)
 	}
 	s.clock.Advance(-time.Second) // another member's
-	if err := s.Continue(t.Context(), first, time.Hour, 0); !errors.Is(err, grant.ErrUsed) {
+	if err := s.RotateRefreshToken(t.Context(), first, time.Hour, 0); !errors.Is(err, grant.ErrAlreadyUsed) {
 		t.Errorf("a refresh token once more: %v", err)
 	}
 }
@@ -290,15 +292,15 @@ func TestNoGrace(t *testing.T) {
 func TestMetrics(t *testing.T) {
 	s := newStand(t)
 	g := s.used(t, anns(), time.Hour)
-	if err := s.Continue(t.Context(), grant.Token{Grant: g, Kind: grant.Refresh, Turn: 1}, time.Hour, 0); err != nil {
+	if err := s.RotateRefreshToken(t.Context(), grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, time.Hour, 0); err != nil {
 		t.Fatal(err)
 	}
 	s.begin(t, grant.Grant{Realm: "/alpha", Client: "app"})
 	access, err := s.Open(t.Context(), grant.Access, s.Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour))
 	if err == nil {
-		err = errors.Join(s.EndToken(t.Context(), access), s.End(t.Context(), g))
+		err = errors.Join(s.RevokeToken(t.Context(), access), s.Revoke(t.Context(), g))
 	}
-	if want := (grant.Metrics{Codes: 1, Access: 1, Used: 1, Continued: 1, Own: 1, Ended: 1, EndedTokens: 1}); err != nil || s.Metrics() != want {
+	if want := (grant.Metrics{Codes: 1, Access: 1, CodesRedeemed: 1, Refreshes: 1, ClientCredentials: 1, Revoked: 1, RevokedTokens: 1}); err != nil || s.Metrics() != want {
 		t.Errorf("counted %+v, want %+v, %v", s.Metrics(), want, err)
 	}
 }
@@ -341,7 +343,7 @@ func FuzzOpen(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		x, err := s.Open(t.Context(), grant.Access, text)
-		if (err == nil) != (text == own) || err != nil && !errors.Is(err, grant.ErrToken) {
+		if (err == nil) != (text == own) || err != nil && !errors.Is(err, grant.ErrInvalidToken) {
 			t.Fatalf("%q: %+v, %v", text, x, err)
 		}
 	})

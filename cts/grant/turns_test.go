@@ -76,7 +76,7 @@ func TestTurns(t *testing.T) {
 			}
 			return how
 		}
-		g, err := s.Begin(t.Context(), grant.Grant{Realm: "/alpha", Client: "app", Username: "ann"})
+		g, err := s.NewGrant(t.Context(), grant.Grant{Realm: "/alpha", Client: "app", Username: "ann"})
 		if err != nil {
 			rt.Fatal(err)
 		}
@@ -93,7 +93,7 @@ func TestTurns(t *testing.T) {
 				kind = grant.Code
 			}
 			one, err := s.Open(t.Context(), kind, texts[i])
-			if ended != errors.Is(err, grant.ErrToken) || !ended && err != nil {
+			if ended != errors.Is(err, grant.ErrInvalidToken) || !ended && err != nil {
 				rt.Fatalf("token %d of %d, ended %v: %v", i, turn, ended, err)
 			}
 			if ended {
@@ -101,9 +101,9 @@ func TestTurns(t *testing.T) {
 			}
 			put, denied = lost, lost
 			if i == 0 {
-				err = s.Use(t.Context(), one, life)
+				err = s.RedeemCode(t.Context(), one, life)
 			} else {
-				err = s.Continue(t.Context(), one, life, grace)
+				err = s.RotateRefreshToken(t.Context(), one, life, grace)
 			}
 			again := i > 0 && i == turn-1 && now.Before(turned.Add(grace))
 			want := error(nil)
@@ -113,7 +113,7 @@ func TestTurns(t *testing.T) {
 			case i != turn && !again && denied != done:
 				want = errAway
 			case i != turn && !again:
-				want = grant.ErrUsed
+				want = grant.ErrAlreadyUsed
 			}
 			if !errors.Is(err, want) {
 				rt.Fatalf("token %d while %d is next, again %v: %v, want %v", i, turn, again, err, want)
@@ -123,7 +123,7 @@ func TestTurns(t *testing.T) {
 			}
 			ended = denied != lost
 			if err == nil && i == len(texts)-1 {
-				texts = append(texts, s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Turn: uint64(i) + 1}, life)) //nolint:gosec // small
+				texts = append(texts, s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: uint64(i) + 1}, life)) //nolint:gosec // small
 			}
 		}
 	})

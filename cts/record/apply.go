@@ -9,136 +9,144 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Tx is a transaction on the store's keys. It keeps count of what is stored, so
-// its caller says what was there before. Keys and values belong to the
-// transaction from then on. A read that fails ends the transaction later; until
-// then it finds nothing.
+// Tx is a transaction on the store's key-value database. It maintains a running key count and
+// checksum, so callers must pass the old value of each key that they replace or remove. The
+// transaction takes ownership of the slices passed to it. If a read fails, Get reports the key as
+// missing and the transaction fails later.
 type Tx interface {
 	Get(key []byte) (value []byte, ok bool)
-	// Insert adds a key that is not there.
+	// Insert adds a key that must not exist yet.
 	Insert(key, value []byte)
-	// Replace gives a key another value than old.
+	// Replace changes the value of an existing key from old to value.
 	Replace(key, old, value []byte)
-	// Remove takes a key away whose value is old.
+	// Remove deletes an existing key. old must be its current value, which is needed to update the
+	// checksum.
 	Remove(key, old []byte)
-	// RemoveAll takes everything away but the store's own keys.
+	// RemoveAll deletes all keys except the store's metadata keys.
 	RemoveAll()
-	// Totals tell what is stored now.
+	// Totals returns the current key count and checksum of the database.
 	Totals() Totals
 }
 
-// Totals are a check on a whole store: how many keys it has, and the sum of a
-// hash of each key with its value. The store's own keys are left out.
+// Totals is an integrity check for the whole database: the number of keys, and the sum of the
+// hashes of all key-value pairs. Metadata keys are excluded.
 type Totals struct{ Count, Sum uint64 }
 
-// Result is what a command came to. It is the same on every member.
+// Result is the result of applying a raft command. It is the same on every member.
 type Result struct {
-	// Session and Index are what PutSession or SetProperties left behind; the
-	// index is that of the creating entry.
+	// Session is the stored session after a PutSession or SetProperties command, and Index is the
+	// raft index at which that session was created.
 	Session session.Session
 	Index   uint64
-	// Existed: PutSession found its journey's session, ChangeIdentity its key,
-	// DeleteIdentity and DeleteDocument found what they removed.
+	// Existed is true if the command found an existing record: the login's session for PutSession,
+	// the idempotency key for ChangeIdentity, or the user or document that was replaced or deleted.
 	Existed bool
-	// Found says which sessions DeleteSessions or CreateSession ended, and Gave are those that
-	// DeleteSessions ended and in which applications were given something.
-	Found []bool
-	Gave  []session.Session
-	// Token is what PutToken left behind or, unless it Won, found.
-	Token *token.Token
-	Won   bool
-	// Err is ErrGone, ErrNoSession, ErrNoToken, ErrStale or ErrRestore.
+	// Found reports, for each session that DeleteSessions or CreateSession was to end, whether it
+	// existed. EndedWithGrants lists the sessions that DeleteSessions ended and that had OAuth
+	// grants.
+	Found           []bool
+	EndedWithGrants []session.Session
+	// Token is the stored token after a PutToken command: the new value if Swapped is true, or the
+	// current value if the compare-and-set failed.
+	Token   *token.Token
+	Swapped bool
+	// Err is the reason why the command was rejected: ErrSessionEnded, ErrNoSession, ErrNoToken,
+	// ErrStaleTerm or ErrRestoreIncomplete.
 	Err error
 }
 
-// Done is what a command came to, the first of several, and where its entry is in
-// the log.
-type Done struct {
+// AppliedResult is the result of a command together with the position of its raft log entry. For a
+// write of several commands, it holds the result of the first one.
+type AppliedResult struct {
 	Result
-	At Place
+	Position LogPosition
 }
 
-// Place is where an entry is in the log.
-type Place struct{ Term, Index uint64 }
+// LogPosition identifies a raft log entry by its term and index.
+type LogPosition struct{ Term, Index uint64 }
 
-// What a command may come to.
+// Errors that a command can report in Result.Err.
 var (
-	// ErrGone: the journey's session was created before and has ended.
-	ErrGone = errors.New("the session of this journey has ended")
-	// ErrNoSession: there is no session to change.
+	// ErrSessionEnded means that the login already created its session, and that session has since
+	// ended.
+	ErrSessionEnded = errors.New("the session of this journey has ended")
+	// ErrNoSession means that the session whose properties were to be changed does not exist.
 	ErrNoSession = errors.New("no such session")
-	// ErrStale: the entry was decided in another term; nothing was done.
-	ErrStale = errors.New("the write belongs to a different raft term")
-	// ErrRestore: another restore has begun, or the restored store is not what
-	// the backup was.
-	ErrRestore = errors.New("restore incomplete")
+	// ErrStaleTerm means that the log entry was prepared in one raft term but appended in another,
+	// so none of its commands were applied.
+	ErrStaleTerm = errors.New("the write belongs to a different raft term")
+	// ErrRestoreIncomplete means that another restore has started, or that the restored data does
+	// not match the backup's key count and checksum.
+	ErrRestoreIncomplete = errors.New("restore incomplete")
 )
 
-// Effect tells what a command changed, for those who keep a copy.
+// Effect describes a change that a command made, so that in-memory caches and listeners can follow
+// the database.
 type Effect interface{ effect() }
 
-// SessionStored: a session is there in this form. Its LastAccess is the stored
-// one. New tells whether it was there before.
+// SessionStored is the effect of creating or updating a session. Session.LastAccess is the stored
+// last access time. New is true if the session was just created.
 type SessionStored struct {
 	Session session.Session
-	// Encoded is Session as AppendSession writes it, but for LastAccess.
+	// Encoded is Session in the encoding of AppendSession, except that its LastAccess may be older.
 	Encoded []byte
 	New     bool
-	// Changed names the properties that are others than before, in order.
+	// Changed lists the names of the session properties that the command changed, in sorted order.
 	Changed []string
-	Index   uint64 // of the log entry
+	Index   uint64 // raft index of the log entry that stored the session
 }
 
-// SessionGone: a session, as it was stored, is not there any more.
-type SessionGone struct {
+// SessionDeleted is the effect of deleting a session. Session holds its last stored state.
+type SessionDeleted struct {
 	Session session.Session
-	Reason  session.Reason
-	At      time.Time // when that was decided
-	Index   uint64    // of the log entry
+	Reason  session.EndReason
+	At      time.Time // when the leader decided to delete the session
+	Index   uint64    // raft index of the log entry that deleted the session
 }
 
-// SessionTouched: the store knows of this latest access.
+// SessionTouched is the effect of storing a newer last access time for a session.
 type SessionTouched struct{ Access }
 
-// IdentityChanged: what is stored under this key is new, or gone.
+// IdentityChanged is the effect of storing or deleting the user with this database key.
 type IdentityChanged struct{ Key []byte }
 
-// DocumentChanged: a document of this kind and realm was stored or removed.
+// DocumentChanged is the effect of storing or deleting a configuration document of this kind in
+// this realm.
 type DocumentChanged struct {
 	Kind  realm.DocumentKind
 	Realm realm.Name
 }
 
-// ClusterNamed: the cluster has its id.
-type ClusterNamed struct{}
+// ClusterIDSet is the effect of storing the cluster's ID.
+type ClusterIDSet struct{}
 
-// Restoring: the store was emptied to be restored.
-type Restoring struct{}
+// RestoreStarted is the effect of emptying the store in order to restore a backup.
+type RestoreStarted struct{}
 
-// Restored: the store is whole again, and everything in it is new.
-type Restored struct{}
+// RestoreCompleted is the effect of finishing a restore. All data has been replaced.
+type RestoreCompleted struct{}
 
-func (SessionStored) effect()   {}
-func (SessionGone) effect()     {}
-func (SessionTouched) effect()  {}
-func (IdentityChanged) effect() {}
-func (DocumentChanged) effect() {}
-func (ClusterNamed) effect()    {}
-func (Restoring) effect()       {}
-func (Restored) effect()        {}
+func (SessionStored) effect()    {}
+func (SessionDeleted) effect()   {}
+func (SessionTouched) effect()   {}
+func (IdentityChanged) effect()  {}
+func (DocumentChanged) effect()  {}
+func (ClusterIDSet) effect()     {}
+func (RestoreStarted) effect()   {}
+func (RestoreCompleted) effect() {}
 
-// Apply carries out one command, as Decode read it, of the log entry with the
-// given index: its values are then those that any later reader of the store
-// will have. Effects
-// are reported in order; they hold once the transaction is committed. An error
-// means that the store holds what this release cannot read; the transaction
-// must be dropped.
-func Apply(tx Tx, index uint64, c Command, report func(Effect)) (Result, error) {
+// Apply executes one command of the raft log entry at index in tx. cmd must come from Decode, so
+// that its values equal those that later reads of the store return. Apply calls report for each
+// effect in order, but the effects hold only once tx is committed. An error means that the store
+// contains data that this release cannot read, and the caller must discard tx.
+func Apply(tx Tx, index uint64, cmd Command, report func(Effect)) (Result, error) {
 	a := &applier{Tx: tx, index: index, report: report}
-	result := c.apply(a)
+	result := cmd.apply(a)
 	return result, a.err
 }
 
+// applier is the context in which one command is applied: the transaction, the raft index of the
+// log entry, the callback for effects, and the first error.
 type applier struct {
 	Tx
 	index  uint64
@@ -146,14 +154,16 @@ type applier struct {
 	err    error
 }
 
-// check keeps the first error and reports whether there is one.
-func (a *applier) check(err error) bool {
+// failed reports whether err is non-nil. It saves the first such error for Apply to return.
+func (a *applier) failed(err error) bool {
 	if err != nil && a.err == nil {
 		a.err = err
 	}
 	return err != nil
 }
 
-// until is the minute in which to look again for something that ends at end,
-// seen from now.
-func until(end, now time.Time) uint64 { return max(Minute(end)+1, Minute(now)+1) }
+// nextExpiryMinute returns the minute under which the expiry index should list a record that
+// expires at expiry: the first full minute after both expiry and now.
+func nextExpiryMinute(expiry, now time.Time) uint64 {
+	return max(UnixMinute(expiry)+1, UnixMinute(now)+1)
+}

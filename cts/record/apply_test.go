@@ -53,13 +53,13 @@ func (t *table) Remove(key, old []byte) {
 }
 
 func (t *table) RemoveAll() {
-	maps.DeleteFunc(t.rows, func(key, _ string) bool { return !record.Own([]byte(key)) })
+	maps.DeleteFunc(t.rows, func(key, _ string) bool { return !record.IsMetadataKey([]byte(key)) })
 }
 
 func (t *table) Totals() record.Totals {
 	var totals record.Totals
 	for key, value := range t.rows {
-		if record.Own([]byte(key)) {
+		if record.IsMetadataKey([]byte(key)) {
 			continue
 		}
 		h := fnv.New64a()
@@ -72,11 +72,11 @@ func (t *table) Totals() record.Totals {
 
 func apply(t testing.TB, tx record.Tx, index uint64, c record.Command) (record.Result, []record.Effect) {
 	t.Helper()
-	data, err := record.Append(nil, c)
+	data, err := record.AppendCommand(nil, c)
 	if err != nil {
 		t.Fatalf("append %T: %v", c, err)
 	}
-	decoded, err := record.Decode(data)
+	decoded, err := record.DecodeCommand(data)
 	if err != nil {
 		t.Fatalf("decode %T: %v", c, err)
 	}
@@ -122,7 +122,7 @@ func TestOneSessionFromOneJourney(t *testing.T) {
 	}
 	apply(t, tx, 12, record.DeleteSessions{IDs: []session.ID{first.ID}, At: start})
 	result, effects = apply(t, tx, 13, record.PutSession{Session: first})
-	if !errors.Is(result.Err, record.ErrGone) || len(effects) != 0 {
+	if !errors.Is(result.Err, record.ErrSessionEnded) || len(effects) != 0 {
 		t.Errorf("put after logout = %+v, effects %v; a session must not rise again", result, effects)
 	}
 }
@@ -132,7 +132,7 @@ func TestReplacedSessionEndsWithThePut(t *testing.T) {
 	apply(t, tx, 1, record.PutSession{Session: aSession(1)})
 	old := session.ID{1}
 	_, effects := apply(t, tx, 2, record.PutSession{Session: aSession(2), Replaces: &old})
-	gone, _ := effects[len(effects)-1].(record.SessionGone)
+	gone, _ := effects[len(effects)-1].(record.SessionDeleted)
 	if len(effects) != 2 || gone.Session.ID != old || gone.Reason != session.Upgraded {
 		t.Errorf("effects = %+v", effects)
 	}
@@ -141,9 +141,9 @@ func TestReplacedSessionEndsWithThePut(t *testing.T) {
 	}
 }
 
-func dues(t *table, at time.Time) (found []record.Due) {
+func dues(t *table, at time.Time) (found []record.ExpiryEntry) {
 	for key := range t.rows {
-		if d, ok := record.ParseDue([]byte(key)); ok && d.Minute <= record.Minute(at) {
+		if d, ok := record.ParseExpiryKey([]byte(key)); ok && d.Minute <= record.UnixMinute(at) {
 			found = append(found, d)
 		}
 	}
@@ -156,7 +156,7 @@ func TestAChangeIsMadeOnce(t *testing.T) {
 	tx := newTable()
 	name := func(count int) record.ChangeIdentity {
 		return record.ChangeIdentity{
-			Key: [16]byte{1}, Minute: record.Minute(start) + 5, Kept: []byte("kept"),
+			IdempotencyKey: [16]byte{1}, Minute: record.UnixMinute(start) + 5, SavedResult: []byte("kept"),
 			Identity: identity.Identity{Realm: realm.Root, Name: "demo", LoginCount: count},
 		}
 	}
@@ -176,15 +176,15 @@ func TestAChangeIsMadeOnce(t *testing.T) {
 	if !result.Existed || len(effects) != 0 || count() != 1 {
 		t.Errorf("again = %+v, effects %v, count %d", result, effects, count())
 	}
-	value, _ := tx.Get(record.ChangeKey(record.Minute(start)+5, [16]byte{1}))
-	if kept, err := record.DecodeKept(value); err != nil || string(kept) != "kept" {
+	value, _ := tx.Get(record.ChangeKey(record.UnixMinute(start)+5, [16]byte{1}))
+	if kept, err := record.DecodeChangeResult(value); err != nil || string(kept) != "kept" {
 		t.Errorf("kept = %q, %v", kept, err)
 	}
 	if found := dues(tx, start.Add(4*time.Minute)); len(found) != 0 {
 		t.Errorf("due too early: %v", found)
 	}
 	after := start.Add(5 * time.Minute)
-	apply(t, tx, 3, record.Expire{At: after, Dues: dues(tx, after)})
+	apply(t, tx, 3, record.Expire{At: after, Entries: dues(tx, after)})
 	if len(tx.rows) != 1 {
 		t.Errorf("left behind: %q", tx.rows)
 	}
@@ -204,12 +204,12 @@ func TestSweepingLeavesNothing(t *testing.T) {
 			now = now.Add(time.Duration(rapid.IntRange(1, 20).Draw(rt, "minutes")) * time.Minute)
 			_, ok := tx.Get(record.SessionKey(s.ID))
 			if ok && rapid.Bool().Draw(rt, "touch") {
-				if s = s.Touched(now); s.Valid(now) {
+				if s = s.WithLastAccess(now); s.Valid(now) {
 					apply(t, tx, index, record.Touch{Accesses: []record.Access{{ID: s.ID, At: now}}})
 				}
 			}
 			if found := dues(tx, now); len(found) > 0 {
-				apply(t, tx, index, record.Expire{At: now, Dues: found})
+				apply(t, tx, index, record.Expire{At: now, Entries: found})
 				if left := dues(tx, now); len(left) > 0 {
 					rt.Fatalf("a sweep leaves %v: it would go on for ever", left)
 				}
@@ -220,7 +220,7 @@ func TestSweepingLeavesNothing(t *testing.T) {
 		}
 		for range 5 {
 			now = now.AddDate(0, 0, 2)
-			apply(t, tx, 100, record.Expire{At: now, Dues: dues(tx, now)})
+			apply(t, tx, 100, record.Expire{At: now, Entries: dues(tx, now)})
 		}
 		if len(tx.rows) != 0 {
 			rt.Fatalf("left behind: %q", tx.rows)
@@ -236,7 +236,7 @@ func genCommand(rt *rapid.T) record.Command {
 	case 0:
 		return record.Noop{}
 	case 1:
-		return record.ClusterID{ID: id()}
+		return record.SetClusterID{ID: id()}
 	case 2, 3:
 		c := record.PutSession{Session: aSession(rapid.ByteRange(1, 4).Draw(rt, "session"))}
 		if rapid.Bool().Draw(rt, "replaces") {
@@ -249,11 +249,11 @@ func genCommand(rt *rapid.T) record.Command {
 	case 5:
 		return record.Touch{Accesses: []record.Access{{ID: id(), At: at}, {ID: id(), At: at}}}
 	case 6:
-		kind := rapid.SampledFrom([]record.DueKind{
-			record.DueSession, record.DueChange, record.DueDenial, record.DueUserDenial, 64 + record.DueKind(token.Journey),
+		kind := rapid.SampledFrom([]record.ExpiryKind{
+			record.ExpirySession, record.ExpiryChange, record.ExpiryRevocation, record.ExpiryUserRevocation, 64 + record.ExpiryKind(token.Journey),
 		}).Draw(rt, "kind")
-		d := record.Due{Minute: record.Minute(at), Kind: kind, ID: id()}
-		return record.Expire{At: at, Dues: []record.Due{d}}
+		d := record.ExpiryEntry{Minute: record.UnixMinute(at), Kind: kind, ID: id()}
+		return record.Expire{At: at, Entries: []record.ExpiryEntry{d}}
 	case 7:
 		return record.SetProperties{ID: id(), Properties: map[string]string{"a": name.Draw(rt, "value")}}
 	case 8, 9:
@@ -271,24 +271,24 @@ func genCommand(rt *rapid.T) record.Command {
 		return record.DeleteDocument{Kind: realm.KindTree, Realm: "/alpha", ID: name.Draw(rt, "doc")}
 	case 13, 14:
 		return record.ChangeIdentity{
-			Key: id(), Minute: record.Minute(at), Kept: []byte(name.Draw(rt, "kept")),
+			IdempotencyKey: id(), Minute: record.UnixMinute(at), SavedResult: []byte(name.Draw(rt, "kept")),
 			Identity: identity.Identity{Realm: realm.Root, Name: name.Draw(rt, "name"), LoginCount: rapid.IntRange(0, 9).Draw(rt, "count")},
 		}
 	case 15:
 		return record.CreateSession{
-			Put:  record.PutSession{Session: aSession(rapid.ByteRange(1, 4).Draw(rt, "session"))},
-			Ends: []record.End{{ID: id(), Reason: session.Destroyed}},
+			Put:       record.PutSession{Session: aSession(rapid.ByteRange(1, 4).Draw(rt, "session"))},
+			Evictions: []record.Eviction{{ID: id(), Reason: session.Destroyed}},
 		}
 	case 16, 17:
 		return record.PutToken{At: start, Put: token.Put{
 			Kind: token.Journey, ID: token.ID(id()), Seq: rapid.Uint64Range(0, 3).Draw(rt, "seq"), Expires: at, Body: []byte(name.Draw(rt, "body")),
 		}}
 	case 18:
-		return record.Deny{Reason: session.Logout, At: start, Denials: []session.Denial{{ID: id(), Until: at}, {ID: id(), Until: at}}}
+		return record.RevokeSessions{Reason: session.Logout, At: start, Revocations: []session.Revocation{{ID: id(), Until: at}, {ID: id(), Until: at}}}
 	case 19:
-		return record.DenyUser{Realm: realm.Root, Username: name.Draw(rt, "name"), Before: at, Until: at}
+		return record.RevokeBefore{Realm: realm.Root, Username: name.Draw(rt, "name"), Before: at, Until: at}
 	default:
-		return record.Wipe{Restore: id()}
+		return record.Wipe{RestoreID: id()}
 	}
 }
 
@@ -323,7 +323,7 @@ func TestIndexesFollowRecords(t *testing.T) {
 				if err != nil {
 					rt.Fatal(err)
 				}
-				want[string(append(record.UserPrefix(s.Principal.Realm, s.Principal.Username), s.ID[:]...))] = true
+				want[string(append(record.UserSessionsPrefix(s.Principal.Realm, s.Principal.Username), s.ID[:]...))] = true
 			case 'n', 'b', 'k':
 				filed[key]++
 			case 'i':
@@ -337,9 +337,9 @@ func TestIndexesFollowRecords(t *testing.T) {
 			}
 		}
 		for key := range tx.rows {
-			if d, ok := record.ParseDue([]byte(key)); ok {
-				filed[map[record.DueKind]string{
-					record.DueDenial: "n", record.DueUserDenial: "b", 64 + record.DueKind(token.Journey): "k\x01",
+			if d, ok := record.ParseExpiryKey([]byte(key)); ok {
+				filed[map[record.ExpiryKind]string{
+					record.ExpiryRevocation: "n", record.ExpiryUserRevocation: "b", 64 + record.ExpiryKind(token.Journey): "k\x01",
 				}[d.Kind]+string(d.ID[:])]--
 			}
 			if (key[0] == 'u' || key[0] == 'a') && !want[key] {
@@ -364,28 +364,28 @@ func TestRestore(t *testing.T) {
 	from := newTable()
 	apply(t, from, 1, record.PutSession{Session: aSession(1)})
 	apply(t, from, 2, record.PutIdentity{Identity: identity.Identity{Realm: realm.Root, Name: "demo"}})
-	apply(t, from, 3, record.ChangeIdentity{Key: [16]byte{7}, Minute: 8, Kept: []byte("kept"), Identity: identity.Identity{Realm: realm.Root, Name: "amy"}})
-	var pairs []record.Pair
+	apply(t, from, 3, record.ChangeIdentity{IdempotencyKey: [16]byte{7}, Minute: 8, SavedResult: []byte("kept"), Identity: identity.Identity{Realm: realm.Root, Name: "amy"}})
+	var pairs []record.KeyValue
 	for key, value := range from.rows {
-		pairs = append(pairs, record.Pair{Key: []byte(key), Value: []byte(value)})
-		if _, err := record.OpenPair(pairs[len(pairs)-1]); err != nil {
+		pairs = append(pairs, record.KeyValue{Key: []byte(key), Value: []byte(value)})
+		if _, err := record.DecodeKeyValue(pairs[len(pairs)-1]); err != nil {
 			t.Error(err)
 		}
 	}
 	restore := [16]byte{9}
-	done := record.RestoreDone{Restore: restore, Totals: from.Totals()}
+	done := record.RestoreDone{RestoreID: restore, Totals: from.Totals()}
 
 	tx := newTable()
 	apply(t, tx, 1, record.PutSession{Session: aSession(3)})
-	apply(t, tx, 2, record.Wipe{Restore: restore})
+	apply(t, tx, 2, record.Wipe{RestoreID: restore})
 	for i, p := range pairs {
-		if result, _ := apply(t, tx, 3, done); !errors.Is(result.Err, record.ErrRestore) {
+		if result, _ := apply(t, tx, 3, done); !errors.Is(result.Err, record.ErrRestoreIncomplete) {
 			t.Fatalf("done after %d of %d pairs = %v", i, len(pairs), result.Err)
 		}
-		if result, _ := apply(t, tx, 4, record.RestoreChunk{Restore: [16]byte{8}, Pairs: pairs}); result.Err == nil {
+		if result, _ := apply(t, tx, 4, record.RestoreChunk{RestoreID: [16]byte{8}, Pairs: pairs}); result.Err == nil {
 			t.Fatal("a chunk of another restore is taken")
 		}
-		apply(t, tx, 5, record.RestoreChunk{Restore: restore, Pairs: []record.Pair{p}})
+		apply(t, tx, 5, record.RestoreChunk{RestoreID: restore, Pairs: []record.KeyValue{p}})
 	}
 	result, effects := apply(t, tx, 6, done)
 	if result.Err != nil || len(effects) != 1 || !maps.Equal(tx.rows, from.rows) {
@@ -411,7 +411,7 @@ func TestUserKeysDoNotRunTogether(t *testing.T) {
 	keys := map[string]string{}
 	for _, r := range []realm.Name{"/", "/a", "/a/b", "/ab"} {
 		for _, user := range []string{"", "a", "b", "ab", "b\x00a"} {
-			key := string(record.UserPrefix(r, user))
+			key := string(record.UserSessionsPrefix(r, user))
 			for other, name := range keys {
 				if bytes.HasPrefix([]byte(key), []byte(other)) || bytes.HasPrefix([]byte(other), []byte(key)) {
 					t.Errorf("%s %q begins as %s", r, user, name)

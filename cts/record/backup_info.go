@@ -2,37 +2,38 @@ package record
 
 import "time"
 
-// Note is what a backup says of itself.
-type Note struct {
-	Made    time.Time
-	Release string // that made it
+// BackupInfo is the metadata in a backup: when it was created, and by which release.
+type BackupInfo struct {
+	Created time.Time
+	Release string // the Sojourn release that created the backup
 }
 
-// noteVersion is the version of a note's form. A backup with a later one is restored as well.
-const noteVersion = 1
+// backupInfoVersion is the format version of BackupInfo. A backup whose metadata has a newer
+// version can still be restored.
+const backupInfoVersion = 1
 
-func (n *Note) pass(f *form) {
-	f.time(&n.Made)
-	f.Serialize(&n.Release)
+func (info *BackupInfo) serialize(c *recordCodec) {
+	c.serializeTime(&info.Created)
+	c.Serialize(&info.Release)
 }
 
-// Bytes are what ReadNote reads.
-func (n Note) Bytes() []byte {
-	f := begin(noteVersion, 32)
-	n.pass(&f)
-	return f.Bytes()
+// Encode returns the binary form of the backup metadata, which DecodeBackupInfo reads.
+func (info BackupInfo) Encode() []byte {
+	c := newRecordEncoder(backupInfoVersion, 32)
+	info.serialize(&c)
+	return c.Bytes()
 }
 
-// ReadNote reads the note of a backup. One that has none, as those of earlier releases, or one that
-// this release does not understand, says nothing.
-func ReadNote(b []byte) Note {
-	var n Note
-	f, err := open("a note", noteVersion, b)
+// DecodeBackupInfo decodes a backup's metadata. It returns the zero value if the metadata is in an
+// unknown format or is missing, as in backups from earlier releases.
+func DecodeBackupInfo(b []byte) BackupInfo {
+	var info BackupInfo
+	c, err := newRecordDecoder("a note", backupInfoVersion, b)
 	if err != nil {
-		return Note{}
+		return BackupInfo{}
 	}
-	if n.pass(&f); f.Finish() != nil {
-		return Note{}
+	if info.serialize(&c); c.Finish() != nil {
+		return BackupInfo{}
 	}
-	return n
+	return info
 }

@@ -8,117 +8,124 @@ import (
 const (
 	entryVersion   = 1
 	commandVersion = 1
-	// reasonVersion is that of a DeleteSessions for another reason than a logout.
-	reasonVersion = 2
-	// entryHeader is what an entry has before its first command.
-	entryHeader = 1 + 8
+	// deleteWithReasonVersion is the format version of a DeleteSessions command whose reason is not
+	// a logout. Only this version encodes the reason.
+	deleteWithReasonVersion = 2
+	// entryHeaderLen is the size of a log entry's header in bytes: the format version and the raft
+	// term.
+	entryHeaderLen = 1 + 8
 )
 
-// Entry is what one log entry carries.
+// Entry is the payload of one raft log entry: a batch of encoded commands.
 type Entry struct {
-	// Term in which the commands were decided. What a leader read to decide
-	// them can only be relied on while it leads: in the log of another term the
-	// whole entry changes nothing.
+	// Term is the raft term in which the leader prepared the commands. It acts as a fencing token:
+	// the data that the leader read is current only during that term, so an entry that is appended
+	// in another term has no effect.
 	Term uint64
-	// Commands as Append wrote them.
+	// Commands holds the entry's commands, each encoded by AppendCommand.
 	Commands [][]byte
 }
 
-// ErrTooLarge says that a value is larger than the store takes.
+// ErrTooLarge means that a value exceeds one of the store's size limits.
 var ErrTooLarge = errors.New("too large for the store")
 
-// TooLarge is an ErrTooLarge that says what it is that has too many bytes.
-func TooLarge(what string, size, most int) error {
-	return fmt.Errorf("%s of %d bytes is %w: the maximum is %d", what, size, ErrTooLarge, most)
+// NewTooLargeError returns an error that wraps ErrTooLarge. Its message gives the kind of value
+// (what), and its size and limit in bytes.
+func NewTooLargeError(what string, size, limit int) error {
+	return fmt.Errorf("%s of %d bytes is %w: the maximum is %d", what, size, ErrTooLarge, limit)
 }
 
-// LongestName is what CheckName takes, in bytes. Keys have room for more.
-const LongestName = 1 << 10
+// MaxNameBytes is the maximum length of a name that CheckNameLength accepts. The key encoding
+// itself allows longer names.
+const MaxNameBytes = 1 << 10
 
-// CheckName is nil when value, which is what, may become part of a key.
-func CheckName(what, value string) error {
-	if len(value) <= LongestName {
+// CheckNameLength returns an ErrTooLarge error if value is too long to be part of a database key.
+// what describes the value in the error message.
+func CheckNameLength(what, value string) error {
+	if len(value) <= MaxNameBytes {
 		return nil
 	}
-	return TooLarge(what, len(value), LongestName)
+	return NewTooLargeError(what, len(value), MaxNameBytes)
 }
 
-// Append writes a command, or fails with ErrTooLarge.
-func Append(b []byte, c Command) ([]byte, error) {
-	f := write(b)
-	f.command(c)
-	all, err := f.Bytes(), f.Err()
+// AppendCommand appends the encoding of cmd to b. It returns ErrTooLarge if the command exceeds a
+// size limit.
+func AppendCommand(b []byte, cmd Command) ([]byte, error) {
+	c := newEncoder(b)
+	c.encodeCommand(cmd)
+	encoded, err := c.Bytes(), c.Err()
 	if err != nil {
 		return b, err
 	}
-	return all, nil
+	return encoded, nil
 }
 
-// command writes op (1), version (1) and payload.
-func (f *form) command(c Command) {
-	start, op := len(f.Bytes()), byte(c.op())
-	f.Version = versionOf(c)
-	f.Serialize(&op, &f.Version)
-	c.pass(f)
-	f.bound("a command", start, MaxCommand)
+// encodeCommand writes a command's opcode (1 byte), format version (1 byte) and payload.
+func (c *recordCodec) encodeCommand(cmd Command) {
+	start, op := len(c.Bytes()), byte(cmd.op())
+	c.Version = encodingVersion(cmd)
+	c.Serialize(&op, &c.Version)
+	cmd.serialize(c)
+	c.checkSize("a command", start, MaxCommandBytes)
 }
 
-func versionOf(c Command) byte {
-	if d, ok := c.(DeleteSessions); ok && d.reasoned() {
-		return reasonVersion
+// encodingVersion returns the oldest format version that can represent cmd.
+func encodingVersion(cmd Command) byte {
+	if del, ok := cmd.(DeleteSessions); ok && del.hasExplicitReason() {
+		return deleteWithReasonVersion
 	}
 	return commandVersion
 }
 
-// AppendEntry writes an entry.
+// AppendEntry appends the encoding of a raft log entry to b.
 func AppendEntry(b []byte, e Entry) []byte {
-	f := write(append(b, entryVersion))
-	f.SerializeUint64(&e.Term)
-	for _, c := range e.Commands {
-		f.SerializePart(&c)
+	c := newEncoder(append(b, entryVersion))
+	c.SerializeUint64(&e.Term)
+	for _, cmd := range e.Commands {
+		c.SerializePart(&cmd)
 	}
-	return f.Bytes()
+	return c.Bytes()
 }
 
-// DecodeEntry reads an entry. Its commands are parts of data.
+// DecodeEntry decodes a raft log entry. The returned commands are subslices of data, not copies.
 func DecodeEntry(data []byte) (Entry, error) {
-	if len(data) < entryHeader {
-		return Entry{}, malformed("log entry of %d bytes", len(data))
+	if len(data) < entryHeaderLen {
+		return Entry{}, malformedf("log entry of %d bytes", len(data))
 	}
 	if err := CheckVersion("a log entry", data[0], entryVersion); err != nil {
 		return Entry{}, err
 	}
-	f, e := read(data[1:]), Entry{}
-	f.SerializeUint64(&e.Term)
-	for len(f.Bytes()) > 0 {
-		var c []byte
-		f.SerializePart(&c)
-		e.Commands = append(e.Commands, c)
+	c, e := newDecoder(data[1:]), Entry{}
+	c.SerializeUint64(&e.Term)
+	for len(c.Bytes()) > 0 {
+		var cmd []byte
+		c.SerializePart(&cmd)
+		e.Commands = append(e.Commands, cmd)
 	}
-	return e, f.Finish()
+	return e, c.Finish()
 }
 
-// Decode reads a command. It keeps no reference to data, except in
-// RestoreChunk.
-func Decode(data []byte) (Command, error) {
-	f, op := read(data), Op(0)
-	if f.Serialize((*byte)(&op), &f.Version); f.Err() != nil {
-		return nil, f.Err()
+// DecodeCommand decodes a command that AppendCommand encoded. The result does not alias data,
+// unless it is a RestoreChunk.
+func DecodeCommand(data []byte) (Command, error) {
+	c, op := newDecoder(data), Op(0)
+	if c.Serialize((*byte)(&op), &c.Version); c.Err() != nil {
+		return nil, c.Err()
 	}
 	newest := byte(commandVersion)
 	if op == OpDeleteSessions {
-		newest = reasonVersion
+		newest = deleteWithReasonVersion
 	}
-	if f.Version < 1 || f.Version > newest {
-		return nil, CheckVersion(fmt.Sprintf("command %d", op), f.Version, newest)
+	if c.Version < 1 || c.Version > newest {
+		return nil, CheckVersion(fmt.Sprintf("command %d", op), c.Version, newest)
 	}
-	c := blank(op)
-	if c == nil {
-		return nil, &VersionError{What: fmt.Sprintf("command %d", op), Version: int(f.Version)}
+	cmd := zeroCommand(op)
+	if cmd == nil {
+		return nil, &VersionError{What: fmt.Sprintf("command %d", op), Version: int(c.Version)}
 	}
-	c = c.pass(f)
-	if err := f.Finish(); err != nil {
+	cmd = cmd.serialize(c)
+	if err := c.Finish(); err != nil {
 		return nil, fmt.Errorf("command %d: %w", op, err)
 	}
-	return c, nil
+	return cmd, nil
 }

@@ -24,7 +24,7 @@ var golden = map[string]struct {
 	bytes   string
 }{
 	"noop":       {record.Noop{}, "0101"},
-	"cluster id": {record.ClusterID{ID: [16]byte{1, 2}}, "020101020000000000000000000000000000"},
+	"cluster id": {record.SetClusterID{ID: [16]byte{1, 2}}, "020101020000000000000000000000000000"},
 	"put session": {
 		record.PutSession{Session: session.Session{
 			ID: session.ID{1}, Journey: [16]byte{2},
@@ -50,7 +50,7 @@ var golden = map[string]struct {
 		"0501010100000000000000000000000000000018ea0da41e9d8000",
 	},
 	"expire": {
-		record.Expire{At: start, Dues: []record.Due{{Minute: 5, Kind: record.DueJourney, ID: [16]byte{6}}}},
+		record.Expire{At: start, Entries: []record.ExpiryEntry{{Minute: 5, Kind: record.ExpiryJourney, ID: [16]byte{6}}}},
 		"060118ea0da41e9d80000100000000000000050206000000000000000000000000000000",
 	},
 	"set properties": {
@@ -63,13 +63,13 @@ var golden = map[string]struct {
 	},
 	"change identity": {
 		record.ChangeIdentity{
-			Key: [16]byte{1}, Minute: 5, Kept: []byte("k"), Identity: identity.Identity{Realm: "/a", Name: "demo"},
+			IdempotencyKey: [16]byte{1}, Minute: 5, SavedResult: []byte("k"), Identity: identity.Identity{Realm: "/a", Name: "demo"},
 		},
 		"0f01" + "01000000000000000000000000000000" + "0000000000000005" + "016b" +
 			hex.EncodeToString([]byte(`{"realm":"/a","name":"demo"}`)),
 	},
 	"expire a change": {
-		record.Expire{At: start, Dues: []record.Due{{Minute: 5, Kind: record.DueChange, ID: [16]byte{6}}}},
+		record.Expire{At: start, Entries: []record.ExpiryEntry{{Minute: 5, Kind: record.ExpiryChange, ID: [16]byte{6}}}},
 		"060118ea0da41e9d80000100000000000000050306000000000000000000000000000000",
 	},
 	"put token": {
@@ -77,17 +77,17 @@ var golden = map[string]struct {
 		"1101" + "18ea0da41e9d8000" + "01" + "01000000000000000000000000000000" + "0000000000000002" + "18ea0db216e4d800" + "0162",
 	},
 	"deny": {
-		record.Deny{Reason: session.Logout, At: start, Denials: []session.Denial{{ID: session.ID{1}, Until: start}}},
+		record.RevokeSessions{Reason: session.Logout, At: start, Revocations: []session.Revocation{{ID: session.ID{1}, Until: start}}},
 		"1201" + "01" + "18ea0da41e9d8000" + "01" + "01000000000000000000000000000000" + "18ea0da41e9d8000",
 	},
 	"deny user": {
-		record.DenyUser{Realm: "/a", Username: "demo", Before: start, Until: start},
+		record.RevokeBefore{Realm: "/a", Username: "demo", Before: start, Until: start},
 		"1301" + "022f61" + "0464656d6f" + "18ea0da41e9d8000" + "18ea0da41e9d8000",
 	},
 	"create session": {
 		record.CreateSession{
-			Put:  record.PutSession{Session: session.Session{ID: session.ID{1}}, Replaces: &session.ID{3}},
-			Ends: []record.End{{ID: session.ID{4}, Reason: session.Destroyed}},
+			Put:       record.PutSession{Session: session.Session{ID: session.ID{1}}, Replaces: &session.ID{3}},
+			Evictions: []record.Eviction{{ID: session.ID{4}, Reason: session.Destroyed}},
 		},
 		"1001" + "01" + "04000000000000000000000000000000" + "03" + "01" + "03000000000000000000000000000000" +
 			"01000000000000000000000000000000" + "00000000000000000000000000000000" + "80000000000000008000000000000000" +
@@ -104,13 +104,13 @@ var golden = map[string]struct {
 		record.DeleteDocument{Kind: realm.KindTree, Realm: "/a", ID: "x"},
 		"0b010474726565022f610178",
 	},
-	"wipe": {record.Wipe{Restore: [16]byte{1}}, "0c0101000000000000000000000000000000"},
+	"wipe": {record.Wipe{RestoreID: [16]byte{1}}, "0c0101000000000000000000000000000000"},
 	"restore chunk": {
-		record.RestoreChunk{Restore: [16]byte{1}, Pairs: []record.Pair{{Key: []byte("k"), Value: []byte("v")}}},
+		record.RestoreChunk{RestoreID: [16]byte{1}, Pairs: []record.KeyValue{{Key: []byte("k"), Value: []byte("v")}}},
 		"0d010100000000000000000000000000000001016b0176",
 	},
 	"restore done": {
-		record.RestoreDone{Restore: [16]byte{1}, Totals: record.Totals{Count: 2, Sum: 3}},
+		record.RestoreDone{RestoreID: [16]byte{1}, Totals: record.Totals{Count: 2, Sum: 3}},
 		"0e010100000000000000000000000000000000000000000000020000000000000003",
 	},
 }
@@ -118,19 +118,19 @@ var golden = map[string]struct {
 func TestGolden(t *testing.T) {
 	for name, test := range golden {
 		t.Run(name, func(t *testing.T) {
-			data, err := record.Append(nil, test.command)
+			data, err := record.AppendCommand(nil, test.command)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if got := hex.EncodeToString(data); got != test.bytes {
 				t.Errorf("bytes = %s\nwant    %s", got, test.bytes)
 			}
-			got, err := record.Decode(data)
+			got, err := record.DecodeCommand(data)
 			if err != nil || !reflect.DeepEqual(got, test.command) {
 				t.Errorf("decoded = %+v, %v\nwant      %+v", got, err, test.command)
 			}
 			for n := range data {
-				if got, err := record.Decode(data[:n]); err == nil && len(data) > 2 {
+				if got, err := record.DecodeCommand(data[:n]); err == nil && len(data) > 2 {
 					t.Errorf("the first %d bytes decode to %+v", n, got)
 				}
 			}
@@ -139,7 +139,7 @@ func TestGolden(t *testing.T) {
 }
 
 func TestEntry(t *testing.T) {
-	noop, _ := record.Append(nil, record.Noop{})
+	noop, _ := record.AppendCommand(nil, record.Noop{})
 	entry := record.Entry{Term: 7, Commands: [][]byte{noop, noop}}
 	data := record.AppendEntry(nil, entry)
 	if got := hex.EncodeToString(data); got != "01"+"0000000000000007"+"020101"+"020101" {
@@ -195,7 +195,7 @@ func TestDecodeRefuses(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c, err := record.Decode(data)
+			c, err := record.DecodeCommand(data)
 			var version *record.VersionError
 			if err == nil || errors.As(err, &version) != test.version || (!test.version && !errors.Is(err, record.ErrMalformed)) {
 				t.Errorf("Decode = %+v, %v", c, err)
@@ -205,7 +205,7 @@ func TestDecodeRefuses(t *testing.T) {
 }
 
 func TestAppendRefuses(t *testing.T) {
-	big := strings.Repeat("x", record.MaxRecord+1)
+	big := strings.Repeat("x", record.MaxRecordBytes+1)
 	for name, c := range map[string]record.Command{
 		"session":    record.PutSession{Session: session.Session{Properties: map[string]string{"p": big}}},
 		"properties": record.SetProperties{Properties: map[string]string{"p": big}},
@@ -214,21 +214,21 @@ func TestAppendRefuses(t *testing.T) {
 		"document":   record.PutDocument{Document: realm.Document{Body: make(json.RawMessage, realm.MaxDocumentBytes+1)}},
 		"deletes":    record.DeleteSessions{IDs: make([]session.ID, record.MaxDelete+1)},
 		"touches":    record.Touch{Accesses: make([]record.Access, record.MaxTouches+1)},
-		"dues":       record.Expire{Dues: make([]record.Due, record.MaxExpire+1)},
-		"kept":       record.ChangeIdentity{Kept: make([]byte, record.MaxKept+1)},
-		"token":      record.PutToken{Put: token.Put{Kind: 1, Expires: start, Body: make([]byte, token.MaxBody+1)}},
-		"denials":    record.Deny{Reason: session.Logout, Denials: make([]session.Denial, record.MaxDeny+1)},
+		"dues":       record.Expire{Entries: make([]record.ExpiryEntry, record.MaxExpire+1)},
+		"kept":       record.ChangeIdentity{SavedResult: make([]byte, record.MaxChangeResultBytes+1)},
+		"token":      record.PutToken{Put: token.Put{Kind: 1, Expires: start, Body: make([]byte, token.MaxBodyBytes+1)}},
+		"denials":    record.RevokeSessions{Reason: session.Logout, Revocations: make([]session.Revocation, record.MaxRevocations+1)},
 		"reason":     record.DeleteSessions{Reason: session.MaxTimeout + 1},
-		"no reason":  record.Deny{},
-		"ends":       record.CreateSession{Ends: make([]record.End, record.MaxDelete+1)},
+		"no reason":  record.RevokeSessions{},
+		"ends":       record.CreateSession{Evictions: make([]record.Eviction, record.MaxDelete+1)},
 		"no kind":    record.PutToken{Put: token.Put{Expires: start}},
 		"kind":       record.PutToken{Put: token.Put{Kind: 128, Expires: start}},
 		"no end":     record.PutToken{Put: token.Put{Kind: 1}},
-		"chunk":      record.RestoreChunk{Pairs: []record.Pair{{Key: []byte("k"), Value: make([]byte, record.MaxCommand)}}},
+		"chunk":      record.RestoreChunk{Pairs: []record.KeyValue{{Key: []byte("k"), Value: make([]byte, record.MaxCommandBytes)}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			prefix := []byte("kept")
-			got, err := record.Append(prefix, c)
+			got, err := record.AppendCommand(prefix, c)
 			if err == nil || !bytes.Equal(got, prefix) {
 				t.Errorf("Append = %d bytes, %v", len(got), err)
 			}
@@ -241,13 +241,13 @@ func TestAppendRefuses(t *testing.T) {
 func TestTimes(t *testing.T) {
 	local := time.Now()
 	in := record.DeleteSessions{At: local}
-	data, _ := record.Append(nil, in)
-	got, err := record.Decode(data)
+	data, _ := record.AppendCommand(nil, in)
+	got, err := record.DecodeCommand(data)
 	if at := got.(record.DeleteSessions).At; err != nil || !at.Equal(local) || at.Location() != time.UTC {
 		t.Errorf("time = %v, %v", got, err)
 	}
-	data, _ = record.Append(nil, record.DeleteSessions{})
-	if got, _ = record.Decode(data); !got.(record.DeleteSessions).At.IsZero() {
+	data, _ = record.AppendCommand(nil, record.DeleteSessions{})
+	if got, _ = record.DecodeCommand(data); !got.(record.DeleteSessions).At.IsZero() {
 		t.Errorf("zero time = %v", got)
 	}
 }
@@ -262,14 +262,14 @@ func FuzzDecode(f *testing.F) {
 		f.Add(data)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		c, err := record.Decode(data)
+		c, err := record.DecodeCommand(data)
 		if err != nil {
 			return
 		}
 		switch c.(type) {
 		case record.PutIdentity, record.ChangeIdentity: // JSON has many encodings
 		default:
-			again, err := record.Append(nil, c)
+			again, err := record.AppendCommand(nil, c)
 			if err != nil || !bytes.Equal(again, data) {
 				t.Errorf("%x decodes to %+v, which encodes to %x (%v)", data, c, again, err)
 			}
@@ -300,9 +300,9 @@ func FuzzRecords(f *testing.F) {
 		_, _ = record.WithAccess(session.Session{}, data)
 		_, _ = record.DecodeIdentity(data)
 		_, _ = record.DecodeDocument(data)
-		_, _ = record.DecodeKept(data)
-		_, _ = record.DecodeDenial(data)
-		_, _ = record.DecodeUserDenial(data)
+		_, _ = record.DecodeChangeResult(data)
+		_, _ = record.DecodeRevocation(data)
+		_, _ = record.DecodeUserRevocation(data)
 		_, _ = record.DecodeToken(token.Journey, token.ID{}, data)
 	})
 }
@@ -311,11 +311,11 @@ func BenchmarkPutSession(b *testing.B) {
 	s := aSession(1)
 	b.ReportAllocs()
 	for b.Loop() {
-		data, err := record.Append(nil, record.PutSession{Session: s})
+		data, err := record.AppendCommand(nil, record.PutSession{Session: s})
 		if err != nil {
 			b.Fatal(err)
 		}
-		if _, err := record.Decode(data); err != nil {
+		if _, err := record.DecodeCommand(data); err != nil {
 			b.Fatal(err)
 		}
 	}

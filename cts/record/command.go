@@ -4,10 +4,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Op is a command's kind in the log.
+// Op is the opcode that identifies a command's type in the raft log.
 type Op byte
 
-// Ops. Numbers are never used again.
+// Opcodes of the commands. A number must never be reused.
 const (
 	OpNoop           Op = 1
 	OpClusterID      Op = 2
@@ -26,42 +26,43 @@ const (
 	OpChangeIdentity Op = 15
 	OpCreateSession  Op = 16
 	OpPutToken       Op = 17
-	OpDeny           Op = 18
-	OpDenyUser       Op = 19
+	OpRevokeSessions Op = 18
+	OpRevokeBefore   Op = 19
 )
 
-// Limits of one command, checked where commands are made and again where they
-// are decoded.
+// Limits for one command. They are checked when a command is created, and again when it is decoded.
 const (
-	MaxTouches = 500 // accesses in a Touch
-	MaxExpire  = 500 // entries in an Expire
-	MaxDelete  = 500 // ids in a DeleteSessions
-	// MaxKept bounds what is remembered of a change, in bytes.
-	MaxKept = 1 << 10
-	// MaxRecord bounds an encoded session or identity, in bytes.
-	MaxRecord = 256 << 10
-	// MaxCommand bounds an encoded command: the largest document, its names
-	// and some room.
-	MaxCommand = realm.MaxDocumentBytes + 64<<10
-	// ChunkSize is about how many bytes of keys and values a RestoreChunk
-	// carries.
+	MaxTouches = 500 // maximum number of access times in a Touch command
+	MaxExpire  = 500 // maximum number of expiry index entries in an Expire command
+	MaxDelete  = 500 // maximum number of session IDs in a DeleteSessions command
+	// MaxChangeResultBytes is the maximum size of the result that is stored with the idempotency
+	// key of a change to a user.
+	MaxChangeResultBytes = 1 << 10
+	// MaxRecordBytes is the maximum size of an encoded session or user.
+	MaxRecordBytes = 256 << 10
+	// MaxCommandBytes is the maximum size of an encoded command. It fits the largest configuration
+	// document with its names and some overhead.
+	MaxCommandBytes = realm.MaxDocumentBytes + 64<<10
+	// ChunkSize is the approximate total size of the keys and values in one RestoreChunk command,
+	// in bytes.
 	ChunkSize = 256 << 10
 )
 
-// Command is one change to the store: one of the types below.
+// Command is one change to the store, as it is written to the raft log. The package documentation
+// lists all commands.
 type Command interface {
 	op() Op
-	// pass passes the payload on its way into bytes, or out of them, and returns the command
-	// with what was read.
-	pass(f *form) Command
+	// serialize encodes or decodes the command's payload, depending on the direction of c. It
+	// returns the command with any decoded fields set.
+	serialize(c *recordCodec) Command
 	apply(a *applier) Result
 }
 
-// blank is the command of an op without its payload, nil for one that is not known.
-func blank(op Op) Command {
-	all := [...]Command{
+// zeroCommand returns the zero value of the command type for op, or nil if op is unknown.
+func zeroCommand(op Op) Command {
+	commands := [...]Command{
 		OpNoop:           Noop{},
-		OpClusterID:      ClusterID{},
+		OpClusterID:      SetClusterID{},
 		OpPutSession:     PutSession{},
 		OpDeleteSessions: DeleteSessions{},
 		OpTouch:          Touch{},
@@ -77,11 +78,11 @@ func blank(op Op) Command {
 		OpChangeIdentity: ChangeIdentity{},
 		OpCreateSession:  CreateSession{},
 		OpPutToken:       PutToken{},
-		OpDeny:           Deny{},
-		OpDenyUser:       DenyUser{},
+		OpRevokeSessions: RevokeSessions{},
+		OpRevokeBefore:   RevokeBefore{},
 	}
-	if int(op) >= len(all) {
+	if int(op) >= len(commands) {
 		return nil
 	}
-	return all[op]
+	return commands[op]
 }

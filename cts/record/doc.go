@@ -1,64 +1,64 @@
-// Package record has what is written of the token store, as values and as bytes: in raft's
-// log, in Badger, between members.
+// Package record defines the data types and binary encodings that the replicated store uses in the
+// raft log, in Badger and between members.
 //
-//   - A command is one change to the store, as it stands in the log: see [Command], and
-//     [Apply], which does it to a transaction.
-//   - What commands leave there are keys (key.go) and their values (values.go).
-//   - An [Operation] is a write as a caller asks for it, of whichever member; the leader makes
-//     commands of it.
-//   - A [Message] is what one member asks another, or answers. An error crosses as a
-//     [Failure], and becomes the same error again.
+//   - A [Command] is one change to the store, as it is written to the raft log. [Apply] executes a
+//     command in a transaction.
+//   - Commands write database keys (key.go) and their values (values.go).
+//   - An [Operation] is a write as a caller requests it on any member. The leader turns each
+//     operation into commands.
+//   - A [Message] is a request or response between members. An error is sent as a [Failure], and
+//     the receiver decodes it into the same Go error.
 //
-// The package is pure. Whatever a command needs of the outside world (times,
-// revisions, the outcome of a quota or a precondition) is decided before the
-// command enters the log and stands in it; Apply reads nothing but the
-// transaction. A command applied again changes nothing, and the same log
-// gives the same store on every member.
+// The package does no I/O and reads no clock. The leader determines all external inputs of a
+// command (timestamps, revisions, and the results of quota and precondition checks) and includes
+// them in the command. Apply reads only the transaction. Every command is idempotent, and the same
+// log produces the same data on every member.
 //
-// # All that a log entry can do
+// # Commands
 //
-//	Noop             nothing; that it was applied says that all before it was
-//	ClusterID        name the cluster, once
-//	PutSession       keep a session, once for each journey, in the place of another if it names one
-//	CreateSession    the same within a quota: it also ends the sessions that make room
-//	DeleteSessions   end sessions
-//	Touch            move latest accesses on
-//	Expire           delete what has ended by itself, and look later at what was used meanwhile
-//	SetProperties    replace a session's properties
-//	PutToken         replace a token, if it is still as its writer has seen it
-//	Deny             end sessions that their holders keep
-//	DenyUser         end all of a user's that were created before an instant
-//	PutIdentity      store an identity
-//	ChangeIdentity   store it once, under a key that is remembered
-//	DeleteIdentity   remove it
-//	PutDocument      store a document
-//	DeleteDocument   remove it
-//	Wipe             empty the store, to restore a backup
-//	RestoreChunk     put a part of the backup back
-//	RestoreDone      end that, if the store has what the backup had
+//	Noop             does nothing; once it is applied, all earlier entries have been applied
+//	SetClusterID     stores the cluster's ID, once
+//	PutSession       stores a session, once for each login, and optionally replaces another
+//	CreateSession    is a PutSession that also evicts sessions to enforce a quota
+//	DeleteSessions   ends sessions
+//	Touch            advances the last access times of sessions
+//	Expire           deletes expired records, and reschedules those that were extended
+//	SetProperties    replaces a session's properties
+//	PutToken         creates or replaces a generic token by compare-and-set
+//	RevokeSessions   revokes client-side sessions
+//	RevokeBefore     revokes a user's client-side sessions created before a cutoff time
+//	PutIdentity      stores a user
+//	ChangeIdentity   stores a user, at most once for each idempotency key
+//	DeleteIdentity   deletes a user
+//	PutDocument      stores a configuration document
+//	DeleteDocument   deletes a configuration document
+//	Wipe             empties the store to start a restore from a backup
+//	RestoreChunk     writes one part of the backup
+//	RestoreDone      finishes the restore if the key count and checksum match the backup
 //
-// A command is a type with its op, its fields in their order (pass) and what it does (apply).
-// A new one gets a number and a line in blank as well, both in command.go.
+// Each command is a type with three methods: op returns its opcode, serialize encodes and decodes
+// its fields, and apply executes it. A new command also needs an opcode and an entry in
+// zeroCommand, both in command.go.
 //
-// # Bytes
+// # Encoding
 //
-// Numbers are big-endian, texts carry their length (uvarint) before them. A log entry is
+// Integers are big-endian, and strings are prefixed with their length (uvarint). A log entry is
 //
 //	version 1 (1) | term (8) | { length (uvarint) | op (1) | version (1) | payload }...
 //
-// The term is the one in which the commands were decided: see [Entry]. A message is
+// The term is the raft term in which the leader prepared the commands; see [Entry]. A message is
 //
 //	version 1 (1) | kind (1) | payload
 //
-// with sessions, documents and identities as the commands that store them. A request that is
-// not understood is answered by a Failure of CodeProtocol.
+// In a message, sessions, documents and users are encoded as the commands that store them. A member
+// responds to an unsupported request with a Failure whose code is CodeProtocol.
 //
-// # A write that failed
+// # Failed writes
 //
-// Three things can be known of it:
+// A write can fail in three ways:
 //
-//   - it was refused for good: any error but the two below;
-//   - it was not done, and another leader may do it: [Elsewhere], inside the store and
-//     between members; callers see a *unavailable.Error;
-//   - it may have been done: [Unknown].
+//   - It was rejected permanently. This applies to every error except the following two.
+//   - It was not applied, and another leader may accept it. The store uses [NotLeader] for this
+//     case internally and between members. Callers see an *unavailable.Error.
+//   - It may have been applied. The store uses [UnknownOutcome] for this case.
 package record

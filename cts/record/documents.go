@@ -4,23 +4,24 @@ import (
 	"sojourn/internal/realm"
 )
 
-// PutDocument stores a document as a whole, under the revision it carries.
+// PutDocument is the command that creates or replaces a configuration document. The leader has
+// already set the document's revision.
 type PutDocument struct{ Document realm.Document }
 
 func (PutDocument) op() Op { return OpPutDocument }
 
-func (c PutDocument) pass(f *form) Command {
-	f.document(&c.Document)
-	return c
+func (cmd PutDocument) serialize(c *recordCodec) Command {
+	c.serializeDocument(&cmd.Document)
+	return cmd
 }
 
-func (c PutDocument) apply(a *applier) Result {
-	d := c.Document
-	key := DocumentKey(d.Kind, d.Realm, d.ID)
-	f := write([]byte{documentVersion})
-	f.document(&d)
-	value, err := f.Bytes(), f.Err()
-	if a.check(err) {
+func (cmd PutDocument) apply(a *applier) Result {
+	doc := cmd.Document
+	key := DocumentKey(doc.Kind, doc.Realm, doc.ID)
+	c := newEncoder([]byte{documentVersion})
+	c.serializeDocument(&doc)
+	value, err := c.Bytes(), c.Err()
+	if a.failed(err) {
 		return Result{}
 	}
 	old, existed := a.Get(key)
@@ -29,11 +30,11 @@ func (c PutDocument) apply(a *applier) Result {
 	} else {
 		a.Insert(key, value)
 	}
-	a.report(DocumentChanged{Kind: d.Kind, Realm: d.Realm})
+	a.report(DocumentChanged{Kind: doc.Kind, Realm: doc.Realm})
 	return Result{Existed: existed}
 }
 
-// DeleteDocument removes a document.
+// DeleteDocument is the command that deletes a configuration document.
 type DeleteDocument struct {
 	Kind  realm.DocumentKind
 	Realm realm.Name
@@ -42,17 +43,17 @@ type DeleteDocument struct {
 
 func (DeleteDocument) op() Op { return OpDeleteDocument }
 
-func (c DeleteDocument) pass(f *form) Command {
-	f.Serialize((*string)(&c.Kind), (*string)(&c.Realm), &c.ID)
-	return c
+func (cmd DeleteDocument) serialize(c *recordCodec) Command {
+	c.Serialize((*string)(&cmd.Kind), (*string)(&cmd.Realm), &cmd.ID)
+	return cmd
 }
 
-func (c DeleteDocument) apply(a *applier) Result {
-	key := DocumentKey(c.Kind, c.Realm, c.ID)
+func (cmd DeleteDocument) apply(a *applier) Result {
+	key := DocumentKey(cmd.Kind, cmd.Realm, cmd.ID)
 	old, ok := a.Get(key)
 	if ok {
 		a.Remove(key, old)
-		a.report(DocumentChanged{Kind: c.Kind, Realm: c.Realm})
+		a.report(DocumentChanged{Kind: cmd.Kind, Realm: cmd.Realm})
 	}
 	return Result{Existed: ok}
 }

@@ -12,100 +12,106 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Errors that callers of the store tell apart, beside those of the packages that the
-// values come from.
+// Sentinel errors of the store. Packages session, identity, realm and token define further ones for
+// their own data types.
 var (
 	ErrExists   = errors.New("identity exists")
 	ErrNoMember = errors.New("no such member")
 	ErrRefused  = errors.New("refused")
 )
 
-// retryAfter is what a client is told to wait when the store has no answer.
+// retryAfter is the delay that clients are asked to wait before a retry when the store is
+// unavailable.
 const retryAfter = time.Second
 
-// Unavailable says that the store has no answer now, and did nothing.
+// Unavailable returns an *unavailable.Error for a request that the store cannot serve right now.
+// The request had no effect, so it is safe to retry.
 func Unavailable(format string, args ...any) error {
 	return &unavailable.Error{Reason: fmt.Sprintf(format, args...), RetryAfter: retryAfter}
 }
 
-// Unknown says that a write may have been carried out.
-func Unknown(reason string) error {
+// UnknownOutcome returns an *unavailable.Error for a write that may or may not have been applied.
+func UnknownOutcome(reason string) error {
 	return &unavailable.Error{Reason: reason, Unknown: true, RetryAfter: retryAfter}
 }
 
-// IsUnknown reports whether a write may have been carried out.
-func IsUnknown(err error) bool {
-	down, ok := errors.AsType[*unavailable.Error](err)
-	return ok && down.Unknown
+// IsUnknownOutcome reports whether err means that a write may or may not have been applied.
+func IsUnknownOutcome(err error) bool {
+	unavailableErr, ok := errors.AsType[*unavailable.Error](err)
+	return ok && unavailableErr.Unknown
 }
 
-type elsewhereError struct{ error }
+type notLeaderError struct{ error }
 
-func (e elsewhereError) Unwrap() error { return e.error }
+func (e notLeaderError) Unwrap() error { return e.error }
 
-// Elsewhere says that a write was not done, since this member does not lead.
-func Elsewhere(reason string) error { return elsewhereError{Unavailable("%s", reason)} }
+// NotLeader returns the error for a write that was not applied because this member is not the raft
+// leader.
+func NotLeader(reason string) error { return notLeaderError{Unavailable("%s", reason)} }
 
-// IsElsewhere reports whether another member may carry a write out that was not done.
-func IsElsewhere(err error) bool {
-	_, ok := errors.AsType[elsewhereError](err)
+// IsNotLeader reports whether err means that a write was not applied and can be retried on another
+// leader.
+func IsNotLeader(err error) bool {
+	_, ok := errors.AsType[notLeaderError](err)
 	return ok
 }
 
-// Refused is ErrRefused with its reason.
-func Refused(reason string) error { return sentError{reason, ErrRefused} }
+// Refused returns an error that matches ErrRefused and has reason as its message.
+func Refused(reason string) error { return sentinelError{reason, ErrRefused} }
 
-// sentError is a sentinel under the text that it had at the sender.
-type sentError struct {
-	text     string
+// sentinelError wraps a sentinel error with a different message, such as the message that the error
+// had on the member that sent it.
+type sentinelError struct {
+	message  string
 	sentinel error
 }
 
-func (e sentError) Error() string { return e.text }
-func (e sentError) Unwrap() error { return e.sentinel }
+func (e sentinelError) Error() string { return e.message }
+func (e sentinelError) Unwrap() error { return e.sentinel }
 
-// Failure is an error on its way to another member.
+// Failure is the wire form of an error that is sent to another member.
 type Failure struct {
 	Code Code
 	Text string
-	// RetryAfter and Unknown are those of a unavailable.Error.
+	// RetryAfter and Unknown carry the retry delay and the "write may have been applied" flag of an
+	// unavailable.Error.
 	RetryAfter time.Duration
 	Unknown    bool
 }
 
 func (*Failure) kind() byte { return kindFailure }
 
-func (a *Failure) pass(f *form) Message {
-	f.Serialize((*byte)(&a.Code), &a.Unknown)
-	f.duration(&a.RetryAfter)
-	f.Serialize(&a.Text)
-	return a
+func (f *Failure) serialize(c *recordCodec) Message {
+	c.Serialize((*byte)(&f.Code), &f.Unknown)
+	c.serializeDuration(&f.RetryAfter)
+	c.Serialize(&f.Text)
+	return f
 }
 
-// Code says which error a Failure stands for.
+// Code identifies the Go error that a Failure represents.
 type Code byte
 
-// Codes. Numbers are never used again.
+// Error codes on the wire. A number must never be reused.
 const (
-	CodeInternal    Code = 0  // none of those below
-	CodeProtocol    Code = 1  // the request was not understood
-	CodeElsewhere   Code = 2  // not done: this member does not lead, or no more
-	CodeUnavailable Code = 3  // unavailable.Error
-	CodeNoSession   Code = 4  // session.ErrNotFound
-	CodeNoIdentity  Code = 5  // identity.ErrNotFound
-	CodeExists      Code = 6  // cts.ErrExists
-	CodeNoDocument  Code = 7  // realm.ErrNoDocument
-	CodeConflict    Code = 8  // realm.ErrConflict
-	CodeLimit       Code = 9  // cts.ErrLimit
-	CodeNoMember    Code = 10 // cts.ErrNoMember
-	CodeRefused     Code = 11 // cts.ErrRefused
-	CodeNoToken     Code = 12 // token.ErrNotFound
-	CodeQuota       Code = 13 // session.ErrQuota
+	CodeInternal    Code = 0  // any error that has no specific code
+	CodeProtocol    Code = 1  // the receiver does not support the request
+	CodeNotLeader   Code = 2  // not applied, because the receiver is not the raft leader
+	CodeUnavailable Code = 3  // decoded as *unavailable.Error
+	CodeNoSession   Code = 4  // decoded as session.ErrNotFound
+	CodeNoIdentity  Code = 5  // decoded as identity.ErrNotFound
+	CodeExists      Code = 6  // decoded as ErrExists
+	CodeNoDocument  Code = 7  // decoded as realm.ErrNoDocument
+	CodeConflict    Code = 8  // decoded as realm.ErrConflict
+	CodeLimit       Code = 9  // decoded as ErrTooLarge
+	CodeNoMember    Code = 10 // decoded as ErrNoMember
+	CodeRefused     Code = 11 // decoded as ErrRefused
+	CodeNoToken     Code = 12 // decoded as token.ErrNotFound
+	CodeQuota       Code = 13 // decoded as session.ErrQuotaExceeded
 )
 
-// sentinels are the errors that cross from member to member and become the same
-// again, and ErrTooLarge with its text.
-func sentinels() map[Code]error {
+// sentinelsByCode maps wire codes to sentinel errors, so that errors.Is still matches an error
+// after it has been sent to another member.
+func sentinelsByCode() map[Code]error {
 	return map[Code]error{
 		CodeNoSession:  session.ErrNotFound,
 		CodeNoIdentity: identity.ErrNotFound,
@@ -116,20 +122,20 @@ func sentinels() map[Code]error {
 		CodeNoMember:   ErrNoMember,
 		CodeRefused:    ErrRefused,
 		CodeNoToken:    token.ErrNotFound,
-		CodeQuota:      session.ErrQuota,
+		CodeQuota:      session.ErrQuotaExceeded,
 	}
 }
 
-// FailureOf makes an error one that can be sent.
-func FailureOf(err error) *Failure {
-	if down, ok := errors.AsType[*unavailable.Error](err); ok {
-		f := &Failure{Code: CodeUnavailable, Text: down.Reason, RetryAfter: down.RetryAfter, Unknown: down.Unknown}
-		if IsElsewhere(err) {
-			f.Code = CodeElsewhere
+// ErrorToFailure converts err to its wire form, to be sent to another member.
+func ErrorToFailure(err error) *Failure {
+	if unavailableErr, ok := errors.AsType[*unavailable.Error](err); ok {
+		f := &Failure{Code: CodeUnavailable, Text: unavailableErr.Reason, RetryAfter: unavailableErr.RetryAfter, Unknown: unavailableErr.Unknown}
+		if IsNotLeader(err) {
+			f.Code = CodeNotLeader
 		}
 		return f
 	}
-	for code, sentinel := range sentinels() {
+	for code, sentinel := range sentinelsByCode() {
 		if errors.Is(err, sentinel) {
 			return &Failure{Code: code, Text: err.Error()}
 		}
@@ -137,23 +143,24 @@ func FailureOf(err error) *Failure {
 	return &Failure{Code: CodeInternal, Text: err.Error()}
 }
 
-// ErrorOf is the error that another member sent.
-func ErrorOf(f *Failure) error {
-	down := &unavailable.Error{Reason: f.Text, RetryAfter: f.RetryAfter, Unknown: f.Unknown}
-	sentinel := sentinels()[f.Code]
+// FailureToError converts a Failure from another member back to the Go error that it represents.
+func FailureToError(f *Failure) error {
+	unavailableErr := &unavailable.Error{Reason: f.Text, RetryAfter: f.RetryAfter, Unknown: f.Unknown}
+	sentinel := sentinelsByCode()[f.Code]
 	switch {
 	case f.Code == CodeUnavailable:
-		return down
-	case f.Code == CodeElsewhere:
-		return elsewhereError{down}
+		return unavailableErr
+	case f.Code == CodeNotLeader:
+		return notLeaderError{unavailableErr}
 	case f.Code == CodeProtocol:
-		// It is of another release, as its peers will know in a moment.
-		return Elsewhere("the leader does not support this request: " + f.Text)
+		// The leader runs a release that does not support the request. Treat this as retryable,
+		// because the other members will soon learn the leader's protocol version.
+		return NotLeader("the leader does not support this request: " + f.Text)
 	case sentinel == nil:
 		return errors.New("error from the leader: " + f.Text)
 	case f.Text == sentinel.Error():
 		return sentinel
 	default:
-		return sentError{f.Text, sentinel}
+		return sentinelError{f.Text, sentinel}
 	}
 }

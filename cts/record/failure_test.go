@@ -17,7 +17,7 @@ import (
 // across sends an error to another member.
 func across(t *testing.T, err error) error {
 	t.Helper()
-	b, encodeErr := record.AppendMessage(nil, record.FailureOf(err))
+	b, encodeErr := record.AppendMessage(nil, record.ErrorToFailure(err))
 	if encodeErr != nil {
 		t.Fatal(encodeErr)
 	}
@@ -25,7 +25,7 @@ func across(t *testing.T, err error) error {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return record.ErrorOf(answer.(*record.Failure))
+	return record.FailureToError(answer.(*record.Failure))
 }
 
 // Errors mean the same at the member that was asked as where they arose.
@@ -39,7 +39,7 @@ func TestErrorsAcrossMembers(t *testing.T) {
 			}
 		}
 	}
-	limit := record.TooLarge("a document", 2, 1)
+	limit := record.NewTooLargeError("a document", 2, 1)
 	if got := across(t, limit); !errors.Is(got, record.ErrTooLarge) || got.Error() != limit.Error() {
 		t.Errorf("%v becomes %v", limit, got)
 	}
@@ -48,13 +48,13 @@ func TestErrorsAcrossMembers(t *testing.T) {
 		elsewhere, uncertain bool
 	}{
 		"full disk":  {record.Unavailable("the disk is full: no writes"), false, false},
-		"no leader":  {record.Elsewhere("no leader"), true, false},
-		"not known":  {record.Unknown("closing"), false, true},
+		"no leader":  {record.NotLeader("no leader"), true, false},
+		"not known":  {record.UnknownOutcome("closing"), false, true},
 		"after 3 s":  {&unavailable.Error{Reason: "x", RetryAfter: 3 * time.Second}, false, false},
 		"not listed": {errors.New("read key 0102: broken"), false, false},
 	} {
 		got := across(t, test.err)
-		if record.IsElsewhere(got) != test.elsewhere || record.IsUnknown(got) != test.uncertain {
+		if record.IsNotLeader(got) != test.elsewhere || record.IsUnknownOutcome(got) != test.uncertain {
 			t.Errorf("%s becomes %v", name, got)
 		}
 		var was, is *unavailable.Error

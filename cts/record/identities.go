@@ -5,80 +5,82 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// PutIdentity stores an identity as a whole.
+// PutIdentity is the command that creates or replaces a user record.
 type PutIdentity struct{ Identity identity.Identity }
 
 func (PutIdentity) op() Op { return OpPutIdentity }
 
-func (c PutIdentity) pass(f *form) Command {
-	f.identity(&c.Identity)
-	return c
+func (cmd PutIdentity) serialize(c *recordCodec) Command {
+	c.serializeIdentity(&cmd.Identity)
+	return cmd
 }
 
-func (c PutIdentity) apply(a *applier) Result {
-	key := IdentityKey(c.Identity.Realm, c.Identity.Name)
-	value, err := AppendIdentity([]byte{identityVersion}, c.Identity)
-	if a.check(err) {
+// apply stores the user record and updates the index of users by attribute.
+func (cmd PutIdentity) apply(a *applier) Result {
+	key := IdentityKey(cmd.Identity.Realm, cmd.Identity.Name)
+	value, err := AppendIdentity([]byte{identityVersion}, cmd.Identity)
+	if a.failed(err) {
 		return Result{}
 	}
 	old, existed := a.Get(key)
 	var before map[string][]byte
 	if existed {
-		was, err := DecodeIdentity(old)
-		if a.check(err) {
+		prev, err := DecodeIdentity(old)
+		if a.failed(err) {
 			return Result{}
 		}
-		before = attributeKeys(was)
+		before = attributeIndexKeys(prev)
 		a.Replace(key, old, value)
 	} else {
 		a.Insert(key, value)
 	}
-	after := attributeKeys(c.Identity)
-	for text, key := range before {
-		if _, stays := after[text]; !stays {
-			a.Remove(key, []byte{present})
+	after := attributeIndexKeys(cmd.Identity)
+	for keyString, key := range before {
+		if _, ok := after[keyString]; !ok {
+			a.Remove(key, []byte{presenceMarker})
 		}
 	}
-	for text, key := range after {
-		if _, was := before[text]; !was {
-			a.Insert(key, []byte{present})
+	for keyString, key := range after {
+		if _, prev := before[keyString]; !prev {
+			a.Insert(key, []byte{presenceMarker})
 		}
 	}
 	a.report(IdentityChanged{Key: key})
 	return Result{Existed: existed}
 }
 
-// ChangeIdentity stores an identity as a whole, once: under a key that is
-// remembered it changes nothing.
+// ChangeIdentity is the command that replaces a user record at most once. If its idempotency key is
+// already stored, the command has no effect.
 type ChangeIdentity struct {
-	Key    [16]byte
-	Minute uint64 // in which the key may be forgotten
-	// Kept is remembered with the key, for whoever asks again.
-	Kept     []byte
-	Identity identity.Identity
+	IdempotencyKey [16]byte
+	Minute         uint64 // Unix minute in which the idempotency key may be deleted
+	// SavedResult is stored with the idempotency key, so that a retry of the change gets the same
+	// result.
+	SavedResult []byte
+	Identity    identity.Identity
 }
 
 func (ChangeIdentity) op() Op { return OpChangeIdentity }
 
-func (c ChangeIdentity) pass(f *form) Command {
-	f.SerializeBytes(c.Key[:])
-	f.SerializeUint64(&c.Minute)
-	f.bytes("the stored result of a change", &c.Kept, MaxKept)
-	f.identity(&c.Identity)
-	return c
+func (cmd ChangeIdentity) serialize(c *recordCodec) Command {
+	c.SerializeBytes(cmd.IdempotencyKey[:])
+	c.SerializeUint64(&cmd.Minute)
+	c.serializeBoundedBytes("the stored result of a change", &cmd.SavedResult, MaxChangeResultBytes)
+	c.serializeIdentity(&cmd.Identity)
+	return cmd
 }
 
-func (c ChangeIdentity) apply(a *applier) Result {
-	key := ChangeKey(c.Minute, c.Key)
-	if _, made := a.Get(key); made {
+func (cmd ChangeIdentity) apply(a *applier) Result {
+	key := ChangeKey(cmd.Minute, cmd.IdempotencyKey)
+	if _, alreadyApplied := a.Get(key); alreadyApplied {
 		return Result{Existed: true}
 	}
-	a.Insert(key, append([]byte{changeVersion}, c.Kept...))
-	PutIdentity{Identity: c.Identity}.apply(a)
+	a.Insert(key, append([]byte{changeVersion}, cmd.SavedResult...))
+	PutIdentity{Identity: cmd.Identity}.apply(a)
 	return Result{}
 }
 
-// DeleteIdentity removes an identity.
+// DeleteIdentity is the command that deletes a user record and its attribute index entries.
 type DeleteIdentity struct {
 	Realm realm.Name
 	Name  string
@@ -86,38 +88,39 @@ type DeleteIdentity struct {
 
 func (DeleteIdentity) op() Op { return OpDeleteIdentity }
 
-func (c DeleteIdentity) pass(f *form) Command {
-	f.Serialize((*string)(&c.Realm), &c.Name)
-	return c
+func (cmd DeleteIdentity) serialize(c *recordCodec) Command {
+	c.Serialize((*string)(&cmd.Realm), &cmd.Name)
+	return cmd
 }
 
-func (c DeleteIdentity) apply(a *applier) Result {
-	key := IdentityKey(c.Realm, c.Name)
+func (cmd DeleteIdentity) apply(a *applier) Result {
+	key := IdentityKey(cmd.Realm, cmd.Name)
 	old, ok := a.Get(key)
 	if !ok {
 		return Result{}
 	}
-	was, err := DecodeIdentity(old)
-	if a.check(err) {
+	prev, err := DecodeIdentity(old)
+	if a.failed(err) {
 		return Result{}
 	}
 	a.Remove(key, old)
-	for _, key := range attributeKeys(was) {
-		a.Remove(key, []byte{present})
+	for _, key := range attributeIndexKeys(prev) {
+		a.Remove(key, []byte{presenceMarker})
 	}
 	a.report(IdentityChanged{Key: key})
 	return Result{Existed: true}
 }
 
-// attributeKeys are the index keys of an identity, each once.
-func attributeKeys(i identity.Identity) map[string][]byte {
+// attributeIndexKeys returns the database keys that index the user by attribute value. The result
+// is a map so that it has no duplicates.
+func attributeIndexKeys(user identity.Identity) map[string][]byte {
 	keys := map[string][]byte{}
-	for name, values := range i.Attributes {
-		if !Indexed(name) {
+	for name, values := range user.Attributes {
+		if !IsIndexedAttribute(name) {
 			continue
 		}
 		for _, value := range values {
-			key := append(AttributePrefix(i.Realm, name, value), identity.Key(i.Name)...)
+			key := append(AttributePrefix(user.Realm, name, value), identity.Key(user.Name)...)
 			keys[string(key)] = key
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// changes are all changes of identities, each at the number that it has in a message.
-// Numbers are never used again.
-func changes() []identity.Change {
+// identityChangeTypes returns a zero value of each identity.Change type, indexed by the number that
+// identifies the type on the wire. A number must never be reused.
+func identityChangeTypes() []identity.Change {
 	return []identity.Change{
 		1:          identity.SetStatus{},
 		2:          identity.CountLogin{},
@@ -31,63 +31,67 @@ func changes() []identity.Change {
 
 const changeOnce = 9
 
-// change passes a change: its number (1), and then it as JSON, to the end; for an
-// identity.Once its key, its time and the change inside.
-func (f *form) change(c *identity.Change) {
-	once, keyed := (*c).(identity.Once)
+// serializeChange encodes or decodes a change to a user as a type number (1 byte) followed by JSON,
+// which extends to the end of the message. An identity.Once is encoded as its type number,
+// idempotency key and expiry time, followed by the wrapped change.
+func (c *recordCodec) serializeChange(change *identity.Change) {
+	once, hasKey := (*change).(identity.Once)
 	number := byte(changeOnce)
-	if f.IsEncoding() && !keyed {
-		number = numberOf(*c)
+	if c.IsEncoding() && !hasKey {
+		number = changeTypeNumber(*change)
 	}
-	if f.Serialize(&number); number != changeOnce {
-		f.plainChange(number, c)
+	if c.Serialize(&number); number != changeOnce {
+		c.serializeChangeJSON(number, change)
 		return
 	}
-	f.SerializeBytes(once.Key[:])
-	until := uint64(once.Until.Unix()) //nolint:gosec // the same bits come back
-	f.SerializeUint64(&until)
-	once.Until = time.Unix(int64(until), 0).UTC() //nolint:gosec // as above
-	if f.IsEncoding() {
-		number = numberOf(once.Change)
+	c.SerializeBytes(once.Key[:])
+	until := uint64(once.Until.Unix()) //nolint:gosec // decoding reverses this conversion
+	c.SerializeUint64(&until)
+	once.Until = time.Unix(int64(until), 0).UTC() //nolint:gosec // reverses the conversion made when encoding
+	if c.IsEncoding() {
+		number = changeTypeNumber(once.Change)
 	}
-	f.Serialize(&number)
-	f.plainChange(number, &once.Change)
-	*c = once
+	c.Serialize(&number)
+	c.serializeChangeJSON(number, &once.Change)
+	*change = once
 }
 
-func numberOf(c identity.Change) byte {
-	for number, one := range changes() {
-		if one != nil && reflect.TypeOf(one) == reflect.TypeOf(c) {
-			return byte(number) //nolint:gosec // small
+// changeTypeNumber returns the number that identifies the type of change on the wire. It panics for
+// an unknown type.
+func changeTypeNumber(change identity.Change) byte {
+	for number, candidate := range identityChangeTypes() {
+		if candidate != nil && reflect.TypeOf(candidate) == reflect.TypeOf(change) {
+			return byte(number) //nolint:gosec // there are fewer than 256 change types
 		}
 	}
-	panic(fmt.Sprintf("record: change of type %T", c))
+	panic(fmt.Sprintf("record: change of type %T", change))
 }
 
-// plainChange passes a change that is not a Once.
-func (f *form) plainChange(number byte, c *identity.Change) {
-	if f.IsEncoding() {
-		text, err := json.Marshal(*c)
+// serializeChangeJSON encodes or decodes the JSON body of a change to a user. number selects the
+// type to decode, which must not be identity.Once.
+func (c *recordCodec) serializeChangeJSON(number byte, change *identity.Change) {
+	if c.IsEncoding() {
+		data, err := json.Marshal(*change)
 		if err != nil {
-			f.Abort(fmt.Errorf("encode a change of type %T: %w", *c, err))
+			c.Abort(fmt.Errorf("encode a change of type %T: %w", *change, err))
 		}
-		f.SerializeRest(&text)
+		c.SerializeRest(&data)
 		return
 	}
-	all := changes()
-	if f.Err() != nil {
+	changeTypes := identityChangeTypes()
+	if c.Err() != nil {
 		return
 	}
-	if int(number) >= len(all) || all[number] == nil || number == changeOnce {
-		f.Fail("unknown change %d", number)
+	if int(number) >= len(changeTypes) || changeTypes[number] == nil || number == changeOnce {
+		c.Fail("unknown change %d", number)
 		return
 	}
-	var text []byte
-	f.SerializeRest(&text)
-	found := reflect.New(reflect.TypeOf(all[number]))
-	if err := json.Unmarshal(text, found.Interface()); err != nil {
-		f.Fail("cannot decode change: %T", err) // the text could quote a hash
+	var data []byte
+	c.SerializeRest(&data)
+	decoded := reflect.New(reflect.TypeOf(changeTypes[number]))
+	if err := json.Unmarshal(data, decoded.Interface()); err != nil {
+		c.Fail("cannot decode change: %T", err) // only the error's type: its message could quote a password hash
 		return
 	}
-	*c, _ = reflect.TypeAssert[identity.Change](found.Elem())
+	*change, _ = reflect.TypeAssert[identity.Change](decoded.Elem())
 }

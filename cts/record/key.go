@@ -10,137 +10,145 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// The store's keys. The first byte tells the kind; names inside a key carry
-// their length (2 bytes), so that no name can run into the next part.
+// The first byte of a database key identifies its kind. Names inside a key are prefixed with their
+// length (2 bytes), so that the parts of a key are unambiguous.
 //
-//	s <session id>                               session, immutable but for its properties
-//	t <session id>                               its latest access, once there was one
-//	u <realm> <user> <session id>                sessions of a user
-//	e <minute> <kind> <session or journey id>    when to look whether it has ended
-//	e <minute> <kind> <key>                      a change that is not made again
-//	j <journey id>                               the session that a journey created
-//	i <realm> <user>                             identity
-//	a <realm> <attribute> <value> <user>         identities by indexed attributes
-//	k <kind> <token id>                          token
-//	e <minute> <64 + kind> <token id>            when to look whether a token has ended
-//	n <session id>                               a session that is denied
-//	b <hash of realm and user>                   a user whose sessions are denied
-//	d <kind> <realm> <document id>               document
-//	!...                                         the store's own; in no backup, in no total
+//	s <session id>                               session; only its properties can change
+//	t <session id>                               last access time, once one has been written
+//	u <realm> <user> <session id>                index of sessions by user
+//	e <minute> <kind> <session or journey id>    expiry index
+//	e <minute> <kind> <key>                      idempotency key of a change to a user
+//	j <journey id>                               the session that a login created
+//	i <realm> <user>                             user
+//	a <realm> <attribute> <value> <user>         index of users by attribute
+//	k <kind> <token id>                          generic token
+//	e <minute> <64 + kind> <token id>            expiry index entry of a generic token
+//	n <session id>                               revocation of one client-side session
+//	b <hash of realm and user>                   revocation of a user's earlier sessions
+//	d <kind> <realm> <document id>               configuration document
+//	!...                                         metadata; excluded from backups and Totals
 const (
-	tagSession    = 's'
-	tagAccess     = 't'
-	tagUser       = 'u'
-	tagDue        = 'e'
-	tagJourney    = 'j'
-	tagIdentity   = 'i'
-	tagIndex      = 'a'
-	tagDocument   = 'd'
-	tagToken      = 'k'
-	tagDenial     = 'n'
-	tagUserDenial = 'b'
-	tagOwn        = '!'
+	tagSession        = 's'
+	tagAccess         = 't'
+	tagUser           = 'u'
+	tagExpiry         = 'e'
+	tagJourney        = 'j'
+	tagIdentity       = 'i'
+	tagAttributeIndex = 'a'
+	tagDocument       = 'd'
+	tagToken          = 'k'
+	tagRevocation     = 'n'
+	tagUserRevocation = 'b'
+	tagMetadata       = '!'
 )
 
-// present is the value of keys that say all by being there. It is no version: who
-// removes such a key must know what it has, whichever release has written it.
-const present = 1
+// presenceMarker is the value of index keys, which carry all their information in the key. It is
+// not a format version and must never change, because deleting a key requires its exact value,
+// whichever release wrote it.
+const presenceMarker = 1
 
-// Own reports whether a key is the store's own: no part of what is stored.
-func Own(key []byte) bool { return len(key) > 0 && key[0] == tagOwn }
+// IsMetadataKey reports whether key holds the store's internal metadata, which is excluded from
+// backups and checksums.
+func IsMetadataKey(key []byte) bool { return len(key) > 0 && key[0] == tagMetadata }
 
-// MetaKey holds what the state machine keeps about itself.
+// MetaKey returns the database key of the raft state machine's metadata, such as the last applied
+// index.
 func MetaKey() []byte { return []byte("!meta") }
 
-// ClusterKey holds the cluster's id.
+// ClusterKey returns the database key under which the cluster's ID is stored.
 func ClusterKey() []byte { return []byte("!cluster") }
 
-// RestoreKey is there while a restore is incomplete.
+// RestoreKey returns the database key that exists only while a restore from a backup is incomplete.
 func RestoreKey() []byte { return []byte("!restore") }
 
-// SessionKey holds a session.
-func SessionKey(id session.ID) []byte { return tagged(tagSession, id) }
+// SessionKey returns the database key of a session.
+func SessionKey(id session.ID) []byte { return taggedKey(tagSession, id) }
 
-// AccessKey holds a session's latest access.
-func AccessKey(id session.ID) []byte { return tagged(tagAccess, id) }
+// AccessKey returns the database key of a session's last access time.
+func AccessKey(id session.ID) []byte { return taggedKey(tagAccess, id) }
 
-// JourneyKey holds the session that a journey created.
-func JourneyKey(id [16]byte) []byte { return tagged(tagJourney, id) }
+// JourneyKey returns the database key that records which session was created by the login with the
+// given ID.
+func JourneyKey(id [16]byte) []byte { return taggedKey(tagJourney, id) }
 
-func tagged(tag byte, id [16]byte) []byte {
+func taggedKey(tag byte, id [16]byte) []byte {
 	b := make([]byte, 17)
 	b[0] = tag
 	copy(b[1:], id[:])
 	return b
 }
 
-// MayBeLong reports whether a key's value may have a mebibyte or more: only those
-// of documents do.
-func MayBeLong(key []byte) bool { return len(key) > 0 && key[0] == tagDocument }
+// MayHaveLargeValue reports whether the value of key can be 1 MiB or larger. Only configuration
+// documents can be that large.
+func MayHaveLargeValue(key []byte) bool { return len(key) > 0 && key[0] == tagDocument }
 
-// SessionIDs reads ids out of keys that end in one: SessionKey, UserPrefix.
-func SessionIDs(key []byte) (session.ID, bool) {
+// SessionIDFromKey returns the session ID at the end of a SessionKey or of a key under
+// UserSessionsPrefix. It returns false if the key is too short.
+func SessionIDFromKey(key []byte) (session.ID, bool) {
 	if len(key) < 17 {
 		return session.ID{}, false
 	}
 	return session.ID(key[len(key)-16:]), true
 }
 
-// SessionsPrefix begins every SessionKey.
+// SessionsPrefix returns the common prefix of the database keys of all sessions.
 func SessionsPrefix() []byte { return []byte{tagSession} }
 
-// UserPrefix begins the keys that name a user's sessions. Names compare as
-// identity.Key says.
-func UserPrefix(r realm.Name, username string) []byte {
+// UserSessionsPrefix returns the common prefix of the index keys that list a user's sessions. The
+// username is normalized with identity.Key.
+func UserSessionsPrefix(r realm.Name, username string) []byte {
 	b := appendName([]byte{tagUser}, string(r))
 	return appendName(b, identity.Key(username))
 }
 
-func userKey(s session.Session) []byte {
-	return append(UserPrefix(s.Principal.Realm, s.Principal.Username), s.ID[:]...)
+func userSessionKey(s session.Session) []byte {
+	return append(UserSessionsPrefix(s.Principal.Realm, s.Principal.Username), s.ID[:]...)
 }
 
-func dueKey(d Due) []byte {
+// expiryKey returns the database key of an entry in the expiry index. These keys sort by minute.
+func expiryKey(entry ExpiryEntry) []byte {
 	b := make([]byte, 0, 26)
-	b = append(b, tagDue)
-	b = binary.BigEndian.AppendUint64(b, d.Minute)
-	b = append(b, byte(d.Kind))
-	return append(b, d.ID[:]...)
+	b = append(b, tagExpiry)
+	b = binary.BigEndian.AppendUint64(b, entry.Minute)
+	b = append(b, byte(entry.Kind))
+	return append(b, entry.ID[:]...)
 }
 
-// ChangeKey holds what is remembered of a change.
-func ChangeKey(minute uint64, key [16]byte) []byte {
-	return dueKey(Due{Minute: minute, Kind: DueChange, ID: key})
+// ChangeKey returns the database key that stores the result of an idempotent change to a user. The
+// key is part of the expiry index, and is deleted in the given minute.
+func ChangeKey(minute uint64, idempotencyKey [16]byte) []byte {
+	return expiryKey(ExpiryEntry{Minute: minute, Kind: ExpiryChange, ID: idempotencyKey})
 }
 
-// DuePrefix begins every key of the expiry index; they are in order of time.
-func DuePrefix() []byte { return []byte{tagDue} }
+// ExpiryPrefix returns the common prefix of all keys in the expiry index, which sort in
+// chronological order.
+func ExpiryPrefix() []byte { return []byte{tagExpiry} }
 
-// ParseDue reads a key of the expiry index.
-func ParseDue(key []byte) (Due, bool) {
-	if len(key) != 26 || key[0] != tagDue {
-		return Due{}, false
+// ParseExpiryKey decodes a key of the expiry index. It returns false for any other key.
+func ParseExpiryKey(key []byte) (ExpiryEntry, bool) {
+	if len(key) != 26 || key[0] != tagExpiry {
+		return ExpiryEntry{}, false
 	}
-	return Due{Minute: binary.BigEndian.Uint64(key[1:]), Kind: DueKind(key[9]), ID: [16]byte(key[10:])}, true
+	return ExpiryEntry{Minute: binary.BigEndian.Uint64(key[1:]), Kind: ExpiryKind(key[9]), ID: [16]byte(key[10:])}, true
 }
 
-// Minute is the number of the minute that t lies in.
-func Minute(t time.Time) uint64 {
+// UnixMinute returns the number of whole minutes from the Unix epoch to t, or 0 if t is earlier.
+func UnixMinute(t time.Time) uint64 {
 	return uint64(max(t.Unix(), 0)) / 60
 }
 
-// IdentitiesPrefix begins the keys of a realm's identities, which are in order
-// of identity.Key.
+// IdentitiesPrefix returns the common prefix of the database keys of a realm's users. The keys sort
+// by normalized username (identity.Key).
 func IdentitiesPrefix(r realm.Name) []byte { return appendName([]byte{tagIdentity}, string(r)) }
 
-// IdentityKey holds an identity.
+// IdentityKey returns the database key of a user record.
 func IdentityKey(r realm.Name, name string) []byte {
 	return append(IdentitiesPrefix(r), identity.Key(name)...)
 }
 
-// Indexed reports whether the store has keys by which identities are found by an
-// attribute. Attribute names compare without case.
-func Indexed(attribute string) bool {
+// IsIndexedAttribute reports whether the database has an index for finding users by this attribute.
+// Attribute names are case-insensitive.
+func IsIndexedAttribute(attribute string) bool {
 	switch strings.ToLower(attribute) {
 	case "mail", "uid", "username", "_id":
 		return true
@@ -149,31 +157,34 @@ func Indexed(attribute string) bool {
 	}
 }
 
-// AttributePrefix begins the keys that name the identities of a realm whose
-// indexed attribute has a value; what follows is the identity's key.
+// AttributePrefix returns the common prefix of the index keys for a realm's users whose attribute
+// has the given value. The rest of each key is the normalized username.
 func AttributePrefix(r realm.Name, attribute, value string) []byte {
-	b := appendName([]byte{tagIndex}, string(r))
+	b := appendName([]byte{tagAttributeIndex}, string(r))
 	b = appendName(b, strings.ToLower(attribute))
 	return appendName(b, identity.Key(value))
 }
 
-// DocumentsPrefix begins the keys of a realm's documents of one kind.
+// DocumentsPrefix returns the common prefix of the database keys of a realm's configuration
+// documents of one kind.
 func DocumentsPrefix(kind realm.DocumentKind, r realm.Name) []byte {
 	b := appendName([]byte{tagDocument}, string(kind))
 	return appendName(b, string(r))
 }
 
-// DocumentKey holds a document.
+// DocumentKey returns the database key of a configuration document.
 func DocumentKey(kind realm.DocumentKind, r realm.Name, id string) []byte {
 	return append(DocumentsPrefix(kind, r), id...)
 }
 
-// MaxName bounds each name inside a key, in bytes. Longer ones are refused
-// before they reach a command.
-const MaxName = 8 << 10
+// MaxKeyNameBytes is the maximum length of each name inside a database key. Longer names are
+// rejected before they reach a command.
+const MaxKeyNameBytes = 8 << 10
 
+// appendName appends name to a database key, prefixed with its 2-byte length. It truncates the name
+// to MaxKeyNameBytes.
 func appendName(b []byte, name string) []byte {
-	name = name[:min(len(name), MaxName)]
-	b = binary.BigEndian.AppendUint16(b, uint16(len(name))) //nolint:gosec // at most MaxName
+	name = name[:min(len(name), MaxKeyNameBytes)]
+	b = binary.BigEndian.AppendUint16(b, uint16(len(name))) //nolint:gosec // name was truncated to MaxKeyNameBytes above
 	return append(b, name...)
 }

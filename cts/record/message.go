@@ -4,102 +4,104 @@ import "fmt"
 
 const messageVersion = 1
 
-// Kinds of messages. Numbers are never used again.
+// Message kinds on the wire, first requests and then responses. A number must never be reused.
 const (
-	kindWrite   = 1
-	kindRenew   = 3
-	kindBarrier = 4
-	kindPromise = 5
-	kindStatus  = 6
-	kindLatest  = 7
-	kindTerm    = 8
-	kindLost    = 9
-	kindParted  = 10
+	kindWrite             = 1
+	kindLeaseRequest      = 3
+	kindBarrier           = 4
+	kindBootstrapVote     = 5
+	kindStatusRequest     = 6
+	kindLastAccessRequest = 7
+	kindTermRequest       = 8
+	kindLeaderLostRequest = 9
+	kindLeaseRelease      = 10
 
-	kindResult    = 65
-	kindTermIs    = 66
-	kindLease     = 67
-	kindDone      = 68
-	kindCondition = 70
-	kindFailure   = 71
-	kindTokenIs   = 72 // a Result with a token
-	kindEnded     = 73 // a Result with sessions that have ended
-	kindAccesses  = 74
-	kindTermLed   = 75 // a TermIs that says who led before
-	kindLostIs    = 76
+	kindResult                 = 65
+	kindTermResponse           = 66
+	kindLeaseResponse          = 67
+	kindAck                    = 68
+	kindStatusResponse         = 70
+	kindFailure                = 71
+	kindResultWithToken        = 72 // an OperationResult that contains a token
+	kindResultWithEnded        = 73 // an OperationResult that lists ended sessions
+	kindLastAccessResponse     = 74
+	kindTermResponseWithLeader = 75 // a TermResponse that names the previous leader
+	kindLeaderLostResponse     = 76
 )
 
-// Limits of one message, checked where it is decoded. A sender keeps to them.
+// Maximum lengths of the lists in one message. Decoding enforces them, so senders must not exceed
+// them.
 const (
 	MaxTombstones = 4096
 	MaxStores     = 1024
 	MaxWrites     = 4096
 )
 
-// Message is what a member asks another, or answers: the types in request.go and answer.go.
+// Message is a request or response between the stores of two members. The types are defined in
+// request.go and response.go.
 type Message interface {
 	kind() byte
-	// pass passes the payload on its way into bytes, or out of them, and returns the message
-	// with what was read.
-	pass(f *form) Message
+	// serialize encodes or decodes the message's payload, depending on the direction of c. It
+	// returns the message with any decoded fields set.
+	serialize(c *recordCodec) Message
 }
 
-// blankMessage is the message of a kind without its payload, nil for one that is not known.
-func blankMessage(kind byte) Message {
-	all := [...]Message{
-		kindWrite:     Write{},
-		kindTerm:      Term{},
-		kindRenew:     Renew{},
-		kindBarrier:   Barrier{},
-		kindPromise:   Promise{},
-		kindStatus:    Status{},
-		kindLatest:    Latest{},
-		kindLost:      Lost{},
-		kindParted:    Parted{},
-		kindResult:    Outcome{},
-		kindEnded:     Outcome{},
-		kindTokenIs:   Outcome{},
-		kindTermIs:    TermIs{},
-		kindTermLed:   TermIs{},
-		kindLease:     Lease{},
-		kindDone:      Ack{},
-		kindCondition: Condition{},
-		kindAccesses:  Accesses{},
-		kindLostIs:    LostIs{},
+// zeroMessage returns the zero value of the message type for kind, or nil if kind is unknown.
+func zeroMessage(kind byte) Message {
+	messages := [...]Message{
+		kindWrite:                  WriteRequest{},
+		kindTermRequest:            TermRequest{},
+		kindLeaseRequest:           LeaseRequest{},
+		kindBarrier:                BarrierRequest{},
+		kindBootstrapVote:          BootstrapVoteRequest{},
+		kindStatusRequest:          StatusRequest{},
+		kindLastAccessRequest:      LastAccessRequest{},
+		kindLeaderLostRequest:      LeaderLostRequest{},
+		kindLeaseRelease:           LeaseReleaseRequest{},
+		kindResult:                 OperationResult{},
+		kindResultWithEnded:        OperationResult{},
+		kindResultWithToken:        OperationResult{},
+		kindTermResponse:           TermResponse{},
+		kindTermResponseWithLeader: TermResponse{},
+		kindLeaseResponse:          LeaseResponse{},
+		kindAck:                    Ack{},
+		kindStatusResponse:         StatusResponse{},
+		kindLastAccessResponse:     LastAccessResponse{},
+		kindLeaderLostResponse:     LeaderLostResponse{},
 	}
 	switch {
 	case kind == kindFailure:
 		return &Failure{}
-	case int(kind) >= len(all):
+	case int(kind) >= len(messages):
 		return nil
 	}
-	return all[kind]
+	return messages[kind]
 }
 
-// AppendMessage writes a message. It fails with ErrTooLarge when an operation carries more
-// than the store takes.
-func AppendMessage(b []byte, m Message) ([]byte, error) {
-	f, version := write(b), byte(messageVersion)
-	f.Version = m.kind()
-	f.Serialize(&version, &f.Version)
-	m.pass(f)
-	return f.Bytes(), f.Err()
+// AppendMessage appends the encoding of msg to b. It returns ErrTooLarge if the message contains an
+// operation that exceeds the store's size limits.
+func AppendMessage(b []byte, msg Message) ([]byte, error) {
+	c, version := newEncoder(b), byte(messageVersion)
+	c.Version = msg.kind()
+	c.Serialize(&version, &c.Version)
+	msg.serialize(c)
+	return c.Bytes(), c.Err()
 }
 
-// DecodeMessage reads a message. It keeps no reference to data.
+// DecodeMessage decodes a message from another member. The result does not alias data.
 func DecodeMessage(data []byte) (Message, error) {
-	f, version := read(data), byte(0)
-	if f.Serialize(&version, &f.Version); f.Err() == nil && version != messageVersion {
-		f.Fail("unsupported version %d, this release supports %d", version, messageVersion)
+	c, version := newDecoder(data), byte(0)
+	if c.Serialize(&version, &c.Version); c.Err() == nil && version != messageVersion {
+		c.Fail("unsupported version %d, this release supports %d", version, messageVersion)
 	}
-	kind, m := f.Version, blankMessage(f.Version)
-	if m == nil {
-		f.Fail("unknown kind")
+	kind, msg := c.Version, zeroMessage(c.Version)
+	if msg == nil {
+		c.Fail("unknown kind")
 	} else {
-		m = m.pass(f)
+		msg = msg.serialize(c)
 	}
-	if err := f.Finish(); err != nil {
+	if err := c.Finish(); err != nil {
 		return nil, fmt.Errorf("message %d: %w", kind, err)
 	}
-	return m, nil
+	return msg, nil
 }

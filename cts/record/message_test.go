@@ -35,7 +35,7 @@ func requests() []struct {
 	id := session.ID{9}
 	who := identity.Identity{Realm: "/", Name: "u"}
 	d := realm.Document{Kind: "tree", Realm: "/", ID: "L", Rev: "0", Body: json.RawMessage("{}")}
-	write := func(o record.Operation) record.Message { return record.Write{Operation: o} }
+	write := func(o record.Operation) record.Message { return record.WriteRequest{Operation: o} }
 	return []struct {
 		name    string
 		request record.Message
@@ -73,11 +73,11 @@ func requests() []struct {
 			"01010d1101" + "8000000000000000" + "01" + "09000000000000000000000000000000" + "0000000000000002" + "18ea0da41e9d8000" + "0162",
 		},
 		{
-			"deny", write(record.Deny{Reason: session.Logout, Denials: []session.Denial{{ID: id, Until: noon()}}}),
+			"deny", write(record.RevokeSessions{Reason: session.Logout, Revocations: []session.Revocation{{ID: id, Until: noon()}}}),
 			"01010e1201" + "01" + "8000000000000000" + "01" + "09000000000000000000000000000000" + "18ea0da41e9d8000",
 		},
 		{
-			"deny user", write(record.DenyUser{Realm: "/", Username: "u", Before: noon(), Until: noon()}),
+			"deny user", write(record.RevokeBefore{Realm: "/", Username: "u", Before: noon(), Until: noon()}),
 			"01010f1301" + "012f" + "0175" + "18ea0da41e9d8000" + "18ea0da41e9d8000",
 		},
 		{
@@ -86,7 +86,7 @@ func requests() []struct {
 		},
 		{
 			"latest",
-			record.Latest{IDs: []session.ID{id}},
+			record.LastAccessRequest{IDs: []session.ID{id}},
 			"0107" + "01" + "09000000000000000000000000000000",
 		},
 		{
@@ -177,37 +177,37 @@ func requests() []struct {
 		},
 		{
 			"term",
-			record.Term{Term: 7, Life: time.Second, From: "A", Own: time.Millisecond},
+			record.TermRequest{Term: 7, LeaseDuration: time.Second, From: "A", LeaderLeaseDuration: time.Millisecond},
 			"01080000000000000007000000003b9aca0000000000000f42400141",
 		},
 		{
 			"lost",
-			record.Lost{Leader: "A", Term: 7},
+			record.LeaderLostRequest{Leader: "A", Term: 7},
 			"010900000000000000070141",
 		},
 		{
 			"renew",
-			record.Renew{From: "A", Applied: 5, Life: time.Second},
+			record.LeaseRequest{From: "A", Applied: 5, LeaseDuration: time.Second},
 			"01030000000000000005000000003b9aca000141",
 		},
 		{
 			"barrier",
-			record.Barrier{Tombstones: []record.Tombstone{{ID: id, Index: 4}}, Applied: 3},
+			record.BarrierRequest{Tombstones: []record.Tombstone{{ID: id, Index: 4}}, Applied: 3},
 			"0104000000000000000301090000000000000000000000000000000000000000000004",
 		},
 		{
 			"promise",
-			record.Promise{Candidate: "A", Expect: 3, Have: []string{"A", "B"}},
+			record.BootstrapVoteRequest{Candidate: "A", ExpectedMembers: 3, Votes: []string{"A", "B"}},
 			"0105014100000000000000030201410142",
 		},
 		{
 			"status",
-			record.Status{},
+			record.StatusRequest{},
 			"0106",
 		},
 		{
 			"parted",
-			record.Parted{From: "A", Term: 7},
+			record.LeaseReleaseRequest{From: "A", Term: 7},
 			"010a00000000000000070141",
 		},
 	}
@@ -228,63 +228,63 @@ func answers() []struct {
 	}{
 		{
 			"nothing",
-			record.Outcome{},
+			record.OperationResult{},
 			"014100000000000000000000000000",
 		},
 		{
 			"session",
-			record.Outcome{Session: &x, Index: 9, Existed: true},
+			record.OperationResult{Session: &x, Index: 9, Existed: true},
 			"0141000000000000000901000144030100010000000000000000000000000000000200000000000000000000000000000018ea0da41e9d800018ea0da41e9d80000080e0ba84bf03000000012f01750000000000",
 		},
 		{
 			"found",
-			record.Outcome{Found: []bool{true, false}},
+			record.OperationResult{Found: []bool{true, false}},
 			"0141000000000000000000020100000000",
 		},
 		{
 			"document",
-			record.Outcome{Document: &d},
+			record.OperationResult{Document: &d},
 			"0141000000000000000000000001110a010474726565012f014c023132027b7d00",
 		},
 		{
 			"identity",
-			record.Outcome{Identity: &who},
+			record.OperationResult{Identity: &who},
 			"0141000000000000000000000000011a08017b227265616c6d223a222f222c226e616d65223a2275227d",
 		},
 		{
 			"token",
-			record.Outcome{Won: true, Token: &token.Token{Kind: token.Journey, ID: token.ID{9}, Seq: 2, Index: 5, Expires: noon(), Body: []byte("b")}},
+			record.OperationResult{Swapped: true, Token: &token.Token{Kind: token.Journey, ID: token.ID{9}, Seq: 2, Index: 5, Expires: noon(), Body: []byte("b")}},
 			"0148" + "01" + "01" + "09000000000000000000000000000000" + "0000000000000002" + "0000000000000005" + "18ea0da41e9d8000" + "0162",
 		},
 		{
 			"ended",
-			record.Outcome{Index: 9, Ended: []session.Session{{ID: session.ID{1}}}},
+			record.OperationResult{Index: 9, Ended: []session.Session{{ID: session.ID{1}}}},
 			"0149" + "01" + "3d" + "0301" + "00" + "01" + strings.Repeat("00", 31) + "80000000000000008000000000000000" + "00000000" + "00" + "000000" + "00" + "00" +
 				"0000000000000009" + "00" + "00" + "000000",
 		},
 		{
 			"accesses",
-			record.Accesses{At: []time.Time{noon(), {}}},
+			record.LastAccessResponse{At: []time.Time{noon(), {}}},
 			"014a" + "02" + "18ea0da41e9d8000" + "0000000000000000",
 		},
 		{
 			"term",
-			record.TermIs{Term: 7, Config: 3, Quiet: time.Second},
+			record.TermResponse{Term: 7, Config: 3, Quiet: time.Second},
 			"014200000000000000070000000000000003000000003b9aca00",
 		},
 		{
 			"term, who led before",
-			record.TermIs{Term: 7, Config: 3, Quiet: time.Second, Before: 5, Led: "A"},
+			record.TermResponse{Term: 7, Config: 3, Quiet: time.Second, Before: 5, Led: "A"},
 			"014b00000000000000070000000000000003000000003b9aca0000000000000000050141",
 		},
 		{
 			"lost",
-			record.LostIs{Lost: true, Term: 8, LastTerm: 7, LastIndex: 9},
+			record.LeaderLostResponse{Lost: true, Term: 8, LastTerm: 7, LastIndex: 9},
 			"014c01000000000000000800000000000000070000000000000009",
 		},
 		{
 			"lease",
-			record.Lease{Term: 7, Need: 9},
+			record.LeaseResponse{Term: 7, RequiredIndex: 9},
 			"014300000000000000070000000000000009",
 		},
 		{
@@ -294,7 +294,7 @@ func answers() []struct {
 		},
 		{
 			"condition",
-			record.Condition{Store: "A", Name: "a", Term: 7, Leader: "B", Applied: 9, Lease: time.Second, Sees: []string{"A", "B"}},
+			record.StatusResponse{Store: "A", Name: "a", Term: 7, Leader: "B", Applied: 9, LeaseRemaining: time.Second, LivePeers: []string{"A", "B"}},
 			"014601410161000000000000000701420000000000000009000000003b9aca000201410142",
 		},
 		{
@@ -367,7 +367,7 @@ func TestMalformed(t *testing.T) {
 
 func TestTooLargeIsRefusedBeforeItIsSent(t *testing.T) {
 	d := realm.Document{Kind: "tree", Realm: "/", ID: "L", Body: make([]byte, realm.MaxDocumentBytes+1)}
-	if _, err := record.AppendMessage(nil, record.Write{Operation: record.StoreDocument{Document: d}}); !errors.Is(err, record.ErrTooLarge) {
+	if _, err := record.AppendMessage(nil, record.WriteRequest{Operation: record.StoreDocument{Document: d}}); !errors.Is(err, record.ErrTooLarge) {
 		t.Errorf("written: %v", err)
 	}
 }
@@ -382,12 +382,12 @@ func TestIdempotent(t *testing.T) {
 		"delete":               {record.DeleteSessions{}, true},
 		"touch":                {record.Touch{}, true},
 		"put a token":          {record.PutToken{}, true},
-		"deny":                 {record.Deny{}, true},
-		"deny a user's":        {record.DenyUser{}, true},
+		"deny":                 {record.RevokeSessions{}, true},
+		"deny a user's":        {record.RevokeBefore{}, true},
 		"count a login":        {record.UpdateIdentity{}, false},
 		"put with a condition": {record.StoreDocument{}, false},
 	} {
-		if got := record.Idempotent(test.operation); got != test.want {
+		if got := record.IsIdempotent(test.operation); got != test.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

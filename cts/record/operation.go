@@ -8,42 +8,42 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Operation is a write as a caller of the store asks for it. What it comes to is decided where
-// the leader is. Some commands are operations as they stand: DeleteSessions, Touch, PutToken,
-// Deny, DenyUser and DeleteIdentity; the leader sets their time. The others are below.
+// Operation is a write as a caller of the store requests it. The leader evaluates the operation and
+// turns it into raft commands. Some commands also serve as operations: DeleteSessions, Touch,
+// PutToken, RevokeSessions, RevokeBefore and DeleteIdentity. The leader sets their timestamps.
 type Operation interface {
-	operation() byte
-	// order passes the operation on its way into bytes, or out of them, and returns it with
-	// what was read. It ends with a command, if it has one.
-	order(f *form) Operation
+	operationCode() byte
+	// serializeOperation encodes or decodes the operation, depending on the direction of c, and
+	// returns it with any decoded fields set. An embedded command is always the last part of the
+	// encoding.
+	serializeOperation(c *recordCodec) Operation
 }
 
-// Numbers of operations, which are never used again. 6 is free.
+// Operation codes on the wire. A code must never be reused. Code 6 is unassigned.
 const (
-	opCreate         = 1
-	opDelete         = 2
-	opSetProperties  = 3
-	opTouch          = 4
-	opPutIdentity    = 5
-	opUpdateIdentity = 7
-	opDeleteIdentity = 8
-	opPutDocument    = 9
-	opDeleteDocument = 10
-	opRemove         = 11
-	opPromote        = 12
-	opPutToken       = 13
-	opDeny           = 14
-	opDenyUser       = 15
-	opCreateWithin   = 16 // a Create with a quota
-	opWriteDocuments = 17
-	opCreateRelease  = 18 // a Create that releases a permit, since protocol 9
+	opCreate            = 1
+	opDelete            = 2
+	opSetProperties     = 3
+	opTouch             = 4
+	opPutIdentity       = 5
+	opUpdateIdentity    = 7
+	opDeleteIdentity    = 8
+	opPutDocument       = 9
+	opDeleteDocument    = 10
+	opRemoveMember      = 11
+	opPromoteMember     = 12
+	opPutToken          = 13
+	opRevokeSessions    = 14
+	opRevokeBefore      = 15
+	opCreateWithQuota   = 16 // a Create operation that enforces a session quota
+	opWriteDocuments    = 17
+	opCreateWithRelease = 18 // a Create that also releases a reserved password attempt; needs protocol 9
 )
 
-// blankOperation is the operation of a number without what belongs to it, nil for one that is
-// not known.
-func blankOperation(number byte) Operation {
-	all := [...]Operation{
-		opCreate: Create{}, opCreateWithin: Create{}, opCreateRelease: Create{},
+// zeroOperation returns the zero value of the operation type for code, or nil if code is unknown.
+func zeroOperation(code byte) Operation {
+	operations := [...]Operation{
+		opCreate: Create{}, opCreateWithQuota: Create{}, opCreateWithRelease: Create{},
 		opDelete:         DeleteSessions{},
 		opSetProperties:  ChangeProperties{},
 		opTouch:          Touch{},
@@ -53,191 +53,211 @@ func blankOperation(number byte) Operation {
 		opPutDocument:    StoreDocument{},
 		opDeleteDocument: RemoveDocument{},
 		opWriteDocuments: WriteDocuments{},
-		opRemove:         RemoveMember{},
-		opPromote:        PromoteMember{},
+		opRemoveMember:   RemoveMember{},
+		opPromoteMember:  PromoteMember{},
 		opPutToken:       PutToken{},
-		opDeny:           Deny{},
-		opDenyUser:       DenyUser{},
+		opRevokeSessions: RevokeSessions{},
+		opRevokeBefore:   RevokeBefore{},
 	}
-	if int(number) >= len(all) {
+	if int(code) >= len(operations) {
 		return nil
 	}
-	return all[number]
+	return operations[code]
 }
 
-func (DeleteSessions) operation() byte { return opDelete }
-func (Touch) operation() byte          { return opTouch }
-func (PutToken) operation() byte       { return opPutToken }
-func (Deny) operation() byte           { return opDeny }
-func (DenyUser) operation() byte       { return opDenyUser }
-func (DeleteIdentity) operation() byte { return opDeleteIdentity }
+func (DeleteSessions) operationCode() byte { return opDelete }
+func (Touch) operationCode() byte          { return opTouch }
+func (PutToken) operationCode() byte       { return opPutToken }
+func (RevokeSessions) operationCode() byte { return opRevokeSessions }
+func (RevokeBefore) operationCode() byte   { return opRevokeBefore }
+func (DeleteIdentity) operationCode() byte { return opDeleteIdentity }
 
-func (c DeleteSessions) order(f *form) Operation { return inside(f, c) }
-func (c Touch) order(f *form) Operation          { return inside(f, c) }
-func (c PutToken) order(f *form) Operation       { return inside(f, c) }
-func (c Deny) order(f *form) Operation           { return inside(f, c) }
-func (c DenyUser) order(f *form) Operation       { return inside(f, c) }
-func (c DeleteIdentity) order(f *form) Operation { return inside(f, c) }
+func (cmd DeleteSessions) serializeOperation(c *recordCodec) Operation {
+	return serializeTrailingCommand(c, cmd)
+}
+func (cmd Touch) serializeOperation(c *recordCodec) Operation {
+	return serializeTrailingCommand(c, cmd)
+}
+func (cmd PutToken) serializeOperation(c *recordCodec) Operation {
+	return serializeTrailingCommand(c, cmd)
+}
+func (cmd RevokeSessions) serializeOperation(c *recordCodec) Operation {
+	return serializeTrailingCommand(c, cmd)
+}
+func (cmd RevokeBefore) serializeOperation(c *recordCodec) Operation {
+	return serializeTrailingCommand(c, cmd)
+}
+func (cmd DeleteIdentity) serializeOperation(c *recordCodec) Operation {
+	return serializeTrailingCommand(c, cmd)
+}
 
-// inside passes a command as a whole, to the end of what has it.
-func inside[C Command](f *form, c C) C {
-	if f.IsEncoding() {
-		f.command(c)
-		return c
+// serializeTrailingCommand encodes or decodes a command without a length prefix, so the command
+// must be the last item in the data. It returns the decoded command, or cmd when encoding.
+func serializeTrailingCommand[C Command](c *recordCodec, cmd C) C {
+	if c.IsEncoding() {
+		c.encodeCommand(cmd)
+		return cmd
 	}
-	if f.Err() != nil {
-		return c
+	if c.Err() != nil {
+		return cmd
 	}
 	var b []byte
-	f.SerializeRest(&b)
-	found, err := Decode(b)
-	c, ok := found.(C)
+	c.SerializeRest(&b)
+	decoded, err := DecodeCommand(b)
+	cmd, ok := decoded.(C)
 	switch {
 	case err != nil:
-		f.Fail("%v", err)
+		c.Fail("%v", err)
 	case !ok:
-		f.Fail("unexpected command type %T", found)
+		c.Fail("unexpected command type %T", decoded)
 	}
-	return c
+	return cmd
 }
 
-// contained passes a command with its length.
-func contained[C Command](f *form, c *C) {
-	if f.IsEncoding() {
-		b, err := Append(nil, *c)
+// serializePrefixedCommand encodes or decodes a command with a length prefix, so that other data
+// can follow it.
+func serializePrefixedCommand[C Command](c *recordCodec, cmd *C) {
+	if c.IsEncoding() {
+		b, err := AppendCommand(nil, *cmd)
 		if err != nil {
-			f.Abort(err)
+			c.Abort(err)
 		}
-		f.SerializePart(&b)
+		c.SerializePart(&b)
 		return
 	}
 	var b []byte
-	f.SerializePart(&b)
-	one := read(b)
-	if *c = inside(one, *c); one.Err() != nil {
-		f.Fail("%v", one.Err())
+	c.SerializePart(&b)
+	inner := newDecoder(b)
+	if *cmd = serializeTrailingCommand(inner, *cmd); inner.Err() != nil {
+		c.Fail("%v", inner.Err())
 	}
 }
 
-// Create stores a session in the place of another, if any, and within a quota,
-// if that has a limit.
+// Create is the operation that stores a new session. It also ends the session in Replaces, if set,
+// and enforces Quota, if that has a limit.
 type Create struct {
 	Session  session.Session
 	Replaces *session.ID
 	Quota    realm.Quota
-	// Release is an identity.Settle to write in the same log entry. It is not possible with a quota.
+	// Release, if set, holds an identity.SettlePermit that releases the login's reserved password
+	// attempt in the same raft log entry. It cannot be combined with a quota.
 	Release *UpdateIdentity
 }
 
-func (o Create) operation() byte {
+func (o Create) operationCode() byte {
 	if o.Quota.Limit > 0 {
-		return opCreateWithin
+		return opCreateWithQuota
 	}
 	if o.Release != nil {
-		return opCreateRelease
+		return opCreateWithRelease
 	}
 	return opCreate
 }
 
-func (o Create) order(f *form) Operation {
-	if f.Version == opCreateWithin {
-		limit := uint64(o.Quota.Limit) //nolint:gosec // positive
-		if f.Serialize(&limit); f.Err() == nil && (limit == 0 || limit > math.MaxInt32) {
-			f.Fail("invalid quota %d", limit)
+func (o Create) serializeOperation(c *recordCodec) Operation {
+	if c.Version == opCreateWithQuota {
+		limit := uint64(o.Quota.Limit) //nolint:gosec // the limit is positive when encoding
+		if c.Serialize(&limit); c.Err() == nil && (limit == 0 || limit > math.MaxInt32) {
+			c.Fail("invalid quota %d", limit)
 		}
-		o.Quota.Limit = int(limit) //nolint:gosec // checked
-		f.Serialize((*byte)(&o.Quota.Action))
+		o.Quota.Limit = int(limit) //nolint:gosec // the range was checked above
+		c.Serialize((*byte)(&o.Quota.Action))
 	}
-	if f.Version == opCreateRelease {
-		o.Release = passRelease(f, o.Release)
+	if c.Version == opCreateWithRelease {
+		o.Release = serializePermitRelease(c, o.Release)
 	}
-	put := inside(f, PutSession{Session: o.Session, Replaces: o.Replaces})
+	put := serializeTrailingCommand(c, PutSession{Session: o.Session, Replaces: o.Replaces})
 	o.Session, o.Replaces = put.Session, put.Replaces
 	return o
 }
 
-// passRelease passes the release of the permit for a correct password.
-func passRelease(f *form, given *UpdateIdentity) *UpdateIdentity {
+// serializePermitRelease encodes or decodes the user update that releases a reserved password
+// attempt (a lockout permit) after a correct password. update is nil when decoding.
+func serializePermitRelease(c *recordCodec, update *UpdateIdentity) *UpdateIdentity {
 	var release UpdateIdentity
 	settle := identity.SettlePermit{Verdict: identity.Correct}
-	if given != nil {
-		release = *given
+	if update != nil {
+		release = *update
 		settle, _ = release.Change.(identity.SettlePermit)
 	}
-	f.Serialize((*string)(&release.Realm), &release.Name, &settle.Place)
-	f.SerializeBytes(settle.Journey[:])
-	f.SerializeUint64(&settle.Run)
+	c.Serialize((*string)(&release.Realm), &release.Name, &settle.Place)
+	c.SerializeBytes(settle.Journey[:])
+	c.SerializeUint64(&settle.Run)
 	release.Change = settle
 	return &release
 }
 
-// ChangeProperties changes properties of a session; an empty value removes one.
+// ChangeProperties is the operation that sets some properties of a session. An empty value removes
+// a property.
 type ChangeProperties struct {
 	ID      session.ID
 	Changes map[string]string
 }
 
-func (ChangeProperties) operation() byte { return opSetProperties }
+func (ChangeProperties) operationCode() byte { return opSetProperties }
 
-func (o ChangeProperties) order(f *form) Operation {
-	set := inside(f, SetProperties{ID: o.ID, Properties: o.Changes})
+func (o ChangeProperties) serializeOperation(c *recordCodec) Operation {
+	set := serializeTrailingCommand(c, SetProperties{ID: o.ID, Properties: o.Changes})
 	return ChangeProperties{ID: set.ID, Changes: set.Properties}
 }
 
-// StoreIdentity stores an identity.
+// StoreIdentity is the operation that creates or replaces a user record. With CreateOnly, it fails
+// if the user exists.
 type StoreIdentity struct {
 	Identity   identity.Identity
 	CreateOnly bool
 }
 
-func (StoreIdentity) operation() byte { return opPutIdentity }
+func (StoreIdentity) operationCode() byte { return opPutIdentity }
 
-func (o StoreIdentity) order(f *form) Operation {
-	f.Serialize(&o.CreateOnly)
-	o.Identity = inside(f, PutIdentity{o.Identity}).Identity
+func (o StoreIdentity) serializeOperation(c *recordCodec) Operation {
+	c.Serialize(&o.CreateOnly)
+	o.Identity = serializeTrailingCommand(c, PutIdentity{o.Identity}).Identity
 	return o
 }
 
-// UpdateIdentity applies a change to an identity.
+// UpdateIdentity is the operation that applies one change to a stored user record.
 type UpdateIdentity struct {
 	Realm  realm.Name
 	Name   string
 	Change identity.Change
 }
 
-func (UpdateIdentity) operation() byte { return opUpdateIdentity }
+func (UpdateIdentity) operationCode() byte { return opUpdateIdentity }
 
-func (o UpdateIdentity) order(f *form) Operation {
-	f.Serialize((*string)(&o.Realm), &o.Name)
-	f.change(&o.Change)
+func (o UpdateIdentity) serializeOperation(c *recordCodec) Operation {
+	c.Serialize((*string)(&o.Realm), &o.Name)
+	c.serializeChange(&o.Change)
 	return o
 }
 
-// StoreDocument stores a document; its revision is not looked at.
+// StoreDocument is the operation that stores a configuration document if Precondition holds. The
+// leader assigns the revision and ignores Document.Rev.
 type StoreDocument struct {
 	Document     realm.Document
 	Precondition realm.Precondition
 }
 
-func (StoreDocument) operation() byte { return opPutDocument }
+func (StoreDocument) operationCode() byte { return opPutDocument }
 
-func (o StoreDocument) order(f *form) Operation {
-	f.precondition(&o.Precondition)
-	o.Document = inside(f, unrevised(o.Document)).Document
+func (o StoreDocument) serializeOperation(c *recordCodec) Operation {
+	c.serializePrecondition(&o.Precondition)
+	o.Document = serializeTrailingCommand(c, putWithoutRevision(o.Document)).Document
 	return o
 }
 
-// unrevised is the command for a document to which the leader gives a revision.
-func unrevised(d realm.Document) PutDocument {
-	d.Rev = "0"
-	return PutDocument{d}
+// putWithoutRevision returns a PutDocument command with the placeholder revision "0". The leader
+// assigns the real revision.
+func putWithoutRevision(doc realm.Document) PutDocument {
+	doc.Rev = "0"
+	return PutDocument{doc}
 }
 
-func (f *form) precondition(p *realm.Precondition) {
-	f.Serialize(&p.IfNoneMatch, &p.IfMatch)
+func (c *recordCodec) serializePrecondition(p *realm.Precondition) {
+	c.Serialize(&p.IfNoneMatch, &p.IfMatch)
 }
 
-// RemoveDocument removes a document.
+// RemoveDocument is the operation that deletes a configuration document if Precondition holds.
 type RemoveDocument struct {
 	Kind         realm.DocumentKind
 	Realm        realm.Name
@@ -245,71 +265,73 @@ type RemoveDocument struct {
 	Precondition realm.Precondition
 }
 
-func (RemoveDocument) operation() byte { return opDeleteDocument }
+func (RemoveDocument) operationCode() byte { return opDeleteDocument }
 
-func (o RemoveDocument) order(f *form) Operation {
-	f.precondition(&o.Precondition)
-	gone := inside(f, DeleteDocument{Kind: o.Kind, Realm: o.Realm, ID: o.ID})
-	o.Kind, o.Realm, o.ID = gone.Kind, gone.Realm, gone.ID
+func (o RemoveDocument) serializeOperation(c *recordCodec) Operation {
+	c.serializePrecondition(&o.Precondition)
+	del := serializeTrailingCommand(c, DeleteDocument{Kind: o.Kind, Realm: o.Realm, ID: o.ID})
+	o.Kind, o.Realm, o.ID = del.Kind, del.Realm, del.ID
 	return o
 }
 
-// WriteDocuments makes up to MaxWrites writes in one step.
+// WriteDocuments is the operation that atomically stores or deletes up to MaxWrites configuration
+// documents.
 type WriteDocuments struct{ Writes []realm.DocumentWrite }
 
-func (WriteDocuments) operation() byte { return opWriteDocuments }
+func (WriteDocuments) operationCode() byte { return opWriteDocuments }
 
-// Each write is the command that stores or removes the document.
-func (o WriteDocuments) order(f *form) Operation {
-	list(f, &o.Writes, MaxWrites, 3, func(w *realm.DocumentWrite) {
-		var c Command = unrevised(w.Document)
+// serializeOperation encodes or decodes each write as a PutDocument or DeleteDocument command.
+func (o WriteDocuments) serializeOperation(c *recordCodec) Operation {
+	serializeList(c, &o.Writes, MaxWrites, 3, func(w *realm.DocumentWrite) {
+		var cmd Command = putWithoutRevision(w.Document)
 		if w.Delete {
-			c = DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
+			cmd = DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
 		}
-		if contained(f, &c); f.IsEncoding() {
+		if serializePrefixedCommand(c, &cmd); c.IsEncoding() {
 			return
 		}
-		switch c := c.(type) {
+		switch cmd := cmd.(type) {
 		case PutDocument:
-			w.Document = c.Document
+			w.Document = cmd.Document
 		case DeleteDocument:
-			*w = realm.DocumentWrite{Document: realm.Document{Kind: c.Kind, Realm: c.Realm, ID: c.ID}, Delete: true}
+			*w = realm.DocumentWrite{Document: realm.Document{Kind: cmd.Kind, Realm: cmd.Realm, ID: cmd.ID}, Delete: true}
 		default:
-			f.Fail("unexpected command type %T in a write", c)
+			c.Fail("unexpected command type %T in a write", cmd)
 		}
 	})
 	return o
 }
 
-// RemoveMember takes a member out of the cluster, PromoteMember makes one vote.
+// RemoveMember is the operation that removes a member from the raft cluster. PromoteMember is the
+// operation that makes a member a voter.
 type (
 	RemoveMember  struct{ Store string }
 	PromoteMember struct{ Store string }
 )
 
-func (RemoveMember) operation() byte  { return opRemove }
-func (PromoteMember) operation() byte { return opPromote }
+func (RemoveMember) operationCode() byte  { return opRemoveMember }
+func (PromoteMember) operationCode() byte { return opPromoteMember }
 
-func (o RemoveMember) order(f *form) Operation {
-	f.Serialize(&o.Store)
+func (o RemoveMember) serializeOperation(c *recordCodec) Operation {
+	c.Serialize(&o.Store)
 	return o
 }
 
-func (o PromoteMember) order(f *form) Operation {
-	f.Serialize(&o.Store)
+func (o PromoteMember) serializeOperation(c *recordCodec) Operation {
+	c.Serialize(&o.Store)
 	return o
 }
 
-// Idempotent reports whether an operation that was perhaps carried out may be
-// asked for again: it does no more the second time.
-func Idempotent(o Operation) bool {
+// IsIdempotent reports whether repeating o has no further effect, so that it is safe to retry after
+// an unknown outcome.
+func IsIdempotent(o Operation) bool {
 	switch o := o.(type) {
 	case Create:
 		return o.Session.Journey != [16]byte{}
 	case UpdateIdentity:
 		_, once := o.Change.(identity.Once)
 		return once
-	case DeleteSessions, Touch, RemoveMember, PromoteMember, PutToken, Deny, DenyUser:
+	case DeleteSessions, Touch, RemoveMember, PromoteMember, PutToken, RevokeSessions, RevokeBefore:
 		return true
 	default:
 		return false

@@ -25,12 +25,12 @@ func TestFirstRelease(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := record.Decode(data)
+		c, err := record.DecodeCommand(data)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if again, err := record.Append(nil, c); err != nil || string(again) != string(data) {
+		if again, err := record.AppendCommand(nil, c); err != nil || string(again) != string(data) {
 			t.Errorf("%s is written as %x, %v, and was %x", name, again, err, data)
 		}
 	}

@@ -6,155 +6,161 @@ import (
 	"sojourn/cts/session"
 )
 
-// Write asks the leader to carry out an operation as a whole. The answer is a
-// Result or a Failure.
-type Write struct{ Operation Operation }
+// WriteRequest forwards a whole write operation to the leader. The response is an OperationResult
+// or a Failure.
+type WriteRequest struct{ Operation Operation }
 
-func (Write) kind() byte { return kindWrite }
+func (WriteRequest) kind() byte { return kindWrite }
 
-func (r Write) pass(f *form) Message {
-	if f.IsEncoding() {
-		f.Version = r.Operation.operation()
+func (req WriteRequest) serialize(c *recordCodec) Message {
+	if c.IsEncoding() {
+		c.Version = req.Operation.operationCode()
 	}
-	if f.Serialize(&f.Version); !f.IsEncoding() {
-		r.Operation = blankOperation(f.Version)
+	if c.Serialize(&c.Version); !c.IsEncoding() {
+		req.Operation = zeroOperation(c.Version)
 	}
-	if r.Operation == nil {
-		f.Fail("unknown operation %d", f.Version)
-		return r
+	if req.Operation == nil {
+		c.Fail("unknown operation %d", c.Version)
+		return req
 	}
-	r.Operation = r.Operation.order(f)
-	return r
+	req.Operation = req.Operation.serializeOperation(c)
+	return req
 }
 
-// Term asks a voter which term it is in; Term is the asker's, which leads in it,
-// and Life that of the leases it grants. The answer is TermIs, or a Failure when
-// the voter was told another Life, or another Own.
-type Term struct {
-	Term uint64
-	Life time.Duration
-	// From is the store that asks, and Own the life of the lease that it gives itself.
-	From string
-	Own  time.Duration
+// TermRequest asks a voter for its current raft term, so that the sender can confirm that it is
+// still the leader of Term. LeaseDuration is the duration of the read leases that the leader
+// grants. The response is a TermResponse, or a Failure if the voter is configured with different
+// lease durations.
+type TermRequest struct {
+	Term          uint64
+	LeaseDuration time.Duration
+	// From is the store ID of the leader that sends the request. LeaderLeaseDuration is the
+	// duration of that leader's own read lease.
+	From                string
+	LeaderLeaseDuration time.Duration
 }
 
-func (Term) kind() byte { return kindTerm }
+func (TermRequest) kind() byte { return kindTermRequest }
 
-func (r Term) pass(f *form) Message {
-	f.SerializeUint64(&r.Term)
-	f.duration(&r.Life)
-	f.duration(&r.Own)
-	f.Serialize(&r.From)
-	return r
+func (req TermRequest) serialize(c *recordCodec) Message {
+	c.SerializeUint64(&req.Term)
+	c.serializeDuration(&req.LeaseDuration)
+	c.serializeDuration(&req.LeaderLeaseDuration)
+	c.Serialize(&req.From)
+	return req
 }
 
-// Renew asks the leader for a lease of Life for the store From, which has applied
-// the log up to Applied. The answer is a Lease, or a Failure.
-type Renew struct {
-	From    string
-	Applied uint64
-	Life    time.Duration
+// LeaseRequest asks the leader for a read lease of LeaseDuration. From is the store ID of the
+// sender, which has applied the raft log up to the index Applied. The response is a LeaseResponse
+// or a Failure.
+type LeaseRequest struct {
+	From          string
+	Applied       uint64
+	LeaseDuration time.Duration
 }
 
-func (Renew) kind() byte { return kindRenew }
+func (LeaseRequest) kind() byte { return kindLeaseRequest }
 
-func (r Renew) pass(f *form) Message {
-	f.SerializeUint64(&r.Applied)
-	f.duration(&r.Life)
-	f.Serialize(&r.From)
-	return r
+func (req LeaseRequest) serialize(c *recordCodec) Message {
+	c.SerializeUint64(&req.Applied)
+	c.serializeDuration(&req.LeaseDuration)
+	c.Serialize(&req.From)
+	return req
 }
 
-// Barrier asks a holder of a lease to answer no more reads without what has
-// been committed: sessions that have ended, or all up to an index. The answer is
-// Done once that is so.
-type Barrier struct {
-	// Tombstones: these sessions are not valid.
+// BarrierRequest makes committed writes visible on a member that holds a read lease. The member
+// responds with an Ack once its reads reflect the listed session deletions and all log entries up
+// to Applied.
+type BarrierRequest struct {
+	// Tombstones lists ended sessions that the receiver must reject at once, even before it applies
+	// their log entries.
 	Tombstones []Tombstone
-	// Applied, when not zero: all up to this index is applied.
+	// Applied, if not zero, is the raft index that the receiver must have applied before it
+	// responds.
 	Applied uint64
 }
 
-// Tombstone says that a session was ended by the log entry of an index.
+// Tombstone marks a session as ended by the raft log entry at Index, which a member may not have
+// applied yet.
 type Tombstone struct {
 	ID    session.ID
 	Index uint64
 }
 
-func (Barrier) kind() byte { return kindBarrier }
+func (BarrierRequest) kind() byte { return kindBarrier }
 
-func (r Barrier) pass(f *form) Message {
-	f.SerializeUint64(&r.Applied)
-	list(f, &r.Tombstones, MaxTombstones, 24, func(t *Tombstone) {
-		f.SerializeBytes(t.ID[:])
-		f.SerializeUint64(&t.Index)
+func (req BarrierRequest) serialize(c *recordCodec) Message {
+	c.SerializeUint64(&req.Applied)
+	serializeList(c, &req.Tombstones, MaxTombstones, 24, func(t *Tombstone) {
+		c.SerializeBytes(t.ID[:])
+		c.SerializeUint64(&t.Index)
 	})
-	return r
+	return req
 }
 
-// Promise asks a member without a cluster to leave founding one to the store
-// Candidate, which was told to expect so many members and has the promises of
-// Have. The answer is Done, or a Failure of CodeRefused.
-type Promise struct {
-	Candidate string
-	Expect    uint64
-	Have      []string
+// BootstrapVoteRequest asks a member that is not in a cluster yet to vote for Candidate to
+// bootstrap the cluster. Votes lists the members that have already voted for the candidate. The
+// response is an Ack, or a Failure with CodeRefused.
+type BootstrapVoteRequest struct {
+	Candidate       string
+	ExpectedMembers uint64
+	Votes           []string
 }
 
-func (Promise) kind() byte { return kindPromise }
+func (BootstrapVoteRequest) kind() byte { return kindBootstrapVote }
 
-func (r Promise) pass(f *form) Message {
-	f.Serialize(&r.Candidate)
-	f.SerializeUint64(&r.Expect)
-	f.stores(&r.Have)
-	return r
+func (req BootstrapVoteRequest) serialize(c *recordCodec) Message {
+	c.Serialize(&req.Candidate)
+	c.SerializeUint64(&req.ExpectedMembers)
+	c.serializeStoreIDs(&req.Votes)
+	return req
 }
 
-// Status asks a member about itself. The answer is a Condition.
-type Status struct{}
+// StatusRequest asks a member for its raft and read lease state. The response is a StatusResponse.
+type StatusRequest struct{}
 
-func (Status) kind() byte { return kindStatus }
+func (StatusRequest) kind() byte { return kindStatusRequest }
 
-func (r Status) pass(*form) Message { return r }
+func (req StatusRequest) serialize(*recordCodec) Message { return req }
 
-// Latest asks a member when sessions, at most MaxTouches, were used last, as
-// far as it knows. The answer is Accesses, or a Failure.
-type Latest struct{ IDs []session.ID }
+// LastAccessRequest asks a member for the last access times that it knows for up to MaxTouches
+// sessions. The response is a LastAccessResponse or a Failure.
+type LastAccessRequest struct{ IDs []session.ID }
 
-func (Latest) kind() byte { return kindLatest }
+func (LastAccessRequest) kind() byte { return kindLastAccessRequest }
 
-func (r Latest) pass(f *form) Message {
-	list(f, &r.IDs, MaxTouches, 16, func(id *session.ID) { f.SerializeBytes(id[:]) })
-	return r
+func (req LastAccessRequest) serialize(c *recordCodec) Message {
+	serializeList(c, &req.IDs, MaxTouches, 16, func(id *session.ID) { c.SerializeBytes(id[:]) })
+	return req
 }
 
-// Lost asks a voter whether it has lost the store Leader as well, which led in Term.
-// The answer is LostIs.
-type Lost struct {
+// LeaderLostRequest asks a voter whether it has also lost contact with Leader, the store ID of the
+// leader of Term. The response is a LeaderLostResponse.
+type LeaderLostRequest struct {
 	Leader string
 	Term   uint64
 }
 
-func (Lost) kind() byte { return kindLost }
+func (LeaderLostRequest) kind() byte { return kindLeaderLostRequest }
 
-func (r Lost) pass(f *form) Message {
-	f.SerializeUint64(&r.Term)
-	f.Serialize(&r.Leader)
-	return r
+func (req LeaderLostRequest) serialize(c *recordCodec) Message {
+	c.SerializeUint64(&req.Term)
+	c.Serialize(&req.Leader)
+	return req
 }
 
-// Parted tells the leader of Term that the store From, which is in that term as well,
-// answers no reads any more and asks for no lease until it is started anew. The answer
-// is Done, or a Failure.
-type Parted struct {
+// LeaseReleaseRequest notifies the leader of Term that the member From, which is in the same term,
+// has given up its read lease. That member serves no reads and requests no lease until it restarts.
+// The response is an Ack or a Failure.
+type LeaseReleaseRequest struct {
 	Term uint64
 	From string
 }
 
-func (Parted) kind() byte { return kindParted }
+func (LeaseReleaseRequest) kind() byte { return kindLeaseRelease }
 
-func (r Parted) pass(f *form) Message {
-	f.SerializeUint64(&r.Term)
-	f.Serialize(&r.From)
-	return r
+func (req LeaseReleaseRequest) serialize(c *recordCodec) Message {
+	c.SerializeUint64(&req.Term)
+	c.Serialize(&req.From)
+	return req
 }

@@ -9,203 +9,217 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Outcome is what an operation came to; which fields are set follows from the
+// OperationResult is the leader's result for a write Operation. Which fields are set depends on the
 // operation.
-type Outcome struct {
+type OperationResult struct {
 	Session  *session.Session
 	Document *realm.Document
 	Identity *identity.Identity
-	// Index is the log index of the session's creation, and that of a Touch.
+	// Index is the raft index at which the session was created or, for a Touch, at which the access
+	// times were written.
 	Index uint64
-	// Existed: there was a session of that journey, an identity, a document.
+	// Existed is true if the login's session, the user or the document already existed before the
+	// operation.
 	Existed bool
-	// Found says which sessions Delete has ended, which documents WriteDocuments
-	// has found.
+	// Found reports, for each session in a DeleteSessions or each document in a WriteDocuments,
+	// whether it existed.
 	Found []bool
-	// Ended are the sessions that a quota has ended, and of those that Delete has ended the ones in
-	// which applications were given something.
+	// Ended lists the sessions that a Create evicted to enforce the session quota. For a
+	// DeleteSessions, it lists the deleted sessions that had OAuth grants.
 	Ended []session.Session
-	// Token is what PutToken found. If it Won, that is what it put, and has no
-	// body here.
-	Token *token.Token
-	Won   bool
+	// Token is the stored token after a PutToken. If Swapped is true, the compare-and-set
+	// succeeded, and the token's body is omitted because the caller has it.
+	Token   *token.Token
+	Swapped bool
 }
 
-func (a Outcome) kind() byte {
+func (resp OperationResult) kind() byte {
 	switch {
-	case a.Token != nil:
-		return kindTokenIs
-	case len(a.Ended) > 0:
-		return kindEnded
+	case resp.Token != nil:
+		return kindResultWithToken
+	case len(resp.Ended) > 0:
+		return kindResultWithEnded
 	default:
 		return kindResult
 	}
 }
 
-// Sessions, documents and identities are the commands that store them.
-func (a Outcome) pass(f *form) Message {
-	switch f.Version {
-	case kindTokenIs:
-		if a.Token == nil {
-			a.Token = &token.Token{}
+// serialize encodes or decodes the result. Sessions, documents and users are encoded as the raft
+// commands that store them.
+func (resp OperationResult) serialize(c *recordCodec) Message {
+	switch c.Version {
+	case kindResultWithToken:
+		if resp.Token == nil {
+			resp.Token = &token.Token{}
 		}
-		t := a.Token
-		f.Serialize(&a.Won, (*byte)(&t.Kind))
-		f.SerializeBytes(t.ID[:])
-		f.SerializeUint64(&t.Seq, &t.Index)
-		f.time(&t.Expires)
-		f.bytes("a token", (*[]byte)(&t.Body), token.MaxBody)
-		return a
-	case kindEnded:
-		if list(f, &a.Ended, MaxDelete, 3, f.storedSession); len(a.Ended) == 0 {
-			f.Fail("empty list of ended sessions")
+		t := resp.Token
+		c.Serialize(&resp.Swapped, (*byte)(&t.Kind))
+		c.SerializeBytes(t.ID[:])
+		c.SerializeUint64(&t.Seq, &t.Index)
+		c.serializeTime(&t.Expires)
+		c.serializeBoundedBytes("a token", (*[]byte)(&t.Body), token.MaxBodyBytes)
+		return resp
+	case kindResultWithEnded:
+		if serializeList(c, &resp.Ended, MaxDelete, 3, c.serializeSessionCommand); len(resp.Ended) == 0 {
+			c.Fail("empty list of ended sessions")
 		}
 	}
-	f.SerializeUint64(&a.Index)
-	f.Serialize(&a.Existed)
-	list(f, &a.Found, MaxWrites, 1, func(found *bool) { f.Serialize(found) })
-	optional(f, &a.Session, f.storedSession)
-	optional(f, &a.Document, f.storedDocument)
-	optional(f, &a.Identity, f.storedIdentity)
-	return a
+	c.SerializeUint64(&resp.Index)
+	c.Serialize(&resp.Existed)
+	serializeList(c, &resp.Found, MaxWrites, 1, func(found *bool) { c.Serialize(found) })
+	serializeOptional(c, &resp.Session, c.serializeSessionCommand)
+	serializeOptional(c, &resp.Document, c.serializeDocumentCommand)
+	serializeOptional(c, &resp.Identity, c.serializeIdentityCommand)
+	return resp
 }
 
-// optional passes whether there is a value, and the value if so.
-func optional[T any](f *form, v **T, pass func(*T)) {
-	there := *v != nil
-	if f.Serialize(&there); !there {
+// serializeOptional encodes or decodes a pointer that may be nil, as a presence flag followed by
+// the value.
+func serializeOptional[T any](c *recordCodec, v **T, serializeValue func(*T)) {
+	isSet := *v != nil
+	if c.Serialize(&isSet); !isSet {
 		return
 	}
 	if *v == nil {
 		*v = new(T)
 	}
-	pass(*v)
+	serializeValue(*v)
 }
 
-func (f *form) storedSession(s *session.Session) {
+// serializeSessionCommand encodes or decodes a session as a length-prefixed PutSession command.
+func (c *recordCodec) serializeSessionCommand(s *session.Session) {
 	put := PutSession{Session: *s}
-	if contained(f, &put); !f.IsEncoding() {
+	if serializePrefixedCommand(c, &put); !c.IsEncoding() {
 		*s = put.Session
 	}
 }
 
-func (f *form) storedDocument(d *realm.Document) {
+// serializeDocumentCommand encodes or decodes a configuration document as a length-prefixed
+// PutDocument command.
+func (c *recordCodec) serializeDocumentCommand(d *realm.Document) {
 	put := PutDocument{*d}
-	if contained(f, &put); !f.IsEncoding() {
+	if serializePrefixedCommand(c, &put); !c.IsEncoding() {
 		*d = put.Document
 	}
 }
 
-func (f *form) storedIdentity(i *identity.Identity) {
-	put := PutIdentity{*i}
-	if contained(f, &put); !f.IsEncoding() {
-		*i = put.Identity
+// serializeIdentityCommand encodes or decodes a user as a length-prefixed PutIdentity command.
+func (c *recordCodec) serializeIdentityCommand(user *identity.Identity) {
+	put := PutIdentity{*user}
+	if serializePrefixedCommand(c, &put); !c.IsEncoding() {
+		*user = put.Identity
 	}
 }
 
-// TermIs is what a voter answers, as lease.Answer says: its term, the index of
-// the latest configuration that it has applied, and for how long it has been
-// quiet. Before is not told where Led is empty.
-type TermIs struct {
+// TermResponse is a voter's response to a TermRequest, and the wire form of lease.TermResponse. It
+// holds the voter's raft term, the index of the latest raft configuration that it has applied
+// (ConfigIndex), and for how long it has not confirmed an older term (QuietFor). PrevTerm is the
+// last older term that the voter confirmed. It is sent only if PrevLeader, the leader of that term,
+// is known.
+type TermResponse struct {
 	Term, Config uint64
 	Quiet        time.Duration
 	Before       uint64
 	Led          string
 }
 
-func (a TermIs) kind() byte {
-	if a.Led != "" {
-		return kindTermLed
+func (resp TermResponse) kind() byte {
+	if resp.Led != "" {
+		return kindTermResponseWithLeader
 	}
-	return kindTermIs
+	return kindTermResponse
 }
 
-func (a TermIs) pass(f *form) Message {
-	f.SerializeUint64(&a.Term, &a.Config)
-	f.duration(&a.Quiet)
-	if f.Version == kindTermLed {
-		f.SerializeUint64(&a.Before)
-		f.Serialize(&a.Led)
+func (resp TermResponse) serialize(c *recordCodec) Message {
+	c.SerializeUint64(&resp.Term, &resp.Config)
+	c.serializeDuration(&resp.Quiet)
+	if c.Version == kindTermResponseWithLeader {
+		c.SerializeUint64(&resp.Before)
+		c.Serialize(&resp.Led)
 	}
-	return a
+	return resp
 }
 
-// Lease is granted by the leader of Term to a member that has applied the log up
-// to Need, from when the member began to ask.
-type Lease struct {
-	Term, Need uint64
+// LeaseResponse grants a read lease from the leader of Term. The lease starts at the time when the
+// member sent its request, and can be used once the member has applied the raft log up to
+// RequiredIndex.
+type LeaseResponse struct {
+	Term, RequiredIndex uint64
 }
 
-func (Lease) kind() byte { return kindLease }
+func (LeaseResponse) kind() byte { return kindLeaseResponse }
 
-func (a Lease) pass(f *form) Message {
-	f.SerializeUint64(&a.Term, &a.Need)
-	return a
+func (resp LeaseResponse) serialize(c *recordCodec) Message {
+	c.SerializeUint64(&resp.Term, &resp.RequiredIndex)
+	return resp
 }
 
-// Ack says that what was asked for is so.
+// Ack is the empty response that reports a successful request.
 type Ack struct{}
 
-func (Ack) kind() byte { return kindDone }
+func (Ack) kind() byte { return kindAck }
 
-func (a Ack) pass(*form) Message { return a }
+func (resp Ack) serialize(*recordCodec) Message { return resp }
 
-// Condition is what a member says of itself.
-type Condition struct {
+// StatusResponse reports the raft and read lease state of the member that received a StatusRequest.
+type StatusResponse struct {
 	Store, Name string
 	Term        uint64
-	// Leader is the store that it takes for the leader, empty for none.
+	// Leader is the store ID of the raft leader as known to this member, or "" if it knows no
+	// leader.
 	Leader  string
 	Applied uint64
-	// Lease is how much longer it may answer reads; 0 for not at all.
-	Lease time.Duration
-	// Sees are the stores that it sees alive.
-	Sees []string
+	// LeaseRemaining is the remaining duration of the member's read lease. It is zero if the member
+	// cannot serve reads.
+	LeaseRemaining time.Duration
+	// LivePeers lists the store IDs of the members that this member considers alive.
+	LivePeers []string
 }
 
-func (Condition) kind() byte { return kindCondition }
+func (StatusResponse) kind() byte { return kindStatusResponse }
 
-func (a Condition) pass(f *form) Message {
-	f.Serialize(&a.Store, &a.Name)
-	f.SerializeUint64(&a.Term)
-	f.Serialize(&a.Leader)
-	f.SerializeUint64(&a.Applied)
-	f.duration(&a.Lease)
-	f.stores(&a.Sees)
-	return a
+func (resp StatusResponse) serialize(c *recordCodec) Message {
+	c.Serialize(&resp.Store, &resp.Name)
+	c.SerializeUint64(&resp.Term)
+	c.Serialize(&resp.Leader)
+	c.SerializeUint64(&resp.Applied)
+	c.serializeDuration(&resp.LeaseRemaining)
+	c.serializeStoreIDs(&resp.LivePeers)
+	return resp
 }
 
-// Accesses has an access for each session that was asked for, in the same order;
-// it is zero for one that the member does not know.
-type Accesses struct{ At []time.Time }
+// LastAccessResponse holds the last access time of each session in a LastAccessRequest, in the same
+// order. The time is zero for a session that the member does not know.
+type LastAccessResponse struct{ At []time.Time }
 
-func (Accesses) kind() byte { return kindAccesses }
+func (LastAccessResponse) kind() byte { return kindLastAccessResponse }
 
-// A zero time is no nanoseconds since 1970 here.
-func (a Accesses) pass(f *form) Message {
-	list(f, &a.At, MaxTouches, 8, func(at *time.Time) {
+// serialize encodes or decodes the access times as Unix nanoseconds. The value 0 represents the
+// zero time.
+func (resp LastAccessResponse) serialize(c *recordCodec) Message {
+	serializeList(c, &resp.At, MaxTouches, 8, func(at *time.Time) {
 		var nanos uint64
 		if !at.IsZero() {
-			nanos = uint64(at.UnixNano()) //nolint:gosec // two's complement, read back the same way
+			nanos = uint64(at.UnixNano()) //nolint:gosec // decoding reverses this two's complement conversion
 		}
-		if f.SerializeUint64(&nanos); nanos != 0 && !f.IsEncoding() {
-			*at = time.Unix(0, int64(nanos)).UTC() //nolint:gosec // as it was written
+		if c.SerializeUint64(&nanos); nanos != 0 && !c.IsEncoding() {
+			*at = time.Unix(0, int64(nanos)).UTC() //nolint:gosec // reverses the conversion made when encoding
 		}
 	})
-	return a
+	return resp
 }
 
-// LostIs says whether a voter has lost the leader, which term it is in, and where its
-// own log ends.
-type LostIs struct {
+// LeaderLostResponse reports whether a voter has lost contact with the leader. It also holds the
+// voter's raft term and the position of its last log entry.
+type LeaderLostResponse struct {
 	Lost                      bool
 	Term, LastTerm, LastIndex uint64
 }
 
-func (LostIs) kind() byte { return kindLostIs }
+func (LeaderLostResponse) kind() byte { return kindLeaderLostResponse }
 
-func (a LostIs) pass(f *form) Message {
-	f.Serialize(&a.Lost)
-	f.SerializeUint64(&a.Term, &a.LastTerm, &a.LastIndex)
-	return a
+func (resp LeaderLostResponse) serialize(c *recordCodec) Message {
+	c.Serialize(&resp.Lost)
+	c.SerializeUint64(&resp.Term, &resp.LastTerm, &resp.LastIndex)
+	return resp
 }

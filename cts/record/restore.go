@@ -1,123 +1,130 @@
 package record
 
-// Noop changes nothing; that it was applied says that all before it was.
+// Noop is a command that changes nothing. It serves as a barrier: once it is applied, all earlier
+// log entries have been applied.
 type Noop struct{}
 
-func (Noop) op() Op               { return OpNoop }
-func (c Noop) pass(*form) Command { return c }
+func (Noop) op() Op                             { return OpNoop }
+func (cmd Noop) serialize(*recordCodec) Command { return cmd }
 
 func (Noop) apply(*applier) Result { return Result{} }
 
-// ClusterID names the cluster, once: a later one changes nothing.
-type ClusterID struct{ ID [16]byte }
+// SetClusterID is the command that stores the cluster's ID. It has no effect if the ID is already
+// set.
+type SetClusterID struct{ ID [16]byte }
 
-func (ClusterID) op() Op { return OpClusterID }
+func (SetClusterID) op() Op { return OpClusterID }
 
-func (c ClusterID) pass(f *form) Command {
-	f.SerializeBytes(c.ID[:])
-	return c
+func (cmd SetClusterID) serialize(c *recordCodec) Command {
+	c.SerializeBytes(cmd.ID[:])
+	return cmd
 }
 
-func (c ClusterID) apply(a *applier) Result {
+func (cmd SetClusterID) apply(a *applier) Result {
 	if _, ok := a.Get(ClusterKey()); !ok {
-		a.Insert(ClusterKey(), c.ID[:])
-		a.report(ClusterNamed{})
+		a.Insert(ClusterKey(), cmd.ID[:])
+		a.report(ClusterIDSet{})
 	}
 	return Result{}
 }
 
-// Wipe empties the store and begins a restore, which Done ends. Until then the
-// store is marked as incomplete.
-type Wipe struct{ Restore [16]byte }
+// Wipe is the command that empties the store and starts a restore from a backup. The store is
+// marked as incomplete until RestoreDone is applied.
+type Wipe struct{ RestoreID [16]byte }
 
 func (Wipe) op() Op { return OpWipe }
 
-func (c Wipe) pass(f *form) Command {
-	f.SerializeBytes(c.Restore[:])
-	return c
+func (cmd Wipe) serialize(c *recordCodec) Command {
+	c.SerializeBytes(cmd.RestoreID[:])
+	return cmd
 }
 
-func (c Wipe) apply(a *applier) Result {
-	if running, ok := a.Get(RestoreKey()); ok {
-		a.Replace(RestoreKey(), running, c.Restore[:])
+func (cmd Wipe) apply(a *applier) Result {
+	if currentID, ok := a.Get(RestoreKey()); ok {
+		a.Replace(RestoreKey(), currentID, cmd.RestoreID[:])
 	} else {
-		a.Insert(RestoreKey(), c.Restore[:])
+		a.Insert(RestoreKey(), cmd.RestoreID[:])
 	}
 	a.RemoveAll()
-	a.report(Restoring{})
+	a.report(RestoreStarted{})
 	return Result{}
 }
 
-// running reports whether a restore is the one that has begun last.
-func (a *applier) running(id [16]byte) bool {
+// isCurrentRestore reports whether id identifies the restore that is in progress, which is the one
+// that started last.
+func (a *applier) isCurrentRestore(id [16]byte) bool {
 	value, ok := a.Get(RestoreKey())
 	return ok && string(value) == string(id[:])
 }
 
-// Pair is one key of the store and its value.
-type Pair struct{ Key, Value []byte }
+// KeyValue is a database key with its value.
+type KeyValue struct{ Key, Value []byte }
 
-// RestoreChunk puts back a part of a backup; without its Wipe it changes
-// nothing.
+// RestoreChunk is the command that writes one part of a backup. It has no effect unless RestoreID
+// matches the latest Wipe command.
 type RestoreChunk struct {
-	Restore [16]byte
-	Pairs   []Pair
+	RestoreID [16]byte
+	Pairs     []KeyValue
 }
 
 func (RestoreChunk) op() Op { return OpRestoreChunk }
 
-// What pass reads belongs to the input.
-func (c RestoreChunk) pass(f *form) Command {
-	f.SerializeBytes(c.Restore[:])
-	list(f, &c.Pairs, MaxCommand, 2, func(p *Pair) {
-		f.SerializePart(&p.Key)
-		f.SerializePart(&p.Value)
-		if len(p.Key) == 0 || Own(p.Key) {
-			f.Fail("a restored key is empty or reserved")
+// serialize encodes or decodes the chunk. The decoded keys and values are subslices of the input,
+// not copies.
+func (cmd RestoreChunk) serialize(c *recordCodec) Command {
+	c.SerializeBytes(cmd.RestoreID[:])
+	serializeList(c, &cmd.Pairs, MaxCommandBytes, 2, func(kv *KeyValue) {
+		c.SerializePart(&kv.Key)
+		c.SerializePart(&kv.Value)
+		if len(kv.Key) == 0 || IsMetadataKey(kv.Key) {
+			c.Fail("a restored key is empty or reserved")
 		}
 	})
-	return c
+	return cmd
 }
 
-func (c RestoreChunk) apply(a *applier) Result {
-	if !a.running(c.Restore) {
-		return Result{Err: ErrRestore}
+func (cmd RestoreChunk) apply(a *applier) Result {
+	if !a.isCurrentRestore(cmd.RestoreID) {
+		return Result{Err: ErrRestoreIncomplete}
 	}
-	for _, p := range c.Pairs {
-		if old, ok := a.Get(p.Key); ok {
-			a.Replace(p.Key, old, p.Value)
+	for _, kv := range cmd.Pairs {
+		if old, ok := a.Get(kv.Key); ok {
+			a.Replace(kv.Key, old, kv.Value)
 		} else {
-			a.Insert(p.Key, p.Value)
+			a.Insert(kv.Key, kv.Value)
 		}
 	}
 	return Result{}
 }
 
-// RestoreDone ends a restore if the store has what the backup had.
+// RestoreDone is the command that finishes a restore if the store's key count and checksum equal
+// the backup's Totals.
 type RestoreDone struct {
-	Restore [16]byte
-	Totals  Totals
+	RestoreID [16]byte
+	Totals    Totals
 }
 
 func (RestoreDone) op() Op { return OpRestoreDone }
 
-func (c RestoreDone) pass(f *form) Command {
-	f.SerializeBytes(c.Restore[:])
-	f.SerializeUint64(&c.Totals.Count, &c.Totals.Sum)
-	return c
+func (cmd RestoreDone) serialize(c *recordCodec) Command {
+	c.SerializeBytes(cmd.RestoreID[:])
+	c.SerializeUint64(&cmd.Totals.Count, &cmd.Totals.Sum)
+	return cmd
 }
 
-func (c RestoreDone) apply(a *applier) Result {
-	if !a.running(c.Restore) {
-		if _, other := a.Get(RestoreKey()); !other && a.Totals() == c.Totals {
-			return Result{} // done before
+// apply verifies the restored data against the backup's key count and checksum, and then clears the
+// marker for an incomplete restore.
+func (cmd RestoreDone) apply(a *applier) Result {
+	if !a.isCurrentRestore(cmd.RestoreID) {
+		if _, inProgress := a.Get(RestoreKey()); !inProgress && a.Totals() == cmd.Totals {
+			return Result{} // a retry: the restore has already completed
 		}
-		return Result{Err: ErrRestore}
+		return Result{Err: ErrRestoreIncomplete}
 	}
-	if a.Totals() != c.Totals {
-		return Result{Err: ErrRestore}
+	if a.Totals() != cmd.Totals {
+		return Result{Err: ErrRestoreIncomplete}
 	}
-	a.Remove(RestoreKey(), c.Restore[:])
-	a.report(Restored{})
+	a.Remove(RestoreKey(), cmd.RestoreID[:])
+	a.report(RestoreCompleted{})
 	return Result{}
 }

@@ -8,221 +8,237 @@ import (
 	"sojourn/internal/realm"
 )
 
-// MaxDeny bounds the denials in a Deny.
-const MaxDeny = 500
+// MaxRevocations is the maximum number of revocations in one RevokeSessions command.
+const MaxRevocations = 500
 
-// Deny says of sessions that their holders keep that they are not valid any more.
-type Deny struct {
-	Reason session.Reason
-	// At is when that was decided.
-	At      time.Time
-	Denials []session.Denial
+// RevokeSessions is the command that adds client-side sessions to the revocation list.
+type RevokeSessions struct {
+	Reason session.EndReason
+	// At is the time at which the sessions were revoked.
+	At          time.Time
+	Revocations []session.Revocation
 }
 
-// DenyUser does so with all sessions of a user that were created before an
-// instant. None of them lives longer than Until.
-type DenyUser struct {
+// RevokeBefore is the command that revokes all client-side sessions of a user that were created
+// before the time Before. The revocation is retained until Until, by which all those sessions must
+// have expired.
+type RevokeBefore struct {
 	Realm         realm.Name
 	Username      string
 	Before, Until time.Time
 }
 
-// Denied: a session that its holder keeps is not valid, and that is remembered
-// until a minute. Again tells that it was known, with an earlier minute.
-type Denied struct {
-	ID     session.ID
-	Minute uint64
-	Reason session.Reason
-	At     time.Time
-	Again  bool
-	Index  uint64 // of the log entry
+// SessionRevoked is the effect of adding a client-side session to the revocation list, where it
+// stays until Minute. Extended is true if the session was already listed with an earlier minute.
+type SessionRevoked struct {
+	ID       session.ID
+	Minute   uint64
+	Reason   session.EndReason
+	At       time.Time
+	Extended bool
+	Index    uint64 // raft index of the log entry that revoked the session
 }
 
-// UserDenied: those of a user are not that were created before an instant.
-type UserDenied struct {
+// UserRevoked is the effect of revoking all client-side sessions of a user that were created before
+// the time Before.
+type UserRevoked struct {
 	User   UserDigest
 	Before time.Time
 }
 
-// DenialOver: a denial is not remembered any more.
-type DenialOver struct{ ID session.ID }
+// RevocationExpired is the effect of deleting a session's expired entry from the revocation list.
+type RevocationExpired struct{ ID session.ID }
 
-// UserDenialOver: nor that of a user's.
-type UserDenialOver struct{ User UserDigest }
+// UserRevocationExpired is the effect of deleting a user's expired entry from the revocation list.
+type UserRevocationExpired struct{ User UserDigest }
 
-func (Denied) effect()         {}
-func (UserDenied) effect()     {}
-func (DenialOver) effect()     {}
-func (UserDenialOver) effect() {}
+func (SessionRevoked) effect()        {}
+func (UserRevoked) effect()           {}
+func (RevocationExpired) effect()     {}
+func (UserRevocationExpired) effect() {}
 
-// UserDigest names a user, by a hash of realm and name.
+// UserDigest identifies a user in the revocation list. It is a hash of the realm and the username.
 type UserDigest [16]byte
 
-// DigestUser is a user's digest. Names compare as identity.Key says.
+// DigestUser returns the hash that identifies a user in the revocation list. The username is
+// normalized with identity.Key.
 func DigestUser(r realm.Name, username string) UserDigest {
-	sum := sha256.Sum256(UserPrefix(r, username))
+	sum := sha256.Sum256(UserSessionsPrefix(r, username))
 	return UserDigest(sum[:16])
 }
 
-// DenialsPrefix begins the keys of denied sessions, UserDenialsPrefix those of
-// denied users.
-func DenialsPrefix() []byte     { return []byte{tagDenial} }
-func UserDenialsPrefix() []byte { return []byte{tagUserDenial} }
+// RevocationsPrefix returns the common prefix of the database keys of single-session revocations.
+// UserRevocationsPrefix does the same for per-user revocations.
+func RevocationsPrefix() []byte     { return []byte{tagRevocation} }
+func UserRevocationsPrefix() []byte { return []byte{tagUserRevocation} }
 
-// DenialKey holds the minute until which a denial is remembered.
-func DenialKey(id session.ID) []byte { return tagged(tagDenial, id) }
+// RevocationKey returns the database key of a client-side session's revocation. The key's value is
+// the minute in which the revocation expires.
+func RevocationKey(id session.ID) []byte { return taggedKey(tagRevocation, id) }
 
-func userDenialKey(u UserDigest) []byte { return tagged(tagUserDenial, u) }
+func userRevocationKey(u UserDigest) []byte { return taggedKey(tagUserRevocation, u) }
 
-// denialMinute is the minute in which a denial is forgotten: one after that in
-// which it ends, so that a clock that is a minute behind is no way around it.
-func denialMinute(end time.Time) uint64 { return Minute(end) + 2 }
+// revocationExpiryMinute returns the minute in which a revocation may be deleted, given the expiry
+// time of the revoked session. It adds a full minute, so that a member whose clock is a minute
+// behind still rejects the session.
+func revocationExpiryMinute(expiry time.Time) uint64 { return UnixMinute(expiry) + 2 }
 
-func denialRecord(minute uint64) []byte {
-	f := begin(denialVersion, 9)
-	f.SerializeUint64(&minute)
-	return f.Bytes()
+func encodeRevocation(minute uint64) []byte {
+	c := newRecordEncoder(revocationVersion, 9)
+	c.SerializeUint64(&minute)
+	return c.Bytes()
 }
 
-// DecodeDenial reads the value under DenialKey: the minute in which the denial is
-// forgotten.
-func DecodeDenial(value []byte) (minute uint64, err error) {
-	f, err := open("a denylist entry", denialVersion, value)
+// DecodeRevocation decodes the value of a RevocationKey and returns the minute in which the
+// revocation may be deleted.
+func DecodeRevocation(value []byte) (minute uint64, err error) {
+	c, err := newRecordDecoder("a denylist entry", revocationVersion, value)
 	if err != nil {
 		return 0, err
 	}
-	f.SerializeUint64(&minute)
-	return minute, f.Finish()
+	c.SerializeUint64(&minute)
+	return minute, c.Finish()
 }
 
-type userDenial struct {
+// userRevocation is the stored form of a per-user revocation. It invalidates the sessions created
+// before the cutoff time before, and is listed in the expiry index under minute.
+type userRevocation struct {
 	minute uint64
 	before time.Time
 }
 
-func (d *userDenial) pass(f *form) {
-	f.SerializeUint64(&d.minute)
-	f.time(&d.before)
+func (rev *userRevocation) serialize(c *recordCodec) {
+	c.SerializeUint64(&rev.minute)
+	c.serializeTime(&rev.before)
 }
 
-func (d userDenial) record() []byte {
-	f := begin(userDenialVersion, 17)
-	d.pass(&f)
-	return f.Bytes()
+func (rev userRevocation) encode() []byte {
+	c := newRecordEncoder(userRevocationVersion, 17)
+	rev.serialize(&c)
+	return c.Bytes()
 }
 
-// DecodeUserDenial reads a value under UserDenialsPrefix: the instant before which
-// the denied sessions were created.
-func DecodeUserDenial(value []byte) (before time.Time, err error) {
-	d, err := decodeUserDenial(value)
-	return d.before, err
+// DecodeUserRevocation decodes the value of a key under UserRevocationsPrefix and returns its
+// cutoff time. The user's client-side sessions that were created before that time are revoked.
+func DecodeUserRevocation(value []byte) (before time.Time, err error) {
+	rev, err := decodeUserRevocation(value)
+	return rev.before, err
 }
 
-func decodeUserDenial(value []byte) (d userDenial, err error) {
-	f, err := open("a user's denylist entry", userDenialVersion, value)
+func decodeUserRevocation(value []byte) (rev userRevocation, err error) {
+	c, err := newRecordDecoder("a user's denylist entry", userRevocationVersion, value)
 	if err != nil {
-		return d, err
+		return rev, err
 	}
-	d.pass(&f)
-	return d, f.Finish()
+	rev.serialize(&c)
+	return rev, c.Finish()
 }
 
-func (Deny) op() Op { return OpDeny }
+func (RevokeSessions) op() Op { return OpRevokeSessions }
 
-func (c Deny) pass(f *form) Command {
-	f.reason(&c.Reason)
-	f.time(&c.At)
-	list(f, &c.Denials, MaxDeny, 24, func(d *session.Denial) {
-		f.SerializeBytes(d.ID[:])
-		f.time(&d.Until)
+func (cmd RevokeSessions) serialize(c *recordCodec) Command {
+	c.serializeReason(&cmd.Reason)
+	c.serializeTime(&cmd.At)
+	serializeList(c, &cmd.Revocations, MaxRevocations, 24, func(rev *session.Revocation) {
+		c.SerializeBytes(rev.ID[:])
+		c.serializeTime(&rev.Until)
 	})
-	return c
+	return cmd
 }
 
-func (DenyUser) op() Op { return OpDenyUser }
+func (RevokeBefore) op() Op { return OpRevokeBefore }
 
-func (c DenyUser) pass(f *form) Command {
-	f.Serialize((*string)(&c.Realm), &c.Username)
-	f.time(&c.Before)
-	f.time(&c.Until)
-	return c
+func (cmd RevokeBefore) serialize(c *recordCodec) Command {
+	c.Serialize((*string)(&cmd.Realm), &cmd.Username)
+	c.serializeTime(&cmd.Before)
+	c.serializeTime(&cmd.Until)
+	return cmd
 }
 
-func (c Deny) apply(a *applier) Result {
-	for _, d := range c.Denials {
-		effect := Denied{ID: d.ID, Minute: denialMinute(d.Until), Reason: c.Reason, At: c.At, Index: a.index}
-		key := DenialKey(d.ID)
+// apply adds the sessions to the revocation list and the expiry index. An existing revocation can
+// be extended, but is never shortened.
+func (cmd RevokeSessions) apply(a *applier) Result {
+	for _, rev := range cmd.Revocations {
+		effect := SessionRevoked{ID: rev.ID, Minute: revocationExpiryMinute(rev.Until), Reason: cmd.Reason, At: cmd.At, Index: a.index}
+		key := RevocationKey(rev.ID)
 		if old, ok := a.Get(key); ok {
-			minute, err := DecodeDenial(old)
-			if a.check(err) {
+			minute, err := DecodeRevocation(old)
+			if a.failed(err) {
 				return Result{}
 			}
 			if minute >= effect.Minute {
 				continue
 			}
-			effect.Again = true
-			a.Remove(dueKey(Due{Minute: minute, Kind: DueDenial, ID: d.ID}), []byte{present})
-			a.Replace(key, old, denialRecord(effect.Minute))
+			effect.Extended = true
+			a.Remove(expiryKey(ExpiryEntry{Minute: minute, Kind: ExpiryRevocation, ID: rev.ID}), []byte{presenceMarker})
+			a.Replace(key, old, encodeRevocation(effect.Minute))
 		} else {
-			a.Insert(key, denialRecord(effect.Minute))
+			a.Insert(key, encodeRevocation(effect.Minute))
 		}
-		a.Insert(dueKey(Due{Minute: effect.Minute, Kind: DueDenial, ID: d.ID}), []byte{present})
+		a.Insert(expiryKey(ExpiryEntry{Minute: effect.Minute, Kind: ExpiryRevocation, ID: rev.ID}), []byte{presenceMarker})
 		a.report(effect)
 	}
 	return Result{}
 }
 
-func (c DenyUser) apply(a *applier) Result {
-	user := DigestUser(c.Realm, c.Username)
-	now := userDenial{minute: denialMinute(c.Until), before: c.Before}
-	key := userDenialKey(user)
+// apply stores the user's revocation cutoff time. If the user already has a revocation, it keeps
+// the later cutoff time and the longer retention.
+func (cmd RevokeBefore) apply(a *applier) Result {
+	user := DigestUser(cmd.Realm, cmd.Username)
+	next := userRevocation{minute: revocationExpiryMinute(cmd.Until), before: cmd.Before}
+	key := userRevocationKey(user)
 	if old, ok := a.Get(key); ok {
-		was, err := decodeUserDenial(old)
-		if a.check(err) {
+		prev, err := decodeUserRevocation(old)
+		if a.failed(err) {
 			return Result{}
 		}
-		// Of two denials the later instant includes the other's sessions.
-		if was.before.After(now.before) {
-			now.before = was.before
+		// Keep the later of the two cutoff times, because it covers the sessions of both
+		// revocations.
+		if prev.before.After(next.before) {
+			next.before = prev.before
 		}
-		now.minute = max(now.minute, was.minute)
-		if now.minute != was.minute {
-			a.Remove(dueKey(Due{Minute: was.minute, Kind: DueUserDenial, ID: user}), []byte{present})
-			a.Insert(dueKey(Due{Minute: now.minute, Kind: DueUserDenial, ID: user}), []byte{present})
+		next.minute = max(next.minute, prev.minute)
+		if next.minute != prev.minute {
+			a.Remove(expiryKey(ExpiryEntry{Minute: prev.minute, Kind: ExpiryUserRevocation, ID: user}), []byte{presenceMarker})
+			a.Insert(expiryKey(ExpiryEntry{Minute: next.minute, Kind: ExpiryUserRevocation, ID: user}), []byte{presenceMarker})
 		}
-		a.Replace(key, old, now.record())
+		a.Replace(key, old, next.encode())
 	} else {
-		a.Insert(key, now.record())
-		a.Insert(dueKey(Due{Minute: now.minute, Kind: DueUserDenial, ID: user}), []byte{present})
+		a.Insert(key, next.encode())
+		a.Insert(expiryKey(ExpiryEntry{Minute: next.minute, Kind: ExpiryUserRevocation, ID: user}), []byte{presenceMarker})
 	}
-	a.report(UserDenied{User: user, Before: now.before})
+	a.report(UserRevoked{User: user, Before: next.before})
 	return Result{}
 }
 
-func (a *applier) expireDenial(d Due) {
-	key := DenialKey(d.ID)
+// expireRevocation deletes a session's revocation and its expiry index entry, unless the revocation
+// has been extended since the entry was read.
+func (a *applier) expireRevocation(entry ExpiryEntry) {
+	key := RevocationKey(entry.ID)
 	value, ok := a.Get(key)
 	if !ok {
 		return
 	}
-	if minute, err := DecodeDenial(value); a.check(err) || minute != d.Minute {
+	if minute, err := DecodeRevocation(value); a.failed(err) || minute != entry.Minute {
 		return
 	}
 	a.Remove(key, value)
-	a.Remove(dueKey(d), []byte{present})
-	a.report(DenialOver{ID: d.ID})
+	a.Remove(expiryKey(entry), []byte{presenceMarker})
+	a.report(RevocationExpired{ID: entry.ID})
 }
 
-func (a *applier) expireUserDenial(d Due) {
-	key := userDenialKey(d.ID)
+// expireUserRevocation deletes a per-user revocation and its expiry index entry, unless the
+// revocation has been extended since the entry was read.
+func (a *applier) expireUserRevocation(entry ExpiryEntry) {
+	key := userRevocationKey(entry.ID)
 	value, ok := a.Get(key)
 	if !ok {
 		return
 	}
-	if was, err := decodeUserDenial(value); a.check(err) || was.minute != d.Minute {
+	if prev, err := decodeUserRevocation(value); a.failed(err) || prev.minute != entry.Minute {
 		return
 	}
 	a.Remove(key, value)
-	a.Remove(dueKey(d), []byte{present})
-	a.report(UserDenialOver{User: d.ID})
+	a.Remove(expiryKey(entry), []byte{presenceMarker})
+	a.report(UserRevocationExpired{User: entry.ID})
 }

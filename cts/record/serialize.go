@@ -11,11 +11,12 @@ import (
 	"sojourn/internal/octets"
 )
 
-// ErrMalformed says that bytes are no command, entry or record.
+// ErrMalformed means that the input is not a valid encoding of a command, log entry, message or
+// record.
 var ErrMalformed = errors.New("malformed")
 
-// VersionError says that bytes were written by a later release. Newest is the
-// version up to which this one reads them, zero when it knows nothing of the kind.
+// VersionError means that data was written in a format from a newer release. Newest is the highest
+// format version that this release can read, or zero if it does not know this kind of data at all.
 type VersionError struct {
 	What            string
 	Version, Newest int
@@ -29,12 +30,13 @@ func (e *VersionError) Error() string {
 	return fmt.Sprintf("%s has version %d, but this release %s: %s", e.What, e.Version, reads, e.Remedy())
 }
 
-// Remedy is what to do about it.
+// Remedy returns advice for the operator on how to resolve the version mismatch.
 func (*VersionError) Remedy() string {
 	return "run the release that wrote it or a later one (see docs/compatibility.md)"
 }
 
-// CheckVersion returns nil for the versions that this release reads: 1 to newest.
+// CheckVersion returns a *VersionError unless the format version is between 1 and newest. what
+// describes the data in the error message.
 func CheckVersion[V ~int | ~byte](what string, version, newest V) error {
 	if version < 1 || version > newest {
 		return &VersionError{What: what, Version: int(version), Newest: int(newest)}
@@ -42,112 +44,126 @@ func CheckVersion[V ~int | ~byte](what string, version, newest V) error {
 	return nil
 }
 
-func malformed(format string, args ...any) error {
+func malformedf(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrMalformed, fmt.Sprintf(format, args...))
 }
 
-// zeroTime times have no nanoseconds since 1970; they are written as this.
-const zeroTime = math.MinInt64
+// zeroTimeNanos encodes the zero time.Time, which cannot be represented in Unix nanoseconds.
+const zeroTimeNanos = math.MinInt64
 
-func nanos(t time.Time) int64 {
+func timeToNanos(t time.Time) int64 {
 	if t.IsZero() {
-		return zeroTime
+		return zeroTimeNanos
 	}
 	return t.UnixNano()
 }
 
-func fromNanos(n int64) time.Time {
-	if n == zeroTime {
+func nanosToTime(n int64) time.Time {
+	if n == zeroTimeNanos {
 		return time.Time{}
 	}
 	return time.Unix(0, n).UTC()
 }
 
-// form is a value on its way into bytes or out of them, with the values of this package. Its
-// Version is that of the command, or the kind of the message, that is passed.
-type form struct{ octets.Codec }
+// recordCodec extends octets.Codec with methods for the types of this package. Each method encodes
+// or decodes, depending on how the codec was created. The Version field holds the format version of
+// the current command, or the kind of the current message or operation.
+type recordCodec struct{ octets.Codec }
 
-func write(b []byte) *form { return &form{Codec: octets.NewEncoder(b, ErrMalformed)} }
+func newEncoder(b []byte) *recordCodec {
+	return &recordCodec{Codec: octets.NewEncoder(b, ErrMalformed)}
+}
 
-func read(data []byte) *form { return &form{Codec: octets.NewDecoder(data, ErrMalformed)} }
+func newDecoder(data []byte) *recordCodec {
+	return &recordCodec{Codec: octets.NewDecoder(data, ErrMalformed)}
+}
 
-// bound refuses to write more than most bytes since start.
-func (f *form) bound(what string, start, most int) {
-	if n := len(f.Bytes()) - start; n > most {
-		f.Abort(TooLarge(what, n, most))
+// checkSize fails the encoding with ErrTooLarge if more than limit bytes have been written since
+// the offset start. what describes the value in the error message.
+func (c *recordCodec) checkSize(what string, start, limit int) {
+	if n := len(c.Bytes()) - start; n > limit {
+		c.Abort(NewTooLargeError(what, n, limit))
 	}
 }
 
-func (f *form) time(t *time.Time) {
-	n := uint64(nanos(*t)) //nolint:gosec // two's complement, read back the same way
-	f.SerializeUint64(&n)
-	if !f.IsEncoding() {
-		*t = fromNanos(int64(n)) //nolint:gosec // as it was written
+// serializeTime encodes or decodes a time as 8 bytes of Unix nanoseconds. The zero time is
+// preserved.
+func (c *recordCodec) serializeTime(t *time.Time) {
+	n := uint64(timeToNanos(*t)) //nolint:gosec // decoding reverses this two's complement conversion
+	c.SerializeUint64(&n)
+	if !c.IsEncoding() {
+		*t = nanosToTime(int64(n)) //nolint:gosec // reverses the conversion made when encoding
 	}
 }
 
-// duration passes nanoseconds, which are never negative.
-func (f *form) duration(d *time.Duration) {
-	n := uint64(max(*d, 0)) //nolint:gosec // not negative
-	if f.SerializeUint64(&n); n > math.MaxInt64 {
-		f.Fail("negative duration")
+// serializeDuration encodes or decodes a duration as 8 bytes of nanoseconds. A negative duration is
+// encoded as zero.
+func (c *recordCodec) serializeDuration(d *time.Duration) {
+	n := uint64(max(*d, 0)) //nolint:gosec // the value is clamped to be non-negative
+	if c.SerializeUint64(&n); n > math.MaxInt64 {
+		c.Fail("negative duration")
 		n = 0
 	}
-	if !f.IsEncoding() {
-		*d = time.Duration(n) //nolint:gosec // checked
+	if !c.IsEncoding() {
+		*d = time.Duration(n) //nolint:gosec // the range was checked above
 	}
 }
 
-// bytes is PassPart for at most so many, which are what is said; they are copied, and nil if there
-// are none.
-func (f *form) bytes(what string, v *[]byte, most int) {
-	if n := len(*v); n > most { // only what is written is there yet
-		f.Abort(TooLarge(what, n, most))
+// serializeBoundedBytes encodes or decodes a length-prefixed byte slice of at most limit bytes.
+// Decoding copies the bytes, and leaves *v nil if there are none. what describes the value in error
+// messages.
+func (c *recordCodec) serializeBoundedBytes(what string, v *[]byte, limit int) {
+	if n := len(*v); n > limit { // applies only to encoding: when decoding, *v is still empty
+		c.Abort(NewTooLargeError(what, n, limit))
 		return
 	}
 	b := *v
-	f.SerializePart(&b)
+	c.SerializePart(&b)
 	switch {
-	case f.IsEncoding():
-	case len(b) > most:
-		f.Fail("%s has %d bytes, the maximum is %d", what, len(b), most)
+	case c.IsEncoding():
+	case len(b) > limit:
+		c.Fail("%s has %d bytes, the maximum is %d", what, len(b), limit)
 	case len(b) > 0:
 		*v = append([]byte(nil), b...)
 	}
 }
 
-func (f *form) reason(v *session.Reason) {
-	f.Serialize((*byte)(v))
+// serializeReason encodes or decodes the reason why a session ended, and rejects unknown reasons.
+func (c *recordCodec) serializeReason(v *session.EndReason) {
+	c.Serialize((*byte)(v))
 	if v.String() == "" {
-		f.Fail("unknown reason %d", *v)
+		c.Fail("unknown reason %d", *v)
 	}
 }
 
-// list passes at most so many items, each of at least size bytes; nil if there are none.
-func list[T any](f *form, all *[]T, most, size int, pass func(*T)) {
-	n := len(*all)
-	if n > most { // only what is written is there yet
-		f.Abort(fmt.Errorf("%d items, the maximum is %d", n, most))
+// serializeList encodes or decodes a count-prefixed list of at most limit items. Decoding uses
+// minItemSize, in bytes, to reject a count that the input cannot hold, and leaves an empty list
+// nil.
+func serializeList[T any](c *recordCodec, items *[]T, limit, minItemSize int, serializeItem func(*T)) {
+	n := len(*items)
+	if n > limit { // applies only to encoding: when decoding, *items is still empty
+		c.Abort(fmt.Errorf("%d items, the maximum is %d", n, limit))
 		return
 	}
-	if f.SerializeCount(&n, most, size); n > 0 {
-		octets.SerializeItems(&f.Codec, all, n, func(_ *octets.Codec, v *T) { pass(v) })
+	if c.SerializeCount(&n, limit, minItemSize); n > 0 {
+		octets.SerializeItems(&c.Codec, items, n, func(_ *octets.Codec, v *T) { serializeItem(v) })
 	}
 }
 
-// stores passes the names of stores, and leaves out those that are too many.
-func (f *form) stores(all *[]string) {
-	*all = (*all)[:min(len(*all), MaxStores)]
-	list(f, all, MaxStores, 1, func(name *string) { f.Serialize(name) })
+// serializeStoreIDs encodes or decodes a list of members' store IDs. It truncates the list to
+// MaxStores entries.
+func (c *recordCodec) serializeStoreIDs(ids *[]string) {
+	*ids = (*ids)[:min(len(*ids), MaxStores)]
+	serializeList(c, ids, MaxStores, 1, func(id *string) { c.Serialize(id) })
 }
 
-// strings passes a map in the order of its keys: equal maps, equal bytes. It is nil if it is
-// empty.
-func (f *form) strings(m *map[string]string) {
+// serializeStringMap encodes or decodes a map in sorted key order, so that equal maps have
+// identical encodings. An empty map is decoded as nil.
+func (c *recordCodec) serializeStringMap(m *map[string]string) {
 	n := len(*m)
-	f.SerializeCount(&n, math.MaxInt32, 2)
+	c.SerializeCount(&n, math.MaxInt32, 2)
 	switch {
-	case f.IsEncoding():
+	case c.IsEncoding():
 		keys := make([]string, 0, n)
 		for key := range *m {
 			keys = append(keys, key)
@@ -155,16 +171,16 @@ func (f *form) strings(m *map[string]string) {
 		slices.Sort(keys)
 		for _, key := range keys {
 			value := (*m)[key]
-			f.Serialize(&key, &value)
+			c.Serialize(&key, &value)
 		}
 	case n > 0:
 		*m = make(map[string]string, n)
 		last := ""
 		for i := range n {
 			var key, value string
-			f.Serialize(&key, &value)
-			if f.Err() == nil && i > 0 && key <= last {
-				f.Fail("keys out of order")
+			c.Serialize(&key, &value)
+			if c.Err() == nil && i > 0 && key <= last {
+				c.Fail("keys out of order")
 			}
 			(*m)[key], last = value, key
 		}

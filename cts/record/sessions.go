@@ -8,241 +8,252 @@ import (
 )
 
 const (
-	// sweepSlack is added to an idle session's end before it is deleted: its
-	// latest accesses may still be on their way to the log from other members.
-	// Reads do not wait for it.
-	sweepSlack = 30 * time.Second
-	// remembered is how long the journey of a session without a longest life is
-	// known after the session has ended.
-	remembered = 24 * time.Hour
+	// idleSweepDelay postpones the deletion of an idle session, because other members may not have
+	// written their latest access times to the raft log yet. Reads ignore this delay when they
+	// check for expiry.
+	idleSweepDelay = 30 * time.Second
+	// journeyRetention is how long the link from a login to its session is retained after the
+	// session has ended, if the session has no maximum lifetime. The link keeps a late retry from
+	// recreating the session.
+	journeyRetention = 24 * time.Hour
 )
 
-// PutSession stores a session. The journey that it came from creates it once:
-// for as long as the session can live, a second PutSession of that journey
-// yields the first one's session and index.
+// PutSession is the command that stores a session. Each login creates at most one session: until
+// the session's maximum lifetime ends, another PutSession for the same login returns the original
+// session and raft index.
 type PutSession struct {
 	Session session.Session
-	// Replaces, when not nil, is the session that this one takes the place of;
-	// it ends in the same instant.
+	// Replaces, if not nil, is the ID of the session that the new session supersedes. The command
+	// deletes that session atomically.
 	Replaces *session.ID
 }
 
 func (PutSession) op() Op { return OpPutSession }
 
-func (c PutSession) pass(f *form) Command {
-	optional(f, &c.Replaces, func(id *session.ID) { f.SerializeBytes(id[:]) })
-	start := len(f.Bytes())
-	f.session(&c.Session)
-	f.bound("a session", start, MaxRecord)
-	return c
+func (cmd PutSession) serialize(c *recordCodec) Command {
+	serializeOptional(c, &cmd.Replaces, func(id *session.ID) { c.SerializeBytes(id[:]) })
+	start := len(c.Bytes())
+	c.serializeSession(&cmd.Session)
+	c.checkSize("a session", start, MaxRecordBytes)
+	return cmd
 }
 
-func (c PutSession) apply(a *applier) Result {
-	s := c.Session
+// apply stores the session with its index entries and deletes the session that it replaces. If the
+// login has already created a session, it returns that session instead.
+func (cmd PutSession) apply(a *applier) Result {
+	s := cmd.Session
 	fromJourney := s.Journey != [16]byte{}
 	if fromJourney {
 		if value, ok := a.Get(JourneyKey(s.Journey)); ok {
-			o, err := decodeOrigin(value)
-			if a.check(err) {
+			link, err := decodeJourneyLink(value)
+			if a.failed(err) {
 				return Result{}
 			}
-			return a.existing(o.session, o.index)
+			return a.existingSessionResult(link.session, link.index)
 		}
 	}
 	key := SessionKey(s.ID)
 	if _, ok := a.Get(key); ok {
-		return a.existing(s.ID, 0)
+		return a.existingSessionResult(s.ID, 0)
 	}
-	record := sessionRecord(a.index, s)
-	a.Insert(key, record)
-	a.Insert(userKey(s), []byte{present})
-	if minute := dueMinute(s); minute != 0 {
-		a.Insert(dueKey(Due{Minute: minute, Kind: DueSession, ID: s.ID}), []byte{present})
+	encoded := encodeSessionRecord(a.index, s)
+	a.Insert(key, encoded)
+	a.Insert(userSessionKey(s), []byte{presenceMarker})
+	if minute := sessionExpiryMinute(s); minute != 0 {
+		a.Insert(expiryKey(ExpiryEntry{Minute: minute, Kind: ExpirySession, ID: s.ID}), []byte{presenceMarker})
 	}
 	if fromJourney {
-		a.Insert(JourneyKey(s.Journey), origin{session: s.ID, index: a.index}.record())
+		a.Insert(JourneyKey(s.Journey), journeyLink{session: s.ID, index: a.index}.encode())
 	}
-	a.report(SessionStored{Session: s, Encoded: record[sessionHead:], New: true, Index: a.index})
-	if c.Replaces != nil && *c.Replaces != s.ID {
-		a.deleteSession(*c.Replaces, session.Upgraded, s.Created)
+	a.report(SessionStored{Session: s, Encoded: encoded[sessionHeaderLen:], New: true, Index: a.index})
+	if cmd.Replaces != nil && *cmd.Replaces != s.ID {
+		a.deleteSession(*cmd.Replaces, session.Upgraded, s.Created)
 	}
 	return Result{Session: s, Index: a.index}
 }
 
-// CreateSession is a PutSession that, if it stores the session, also ends others
-// of its user's in the same instant, to make room for it.
+// CreateSession is a PutSession command that also evicts other sessions of the user atomically, to
+// enforce a session quota. It evicts nothing if the session already exists.
 type CreateSession struct {
-	Put  PutSession
-	Ends []End // at most MaxDelete
+	Put       PutSession
+	Evictions []Eviction // sessions to end; at most MaxDelete
 }
 
-// End ends a session for a reason.
-type End struct {
+// Eviction identifies a session that CreateSession ends, and the reason.
+type Eviction struct {
 	ID     session.ID
-	Reason session.Reason
+	Reason session.EndReason
 }
 
 func (CreateSession) op() Op { return OpCreateSession }
 
-func (c CreateSession) pass(f *form) Command {
-	list(f, &c.Ends, MaxDelete, 17, func(e *End) {
-		f.SerializeBytes(e.ID[:])
-		f.reason(&e.Reason)
+func (cmd CreateSession) serialize(c *recordCodec) Command {
+	serializeList(c, &cmd.Evictions, MaxDelete, 17, func(e *Eviction) {
+		c.SerializeBytes(e.ID[:])
+		c.serializeReason(&e.Reason)
 	})
-	c.Put, _ = c.Put.pass(f).(PutSession)
-	return c
+	cmd.Put, _ = cmd.Put.serialize(c).(PutSession)
+	return cmd
 }
 
-func (c CreateSession) apply(a *applier) Result {
-	result := c.Put.apply(a)
+func (cmd CreateSession) apply(a *applier) Result {
+	result := cmd.Put.apply(a)
 	if result.Existed {
 		return result
 	}
-	result.Found = make([]bool, len(c.Ends))
-	for i, e := range c.Ends {
-		if e.ID != c.Put.Session.ID {
-			_, result.Found[i] = a.deleteSession(e.ID, e.Reason, c.Put.Session.Created)
+	result.Found = make([]bool, len(cmd.Evictions))
+	for i, e := range cmd.Evictions {
+		if e.ID != cmd.Put.Session.ID {
+			_, result.Found[i] = a.deleteSession(e.ID, e.Reason, cmd.Put.Session.Created)
 		}
 	}
 	return result
 }
 
-// DeleteSessions ends sessions. At is when that was decided; it only bounds how
-// long the journeys of sessions without a longest life are remembered.
+// DeleteSessions is the command that ends sessions. At is the time of the deletion. For sessions
+// without a maximum lifetime, it determines how long the link from the login to the session is
+// retained.
 type DeleteSessions struct {
-	// Reason is session.Logout where it is not written down; zero is the same.
-	Reason session.Reason
+	// Reason is the reason why the sessions end. Zero is equivalent to session.Logout, the default,
+	// which is not encoded.
+	Reason session.EndReason
 	IDs    []session.ID
 	At     time.Time
 }
 
 func (DeleteSessions) op() Op { return OpDeleteSessions }
 
-// reasoned reports whether the reason must be written down.
-func (c DeleteSessions) reasoned() bool { return c.Reason != 0 && c.Reason != session.Logout }
-
-func (c DeleteSessions) pass(f *form) Command {
-	if f.Version == reasonVersion {
-		if f.reason(&c.Reason); !c.reasoned() {
-			f.Fail("invalid logout reason for version %d", f.Version)
-		}
-	} else if !f.IsEncoding() {
-		c.Reason = session.Logout
-	}
-	f.time(&c.At)
-	list(f, &c.IDs, MaxDelete, 16, func(id *session.ID) { f.SerializeBytes(id[:]) })
-	return c
+// hasExplicitReason reports whether Reason differs from the default, session.Logout, and must
+// therefore be encoded.
+func (cmd DeleteSessions) hasExplicitReason() bool {
+	return cmd.Reason != 0 && cmd.Reason != session.Logout
 }
 
-func (c DeleteSessions) apply(a *applier) Result {
-	result := Result{Found: make([]bool, len(c.IDs))}
-	for i, id := range c.IDs {
-		was, there := a.deleteSession(id, c.Reason, c.At)
-		if _, gave := was.Root(); gave {
-			result.Gave = append(result.Gave, was)
+func (cmd DeleteSessions) serialize(c *recordCodec) Command {
+	if c.Version == deleteWithReasonVersion {
+		if c.serializeReason(&cmd.Reason); !cmd.hasExplicitReason() {
+			c.Fail("invalid logout reason for version %d", c.Version)
 		}
-		result.Found[i] = there
+	} else if !c.IsEncoding() {
+		cmd.Reason = session.Logout
+	}
+	c.serializeTime(&cmd.At)
+	serializeList(c, &cmd.IDs, MaxDelete, 16, func(id *session.ID) { c.SerializeBytes(id[:]) })
+	return cmd
+}
+
+func (cmd DeleteSessions) apply(a *applier) Result {
+	result := Result{Found: make([]bool, len(cmd.IDs))}
+	for i, id := range cmd.IDs {
+		deleted, found := a.deleteSession(id, cmd.Reason, cmd.At)
+		if _, mayHaveGrants := deleted.OIDCSessionID(); mayHaveGrants {
+			result.EndedWithGrants = append(result.EndedWithGrants, deleted)
+		}
+		result.Found[i] = found
 	}
 	return result
 }
 
-// Access is one latest access of a session.
+// Access is the last access time of one session.
 type Access struct {
 	ID session.ID
 	At time.Time
 }
 
-// Touch moves latest accesses on; time does not run back.
+// Touch is the command that advances the last access times of sessions. It never moves a time
+// backward.
 type Touch struct{ Accesses []Access }
 
 func (Touch) op() Op { return OpTouch }
 
-func (c Touch) pass(f *form) Command {
-	list(f, &c.Accesses, MaxTouches, 24, func(a *Access) {
-		f.SerializeBytes(a.ID[:])
-		f.time(&a.At)
+func (cmd Touch) serialize(c *recordCodec) Command {
+	serializeList(c, &cmd.Accesses, MaxTouches, 24, func(a *Access) {
+		c.SerializeBytes(a.ID[:])
+		c.serializeTime(&a.At)
 	})
-	return c
+	return cmd
 }
 
-func (c Touch) apply(a *applier) Result {
-	for _, latest := range c.Accesses {
-		was, ok := a.stored(latest.ID)
-		if !ok || !latest.At.After(was.session.LastAccess) {
+func (cmd Touch) apply(a *applier) Result {
+	for _, access := range cmd.Accesses {
+		stored, ok := a.loadSession(access.ID)
+		if !ok || !access.At.After(stored.session.LastAccess) {
 			continue
 		}
-		a.setAccess(was, access{at: latest.At, minute: was.minute})
-		a.report(SessionTouched{Access: latest})
+		a.putLastAccess(stored, accessRecord{at: access.At, minute: stored.minute})
+		a.report(SessionTouched{Access: access})
 	}
 	return Result{}
 }
 
-// Due is one entry of the expiry index: look at ID when Minute begins.
-type Due struct {
-	Minute uint64 // minutes since 1970
-	Kind   DueKind
-	ID     [16]byte // a session's, a journey's, or a change's key
+// ExpiryEntry is an entry in the expiry index. When Minute begins, the store checks whether the
+// record with this ID has expired.
+type ExpiryEntry struct {
+	Minute uint64 // minutes since the Unix epoch
+	Kind   ExpiryKind
+	ID     [16]byte // ID or key of the expiring record, depending on Kind
 }
 
-// DueKind says what a Due entry is about.
-type DueKind byte
+// ExpiryKind is the type of record that an ExpiryEntry refers to.
+type ExpiryKind byte
 
-// Kinds of Due entries.
+// Kinds of entries in the expiry index.
 const (
-	DueSession DueKind = 1
-	DueJourney DueKind = 2
-	// DueChange entries are all that is remembered of a change: they are there
-	// until their minute begins.
-	DueChange DueKind = 3
-	// DueDenial entries are about denied sessions, DueUserDenial ones about users.
-	DueDenial     DueKind = 4
-	DueUserDenial DueKind = 5
+	ExpirySession ExpiryKind = 1
+	ExpiryJourney ExpiryKind = 2
+	// ExpiryChange entries are the idempotency keys of changes to users. They refer to no other
+	// record, and are deleted when their minute begins.
+	ExpiryChange ExpiryKind = 3
+	// ExpiryRevocation entries refer to the revocation of one client-side session, and
+	// ExpiryUserRevocation entries to the revocation of all of a user's sessions.
+	ExpiryRevocation     ExpiryKind = 4
+	ExpiryUserRevocation ExpiryKind = 5
 )
 
-// Expire looks at entries of the expiry index as of At: what has ended is
-// deleted, what has been accessed meanwhile is filed under a later minute.
+// Expire is the command that processes entries of the expiry index as of the time At. It deletes
+// expired records, and moves records that have been extended to a later minute.
 type Expire struct {
-	At   time.Time
-	Dues []Due
+	At      time.Time
+	Entries []ExpiryEntry
 }
 
 func (Expire) op() Op { return OpExpire }
 
-func (c Expire) pass(f *form) Command {
-	f.time(&c.At)
-	list(f, &c.Dues, MaxExpire, 25, func(d *Due) {
-		f.SerializeUint64(&d.Minute)
-		f.Serialize((*byte)(&d.Kind))
-		f.SerializeBytes(d.ID[:])
+func (cmd Expire) serialize(c *recordCodec) Command {
+	c.serializeTime(&cmd.At)
+	serializeList(c, &cmd.Entries, MaxExpire, 25, func(entry *ExpiryEntry) {
+		c.SerializeUint64(&entry.Minute)
+		c.Serialize((*byte)(&entry.Kind))
+		c.SerializeBytes(entry.ID[:])
 	})
-	return c
+	return cmd
 }
 
-func (c Expire) apply(a *applier) Result {
-	for _, d := range c.Dues {
-		switch d.Kind {
-		case DueSession:
-			a.expireSession(d, c.At)
-		case DueJourney:
-			a.expireJourney(d)
-		case DueChange:
-			if value, ok := a.Get(dueKey(d)); ok {
-				a.Remove(dueKey(d), value)
+func (cmd Expire) apply(a *applier) Result {
+	for _, entry := range cmd.Entries {
+		switch entry.Kind {
+		case ExpirySession:
+			a.expireSession(entry, cmd.At)
+		case ExpiryJourney:
+			a.expireJourney(entry)
+		case ExpiryChange:
+			if value, ok := a.Get(expiryKey(entry)); ok {
+				a.Remove(expiryKey(entry), value)
 			}
-		case DueDenial:
-			a.expireDenial(d)
-		case DueUserDenial:
-			a.expireUserDenial(d)
+		case ExpiryRevocation:
+			a.expireRevocation(entry)
+		case ExpiryUserRevocation:
+			a.expireUserRevocation(entry)
 		default:
-			if d.Kind > dueTokens && d.Kind <= dueTokens+maxKind {
-				a.expireToken(d, c.At)
+			if entry.Kind > expiryTokenBase && entry.Kind <= expiryTokenBase+maxTokenKind {
+				a.expireToken(entry, cmd.At)
 			}
 		}
 	}
 	return Result{}
 }
 
-// SetProperties replaces the properties of a session as a whole.
+// SetProperties is the command that replaces all properties of a session.
 type SetProperties struct {
 	ID         session.ID
 	Properties map[string]string
@@ -250,182 +261,195 @@ type SetProperties struct {
 
 func (SetProperties) op() Op { return OpSetProperties }
 
-func (c SetProperties) pass(f *form) Command {
-	f.SerializeBytes(c.ID[:])
-	start := len(f.Bytes())
-	f.strings(&c.Properties)
-	f.bound("a list of properties", start, MaxRecord)
-	return c
+func (cmd SetProperties) serialize(c *recordCodec) Command {
+	c.SerializeBytes(cmd.ID[:])
+	start := len(c.Bytes())
+	c.serializeStringMap(&cmd.Properties)
+	c.checkSize("a list of properties", start, MaxRecordBytes)
+	return cmd
 }
 
-func (c SetProperties) apply(a *applier) Result {
-	was, ok := a.stored(c.ID)
+func (cmd SetProperties) apply(a *applier) Result {
+	stored, ok := a.loadSession(cmd.ID)
 	if !ok {
 		return Result{Err: ErrNoSession}
 	}
-	created, _, err := DecodeSession(was.record)
-	if a.check(err) {
+	created, _, err := DecodeSession(stored.encoded)
+	if a.failed(err) {
 		return Result{}
 	}
-	created.Properties = c.Properties
-	record := sessionRecord(was.index, created)
-	a.Replace(SessionKey(c.ID), was.record, record)
-	s := was.session
-	s.Properties = c.Properties
-	a.report(SessionStored{Session: s, Encoded: record[sessionHead:], Changed: changed(was.session.Properties, s.Properties), Index: a.index})
-	return Result{Session: s, Index: was.index}
+	created.Properties = cmd.Properties
+	encoded := encodeSessionRecord(stored.index, created)
+	a.Replace(SessionKey(cmd.ID), stored.encoded, encoded)
+	s := stored.session
+	s.Properties = cmd.Properties
+	a.report(SessionStored{Session: s, Encoded: encoded[sessionHeaderLen:], Changed: changedProperties(stored.session.Properties, s.Properties), Index: a.index})
+	return Result{Session: s, Index: stored.index}
 }
 
-// SweepAt is when a session can be deleted for having ended, zero for never.
-func SweepAt(s session.Session) time.Time {
-	longest, idle := s.MaxExpires(), s.IdleExpires()
-	if !idle.IsZero() {
-		idle = idle.Add(s.Policy.TouchInterval + sweepSlack)
+// SweepTime returns the time from which an expired session may be deleted, or the zero time if the
+// session never expires. An idle session gets extra time, because its stored last access time may
+// lag.
+func SweepTime(s session.Session) time.Time {
+	maxExpiry, idleExpiry := s.MaxExpires(), s.IdleExpires()
+	if !idleExpiry.IsZero() {
+		idleExpiry = idleExpiry.Add(s.Policy.TouchInterval + idleSweepDelay)
 	}
-	if longest.IsZero() || (!idle.IsZero() && idle.Before(longest)) {
-		return idle
+	if maxExpiry.IsZero() || (!idleExpiry.IsZero() && idleExpiry.Before(maxExpiry)) {
+		return idleExpiry
 	}
-	return longest
+	return maxExpiry
 }
 
-// dueMinute is the minute under which a session is filed when it is created,
-// zero when it never ends by itself.
-func dueMinute(s session.Session) uint64 {
-	end := SweepAt(s)
-	if end.IsZero() {
+// sessionExpiryMinute returns the minute under which the expiry index lists a new session, or zero
+// if the session never expires.
+func sessionExpiryMinute(s session.Session) uint64 {
+	expiry := SweepTime(s)
+	if expiry.IsZero() {
 		return 0
 	}
-	return Minute(end) + 1
+	return UnixMinute(expiry) + 1
 }
 
-// existing is the result for a session that was created before.
-func (a *applier) existing(id session.ID, index uint64) Result {
-	was, ok := a.stored(id)
+// existingSessionResult returns the result of a repeated PutSession: the stored session, or
+// ErrSessionEnded if that session has since been deleted.
+func (a *applier) existingSessionResult(id session.ID, index uint64) Result {
+	stored, ok := a.loadSession(id)
 	if !ok {
-		return Result{Index: index, Existed: true, Err: ErrGone}
+		return Result{Index: index, Existed: true, Err: ErrSessionEnded}
 	}
-	return Result{Session: was.session, Index: was.index, Existed: true}
+	return Result{Session: stored.session, Index: stored.index, Existed: true}
 }
 
-// stored is a session with all that is kept about it.
-type stored struct {
-	session session.Session // with its latest access
-	index   uint64
-	record  []byte
-	access  []byte // nil without one
-	minute  uint64
+// storedSession is a decoded session together with its raw database values, its creation index and
+// its minute in the expiry index.
+type storedSession struct {
+	session       session.Session // includes the stored last access time
+	index         uint64
+	encoded       []byte
+	encodedAccess []byte // value of the AccessKey; nil if no access has been stored
+	minute        uint64
 }
 
-func (a *applier) stored(id session.ID) (stored, bool) {
-	record, ok := a.Get(SessionKey(id))
+// loadSession reads a session and its last access time from the transaction. It returns false if
+// the session does not exist or cannot be decoded.
+func (a *applier) loadSession(id session.ID) (storedSession, bool) {
+	encoded, ok := a.Get(SessionKey(id))
 	if !ok {
-		return stored{}, false
+		return storedSession{}, false
 	}
-	s, index, err := DecodeSession(record)
-	if a.check(err) {
-		return stored{}, false
+	s, index, err := DecodeSession(encoded)
+	if a.failed(err) {
+		return storedSession{}, false
 	}
-	was := stored{session: s, index: index, record: record, minute: dueMinute(s)}
+	stored := storedSession{session: s, index: index, encoded: encoded, minute: sessionExpiryMinute(s)}
 	if value, ok := a.Get(AccessKey(id)); ok {
-		latest, err := decodeAccess(value)
-		if a.check(err) {
-			return stored{}, false
+		access, err := decodeAccess(value)
+		if a.failed(err) {
+			return storedSession{}, false
 		}
-		was.session = s.Touched(latest.at)
-		was.access, was.minute = value, latest.minute
+		stored.session = s.WithLastAccess(access.at)
+		stored.encodedAccess, stored.minute = value, access.minute
 	}
-	return was, true
+	return stored, true
 }
 
-func (a *applier) setAccess(was stored, latest access) {
-	if was.access == nil {
-		a.Insert(AccessKey(was.session.ID), latest.record())
+func (a *applier) putLastAccess(stored storedSession, access accessRecord) {
+	if stored.encodedAccess == nil {
+		a.Insert(AccessKey(stored.session.ID), access.encode())
 		return
 	}
-	a.Replace(AccessKey(was.session.ID), was.access, latest.record())
+	a.Replace(AccessKey(stored.session.ID), stored.encodedAccess, access.encode())
 }
 
-// deleteSession ends a session and returns what it was, if there was one. Its journey
-// stays known until the session would have ended at the latest.
-func (a *applier) deleteSession(id session.ID, reason session.Reason, now time.Time) (_ session.Session, there bool) {
-	was, ok := a.stored(id)
+// deleteSession deletes a session and its index entries, and returns the session if it existed. The
+// link from the login to the session is retained until the session's maximum lifetime ends, so that
+// a retry cannot recreate the session.
+func (a *applier) deleteSession(id session.ID, reason session.EndReason, now time.Time) (_ session.Session, found bool) {
+	stored, ok := a.loadSession(id)
 	if !ok {
 		return session.Session{}, false
 	}
-	s := was.session
-	a.Remove(SessionKey(id), was.record)
-	a.Remove(userKey(s), []byte{present})
-	if was.minute != 0 {
-		a.Remove(dueKey(Due{Minute: was.minute, Kind: DueSession, ID: id}), []byte{present})
+	s := stored.session
+	a.Remove(SessionKey(id), stored.encoded)
+	a.Remove(userSessionKey(s), []byte{presenceMarker})
+	if stored.minute != 0 {
+		a.Remove(expiryKey(ExpiryEntry{Minute: stored.minute, Kind: ExpirySession, ID: id}), []byte{presenceMarker})
 	}
-	if was.access != nil {
-		a.Remove(AccessKey(id), was.access)
+	if stored.encodedAccess != nil {
+		a.Remove(AccessKey(id), stored.encodedAccess)
 	}
-	a.forgetJourney(s, now)
-	a.report(SessionGone{Session: s, Reason: reason, At: now, Index: a.index})
+	a.scheduleJourneyExpiry(s, now)
+	a.report(SessionDeleted{Session: s, Reason: reason, At: now, Index: a.index})
 	return s, true
 }
 
-// forgetJourney files the journey of a session that has ended for deletion.
-func (a *applier) forgetJourney(s session.Session, now time.Time) {
+// scheduleJourneyExpiry schedules the deletion of the link from a login to its ended session, by
+// adding the link to the expiry index.
+func (a *applier) scheduleJourneyExpiry(s session.Session, now time.Time) {
 	value, ok := a.Get(JourneyKey(s.Journey))
 	if !ok {
 		return
 	}
-	o, err := decodeOrigin(value)
-	if a.check(err) || o.session != s.ID {
+	link, err := decodeJourneyLink(value)
+	if a.failed(err) || link.session != s.ID {
 		return
 	}
-	end := s.MaxExpires()
-	if end.IsZero() {
-		end = now.Add(remembered)
+	expiry := s.MaxExpires()
+	if expiry.IsZero() {
+		expiry = now.Add(journeyRetention)
 	}
-	o.minute = until(end, now)
-	a.Replace(JourneyKey(s.Journey), value, o.record())
-	a.Insert(dueKey(Due{Minute: o.minute, Kind: DueJourney, ID: s.Journey}), []byte{present})
+	link.minute = nextExpiryMinute(expiry, now)
+	a.Replace(JourneyKey(s.Journey), value, link.encode())
+	a.Insert(expiryKey(ExpiryEntry{Minute: link.minute, Kind: ExpiryJourney, ID: s.Journey}), []byte{presenceMarker})
 }
 
-func (a *applier) expireSession(d Due, now time.Time) {
-	was, ok := a.stored(d.ID)
-	if !ok || was.minute != d.Minute {
-		return // deleted, or filed elsewhere, since the entry was read
+// expireSession deletes the session of an expiry index entry if it has expired. If the session has
+// been used in the meantime, it moves the entry to a later minute.
+func (a *applier) expireSession(entry ExpiryEntry, now time.Time) {
+	stored, ok := a.loadSession(entry.ID)
+	if !ok || stored.minute != entry.Minute {
+		return // the session was deleted or rescheduled after the leader read the entry
 	}
-	end := SweepAt(was.session)
-	if !now.Before(end) {
+	expiry := SweepTime(stored.session)
+	if !now.Before(expiry) {
 		reason := session.IdleTimeout
-		if longest := was.session.MaxExpires(); !longest.IsZero() && !now.Before(longest) {
+		if maxExpiry := stored.session.MaxExpires(); !maxExpiry.IsZero() && !now.Before(maxExpiry) {
 			reason = session.MaxTimeout
 		}
-		a.deleteSession(d.ID, reason, now)
+		a.deleteSession(entry.ID, reason, now)
 		return
 	}
-	later := until(end, now)
-	if later == d.Minute {
+	nextMinute := nextExpiryMinute(expiry, now)
+	if nextMinute == entry.Minute {
 		return
 	}
-	a.Remove(dueKey(d), []byte{present})
-	d.Minute = later
-	a.Insert(dueKey(d), []byte{present})
-	a.setAccess(was, access{at: was.session.LastAccess, minute: later})
+	a.Remove(expiryKey(entry), []byte{presenceMarker})
+	entry.Minute = nextMinute
+	a.Insert(expiryKey(entry), []byte{presenceMarker})
+	a.putLastAccess(stored, accessRecord{at: stored.session.LastAccess, minute: nextMinute})
 }
 
-func (a *applier) expireJourney(d Due) {
-	value, ok := a.Get(JourneyKey(d.ID))
+// expireJourney deletes the link from a login to its ended session, together with the link's expiry
+// index entry.
+func (a *applier) expireJourney(entry ExpiryEntry) {
+	value, ok := a.Get(JourneyKey(entry.ID))
 	if !ok {
 		return
 	}
-	o, err := decodeOrigin(value)
-	if a.check(err) || o.minute != d.Minute {
+	link, err := decodeJourneyLink(value)
+	if a.failed(err) || link.minute != entry.Minute {
 		return
 	}
-	a.Remove(JourneyKey(d.ID), value)
-	a.Remove(dueKey(d), []byte{present})
+	a.Remove(JourneyKey(entry.ID), value)
+	a.Remove(expiryKey(entry), []byte{presenceMarker})
 }
 
-// changed names the properties that differ, in order.
-func changed(before, after map[string]string) (names []string) {
+// changedProperties returns the sorted names of the properties that were added, removed or
+// modified.
+func changedProperties(before, after map[string]string) (names []string) {
 	for name, value := range after {
-		if was, ok := before[name]; !ok || was != value {
+		if old, ok := before[name]; !ok || old != value {
 			names = append(names, name)
 		}
 	}

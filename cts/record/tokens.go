@@ -8,172 +8,182 @@ import (
 	"sojourn/cts/token"
 )
 
-// ErrNoToken: there is no token to replace.
+// ErrNoToken means that the token that a PutToken command was to replace does not exist or has
+// expired.
 var ErrNoToken = errors.New("no such token")
 
-// PutToken stores a token, if the one that it replaces is still as the writer has
-// seen it.
+// PutToken is the command that creates or replaces a generic token by compare-and-set on its
+// sequence number.
 type PutToken struct {
 	Put token.Put
-	// At is when that was decided: a token that has ended by then is none.
+	// At is the leader's time for the write. A stored token that has expired by this time is
+	// treated as absent.
 	At time.Time
 }
 
-// dueTokens is the first of the kinds of Due entries that are about tokens: one
-// for each kind of token, beginning with number 0, which there is not.
-const dueTokens DueKind = 64
+// expiryTokenBase is added to a token.Kind to get the ExpiryKind of its entries in the expiry
+// index. The base itself is unused, because no token kind is 0.
+const expiryTokenBase ExpiryKind = 64
 
-// maxKind bounds a token.Kind: there must be room for its Due entries.
-const maxKind = 127
+// maxTokenKind is the highest allowed token.Kind, chosen so that its ExpiryKind fits into a byte.
+const maxTokenKind = 127
 
-// TokenKey holds a token.
-func TokenKey(k token.Kind, id token.ID) []byte {
+// TokenKey returns the database key of a generic token.
+func TokenKey(kind token.Kind, id token.ID) []byte {
 	b := make([]byte, 0, 18)
-	b = append(b, tagToken, byte(k))
+	b = append(b, tagToken, byte(kind))
 	return append(b, id[:]...)
 }
 
-// TokensPrefix begins the keys of the tokens whose ids begin with a prefix.
-func TokensPrefix(k token.Kind, prefix []byte) []byte {
-	return append([]byte{tagToken, byte(k)}, prefix...)
+// TokensPrefix returns the common prefix of the database keys of the tokens of one kind whose IDs
+// start with prefix.
+func TokensPrefix(kind token.Kind, prefix []byte) []byte {
+	return append([]byte{tagToken, byte(kind)}, prefix...)
 }
 
-// TokenID is the id in a TokenKey.
-func TokenID(key []byte) (id token.ID, ok bool) {
+// TokenIDFromKey returns the token ID in a key that TokenKey created. ok is false for any other
+// key.
+func TokenIDFromKey(key []byte) (id token.ID, ok bool) {
 	if len(key) != 2+len(id) || key[0] != tagToken {
 		return id, false
 	}
 	return token.ID(key[2:]), true
 }
 
-// tokenRecord is the value under TokenKey, with the minute under which the expiry
-// index has the token.
+// tokenRecord is the value of a TokenKey: the token, and the minute under which the expiry index
+// lists it.
 type tokenRecord struct {
 	token.Token
 	minute uint64
 }
 
-func (t *tokenRecord) pass(f *form) {
-	f.SerializeUint64(&t.Seq, &t.Index)
-	f.time(&t.Expires)
-	f.SerializeUint64(&t.minute)
-	f.SerializeRest((*[]byte)(&t.Body))
+func (t *tokenRecord) serialize(c *recordCodec) {
+	c.SerializeUint64(&t.Seq, &t.Index)
+	c.serializeTime(&t.Expires)
+	c.SerializeUint64(&t.minute)
+	c.SerializeRest((*[]byte)(&t.Body))
 }
 
-func (t tokenRecord) record() []byte {
-	f := begin(tokenVersion, 33+len(t.Body))
-	t.pass(&f)
-	return f.Bytes()
+func (t tokenRecord) encode() []byte {
+	c := newRecordEncoder(tokenVersion, 33+len(t.Body))
+	t.serialize(&c)
+	return c.Bytes()
 }
 
-// due is the entry of the expiry index for a minute.
-func (t tokenRecord) due(minute uint64) []byte {
-	return dueKey(Due{Minute: minute, Kind: dueTokens + DueKind(t.Kind), ID: t.ID})
+// expiryKey returns the database key that lists the token in the expiry index under the given
+// minute.
+func (t tokenRecord) expiryKey(minute uint64) []byte {
+	return expiryKey(ExpiryEntry{Minute: minute, Kind: expiryTokenBase + ExpiryKind(t.Kind), ID: t.ID})
 }
 
-// DecodeToken reads the value under the TokenKey of a kind and an id. The body is
-// a part of value.
-func DecodeToken(k token.Kind, id token.ID, value []byte) (token.Token, error) {
-	t, err := decodeToken(k, id, value)
+// DecodeToken decodes the stored value of the generic token with the given kind and ID. The token's
+// body is a subslice of value, not a copy.
+func DecodeToken(kind token.Kind, id token.ID, value []byte) (token.Token, error) {
+	t, err := decodeToken(kind, id, value)
 	return t.Token, err
 }
 
-func decodeToken(k token.Kind, id token.ID, value []byte) (tokenRecord, error) {
-	t := tokenRecord{Token: token.Token{Kind: k, ID: id}}
-	f, err := open("a token", tokenVersion, value)
+func decodeToken(kind token.Kind, id token.ID, value []byte) (tokenRecord, error) {
+	t := tokenRecord{Token: token.Token{Kind: kind, ID: id}}
+	c, err := newRecordDecoder("a token", tokenVersion, value)
 	if err != nil {
 		return tokenRecord{}, err
 	}
-	if t.pass(&f); len(t.Body) > token.MaxBody {
-		return tokenRecord{}, malformed("a token of %d bytes", len(t.Body))
+	if t.serialize(&c); len(t.Body) > token.MaxBodyBytes {
+		return tokenRecord{}, malformedf("a token of %d bytes", len(t.Body))
 	}
-	return t, f.Err()
+	return t, c.Err()
 }
 
 func (PutToken) op() Op { return OpPutToken }
 
-func (c PutToken) pass(f *form) Command {
-	p := &c.Put
-	f.time(&c.At)
-	f.Serialize((*byte)(&p.Kind))
-	f.SerializeBytes(p.ID[:])
-	f.SerializeUint64(&p.Seq)
-	f.time(&p.Expires)
-	f.bytes("a token", (*[]byte)(&p.Body), token.MaxBody)
+func (cmd PutToken) serialize(c *recordCodec) Command {
+	put := &cmd.Put
+	c.serializeTime(&cmd.At)
+	c.Serialize((*byte)(&put.Kind))
+	c.SerializeBytes(put.ID[:])
+	c.SerializeUint64(&put.Seq)
+	c.serializeTime(&put.Expires)
+	c.serializeBoundedBytes("a token", (*[]byte)(&put.Body), token.MaxBodyBytes)
 	switch {
-	case f.Err() != nil:
-	case p.Kind == 0 || p.Kind > maxKind:
-		f.Fail("unknown token kind %d", p.Kind)
-	case p.Expires.IsZero():
-		f.Fail("token has no expiry time")
+	case c.Err() != nil:
+	case put.Kind == 0 || put.Kind > maxTokenKind:
+		c.Fail("unknown token kind %d", put.Kind)
+	case put.Expires.IsZero():
+		c.Fail("token has no expiry time")
 	}
-	return c
+	return cmd
 }
 
-func (c PutToken) apply(a *applier) Result {
-	p := c.Put
-	key := TokenKey(p.Kind, p.ID)
-	old, there := a.Get(key)
-	var was tokenRecord
-	if there {
+// apply writes the token if the stored sequence number matches the expected one, and otherwise
+// returns the stored token. A retry of the last successful write succeeds without changing
+// anything.
+func (cmd PutToken) apply(a *applier) Result {
+	put := cmd.Put
+	key := TokenKey(put.Kind, put.ID)
+	old, exists := a.Get(key)
+	var prev tokenRecord
+	if exists {
 		var err error
-		if was, err = decodeToken(p.Kind, p.ID, old); a.check(err) {
+		if prev, err = decodeToken(put.Kind, put.ID, old); a.failed(err) {
 			return Result{}
 		}
 	}
-	if there && c.At.Before(was.Expires) {
+	if exists && cmd.At.Before(prev.Expires) {
 		switch {
-		case was.Seq == p.Seq && p.Seq > 0:
-		case was.Seq == p.Seq+1 && was.Expires.Equal(p.Expires) && bytes.Equal(was.Body, p.Body):
-			return Result{Token: &was.Token, Won: true} // asked for again
+		case prev.Seq == put.Seq && put.Seq > 0:
+		case prev.Seq == put.Seq+1 && prev.Expires.Equal(put.Expires) && bytes.Equal(prev.Body, put.Body):
+			return Result{Token: &prev.Token, Swapped: true} // a retry of the write that stored this value
 		default:
-			return Result{Token: &was.Token}
+			return Result{Token: &prev.Token}
 		}
-	} else if p.Seq > 0 {
+	} else if put.Seq > 0 {
 		return Result{Err: ErrNoToken}
 	}
-	now := tokenRecord{
-		Token:  token.Token{Kind: p.Kind, ID: p.ID, Seq: p.Seq + 1, Index: a.index, Expires: p.Expires, Body: p.Body},
-		minute: until(p.Expires, c.At),
+	next := tokenRecord{
+		Token:  token.Token{Kind: put.Kind, ID: put.ID, Seq: put.Seq + 1, Index: a.index, Expires: put.Expires, Body: put.Body},
+		minute: nextExpiryMinute(put.Expires, cmd.At),
 	}
 	switch {
-	case !there:
-		a.Insert(now.due(now.minute), []byte{present})
-		a.Insert(key, now.record())
-	case was.minute <= now.minute:
-		// The entry that there is comes early, and is then filed anew: that costs
-		// less than to move it with each write.
-		now.minute = was.minute
-		a.Replace(key, old, now.record())
+	case !exists:
+		a.Insert(next.expiryKey(next.minute), []byte{presenceMarker})
+		a.Insert(key, next.encode())
+	case prev.minute <= next.minute:
+		// Keep the token's existing, earlier expiry index entry. The Expire command reschedules it
+		// when it is due, which is cheaper than moving it on every write.
+		next.minute = prev.minute
+		a.Replace(key, old, next.encode())
 	default:
-		a.Remove(was.due(was.minute), []byte{present})
-		a.Insert(now.due(now.minute), []byte{present})
-		a.Replace(key, old, now.record())
+		a.Remove(prev.expiryKey(prev.minute), []byte{presenceMarker})
+		a.Insert(next.expiryKey(next.minute), []byte{presenceMarker})
+		a.Replace(key, old, next.encode())
 	}
-	return Result{Token: &now.Token, Won: true}
+	return Result{Token: &next.Token, Swapped: true}
 }
 
-func (a *applier) expireToken(d Due, now time.Time) {
-	kind := token.Kind(d.Kind - dueTokens)
-	key := TokenKey(kind, d.ID)
+// expireToken deletes the token of an expiry index entry if it has expired. If the token has been
+// extended, it moves the entry to a later minute.
+func (a *applier) expireToken(entry ExpiryEntry, now time.Time) {
+	kind := token.Kind(entry.Kind - expiryTokenBase)
+	key := TokenKey(kind, entry.ID)
 	value, ok := a.Get(key)
 	if !ok {
 		return
 	}
-	was, err := decodeToken(kind, d.ID, value)
-	if a.check(err) || was.minute != d.Minute {
+	prev, err := decodeToken(kind, entry.ID, value)
+	if a.failed(err) || prev.minute != entry.Minute {
 		return
 	}
-	if now.Before(was.Expires) {
-		later := was
-		later.minute = until(was.Expires, now)
-		if later.minute == d.Minute {
+	if now.Before(prev.Expires) {
+		rescheduled := prev
+		rescheduled.minute = nextExpiryMinute(prev.Expires, now)
+		if rescheduled.minute == entry.Minute {
 			return
 		}
-		a.Replace(key, value, later.record())
-		a.Insert(was.due(later.minute), []byte{present})
+		a.Replace(key, value, rescheduled.encode())
+		a.Insert(prev.expiryKey(rescheduled.minute), []byte{presenceMarker})
 	} else {
 		a.Remove(key, value)
 	}
-	a.Remove(dueKey(d), []byte{present})
+	a.Remove(expiryKey(entry), []byte{presenceMarker})
 }

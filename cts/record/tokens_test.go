@@ -48,7 +48,7 @@ func TestTokensAgainstAMap(t *testing.T) {
 		for index := uint64(1); index < 40; index++ {
 			now = now.Add(time.Duration(rapid.IntRange(0, 100).Draw(rt, "seconds")) * time.Second)
 			if rapid.IntRange(0, 3).Draw(rt, "sweep") == 0 {
-				apply(t, tx, index, record.Expire{At: now, Dues: dues(tx, now)})
+				apply(t, tx, index, record.Expire{At: now, Entries: dues(tx, now)})
 				if left := dues(tx, now); len(left) > 0 {
 					rt.Fatalf("a sweep leaves %v: it would go on for ever", left)
 				}
@@ -63,7 +63,7 @@ func TestTokensAgainstAMap(t *testing.T) {
 			for range rapid.IntRange(1, 2).Draw(rt, "times") {
 				want, won, none := putSlowly(all, index, c)
 				got, _ := apply(t, tx, index, c)
-				if none != errors.Is(got.Err, record.ErrNoToken) || none != (got.Token == nil) || won != got.Won {
+				if none != errors.Is(got.Err, record.ErrNoToken) || none != (got.Token == nil) || won != got.Swapped {
 					rt.Fatalf("%+v = %+v, want %+v, won %v, none %v", c, got, want, won, none)
 				}
 				if none {
@@ -76,7 +76,7 @@ func TestTokensAgainstAMap(t *testing.T) {
 		}
 		for range 3 {
 			now = now.Add(time.Hour)
-			apply(t, tx, 100, record.Expire{At: now, Dues: dues(tx, now)})
+			apply(t, tx, 100, record.Expire{At: now, Entries: dues(tx, now)})
 		}
 		if len(tx.rows) != 0 {
 			rt.Fatalf("left behind: %q", tx.rows)
@@ -98,7 +98,7 @@ func TestATokensEndMoves(t *testing.T) {
 	}
 	almost := p.Expires.Add(-1)
 	for range 2 { // the entry comes early, and is filed anew
-		apply(t, tx, 10, record.Expire{At: almost, Dues: dues(tx, almost)})
+		apply(t, tx, 10, record.Expire{At: almost, Entries: dues(tx, almost)})
 	}
 	if _, ok := tx.Get(record.TokenKey(p.Kind, p.ID)); !ok {
 		t.Fatal("given up before its end")
@@ -106,7 +106,7 @@ func TestATokensEndMoves(t *testing.T) {
 	p.Seq, p.Expires = 5, start.Add(time.Second) // to end a token is to let it end soon
 	apply(t, tx, 11, record.PutToken{At: start, Put: p})
 	soon := start.Add(time.Minute)
-	apply(t, tx, 12, record.Expire{At: soon, Dues: dues(tx, soon)})
+	apply(t, tx, 12, record.Expire{At: soon, Entries: dues(tx, soon)})
 	if len(tx.rows) != 0 {
 		t.Errorf("left behind: %q", tx.rows)
 	}
@@ -116,7 +116,7 @@ func TestATokensEndMoves(t *testing.T) {
 // and nothing is left of it then.
 func TestDenialsEnd(t *testing.T) {
 	tx := newTable()
-	one := session.Denial{ID: session.ID{1}, Until: start.Add(5 * time.Minute)}
+	one := session.Revocation{ID: session.ID{1}, Until: start.Add(5 * time.Minute)}
 	count := func(c record.Command, want ...record.Effect) {
 		t.Helper()
 		_, effects := apply(t, tx, 1, c)
@@ -129,32 +129,32 @@ func TestDenialsEnd(t *testing.T) {
 			}
 		}
 	}
-	deny := func(d session.Denial) record.Deny {
-		return record.Deny{Reason: session.Logout, At: start, Denials: []session.Denial{d}}
+	deny := func(d session.Revocation) record.RevokeSessions {
+		return record.RevokeSessions{Reason: session.Logout, At: start, Revocations: []session.Revocation{d}}
 	}
-	minute := record.Minute(start)
-	denied := record.Denied{ID: one.ID, Minute: minute + 7, Reason: session.Logout, At: start, Index: 1}
+	minute := record.UnixMinute(start)
+	denied := record.SessionRevoked{ID: one.ID, Minute: minute + 7, Reason: session.Logout, At: start, Index: 1}
 	count(deny(one), denied)
 	count(deny(one))
 	later := one
 	later.Until = start.Add(6 * time.Minute)
-	denied.Minute, denied.Again = minute+8, true
+	denied.Minute, denied.Extended = minute+8, true
 	count(deny(later), denied)
 	count(deny(one))
 
 	user := record.DigestUser("/a", "demo")
-	whole := record.DenyUser{Realm: "/a", Username: "Demo", Before: start, Until: start.Add(time.Minute)}
-	count(whole, record.UserDenied{User: user, Before: start})
+	whole := record.RevokeBefore{Realm: "/a", Username: "Demo", Before: start, Until: start.Add(time.Minute)}
+	count(whole, record.UserRevoked{User: user, Before: start})
 	whole.Before, whole.Until = start.Add(-time.Hour), start.Add(2*time.Minute)
-	count(whole, record.UserDenied{User: user, Before: start}) // the later instant includes the earlier
+	count(whole, record.UserRevoked{User: user, Before: start}) // the later instant includes the earlier
 	if len(tx.rows) != 4 {
 		t.Errorf("stored: %q", tx.rows)
 	}
-	sweep := func(at time.Time) record.Expire { return record.Expire{At: at, Dues: dues(tx, at)} }
+	sweep := func(at time.Time) record.Expire { return record.Expire{At: at, Entries: dues(tx, at)} }
 	count(sweep(start.Add(4*time.Minute - 1)))
-	count(sweep(start.Add(4*time.Minute)), record.UserDenialOver{User: user})
+	count(sweep(start.Add(4*time.Minute)), record.UserRevocationExpired{User: user})
 	count(sweep(start.Add(8*time.Minute - 1)))
-	count(sweep(start.Add(8*time.Minute)), record.DenialOver{ID: one.ID})
+	count(sweep(start.Add(8*time.Minute)), record.RevocationExpired{ID: one.ID})
 	if len(tx.rows) != 0 {
 		t.Errorf("left behind: %q", tx.rows)
 	}
@@ -168,23 +168,23 @@ func TestCreateSessionEndsOthersOnce(t *testing.T) {
 		apply(t, tx, uint64(n), record.PutSession{Session: aSession(n)})
 	}
 	c := record.CreateSession{
-		Put:  record.PutSession{Session: aSession(4), Replaces: &session.ID{1}},
-		Ends: []record.End{{ID: session.ID{2}, Reason: session.Destroyed}, {ID: session.ID{9}, Reason: session.Destroyed}, {ID: session.ID{4}, Reason: session.Destroyed}},
+		Put:       record.PutSession{Session: aSession(4), Replaces: &session.ID{1}},
+		Evictions: []record.Eviction{{ID: session.ID{2}, Reason: session.Destroyed}, {ID: session.ID{9}, Reason: session.Destroyed}, {ID: session.ID{4}, Reason: session.Destroyed}},
 	}
 	result, effects := apply(t, tx, 4, c)
 	if result.Existed || len(result.Found) != 3 || !result.Found[0] || result.Found[1] || result.Found[2] {
 		t.Errorf("result = %+v", result)
 	}
-	var reasons []session.Reason
+	var reasons []session.EndReason
 	for _, e := range effects {
-		if gone, ok := e.(record.SessionGone); ok {
+		if gone, ok := e.(record.SessionDeleted); ok {
 			reasons = append(reasons, gone.Reason)
 		}
 	}
 	if len(reasons) != 2 || reasons[0] != session.Upgraded || reasons[1] != session.Destroyed {
 		t.Errorf("ended for %v", reasons)
 	}
-	c.Ends[0].ID = session.ID{3}
+	c.Evictions[0].ID = session.ID{3}
 	if result, effects = apply(t, tx, 5, c); !result.Existed || result.Found != nil || len(effects) != 0 {
 		t.Errorf("again = %+v, %+v", result, effects)
 	}

@@ -18,226 +18,237 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Every value in the store but present starts with the version of its form, which
-// each kind of record counts for itself. A release reads every version up to its
-// own. Since all members store the same bytes, a record is written in a new version
-// only for a command that older releases do not take.
+// Every stored value except presenceMarker starts with a format version, which is numbered
+// separately for each kind of record. A release reads all versions up to its own. All members must
+// store identical bytes, so a record is written in a new version only by a command that older
+// releases reject.
 const (
-	sessionVersion    = 1
-	accessVersion     = 1
-	originVersion     = 1
-	identityVersion   = 1
-	changeVersion     = 1
-	documentVersion   = 1
-	tokenVersion      = 1
-	denialVersion     = 1
-	userDenialVersion = 1
+	sessionVersion        = 1
+	accessVersion         = 1
+	journeyLinkVersion    = 1
+	identityVersion       = 1
+	changeVersion         = 1
+	documentVersion       = 1
+	tokenVersion          = 1
+	revocationVersion     = 1
+	userRevocationVersion = 1
 )
 
-// AppendSession writes a session in the form that commands and records share.
+// AppendSession appends a session to b, in the encoding that both raft commands and database values
+// use.
 func AppendSession(b []byte, s session.Session) []byte {
-	f := write(b)
-	f.session(&s)
-	return f.Bytes()
+	c := newEncoder(b)
+	c.serializeSession(&s)
+	return c.Bytes()
 }
 
-// ReadSession reads what AppendSession wrote. It keeps no reference to b, and
-// allocates four times at most: the texts of a session are parts of one.
+// ReadSession decodes a session that AppendSession encoded. The result does not alias b. Decoding
+// allocates at most four times, because all strings of the session share one allocation.
 func ReadSession(b []byte) (s session.Session, err error) {
-	f := read(b)
-	f.session(&s)
-	return s, f.Finish()
+	c := newDecoder(b)
+	c.serializeSession(&s)
+	return s, c.Finish()
 }
 
-func (f *form) session(s *session.Session) {
-	f.SerializeBytes(s.ID[:])
-	f.SerializeBytes(s.Journey[:])
-	f.time(&s.Created)
-	f.time(&s.LastAccess)
-	f.Serialize(&s.Policy.MaxSession, &s.Policy.MaxIdle, &s.Policy.TouchInterval, &s.AuthLevel, &s.Admin)
-	if !f.IsEncoding() {
-		f.ShareStrings()
+func (c *recordCodec) serializeSession(s *session.Session) {
+	c.SerializeBytes(s.ID[:])
+	c.SerializeBytes(s.Journey[:])
+	c.serializeTime(&s.Created)
+	c.serializeTime(&s.LastAccess)
+	c.Serialize(&s.Policy.MaxSession, &s.Policy.MaxIdle, &s.Policy.TouchInterval, &s.AuthLevel, &s.Admin)
+	if !c.IsEncoding() {
+		c.ShareStrings()
 	}
-	f.Serialize((*string)(&s.Principal.Realm), &s.Principal.Username, &s.Principal.UniversalID)
-	list(f, &s.Trees, math.MaxInt32, 1, func(tree *string) { f.Serialize(tree) })
-	f.strings(&s.Properties)
+	c.Serialize((*string)(&s.Principal.Realm), &s.Principal.Username, &s.Principal.UniversalID)
+	serializeList(c, &s.Trees, math.MaxInt32, 1, func(tree *string) { c.Serialize(tree) })
+	c.serializeStringMap(&s.Properties)
 }
 
-// open starts reading a record whose newest version is given.
-func open(what string, newest byte, value []byte) (form, error) { //nolint:unparam // each kind of record counts its versions for itself
-	f := form{Codec: octets.NewDecoder(value, ErrMalformed)}
+// newRecordDecoder returns a decoder for a stored value, positioned after the version byte. It
+// returns a *VersionError unless the version is between 1 and newest. what describes the record in
+// the error message.
+func newRecordDecoder(what string, newest byte, value []byte) (recordCodec, error) { //nolint:unparam // each kind of record has a separate version number
+	c := recordCodec{Codec: octets.NewDecoder(value, ErrMalformed)}
 	var version byte
-	if f.Serialize(&version); f.Err() != nil {
-		return f, f.Err()
+	if c.Serialize(&version); c.Err() != nil {
+		return c, c.Err()
 	}
-	return f, CheckVersion(what, version, newest)
+	return c, CheckVersion(what, version, newest)
 }
 
-// begin starts writing a record of about so many bytes.
-func begin(version byte, size int) form { //nolint:unparam // as above
-	return form{Codec: octets.NewEncoder(append(make([]byte, 0, size), version), ErrMalformed)}
+// newRecordEncoder returns an encoder for a stored value that starts with the given version byte.
+// capacity is the expected size in bytes.
+func newRecordEncoder(version byte, capacity int) recordCodec { //nolint:unparam // each kind of record has a separate version number
+	return recordCodec{Codec: octets.NewEncoder(append(make([]byte, 0, capacity), version), ErrMalformed)}
 }
 
-// sessionHead is the length of version and index, before the session.
-const sessionHead = 1 + 8
+// sessionHeaderLen is the size of the version byte and raft index that precede the session in a
+// stored value.
+const sessionHeaderLen = 1 + 8
 
-// sessionRecord is the value under SessionKey: version, index, session.
-func sessionRecord(index uint64, s session.Session) []byte {
-	f := begin(sessionVersion, 256)
-	f.SerializeUint64(&index)
-	f.session(&s)
-	return f.Bytes()
+// encodeSessionRecord returns the value to store under a SessionKey: the format version, the raft
+// index of the session's creation, and the session.
+func encodeSessionRecord(index uint64, s session.Session) []byte {
+	c := newRecordEncoder(sessionVersion, 256)
+	c.SerializeUint64(&index)
+	c.serializeSession(&s)
+	return c.Bytes()
 }
 
-// DecodeSession reads the value under SessionKey: the session as it was
-// created, and the index of the log entry that created it. Use WithAccess to
-// add the latest access.
+// DecodeSession decodes the value of a SessionKey and returns the session and the raft index at
+// which it was created. Later access times are stored separately; use WithAccess to add them.
 func DecodeSession(value []byte) (s session.Session, index uint64, err error) {
-	f, err := open("a session", sessionVersion, value)
+	c, err := newRecordDecoder("a session", sessionVersion, value)
 	if err != nil {
 		return s, 0, err
 	}
-	f.SerializeUint64(&index)
-	f.session(&s)
-	return s, index, f.Finish()
+	c.SerializeUint64(&index)
+	c.serializeSession(&s)
+	return s, index, c.Finish()
 }
 
-// access is the value under AccessKey: when a session was accessed last, and
-// the minute under which the expiry index has it.
-type access struct {
+// accessRecord is the value of an AccessKey: the session's last access time, and the minute under
+// which the expiry index lists the session.
+type accessRecord struct {
 	at     time.Time
 	minute uint64
 }
 
-func (a *access) pass(f *form) {
-	f.time(&a.at)
-	f.SerializeUint64(&a.minute)
+func (a *accessRecord) serialize(c *recordCodec) {
+	c.serializeTime(&a.at)
+	c.SerializeUint64(&a.minute)
 }
 
-func (a access) record() []byte {
-	f := begin(accessVersion, 17)
-	a.pass(&f)
-	return f.Bytes()
+func (a accessRecord) encode() []byte {
+	c := newRecordEncoder(accessVersion, 17)
+	a.serialize(&c)
+	return c.Bytes()
 }
 
-func decodeAccess(value []byte) (a access, err error) {
-	f, err := open("a last access time", accessVersion, value)
+func decodeAccess(value []byte) (a accessRecord, err error) {
+	c, err := newRecordDecoder("a last access time", accessVersion, value)
 	if err != nil {
 		return a, err
 	}
-	a.pass(&f)
-	return a, f.Finish()
+	a.serialize(&c)
+	return a, c.Finish()
 }
 
-// WithAccess returns s with the latest access that the value under AccessKey
-// tells.
+// WithAccess decodes value, the stored value of an AccessKey, and returns s with that last access
+// time.
 func WithAccess(s session.Session, value []byte) (session.Session, error) {
 	a, err := decodeAccess(value)
 	if err != nil {
 		return s, err
 	}
-	return s.Touched(a.at), nil
+	return s.WithLastAccess(a.at), nil
 }
 
-// origin is the value under JourneyKey: the session that a journey created.
-type origin struct {
+// journeyLink is the value of a JourneyKey. It links a login to the session that it created, so
+// that a retry cannot create another session.
+type journeyLink struct {
 	session session.ID
 	index   uint64
-	minute  uint64 // in the expiry index; 0 while the session lives
+	minute  uint64 // minute in the expiry index; 0 until the session is deleted
 }
 
-func (o *origin) pass(f *form) {
-	f.SerializeBytes(o.session[:])
-	f.SerializeUint64(&o.index, &o.minute)
+func (link *journeyLink) serialize(c *recordCodec) {
+	c.SerializeBytes(link.session[:])
+	c.SerializeUint64(&link.index, &link.minute)
 }
 
-func (o origin) record() []byte {
-	f := begin(originVersion, 33)
-	o.pass(&f)
-	return f.Bytes()
+func (link journeyLink) encode() []byte {
+	c := newRecordEncoder(journeyLinkVersion, 33)
+	link.serialize(&c)
+	return c.Bytes()
 }
 
-func decodeOrigin(value []byte) (o origin, err error) {
-	f, err := open("a journey's session", originVersion, value)
+func decodeJourneyLink(value []byte) (link journeyLink, err error) {
+	c, err := newRecordDecoder("a journey's session", journeyLinkVersion, value)
 	if err != nil {
-		return o, err
+		return link, err
 	}
-	o.pass(&f)
-	return o, f.Finish()
+	link.serialize(&c)
+	return link, c.Finish()
 }
 
-// AppendIdentity writes an identity in the form that commands and records
-// share: JSON, since it gains fields more often than it is written.
-func AppendIdentity(b []byte, i identity.Identity) ([]byte, error) {
-	text, err := json.Marshal(i)
+// AppendIdentity appends a user to b, in the encoding that both raft commands and database values
+// use. The encoding is JSON, because user records often gain fields and are rarely written. Unknown
+// fields from newer releases are preserved.
+func AppendIdentity(b []byte, user identity.Identity) ([]byte, error) {
+	data, err := json.Marshal(user)
 	if err != nil {
-		return b, fmt.Errorf("encode identity %q: %w", i.Name, err)
+		return b, fmt.Errorf("encode identity %q: %w", user.Name, err)
 	}
-	if len(i.UnknownFields) == 0 {
-		return append(b, text...), nil
+	if len(user.UnknownFields) == 0 {
+		return append(b, data...), nil
 	}
-	later, err := json.Marshal(i.UnknownFields) // in the order of its names: the same bytes everywhere
+	unknownFields, err := json.Marshal(user.UnknownFields) // json.Marshal sorts map keys, so all members write identical bytes
 	if err != nil {
-		return b, fmt.Errorf("encode identity %q: %w", i.Name, err)
+		return b, fmt.Errorf("encode identity %q: %w", user.Name, err)
 	}
-	b = append(b, text[:len(text)-1]...)
+	b = append(b, data[:len(data)-1]...)
 	b = append(b, ',')
-	return append(b, later[1:]...), nil
+	return append(b, unknownFields[1:]...), nil
 }
 
-// identity passes an identity to the end of what holds it.
-func (f *form) identity(i *identity.Identity) {
-	if !f.IsEncoding() {
-		if f.Err() != nil {
+// serializeIdentity encodes or decodes a user as JSON without a length prefix, so the user must be
+// the last item in the data.
+func (c *recordCodec) serializeIdentity(user *identity.Identity) {
+	if !c.IsEncoding() {
+		if c.Err() != nil {
 			return
 		}
 		var b []byte
-		f.SerializeRest(&b)
-		now, err := decodeIdentity(b)
+		c.SerializeRest(&b)
+		decoded, err := decodeIdentity(b)
 		if err != nil {
-			f.Abort(err)
+			c.Abort(err)
 		}
-		*i = now
+		*user = decoded
 		return
 	}
-	b, err := AppendIdentity(nil, *i)
+	b, err := AppendIdentity(nil, *user)
 	if err != nil {
-		f.Abort(err)
+		c.Abort(err)
 	}
-	start := len(f.Bytes())
-	f.SerializeRest(&b)
-	f.bound("an identity", start, MaxRecord)
+	start := len(c.Bytes())
+	c.SerializeRest(&b)
+	c.checkSize("an identity", start, MaxRecordBytes)
 }
 
-// DecodeIdentity reads the value under IdentityKey.
+// DecodeIdentity decodes the user record that is stored under an IdentityKey.
 func DecodeIdentity(value []byte) (identity.Identity, error) {
-	r, err := open("an identity", identityVersion, value)
+	c, err := newRecordDecoder("an identity", identityVersion, value)
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	return decodeIdentity(r.Bytes())
+	return decodeIdentity(c.Bytes())
 }
 
-func decodeIdentity(text []byte) (identity.Identity, error) {
-	var i identity.Identity
-	strict := json.NewDecoder(bytes.NewReader(text))
+// decodeIdentity decodes a user from JSON. It saves fields that this release does not know in
+// Identity.UnknownFields, so that rewriting the record does not lose them.
+func decodeIdentity(data []byte) (identity.Identity, error) {
+	var user identity.Identity
+	strict := json.NewDecoder(bytes.NewReader(data))
 	strict.DisallowUnknownFields()
-	if strict.Decode(&i) == nil && strict.InputOffset() == int64(len(text)) {
-		return i, nil
+	if strict.Decode(&user) == nil && strict.InputOffset() == int64(len(data)) {
+		return user, nil
 	}
-	i = identity.Identity{}
-	if err := json.Unmarshal(text, &i); err != nil {
-		return i, malformed("identity: %v", err)
+	user = identity.Identity{}
+	if err := json.Unmarshal(data, &user); err != nil {
+		return user, malformedf("identity: %v", err)
 	}
-	if err := json.Unmarshal(text, &i.UnknownFields); err != nil {
-		return i, malformed("identity: %v", err)
+	if err := json.Unmarshal(data, &user.UnknownFields); err != nil {
+		return user, malformedf("identity: %v", err)
 	}
-	maps.DeleteFunc(i.UnknownFields, func(name string, _ json.RawMessage) bool { return identityHas(name) })
-	return i, nil
+	maps.DeleteFunc(user.UnknownFields, func(name string, _ json.RawMessage) bool { return isIdentityField(name) })
+	return user, nil
 }
 
-// identityHas reports whether a name in JSON is that of a field of an identity.
-func identityHas(name string) bool {
+// isIdentityField reports whether name is the JSON name of a field of identity.Identity, ignoring
+// case.
+func isIdentityField(name string) bool {
 	for field := range reflect.TypeFor[identity.Identity]().Fields() {
 		if known, _, _ := strings.Cut(field.Tag.Get("json"), ","); strings.EqualFold(known, name) {
 			return true
@@ -246,72 +257,73 @@ func identityHas(name string) bool {
 	return false
 }
 
-// DecodeKept reads the value under ChangeKey: what is remembered beside the key.
-func DecodeKept(value []byte) ([]byte, error) {
-	r, err := open("a change", changeVersion, value)
+// DecodeChangeResult decodes the value of a ChangeKey and returns a copy of the result that was
+// saved for retries of a change to a user.
+func DecodeChangeResult(value []byte) ([]byte, error) {
+	c, err := newRecordDecoder("a change", changeVersion, value)
 	if err != nil {
 		return nil, err
 	}
-	kept := r.Bytes()
-	if len(kept) > MaxKept {
-		return nil, malformed("the stored result of a change has %d bytes", len(kept))
+	result := c.Bytes()
+	if len(result) > MaxChangeResultBytes {
+		return nil, malformedf("the stored result of a change has %d bytes", len(result))
 	}
-	return append([]byte(nil), kept...), nil
+	return append([]byte(nil), result...), nil
 }
 
-func (f *form) document(d *realm.Document) {
-	f.Serialize((*string)(&d.Kind), (*string)(&d.Realm), &d.ID, &d.Rev)
-	f.bytes("a document", (*[]byte)(&d.Body), realm.MaxDocumentBytes)
-	if _, err := strconv.ParseUint(d.Rev, 10, 64); err != nil {
-		f.Fail("revision %q is not a number", d.Rev)
+func (c *recordCodec) serializeDocument(doc *realm.Document) {
+	c.Serialize((*string)(&doc.Kind), (*string)(&doc.Realm), &doc.ID, &doc.Rev)
+	c.serializeBoundedBytes("a document", (*[]byte)(&doc.Body), realm.MaxDocumentBytes)
+	if _, err := strconv.ParseUint(doc.Rev, 10, 64); err != nil {
+		c.Fail("revision %q is not a number", doc.Rev)
 	}
 }
 
-// DecodeDocument reads the value under DocumentKey.
+// DecodeDocument decodes the configuration document that is stored under a DocumentKey.
 func DecodeDocument(value []byte) (realm.Document, error) {
-	r, err := open("a document", documentVersion, value)
+	c, err := newRecordDecoder("a document", documentVersion, value)
 	if err != nil {
 		return realm.Document{}, err
 	}
-	var d realm.Document
-	r.document(&d)
-	return d, r.Finish()
+	var doc realm.Document
+	c.serializeDocument(&doc)
+	return doc, c.Finish()
 }
 
-// OpenPair reads a key and its value: a session.Session, an identity.Identity or a
-// realm.Document, and nil for all else. An error means that this release cannot read it. A store
-// is only restored from pairs that it can.
-func OpenPair(p Pair) (holds any, err error) {
-	if len(p.Key) == 0 {
-		return nil, malformed("an empty key")
+// DecodeKeyValue validates a database key and its value. It returns the decoded session.Session,
+// identity.Identity or realm.Document, or nil for other kinds of record. An error means that this
+// release cannot read the record, so a backup that contains it must not be restored.
+func DecodeKeyValue(kv KeyValue) (decoded any, err error) {
+	if len(kv.Key) == 0 {
+		return nil, malformedf("an empty key")
 	}
-	switch p.Key[0] {
+	switch kv.Key[0] {
 	case tagSession:
-		holds, _, err = DecodeSession(p.Value)
+		decoded, _, err = DecodeSession(kv.Value)
 	case tagAccess:
-		_, err = decodeAccess(p.Value)
+		_, err = decodeAccess(kv.Value)
 	case tagJourney:
-		_, err = decodeOrigin(p.Value)
+		_, err = decodeJourneyLink(kv.Value)
 	case tagIdentity:
-		holds, err = DecodeIdentity(p.Value)
+		decoded, err = DecodeIdentity(kv.Value)
 	case tagDocument:
-		holds, err = DecodeDocument(p.Value)
-	case tagDenial:
-		_, err = DecodeDenial(p.Value)
-	case tagUserDenial:
-		_, err = decodeUserDenial(p.Value)
+		decoded, err = DecodeDocument(kv.Value)
+	case tagRevocation:
+		_, err = DecodeRevocation(kv.Value)
+	case tagUserRevocation:
+		_, err = decodeUserRevocation(kv.Value)
 	case tagToken:
-		_, err = DecodeToken(0, token.ID{}, p.Value)
-	case tagUser, tagDue, tagIndex:
-		if d, ok := ParseDue(p.Key); ok && d.Kind == DueChange {
-			_, err = DecodeKept(p.Value)
+		_, err = DecodeToken(0, token.ID{}, kv.Value)
+	case tagUser, tagExpiry, tagAttributeIndex:
+		if entry, ok := ParseExpiryKey(kv.Key); ok && entry.Kind == ExpiryChange {
+			_, err = DecodeChangeResult(kv.Value)
 			break
 		}
-		if len(p.Value) != 1 || p.Value[0] != present {
-			err = malformed("an index key with a value of %d bytes", len(p.Value))
+		if len(kv.Value) != 1 || kv.Value[0] != presenceMarker {
+			err = malformedf("an index key with a value of %d bytes", len(kv.Value))
 		}
 	default:
-		err = malformed("a key of unknown kind %q", p.Key[0])
+		err = malformedf("a key of unknown kind %q", kv.Key[0])
 	}
-	return holds, err
+	return decoded, err
 }

@@ -2,19 +2,19 @@ package session
 
 import "context"
 
-type client struct{ address, transaction string }
+type clientInfo struct{ address, transactionID string }
 
 type clientKey struct{}
 
-// WithClient returns a context of what a client at an address asks for by a request with a
-// transaction id, for the audit. Either may be empty.
-func WithClient(ctx context.Context, address, transaction string) context.Context {
-	return context.WithValue(ctx, clientKey{}, client{address, transaction})
+// WithClient returns a context that carries the client's IP address and the request's transaction
+// ID, for the audit log. Either value may be empty.
+func WithClient(ctx context.Context, address, transactionID string) context.Context {
+	return context.WithValue(ctx, clientKey{}, clientInfo{address, transactionID})
 }
 
-// Client returns the address of the client that a context is of, and its request's
-// transaction id; empty for none.
-func Client(ctx context.Context) (address, transaction string) {
-	c, _ := ctx.Value(clientKey{}).(client)
-	return c.address, c.transaction
+// ClientFromContext returns the client IP address and transaction ID that WithClient stored in ctx,
+// or empty strings if ctx has none.
+func ClientFromContext(ctx context.Context) (address, transactionID string) {
+	c, _ := ctx.Value(clientKey{}).(clientInfo)
+	return c.address, c.transactionID
 }

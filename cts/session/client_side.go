@@ -6,40 +6,41 @@ import (
 	"time"
 )
 
-// MaxHolderLife is the longest life of a session that its holder keeps. It
-// bounds how long it must be remembered that all such sessions of a user were
-// ended: nobody has a list of them.
-const MaxHolderLife = 30 * 24 * time.Hour
+// MaxClientSideLifetime is the maximum lifetime of a client-side session. The server cannot list
+// such sessions, so this limit determines how long it must retain a revocation of all of a user's
+// sessions.
+const MaxClientSideLifetime = 30 * 24 * time.Hour
 
-// KeptByHolder returns the session as one that its holder keeps (am-contract
-// section 5.3): it has no idle limit, for nobody notes its accesses, and always a
-// longest life, up to its last whole second: what a token says.
-func (s Session) KeptByHolder() Session {
-	life := s.Policy.MaxSession
-	if life <= 0 || life > MaxHolderLife {
-		life = MaxHolderLife
+// AsClientSide returns a client-side copy of the session. As in PingAM, the copy has no idle
+// timeout, because its accesses are not recorded. Its lifetime is at most MaxClientSideLifetime,
+// and its expiry is truncated to a whole second to match the token's exp claim.
+func (s Session) AsClientSide() Session {
+	lifetime := s.Policy.MaxSession
+	if lifetime <= 0 || lifetime > MaxClientSideLifetime {
+		lifetime = MaxClientSideLifetime
 	}
 	s.ClientSide = true
 	s.Created = s.Created.Truncate(time.Microsecond).UTC()
 	s.LastAccess = s.Created
-	end := s.Created.Add(max(life, time.Second)).Truncate(time.Second)
-	s.Policy = Policy{MaxSession: end.Sub(s.Created)}
+	expiry := s.Created.Add(max(lifetime, time.Second)).Truncate(time.Second)
+	s.Policy = Policy{MaxSession: expiry.Sub(s.Created)}
 	return s
 }
 
-// Denial is what denies the session.
-func (s Session) Denial() Denial { return Denial{ID: s.ID, Until: s.MaxExpires()} }
+// Revocation returns the revocation list entry that invalidates this client-side session until it
+// expires.
+func (s Session) Revocation() Revocation { return Revocation{ID: s.ID, Until: s.MaxExpires()} }
 
-// SizeError says that a session is too large to be kept by its holder.
-type SizeError struct {
-	// Size of the token and its Limit, in bytes; Size is zero when it has not
-	// been made because it would be far larger.
+// TokenSizeError means that a client-side session is too large to fit into a cookie.
+type TokenSizeError struct {
+	// Size is the length of the token and Limit is the maximum, both in bytes. Size is zero if the
+	// session was so large that no token was created.
 	Size, Limit int
-	// Largest names the properties that take most of it.
+	// Largest lists the names of the session properties that take up the most space.
 	Largest []string
 }
 
-func (e *SizeError) Error() string {
+func (e *TokenSizeError) Error() string {
 	size := "too many"
 	if e.Size > 0 {
 		size = fmt.Sprint(e.Size)
@@ -47,11 +48,11 @@ func (e *SizeError) Error() string {
 	return fmt.Sprintf("the session token needs %s bytes, but a cookie holds at most %d; the largest session properties are %s: set fewer properties, or use server-side sessions in this realm", size, e.Limit, strings.Join(e.Largest, ", "))
 }
 
-// Cause says why a session ends or changes and who wants that, for the audit.
+// Cause records why a session was ended or changed, and by whom, for the audit log.
 type Cause struct {
-	// Reason is zero for a change.
-	Reason Reason
-	// By is the universal id of whoever asked, "operator" for the bearer of the
-	// operator's token; empty when it was the cluster itself.
+	// Reason is the reason why the session ended. It is zero if the session was only changed.
+	Reason EndReason
+	// By is the universal ID of the user who made the request, or "operator" for a request with the
+	// operator token. It is empty if the cluster itself acted.
 	By string
 }

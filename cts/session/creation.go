@@ -7,65 +7,69 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Creation is what a journey that succeeded wants made.
-type Creation struct {
-	// Session is complete: its ID and Journey are set.
+// CreateRequest describes the session to create for a successful login.
+type CreateRequest struct {
+	// Session is the session to create. All of its fields must be set, including ID and Journey.
 	Session Session
-	// Replaces is the session whose place this one takes, nil for none. It ends
-	// in the same instant, unless Keeps is set.
-	Replaces *Session
-	Keeps    bool
-	// ClientSide says that the session is to be kept by its holder, inside its
-	// token, and not by the token store.
+	// Replaces is the existing session that the new session supersedes, or nil. The old session is
+	// ended atomically with the creation, unless KeepReplaced is set.
+	Replaces     *Session
+	KeepReplaced bool
+	// ClientSide requests a client-side session, which is stored in its token instead of in the
+	// replicated store.
 	ClientSide bool
 	Quota      realm.Quota
-	// Release, if set, may be written in the same log entry as the session. Created.Released reports
-	// whether it was. Its Done is for the caller to call.
+	// Release, if set, releases the login's reserved password attempt (its lockout permit). The
+	// store may write the release in the same raft log entry as the session, and
+	// CreateResult.Released reports whether it did. The caller must still call the release's Done
+	// function.
 	Release *identity.Release
 }
 
-// Made is what the token store made of a Creation.
-type Made struct {
+// StoreResult is the replicated store's result for a CreateRequest.
+type StoreResult struct {
 	Session Session
-	// Index is the log index that created it.
+	// Index is the raft index of the log entry that created the session.
 	Index uint64
-	// Existed says that the journey had created it before.
+	// Existed is true if an earlier request for the same login already created the session.
 	Existed bool
-	// Ended are the sessions that the quota ended in the same instant.
-	Ended []Session
-	// Released is true if Creation.Release was written.
+	// Evicted lists the sessions that were ended, atomically with the creation, to enforce the
+	// user's session quota.
+	Evicted []Session
+	// Released is true if the store also wrote CreateRequest.Release, which releases the login's
+	// reserved password attempt.
 	Released bool
 }
 
-// Created is a session with the token that opens it.
-type Created struct {
+// CreateResult is a new session together with the session token to give to the client.
+type CreateResult struct {
 	Session Session
 	Token   TokenID
-	// Existed says that the journey had created it before.
+	// Existed is true if an earlier request for the same login already created the session.
 	Existed bool
-	// Released is true if Creation.Release was written.
+	// Released is true if the store also wrote CreateRequest.Release, which releases the login's
+	// reserved password attempt.
 	Released bool
 }
 
-// ErrQuota says that a user has as many sessions as the quota allows, and that
-// the quota's action is DenyAccess (AM's error 115).
-var ErrQuota = errors.New("You have reached your session limit.") //nolint:revive,staticcheck // AM's text, sent as it stands
+// ErrQuotaExceeded means that the user already has the maximum number of sessions and the quota's
+// action is DenyAccess. It corresponds to PingAM's error 115.
+var ErrQuotaExceeded = errors.New("You have reached your session limit.") //nolint:revive,staticcheck // PingAM's exact message, which is sent to clients
 
-// Reason is why a session ended.
-type Reason byte
+// EndReason is the reason why a session ended.
+type EndReason byte
 
-// The reasons, as AM's logout webhooks and events tell them apart (am-contract
-// section 7.7).
+// The reasons that PingAM's logout webhooks and events distinguish.
 const (
-	Logout      Reason = iota + 1 // its holder, or somebody for it, logged out
-	Upgraded                      // another session took its place
-	Destroyed                     // an administrator or a quota ended it
-	IdleTimeout                   // nobody used it for its idle time
-	MaxTimeout                    // it had lived for its longest life
+	Logout      EndReason = iota + 1 // the user logged out, or was logged out by another party
+	Upgraded                         // a session upgrade replaced the session with a new one
+	Destroyed                        // an administrator or the session quota ended the session
+	IdleTimeout                      // the session was unused for longer than its idle timeout
+	MaxTimeout                       // the session reached its maximum lifetime
 )
 
-// String is the name that AM's logout webhooks have for the reason.
-func (r Reason) String() string {
+// String returns the reason's name in PingAM's logout webhooks, or "" for an unknown reason.
+func (r EndReason) String() string {
 	switch r {
 	case Logout:
 		return "LOGOUT"

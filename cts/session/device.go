@@ -5,13 +5,14 @@ import (
 	"strings"
 )
 
-// maxDevice bounds the name of a program that is no browser we know, in bytes.
-const maxDevice = 24
+// maxProductNameBytes is the longest product name that DescribeDevice accepts from a User-Agent
+// that is not a known browser.
+const maxProductNameBytes = 24
 
-// DeviceOf is what people call the program and the system that a User-Agent names:
-// "Firefox, Linux". It is empty where none is named.
-func DeviceOf(userAgent string) string {
-	program := first(userAgent, [][2]string{
+// DescribeDevice returns the browser and operating system in a User-Agent header in readable form,
+// such as "Firefox, Linux". It returns "" if it finds neither.
+func DescribeDevice(userAgent string) string {
+	browser := firstMatch(userAgent, [][2]string{
 		{"Edg", "Edge"},
 		{"OPR/", "Opera"},
 		{"SamsungBrowser", "Samsung Internet"},
@@ -21,26 +22,27 @@ func DeviceOf(userAgent string) string {
 		{"Chrome", "Chrome"},
 		{"Safari", "Safari"},
 	})
-	system := first(userAgent, [][2]string{
+	platform := firstMatch(userAgent, [][2]string{
 		{"Android", "Android"}, {"iPhone", "iPhone"}, {"iPad", "iPad"}, {"Windows", "Windows"}, {"CrOS", "ChromeOS"}, {"Macintosh", "Mac"}, {"Linux", "Linux"},
 	})
-	if program == "" { // "curl/8.5.0"
-		program, _, _ = strings.Cut(userAgent, "/")
-		if len(program) > maxDevice || strings.Trim(program, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_. ") != "" {
-			program = ""
+	if browser == "" { // not a known browser: use the product name, such as "curl" in "curl/8.5.0"
+		browser, _, _ = strings.Cut(userAgent, "/")
+		if len(browser) > maxProductNameBytes || strings.Trim(browser, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_. ") != "" {
+			browser = ""
 		}
 	}
-	if program == "" || system == "" {
-		return cmp.Or(program, system)
+	if browser == "" || platform == "" {
+		return cmp.Or(browser, platform)
 	}
-	return program + ", " + system
+	return browser + ", " + platform
 }
 
-// first is the name beside the first mark that a text has.
-func first(text string, marks [][2]string) string {
-	for _, mark := range marks {
-		if strings.Contains(text, mark[0]) {
-			return mark[1]
+// firstMatch takes {substring, name} pairs and returns the name of the first pair whose substring
+// occurs in s, or "" if none does.
+func firstMatch(s string, patterns [][2]string) string {
+	for _, pattern := range patterns {
+		if strings.Contains(s, pattern[0]) {
+			return pattern[1]
 		}
 	}
 	return ""

@@ -15,7 +15,7 @@ func TestDeviceOf(t *testing.T) {
 		"Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/26.0 Safari/605.1.15":            "Safari, Mac",
 		"curl/8.5.0": "curl", "": "", "<script>/1": "", "Go-http-client/1.1": "Go-http-client",
 	} {
-		if got := session.DeviceOf(agent); got != want {
+		if got := session.DescribeDevice(agent); got != want {
 			t.Errorf("%q is %q, want %q", agent, got, want)
 		}
 	}

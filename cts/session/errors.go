@@ -2,10 +2,10 @@ package session
 
 import "errors"
 
-// ErrNotFound says for certain that there is no such session: it never was,
-// has ended, or was ended.
+// ErrNotFound means that the session definitely does not exist: it was never created, has expired,
+// or was revoked.
 var ErrNotFound = errors.New("no such session")
 
-// ErrClientSide says that something cannot be done to a session that its holder
-// keeps: nobody else could know of the change.
+// ErrClientSide is returned for an attempt to change a client-side session. Such a session is
+// stored in the client's token, which the server cannot update.
 var ErrClientSide = errors.New("a client-side session cannot be changed")

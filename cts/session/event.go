@@ -2,17 +2,17 @@ package session
 
 import "time"
 
-// EventKind says what became of a session.
+// EventKind specifies whether a session was created, ended or changed.
 type EventKind byte
 
-// Kinds of events.
+// Kinds of session events.
 const (
-	EventCreated EventKind = iota + 1 // it is there now
-	EventEnded                        // it is not there any more; Reason says why
-	EventChanged                      // its properties are others
+	EventCreated EventKind = iota + 1 // the session was created
+	EventEnded                        // the session ended; Event.Reason gives the reason
+	EventChanged                      // the session's properties changed
 )
 
-// String is the kind's name in logs.
+// String returns the name of the event kind for logs.
 func (k EventKind) String() string {
 	switch k {
 	case EventCreated:
@@ -25,28 +25,26 @@ func (k EventKind) String() string {
 	return ""
 }
 
-// Event is a change of a session as a member of the cluster learns of it. Every
-// member learns of every change once while it runs, in the same order; one that
-// was away or starts anew may miss some and may learn of some again.
+// Event reports a change to a session. All running members receive every event once and in the same
+// order. A member that was disconnected or restarted may miss some events and receive others twice.
 type Event struct {
 	Kind EventKind
-	// Session as it was left: without its exact latest access. Of a session that
-	// was kept by its holder and is denied, only the ID is known, and ClientSide set.
+	// Session is the session after the change. Its last access time may be out of date. For a
+	// revoked client-side session, only ID and ClientSide are set.
 	Session Session
-	// Reason is zero unless Kind is EventEnded.
-	Reason Reason
-	// Changed names the properties that are others, in order, when Kind is
-	// EventChanged.
+	// Reason is the reason why the session ended. It is zero unless Kind is EventEnded.
+	Reason EndReason
+	// Changed lists the names of the changed session properties in sorted order. It is set only if
+	// Kind is EventChanged.
 	Changed []string
-	// Index is the index in the replicated log of what made the change. All
-	// members know a change by the same index, and those of one index in the same
-	// order.
+	// Index is the raft index of the log entry that caused the event. It is the same on all
+	// members, and events with the same index arrive in the same order everywhere.
 	Index uint64
-	// At is when that was decided, by the clock of the member that did; of changed
-	// properties, when the member that is told learned of it.
+	// At is the time of the change, by the clock of the member that made it. For a property change,
+	// it is the time at which the local member received the event.
 	At time.Time
-	// Local says that the member that is told leads, so that of all members it is
-	// the one that acts for the cluster, such as by sending webhooks. When the
-	// leader has just changed, no member or two may be told so.
+	// Local is true if the member that receives the event is the raft leader, and therefore
+	// performs cluster-wide actions such as sending webhooks. Just after a leader change, Local may
+	// be true on no member or on two members.
 	Local bool
 }

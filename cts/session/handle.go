@@ -8,69 +8,72 @@ import (
 	"time"
 )
 
-// Handle names a session to list or end it; it opens nothing. That of a session
-// which its holder keeps also says until when that session has to be denied:
-// nobody else knows.
+// Handle identifies a session for listing or revocation. Unlike a session token, it cannot be used
+// to authenticate. The handle of a client-side session also contains the session's expiry time,
+// because the server has no other way to know how long to retain the revocation.
 //
-//	"shandle:" base64url(ID, 16 bytes)
-//	"shandle:" base64url(ID, 16 bytes; end in seconds of Unix time, big endian, 8)
+//	server-side: "shandle:" base64url(ID, 16 bytes)
+//	client-side: "shandle:" base64url(ID, 16 bytes; expiry in Unix seconds, 8 bytes, big-endian)
 type Handle string
 
 const (
-	handlePrefix = "shandle:"
-	handleEnd    = 8
+	handlePrefix    = "shandle:"
+	handleExpiryLen = 8
 )
 
-// ErrHandle says that a text is not a session handle.
-var ErrHandle = errors.New("not a session handle")
+// ErrInvalidHandle means that a string is not a well-formed session handle.
+var ErrInvalidHandle = errors.New("not a session handle")
 
-// Handle returns the handle of a session that the token store keeps.
+// Handle returns the session handle for the server-side session with this ID.
 func (id ID) Handle() Handle {
 	return Handle(handlePrefix + base64.RawURLEncoding.EncodeToString(id[:]))
 }
 
-// Handle returns the session's handle.
+// Handle returns the identifier with which administrators can revoke the session. For a client-side
+// session, it includes the expiry time, rounded up to a second.
 func (s Session) Handle() Handle {
 	if !s.ClientSide {
 		return s.ID.Handle()
 	}
-	end := s.MaxExpires().Add(time.Second - 1).Unix()
-	raw := binary.BigEndian.AppendUint64(s.ID[:], uint64(end)) //nolint:gosec // read back the same way
+	expiry := s.MaxExpires().Add(time.Second - 1).Unix()
+	raw := binary.BigEndian.AppendUint64(s.ID[:], uint64(expiry)) //nolint:gosec // Handle.Revocation reverses this conversion
 	return Handle(handlePrefix + base64.RawURLEncoding.EncodeToString(raw))
 }
 
-// ID reads a handle back.
+// ID returns the session ID that is encoded in the handle, or ErrInvalidHandle.
 func (h Handle) ID() (ID, error) {
-	raw, err := h.bytes()
+	raw, err := h.decode()
 	if err != nil {
 		return ID{}, err
 	}
 	return ID(raw[:len(ID{})]), nil
 }
 
-// Denial is what denies the session of a handle; false when its holder does not
-// keep it, or the text is no handle.
-func (h Handle) Denial() (Denial, bool) {
-	raw, err := h.bytes()
+// Revocation returns the revocation list entry for the handle's client-side session. It returns
+// false if the handle is malformed or refers to a server-side session.
+func (h Handle) Revocation() (Revocation, bool) {
+	raw, err := h.decode()
 	if err != nil || len(raw) == len(ID{}) {
-		return Denial{}, false
+		return Revocation{}, false
 	}
-	end := int64(binary.BigEndian.Uint64(raw[len(ID{}):])) //nolint:gosec // written the same way
-	return Denial{ID: ID(raw[:len(ID{})]), Until: time.Unix(end, 0).UTC()}, true
+	expiry := int64(binary.BigEndian.Uint64(raw[len(ID{}):])) //nolint:gosec // reverses the conversion in Session.Handle
+	return Revocation{ID: ID(raw[:len(ID{})]), Until: time.Unix(expiry, 0).UTC()}, true
 }
 
-func (h Handle) bytes() ([]byte, error) {
-	const longest = len(handlePrefix) + (len(ID{})+handleEnd+2)/3*4
-	if len(h) < len(handlePrefix) || len(h) > longest || h[:len(handlePrefix)] != handlePrefix {
-		return nil, ErrHandle
+// decode returns the handle's binary payload: the session ID, followed by the expiry time for a
+// client-side session. It accepts only the canonical encoding.
+func (h Handle) decode() ([]byte, error) {
+	const maxLen = len(handlePrefix) + (len(ID{})+handleExpiryLen+2)/3*4
+	if len(h) < len(handlePrefix) || len(h) > maxLen || h[:len(handlePrefix)] != handlePrefix {
+		return nil, ErrInvalidHandle
 	}
-	text := string(h[len(handlePrefix):])
-	if strings.ContainsAny(text, "\r\n") { // passed over by encoding/base64
-		return nil, ErrHandle
+	encoded := string(h[len(handlePrefix):])
+	if strings.ContainsAny(encoded, "\r\n") { // encoding/base64 would silently skip line breaks
+		return nil, ErrInvalidHandle
 	}
-	raw, err := base64.RawURLEncoding.Strict().DecodeString(text)
-	if err != nil || len(raw) != len(ID{}) && len(raw) != len(ID{})+handleEnd {
-		return nil, ErrHandle
+	raw, err := base64.RawURLEncoding.Strict().DecodeString(encoded)
+	if err != nil || len(raw) != len(ID{}) && len(raw) != len(ID{})+handleExpiryLen {
+		return nil, ErrInvalidHandle
 	}
 	return raw, nil
 }

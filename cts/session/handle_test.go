@@ -21,7 +21,7 @@ func TestHandleNamesItsSession(t *testing.T) {
 		x.ClientSide = rapid.Bool().Draw(rt, "client-side")
 		h := x.Handle()
 		id, err := h.ID()
-		denial, held := h.Denial()
+		denial, held := h.Revocation()
 		if err != nil || id != x.ID || held != x.ClientSide {
 			rt.Fatalf("%s names %s, client-side %t, %v", h, id, held, err)
 		}
@@ -39,19 +39,19 @@ func TestKeptByHolder(t *testing.T) {
 		"as it is":          {2 * time.Hour, 2 * time.Hour},
 		"a broken second":   {1500 * time.Millisecond, time.Second},
 		"less than one":     {time.Millisecond, time.Second},
-		"none":              {0, session.MaxHolderLife},
-		"too long":          {366 * 24 * time.Hour, session.MaxHolderLife},
-		"the longest there": {session.MaxHolderLife, session.MaxHolderLife},
+		"none":              {0, session.MaxClientSideLifetime},
+		"too long":          {366 * 24 * time.Hour, session.MaxClientSideLifetime},
+		"the longest there": {session.MaxClientSideLifetime, session.MaxClientSideLifetime},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			x := session.New(session.Policy{MaxSession: tt.max, MaxIdle: time.Minute, TouchInterval: time.Minute}, session.Principal{}, start)
 			x.LastAccess = start.Add(time.Hour)
-			got := x.KeptByHolder()
+			got := x.AsClientSide()
 			if !got.ClientSide || got.Policy.MaxIdle != 0 || !got.LastAccess.Equal(start) || got.Policy.MaxSession != tt.want {
 				t.Errorf("%+v", got)
 			}
-			if d := got.Denial(); d.ID != x.ID || !d.Until.Equal(start.Add(tt.want)) {
+			if d := got.Revocation(); d.ID != x.ID || !d.Until.Equal(start.Add(tt.want)) {
 				t.Errorf("denied by %+v", d)
 			}
 		})
@@ -59,21 +59,21 @@ func TestKeptByHolder(t *testing.T) {
 }
 
 func TestCarries(t *testing.T) {
-	token := session.Carry("a.b.c", "01")
+	token := session.NewClientSideToken("a.b.c", "01")
 	const want = "*AAJTSQACMDEABHR5cGUAA0pXVAACUzEAAA..*a.b.c"
 	if string(token) != want {
 		t.Errorf("token %q, want %q: tokens of a released version must stay readable", string(token), want)
 	}
-	if text, ok := token.Carries(); !ok || text != "a.b.c" {
+	if text, ok := token.ClientSideJWT(); !ok || text != "a.b.c" {
 		t.Errorf("carries %q, %t", text, ok)
 	}
-	stored := testKeys().Mint([16]byte{1}, 1, "01")
+	stored := testKeys().NewToken([16]byte{1}, 1, "01")
 	for name, text := range map[string]session.TokenID{
 		"empty": "", "stars": "**", "one star": "*", "a stored one": stored, "a stored one's extensions": "*" + stored[29:],
 		"a random part": "A" + token, "extensions cut": "*AAJT*x", "no base64": "*????*x",
 		"long extensions": session.TokenID("*" + strings.Repeat("A", 300) + "*x"),
 	} {
-		if text, ok := text.Carries(); ok {
+		if text, ok := text.ClientSideJWT(); ok {
 			t.Errorf("%s carries %q", name, text)
 		}
 	}
@@ -83,8 +83,8 @@ func TestCarries(t *testing.T) {
 }
 
 func TestCarriesAllocatesNothing(t *testing.T) {
-	token := session.Carry("a.b.c", "01")
-	if n := testing.AllocsPerRun(100, func() { _, _ = token.Carries() }); n != 0 {
+	token := session.NewClientSideToken("a.b.c", "01")
+	if n := testing.AllocsPerRun(100, func() { _, _ = token.ClientSideJWT() }); n != 0 {
 		t.Errorf("Carries allocates %v times", n)
 	}
 }
@@ -93,12 +93,12 @@ func TestProtected(t *testing.T) {
 	for _, name := range []string{
 		"AMCtxId", "XUSRef", "NodeType", "AuthLevel", "Service", "UserId", "sun.am.UniversalIdentifier", "successURL", "amlbcookie", "Host", "am.protected.proved",
 	} {
-		if !session.Protected(name) {
+		if !session.IsProtectedProperty(name) {
 			t.Errorf("%s may be changed", name)
 		}
 	}
 	for _, name := range []string{"", "mine", "amctxid", "am.protected.x"} {
-		if session.Protected(name) {
+		if session.IsProtectedProperty(name) {
 			t.Errorf("%s is protected", name)
 		}
 	}
@@ -110,7 +110,7 @@ func FuzzHandle(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		h := session.Handle(text)
 		id, err := h.ID()
-		denial, held := h.Denial()
+		denial, held := h.Revocation()
 		switch {
 		case held && (err != nil || denial.ID != id):
 			t.Errorf("%q: %v, but denies %s", text, err, denial.ID)
@@ -121,10 +121,10 @@ func FuzzHandle(f *testing.F) {
 }
 
 func FuzzCarries(f *testing.F) {
-	f.Add(string(session.Carry("a.b.c", "01")))
+	f.Add(string(session.NewClientSideToken("a.b.c", "01")))
 	f.Add("*AA*x")
 	f.Fuzz(func(t *testing.T, text string) {
-		if inside, ok := session.TokenID(text).Carries(); ok && !strings.HasSuffix(text, "*"+inside) {
+		if inside, ok := session.TokenID(text).ClientSideJWT(); ok && !strings.HasSuffix(text, "*"+inside) {
 			t.Errorf("%q carries %q", text, inside)
 		}
 	})

@@ -9,88 +9,92 @@ import (
 	"time"
 )
 
-// Properties that are stored in every session, or in some, by the server.
+// Names of the session properties that the server sets. Not every session has all of them.
 const (
-	PropertyContextID = "AMCtxId"             // AM's audit id of the session
-	PropertyNodeType  = "NodeType"            // what nodes of the journey added, "Name|Name|"
-	PropertyReference = "XUSRef"              // the audit id that a session keeps through upgrades
-	PropertyHost      = "Host"                // the address that the user logged in from
-	PropertyDevice    = "am.protected.device" // and with what, see DeviceOf
-	PropertyAgent     = "am.protected.agent"  // what kind of agent the user is; people are none
-	// PropertyWebhooks names the logout webhooks that are to hear of the end of
-	// the session, "Name|Name|": see AddWebhook.
+	PropertyContextID = "AMCtxId"             // the session's audit ID, as in PingAM
+	PropertyNodeType  = "NodeType"            // node types that the journey's nodes added, as "Name|Name|"
+	PropertyReference = "XUSRef"              // audit ID that stays the same across session upgrades
+	PropertyHost      = "Host"                // the IP address from which the user logged in
+	PropertyDevice    = "am.protected.device" // the user's browser and OS; see DescribeDevice
+	PropertyAgent     = "am.protected.agent"  // agent type of a non-human account; unset for human users
+	// PropertyWebhooks lists the logout webhooks to call when the session ends, in the format
+	// "Name|Name|". See AddWebhook.
 	PropertyWebhooks = "am.protected.webhooks"
-	// PropertyProved is when the user last showed who they are, in RFC 3339, in a session
-	// whose journey has not asked for that: see Proved.
-	PropertyProved = "am.protected.proved"
+	// PropertyAuthTime is the time at which the user last presented a credential, in RFC 3339
+	// format. It is needed if that time differs from the session's creation time, as after a login
+	// that required no credential. See Session.AuthTime.
+	PropertyAuthTime = "am.protected.proved"
 	// PropertyMethods records how the user authenticated, and when: see account.Methods.
 	PropertyMethods = "am.protected.methods"
 	// PropertyAccount is the stable ID of an LDAP user's entry at the time of the login.
 	PropertyAccount = "am.protected.account"
-	// PropertyRoot is there once applications were given tokens in a session, see Root.
-	PropertyRoot = "OidcSid"
+	// PropertyOIDCSessionID links the session to the OAuth grants that it authorized. It is set
+	// when the first grant is issued. See Session.OIDCSessionID.
+	PropertyOIDCSessionID = "OidcSid"
 )
 
-// PropertyForward begins the names of properties that hold what a proxy is told of the user
-// beside the name: the header's name follows.
-const PropertyForward = "am.protected.forward."
+// PropertyForwardPrefix is the prefix of the session properties that hold the user attributes which
+// forward auth sends to a reverse proxy. The name of the HTTP header follows the prefix.
+const PropertyForwardPrefix = "am.protected.forward."
 
-// derived are the properties that follow from the session itself and are not
-// stored beside it.
-func derived() []string {
+// derivedPropertyNames returns the names of the session properties that are computed from the
+// fields of a Session instead of being stored.
+func derivedPropertyNames() []string {
 	return []string{
 		"AuthLevel", "authInstant", "CharSet", "clientType", "Organization", "Principal", "Principals",
 		"Service", "sun.am.UniversalIdentifier", "UserId", "UserProfile", "UserToken",
 	}
 }
 
-// Protected reports whether neither a client nor a node may set the property:
-// the server alone does (am-contract section 5.5).
-func Protected(name string) bool {
+// IsProtectedProperty reports whether only the server may set the named session property. As in
+// PingAM, clients and journey nodes cannot set protected properties.
+func IsProtectedProperty(name string) bool {
 	switch name {
-	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyProved, PropertyMethods, PropertyAccount, PropertyAgent, PropertyRoot, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
+	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyAuthTime, PropertyMethods, PropertyAccount, PropertyAgent, PropertyOIDCSessionID, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
 		"Locale", "loginURL", "successURL", PropertyReference:
 		return true
 	}
-	return slices.Contains(derived(), name)
+	return slices.Contains(derivedPropertyNames(), name)
 }
 
-// Proved is when the user last showed who they are, as by a password, a passkey or a code. A
-// journey that asks a signed-in user for none of these leaves that as it was, and who was let
-// in by a persistent cookie has shown nothing.
-func (s Session) Proved() time.Time {
-	if at, err := time.Parse(time.RFC3339, s.Properties[PropertyProved]); err == nil {
+// AuthTime returns the time at which the user last presented a credential, such as a password,
+// passkey or one-time code. A login that requires no credential, because it relies on an existing
+// session or a persistent cookie, does not advance this time.
+func (s Session) AuthTime() time.Time {
+	if at, err := time.Parse(time.RFC3339, s.Properties[PropertyAuthTime]); err == nil {
 		return at
 	}
 	return s.Created
 }
 
-// Root is the id by which applications know the session in which they were given tokens: its
-// own, or that of the first whose place it took. Gives is false while none was given any in a
-// session that the token store keeps; of others nobody knows.
-func (s Session) Root() (id ID, gives bool) {
-	raw, err := hex.DecodeString(s.Properties[PropertyRoot])
+// OIDCSessionID returns the ID that links OAuth grants to this session: the session's own ID, or
+// the ID inherited from a session that it replaced. mayHaveGrants is false for a server-side
+// session that has authorized no grant. It is always true for a client-side session, because the
+// server does not track that.
+func (s Session) OIDCSessionID() (id ID, mayHaveGrants bool) {
+	raw, err := hex.DecodeString(s.Properties[PropertyOIDCSessionID])
 	if err == nil && len(raw) == len(id) {
 		return ID(raw), true
 	}
 	return s.ID, s.ClientSide
 }
 
-// AddWebhook adds a webhook's name to a value of PropertyWebhooks, unless it is
-// there. A name with "|" cannot be written and is left out.
-func AddWebhook(all, name string) string {
-	if name == "" || strings.Contains(name, "|") || slices.Contains(strings.Split(all, "|"), name) {
-		return all
+// AddWebhook appends name to list, which is a PropertyWebhooks value such as "A|B|". It returns
+// list unchanged if name is empty, is already listed or contains the separator "|".
+func AddWebhook(list, name string) string {
+	if name == "" || strings.Contains(name, "|") || slices.Contains(strings.Split(list, "|"), name) {
+		return list
 	}
-	return all + name + "|"
+	return list + name + "|"
 }
 
-// Webhooks are the names of the logout webhooks of a session.
+// Webhooks returns the names of the webhooks to call when the session ends.
 func (s Session) Webhooks() []string {
 	return strings.FieldsFunc(s.Properties[PropertyWebhooks], func(c rune) bool { return c == '|' })
 }
 
-// Property returns a session property, stored or derived; empty when unset.
+// Property returns the value of a session property, or "" if it is not set. Standard PingAM
+// properties that are not stored, such as AuthLevel, are computed from the session's fields.
 func (s Session) Property(name string) string {
 	if value, ok := s.Properties[name]; ok {
 		return value
@@ -119,10 +123,11 @@ func (s Session) Property(name string) string {
 	return ""
 }
 
-// AllProperties returns every property, the derived ones included.
+// AllProperties returns a new map with the session's stored properties and the standard PingAM
+// properties that are computed from its fields.
 func (s Session) AllProperties() map[string]string {
 	all := make(map[string]string, len(s.Properties)+16)
-	for _, name := range derived() {
+	for _, name := range derivedPropertyNames() {
 		if value := s.Property(name); value != "" {
 			all[name] = value
 		}

@@ -9,70 +9,72 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Eviction is a session that ends to make room for another.
+// Eviction is a session that must be ended to keep a user within the session quota.
 type Eviction struct {
 	Session Session
-	Reason  Reason
+	Reason  EndReason
 }
 
-// Evict says which of a user's other sessions end so that a new one may begin at
-// now, the one that it replaces left out of others; or ErrQuota, if none may.
+// SelectEvictions returns the sessions to end so that the user can create one more session within
+// the quota. others holds the user's existing sessions, except the one that the new session
+// replaces. It returns ErrQuotaExceeded if the quota is full and its action is DenyAccess.
 //
-// What has reached its longest life counts no more. What seems to have ended by
-// idleness does: that it was used may be known elsewhere and not yet here. But it
-// is the first to go, before any session that is known to live, and under
-// DenyAccess too.
-func Evict(q realm.Quota, now time.Time, others []Session) ([]Eviction, error) {
-	if q.Limit <= 0 {
+// Sessions past their maximum lifetime do not count toward the quota. Sessions that appear to have
+// reached their idle timeout do count, because another member may have seen a later access. They
+// are evicted before any valid session, even under DenyAccess.
+func SelectEvictions(quota realm.Quota, now time.Time, others []Session) ([]Eviction, error) {
+	if quota.Limit <= 0 {
 		return nil, nil
 	}
-	var live, lapsed []Session
-	for _, x := range others {
-		longest := x.MaxExpires()
+	var live, idle []Session
+	for _, s := range others {
+		maxExpiry := s.MaxExpires()
 		switch {
-		case !longest.IsZero() && !now.Before(longest):
-		case x.Valid(now):
-			live = append(live, x)
+		case !maxExpiry.IsZero() && !now.Before(maxExpiry):
+		case s.Valid(now):
+			live = append(live, s)
 		default:
-			lapsed = append(lapsed, x)
+			idle = append(idle, s)
 		}
 	}
-	over := len(live) + len(lapsed) - (q.Limit - 1)
-	if over <= 0 {
+	excess := len(live) + len(idle) - (quota.Limit - 1)
+	if excess <= 0 {
 		return nil, nil
 	}
-	ends := appendEvictions(nil, IdleTimeout, byEnd, lapsed, over)
-	if over -= len(ends); over == 0 {
-		return ends, nil
+	evictions := appendEvictions(nil, IdleTimeout, compareByExpiry, idle, excess)
+	if excess -= len(evictions); excess == 0 {
+		return evictions, nil
 	}
-	switch q.Action {
+	switch quota.Action {
 	case realm.DenyAccess:
-		return nil, ErrQuota
+		return nil, ErrQuotaExceeded
 	case realm.DestroyAllOld:
-		return appendEvictions(ends, Destroyed, byAge, live, len(live)), nil
+		return appendEvictions(evictions, Destroyed, compareByCreation, live, len(live)), nil
 	case realm.DestroyOldest:
-		return appendEvictions(ends, Destroyed, byAge, live, over), nil
+		return appendEvictions(evictions, Destroyed, compareByCreation, live, excess), nil
 	default:
-		return appendEvictions(ends, Destroyed, byEnd, live, over), nil
+		return appendEvictions(evictions, Destroyed, compareByExpiry, live, excess), nil
 	}
 }
 
-// appendEvictions adds the first n of some sessions, but no more than there are.
-func appendEvictions(ends []Eviction, reason Reason, order func(a, b Session) int, some []Session, n int) []Eviction {
-	slices.SortFunc(some, order)
-	for _, x := range some[:min(n, len(some))] {
-		ends = append(ends, Eviction{Session: x, Reason: reason})
+// appendEvictions sorts candidates in place with compare and appends at most the first n of them to
+// evictions.
+func appendEvictions(evictions []Eviction, reason EndReason, compare func(a, b Session) int, candidates []Session, n int) []Eviction {
+	slices.SortFunc(candidates, compare)
+	for _, s := range candidates[:min(n, len(candidates))] {
+		evictions = append(evictions, Eviction{Session: s, Reason: reason})
 	}
-	return ends
+	return evictions
 }
 
-// byAge has the session first that was created first.
-func byAge(a, b Session) int {
+// compareByCreation orders sessions from oldest to newest, and breaks ties by ID.
+func compareByCreation(a, b Session) int {
 	return cmp.Or(a.Created.Compare(b.Created), bytes.Compare(a.ID[:], b.ID[:]))
 }
 
-// byEnd has the session first that ends first; what never ends comes last.
-func byEnd(a, b Session) int {
+// compareByExpiry orders sessions by expiry time, earliest first. Sessions that never expire come
+// last.
+func compareByExpiry(a, b Session) int {
 	x, y := a.Expires(), b.Expires()
 	switch {
 	case x.IsZero() != y.IsZero():
@@ -81,6 +83,6 @@ func byEnd(a, b Session) int {
 		}
 		return -1
 	default:
-		return cmp.Or(x.Compare(y), byAge(a, b))
+		return cmp.Or(x.Compare(y), compareByCreation(a, b))
 	}
 }

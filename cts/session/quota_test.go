@@ -19,7 +19,7 @@ func minutesOld(n byte, created, used int) session.Session {
 	s := session.New(session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute},
 		session.Principal{}, start.Add(-time.Duration(created)*time.Minute))
 	s.ID = session.ID{n}
-	return s.Touched(start.Add(-time.Duration(used) * time.Minute))
+	return s.WithLastAccess(start.Add(-time.Duration(used) * time.Minute))
 }
 
 func TestEvict(t *testing.T) {
@@ -60,7 +60,7 @@ func TestEvict(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			ends, err := session.Evict(realm.Quota{Limit: test.limit, Action: test.action}, start, test.others)
+			ends, err := session.SelectEvictions(realm.Quota{Limit: test.limit, Action: test.action}, start, test.others)
 			if got := shown(ends, err); got != test.want {
 				t.Errorf("ends %s, want %s", got, test.want)
 			}
@@ -69,7 +69,7 @@ func TestEvict(t *testing.T) {
 }
 
 func shown(ends []session.Eviction, err error) string {
-	if errors.Is(err, session.ErrQuota) && ends == nil {
+	if errors.Is(err, session.ErrQuotaExceeded) && ends == nil {
 		return "denied"
 	}
 	texts := make([]string, len(ends))
@@ -126,7 +126,7 @@ func slowly(q realm.Quota, now time.Time, others []session.Session) ([]session.E
 			continue
 		}
 		if q.Action == realm.DenyAccess {
-			return nil, session.ErrQuota
+			return nil, session.ErrQuotaExceeded
 		}
 		destroying = q.Action == realm.DestroyAllOld
 		ends = append(ends, session.Eviction{Session: x, Reason: session.Destroyed})
@@ -144,14 +144,14 @@ func TestEvictAgainstSlowModel(t *testing.T) {
 			p := session.Policy{MaxSession: minutes("max", 0, 5), MaxIdle: minutes("idle", 0, 3)}
 			x := session.New(p, session.Principal{}, start.Add(-minutes("age", 0, 6)))
 			x.ID = session.ID{byte(rapid.IntRange(0, 255).Draw(rt, "id")), byte(n)}
-			others = append(others, x.Touched(start.Add(-minutes("used", 0, 6))))
+			others = append(others, x.WithLastAccess(start.Add(-minutes("used", 0, 6))))
 		}
 		q := realm.Quota{
 			Limit:  rapid.IntRange(0, 6).Draw(rt, "limit"),
 			Action: realm.QuotaAction(rapid.ByteRange(0, 3).Draw(rt, "action")),
 		}
 		want, wantErr := slowly(q, start, others)
-		got, err := session.Evict(q, start, slices.Clone(others))
+		got, err := session.SelectEvictions(q, start, slices.Clone(others))
 		if !errors.Is(err, wantErr) || fmt.Sprint(got) != fmt.Sprint(want) {
 			rt.Fatalf("%+v of %v\nends %v, %v\nwant %v, %v", q, others, got, err, want, wantErr)
 		}

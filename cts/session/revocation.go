@@ -2,11 +2,11 @@ package session
 
 import "time"
 
-// Denial says that a session that its holder keeps, inside its token, is not
-// valid any more. A denial says nothing of sessions that the token store keeps.
-type Denial struct {
+// Revocation is an entry in the revocation list, which invalidates one client-side session. It has
+// no effect on server-side sessions.
+type Revocation struct {
 	ID ID
-	// Until is when the session would have ended by itself: the denial is not
-	// needed any more then, and is dropped within minutes.
+	// Until is the expiry time of the revoked session. After that time the revocation is
+	// unnecessary, and the store deletes it within minutes.
 	Until time.Time
 }

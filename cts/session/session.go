@@ -1,8 +1,8 @@
-// Package session holds the rules of authenticated sessions: when one ends,
-// what touches it, what may be changed in it, and what its token looks like.
+// Package session defines authenticated sessions and their rules: expiry, idle tracking, quotas,
+// properties and the format of session tokens.
 //
-// The package is pure. Times come in as arguments; where a session is kept is
-// the token store's business.
+// The package does no I/O and reads no clock: callers pass in the time. Packages cts and sessions
+// store the sessions.
 package session
 
 import (
@@ -16,81 +16,84 @@ import (
 	"sojourn/internal/redact"
 )
 
-// ID is a session's key in the token store: a hash of its token's secret part,
-// so that a stolen store holds no tokens.
+// ID is a session's key in the replicated store. It is a hash of the secret part of the session
+// token, so an attacker who steals the database gets no usable tokens.
 type ID [16]byte
 
 func (id ID) String() string { return hex.EncodeToString(id[:]) }
 
-// TokenID is the secret that a client presents. It prints as [redacted].
+// TokenID is the session token, a bearer secret that the client presents with each request (tokenId
+// in PingAM). It prints as [redacted].
 type TokenID string
 
 func (TokenID) String() string       { return redact.Mark }
 func (TokenID) GoString() string     { return redact.Mark }
 func (TokenID) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// Principal is whom a journey has authenticated.
+// Principal identifies the user that a login has authenticated.
 type Principal struct {
 	Realm       realm.Name
 	Username    string
 	UniversalID string
 }
 
-// Policy is what realm, tree and journey decided about a session's length.
+// Policy holds a session's timeouts, as determined by the realm, the journey and the login.
 type Policy struct {
-	// MaxSession and MaxIdle: zero means no limit of that kind.
+	// MaxSession is the session's maximum lifetime, and MaxIdle is its idle timeout. Zero means no
+	// limit.
 	MaxSession, MaxIdle time.Duration
-	// TouchInterval is how stale a stored latest access may be; with a short MaxIdle
-	// it is less, see TouchEvery.
+	// TouchInterval is how far the stored last access time may lag behind the actual one. A short
+	// MaxIdle reduces the interval; see EffectiveTouchInterval.
 	TouchInterval time.Duration
 }
 
-// TouchDue reports whether an access at now must be written, given the latest
-// access that the store has.
-func (p Policy) TouchDue(stored, now time.Time) bool { return now.Sub(stored) >= p.TouchEvery() }
+// ShouldPersistAccess reports whether the stored last access time is so old that an access at now
+// must be written to the store.
+func (p Policy) ShouldPersistAccess(stored, now time.Time) bool {
+	return now.Sub(stored) >= p.EffectiveTouchInterval()
+}
 
-// TouchEvery is how often at most a latest access is written: four times at least
-// in an idle time, so that whoever uses a session all the time is known to do so
-// wherever it is asked for, and when the member that they use is lost.
-func (p Policy) TouchEvery() time.Duration {
+// EffectiveTouchInterval returns the minimum time between two writes of a session's last access
+// time. It is at most a quarter of the idle timeout, so that all members know that a busy session
+// is active, even if the member that serves it fails.
+func (p Policy) EffectiveTouchInterval() time.Duration {
 	if p.MaxIdle > 0 {
 		return min(p.TouchInterval, p.MaxIdle/4)
 	}
 	return p.TouchInterval
 }
 
-// Session is what a successful journey creates. It is immutable but for
-// LastAccess, which the store keeps apart, and Properties, which are replaced
-// as a whole.
+// Session is the result of a successful login. Only two fields change after creation: LastAccess,
+// which the store holds under a separate key, and Properties, which is replaced as a whole.
 type Session struct {
 	ID        ID
 	Principal Principal
 	Policy    Policy
 	Created   time.Time
-	// LastAccess moves MaxIdle; it is exact in memory and up to
-	// Policy.TouchInterval old in the store.
+	// LastAccess is the time from which the idle timeout is measured. It is exact in memory, but
+	// the stored value may be up to Policy.TouchInterval old.
 	LastAccess time.Time
 	AuthLevel  int
-	// Trees are the services that the session satisfies, in order of use.
+	// Trees lists the journeys that the user has completed in this session, in order of use.
 	Trees []string
-	// Journey is the id of the journey that created it: created twice from one
-	// journey, it is one session.
+	// Journey is the ID of the login that created the session. It acts as an idempotency key, so
+	// that one login creates at most one session.
 	Journey [16]byte
-	// Admin marks a session whose holder may use the administration API.
+	// Admin is true if the session may use the administration API.
 	Admin bool
-	// ClientSide marks a session that its holder keeps, inside its token: the
-	// token store knows nothing of it until it is denied, and does not store the
-	// mark.
+	// ClientSide is true if the session is stored in its token. The replicated store has no record
+	// of such a session until it is revoked, and never stores this field.
 	ClientSide bool
 	Properties map[string]string
 }
 
-// New starts a session at now.
-func New(p Policy, who Principal, now time.Time) Session {
-	return Session{Principal: who, Policy: p, Created: now, LastAccess: now}
+// New returns a session for principal whose creation time and last access time are now.
+func New(policy Policy, principal Principal, now time.Time) Session {
+	return Session{Principal: principal, Policy: policy, Created: now, LastAccess: now}
 }
 
-// MaxExpires is when the session ends whatever its holder does; zero is never.
+// MaxExpires returns the time at which the session reaches its maximum lifetime, or the zero time
+// if it has no such limit.
 func (s Session) MaxExpires() time.Time {
 	if s.Policy.MaxSession == 0 {
 		return time.Time{}
@@ -98,7 +101,8 @@ func (s Session) MaxExpires() time.Time {
 	return s.Created.Add(s.Policy.MaxSession)
 }
 
-// IdleExpires is when the session ends without another access; zero is never.
+// IdleExpires returns the time at which the session expires unless it is used again, or the zero
+// time if it has no idle timeout.
 func (s Session) IdleExpires() time.Time {
 	if s.Policy.MaxIdle == 0 {
 		return time.Time{}
@@ -106,32 +110,34 @@ func (s Session) IdleExpires() time.Time {
 	return s.LastAccess.Add(s.Policy.MaxIdle)
 }
 
-// Expires is the earlier of the two ends; zero is never.
+// Expires returns the earlier of the session's maximum-lifetime expiry and its idle expiry, or the
+// zero time if the session never expires.
 func (s Session) Expires() time.Time {
-	longest, idle := s.MaxExpires(), s.IdleExpires()
-	if longest.IsZero() || (!idle.IsZero() && idle.Before(longest)) {
-		return idle
+	maxExpiry, idleExpiry := s.MaxExpires(), s.IdleExpires()
+	if maxExpiry.IsZero() || (!idleExpiry.IsZero() && idleExpiry.Before(maxExpiry)) {
+		return idleExpiry
 	}
-	return longest
+	return maxExpiry
 }
 
-// Valid reports whether the session is alive at now. A session ends at the
-// instant its limit is reached.
+// Valid reports whether now is strictly before the session's expiry time. It does not check for
+// revocation.
 func (s Session) Valid(now time.Time) bool {
-	end := s.Expires()
-	return end.IsZero() || now.Before(end)
+	expiry := s.Expires()
+	return expiry.IsZero() || now.Before(expiry)
 }
 
-// Touched returns the session as accessed at now; time does not run back.
-func (s Session) Touched(now time.Time) Session {
+// WithLastAccess returns a copy of the session with LastAccess advanced to now. It never moves
+// LastAccess backward.
+func (s Session) WithLastAccess(now time.Time) Session {
 	if now.After(s.LastAccess) {
 		s.LastAccess = now
 	}
 	return s
 }
 
-// WithProperties returns the session with properties set; an empty value
-// removes one. The receiver keeps its own.
+// WithProperties returns a copy of the session with the given properties set. An empty value
+// removes a property. The receiver's map is not modified.
 func (s Session) WithProperties(changes map[string]string) Session {
 	properties := maps.Clone(s.Properties)
 	if properties == nil {
@@ -148,19 +154,20 @@ func (s Session) WithProperties(changes map[string]string) Session {
 	return s
 }
 
-// Upgrading returns the session as the successor of old in a session upgrade
-// (am-contract section 5.4): it keeps old's webhooks beside its own, old's trees before them and
-// old's properties below them, but for PropertyProved, and never has a lower level. A cross-upgrade
-// reference is that of the first of them.
-func (s Session) Upgrading(old Session) Session {
+// UpgradedFrom returns a copy of s that inherits from old, following PingAM's rules for a session
+// upgrade (step-up authentication). The copy has the logout webhooks and journeys of both sessions,
+// old's first, and the higher authentication level. It inherits old's OAuth grants, and each
+// property of old that s does not set, such as PropertyReference. PropertyAuthTime is not
+// inherited.
+func (s Session) UpgradedFrom(old Session) Session {
 	properties := maps.Clone(old.Properties)
 	if properties == nil {
 		properties = make(map[string]string, len(s.Properties))
 	}
-	delete(properties, PropertyProved)
+	delete(properties, PropertyAuthTime)
 	maps.Copy(properties, s.Properties)
-	if root, gives := old.Root(); gives {
-		properties[PropertyRoot] = root.String()
+	if sid, mayHaveGrants := old.OIDCSessionID(); mayHaveGrants {
+		properties[PropertyOIDCSessionID] = sid.String()
 	}
 	if webhooks := old.Properties[PropertyWebhooks]; webhooks != "" {
 		for _, name := range s.Webhooks() {

@@ -31,7 +31,7 @@ func TestExpires(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			s := session.New(test.policy, session.Principal{}, start).Touched(start.Add(test.touched))
+			s := session.New(test.policy, session.Principal{}, start).WithLastAccess(start.Add(test.touched))
 			end := s.Expires()
 			if test.want == never {
 				if !end.IsZero() || !s.Valid(start.AddDate(100, 0, 0)) {
@@ -51,7 +51,7 @@ func TestExpires(t *testing.T) {
 
 func TestTouch(t *testing.T) {
 	s := session.New(session.Policy{TouchInterval: time.Minute}, session.Principal{}, start)
-	if got := s.Touched(start.Add(-time.Hour)).LastAccess; !got.Equal(start) {
+	if got := s.WithLastAccess(start.Add(-time.Hour)).LastAccess; !got.Equal(start) {
 		t.Errorf("an older access moves the latest to %v", got)
 	}
 	tests := map[string]struct {
@@ -66,7 +66,7 @@ func TestTouch(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			if got := s.Policy.TouchDue(start, start.Add(test.after)); got != test.want {
+			if got := s.Policy.ShouldPersistAccess(start, start.Add(test.after)); got != test.want {
 				t.Errorf("TouchDue = %v, want %v", got, test.want)
 			}
 		})
@@ -85,7 +85,7 @@ func TestValidAgainstPlainRule(t *testing.T) {
 		last := start
 		for range rapid.IntRange(0, 5).Draw(rt, "accesses") {
 			at := start.Add(minutes("access"))
-			s = s.Touched(at)
+			s = s.WithLastAccess(at)
 			if at.After(last) {
 				last = at
 			}
@@ -125,7 +125,7 @@ func TestHandle(t *testing.T) {
 		"short": good[:len(good)-2], "long": good + "AA", "no base64": "shandle:????????????????????????",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := session.Handle(text).ID(); !errors.Is(err, session.ErrHandle) {
+			if _, err := session.Handle(text).ID(); !errors.Is(err, session.ErrInvalidHandle) {
 				t.Errorf("ID(%q) = %v, want ErrHandle", text, err)
 			}
 		})
@@ -140,7 +140,7 @@ func TestUpgradingKeepsWebhooks(t *testing.T) {
 	for _, tt := range []struct{ old, own, want string }{
 		{"a|b|", "c|a|", "a|b|c|"}, {"", "a|", "a|"}, {"a|", "", "a|"},
 	} {
-		if got := with(tt.own).Upgrading(with(tt.old)).Properties[session.PropertyWebhooks]; got != tt.want {
+		if got := with(tt.own).UpgradedFrom(with(tt.old)).Properties[session.PropertyWebhooks]; got != tt.want {
 			t.Errorf("%q in place of %q tells %q, want %q", tt.own, tt.old, got, tt.want)
 		}
 	}

@@ -9,137 +9,141 @@ import (
 	"strings"
 )
 
-// ErrToken says that a text is no token of this cluster: malformed, forged or
-// made under another key. Nothing more is said about it.
-var ErrToken = errors.New("not a session token")
+// ErrInvalidToken means that a session token is malformed, forged or authenticated with an unknown
+// key. The error deliberately does not say which.
+var ErrInvalidToken = errors.New("not a session token")
 
-// Keys are the two secrets behind tokens, one for each purpose.
-type Keys struct {
-	// Secret makes the unguessable part of a token out of its journey's id.
-	// Whoever asks twice for one journey's token gets the same one.
+// TokenKeys holds the HMAC keys that create and verify the tokens of server-side sessions.
+type TokenKeys struct {
+	// Secret is the key that derives the unguessable part of a session token from the login's ID. A
+	// retried login therefore gets the same token.
 	Secret []byte
-	// Mark authenticates a token, so that a forged one costs no look-up. Tokens
-	// with a mark by one of Accepted are good as well: a token's mark is the one
-	// thing about it that changes when it is made again after a rotation.
-	Mark     []byte
-	Accepted [][]byte
+	// MACKey authenticates session tokens, so that a forged token is rejected without a database
+	// lookup. Tokens with a MAC from one of AcceptedMACKeys are also valid, which allows key
+	// rotation. If a token is issued again after a rotation, only its MAC changes.
+	MACKey          []byte
+	AcceptedMACKeys [][]byte
 }
 
-// A token has AM's grammar (am-contract section 2.2): random*extensions*tail,
-// with the alphabet of c66 encoding. Ours is
+// Session tokens follow PingAM's syntax, random*extensions*tail, and use its "c66" variant of
+// base64. The token of a server-side session is
 //
 //	base64(secret, 20 bytes) "*" base64(SI SK type S1) "*"
 //
-// SK, AM's storage key, is 20 bytes: the log index that created the session
-// (big endian, 8) and a mark over secret and index (12). A member that has
-// applied less than the index knows that it must wait before it says that
-// there is no such session.
+// The extension SK, PingAM's storage key, has 20 bytes: the raft index at which the session was
+// created (8 bytes, big-endian), and a MAC over the secret and the index (12 bytes). A member that
+// has not yet applied that index must catch up before it reports that the session does not exist.
 const (
 	secretLen = 20
-	markLen   = 12
+	macLen    = 12
 	typeCTS   = "CTS"
 	typeJWT   = "JWT"
-	// maxExtensions bounds the middle part of a token, in bytes.
-	maxExtensions = 256
+	// maxExtensionsBytes is the maximum length of the extensions, the part of a session token
+	// between the two asterisks.
+	maxExtensionsBytes = 256
 
-	// MaxToken bounds a token, in bytes: with a cookie's name it has to fit into
-	// the 4096 bytes that browsers keep of a cookie.
-	MaxToken = 4<<10 - 128
+	// MaxTokenBytes is the maximum length of a session token. The token and the cookie's name
+	// together must fit into the 4096 bytes that browsers allow for a cookie.
+	MaxTokenBytes = 4<<10 - 128
 )
 
-// alphabet is that of c66: base64 with "-" for "+", "_" for "/" and, as
-// padding, "." for "=".
-const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+// c66Alphabet is the alphabet of PingAM's c66 encoding, which is base64 with "-" for "+" and "_"
+// for "/". The padding character is "." instead of "=".
+const c66Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
-var c66 = base64.NewEncoding(alphabet).WithPadding('.').Strict() //nolint:gochecknoglobals // never changed
+var c66 = base64.NewEncoding(c66Alphabet).WithPadding('.').Strict() //nolint:gochecknoglobals // never modified after initialization
 
-// Mint returns the token and the id of the session of a journey. index is the
-// log index of the command that created it.
-func (k Keys) Mint(journey [16]byte, index uint64, server string) TokenID {
-	secret := k.secret(journey)
+// NewToken returns the token of the server-side session that the given login created. index is the
+// raft index at which the session was stored.
+func (k TokenKeys) NewToken(journeyID [16]byte, index uint64, serverID string) TokenID {
+	secret := k.deriveSecret(journeyID)
 	var storage [secretLen]byte
 	binary.BigEndian.PutUint64(storage[:], index)
-	mark := mark(k.Mark, secret[:secretLen], index)
-	copy(storage[8:], mark[:markLen])
+	tag := tokenMAC(k.MACKey, secret[:secretLen], index)
+	copy(storage[8:], tag[:macLen])
 
-	var extBytes, bytes, key [maxExtensions]byte // longer ones go to the heap
-	ext := appendUTF(extBytes[:0], "SI")
-	ext = appendUTF(ext, server)
-	ext = appendUTF(ext, "SK")
-	ext = appendUTF(ext, c66.AppendEncode(key[:0], storage[:]))
-	ext = appendUTF(ext, "type")
-	ext = appendUTF(ext, typeCTS)
-	ext = appendUTF(ext, "S1")
-	ext = appendUTF(ext, "")
+	var extBuf, tokenBuf, keyBuf [maxExtensionsBytes]byte // stack buffers; append moves longer values to the heap
+	ext := appendLengthPrefixed(extBuf[:0], "SI")
+	ext = appendLengthPrefixed(ext, serverID)
+	ext = appendLengthPrefixed(ext, "SK")
+	ext = appendLengthPrefixed(ext, c66.AppendEncode(keyBuf[:0], storage[:]))
+	ext = appendLengthPrefixed(ext, "type")
+	ext = appendLengthPrefixed(ext, typeCTS)
+	ext = appendLengthPrefixed(ext, "S1")
+	ext = appendLengthPrefixed(ext, "")
 
-	token := c66.AppendEncode(bytes[:0], secret[:secretLen])
+	token := c66.AppendEncode(tokenBuf[:0], secret[:secretLen])
 	token = append(token, '*')
 	token = c66.AppendEncode(token, ext)
 	return TokenID(append(token, '*'))
 }
 
-// SessionID is the id that the session of a journey has, known before it is
-// created.
-func (k Keys) SessionID(journey [16]byte) ID {
-	secret := k.secret(journey)
-	return idOf(secret[:secretLen])
+// SessionID returns the ID of the session that the given login creates. The ID is derived from
+// journeyID, so it is known before the session exists.
+func (k TokenKeys) SessionID(journeyID [16]byte) ID {
+	secret := k.deriveSecret(journeyID)
+	return idFromSecret(secret[:secretLen])
 }
 
-// Parse checks a token and returns the session's id and the log index that
-// created it. It is run for every request that carries a cookie and allocates
-// nothing.
-func (k Keys) Parse(token TokenID) (ID, uint64, error) {
-	first, rest, ok := strings.Cut(string(token), "*")
-	if !ok || len(first) != c66.EncodedLen(secretLen) || len(rest) > maxExtensions {
-		return ID{}, 0, ErrToken
+// Parse verifies a session token's MAC and returns the session ID and the raft index at which the
+// session was created. It does not allocate, because it runs for every request with a session
+// cookie.
+func (k TokenKeys) Parse(token TokenID) (ID, uint64, error) {
+	encodedSecret, rest, ok := strings.Cut(string(token), "*")
+	if !ok || len(encodedSecret) != c66.EncodedLen(secretLen) || len(rest) > maxExtensionsBytes {
+		return ID{}, 0, ErrInvalidToken
 	}
 	var secret [secretLen + 1]byte
-	if n := decode(secret[:], first); n != secretLen {
-		return ID{}, 0, ErrToken
+	if n := decodeC66(secret[:], encodedSecret); n != secretLen {
+		return ID{}, 0, ErrInvalidToken
 	}
 	ext, tail, ok := strings.Cut(rest, "*")
 	if !ok || tail != "" {
-		return ID{}, 0, ErrToken
+		return ID{}, 0, ErrInvalidToken
 	}
 	var storage [secretLen + 1]byte
-	if n := storageKey(storage[:], ext); n != secretLen {
-		return ID{}, 0, ErrToken
+	if n := decodeStorageKey(storage[:], ext); n != secretLen {
+		return ID{}, 0, ErrInvalidToken
 	}
 	index := binary.BigEndian.Uint64(storage[:8])
-	if !k.marked(storage[8:secretLen], secret[:secretLen], index) {
-		return ID{}, 0, ErrToken
+	if !k.verifyMAC(storage[8:secretLen], secret[:secretLen], index) {
+		return ID{}, 0, ErrInvalidToken
 	}
-	return idOf(secret[:secretLen]), index, nil
+	return idFromSecret(secret[:secretLen]), index, nil
 }
 
-// marked reports whether one of the keys has made a mark.
-func (k Keys) marked(got, secret []byte, index uint64) bool {
-	want := mark(k.Mark, secret, index)
-	if subtle.ConstantTimeCompare(got, want[:markLen]) == 1 {
+// verifyMAC reports whether got is the MAC of secret and index under the current key or another
+// accepted key. It uses constant-time comparison.
+func (k TokenKeys) verifyMAC(got, secret []byte, index uint64) bool {
+	want := tokenMAC(k.MACKey, secret, index)
+	if subtle.ConstantTimeCompare(got, want[:macLen]) == 1 {
 		return true
 	}
-	for _, key := range k.Accepted {
-		want = mark(key, secret, index)
-		if subtle.ConstantTimeCompare(got, want[:markLen]) == 1 {
+	for _, key := range k.AcceptedMACKeys {
+		want = tokenMAC(key, secret, index)
+		if subtle.ConstantTimeCompare(got, want[:macLen]) == 1 {
 			return true
 		}
 	}
 	return false
 }
 
-func (k Keys) secret(journey [16]byte) [sha256.Size]byte { return mac(k.Secret, journey[:]) }
+func (k TokenKeys) deriveSecret(journeyID [16]byte) [sha256.Size]byte {
+	return hmacSHA256(k.Secret, journeyID[:])
+}
 
-func mark(key, secret []byte, index uint64) [sha256.Size]byte {
+// tokenMAC returns the HMAC that authenticates a session token's secret and raft index.
+func tokenMAC(key, secret []byte, index uint64) [sha256.Size]byte {
 	var message [secretLen + 8]byte
 	copy(message[:], secret)
 	binary.BigEndian.PutUint64(message[secretLen:], index)
-	return mac(key, message[:])
+	return hmacSHA256(key, message[:])
 }
 
-// mac is HMAC-SHA-256 (RFC 2104) of a message of at most 64 bytes. crypto/hmac
-// allocates three hash states for each message; this needs none, so that
-// parsing a token costs no garbage.
-func mac(key, message []byte) [sha256.Size]byte {
+// hmacSHA256 computes HMAC-SHA-256 (RFC 2104) for a message of at most 64 bytes. Unlike
+// crypto/hmac, which allocates three hash states for each message, it does not allocate, so parsing
+// a token creates no garbage.
+func hmacSHA256(key, message []byte) [sha256.Size]byte {
 	var inner, outer [2 * sha256.BlockSize]byte
 	if len(key) > sha256.BlockSize {
 		short := sha256.Sum256(key)
@@ -157,34 +161,35 @@ func mac(key, message []byte) [sha256.Size]byte {
 	return sha256.Sum256(outer[:sha256.BlockSize+n])
 }
 
-func idOf(secret []byte) ID {
+func idFromSecret(secret []byte) ID {
 	sum := sha256.Sum256(secret)
 	return ID(sum[:16])
 }
 
-// storageKey finds SK among the extensions and decodes it into dst. It returns
-// the decoded length, negative when there is none.
-func storageKey(dst []byte, ext string) int {
-	var raw [maxExtensions]byte
-	n := decode(raw[:], ext)
+// decodeStorageKey finds the SK (storage key) entry in a token's encoded extensions and decodes it
+// into dst. It returns the decoded length, or -1 if the entry is missing or malformed.
+func decodeStorageKey(dst []byte, ext string) int {
+	var raw [maxExtensionsBytes]byte
+	n := decodeC66(raw[:], ext)
 	if n < 0 {
 		return -1
 	}
-	value, ok := extension(raw[:n], "SK")
+	value, ok := findExtension(raw[:n], "SK")
 	if !ok {
 		return -1
 	}
-	return decode(dst, value)
+	return decodeC66(dst, value)
 }
 
-// extension finds the value of one of the extensions.
-func extension(ext []byte, name string) (value []byte, ok bool) {
+// findExtension returns the value for name in ext, which is a session token's list of
+// length-prefixed key-value pairs.
+func findExtension(ext []byte, name string) (value []byte, ok bool) {
 	for len(ext) > 0 {
 		var key []byte
-		if key, ext, ok = cutUTF(ext); !ok {
+		if key, ext, ok = cutLengthPrefixed(ext); !ok {
 			return nil, false
 		}
-		if value, ext, ok = cutUTF(ext); !ok {
+		if value, ext, ok = cutLengthPrefixed(ext); !ok {
 			return nil, false
 		}
 		if string(key) == name {
@@ -194,12 +199,14 @@ func extension(ext []byte, name string) (value []byte, ok bool) {
 	return nil, false
 }
 
-func appendUTF[T string | []byte](b []byte, text T) []byte {
-	b = binary.BigEndian.AppendUint16(b, uint16(len(text))) //nolint:gosec // our own short texts
-	return append(b, text...)
+func appendLengthPrefixed[T string | []byte](b []byte, s T) []byte {
+	b = binary.BigEndian.AppendUint16(b, uint16(len(s))) //nolint:gosec // the server writes only short strings here
+	return append(b, s...)
 }
 
-func cutUTF(b []byte) (text, rest []byte, ok bool) {
+// cutLengthPrefixed splits a value with a 2-byte big-endian length prefix from the start of b. ok
+// is false if b is too short.
+func cutLengthPrefixed(b []byte) (value, rest []byte, ok bool) {
 	if len(b) < 2 {
 		return nil, nil, false
 	}
@@ -210,58 +217,61 @@ func cutUTF(b []byte) (text, rest []byte, ok bool) {
 	return b[2 : 2+n], b[2+n:], true
 }
 
-// decode writes the decoded text to dst and returns its length, negative for a
-// text that is not canonical c66 or longer than dst holds.
-func decode[T string | []byte](dst []byte, text T) int {
-	var in, out [maxExtensions]byte
-	if len(text) > len(in) {
+// decodeC66 decodes src, which is in PingAM's base64 variant c66, into dst and returns the decoded
+// length. It returns -1 if src is not canonical or does not fit into dst.
+func decodeC66[T string | []byte](dst []byte, src T) int {
+	var in, out [maxExtensionsBytes]byte
+	if len(src) > len(in) {
 		return -1
 	}
-	for i := range len(text) {
-		if text[i] == '\r' || text[i] == '\n' { // skipped by encoding/base64
+	for i := range len(src) {
+		if src[i] == '\r' || src[i] == '\n' { // encoding/base64 would silently skip line breaks
 			return -1
 		}
-		in[i] = text[i]
+		in[i] = src[i]
 	}
-	n, err := c66.Decode(out[:], in[:len(text)])
+	n, err := c66.Decode(out[:], in[:len(src)])
 	if err != nil || n > len(dst) {
 		return -1
 	}
 	return copy(dst, out[:n])
 }
 
-// Carry returns the token of a session that its holder keeps: in AM's grammar
-// the text that says everything stands behind the extensions, and there is no
-// random part.
+// NewClientSideToken wraps the JWT of a client-side session in PingAM's session token syntax. The
+// token has no random part, and the JWT follows the extensions:
 //
-//	"*" base64(SI type S1) "*" text
-func Carry(text, server string) TokenID { return carrier(server) + TokenID(text) }
+//	"*" base64(SI type S1) "*" jwt
+func NewClientSideToken(jwt, serverID string) TokenID {
+	return clientSideTokenPrefix(serverID) + TokenID(jwt)
+}
 
-func carrier(server string) TokenID {
-	ext := appendUTF([]byte(nil), "SI")
-	ext = appendUTF(ext, server)
-	ext = appendUTF(ext, "type")
-	ext = appendUTF(ext, typeJWT)
-	ext = appendUTF(ext, "S1")
-	ext = appendUTF(ext, "")
+// clientSideTokenPrefix returns the part of a client-side session token that precedes the JWT. It
+// contains the server ID and the token type.
+func clientSideTokenPrefix(serverID string) TokenID {
+	ext := appendLengthPrefixed([]byte(nil), "SI")
+	ext = appendLengthPrefixed(ext, serverID)
+	ext = appendLengthPrefixed(ext, "type")
+	ext = appendLengthPrefixed(ext, typeJWT)
+	ext = appendLengthPrefixed(ext, "S1")
+	ext = appendLengthPrefixed(ext, "")
 	return TokenID("*" + c66.EncodeToString(ext) + "*")
 }
 
-// Carries reports whether the session of a token is inside it, and returns the
-// text that says so, which may be anything.
-func (t TokenID) Carries() (text string, ok bool) {
+// ClientSideJWT reports whether t is a client-side session token and, if so, returns the JWT in it.
+// The JWT is not verified.
+func (t TokenID) ClientSideJWT() (jwt string, ok bool) {
 	if len(t) == 0 || t[0] != '*' {
 		return "", false
 	}
-	ext, text, ok := strings.Cut(string(t[1:]), "*")
-	if !ok || len(ext) > maxExtensions {
+	ext, jwt, ok := strings.Cut(string(t[1:]), "*")
+	if !ok || len(ext) > maxExtensionsBytes {
 		return "", false
 	}
-	var raw [maxExtensions]byte
-	n := decode(raw[:], ext)
+	var raw [maxExtensionsBytes]byte
+	n := decodeC66(raw[:], ext)
 	if n < 0 {
 		return "", false
 	}
-	kind, ok := extension(raw[:n], "type")
-	return text, ok && string(kind) == typeJWT
+	kind, ok := findExtension(raw[:n], "type")
+	return jwt, ok && string(kind) == typeJWT
 }

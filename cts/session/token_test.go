@@ -16,13 +16,13 @@ import (
 	"sojourn/cts/session"
 )
 
-func testKeys() session.Keys {
-	return session.Keys{Secret: bytes.Repeat([]byte{1}, 32), Mark: bytes.Repeat([]byte{2}, 32)}
+func testKeys() session.TokenKeys {
+	return session.TokenKeys{Secret: bytes.Repeat([]byte{1}, 32), MACKey: bytes.Repeat([]byte{2}, 32)}
 }
 
 func TestTokenIsGolden(t *testing.T) {
 	const want = "HIVWADyXJ1S4Mk5s8jaLCT0WMxc.*AAJTSQACMDEAAlNLABxBQUFBQUFBQUFBZE90R04tWUZjeWFZOUVzOE0uAAR0eXBlAANDVFMAAlMxAAA.*"
-	got := string(testKeys().Mint([16]byte{9, 8, 7}, 7, "01"))
+	got := string(testKeys().NewToken([16]byte{9, 8, 7}, 7, "01"))
 	if got != want {
 		t.Errorf("token = %s, want %s: tokens of a released version must stay readable", got, want)
 	}
@@ -31,9 +31,9 @@ func TestTokenIsGolden(t *testing.T) {
 // The slow twin makes both halves of a token with crypto/hmac.
 func TestTokenAgreesWithHMAC(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		keys := session.Keys{
+		keys := session.TokenKeys{
 			Secret: rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(rt, "secret"),
-			Mark:   rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(rt, "mark"),
+			MACKey: rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(rt, "mark"),
 		}
 		journey := [16]byte(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(rt, "journey"))
 		index := rapid.Uint64().Draw(rt, "index")
@@ -41,12 +41,12 @@ func TestTokenAgreesWithHMAC(t *testing.T) {
 		h := hmac.New(sha256.New, keys.Secret)
 		h.Write(journey[:])
 		secret := h.Sum(nil)[:20]
-		h = hmac.New(sha256.New, keys.Mark)
+		h = hmac.New(sha256.New, keys.MACKey)
 		h.Write(secret)
 		h.Write(binary.BigEndian.AppendUint64(nil, index))
 		mark := h.Sum(nil)[:12]
 
-		token := keys.Mint(journey, index, "01")
+		token := keys.NewToken(journey, index, "01")
 		first, rest, _ := strings.Cut(string(token), "*")
 		if want := c66(secret); first != want {
 			rt.Fatalf("secret part = %s, want %s", first, want)
@@ -71,7 +71,7 @@ func c66(raw []byte) string {
 
 func TestParseRefuses(t *testing.T) {
 	keys := testKeys()
-	good := string(keys.Mint([16]byte{1}, 1, "01"))
+	good := string(keys.NewToken([16]byte{1}, 1, "01"))
 	first, rest, _ := strings.Cut(good, "*")
 	tests := map[string]string{
 		"empty":                "",
@@ -86,13 +86,13 @@ func TestParseRefuses(t *testing.T) {
 		"long extensions":      first + "*" + strings.Repeat("A", 300) + "*",
 		"extensions cut":       first + "*" + rest[:8] + "*",
 		"empty extensions":     first + "**",
-		"other journey's mark": string(keys.Mint([16]byte{2}, 1, "01"))[:28] + good[28:],
-		"other key":            string(session.Keys{Secret: keys.Secret, Mark: []byte("x")}.Mint([16]byte{1}, 1, "01")),
+		"other journey's mark": string(keys.NewToken([16]byte{2}, 1, "01"))[:28] + good[28:],
+		"other key":            string(session.TokenKeys{Secret: keys.Secret, MACKey: []byte("x")}.NewToken([16]byte{1}, 1, "01")),
 		"secret not canonical": first[:26] + "h.*" + rest,
 	}
 	for name, token := range tests {
 		t.Run(name, func(t *testing.T) {
-			if _, _, err := keys.Parse(session.TokenID(token)); !errors.Is(err, session.ErrToken) {
+			if _, _, err := keys.Parse(session.TokenID(token)); !errors.Is(err, session.ErrInvalidToken) {
 				t.Errorf("Parse(%q) = %v, want ErrToken", token, err)
 			}
 		})
@@ -102,7 +102,7 @@ func TestParseRefuses(t *testing.T) {
 // Every single changed character makes a token worthless.
 func TestParseRefusesEveryChange(t *testing.T) {
 	keys := testKeys()
-	good := string(keys.Mint([16]byte{1}, 12345, "01"))
+	good := string(keys.NewToken([16]byte{1}, 12345, "01"))
 	id, index, err := keys.Parse(session.TokenID(good))
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func TestParseRefusesEveryChange(t *testing.T) {
 }
 
 func TestTokenPrintsRedacted(t *testing.T) {
-	token := testKeys().Mint([16]byte{1}, 1, "01")
+	token := testKeys().NewToken([16]byte{1}, 1, "01")
 	for _, verb := range []string{"%v", "%s", "%q", "%#v", "%+v"} {
 		if text := fmt.Sprintf(verb, token); strings.Contains(text, "*A") {
 			t.Errorf("%s prints %s", verb, text)
@@ -129,7 +129,7 @@ func TestTokenPrintsRedacted(t *testing.T) {
 
 func TestParseAllocatesNothing(t *testing.T) {
 	keys := testKeys()
-	token := keys.Mint([16]byte{1}, 1, "01")
+	token := keys.NewToken([16]byte{1}, 1, "01")
 	if n := testing.AllocsPerRun(100, func() { _, _, _ = keys.Parse(token) }); n != 0 {
 		t.Errorf("Parse allocates %v times", n)
 	}
@@ -137,10 +137,10 @@ func TestParseAllocatesNothing(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	keys := testKeys()
-	f.Add(string(keys.Mint([16]byte{1}, 1, "01")))
+	f.Add(string(keys.NewToken([16]byte{1}, 1, "01")))
 	f.Add("AQ*AA*")
 	f.Add(strings.Repeat("A", 28) + "*" + strings.Repeat("A", 252) + "*")
-	own, _, _ := keys.Parse(keys.Mint([16]byte{1}, 1, "01"))
+	own, _, _ := keys.Parse(keys.NewToken([16]byte{1}, 1, "01"))
 	f.Fuzz(func(t *testing.T, text string) {
 		id, index, err := keys.Parse(session.TokenID(text))
 		if err == nil && (id != own || index != 1) {
@@ -151,7 +151,7 @@ func FuzzParse(f *testing.F) {
 
 func BenchmarkTokenParse(b *testing.B) {
 	keys := testKeys()
-	token := keys.Mint([16]byte{1}, 1, "01")
+	token := keys.NewToken([16]byte{1}, 1, "01")
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, _, err := keys.Parse(token); err != nil {
@@ -164,6 +164,6 @@ func BenchmarkTokenMint(b *testing.B) {
 	keys := testKeys()
 	b.ReportAllocs()
 	for b.Loop() {
-		keys.Mint([16]byte{1}, 1, "01")
+		keys.NewToken([16]byte{1}, 1, "01")
 	}
 }

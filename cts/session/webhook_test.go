@@ -20,7 +20,7 @@ func TestWebhooks(t *testing.T) {
 	if got := (Session{}).Webhooks(); len(got) > 0 {
 		t.Errorf("a session without any has %q", got)
 	}
-	if !Protected(PropertyWebhooks) {
+	if !IsProtectedProperty(PropertyWebhooks) {
 		t.Error("a client may set the webhooks of its session")
 	}
 }

@@ -8,34 +8,35 @@ import (
 	"sojourn/internal/realm"
 )
 
-// AM's names of what becomes of sessions (am-contract section 8.3).
+// The names of PingAM's audit events for sessions.
 const (
-	eventCreated    = "AM-SESSION-CREATED"
-	eventDestroyed  = "AM-SESSION-DESTROYED"
-	eventLoggedOut  = "AM-SESSION-LOGGED_OUT"
-	eventIdle       = "AM-SESSION-IDLE_TIMED_OUT"
-	eventMax        = "AM-SESSION-MAX_TIMED_OUT"
-	eventChanged    = "AM-SESSION-PROPERTY_CHANGED"
-	eventUserLogout = "AM-LOGOUT-USER-TOKEN"
+	eventCreated     = "AM-SESSION-CREATED"
+	eventDestroyed   = "AM-SESSION-DESTROYED"
+	eventLoggedOut   = "AM-SESSION-LOGGED_OUT"
+	eventIdleTimeout = "AM-SESSION-IDLE_TIMED_OUT"
+	eventMaxTimeout  = "AM-SESSION-MAX_TIMED_OUT"
+	eventChanged     = "AM-SESSION-PROPERTY_CHANGED"
+	eventUserLogout  = "AM-LOGOUT-USER-TOKEN"
 )
 
-func eventOf(r session.Reason) string {
-	switch r {
+// auditEventName returns the name of the audit event for a session that ended for the given reason.
+func auditEventName(reason session.EndReason) string {
+	switch reason {
 	case session.Logout:
 		return eventLoggedOut
 	case session.IdleTimeout:
-		return eventIdle
+		return eventIdleTimeout
 	case session.MaxTimeout:
-		return eventMax
+		return eventMaxTimeout
 	case session.Upgraded, session.Destroyed:
 	}
 	return eventDestroyed
 }
 
-// line writes one line of the audit, with AM's names (am-contract section 8.2),
-// and with the session's handle: nothing else lists those of sessions that their
-// holders keep. No property of a session but its audit ids is in it.
-func (s *Service) line(ctx context.Context, event, operation string, why session.Cause, x session.Session) {
+// writeAudit writes one session event to the audit log, with PingAM's field names. The record
+// includes the session handle, because no other place lists the handles of client-side sessions. It
+// contains no session properties except the audit IDs.
+func (s *Service) writeAudit(ctx context.Context, event, operation string, cause session.Cause, sess session.Session) {
 	if !s.config.Audit.Enabled(ctx, slog.LevelInfo) {
 		return
 	}
@@ -45,61 +46,64 @@ func (s *Service) line(ctx context.Context, event, operation string, why session
 			attrs = append(attrs, slog.String(name, value))
 		}
 	}
-	address, transaction := session.Client(ctx)
-	add("transactionId", transaction)
-	add("userId", x.Principal.UniversalID)
-	add("runAs", why.By)
+	address, transactionID := session.ClientFromContext(ctx)
+	add("transactionId", transactionID)
+	add("userId", sess.Principal.UniversalID)
+	add("runAs", cause.By)
 	tracking := []string{}
 	for _, name := range []string{session.PropertyContextID, session.PropertyReference} {
-		if id := x.Properties[name]; id != "" {
+		if id := sess.Properties[name]; id != "" {
 			tracking = append(tracking, id)
 		}
 	}
 	attrs = append(attrs, slog.Any("trackingIds", tracking))
-	add("objectId", x.Properties[session.PropertyContextID])
-	if x.ID != (session.ID{}) {
-		add("sessionHandle", string(x.Handle()))
+	add("objectId", sess.Properties[session.PropertyContextID])
+	if sess.ID != (session.ID{}) {
+		add("sessionHandle", string(sess.Handle()))
 	}
 	add("operation", operation)
-	add("reason", why.Reason.String())
+	add("reason", cause.Reason.String())
 	if address != "" {
 		attrs = append(attrs, slog.Group("client", slog.String("ip", address)))
 	}
 	add("component", "Session")
-	add("realm", string(x.Principal.Realm))
-	s.config.Audit.LogAttrs(ctx, slog.LevelInfo, event, attrs...) //nolint:sloglint // AM's names of events
+	add("realm", string(sess.Principal.Realm))
+	s.config.Audit.LogAttrs(ctx, slog.LevelInfo, event, attrs...) //nolint:sloglint // the message is one of PingAM's event names
 }
 
-func (s *Service) created(ctx context.Context, x session.Session) {
-	s.countsOf(x).made.Add(1)
-	s.line(ctx, eventCreated, "CREATE", session.Cause{By: x.Principal.UniversalID}, x)
+// reportCreated records a new session in the metrics and the audit log.
+func (s *Service) reportCreated(ctx context.Context, sess session.Session) {
+	s.countersFor(sess).created.Add(1)
+	s.writeAudit(ctx, eventCreated, "CREATE", session.Cause{By: sess.Principal.UniversalID}, sess)
 }
 
-func (s *Service) ended(ctx context.Context, why session.Cause, x session.Session) {
-	s.countsOf(x).end(x, why.Reason, s.config.Now())
-	s.line(ctx, eventOf(why.Reason), "DELETE", why, x)
-	if x.ClientSide {
-		s.config.HolderEnded(x, why.Reason)
+// reportEnded records an ended session in the metrics and the audit log. For a client-side session,
+// it also calls Config.OnClientSideEnded.
+func (s *Service) reportEnded(ctx context.Context, cause session.Cause, sess session.Session) {
+	s.countersFor(sess).recordEnd(sess, cause.Reason, s.config.Now())
+	s.writeAudit(ctx, auditEventName(cause.Reason), "DELETE", cause, sess)
+	if sess.ClientSide {
+		s.config.OnClientSideEnded(sess, cause.Reason)
 	}
 }
 
-func (s *Service) changed(ctx context.Context, by string, x session.Session) {
-	s.line(ctx, eventChanged, "UPDATE", session.Cause{By: by}, x)
+func (s *Service) reportChanged(ctx context.Context, by string, sess session.Session) {
+	s.writeAudit(ctx, eventChanged, "UPDATE", session.Cause{By: by}, sess)
 }
 
-// loggedOut is of all sessions of a user that holders keep: which they are
-// nobody knows.
-func (s *Service) loggedOut(ctx context.Context, why session.Cause, r realm.Name, username string) {
-	s.line(ctx, eventUserLogout, "DELETE", why, session.Session{Principal: session.Principal{Realm: r, UniversalID: username}})
+// reportUserLogout writes the audit event for revoking all of a user's client-side sessions. It
+// writes a single event, because the server cannot list those sessions.
+func (s *Service) reportUserLogout(ctx context.Context, cause session.Cause, r realm.Name, username string) {
+	s.writeAudit(ctx, eventUserLogout, "DELETE", cause, session.Session{Principal: session.Principal{Realm: r, UniversalID: username}})
 }
 
-// Heard takes what the token store says of sessions. Those that timed out ended
-// by nobody's doing: the member that leads notes it.
-func (s *Service) Heard(e session.Event) {
+// HandleEvent receives session events from the store, and records session timeouts in the audit log
+// and the metrics. No request causes a timeout, so the raft leader records it for the cluster.
+func (s *Service) HandleEvent(e session.Event) {
 	if e.Kind != session.EventEnded || !e.Local {
 		return
 	}
 	if e.Reason == session.IdleTimeout || e.Reason == session.MaxTimeout {
-		s.ended(context.Background(), session.Cause{Reason: e.Reason}, e.Session)
+		s.reportEnded(context.Background(), session.Cause{Reason: e.Reason}, e.Session)
 	}
 }

@@ -34,9 +34,9 @@ func TestAudit(t *testing.T) {
 
 	c := wanted(3, "demo")
 	c.Replaces = &one.Session
-	r.store.replies.Ended = []session.Session{wanted(8, "demo").Session}
+	r.store.replies.Evicted = []session.Session{wanted(8, "demo").Session}
 	two := r.create(c)
-	r.store.replies.Ended = nil
+	r.store.replies.Evicted = nil
 	want("an upgrade, and a quota", "AM-SESSION-CREATED", "AM-SESSION-DESTROYED", "AM-SESSION-DESTROYED")
 	c = wanted(4, "demo")
 	c.Replaces = &held.Session
@@ -75,7 +75,7 @@ func TestAuditOfTimeouts(t *testing.T) {
 		{session.Event{Kind: session.EventChanged, Local: true}, ""},
 	} {
 		tt.e.Session = x
-		r.s.Heard(tt.e)
+		r.s.HandleEvent(tt.e)
 		if got := strings.Join(r.log.events(), " "); got != tt.want {
 			t.Errorf("%+v: %q", tt.e, got)
 		}

@@ -19,7 +19,7 @@ func content(body string) clientside.Content {
 const goodBody = `{"at":1772359200500000,"uid":"demo","level":2,"trees":["Login"],"props":{"AMCtxId":"ctx-1"}}`
 
 func TestReadRefuses(t *testing.T) {
-	if x, err := read(content(goodBody)); err != nil || x.Principal.Username != "demo" || x.Created.Nanosecond() != 500_000_000 || x.AuthLevel != 2 {
+	if x, err := sessionFromContent(content(goodBody)); err != nil || x.Principal.Username != "demo" || x.Created.Nanosecond() != 500_000_000 || x.AuthLevel != 2 {
 		t.Fatalf("%+v %v", x, err)
 	}
 	for name, body := range map[string]string{
@@ -30,7 +30,7 @@ func TestReadRefuses(t *testing.T) {
 		"a number for a user":  `{"at":1772359200500000,"uid":7}`,
 		"properties as a list": `{"at":1772359200500000,"uid":"demo","props":[]}`,
 	} {
-		if x, err := read(content(body)); err == nil {
+		if x, err := sessionFromContent(content(body)); err == nil {
 			t.Errorf("%s: %+v", name, x)
 		}
 	}
@@ -38,12 +38,12 @@ func TestReadRefuses(t *testing.T) {
 		"no subject":    func(c *clientside.Content) { c.Subject = "" },
 		"no realm":      func(c *clientside.Content) { c.Realm = "" },
 		"over at once":  func(c *clientside.Content) { c.Expires = c.Issued },
-		"far too long":  func(c *clientside.Content) { c.Expires = c.Issued.Add(session.MaxHolderLife + time.Hour) },
+		"far too long":  func(c *clientside.Content) { c.Expires = c.Issued.Add(session.MaxClientSideLifetime + time.Hour) },
 		"another birth": func(c *clientside.Content) { c.Issued = c.Issued.Add(time.Minute) },
 	} {
 		c := content(goodBody)
 		edit(&c)
-		if x, err := read(c); err == nil {
+		if x, err := sessionFromContent(c); err == nil {
 			t.Errorf("%s: %+v", name, x)
 		}
 	}
@@ -57,19 +57,19 @@ func FuzzBody(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		c := content("")
 		c.Body = raw
-		x, err := read(c)
+		x, err := sessionFromContent(c)
 		if err != nil {
 			return
 		}
 		if x.MaxExpires().IsZero() || !x.MaxExpires().Equal(c.Expires) || x.Admin || !x.ClientSide || x.Principal.Realm != "/alpha" {
 			t.Fatalf("%q opens %+v", raw, x)
 		}
-		again, err := json.Marshal(body{At: x.Created.UnixMicro(), Username: x.Principal.Username, Level: x.AuthLevel, Trees: x.Trees, Props: x.Properties})
+		again, err := json.Marshal(sessionClaims{At: x.Created.UnixMicro(), Username: x.Principal.Username, Level: x.AuthLevel, Trees: x.Trees, Props: x.Properties})
 		if err != nil {
 			t.Fatal(err)
 		}
 		c.Body = again
-		if y, err := read(c); err != nil || y.Principal != x.Principal || !y.Created.Equal(x.Created) || len(y.Properties) != len(x.Properties) {
+		if y, err := sessionFromContent(c); err != nil || y.Principal != x.Principal || !y.Created.Equal(x.Created) || len(y.Properties) != len(x.Properties) {
 			t.Fatalf("sealed again it is %+v, %v", y, err)
 		}
 	})

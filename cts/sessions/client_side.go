@@ -16,13 +16,13 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// body is what a token says of a session beside whose it is and when it ends.
-// An example of a whole token's claims:
+// sessionClaims holds the claims that a client-side session token has in addition to the registered
+// JWT claims. All claims of a token look like this:
 //
 //	{"jti":"…","sub":"id=demo,ou=user,o=alpha,…","iss":"/alpha","iat":1772359200,"exp":1772366400,
 //	 "at":1772359200000000,"uid":"demo","level":1,"trees":["Login"],"props":{"AMCtxId":"…"}}
-type body struct {
-	// At is when the session was created, in microseconds of Unix time.
+type sessionClaims struct {
+	// At is the session's creation time in Unix microseconds.
 	At       int64             `json:"at"`
 	Username string            `json:"uid"`
 	Level    int               `json:"level,omitempty"`
@@ -30,149 +30,154 @@ type body struct {
 	Props    map[string]string `json:"props,omitempty"`
 }
 
-// hold makes a session that its holder keeps.
-func (s *Service) hold(ctx context.Context, x session.Session) (session.Created, error) {
+// createClientSide creates a client-side session by encoding sess into a token. It returns
+// session.ErrNotFound if the session has already been revoked.
+func (s *Service) createClientSide(ctx context.Context, sess session.Session) (session.CreateResult, error) {
 	var err error
-	if x.Created, err = s.afterAll(ctx, x); err != nil {
-		return session.Created{}, err
+	if sess.Created, err = s.adjustCreationTime(ctx, sess); err != nil {
+		return session.CreateResult{}, err
 	}
-	x = x.KeptByHolder()
-	if denied, err := s.config.Store.IsRevoked(ctx, x); err != nil {
-		return session.Created{}, err
-	} else if denied {
-		return session.Created{}, session.ErrNotFound
+	sess = sess.AsClientSide()
+	if revoked, err := s.config.Store.IsRevoked(ctx, sess); err != nil {
+		return session.CreateResult{}, err
+	} else if revoked {
+		return session.CreateResult{}, session.ErrNotFound
 	}
-	if err := s.mayKeep(ctx, x.Principal.Realm); err != nil {
-		return session.Created{}, err
+	if err := s.ensureRealmMarker(ctx, sess.Principal.Realm); err != nil {
+		return session.CreateResult{}, err
 	}
-	settings, err := s.config.Realms.Realm(ctx, x.Principal.Realm)
+	settings, err := s.config.Realms.Realm(ctx, sess.Principal.Realm)
 	if err != nil {
-		return session.Created{}, err
+		return session.CreateResult{}, err
 	}
-	said, err := json.Marshal(body{
-		At: x.Created.UnixMicro(), Username: x.Principal.Username, Level: x.AuthLevel, Trees: x.Trees, Props: x.Properties,
+	body, err := json.Marshal(sessionClaims{
+		At: sess.Created.UnixMicro(), Username: sess.Principal.Username, Level: sess.AuthLevel, Trees: sess.Trees, Props: sess.Properties,
 	})
 	if err != nil {
-		return session.Created{}, fmt.Errorf("encode a session: %w", err)
+		return session.CreateResult{}, fmt.Errorf("encode a session: %w", err)
 	}
-	text, err := s.codec.Seal(clientside.Session, settings.ClientSide, clientside.Content{
-		ID: x.ID, Subject: x.Principal.UniversalID, Realm: string(x.Principal.Realm),
-		Issued: x.Created, Expires: x.MaxExpires(), Body: said,
+	jwt, err := s.codec.Seal(clientside.Session, settings.ClientSide, clientside.Content{
+		ID: sess.ID, Subject: sess.Principal.UniversalID, Realm: string(sess.Principal.Realm),
+		Issued: sess.Created, Expires: sess.MaxExpires(), Body: body,
 	})
 	var missing *clientside.MissingKeyError
 	switch {
-	case errors.Is(err, clientside.ErrSize):
-		return session.Created{}, tooLarge(x, 0)
+	case errors.Is(err, clientside.ErrTooLarge):
+		return session.CreateResult{}, newTokenSizeError(sess, 0)
 	case errors.As(err, &missing):
-		return session.Created{}, &unavailable.Error{Reason: missing.Error(), RetryAfter: time.Second}
+		return session.CreateResult{}, &unavailable.Error{Reason: missing.Error(), RetryAfter: time.Second}
 	case err != nil:
-		return session.Created{}, fmt.Errorf("create token: %w", err)
+		return session.CreateResult{}, fmt.Errorf("create token: %w", err)
 	}
-	token := session.Carry(text, s.config.ServerID)
-	if len(token) > session.MaxToken {
-		return session.Created{}, tooLarge(x, len(token))
+	token := session.NewClientSideToken(jwt, s.config.ServerID)
+	if len(token) > session.MaxTokenBytes {
+		return session.CreateResult{}, newTokenSizeError(sess, len(token))
 	}
-	s.created(ctx, x)
-	return session.Created{Session: x, Token: token}, nil
+	s.reportCreated(ctx, sess)
+	return session.CreateResult{Session: sess, Token: token}, nil
 }
 
-// afterAll is when something is made that its holder keeps. All of its user's may have
-// ended just now, and with them those of the next moments, which another clock may have
-// made before: this one is made afterwards.
-func (s *Service) afterAll(ctx context.Context, x session.Session) (time.Time, error) {
-	before, err := s.config.Store.RevokedBefore(ctx, x.Principal.Realm, x.Principal.Username)
-	if err == nil && x.Created.Before(before) && !x.Created.Before(before.Add(-skew)) {
-		return before.Add(time.Microsecond - 1), nil
+// adjustCreationTime returns the creation time to put into a new client-side token. After all of a
+// user's sessions are revoked, the cutoff time lies up to maxClockSkew in the future. A token that
+// is created in that window is dated at the cutoff, so that it is not revoked immediately.
+func (s *Service) adjustCreationTime(ctx context.Context, sess session.Session) (time.Time, error) {
+	cutoff, err := s.config.Store.RevokedBefore(ctx, sess.Principal.Realm, sess.Principal.Username)
+	if err == nil && sess.Created.Before(cutoff) && !sess.Created.Before(cutoff.Add(-maxClockSkew)) {
+		return cutoff.Add(time.Microsecond - 1), nil
 	}
-	return x.Created, err
+	return sess.Created, err
 }
 
-// tooLarge names the properties that make a session too large.
-func tooLarge(x session.Session, size int) error {
-	const tell = 5
-	names := slices.SortedFunc(maps.Keys(x.Properties), func(a, b string) int {
-		return cmp.Or(len(x.Properties[b])-len(x.Properties[a]), cmp.Compare(a, b))
+// newTokenSizeError returns a *session.TokenSizeError for a session that does not fit into a token.
+// The error lists the session's five largest properties.
+func newTokenSizeError(sess session.Session, size int) error {
+	const maxNames = 5
+	names := slices.SortedFunc(maps.Keys(sess.Properties), func(a, b string) int {
+		return cmp.Or(len(sess.Properties[b])-len(sess.Properties[a]), cmp.Compare(a, b))
 	})
-	return &session.SizeError{Size: size, Limit: session.MaxToken, Largest: names[:min(tell, len(names))]}
+	return &session.TokenSizeError{Size: size, Limit: session.MaxTokenBytes, Largest: names[:min(maxNames, len(names))]}
 }
 
-// held is the session that is inside a token, if it is valid.
-func (s *Service) held(ctx context.Context, text string) (session.Session, error) {
-	if len(text) > session.MaxToken {
+// lookupClientSide returns the client-side session in jwt, or session.ErrNotFound if the token is
+// invalid, expired or revoked. It caches decoded tokens, but checks expiry and revocation on every
+// call.
+func (s *Service) lookupClientSide(ctx context.Context, jwt string) (session.Session, error) {
+	if len(jwt) > session.MaxTokenBytes {
 		return session.Session{}, session.ErrNotFound
 	}
-	keys := s.config.HolderKeys()
-	sum := sumOf(text)
-	x, known := s.opened.get(sum, keys)
-	if !known {
+	keys := s.config.ClientSideKeys()
+	hash := hashToken(jwt)
+	sess, cached := s.tokenCache.get(hash, keys)
+	if !cached {
 		var err error
-		if x, err = s.open(ctx, text); err != nil {
+		if sess, err = s.decodeToken(ctx, jwt); err != nil {
 			return session.Session{}, err
 		}
-		s.opened.put(sum, keys, x)
+		s.tokenCache.put(hash, keys, sess)
 	}
-	return s.living(ctx, x)
+	return s.validateClientSide(ctx, sess)
 }
 
-// living is a session that its holder keeps, if it is valid.
-func (s *Service) living(ctx context.Context, x session.Session) (session.Session, error) {
-	if !x.Valid(s.config.Now()) {
+// validateClientSide returns sess if the client-side session has neither expired nor been revoked,
+// and session.ErrNotFound otherwise.
+func (s *Service) validateClientSide(ctx context.Context, sess session.Session) (session.Session, error) {
+	if !sess.Valid(s.config.Now()) {
 		return session.Session{}, session.ErrNotFound
 	}
-	denied, err := s.config.Store.IsRevoked(ctx, x)
+	revoked, err := s.config.Store.IsRevoked(ctx, sess)
 	switch {
 	case err != nil:
 		return session.Session{}, err
-	case denied:
+	case revoked:
 		return session.Session{}, session.ErrNotFound
 	}
-	return x, nil
+	return sess, nil
 }
 
-// open reads a token, whether its session is valid or not. One that cannot be
-// read may have been made with a key that a member that is cut off has yet to
-// learn of.
-func (s *Service) open(ctx context.Context, text string) (session.Session, error) {
-	content, err := s.codec.Open(clientside.Session, text)
+// decodeToken verifies and decrypts a client-side session token without checking expiry or
+// revocation. Before it rejects a token, it confirms that this member has the latest keys, because
+// a partitioned member may have missed a key rotation.
+func (s *Service) decodeToken(ctx context.Context, jwt string) (session.Session, error) {
+	content, err := s.codec.Open(clientside.Session, jwt)
 	if err != nil {
-		if err := s.config.Current(ctx); err != nil {
+		if err := s.config.CheckKeysCurrent(ctx); err != nil {
 			return session.Session{}, err
 		}
-		if content, err = s.codec.Open(clientside.Session, text); err != nil {
+		if content, err = s.codec.Open(clientside.Session, jwt); err != nil {
 			return session.Session{}, session.ErrNotFound
 		}
 	}
-	x, err := read(content)
+	sess, err := sessionFromContent(content)
 	if err != nil {
 		return session.Session{}, session.ErrNotFound
 	}
-	return x, nil
+	return sess, nil
 }
 
-// errBody is of a token that was made by a holder of the keys and says nothing
-// that can be a session.
-var errBody = errors.New("invalid session body")
+// errInvalidClaims means that a token is authentic, but its claims do not describe a valid session.
+var errInvalidClaims = errors.New("invalid session body")
 
-// read makes a session of what its token says.
-func read(c clientside.Content) (session.Session, error) {
-	var said body
-	if err := json.Unmarshal(c.Body, &said); err != nil {
-		return session.Session{}, fmt.Errorf("%w: %w", errBody, err)
+// sessionFromContent converts the verified claims of a token to a client-side session, and checks
+// that they are consistent.
+func sessionFromContent(content clientside.Content) (session.Session, error) {
+	var claims sessionClaims
+	if err := json.Unmarshal(content.Body, &claims); err != nil {
+		return session.Session{}, fmt.Errorf("%w: %w", errInvalidClaims, err)
 	}
-	x := session.Session{
-		ID: c.ID,
+	sess := session.Session{
+		ID: content.ID,
 		Principal: session.Principal{
-			Realm: realm.Name(c.Realm), Username: said.Username, UniversalID: c.Subject,
+			Realm: realm.Name(content.Realm), Username: claims.Username, UniversalID: content.Subject,
 		},
-		Created: time.UnixMicro(said.At).UTC(), AuthLevel: said.Level, Trees: said.Trees, ClientSide: true,
-		Properties: said.Props,
+		Created: time.UnixMicro(claims.At).UTC(), AuthLevel: claims.Level, Trees: claims.Trees, ClientSide: true,
+		Properties: claims.Props,
 	}
-	x.LastAccess = x.Created
-	x.Policy.MaxSession = c.Expires.Sub(x.Created)
-	switch life := x.Policy.MaxSession; {
-	case said.Username == "", c.Subject == "", c.Realm == "",
-		!x.Created.Truncate(time.Second).Equal(c.Issued), life <= 0, life > session.MaxHolderLife:
-		return session.Session{}, errBody
+	sess.LastAccess = sess.Created
+	sess.Policy.MaxSession = content.Expires.Sub(sess.Created)
+	switch lifetime := sess.Policy.MaxSession; {
+	case claims.Username == "", content.Subject == "", content.Realm == "",
+		!sess.Created.Truncate(time.Second).Equal(content.Issued), lifetime <= 0, lifetime > session.MaxClientSideLifetime:
+		return session.Session{}, errInvalidClaims
 	}
-	return x, nil
+	return sess, nil
 }

@@ -38,7 +38,7 @@ func TestHolderKeepsWhatWasMade(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		want := c.Session.KeptByHolder()
+		want := c.Session.AsClientSide()
 		want.Journey = [16]byte{} // says nothing that the ID does not
 		trees, properties := slices.Equal(got.Trees, want.Trees), maps.Equal(got.Properties, want.Properties)
 		want.Trees, want.Properties = got.Trees, got.Properties
@@ -72,7 +72,7 @@ func TestHolderSessionEnds(t *testing.T) {
 func TestHolderTokensThatOpenNothing(t *testing.T) {
 	r := newRig(t)
 	token := string(r.hold(1, "demo").Token)
-	if _, ok := session.TokenID(token).Carries(); !ok || len(token) > session.MaxToken {
+	if _, ok := session.TokenID(token).ClientSideJWT(); !ok || len(token) > session.MaxTokenBytes {
 		t.Fatalf("token %q", token)
 	}
 	last := strings.LastIndex(token, "*")
@@ -146,8 +146,8 @@ func TestHolderSessionIsTooLarge(t *testing.T) {
 		})
 		c.ClientSide = true
 		_, err := r.s.Create(t.Context(), c)
-		var size *session.SizeError
-		if !errors.As(err, &size) || size.Largest[0] != "groups" || size.Limit != session.MaxToken ||
+		var size *session.TokenSizeError
+		if !errors.As(err, &size) || size.Largest[0] != "groups" || size.Limit != session.MaxTokenBytes ||
 			!strings.Contains(err.Error(), "groups, mail, AMCtxId") || strings.Contains(err.Error(), "demo@") {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -208,7 +208,7 @@ func TestWhatAHolderSessionCannot(t *testing.T) {
 		t.Errorf("a property was changed: %v", err)
 	}
 	r.s.Touch(made.Session, noon.Add(time.Minute))
-	all, err := r.s.SessionsOf(t.Context(), "/alpha", "demo", session.ID{}, 10)
+	all, err := r.s.ListByUser(t.Context(), "/alpha", "demo", session.ID{}, 10)
 	if _, err := r.s.ByHandle(t.Context(), made.Session.Handle()); !errors.Is(err, session.ErrNotFound) {
 		t.Errorf("found by its handle: %v", err)
 	}

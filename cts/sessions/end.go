@@ -10,124 +10,127 @@ import (
 	"sojourn/internal/realm"
 )
 
-// MaxEnd is how many sessions one call may end.
-const MaxEnd = 500
+// MaxEndBatch is the maximum number of sessions that one call can end.
+const MaxEndBatch = 500
 
-// End ends sessions, at most MaxEnd, and tells which of them were there. It
-// returns when no member calls any of them valid any more, nor what applications were given in
-// them. Where a realm has no denylist, the holder of a session keeps it until its end, as in AM.
-func (s *Service) End(ctx context.Context, why session.Cause, all ...session.Session) ([]bool, error) {
-	// First: whoever is told that it failed comes again, and finds the session.
-	if err := s.endGrants(ctx, why, all...); err != nil {
+// End ends up to MaxEndBatch sessions, revokes their OAuth grants, and reports for each session
+// whether it existed. When it returns, no member accepts the sessions or their grants. As in
+// PingAM, a client-side session stays valid until it expires if its realm has disabled the
+// revocation list.
+func (s *Service) End(ctx context.Context, cause session.Cause, list ...session.Session) ([]bool, error) {
+	// Revoke the OAuth grants before the sessions. If this step fails, the sessions still exist, so
+	// the client can retry the logout.
+	if err := s.revokeGrants(ctx, cause, list...); err != nil {
 		return nil, err
 	}
-	were := make([]bool, len(all))
+	existed := make([]bool, len(list))
 	var ids []session.ID
-	var denials []session.Denial
-	for i := range all {
-		if !all[i].ClientSide {
-			ids = append(ids, all[i].ID)
+	var revocations []session.Revocation
+	for i := range list {
+		if !list[i].ClientSide {
+			ids = append(ids, list[i].ID)
 			continue
 		}
-		were[i] = true
-		settings, err := s.config.Realms.Realm(ctx, all[i].Principal.Realm)
+		existed[i] = true
+		settings, err := s.config.Realms.Realm(ctx, list[i].Principal.Realm)
 		if err != nil {
 			return nil, err
 		}
 		if settings.ClientSide.DenylistEnabled {
-			denials = append(denials, all[i].Denial())
+			revocations = append(revocations, list[i].Revocation())
 		}
 	}
 	if len(ids) > 0 {
-		stored, gave, err := s.config.Store.Delete(ctx, why.Reason, ids...)
+		deleted, withGrants, err := s.config.Store.Delete(ctx, cause.Reason, ids...)
 		if err == nil {
-			err = s.endGrants(ctx, why, since(all, gave)...)
+			err = s.revokeGrants(ctx, cause, withNewGrants(list, withGrants)...)
 		}
 		if err != nil {
 			return nil, err
 		}
-		for i := range all {
-			if !all[i].ClientSide {
-				were[i], stored = stored[0], stored[1:]
+		for i := range list {
+			if !list[i].ClientSide {
+				existed[i], deleted = deleted[0], deleted[1:]
 			}
 		}
 	}
-	if len(denials) > 0 {
-		if err := s.config.Store.Revoke(ctx, why.Reason, denials...); err != nil {
+	if len(revocations) > 0 {
+		if err := s.config.Store.Revoke(ctx, cause.Reason, revocations...); err != nil {
 			return nil, err
 		}
 	}
-	for i := range all {
-		if were[i] {
-			s.ended(ctx, why, all[i])
+	for i := range list {
+		if existed[i] {
+			s.reportEnded(ctx, cause, list[i])
 		}
 	}
-	return were, nil
+	return existed, nil
 }
 
-// EndByHandle ends the sessions that handles name, at most MaxEnd, and tells of
-// each handle whether it names no valid session any more. That is so of a text
-// that is no handle as well. After an error some may have ended.
+// EndByHandle ends the sessions for up to MaxEndBatch handles. For each handle, it reports whether
+// no valid session remains, which is also true for a malformed handle. After an error, some of the
+// sessions may have ended.
 //
-// A session that its holder keeps is denied whatever its realm says: its handle
-// does not name it.
-func (s *Service) EndByHandle(ctx context.Context, why session.Cause, handles ...session.Handle) ([]bool, error) {
-	gone := make([]bool, len(handles))
-	var stored []session.Session
-	var denials []session.Denial
+// A client-side session is revoked regardless of its realm's settings, because the handle does not
+// identify the realm.
+func (s *Service) EndByHandle(ctx context.Context, cause session.Cause, handles ...session.Handle) ([]bool, error) {
+	ended := make([]bool, len(handles))
+	var serverSide []session.Session
+	var revocations []session.Revocation
 	now := s.config.Now()
 	for i, handle := range handles {
 		id, err := handle.ID()
-		denial, held := handle.Denial()
+		revocation, clientSide := handle.Revocation()
 		switch {
-		case err != nil, held && !now.Before(denial.Until.Add(endSlack)):
-			gone[i] = true
-		case held:
-			denial.Until = earlier(denial.Until, now.Add(session.MaxHolderLife))
-			denials = append(denials, denial)
+		case err != nil, clientSide && !now.Before(revocation.Until.Add(expiryClockSkew)):
+			ended[i] = true
+		case clientSide:
+			revocation.Until = earlier(revocation.Until, now.Add(session.MaxClientSideLifetime))
+			revocations = append(revocations, revocation)
 		default:
-			// It is looked at for the audit, which says whose it was.
-			x, err := s.config.Store.Session(ctx, id, 0)
+			// Load the session so that the audit event can name its user.
+			sess, err := s.config.Store.Session(ctx, id, 0)
 			if err != nil && !errors.Is(err, session.ErrNotFound) {
-				return gone, err
+				return ended, err
 			}
-			x.ID = id
-			stored = append(stored, x)
+			sess.ID = id
+			serverSide = append(serverSide, sess)
 		}
 	}
-	if len(stored) > 0 {
-		if _, err := s.End(ctx, why, stored...); err != nil {
-			return gone, err
+	if len(serverSide) > 0 {
+		if _, err := s.End(ctx, cause, serverSide...); err != nil {
+			return ended, err
 		}
 		for i, handle := range handles {
-			_, held := handle.Denial()
-			gone[i] = gone[i] || !held
+			_, clientSide := handle.Revocation()
+			ended[i] = ended[i] || !clientSide
 		}
 	}
-	if len(denials) > 0 {
-		held := make([]session.Session, len(denials))
-		for i, d := range denials {
-			held[i] = session.Session{ID: d.ID, ClientSide: true, Created: d.Until.Add(-time.Second), Policy: session.Policy{MaxSession: time.Second}}
+	if len(revocations) > 0 {
+		clientSide := make([]session.Session, len(revocations))
+		for i, revocation := range revocations {
+			clientSide[i] = session.Session{ID: revocation.ID, ClientSide: true, Created: revocation.Until.Add(-time.Second), Policy: session.Policy{MaxSession: time.Second}}
 		}
-		if err := s.endGrants(ctx, why, held...); err != nil {
-			return gone, err
+		if err := s.revokeGrants(ctx, cause, clientSide...); err != nil {
+			return ended, err
 		}
-		if err := s.config.Store.Revoke(ctx, why.Reason, denials...); err != nil {
-			return gone, err
+		if err := s.config.Store.Revoke(ctx, cause.Reason, revocations...); err != nil {
+			return ended, err
 		}
-		for _, x := range held {
-			s.ended(ctx, why, x)
+		for _, sess := range clientSide {
+			s.reportEnded(ctx, cause, sess)
 		}
 	}
-	for i := range gone {
-		gone[i] = true
+	for i := range ended {
+		ended[i] = true
 	}
-	return gone, nil
+	return ended, nil
 }
 
-// endSlack is how far the clock of a member may be behind that of another, so that
-// it calls a session valid which is over for that one.
-const endSlack = time.Minute
+// expiryClockSkew is how far one member's clock may lag behind another's. A client-side session
+// that expired less than this long ago is still revoked, because another member may consider it
+// valid.
+const expiryClockSkew = time.Minute
 
 func earlier(a, b time.Time) time.Time {
 	if a.Before(b) {
@@ -136,126 +139,131 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// EndAllOf ends all that lets a user in without a password, but for one session: the
-// others, whoever keeps them, and persistent cookies. Whoever logs in afterwards stays.
-// Names compare as identity.Key does.
-func (s *Service) EndAllOf(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error {
-	if err := s.deleteAllOf(ctx, why, r, but, username); err != nil {
+// EndAllForUser revokes all of a user's server-side sessions, client-side sessions and persistent
+// cookies, apart from the server-side session except. Later logins are not affected. The username
+// is normalized with identity.Key.
+func (s *Service) EndAllForUser(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error {
+	if err := s.deleteAllForUsers(ctx, cause, r, except, username); err != nil {
 		return err
 	}
-	return s.denyAllOf(ctx, why, r, skew, rememberedLife, username)
+	return s.revokeAllForUsers(ctx, cause, r, maxClockSkew, maxPersistentCookieLifetime, username)
 }
 
-// EndedSince reports whether a call of EndAllOf or Close for the user has completed since a time. It
-// goes by the denial, which is their last write.
-func (s *Service) EndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error) {
-	before, err := s.config.Store.RevokedBefore(ctx, r, username)
-	return err == nil && !before.Add(-skew).Before(since), err
+// AllEndedSince reports whether EndAllForUser or EndForDisabledAccount has completed for the user
+// since the given time. It checks the user's revocation cutoff time, which both methods write last.
+func (s *Service) AllEndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error) {
+	cutoff, err := s.config.Store.RevokedBefore(ctx, r, username)
+	return err == nil && !cutoff.Add(-maxClockSkew).Before(since), err
 }
 
-// EndStored ends a user's server-side sessions, except one.
-func (s *Service) EndStored(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error {
-	return s.deleteAllOf(ctx, why, r, except, username)
+// EndServerSide ends all of a user's server-side sessions, apart from the session except.
+func (s *Service) EndServerSide(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error {
+	return s.deleteAllForUsers(ctx, cause, r, except, username)
 }
 
-// Renew is another token for a session that its holder keeps, after EndAllOf has ended it
-// with the others of its user. It ends when the session would have, and its user has shown nothing by it.
-func (s *Service) Renew(ctx context.Context, x session.Session) (session.TokenID, error) {
+// ReissueToken returns a new token for a client-side session that EndAllForUser revoked along with
+// the user's other sessions. The new token keeps the session's expiry time and authentication time.
+func (s *Service) ReissueToken(ctx context.Context, sess session.Session) (session.TokenID, error) {
 	now := s.config.Now()
-	x.Policy.MaxSession = x.MaxExpires().Sub(now)
-	x = x.WithProperties(map[string]string{session.PropertyProved: x.Proved().UTC().Format(time.RFC3339)})
-	x.Created = now
-	made, err := s.hold(ctx, x)
-	return made.Token, err
+	sess.Policy.MaxSession = sess.MaxExpires().Sub(now)
+	sess = sess.WithProperties(map[string]string{session.PropertyAuthTime: sess.AuthTime().UTC().Format(time.RFC3339)})
+	sess.Created = now
+	result, err := s.createClientSide(ctx, sess)
+	return result.Token, err
 }
 
-// Close is EndAllOf for a user whose account is closed. What was made within a skew of
-// the note may be made once more, and a login that was under way must not come through
-// by that.
-func (s *Service) Close(ctx context.Context, why session.Cause, r realm.Name, username string) error {
-	if err := s.deleteAllOf(ctx, why, r, session.ID{}, username); err != nil {
+// EndForDisabledAccount revokes all sessions and persistent cookies of a user whose account has
+// been disabled. It sets the revocation cutoff further in the future than EndAllForUser does, so
+// that a login in progress cannot get a valid session through adjustCreationTime.
+func (s *Service) EndForDisabledAccount(ctx context.Context, cause session.Cause, r realm.Name, username string) error {
+	if err := s.deleteAllForUsers(ctx, cause, r, session.ID{}, username); err != nil {
 		return err
 	}
-	return s.denyAllOf(ctx, why, r, 2*skew, rememberedLife, username)
+	return s.revokeAllForUsers(ctx, cause, r, 2*maxClockSkew, maxPersistentCookieLifetime, username)
 }
 
-// Expel ends the sessions of users whose accounts are gone. Their persistent cookies
-// name these accounts, and so are none.
-func (s *Service) Expel(ctx context.Context, why session.Cause, r realm.Name, usernames ...string) error {
-	if err := s.deleteAllOf(ctx, why, r, session.ID{}, usernames...); err != nil {
+// EndForDeletedAccounts ends all sessions of users whose accounts have been deleted, and revokes
+// their OAuth grants. Their persistent cookies need no revocation, because each cookie is bound to
+// the deleted account.
+func (s *Service) EndForDeletedAccounts(ctx context.Context, cause session.Cause, r realm.Name, usernames ...string) error {
+	if err := s.deleteAllForUsers(ctx, cause, r, session.ID{}, usernames...); err != nil {
 		return err
 	}
-	life := realm.MaxGrantLifetime
-	if gives, err := s.config.Grants.Gives(ctx, r); err != nil {
+	retention := realm.MaxGrantLifetime
+	if issuesTokens, err := s.config.Grants.IssuesTokens(ctx, r); err != nil {
 		return err
-	} else if !gives {
-		life = session.MaxHolderLife
-		if some, err := s.mayBeKept(ctx, r); err != nil || !some {
+	} else if !issuesTokens {
+		retention = session.MaxClientSideLifetime
+		if mayExist, err := s.mayHaveClientSideSessions(ctx, r); err != nil || !mayExist {
 			return err
 		}
 	}
-	return s.denyAllOf(ctx, why, r, 2*skew, life, usernames...)
+	return s.revokeAllForUsers(ctx, cause, r, 2*maxClockSkew, retention, usernames...)
 }
 
-// skew is how far the clocks of members may be apart, so that a session does not
-// seem to be made after all of its user had ended.
-const skew = 2 * time.Second
+// maxClockSkew is the tolerated difference between members' clocks. It is added to a user's
+// revocation cutoff time, so that the revocation also covers sessions from a member whose clock is
+// ahead.
+const maxClockSkew = 2 * time.Second
 
-// denyAllOf denies what holders keep of users, as of so long after now, and is remembered
-// for a life.
-func (s *Service) denyAllOf(ctx context.Context, why session.Cause, r realm.Name, ahead, life time.Duration, usernames ...string) error {
+// revokeAllForUsers revokes the users' client-side sessions, persistent cookies and OAuth grants
+// that were created before now plus cutoffOffset. The store keeps each revocation for the duration
+// retention.
+func (s *Service) revokeAllForUsers(ctx context.Context, cause session.Cause, r realm.Name, cutoffOffset, retention time.Duration, usernames ...string) error {
 	for _, username := range usernames {
-		at := s.config.Now().Add(ahead)
-		if err := s.config.Store.RevokeBefore(ctx, r, username, at, at.Add(life)); err != nil {
+		cutoff := s.config.Now().Add(cutoffOffset)
+		if err := s.config.Store.RevokeBefore(ctx, r, username, cutoff, cutoff.Add(retention)); err != nil {
 			return err
 		}
-		s.loggedOut(ctx, why, r, username)
+		s.reportUserLogout(ctx, cause, r, username)
 	}
 	return nil
 }
 
-// EndByToken ends the session of a token that Session does not find, if the token
-// store may have it: another member may know of a later access than this one, and
-// call it valid. It returns when none does.
-func (s *Service) EndByToken(ctx context.Context, why session.Cause, token session.TokenID) error {
-	if _, ok := token.Carries(); ok {
+// EndByToken ends the server-side session of a token for which Session returned
+// session.ErrNotFound. The session may look idle on this member while another member knows of a
+// later access. When EndByToken returns, no member accepts the session.
+func (s *Service) EndByToken(ctx context.Context, cause session.Cause, token session.TokenID) error {
+	if _, ok := token.ClientSideJWT(); ok {
 		return nil
 	}
 	id, _, err := s.config.Keys().Parse(token)
-	if err != nil { // nor does Session find what it opens at another member
+	if err != nil { // a token that Session could not parse is invalid on other members too
 		return nil
 	}
-	_, err = s.End(ctx, why, session.Session{ID: id})
+	_, err = s.End(ctx, cause, session.Session{ID: id})
 	return err
 }
 
-// deleteAllOf ends what the token store has of users: all sessions that were made
-// before, at whatever member, and are not but.
-func (s *Service) deleteAllOf(ctx context.Context, why session.Cause, r realm.Name, but session.ID, usernames ...string) error {
+// deleteAllForUsers ends the users' server-side sessions, apart from the session except. It first
+// catches up with the leader, so that it also finds sessions that were just created on other
+// members.
+func (s *Service) deleteAllForUsers(ctx context.Context, cause session.Cause, r realm.Name, except session.ID, usernames ...string) error {
 	if err := s.config.Store.CatchUp(ctx); err != nil {
 		return err
 	}
 	for _, username := range usernames {
-		if err := s.deleteStored(ctx, why, r, but, username); err != nil {
+		if err := s.deleteUserSessions(ctx, cause, r, except, username); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// deleteStored ends a user's sessions, a batch at a time.
-func (s *Service) deleteStored(ctx context.Context, why session.Cause, r realm.Name, but session.ID, username string) error {
+// deleteUserSessions ends one user's server-side sessions in batches, apart from the session
+// except.
+func (s *Service) deleteUserSessions(ctx context.Context, cause session.Cause, r realm.Name, except session.ID, username string) error {
 	for after := (session.ID{}); ; {
-		found, err := s.config.Store.ListAllUserSessions(ctx, r, username, after, MaxEnd)
+		found, err := s.config.Store.ListAllUserSessions(ctx, r, username, after, MaxEndBatch)
 		if err != nil || len(found) == 0 {
 			return err
 		}
 		listed, last := len(found), found[len(found)-1].ID
-		found = slices.DeleteFunc(found, func(x session.Session) bool { return x.ID == but })
-		if _, err := s.End(ctx, why, found...); err != nil {
+		found = slices.DeleteFunc(found, func(sess session.Session) bool { return sess.ID == except })
+		if _, err := s.End(ctx, cause, found...); err != nil {
 			return err
 		}
-		if listed < MaxEnd {
+		if listed < MaxEndBatch {
 			return nil
 		}
 		after = last

@@ -63,7 +63,7 @@ func TestEndByHandle(t *testing.T) {
 	if _, err := r.s.EndByHandle(t.Context(), logout(), spare.Session.Handle(), endless.Handle()); err != nil {
 		t.Fatal(err)
 	}
-	if d := r.store.denied; len(d) != 1 || !d[0].Until.Equal(r.now.Add(session.MaxHolderLife)) {
+	if d := r.store.denied; len(d) != 1 || !d[0].Until.Equal(r.now.Add(session.MaxClientSideLifetime)) {
 		t.Errorf("denied %v", d)
 	}
 	r.store.fail = &unavailable.Error{Reason: "no quorum"}
@@ -102,7 +102,7 @@ func TestEndedSince(t *testing.T) {
 	r := newRig(t)
 	endedSince := func(since time.Time) bool {
 		t.Helper()
-		ended, err := r.s.EndedSince(t.Context(), "/alpha", "demo", since)
+		ended, err := r.s.AllEndedSince(t.Context(), "/alpha", "demo", since)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -111,7 +111,7 @@ func TestEndedSince(t *testing.T) {
 	if endedSince(noon) {
 		t.Error("true before any call of EndAllOf")
 	}
-	if err := r.s.EndAllOf(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil {
+	if err := r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil {
 		t.Fatal(err)
 	}
 	if !endedSince(noon) || endedSince(noon.Add(time.Millisecond)) {
@@ -124,18 +124,18 @@ func TestOneSessionGoesOn(t *testing.T) {
 	r := newRig(t)
 	held, mine, other := r.hold(1, "demo"), r.create(wanted(2, "demo")), r.create(wanted(3, "demo"))
 	r.now = noon.Add(time.Minute)
-	if err := r.s.EndAllOf(t.Context(), logout(), "/alpha", "demo", mine.Session.ID); err != nil {
+	if err := r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", mine.Session.ID); err != nil {
 		t.Fatal(err)
 	}
 	if !r.valid(mine.Token) || r.valid(other.Token) || r.valid(held.Token) {
 		t.Errorf("mine goes on: %t, another: %t, a client-side one: %t", r.valid(mine.Token), r.valid(other.Token), r.valid(held.Token))
 	}
-	renewed, err := r.s.Renew(t.Context(), held.Session)
+	renewed, err := r.s.ReissueToken(t.Context(), held.Session)
 	if err != nil || !r.valid(renewed) || r.valid(held.Token) {
 		t.Errorf("renewed: %v; the old token is valid: %t", err, r.valid(held.Token))
 	}
-	if found, err := r.s.Session(t.Context(), renewed); err != nil || !found.Proved().Equal(held.Session.Proved()) {
-		t.Errorf("its user seems to have logged in at %s: %v", found.Proved(), err)
+	if found, err := r.s.Session(t.Context(), renewed); err != nil || !found.AuthTime().Equal(held.Session.AuthTime()) {
+		t.Errorf("its user seems to have logged in at %s: %v", found.AuthTime(), err)
 	}
 	if r.now = held.Session.MaxExpires().Add(3 * time.Second); r.valid(renewed) {
 		t.Error("the renewed one lives longer than it would have")
@@ -149,7 +149,7 @@ func TestRemembered(t *testing.T) {
 	given := func(n byte, at time.Time) clientside.Content {
 		t.Helper()
 		c := clientside.Content{ID: session.ID{n}, Realm: "/alpha", Subject: "Demo", Issued: at, Expires: at.Add(1000 * time.Hour)}
-		issued, err := r.s.Remember(t.Context(), c)
+		issued, err := r.s.PersistentCookieIssueTime(t.Context(), c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -158,7 +158,7 @@ func TestRemembered(t *testing.T) {
 	}
 	good := func(c clientside.Content) bool {
 		t.Helper()
-		ok, err := r.s.Remembers(t.Context(), c)
+		ok, err := r.s.IsPersistentCookieValid(t.Context(), c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -170,7 +170,7 @@ func TestRemembered(t *testing.T) {
 		t.Fatal("it is none from the start")
 	}
 	r.now = noon.Add(time.Minute + 300*time.Millisecond)
-	if err := r.s.EndAllOf(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil {
+	if err := r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil {
 		t.Fatal(err)
 	}
 	next := given(3, r.now.Add(time.Millisecond))
@@ -185,13 +185,13 @@ func TestRemembered(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := r.s.Forget(t.Context(), text[:len(text)-1]); err != nil || !good(next) {
+	if err := r.s.RevokePersistentCookie(t.Context(), text[:len(text)-1]); err != nil || !good(next) {
 		t.Errorf("by another text: %v, %t", err, good(next))
 	}
-	if err := r.s.Forget(t.Context(), text); err != nil || good(next) {
+	if err := r.s.RevokePersistentCookie(t.Context(), text); err != nil || good(next) {
 		t.Errorf("forgotten: %v, %t", err, good(next))
 	}
-	if err := r.s.Close(t.Context(), logout(), "/alpha", "another"); err != nil || good(other) {
+	if err := r.s.EndForDisabledAccount(t.Context(), logout(), "/alpha", "another"); err != nil || good(other) {
 		t.Errorf("of a closed account: %v, %t", err, good(other))
 	}
 	last := given(4, r.now.Add(time.Minute))
@@ -226,7 +226,7 @@ func TestUpgrade(t *testing.T) {
 			c.ClientSide = tt.oldHeld
 			old := r.create(c)
 			c = wanted(2, "demo")
-			c.ClientSide, c.Replaces, c.Keeps = tt.newHeld, &old.Session, tt.keeps
+			c.ClientSide, c.Replaces, c.KeepReplaced = tt.newHeld, &old.Session, tt.keeps
 			next := r.create(c)
 			if r.valid(old.Token) == tt.over || !r.valid(next.Token) {
 				t.Errorf("old over: %t, new over: %t", !r.valid(old.Token), !r.valid(next.Token))
@@ -246,7 +246,7 @@ func TestWhereSessionsAreKept(t *testing.T) {
 	expel := func() int {
 		t.Helper()
 		before := len(r.store.users)
-		if err := r.s.Expel(t.Context(), logout(), "/alpha", "demo"); err != nil {
+		if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/alpha", "demo"); err != nil {
 			t.Fatal(err)
 		}
 		return len(r.store.users) - before
@@ -279,7 +279,7 @@ func TestWhereSessionsAreKept(t *testing.T) {
 		t.Error("a note where no session is left")
 	}
 	r.store.fail = &unavailable.Error{Reason: "no lease"}
-	if err := r.s.Expel(t.Context(), logout(), "/alpha", "demo"); !errors.Is(err, r.store.fail) {
+	if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/alpha", "demo"); !errors.Is(err, r.store.fail) {
 		t.Errorf("while nothing is known: %v", err)
 	}
 }
@@ -287,20 +287,20 @@ func TestWhereSessionsAreKept(t *testing.T) {
 // A session of another system ends like any that its holder keeps, though no note
 // was made of it.
 func TestEndOfForeignSessions(t *testing.T) {
-	x := wanted(1, "demo").Session.KeptByHolder()
-	var told []session.Reason
+	x := wanted(1, "demo").Session.AsClientSide()
+	var told []session.EndReason
 	r := newRig(t, func(c *sessions.Config) {
 		c.Foreign = foreign{"a token of AM", x}
-		c.HolderEnded = func(_ session.Session, why session.Reason) { told = append(told, why) }
+		c.OnClientSideEnded = func(_ session.Session, why session.EndReason) { told = append(told, why) }
 	})
 	if !r.valid("a token of AM") || r.valid("another") {
 		t.Fatal("the token opens nothing, or any does")
 	}
-	if err := r.s.Expel(t.Context(), logout(), "/alpha", "demo"); err != nil || r.valid("a token of AM") {
+	if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/alpha", "demo"); err != nil || r.valid("a token of AM") {
 		t.Errorf("its user is expelled: %v", err)
 	}
 	r.store.users = nil
-	if _, err := r.s.End(t.Context(), logout(), x); err != nil || r.valid("a token of AM") || !slices.Equal(told, []session.Reason{session.Logout}) {
+	if _, err := r.s.End(t.Context(), logout(), x); err != nil || r.valid("a token of AM") || !slices.Equal(told, []session.EndReason{session.Logout}) {
 		t.Errorf("logged out: %v, told %v", err, told)
 	}
 }

@@ -17,10 +17,10 @@ import (
 func TestEndOfWhatLooksIdle(t *testing.T) {
 	for name, end := range map[string]func(context.Context, *sessions.Service, session.TokenID) error{
 		"all of a user": func(ctx context.Context, s *sessions.Service, _ session.TokenID) error {
-			return s.EndAllOf(ctx, logout(), "/alpha", "demo", session.ID{})
+			return s.EndAllForUser(ctx, logout(), "/alpha", "demo", session.ID{})
 		},
 		"expelled": func(ctx context.Context, s *sessions.Service, _ session.TokenID) error {
-			return s.Expel(ctx, logout(), "/alpha", "demo")
+			return s.EndForDeletedAccounts(ctx, logout(), "/alpha", "demo")
 		},
 		"by its token": func(ctx context.Context, s *sessions.Service, token session.TokenID) error {
 			return errors.Join(s.EndByToken(ctx, logout(), "nonsense"), s.EndByToken(ctx, logout(), token))
@@ -44,19 +44,19 @@ func TestEndOfWhatLooksIdle(t *testing.T) {
 // that is asked twice.
 type repeated struct{ *store }
 
-func (s repeated) Delete(ctx context.Context, why session.Reason, ids ...session.ID) ([]bool, []session.Session, error) {
+func (s repeated) Delete(ctx context.Context, why session.EndReason, ids ...session.ID) ([]bool, []session.Session, error) {
 	_, _, err := s.store.Delete(ctx, why, ids...)
 	return make([]bool, len(ids)), nil, err
 }
 
 func TestEndOfVeryManySessions(t *testing.T) {
 	r := newRig(t, func(c *sessions.Config) { c.Store = repeated{c.Store.(*store)} }) //nolint:forcetypeassert // the rig's
-	for n := range 2*sessions.MaxEnd + 1 {
+	for n := range 2*sessions.MaxEndBatch + 1 {
 		x := wanted(1, "demo").Session
 		binary.BigEndian.PutUint32(x.ID[:], uint32(n+1)) //nolint:gosec // small
 		r.store.live[x.ID] = x
 	}
-	if err := r.s.EndAllOf(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil || len(r.store.live) > 0 {
+	if err := r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil || len(r.store.live) > 0 {
 		t.Errorf("%d sessions are left, %v", len(r.store.live), err)
 	}
 }
@@ -132,7 +132,7 @@ func TestTheNoteOfKeptSessions(t *testing.T) {
 	noted := func(what string) {
 		t.Helper()
 		for _, note := range r.store.tokens {
-			if note.Expires.After(noon.Add(session.MaxHolderLife)) {
+			if note.Expires.After(noon.Add(session.MaxClientSideLifetime)) {
 				return
 			}
 		}
@@ -141,7 +141,7 @@ func TestTheNoteOfKeptSessions(t *testing.T) {
 	r.hold(1, "demo")
 	noted("somebody was faster")
 	clear(r.store.tokens)
-	r.s.Restored()
+	r.s.HandleRestore()
 	r.hold(2, "demo")
 	noted("after a restore")
 }

@@ -11,68 +11,69 @@ import (
 	"sojourn/cts/session"
 )
 
-// Place is where a change stands among all: by its index in the replicated log,
-// and among those of the same index.
-type Place struct {
+// Position locates a session event in the feed: the raft index of its log entry, and its sequence
+// number among the events of that entry.
+type Position struct {
 	Index uint64
-	Nth   uint32
+	Seq   uint32
 }
 
-func (p Place) before(o Place) bool { return p.Index < o.Index || p.Index == o.Index && p.Nth < o.Nth }
+func (p Position) before(other Position) bool {
+	return p.Index < other.Index || p.Index == other.Index && p.Seq < other.Seq
+}
 
-// String writes a place as ParsePlace reads it: "1042.0".
-func (p Place) String() string { return fmt.Sprintf("%d.%d", p.Index, p.Nth) }
+// String formats the position as "index.seq", such as "1042.0". ParsePosition reverses it.
+func (p Position) String() string { return fmt.Sprintf("%d.%d", p.Index, p.Seq) }
 
-// ParsePlace reads a place; ok is false for what is none.
-func ParsePlace(text string) (p Place, ok bool) {
-	index, nth, found := strings.Cut(text, ".")
+// ParsePosition parses a feed position in the form "index.seq". ok is false if s is not exactly in
+// the form that Position.String returns.
+func ParsePosition(s string) (p Position, ok bool) {
+	index, seq, found := strings.Cut(s, ".")
 	a, err := strconv.ParseUint(index, 10, 64)
-	b, err2 := strconv.ParseUint(nth, 10, 32)
-	p = Place{a, uint32(b)}
-	return p, found && err == nil && err2 == nil && p.String() == text
+	b, err2 := strconv.ParseUint(seq, 10, 32)
+	p = Position{a, uint32(b)}
+	return p, found && err == nil && err2 == nil && p.String() == s
 }
 
-// Change is an event with its place.
-type Change struct {
+// FeedEvent is a session event together with its position in the feed.
+type FeedEvent struct {
 	session.Event
-	Place Place
+	Position Position
 }
 
-// What ends or interrupts listening.
+// Errors that interrupt or end a Listener.
 var (
-	// ErrMissed says that there were changes that the listener cannot have any
-	// more. It may go on listening from now.
+	// ErrMissed means that some session events are no longer available to the listener. The
+	// listener remains usable.
 	ErrMissed = errors.New("session events were missed")
-	// ErrClosed says that the member stops.
+	// ErrClosed means that the feed has been closed because the member is shutting down.
 	ErrClosed = errors.New("the session event feed is closed")
 )
 
-// Feed hands the changes of sessions, as this member learns of them, to those who listen
-// here. It is safe for concurrent use.
+// Feed broadcasts session events to the listeners on this member. It is safe for concurrent use.
 //
-// Changes stand in a ring of bounded length that all listeners share; a listener
-// is a place in it. So telling costs the same whoever listens, no listener holds
-// up another, and one that is so slow that the ring has turned is told that it has
-// missed something. Since all members learn of the same changes in the same order,
-// a place at one of them is a place at any other.
+// All listeners share one bounded ring buffer, and each listener is a cursor into it. The cost of
+// publishing therefore does not depend on the number of listeners, and a slow listener blocks no
+// other. A listener whose unread events have been overwritten gets ErrMissed. All members receive
+// the same events in the same order, so a Position from one member is valid on any other.
 type Feed struct {
-	kept int // the ring's length, made when the first change comes
+	capacity int // size of the ring buffer, which is allocated at the first event
 
 	mu     sync.Mutex
-	ring   []Change
-	count  uint64 // of all changes; change n stands at n modulo the ring's length
-	floor  uint64 // changes before this one are not known, whatever the ring has
+	ring   []FeedEvent
+	count  uint64 // total number of events; event n is in ring[n%capacity]
+	floor  uint64 // events with lower numbers are unavailable, even if still in the ring
 	closed bool
-	more   chan struct{} // closed at the next change; nil while nobody waits for it
+	wakeup chan struct{} // closed at the next event; nil while no listener is waiting
 }
 
-// New returns a feed that keeps so many changes, at least one.
-func NewFeed(kept int) *Feed {
-	return &Feed{kept: max(kept, 1)}
+// NewFeed returns a feed that buffers the most recent capacity events. The minimum capacity is 1.
+func NewFeed(capacity int) *Feed {
+	return &Feed{capacity: max(capacity, 1)}
 }
 
-// Publish tells all listeners of a change. It does not block. Changes come in the
-// order of their indexes.
+// Publish adds an event to the feed and wakes all listeners. It does not block. Events must be
+// published in raft index order.
 func (f *Feed) Publish(e session.Event) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -80,128 +81,130 @@ func (f *Feed) Publish(e session.Event) {
 		return
 	}
 	if f.ring == nil {
-		f.ring = make([]Change, f.kept)
+		f.ring = make([]FeedEvent, f.capacity)
 	}
-	at := Place{Index: e.Index}
+	pos := Position{Index: e.Index}
 	if f.count > f.floor {
-		if last := f.at(f.count - 1).Place; last.Index == e.Index {
-			at.Nth = last.Nth + 1
+		if last := f.slot(f.count - 1).Position; last.Index == e.Index {
+			pos.Seq = last.Seq + 1
 		}
 	}
-	*f.at(f.count) = Change{e, at}
+	*f.slot(f.count) = FeedEvent{e, pos}
 	f.count++
-	f.wake()
+	f.wakeListeners()
 }
 
-// wake lets all who wait look again.
-func (f *Feed) wake() {
-	if f.more != nil {
-		close(f.more)
-		f.more = nil
+// wakeListeners wakes all listeners that are waiting for an event. The caller must hold f.mu.
+func (f *Feed) wakeListeners() {
+	if f.wakeup != nil {
+		close(f.wakeup)
+		f.wakeup = nil
 	}
 }
 
-// Missed says that there were changes that nobody was told of: this member was
-// given the state of another as a whole.
-func (f *Feed) Missed() {
+// MarkGap records that the feed has skipped events, because this member's state was replaced by a
+// snapshot. Every current listener gets ErrMissed.
+func (f *Feed) MarkGap() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
 		return
 	}
-	f.count++ // which no listener can have
+	f.count++ // skip one event number, so that even up-to-date listeners fall behind
 	f.floor = f.count
-	f.wake()
+	f.wakeListeners()
 }
 
-// at is the place in the ring of change n.
-func (f *Feed) at(n uint64) *Change { return &f.ring[n%uint64(f.kept)] } //nolint:gosec // at least one
+// slot returns the ring buffer slot for event number n.
+func (f *Feed) slot(n uint64) *FeedEvent { return &f.ring[n%uint64(f.capacity)] } //nolint:gosec // capacity is at least 1
 
-// oldest is the number of the first change that is still in the ring.
-func (f *Feed) oldest() uint64 { return max(f.count-min(f.count, uint64(f.kept)), f.floor) } //nolint:gosec // as above
+// oldest returns the number of the oldest event that is still available in the ring buffer.
+func (f *Feed) oldest() uint64 { return max(f.count-min(f.count, uint64(f.capacity)), f.floor) } //nolint:gosec // capacity is at least 1
 
-// Close ends all listening.
+// Close stops the feed. Listeners get ErrClosed after they have read the remaining events.
 func (f *Feed) Close() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.closed = true
-	f.wake()
+	f.wakeListeners()
 }
 
-// Listener is a place in a feed. It is used by one goroutine.
+// Listener is a cursor that reads events from a Feed. It is not safe for concurrent use.
 type Listener struct {
 	feed *Feed
-	next uint64 // the number of the change that comes next
-	// Who resumes knows the changes up to a place already.
+	next uint64 // number of the next event to read
+	// resumed is true if Feed.Resume created the listener. The listener then skips all events up to
+	// and including the position after.
 	resumed bool
-	after   Place
+	after   Position
 }
 
-// Listen begins with the next change.
+// Listen returns a listener that starts at the next event to be published.
 func (f *Feed) Listen() *Listener {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return &Listener{feed: f, next: f.count}
 }
 
-// Resume begins with the change after a place. Its error is ErrMissed when it is
-// not known whether there were others in between, also because the place is ahead
-// of all that is known here: it may be of a log that is no more, and nothing up to
-// it would ever be told. The listener then begins with the next change.
-func (f *Feed) Resume(after Place) (*Listener, error) {
+// Resume returns a listener that starts at the first event following the position after. If events
+// may have been lost since that position, it returns ErrMissed and a listener that starts at the
+// next new event. This includes a position that is ahead of this member's events, because it could
+// come from a raft log that a restore has replaced.
+func (f *Feed) Resume(after Position) (*Listener, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	l := &Listener{feed: f, next: f.oldest(), resumed: true, after: after}
-	if l.next == f.count || after.before(f.at(l.next).Place) || f.at(f.count-1).Place.Index < after.Index {
+	if l.next == f.count || after.before(f.slot(l.next).Position) || f.slot(f.count-1).Position.Index < after.Index {
 		l.next, l.resumed = f.count, false
 		return l, ErrMissed
 	}
-	for l.next < f.count && !after.before(f.at(l.next).Place) {
+	for l.next < f.count && !after.before(f.slot(l.next).Position) {
 		l.next++
 	}
 	return l, nil
 }
 
-// Next waits for the next change. After ErrMissed the listener goes on with the
-// oldest change that is kept; ErrClosed and the error of ctx are the last.
-func (l *Listener) Next(ctx context.Context) (Change, error) {
+// Next blocks until the next event is available and returns it. After ErrMissed, the listener
+// continues with the oldest buffered event. ErrClosed and context errors are final.
+func (l *Listener) Next(ctx context.Context) (FeedEvent, error) {
 	for {
-		c, more, err := l.take()
+		event, wakeup, err := l.poll()
 		switch {
 		case err != nil:
-			return Change{}, err
-		case more == nil && l.resumed && !l.after.before(c.Place):
+			return FeedEvent{}, err
+		case wakeup == nil && l.resumed && !l.after.before(event.Position):
 			continue
-		case more == nil:
-			return c, nil
+		case wakeup == nil:
+			return event, nil
 		}
 		select {
-		case <-more:
+		case <-wakeup:
 		case <-ctx.Done():
-			return Change{}, context.Cause(ctx)
+			return FeedEvent{}, context.Cause(ctx)
 		}
 	}
 }
 
-// take returns the next change, or what is closed when there is one.
-func (l *Listener) take() (Change, <-chan struct{}, error) {
+// poll returns the next event without blocking. If no event is available, it returns a channel that
+// is closed when one arrives.
+func (l *Listener) poll() (FeedEvent, <-chan struct{}, error) {
 	f := l.feed
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if oldest := f.oldest(); l.next < oldest {
 		l.next = oldest
-		return Change{}, nil, ErrMissed
+		return FeedEvent{}, nil, ErrMissed
 	}
 	switch {
 	case l.next < f.count:
-		c := *f.at(l.next)
+		event := *f.slot(l.next)
 		l.next++
-		return c, nil, nil
+		return event, nil, nil
 	case f.closed:
-		return Change{}, nil, ErrClosed
+		return FeedEvent{}, nil, ErrClosed
 	}
-	if f.more == nil {
-		f.more = make(chan struct{})
+	if f.wakeup == nil {
+		f.wakeup = make(chan struct{})
 	}
-	return Change{}, f.more, nil
+	return FeedEvent{}, f.wakeup, nil
 }

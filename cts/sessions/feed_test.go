@@ -37,7 +37,7 @@ func soon(t *testing.T, l *Listener) (heard []string) {
 				return heard
 			}
 		default:
-			heard = append(heard, fmt.Sprint(c.Place, "=", c.Session.ID[0]))
+			heard = append(heard, fmt.Sprint(c.Position, "=", c.Session.ID[0]))
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestListen(t *testing.T) {
 		f.Publish(ended(uint64(3+i), i))
 	}
 	same(t, "one that was too slow", soon(t, l), ErrMissed.Error(), "5.0=2", "6.0=3", "7.0=4", "8.0=5")
-	f.Missed()
+	f.MarkGap()
 	f.Publish(ended(20, 9))
 	same(t, "after a state was taken over", soon(t, l), ErrMissed.Error(), "20.0=9")
 	f.Publish(ended(21, 1))
@@ -69,7 +69,7 @@ func TestListen(t *testing.T) {
 	f.Publish(ended(22, 1))
 	same(t, "to the end", soon(t, l), "21.0=1", ErrClosed.Error())
 	f.Close()
-	f.Missed()
+	f.MarkGap()
 	same(t, "after the end", soon(t, l), ErrClosed.Error())
 }
 
@@ -79,25 +79,25 @@ func TestResume(t *testing.T) {
 		one.Publish(e)
 		two.Publish(e)
 	}
-	if l, err := one.Resume(Place{5, 0}); !errors.Is(err, ErrMissed) || l == nil {
+	if l, err := one.Resume(Position{5, 0}); !errors.Is(err, ErrMissed) || l == nil {
 		t.Errorf("resumed where nothing is known: %v", err)
 	}
 	for i := range byte(5) {
 		tell(ended(uint64(10+i/2), i)) // 10.0 10.1 11.0 11.1 12.0
 	}
 	for _, tt := range []struct {
-		after  Place
+		after  Position
 		at     *Feed
 		missed bool
 		want   []string
 	}{
-		{Place{10, 1}, one, false, []string{"11.0=2", "11.1=3", "12.0=4"}},
-		{Place{11, 1}, two, false, []string{"12.0=4"}},
-		{Place{12, 0}, two, false, nil},
-		{Place{99, 0}, two, true, nil}, // of another log, or this member is behind
-		{Place{12, 9}, two, false, nil},
-		{Place{10, 1}, two, true, nil},
-		{Place{9, 9}, one, true, nil},
+		{Position{10, 1}, one, false, []string{"11.0=2", "11.1=3", "12.0=4"}},
+		{Position{11, 1}, two, false, []string{"12.0=4"}},
+		{Position{12, 0}, two, false, nil},
+		{Position{99, 0}, two, true, nil}, // of another log, or this member is behind
+		{Position{12, 9}, two, false, nil},
+		{Position{10, 1}, two, true, nil},
+		{Position{9, 9}, one, true, nil},
 	} {
 		l, err := tt.at.Resume(tt.after)
 		if errors.Is(err, ErrMissed) != tt.missed {
@@ -105,15 +105,15 @@ func TestResume(t *testing.T) {
 		}
 		same(t, fmt.Sprint("after ", tt.after), soon(t, l), tt.want...)
 	}
-	ahead, err := two.Resume(Place{13, 0})
+	ahead, err := two.Resume(Position{13, 0})
 	if !errors.Is(err, ErrMissed) {
 		t.Errorf("resumed ahead of the log: %v", err)
 	}
 	tell(ended(13, 7))
 	tell(ended(14, 8))
 	same(t, "one that is ahead", soon(t, ahead), "13.0=7", "14.0=8")
-	two.Missed()
-	if _, err := two.Resume(Place{14, 0}); !errors.Is(err, ErrMissed) {
+	two.MarkGap()
+	if _, err := two.Resume(Position{14, 0}); !errors.Is(err, ErrMissed) {
 		t.Errorf("resumed before what this member missed: %v", err)
 	}
 }
@@ -157,13 +157,13 @@ func TestNextWaits(t *testing.T) {
 
 func TestPlaces(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		p := Place{rapid.Uint64().Draw(rt, "index"), rapid.Uint32().Draw(rt, "nth")}
-		if got, ok := ParsePlace(p.String()); !ok || got != p {
+		p := Position{rapid.Uint64().Draw(rt, "index"), rapid.Uint32().Draw(rt, "nth")}
+		if got, ok := ParsePosition(p.String()); !ok || got != p {
 			rt.Fatalf("%v is read as %v, %t", p, got, ok)
 		}
 	})
 	for _, text := range []string{"", ".", "1", "1.", ".1", "1.1.1", "-1.0", "01.0", "1.00", "18446744073709551616.0", "1.4294967296", "1.0\n", "+1.0"} {
-		if p, ok := ParsePlace(text); ok {
+		if p, ok := ParsePosition(text); ok {
 			t.Errorf("%q is read as %v", text, p)
 		}
 	}
@@ -174,7 +174,7 @@ func TestPlaces(t *testing.T) {
 func TestAgainstTheModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		f := NewFeed(rapid.IntRange(1, 4).Draw(rt, "kept"))
-		var all []Change // what a ring without bounds would have
+		var all []FeedEvent // what a ring without bounds would have
 		index := uint64(1)
 		l := f.Listen()
 		heard, whole := 0, true // how far the listener is in all
@@ -182,12 +182,12 @@ func TestAgainstTheModel(t *testing.T) {
 			"tell": func(rt *rapid.T) {
 				index += rapid.Uint64Range(0, 2).Draw(rt, "further")
 				e := ended(index, byte(len(all)))
-				place := Place{Index: index}
+				place := Position{Index: index}
 				if n := len(all); n > 0 && all[n-1].Index == index {
-					place.Nth = all[n-1].Place.Nth + 1
+					place.Seq = all[n-1].Position.Seq + 1
 				}
 				f.Publish(e)
-				all = append(all, Change{e, place})
+				all = append(all, FeedEvent{e, place})
 			},
 			"hear": func(rt *rapid.T) {
 				ctx, cancel := context.WithCancel(t.Context())
@@ -201,11 +201,11 @@ func TestAgainstTheModel(t *testing.T) {
 						rt.Fatalf("nothing is heard of %d changes after %d", len(all), heard)
 					}
 				default:
-					for !whole && all[heard].Place != c.Place {
+					for !whole && all[heard].Position != c.Position {
 						heard++
 					}
-					if all[heard].Place != c.Place || all[heard].Session.ID != c.Session.ID {
-						rt.Fatalf("heard %v, want %v", c.Place, all[heard].Place)
+					if all[heard].Position != c.Position || all[heard].Session.ID != c.Session.ID {
+						rt.Fatalf("heard %v, want %v", c.Position, all[heard].Position)
 					}
 					heard, whole = heard+1, true
 				}
@@ -215,7 +215,7 @@ func TestAgainstTheModel(t *testing.T) {
 					return
 				}
 				var err error
-				if l, err = f.Resume(all[heard-1].Place); err != nil {
+				if l, err = f.Resume(all[heard-1].Position); err != nil {
 					heard = len(all)
 				}
 			},

@@ -10,39 +10,43 @@ import (
 	"sojourn/internal/realm"
 )
 
-// endsAtOnce is for how many sessions it is asked at a time to take back what was given: the store
-// writes that together.
-const endsAtOnce = 64
+// maxConcurrentRevocations limits how many sessions have their OAuth grants revoked in parallel.
+// The store batches concurrent writes into one log entry (group commit).
+const maxConcurrentRevocations = 64
 
-// endGrants takes back what applications were given in sessions. An upgrade does not: the session
-// that takes the place of another one has its root.
-func (s *Service) endGrants(ctx context.Context, why session.Cause, all ...session.Session) error {
-	if why.Reason == session.Upgraded {
+// revokeGrants revokes the OAuth grants that the sessions authorized. It does nothing for a session
+// upgrade, because the new session inherits the grants.
+func (s *Service) revokeGrants(ctx context.Context, cause session.Cause, list ...session.Session) error {
+	if cause.Reason == session.Upgraded {
 		return nil
 	}
-	work, ctx := errgroup.WithContext(ctx)
-	work.SetLimit(endsAtOnce)
-	for _, x := range all {
-		if root, gives := x.Root(); gives {
-			work.Go(func() error { return s.config.Grants.EndSession(ctx, x.Principal.Realm, x.Principal.Username, root) })
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxConcurrentRevocations)
+	for _, sess := range list {
+		if sid, mayHaveGrants := sess.OIDCSessionID(); mayHaveGrants {
+			group.Go(func() error {
+				return s.config.Grants.RevokeSession(ctx, sess.Principal.Realm, sess.Principal.Username, sid)
+			})
 		}
 	}
-	return work.Wait()
+	return group.Wait()
 }
 
-// since are the sessions that gave their first thing, or got another root, when somebody had looked
-// at them already, to end them.
-func since(seen, gave []session.Session) []session.Session {
-	return slices.DeleteFunc(gave, func(x session.Session) bool {
-		root, _ := x.Root()
-		return slices.ContainsFunc(seen, func(one session.Session) bool {
-			was, known := one.Root()
-			return known && one.ID == x.ID && was == root
+// withNewGrants returns the sessions in deleted whose OAuth grants still need to be revoked: those
+// that got their first grant, or a different OIDC session ID, after the copies in before were read.
+// It filters deleted in place.
+func withNewGrants(before, deleted []session.Session) []session.Session {
+	return slices.DeleteFunc(deleted, func(sess session.Session) bool {
+		sid, _ := sess.OIDCSessionID()
+		return slices.ContainsFunc(before, func(prev session.Session) bool {
+			prevSID, hadGrants := prev.OIDCSessionID()
+			return hadGrants && prev.ID == sess.ID && prevSID == sid
 		})
 	})
 }
 
+// noGrants implements Grants for a service without OAuth. It has nothing to revoke.
 type noGrants struct{}
 
-func (noGrants) EndSession(context.Context, realm.Name, string, session.ID) error { return nil }
-func (noGrants) Gives(context.Context, realm.Name) (bool, error)                  { return false, nil }
+func (noGrants) RevokeSession(context.Context, realm.Name, string, session.ID) error { return nil }
+func (noGrants) IssuesTokens(context.Context, realm.Name) (bool, error)              { return false, nil }

@@ -22,41 +22,41 @@ type given struct {
 	fail  error
 }
 
-func (g *given) EndSession(_ context.Context, r realm.Name, username string, root session.ID) error {
+func (g *given) RevokeSession(_ context.Context, r realm.Name, username string, root session.ID) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.ended = append(g.ended, string(r)+" "+username+" "+root.String()[:4])
 	return g.fail
 }
 
-func (g *given) Gives(context.Context, realm.Name) (bool, error) { return g.gives, nil }
+func (g *given) IssuesTokens(context.Context, realm.Name) (bool, error) { return g.gives, nil }
 
 // Somebody's end of a session takes back what applications were given in it, whatever names the
 // session; what ends by itself, or goes on in another one, does not.
 func TestWhatWasGivenEnds(t *testing.T) {
 	for name, c := range map[string]struct {
-		end  func(*rig, session.Created) error
+		end  func(*rig, session.CreateResult) error
 		want string
 	}{
-		"logout": {func(r *rig, x session.Created) error {
+		"logout": {func(r *rig, x session.CreateResult) error {
 			_, err := r.s.End(t.Context(), logout(), x.Session)
 			return err
 		}, "/alpha demo 0700"},
-		"by its handle": {func(r *rig, x session.Created) error {
+		"by its handle": {func(r *rig, x session.CreateResult) error {
 			_, err := r.s.EndByHandle(t.Context(), logout(), x.Session.Handle())
 			return err
 		}, "/alpha demo 0700"},
-		"all of its user": {func(r *rig, _ session.Created) error {
-			return r.s.EndAllOf(t.Context(), logout(), "/alpha", "demo", session.ID{})
+		"all of its user": {func(r *rig, _ session.CreateResult) error {
+			return r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", session.ID{})
 		}, "/alpha demo 0700"},
-		"upgrade": {func(r *rig, x session.Created) error {
+		"upgrade": {func(r *rig, x session.CreateResult) error {
 			next := wanted(2, "demo")
-			next.Session, next.Replaces = next.Session.Upgrading(x.Session), &x.Session
+			next.Session, next.Replaces = next.Session.UpgradedFrom(x.Session), &x.Session
 			_, err := r.s.Create(t.Context(), next)
 			return err
 		}, ""},
-		"quota": {func(r *rig, x session.Created) error {
-			r.store.replies.Ended = []session.Session{x.Session}
+		"quota": {func(r *rig, x session.CreateResult) error {
+			r.store.replies.Evicted = []session.Session{x.Session}
 			_, err := r.s.Create(t.Context(), wanted(2, "demo"))
 			return err
 		}, ""},
@@ -66,7 +66,7 @@ func TestWhatWasGivenEnds(t *testing.T) {
 			r := newRig(t, func(c *sessions.Config) { c.Grants = g })
 			r.create(wanted(1, "demo")) // in which nothing was given
 			x := r.create(wanted(3, "demo", func(x *session.Session) {
-				x.Properties[session.PropertyRoot] = session.ID{7}.String()
+				x.Properties[session.PropertyOIDCSessionID] = session.ID{7}.String()
 			}))
 			if err := c.end(r, x); err != nil {
 				t.Fatal(err)
@@ -82,7 +82,7 @@ func TestWhatWasGivenEnds(t *testing.T) {
 func TestALogoutIsWholeOrFails(t *testing.T) {
 	g := &given{fail: &unavailable.Error{Reason: "no quorum"}}
 	r := newRig(t, func(c *sessions.Config) { c.Grants = g })
-	x := r.create(wanted(1, "demo", func(x *session.Session) { x.Properties[session.PropertyRoot] = x.ID.String() }))
+	x := r.create(wanted(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = x.ID.String() }))
 	if _, err := r.s.End(t.Context(), logout(), x.Session); !errors.Is(err, g.fail) || !r.valid(x.Token) {
 		t.Errorf("%v; the session is there: %t", err, r.valid(x.Token))
 	}
@@ -104,7 +104,7 @@ func TestWhatMayHaveBeenGiven(t *testing.T) {
 	if !slices.Equal(g.ended, []string{"/alpha demo " + id, "  " + id}) {
 		t.Errorf("ended %q", g.ended)
 	}
-	if err := r.s.Expel(t.Context(), logout(), "/beta", "ann"); err != nil {
+	if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/beta", "ann"); err != nil {
 		t.Fatal(err)
 	}
 	if all := r.store.users; len(all) != 1 || all[0].until.Before(noon.Add(realm.MaxGrantLifetime)) {
@@ -122,8 +122,8 @@ func TestWhatIsGivenDuringALogout(t *testing.T) {
 	} {
 		g := &given{}
 		r := newRig(t, func(c *sessions.Config) { c.Grants = g })
-		seen := r.create(wanted(1, "demo", func(x *session.Session) { x.Properties[session.PropertyRoot] = was })).Session
-		if _, err := r.s.SetProperties(t.Context(), seen, map[string]string{session.PropertyRoot: session.ID{7}.String()}, "demo"); err != nil {
+		seen := r.create(wanted(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = was })).Session
+		if _, err := r.s.SetProperties(t.Context(), seen, map[string]string{session.PropertyOIDCSessionID: session.ID{7}.String()}, "demo"); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := r.s.End(t.Context(), logout(), seen); err != nil || !slices.Equal(g.ended, want) {

@@ -7,55 +7,57 @@ import (
 	"sojourn/cts/session"
 )
 
-// Metrics count sessions since the start, of those that the token store keeps and of those
-// that their holders do. Each is counted where it was made or ended; one that timed out, at
-// the member that leads, and if its holder kept it nowhere: nobody knows.
-type Metrics struct{ Stored, Held Lives }
+// Metrics counts server-side and client-side sessions since the member started. A session is
+// counted on the member that created or ended it. Timeouts of server-side sessions are counted on
+// the leader, and timeouts of client-side sessions are not observed at all.
+type Metrics struct{ ServerSide, ClientSide LifecycleStats }
 
-// Lives are how sessions came and went.
-type Lives struct {
-	Made uint64
-	// Ended is by session.Reason; the first is no reason.
+// LifecycleStats counts created and ended sessions.
+type LifecycleStats struct {
+	Created uint64
+	// Ended counts the ended sessions, indexed by session.EndReason. Index 0 is for an unspecified
+	// reason.
 	Ended [session.MaxTimeout + 1]uint64
-	// Aged is how many there were of the ended whose beginning is known, and Lifetime
-	// how long these lived, together.
-	Aged     uint64
-	Lifetime time.Duration
+	// LifetimeCount is the number of ended sessions whose creation time is known, and LifetimeSum
+	// is the sum of their lifetimes.
+	LifetimeCount uint64
+	LifetimeSum   time.Duration
 }
 
-// Metrics returns the counts.
+// Metrics returns a snapshot of this member's session counters.
 func (s *Service) Metrics() Metrics {
-	return Metrics{Stored: s.stored.lives(), Held: s.heldByHolders.lives()}
+	return Metrics{ServerSide: s.serverSideCounts.snapshot(), ClientSide: s.clientSideCounts.snapshot()}
 }
 
-// counts are those behind Lives.
-type counts struct {
-	made, aged atomic.Uint64
-	ended      [session.MaxTimeout + 1]atomic.Uint64
-	lifetime   atomic.Int64
+// lifecycleCounters holds the atomic counters behind LifecycleStats.
+type lifecycleCounters struct {
+	created, lifetimeCount atomic.Uint64
+	ended                  [session.MaxTimeout + 1]atomic.Uint64
+	lifetimeSum            atomic.Int64
 }
 
-func (s *Service) countsOf(x session.Session) *counts {
-	if x.ClientSide {
-		return &s.heldByHolders
+func (s *Service) countersFor(sess session.Session) *lifecycleCounters {
+	if sess.ClientSide {
+		return &s.clientSideCounts
 	}
-	return &s.stored
+	return &s.serverSideCounts
 }
 
-// end counts the end of a session. Of one that was ended by its handle or by a token that had
-// looked idle it is not known when it began.
-func (c *counts) end(x session.Session, why session.Reason, now time.Time) {
-	c.ended[min(why, session.MaxTimeout)].Add(1)
-	if age := now.Sub(x.Created); !x.Created.IsZero() && age >= 0 {
-		c.aged.Add(1)
-		c.lifetime.Add(int64(age))
+// recordEnd counts an ended session, and adds its lifetime to the total if its creation time is
+// known. That time may be unknown for a session that was ended by its handle, or by a token that
+// looked idle.
+func (c *lifecycleCounters) recordEnd(sess session.Session, reason session.EndReason, now time.Time) {
+	c.ended[min(reason, session.MaxTimeout)].Add(1)
+	if age := now.Sub(sess.Created); !sess.Created.IsZero() && age >= 0 {
+		c.lifetimeCount.Add(1)
+		c.lifetimeSum.Add(int64(age))
 	}
 }
 
-func (c *counts) lives() Lives {
-	l := Lives{Made: c.made.Load(), Aged: c.aged.Load(), Lifetime: time.Duration(c.lifetime.Load())}
+func (c *lifecycleCounters) snapshot() LifecycleStats {
+	stats := LifecycleStats{Created: c.created.Load(), LifetimeCount: c.lifetimeCount.Load(), LifetimeSum: time.Duration(c.lifetimeSum.Load())}
 	for i := range c.ended {
-		l.Ended[i] = c.ended[i].Load()
+		stats.Ended[i] = c.ended[i].Load()
 	}
-	return l
+	return stats
 }

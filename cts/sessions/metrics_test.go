@@ -22,18 +22,18 @@ func TestMetrics(t *testing.T) {
 	}
 	r.now = noon.Add(time.Hour)
 	over := session.Event{Kind: session.EventEnded, Session: second.Session, Reason: session.IdleTimeout}
-	r.s.Heard(over) // at a member that does not lead
+	r.s.HandleEvent(over) // at a member that does not lead
 	over.Local = true
-	r.s.Heard(over)
+	r.s.HandleEvent(over)
 	if _, err := r.s.EndByHandle(t.Context(), logout(), r.hold(4, "demo").Session.Handle()); err != nil {
 		t.Fatal(err)
 	}
 
-	stored := sessions.Lives{Made: 2, Aged: 2, Lifetime: 70 * time.Minute}
+	stored := sessions.LifecycleStats{Created: 2, LifetimeCount: 2, LifetimeSum: 70 * time.Minute}
 	stored.Ended[session.Logout], stored.Ended[session.IdleTimeout] = 1, 1
-	kept := sessions.Lives{Made: 2, Aged: 1, Lifetime: 10 * time.Minute} // a handle does not say when its session began
+	kept := sessions.LifecycleStats{Created: 2, LifetimeCount: 1, LifetimeSum: 10 * time.Minute} // a handle does not say when its session began
 	kept.Ended[session.Logout] = 2
-	if got, want := r.s.Metrics(), (sessions.Metrics{Stored: stored, Held: kept}); got != want {
+	if got, want := r.s.Metrics(), (sessions.Metrics{ServerSide: stored, ClientSide: kept}); got != want {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 }

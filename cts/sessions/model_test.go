@@ -129,12 +129,12 @@ func (w *twin) create(t *rapid.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.Session = c.Session.Upgrading(current)
-		c.Replaces, c.Keeps = &current, rapid.Bool().Draw(t, "keeps")
+		c.Session = c.Session.UpgradedFrom(current)
+		c.Replaces, c.KeepReplaced = &current, rapid.Bool().Draw(t, "keeps")
 		merged := maps.Clone(old.properties)
 		maps.Copy(merged, e.properties)
-		if old.held && merged[session.PropertyRoot] == "" { // applications may have been given something in it
-			merged[session.PropertyRoot] = old.x.ID.String()
+		if old.held && merged[session.PropertyOIDCSessionID] == "" { // applications may have been given something in it
+			merged[session.PropertyOIDCSessionID] = old.x.ID.String()
 		}
 		e.properties, e.level = merged, max(e.level, old.level)
 		older := slices.DeleteFunc(slices.Clone(old.trees), func(name string) bool { return name == e.trees[0] })
@@ -145,7 +145,7 @@ func (w *twin) create(t *rapid.T) {
 	if e.held { // no idle time, no endless life, no quota
 		e.idle = 0
 		if e.max == 0 {
-			e.max = session.MaxHolderLife
+			e.max = session.MaxClientSideLifetime
 		}
 		// A login straight after the end of all is as of then.
 		if barred := w.barred[e.user]; e.created.Before(barred) && !e.created.Before(barred.Add(-2*time.Second)) {
@@ -164,7 +164,7 @@ func (w *twin) create(t *rapid.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if old != nil && !c.Keeps && !e.held { // what replaces by a token alone ends later
+	if old != nil && !c.KeepReplaced && !e.held { // what replaces by a token alone ends later
 		old.over = true
 	}
 	e.token, e.x = made.Token, made.Session
@@ -172,9 +172,9 @@ func (w *twin) create(t *rapid.T) {
 }
 
 // admits applies the quota to the list.
-func (w *twin) admits(t *rapid.T, e *entry, c session.Creation, old *entry, err error) bool {
+func (w *twin) admits(t *rapid.T, e *entry, c session.CreateRequest, old *entry, err error) bool {
 	gone := old
-	if c.Keeps || old != nil && old.held {
+	if c.KeepReplaced || old != nil && old.held {
 		gone = nil
 	}
 	live := w.live(e.user, gone)
@@ -184,7 +184,7 @@ func (w *twin) admits(t *rapid.T, e *entry, c session.Creation, old *entry, err 
 	}
 	switch c.Quota.Action {
 	case realm.DenyAccess:
-		if !errors.Is(err, session.ErrQuota) {
+		if !errors.Is(err, session.ErrQuotaExceeded) {
 			t.Fatalf("one session too many: %v", err)
 		}
 		return false
@@ -291,7 +291,7 @@ func (w *twin) check(t *rapid.T) {
 	w.clock.Advance(time.Second + time.Millisecond) // no two things happen at once
 	listed := map[session.ID]bool{}
 	for _, user := range w.users() {
-		all, err := w.s.SessionsOf(w.ctx, w.realm(), user, session.ID{}, 1000)
+		all, err := w.s.ListByUser(w.ctx, w.realm(), user, session.ID{}, 1000)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -329,7 +329,7 @@ func TestRules(t *testing.T) {
 		w := &twin{ctx: t.Context(), clock: clock, run: run, barred: map[string]time.Time{}}
 		var err error
 		w.s, err = sessions.New(sessions.Config{
-			Store: store, Keys: tokenKeys, HolderKeys: func() *clientside.Keys { return keys },
+			Store: store, Keys: tokenKeys, ClientSideKeys: func() *clientside.Keys { return keys },
 			Realms: realms{},
 			Audit:  slog.New(slog.DiscardHandler),
 			Now:    clock.Now, Rand: rand.New(rand.NewSource(int64(run))), //nolint:gosec // a test's

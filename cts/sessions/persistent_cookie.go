@@ -9,52 +9,56 @@ import (
 	"sojourn/internal/realm"
 )
 
-// rememberedLife is how long after it was given a persistent cookie lets in at most,
-// whatever its tree says: so long it is remembered that all of a user's were ended.
-const rememberedLife = 10 * 365 * 24 * time.Hour
+// maxPersistentCookieLifetime is the maximum age of a valid persistent (remember-me) cookie,
+// regardless of the journey's settings. A revocation of all of a user's cookies is retained for
+// this long.
+const maxPersistentCookieLifetime = 10 * 365 * 24 * time.Hour
 
-// A persistent cookie is another thing that its holder keeps, and ends as a client-side
-// session does: by itself, or with all of its user's.
-func remembered(c clientside.Content) session.Session {
-	x := session.Session{ID: c.ID, ClientSide: true, Created: c.Issued}
-	x.Principal.Realm, x.Principal.Username = realm.Name(c.Realm), c.Subject
-	return x
+// cookieAsSession represents a persistent cookie as a client-side session, so that the same
+// revocation checks apply: by ID, and by the user's cutoff time.
+func cookieAsSession(content clientside.Content) session.Session {
+	sess := session.Session{ID: content.ID, ClientSide: true, Created: content.Issued}
+	sess.Principal.Realm, sess.Principal.Username = realm.Name(content.Realm), content.Subject
+	return sess
 }
 
-// Remember is when a persistent cookie that is made now is to say that it was: after all
-// of its user's have ended, in whole seconds.
-func (s *Service) Remember(ctx context.Context, c clientside.Content) (time.Time, error) {
-	issued, err := s.afterAll(ctx, remembered(c))
-	if err == nil && issued.Equal(c.Issued) { // the cookie rounds the time down, perhaps to before a denial
-		c.Issued = c.Issued.Truncate(time.Second)
-		issued, err = s.afterAll(ctx, remembered(c))
+// PersistentCookieIssueTime returns the issue time to put into a new persistent cookie. This is
+// content.Issued, unless the user's sessions were just revoked. In that case it is the revocation
+// cutoff, rounded up to a second, so that the new cookie is valid.
+func (s *Service) PersistentCookieIssueTime(ctx context.Context, content clientside.Content) (time.Time, error) {
+	issued, err := s.adjustCreationTime(ctx, cookieAsSession(content))
+	if err == nil && issued.Equal(content.Issued) { // the cookie stores whole seconds, which could fall before the revocation cutoff
+		content.Issued = content.Issued.Truncate(time.Second)
+		issued, err = s.adjustCreationTime(ctx, cookieAsSession(content))
 	}
-	if !issued.Equal(c.Issued) {
+	if !issued.Equal(content.Issued) {
 		issued = issued.Add(time.Second - 1).Truncate(time.Second)
 	}
 	return issued, err
 }
 
-// Remembers reports whether a persistent cookie has not ended since it was given.
-func (s *Service) Remembers(ctx context.Context, c clientside.Content) (bool, error) {
-	if !s.config.Now().Before(c.Issued.Add(rememberedLife)) {
+// IsPersistentCookieValid reports whether a decoded persistent cookie is younger than the maximum
+// lifetime and has not been revoked. It does not check content.Expires.
+func (s *Service) IsPersistentCookieValid(ctx context.Context, content clientside.Content) (bool, error) {
+	if !s.config.Now().Before(content.Issued.Add(maxPersistentCookieLifetime)) {
 		return false, nil
 	}
-	denied, err := s.config.Store.IsRevoked(ctx, remembered(c))
-	return !denied, err
+	revoked, err := s.config.Store.IsRevoked(ctx, cookieAsSession(content))
+	return !revoked, err
 }
 
-// Forget ends the persistent cookie that a text is, if it is one.
-func (s *Service) Forget(ctx context.Context, text string) error {
-	c, err := s.codec.Open(clientside.PersistentCookie, text)
+// RevokePersistentCookie adds a persistent (remember-me) cookie to the revocation list. It does
+// nothing if the cookie value is invalid.
+func (s *Service) RevokePersistentCookie(ctx context.Context, cookie string) error {
+	content, err := s.codec.Open(clientside.PersistentCookie, cookie)
 	if err != nil {
-		if err := s.config.Current(ctx); err != nil {
+		if err := s.config.CheckKeysCurrent(ctx); err != nil {
 			return err
 		}
-		if c, err = s.codec.Open(clientside.PersistentCookie, text); err != nil {
-			return nil //nolint:nilerr // it lets nobody in
+		if content, err = s.codec.Open(clientside.PersistentCookie, cookie); err != nil {
+			return nil //nolint:nilerr // an invalid cookie grants no access, so there is nothing to revoke
 		}
 	}
-	until := earlier(c.Expires, c.Issued.Add(rememberedLife))
-	return s.config.Store.Revoke(ctx, session.Logout, session.Denial{ID: c.ID, Until: until})
+	until := earlier(content.Expires, content.Issued.Add(maxPersistentCookieLifetime))
+	return s.config.Store.Revoke(ctx, session.Logout, session.Revocation{ID: content.ID, Until: until})
 }

@@ -13,90 +13,99 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// kept remembers in which realms holders may keep sessions. Nobody has a list of
-// those, so that all of a user end by a note about the user, which is kept for the
-// longest life of any: where there can be none, there is nothing to note, and
-// users come and go at no more cost than before.
+// markerCache remembers the realms for which this member has recently verified the realm marker. A
+// realm marker is a token in the store that shows that the realm may have client-side sessions.
 //
-// The store has a token for each such realm, which outlives every session that was
-// made under it. A member sees to it before it makes the first one, and then twice
-// a day.
-type kept struct {
+// Client-side sessions cannot be listed, so ending all of a user's sessions requires a long-lived
+// revocation record. In a realm without a marker, deleting a user needs no such record for
+// sessions.
+//
+// A marker outlives every client-side session that was created under it. A member writes the marker
+// before it creates the first session, and refreshes it twice a day.
+type markerCache struct {
 	mu sync.Mutex
-	// until is when the token of a realm has to be looked at again.
-	until map[realm.Name]time.Time
-	// restores counts how often the store's content became another's.
+	// recheckAt holds, for each realm, the time at which its marker token must be checked in the
+	// store again.
+	recheckAt map[realm.Name]time.Time
+	// restores counts how often the store's data has been replaced, so that a check that overlaps a
+	// restore is not cached.
 	restores int
 }
 
 const (
-	keptAgain = 12 * time.Hour
-	keptLife  = session.MaxHolderLife + 3*keptAgain
-	// maxKept bounds the realms that are remembered; then they are looked up anew.
-	maxKept = 10_000
-	// keptTries is how often a member puts a token when others put theirs.
-	keptTries = 3
+	markerRefreshInterval = 12 * time.Hour
+	markerLifetime        = session.MaxClientSideLifetime + 3*markerRefreshInterval
+	// maxCachedMarkers limits the number of realms in markerCache. A full cache is cleared, and the
+	// markers are read from the store again.
+	maxCachedMarkers = 10_000
+	// maxMarkerAttempts limits the compare-and-set attempts to write a realm's marker token while
+	// other members are writing it too.
+	maxMarkerAttempts = 3
 )
 
-// keptToken names a realm's token.
-func keptToken(r realm.Name) token.ID {
+// markerTokenID returns the ID of the stored token that marks a realm as having client-side
+// sessions.
+func markerTokenID(r realm.Name) token.ID {
 	sum := sha256.Sum256([]byte(r))
 	return token.ID(sum[:16])
 }
 
-// mayKeep notes that holders keep sessions of a realm, unless that is noted.
-func (s *Service) mayKeep(ctx context.Context, r realm.Name) error {
+// ensureRealmMarker records in the store that the realm has client-side sessions. It writes the
+// marker token only if the token is missing or due for a refresh.
+func (s *Service) ensureRealmMarker(ctx context.Context, r realm.Name) error {
 	now := s.config.Now()
-	s.kept.mu.Lock()
-	noted, restores := now.Before(s.kept.until[r]), s.kept.restores
-	s.kept.mu.Unlock()
-	if noted {
+	s.markers.mu.Lock()
+	cached, restores := now.Before(s.markers.recheckAt[r]), s.markers.restores
+	s.markers.mu.Unlock()
+	if cached {
 		return nil
 	}
-	found, err := s.config.Store.Token(ctx, token.HolderRealm, keptToken(r), 0)
+	marker, err := s.config.Store.Token(ctx, token.ClientSideRealm, markerTokenID(r), 0)
 	if err != nil && !errors.Is(err, token.ErrNotFound) {
 		return err
 	}
-	for tries := 0; found.Expires.Before(now.Add(keptLife - keptAgain)); tries++ {
-		if tries == keptTries {
+	for attempts := 0; marker.Expires.Before(now.Add(markerLifetime - markerRefreshInterval)); attempts++ {
+		if attempts == maxMarkerAttempts {
 			return &unavailable.Error{Reason: "several members are updating the realm's session lifetime record", RetryAfter: time.Second}
 		}
-		// Who was faster has noted the same, unless its clock is far behind.
-		found, _, err = s.config.Store.PutToken(ctx, token.Put{
-			Kind: token.HolderRealm, ID: keptToken(r), Seq: found.Seq, Expires: now.Add(keptLife), Body: []byte(r),
+		// If another member wins this compare-and-set, its marker token serves as well, unless that
+		// member's clock is far behind. The loop condition checks for that case.
+		marker, _, err = s.config.Store.PutToken(ctx, token.Put{
+			Kind: token.ClientSideRealm, ID: markerTokenID(r), Seq: marker.Seq, Expires: now.Add(markerLifetime), Body: []byte(r),
 		})
 		if err != nil {
 			return err
 		}
 	}
-	s.kept.mu.Lock()
-	defer s.kept.mu.Unlock()
-	if restores != s.kept.restores {
-		return nil // what was noted may be gone
+	s.markers.mu.Lock()
+	defer s.markers.mu.Unlock()
+	if restores != s.markers.restores {
+		return nil // do not cache the result: a restore may have deleted the marker token
 	}
-	if len(s.kept.until) >= maxKept {
-		clear(s.kept.until)
+	if len(s.markers.recheckAt) >= maxCachedMarkers {
+		clear(s.markers.recheckAt)
 	}
-	s.kept.until[r] = now.Add(keptAgain)
+	s.markers.recheckAt[r] = now.Add(markerRefreshInterval)
 	return nil
 }
 
-// Restored says that the token store has another content than before: what is
-// remembered of the former counts no more. It does not block.
-func (s *Service) Restored() {
-	s.kept.mu.Lock()
-	defer s.kept.mu.Unlock()
-	s.kept.restores++
-	clear(s.kept.until)
+// HandleRestore clears the service's cache of realm marker tokens. Call it after the store's data
+// has been replaced. It does not block.
+func (s *Service) HandleRestore() {
+	s.markers.mu.Lock()
+	defer s.markers.mu.Unlock()
+	s.markers.restores++
+	clear(s.markers.recheckAt)
 }
 
-// mayBeKept reports whether somebody may have a session of a realm that nobody
-// else has. Those of another system were made without a note.
-func (s *Service) mayBeKept(ctx context.Context, r realm.Name) (bool, error) {
+// mayHaveClientSideSessions reports whether the realm may have unexpired client-side sessions. It
+// is always true if tokens from another system are accepted, because their sessions leave no marker
+// in the store.
+func (s *Service) mayHaveClientSideSessions(ctx context.Context, r realm.Name) (bool, error) {
 	if s.config.Foreign != nil {
 		return true, nil
 	}
-	_, err := s.config.Store.Token(ctx, token.HolderRealm, keptToken(r), 0)
+	_, err := s.config.Store.Token(ctx, token.ClientSideRealm, markerTokenID(r), 0)
 	if errors.Is(err, token.ErrNotFound) {
 		return false, nil
 	}

@@ -38,11 +38,11 @@ func newRig(t testing.TB, edit ...func(*sessions.Config)) *rig {
 	r := &rig{t: t, store: &store{live: map[session.ID]session.Session{}, tokens: map[token.ID]token.Token{}}, realms: realms{}, holders: holderKeys(t, 1, 1), now: noon, log: &lines{}}
 	r.store.now = func() time.Time { return r.now }
 	c := sessions.Config{
-		Store: r.store, Realms: r.realms, Keys: tokenKeys, HolderKeys: func() *clientside.Keys { return r.holders },
+		Store: r.store, Realms: r.realms, Keys: tokenKeys, ClientSideKeys: func() *clientside.Keys { return r.holders },
 		ServerID: "01", Audit: slog.New(slog.NewJSONHandler(r.log, nil)),
-		Current: func(context.Context) error { return r.cutOff },
-		Now:     func() time.Time { return r.now },
-		Rand:    rand.New(rand.NewSource(1)), //nolint:gosec // a test's
+		CheckKeysCurrent: func(context.Context) error { return r.cutOff },
+		Now:              func() time.Time { return r.now },
+		Rand:             rand.New(rand.NewSource(1)), //nolint:gosec // a test's
 	}
 	for _, e := range edit {
 		e(&c)
@@ -62,13 +62,13 @@ type foreign struct {
 
 func (f foreign) Open(token string, _ time.Time) (session.Session, error) {
 	if token != f.token {
-		return session.Session{}, session.ErrToken
+		return session.Session{}, session.ErrInvalidToken
 	}
 	return f.x, nil
 }
 
-func tokenKeys() session.Keys {
-	return session.Keys{Secret: bytes.Repeat([]byte{1}, 32), Mark: bytes.Repeat([]byte{2}, 32)}
+func tokenKeys() session.TokenKeys {
+	return session.TokenKeys{Secret: bytes.Repeat([]byte{1}, 32), MACKey: bytes.Repeat([]byte{2}, 32)}
 }
 
 // holderKeys are those of generations first to last, of which the last seals.
@@ -93,7 +93,7 @@ func holderKeys(t testing.TB, first, last uint32) *clientside.Keys {
 }
 
 // wanted is the session of a journey as it comes from there.
-func wanted(n byte, username string, edit ...func(*session.Session)) session.Creation {
+func wanted(n byte, username string, edit ...func(*session.Session)) session.CreateRequest {
 	s := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
 		session.Principal{Realm: "/alpha", Username: username, UniversalID: realm.Name("/alpha").UniversalID(username, "dc=example")}, noon)
@@ -104,10 +104,10 @@ func wanted(n byte, username string, edit ...func(*session.Session)) session.Cre
 	for _, e := range edit {
 		e(&s)
 	}
-	return session.Creation{Session: s}
+	return session.CreateRequest{Session: s}
 }
 
-func (r *rig) create(c session.Creation) session.Created {
+func (r *rig) create(c session.CreateRequest) session.CreateResult {
 	r.t.Helper()
 	made, err := r.s.Create(r.t.Context(), c)
 	if err != nil {
@@ -117,7 +117,7 @@ func (r *rig) create(c session.Creation) session.Created {
 }
 
 // hold makes a session that its holder keeps.
-func (r *rig) hold(n byte, username string, edit ...func(*session.Session)) session.Created {
+func (r *rig) hold(n byte, username string, edit ...func(*session.Session)) session.CreateResult {
 	r.t.Helper()
 	c := wanted(n, username, edit...)
 	c.ClientSide = true
@@ -149,16 +149,16 @@ type ending func(context.Context, session.Cause, realm.Name, string) error
 
 func endAllOf(s *sessions.Service) ending {
 	return func(ctx context.Context, why session.Cause, in realm.Name, username string) error {
-		return s.EndAllOf(ctx, why, in, username, session.ID{})
+		return s.EndAllForUser(ctx, why, in, username, session.ID{})
 	}
 }
 
-func closed(s *sessions.Service) ending { return s.Close }
+func closed(s *sessions.Service) ending { return s.EndForDisabledAccount }
 
 // expel ends the sessions of a user who is one of several.
 func expel(s *sessions.Service) ending {
 	return func(ctx context.Context, why session.Cause, in realm.Name, username string) error {
-		return s.Expel(ctx, why, in, "nobody", username, "nobody else")
+		return s.EndForDeletedAccounts(ctx, why, in, "nobody", username, "nobody else")
 	}
 }
 
@@ -167,12 +167,12 @@ type store struct {
 	mu      sync.Mutex
 	now     func() time.Time
 	live    map[session.ID]session.Session
-	denied  []session.Denial
+	denied  []session.Revocation
 	users   []denial
 	writes  int
 	touched int
 	fail    error
-	replies session.Made // what Create adds to its answer
+	replies session.StoreResult // what Create adds to its answer
 	tokens  map[token.ID]token.Token
 	puts    int // of tokens
 }
@@ -210,18 +210,18 @@ type denial struct {
 	at, until time.Time
 }
 
-func (m *store) Create(_ context.Context, c session.Creation) (session.Made, error) {
+func (m *store) Create(_ context.Context, c session.CreateRequest) (session.StoreResult, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fail != nil {
-		return session.Made{}, m.fail
+		return session.StoreResult{}, m.fail
 	}
 	m.writes++
 	if x, ok := m.live[c.Session.ID]; ok {
-		return session.Made{Session: x, Index: 1, Existed: true}, nil
+		return session.StoreResult{Session: x, Index: 1, Existed: true}, nil
 	}
 	m.live[c.Session.ID] = c.Session
-	if c.Replaces != nil && !c.Keeps {
+	if c.Replaces != nil && !c.KeepReplaced {
 		delete(m.live, c.Replaces.ID)
 	}
 	made := m.replies
@@ -244,7 +244,7 @@ func (m *store) Session(_ context.Context, id session.ID, _ uint64) (session.Ses
 
 func (m *store) Touch(session.ID, time.Time) { m.touched++ }
 
-func (m *store) Delete(_ context.Context, _ session.Reason, ids ...session.ID) (were []bool, gave []session.Session, err error) {
+func (m *store) Delete(_ context.Context, _ session.EndReason, ids ...session.ID) (were []bool, gave []session.Session, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fail != nil {
@@ -254,7 +254,7 @@ func (m *store) Delete(_ context.Context, _ session.Reason, ids ...session.ID) (
 	for _, id := range ids {
 		x, there := m.live[id]
 		were = append(were, there)
-		if _, gives := x.Root(); gives {
+		if _, gives := x.OIDCSessionID(); gives {
 			gave = append(gave, x)
 		}
 		delete(m.live, id)
@@ -305,7 +305,7 @@ func (m *store) list(after session.ID, limit int, wanted func(session.Session) b
 	return all[:min(limit, len(all))], m.fail
 }
 
-func (m *store) Revoke(_ context.Context, _ session.Reason, all ...session.Denial) error {
+func (m *store) Revoke(_ context.Context, _ session.EndReason, all ...session.Revocation) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fail != nil {

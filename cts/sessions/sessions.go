@@ -1,7 +1,6 @@
-// Package sessions is authenticated sessions as clients know them: made at the
-// end of a journey, found by the token that a client presents, ended for good.
-// Where a session is kept, in the token store or in its own token, is decided
-// here and seen nowhere else.
+// Package sessions creates a session at the end of a login, looks up sessions by token, and ends
+// them. It hides from the rest of the server whether a session is stored in the replicated store
+// (server-side) or in its token (client-side).
 package sessions
 
 import (
@@ -17,210 +16,222 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Store is the replicated token store. Everywhere session.ErrNotFound is certain
-// absence, and *unavailable.Error means that nothing is known.
+// Store is the part of the replicated store that the Service uses. For all methods,
+// session.ErrNotFound means that the session definitely does not exist, and an *unavailable.Error
+// means that the result is unknown.
 type Store interface {
-	// Create stores a session, ends what it replaces and what its quota ends,
-	// all in one instant. Asked again with the same Journey it returns what is
-	// stored, or session.ErrNotFound if that session has ended meanwhile.
-	Create(ctx context.Context, c session.Creation) (session.Made, error)
-	// Session returns a valid session. index is the log index that created it,
-	// as its token says: a member that is behind waits for it.
+	// Create atomically stores a session, ends the session that it replaces, and evicts sessions
+	// that exceed the quota. A retry for the same login returns the stored session, or
+	// session.ErrNotFound if that session has since ended.
+	Create(ctx context.Context, req session.CreateRequest) (session.StoreResult, error)
+	// Session returns the session with the given ID if it is valid. index is the raft index from
+	// the session's token. A member that has not applied that index yet waits for it.
 	Session(ctx context.Context, id session.ID, index uint64) (session.Session, error)
-	// Touch notes that a session was used at now. It does not block.
+	// Touch records that a session was used at now, which resets its idle timeout. It does not
+	// block.
 	Touch(id session.ID, now time.Time)
-	// Delete ends sessions and tells which of them were there, and returns those in which
-	// applications were given something, as they were at their end. It returns when no member
-	// calls any of them valid any more.
-	Delete(ctx context.Context, reason session.Reason, ids ...session.ID) (were []bool, gave []session.Session, err error)
-	// SetProperties changes the named properties, an empty value removes one,
-	// and returns the session as it is then.
+	// Delete ends sessions and reports for each one whether it existed. withGrants holds the final
+	// state of the deleted sessions that had OAuth grants. When it returns, no member accepts the
+	// sessions.
+	Delete(ctx context.Context, reason session.EndReason, ids ...session.ID) (existed []bool, withGrants []session.Session, err error)
+	// SetProperties sets the given session properties and returns the updated session. An empty
+	// value removes a property.
 	SetProperties(ctx context.Context, id session.ID, changes map[string]string) (session.Session, error)
-	// CatchUp waits until this member knows all that any member has acknowledged
-	// before the call.
+	// CatchUp waits until this member has applied every write that any member acknowledged before
+	// the call.
 	CatchUp(ctx context.Context) error
-	// SessionsOf lists at most limit sessions of a user, SessionsIn of a realm, in
-	// the order of their ids and from the first one after after.
+	// ListUserSessions returns up to limit server-side sessions of a user in ID order, starting
+	// after the ID after.
 	ListUserSessions(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
+	// ListRealmSessions returns up to limit server-side sessions of a realm in ID order, starting
+	// after the ID after.
 	ListRealmSessions(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
-	// AllOf lists those of a user as SessionsOf does, and those that this member
-	// takes for ended and another may not.
+	// ListAllUserSessions returns up to limit server-side sessions of a user in ID order. It
+	// includes sessions that look expired on this member, because another member may know of a
+	// later access.
 	ListAllUserSessions(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
 
-	// Token and PutToken keep a note on each realm whose sessions holders keep, as
-	// cts.Tokens has them.
-	Token(ctx context.Context, k token.Kind, id token.ID, index uint64) (token.Token, error)
-	PutToken(ctx context.Context, p token.Put) (now token.Token, won bool, err error)
-	// Deny ends sessions that their holders keep. It returns when no member calls
-	// any of them valid any more; so does DenyUser, which ends all of a user that
-	// were created before at, and need not be remembered after until.
-	Revoke(ctx context.Context, reason session.Reason, all ...session.Denial) error
-	RevokeBefore(ctx context.Context, r realm.Name, username string, at, until time.Time) error
-	// Denied reports whether a session that its holder keeps was ended. It asks
-	// nobody else.
-	IsRevoked(ctx context.Context, x session.Session) (bool, error)
-	// DeniedBefore is the latest instant that DenyUser was given for a user, zero
-	// if there is none to remember.
+	// Token reads a generic token. The Service uses such tokens to mark the realms that have
+	// client-side sessions.
+	Token(ctx context.Context, kind token.Kind, id token.ID, index uint64) (token.Token, error)
+	// PutToken creates or replaces a generic token by compare-and-set, and returns the stored
+	// token.
+	PutToken(ctx context.Context, put token.Put) (current token.Token, swapped bool, err error)
+	// Revoke revokes client-side sessions. When it returns, no member accepts the sessions.
+	Revoke(ctx context.Context, reason session.EndReason, revocations ...session.Revocation) error
+	// RevokeBefore revokes all of a user's client-side sessions that were created before the given
+	// time. The revocation may be deleted after until. When it returns, no member accepts the
+	// sessions.
+	RevokeBefore(ctx context.Context, r realm.Name, username string, before, until time.Time) error
+	// IsRevoked reports whether a client-side session has been revoked. It reads local memory and
+	// does not contact other members.
+	IsRevoked(ctx context.Context, sess session.Session) (bool, error)
+	// RevokedBefore returns the user's revocation cutoff time: client-side sessions that were
+	// created earlier are revoked. It returns the zero time if there is no cutoff.
 	RevokedBefore(ctx context.Context, r realm.Name, username string) (time.Time, error)
 }
 
-// Realms knows the settings of realms, which must not be changed. A realm that
-// is gone has the defaults: what was made in it may outlive it.
+// Realms provides the settings of realms, which callers must not modify. It returns default
+// settings for a deleted realm, because sessions can outlive their realm.
 type Realms interface {
 	Realm(ctx context.Context, name realm.Name) (*realm.Settings, error)
 }
 
-// Grants are what applications were given in sessions.
+// Grants revokes the OAuth grants that sessions have authorized.
 type Grants interface {
-	// EndSession takes back what was given in a session, which its root names. It returns when no
-	// member calls any of it good any more. Realm and username are empty where nobody knows them.
-	EndSession(ctx context.Context, r realm.Name, username string, root session.ID) error
-	// Gives reports whether a realm gives applications anything.
-	Gives(ctx context.Context, r realm.Name) (bool, error)
+	// RevokeSession revokes all OAuth grants that are linked to the OIDC session ID sid. When it
+	// returns, no member accepts their tokens. The realm and username are empty if they are
+	// unknown.
+	RevokeSession(ctx context.Context, r realm.Name, username string, sid session.ID) error
+	// IssuesTokens reports whether the realm is configured to issue OAuth tokens.
+	IssuesTokens(ctx context.Context, r realm.Name) (bool, error)
 }
 
-// Foreign reads the tokens of another system. Any error says that a text is
-// none; the session may have expired.
-type Foreign interface {
+// ForeignTokenReader decodes session tokens that another system, such as PingAM, has issued. Any
+// error means that the token is invalid. The returned session may have expired.
+type ForeignTokenReader interface {
 	Open(token string, now time.Time) (session.Session, error)
 }
 
-// Config is what a Service needs. Everything but Grants, Current, Foreign and HolderEnded
-// is required.
+// Config holds the dependencies of a Service. Grants, CheckKeysCurrent, Foreign and
+// OnClientSideEnded are optional.
 type Config struct {
 	Store  Store
 	Realms Realms
-	// Grants end with the logout of their session; nil: there are none.
+	// Grants revokes a session's OAuth grants at logout. It may be nil if no grants are ever
+	// issued.
 	Grants Grants
-	// Keys make and read the tokens of sessions that the store keeps. It is asked
-	// for each token: marks rotate.
-	Keys func() session.Keys
-	// HolderKeys are those that seal and open the tokens of sessions that their
-	// holders keep. It is asked for each token too.
-	HolderKeys func() *clientside.Keys
-	// Current is nil when this member has all keys that others use, and may say of
-	// a token that none of them has made it. nil says that it always has.
-	Current func(context.Context) error
-	// Foreign reads tokens of sessions that another system has made, which its
-	// holders keep; nil takes none.
-	Foreign Foreign
-	// ServerID is shown in tokens as AM shows its server id ("01").
+	// Keys returns the keys that create and verify server-side session tokens. It is called for
+	// each token, because the MAC keys rotate.
+	Keys func() session.TokenKeys
+	// ClientSideKeys returns the keys that sign and encrypt client-side tokens. It is called for
+	// each token, because the keys rotate.
+	ClientSideKeys func() *clientside.Keys
+	// CheckKeysCurrent returns nil if this member has all keys that other members use, so that it
+	// can safely reject a token that it cannot verify. If the field is nil, the keys are assumed to
+	// be current.
+	CheckKeysCurrent func(context.Context) error
+	// Foreign decodes client-side session tokens that another system, such as PingAM, has issued.
+	// If it is nil, such tokens are rejected.
+	Foreign ForeignTokenReader
+	// ServerID is included in session tokens in the position of PingAM's server ID, for example
+	// "01".
 	ServerID string
-	// HolderEnded is told of each session that its holder kept and that was ended
-	// here, after nobody calls it valid any more. It must not block. Of all other
-	// sessions the token store tells; nil is told nothing.
-	HolderEnded func(session.Session, session.Reason)
-	// Audit takes one line for each session that is made, ended or changed.
+	// OnClientSideEnded, if not nil, is called for each client-side session that this member has
+	// ended, after the revocation has reached all members. It must not block. The store reports the
+	// end of server-side sessions.
+	OnClientSideEnded func(session.Session, session.EndReason)
+	// Audit receives one log record for each session that is created, ended or changed.
 	Audit *slog.Logger
 	Now   func() time.Time
 	Rand  io.Reader
 }
 
-// Service makes, finds and ends authenticated sessions. It is safe for
-// concurrent use.
+// Service creates, looks up and ends authenticated sessions. It is safe for concurrent use.
 type Service struct {
-	config Config
-	codec  *clientside.Codec
-	opened *opened
-	kept   kept
+	config     Config
+	codec      *clientside.Codec
+	tokenCache *tokenCache
+	markers    markerCache
 
-	stored, heldByHolders counts
+	serverSideCounts, clientSideCounts lifecycleCounters
 }
 
-// New checks the configuration.
-func New(c Config) (*Service, error) {
-	if c.Store == nil || c.Realms == nil || c.Keys == nil || c.HolderKeys == nil ||
-		c.Audit == nil || c.Now == nil || c.Rand == nil {
+// New returns a session Service, or an error if config lacks a required dependency.
+func New(config Config) (*Service, error) {
+	if config.Store == nil || config.Realms == nil || config.Keys == nil || config.ClientSideKeys == nil ||
+		config.Audit == nil || config.Now == nil || config.Rand == nil {
 		return nil, errors.New("sessions: a required dependency is missing")
 	}
-	if c.Current == nil {
-		c.Current = func(context.Context) error { return nil }
+	if config.CheckKeysCurrent == nil {
+		config.CheckKeysCurrent = func(context.Context) error { return nil }
 	}
-	if c.HolderEnded == nil {
-		c.HolderEnded = func(session.Session, session.Reason) {}
+	if config.OnClientSideEnded == nil {
+		config.OnClientSideEnded = func(session.Session, session.EndReason) {}
 	}
-	if c.Grants == nil {
-		c.Grants = noGrants{}
+	if config.Grants == nil {
+		config.Grants = noGrants{}
 	}
 	return &Service{
-		config: c, codec: clientside.New(c.HolderKeys, c.Rand), opened: newOpened(maxOpened), kept: kept{until: map[realm.Name]time.Time{}},
+		config: config, codec: clientside.New(config.ClientSideKeys, config.Rand), tokenCache: newTokenCache(maxCachedTokens), markers: markerCache{recheckAt: map[realm.Name]time.Time{}},
 	}, nil
 }
 
-// Create makes the session of a journey and the token that opens it. Called
-// again for the same journey it returns what the first call made, or
-// session.ErrNotFound if that session has ended. It is session.ErrQuota when
-// the user may have no more sessions, and a *session.SizeError when the session
-// does not fit into a token.
+// Create creates the session for a successful login and returns it with its token. A retry for the
+// same login returns the same session, or session.ErrNotFound if that session has ended. The error
+// is session.ErrQuotaExceeded if the user may have no more sessions, and a *session.TokenSizeError
+// if the session does not fit into a token.
 //
-// A session that its holder keeps is nothing but its token: nothing is written of
-// it, and what it replaces does not end.
-func (s *Service) Create(ctx context.Context, c session.Creation) (session.Created, error) {
-	if c.ClientSide {
-		return s.hold(ctx, c.Session)
+// A client-side session exists only in its token. Create does not store it, and does not end the
+// session that it replaces.
+func (s *Service) Create(ctx context.Context, req session.CreateRequest) (session.CreateResult, error) {
+	if req.ClientSide {
+		return s.createClientSide(ctx, req.Session)
 	}
-	var held *session.Session // of those that the store cannot replace
-	if c.Replaces != nil && c.Replaces.ClientSide {
-		if !c.Keeps {
-			held = c.Replaces
+	var replacedClientSide *session.Session // a replaced client-side session, which must be revoked separately
+	if req.Replaces != nil && req.Replaces.ClientSide {
+		if !req.KeepReplaced {
+			replacedClientSide = req.Replaces
 		}
-		c.Replaces = nil
+		req.Replaces = nil
 	}
-	made, err := s.config.Store.Create(ctx, c)
+	result, err := s.config.Store.Create(ctx, req)
 	if err != nil {
-		return session.Created{}, err
+		return session.CreateResult{}, err
 	}
-	if !made.Existed {
-		s.created(ctx, made.Session)
-		for _, x := range made.Ended {
-			if x.Valid(s.config.Now()) { // else it has timed out, which Heard is told
-				s.ended(ctx, session.Cause{Reason: session.Destroyed}, x)
+	if !result.Existed {
+		s.reportCreated(ctx, result.Session)
+		for _, sess := range result.Evicted {
+			if sess.Valid(s.config.Now()) { // HandleEvent reports evicted sessions that had already timed out
+				s.reportEnded(ctx, session.Cause{Reason: session.Destroyed}, sess)
 			}
 		}
-		if c.Replaces != nil && !c.Keeps {
-			s.ended(ctx, upgraded(made.Session), *c.Replaces)
+		if req.Replaces != nil && !req.KeepReplaced {
+			s.reportEnded(ctx, upgradeCause(result.Session), *req.Replaces)
 		}
 	}
-	if held != nil {
-		if _, err := s.End(ctx, upgraded(made.Session), *held); err != nil {
-			return session.Created{}, err
+	if replacedClientSide != nil {
+		if _, err := s.End(ctx, upgradeCause(result.Session), *replacedClientSide); err != nil {
+			return session.CreateResult{}, err
 		}
 	}
-	return session.Created{
-		Session:  made.Session,
-		Token:    s.config.Keys().Mint(made.Session.Journey, made.Index, s.config.ServerID),
-		Existed:  made.Existed,
-		Released: made.Released,
+	return session.CreateResult{
+		Session:  result.Session,
+		Token:    s.config.Keys().NewToken(result.Session.Journey, result.Index, s.config.ServerID),
+		Existed:  result.Existed,
+		Released: result.Released,
 	}, nil
 }
 
-func upgraded(by session.Session) session.Cause {
-	return session.Cause{Reason: session.Upgraded, By: by.Principal.UniversalID}
+func upgradeCause(successor session.Session) session.Cause {
+	return session.Cause{Reason: session.Upgraded, By: successor.Principal.UniversalID}
 }
 
-// Session returns the valid session that a token opens. A token that is none of
-// ours opens none: session.ErrNotFound.
+// Session returns the valid session for a session token. It returns session.ErrNotFound if the
+// token is invalid, or if its session has expired or been revoked.
 func (s *Service) Session(ctx context.Context, token session.TokenID) (session.Session, error) {
-	x, err := s.own(ctx, token)
+	sess, err := s.lookupNative(ctx, token)
 	if s.config.Foreign == nil || !errors.Is(err, session.ErrNotFound) {
-		return x, err
+		return sess, err
 	}
-	x, refused := s.config.Foreign.Open(string(token), s.config.Now())
-	if refused != nil {
+	sess, openErr := s.config.Foreign.Open(string(token), s.config.Now())
+	if openErr != nil {
 		return session.Session{}, err
 	}
-	return s.living(ctx, x)
+	return s.validateClientSide(ctx, sess)
 }
 
-// own is Session for tokens that were made here.
-func (s *Service) own(ctx context.Context, token session.TokenID) (session.Session, error) {
-	if text, ok := token.Carries(); ok {
-		return s.held(ctx, text)
+// lookupNative returns the valid session for a server-side or client-side token that Sojourn itself
+// issued.
+func (s *Service) lookupNative(ctx context.Context, token session.TokenID) (session.Session, error) {
+	if jwt, ok := token.ClientSideJWT(); ok {
+		return s.lookupClientSide(ctx, jwt)
 	}
 	id, index, err := s.config.Keys().Parse(token)
 	if err != nil {
-		// A member that is cut off may not know of the key that marked it.
-		if err := s.config.Current(ctx); err != nil {
+		// A partitioned member may have missed the rotation of the token's MAC key. Confirm that
+		// the keys are current before rejecting the token.
+		if err := s.config.CheckKeysCurrent(ctx); err != nil {
 			return session.Session{}, err
 		}
 		if id, index, err = s.config.Keys().Parse(token); err != nil {
@@ -230,46 +241,47 @@ func (s *Service) own(ctx context.Context, token session.TokenID) (session.Sessi
 	return s.config.Store.Session(ctx, id, index)
 }
 
-// Touch notes that a session was used at now. It does not block. Of a session
-// that its holder keeps nobody notes it.
-func (s *Service) Touch(x session.Session, now time.Time) {
-	if !x.ClientSide {
-		s.config.Store.Touch(x.ID, now)
+// Touch records that a session was used at now, which resets its idle timeout. It does not block,
+// and does nothing for a client-side session.
+func (s *Service) Touch(sess session.Session, now time.Time) {
+	if !sess.ClientSide {
+		s.config.Store.Touch(sess.ID, now)
 	}
 }
 
-// SetProperties changes the named properties of a session, an empty value
-// removes one, and returns the session as it is then. by is the Cause's. One
-// that its holder keeps cannot change: session.ErrClientSide.
-func (s *Service) SetProperties(ctx context.Context, x session.Session, changes map[string]string, by string) (session.Session, error) {
-	if x.ClientSide {
+// SetProperties sets the given properties of a session and returns the updated session. An empty
+// value removes a property. by identifies the caller in the audit log. It returns
+// session.ErrClientSide for a client-side session, which cannot be changed.
+func (s *Service) SetProperties(ctx context.Context, sess session.Session, changes map[string]string, by string) (session.Session, error) {
+	if sess.ClientSide {
 		return session.Session{}, session.ErrClientSide
 	}
-	now, err := s.config.Store.SetProperties(ctx, x.ID, changes)
+	updated, err := s.config.Store.SetProperties(ctx, sess.ID, changes)
 	if err == nil {
-		s.changed(ctx, by, now)
+		s.reportChanged(ctx, by, updated)
 	}
-	return now, err
+	return updated, err
 }
 
-// SessionsOf lists at most limit sessions of a user that the token store keeps, in
-// the order of their ids and from the first one after after: nobody has a list of
-// the others. Names compare as identity.Key does.
-func (s *Service) SessionsOf(
+// ListByUser returns up to limit server-side sessions of a user in ID order, starting after the ID
+// after. Client-side sessions cannot be listed. The username is normalized with identity.Key.
+func (s *Service) ListByUser(
 	ctx context.Context, r realm.Name, username string, after session.ID, limit int,
 ) ([]session.Session, error) {
 	return s.config.Store.ListUserSessions(ctx, r, username, after, limit)
 }
 
-// Sessions lists those of a realm as SessionsOf does those of a user.
-func (s *Service) Sessions(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error) {
+// ListByRealm returns up to limit server-side sessions of a realm in ID order, starting after the
+// ID after.
+func (s *Service) ListByRealm(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error) {
 	return s.config.Store.ListRealmSessions(ctx, r, after, limit)
 }
 
-// ByHandle is the valid session that a handle names, if the token store keeps it.
+// ByHandle returns the valid server-side session for a session handle. It returns
+// session.ErrNotFound for the handle of a client-side session.
 func (s *Service) ByHandle(ctx context.Context, handle session.Handle) (session.Session, error) {
 	id, err := handle.ID()
-	if _, held := handle.Denial(); held || err != nil {
+	if _, clientSide := handle.Revocation(); clientSide || err != nil {
 		return session.Session{}, session.ErrNotFound
 	}
 	return s.config.Store.Session(ctx, id, 0)

@@ -8,52 +8,57 @@ import (
 	"sojourn/cts/session"
 )
 
-// maxOpened bounds the tokens whose content is remembered. Each takes about a
-// kilobyte.
-const maxOpened = 10_000
+// maxCachedTokens limits the size of the token cache. Each entry takes about a kilobyte.
+const maxCachedTokens = 10_000
 
-// opened remembers what tokens say, by a hash of their text, for reading one
-// costs far more than looking it up: signatures and decryption. It knows nothing
-// of validity, which is judged anew each time, and what it remembers counts for
-// nothing once the keys are others: the one that a token was read with may be
-// gone.
-type opened struct {
-	room int
+// tokenCache is a bounded cache of decoded client-side sessions, keyed by the token's hash. It
+// saves the cost of signature verification and decryption on each request. Callers must still check
+// expiry and revocation. An entry is ignored once the key set changes, because the token's key may
+// have been revoked.
+type tokenCache struct {
+	capacity int
 
-	mu    sync.RWMutex
-	known map[sum]reading
+	mu      sync.RWMutex
+	entries map[tokenHash]cachedSession
 }
 
-type sum [sha256.Size]byte
+type tokenHash [sha256.Size]byte
 
-type reading struct {
+type cachedSession struct {
 	keys *clientside.Keys
 	session.Session
 }
 
-func newOpened(room int) *opened { return &opened{room: room, known: map[sum]reading{}} }
-
-// sumOf is of a text of at most session.MaxToken bytes. It allocates nothing.
-func sumOf(text string) sum {
-	var room [session.MaxToken]byte
-	return sha256.Sum256(room[:copy(room[:], text)])
+func newTokenCache(capacity int) *tokenCache {
+	return &tokenCache{capacity: capacity, entries: map[tokenHash]cachedSession{}}
 }
 
-func (o *opened) get(at sum, keys *clientside.Keys) (session.Session, bool) {
-	o.mu.RLock()
-	found, ok := o.known[at]
-	o.mu.RUnlock()
-	return found.Session, ok && found.keys == keys
+// hashToken returns the SHA-256 hash of jwt without allocating. jwt must not be longer than
+// session.MaxTokenBytes.
+func hashToken(jwt string) tokenHash {
+	var buf [session.MaxTokenBytes]byte
+	return sha256.Sum256(buf[:copy(buf[:], jwt)])
 }
 
-func (o *opened) put(at sum, keys *clientside.Keys, x session.Session) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if _, there := o.known[at]; !there && len(o.known) >= o.room {
-		for other := range o.known { // any one: maps are walked in no order
-			delete(o.known, other)
+// get returns the cached session for a token hash, provided that the token was decoded with the
+// same key set.
+func (c *tokenCache) get(hash tokenHash, keys *clientside.Keys) (session.Session, bool) {
+	c.mu.RLock()
+	entry, ok := c.entries[hash]
+	c.mu.RUnlock()
+	return entry.Session, ok && entry.keys == keys
+}
+
+// put caches a session that was decoded with keys. If the cache is full, it evicts an arbitrary
+// entry.
+func (c *tokenCache) put(hash tokenHash, keys *clientside.Keys, sess session.Session) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, exists := c.entries[hash]; !exists && len(c.entries) >= c.capacity {
+		for other := range c.entries { // random eviction: map iteration order is unspecified
+			delete(c.entries, other)
 			break
 		}
 	}
-	o.known[at] = reading{keys, x}
+	c.entries[hash] = cachedSession{keys, sess}
 }

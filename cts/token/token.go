@@ -1,9 +1,9 @@
-// Package token is what the replicated store keeps beside sessions, under AM's
-// name for it: typed tokens, each a few bytes that end by themselves. What the
-// bytes mean is the business of whoever writes them.
+// Package token defines generic tokens: small, typed records with an expiry time that the
+// replicated store holds in addition to sessions. The term comes from PingAM's Core Token Service.
+// The store does not interpret a token's body.
 //
-// A token is replaced only by whoever has seen what it replaces, so that of two
-// who go on from the same state one wins, whatever fails in between.
+// Every update is a compare-and-set on the token's sequence number. If two writers start from the
+// same state, only one of them succeeds, even if members fail in between.
 package token
 
 import (
@@ -14,63 +14,64 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Kind is what a token is about. Numbers are never used again: they are in the
-// store's keys.
+// Kind is the type of a generic token. Kind values are part of database keys, so a number must
+// never be reused.
 type Kind byte
 
-// Kinds of tokens.
+// Kinds of generic tokens.
 const (
-	Journey     Kind = 1 // a journey of a realm that keeps journeys in the store
-	Suspended   Kind = 2 // a suspended journey, by a hash of its one-time id
-	Transaction Kind = 3 // a transaction that waits for its authorisation
-	Allowlist   Kind = 4 // which step of a journey is the current one, when its client carries it
-	HolderRealm Kind = 5 // a realm whose sessions their holders may keep
-	Script      Kind = 6 // what a script of a step has done that must not be done twice
-	Grant       Kind = 7 // how often what an application was given has been continued
-	Assertion   Kind = 8 // by which an application has shown who it is, once
-	Push        Kind = 9 // a message that waits for a phone, or how many a user has not approved
+	Journey         Kind = 1 // state of a login, in realms that keep logins in the store
+	Suspended       Kind = 2 // a suspended login, keyed by a hash of its one-time ID
+	Transaction     Kind = 3 // a transaction that is waiting for authorization
+	Allowlist       Kind = 4 // current step of a login whose state is stored on the client
+	ClientSideRealm Kind = 5 // marks a realm that may have client-side sessions
+	Script          Kind = 6 // side effects of a step's script, which a retry must not repeat
+	Grant           Kind = 7 // an OAuth grant; Seq drives refresh token rotation
+	Assertion       Kind = 8 // a used OAuth client assertion, to prevent replay
+	Push            Kind = 9 // a pending push notification, or a user's count of unapproved ones
 )
 
-// ID names a token among those of its kind.
+// ID identifies a token. It is unique only within one Kind.
 type ID [16]byte
 
-// Token is a token as it is stored.
+// Token is a stored record with an expiry time, an opaque body and a sequence number for
+// compare-and-set updates.
 type Token struct {
 	Kind Kind
 	ID   ID
-	// Seq counts its writes: the first is 1.
+	// Seq is the number of times that the token has been written. It is 1 for a new token.
 	Seq uint64
-	// Index is the log index of the last write. A member that is asked for the
-	// token with it waits until it has that.
+	// Index is the raft index of the token's last write. A read that specifies this index waits
+	// until the member has applied it.
 	Index   uint64
 	Expires time.Time
 	Body    Body
 }
 
-// Put replaces a token, or makes one. It is done at most once: asked for again,
-// with the same body and end, it has the outcome that it had the first time, as
-// long as nobody has replaced what it put.
+// Put is a compare-and-set request that creates or replaces a token. It is idempotent: a retry with
+// the same body and expiry time returns the original result, unless the token has been replaced in
+// the meantime.
 type Put struct {
 	Kind Kind
 	ID   ID
-	// Seq is that of the token it replaces; zero makes a new one.
+	// Seq is the expected sequence number of the stored token. Zero creates a new token.
 	Seq uint64
-	// Expires is when the token ends, at the latest; it may be moved with each
-	// write. To end a token, replace it by an empty one that ends soon.
+	// Expires is the token's expiry time, which each write may change. To delete a token, replace
+	// it with an empty token that expires soon.
 	Expires time.Time
 	Body    Body
 }
 
-// Body is what a token holds: often secrets, so it prints as [redacted].
+// Body is the payload of a token. It often contains secrets, so it prints as [redacted].
 type Body []byte
 
 func (Body) String() string       { return redact.Mark }
 func (Body) GoString() string     { return redact.Mark }
 func (Body) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// MaxBody bounds a token's body, in bytes.
-const MaxBody = 128 << 10
+// MaxBodyBytes is the maximum size of a token's body.
+const MaxBodyBytes = 128 << 10
 
-// ErrNotFound says for certain that there is no such token: it never was, or
-// has ended.
+// ErrNotFound means that the token definitely does not exist: it was never created, or it has
+// expired.
 var ErrNotFound = errors.New("no such token")

@@ -172,7 +172,7 @@ func (r *Request) pairs() iter.Seq[string] {
 func persistent(pair string) (name, text string, persists bool) {
 	name, text, _ = strings.Cut(pair, "=")
 	name, text = strings.TrimSpace(name), strings.Trim(text, "\" \t")
-	return name, text, clientside.PersistentCookie.Begins(text)
+	return name, text, clientside.PersistentCookie.HasTokenPrefix(text)
 }
 
 // maxPersistent bounds the persistent cookies that a logout takes away.

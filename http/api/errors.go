@@ -91,7 +91,7 @@ func (r *Request) Explain(err error) (Error, bool) {
 	switch {
 	case errors.Is(err, journey.ErrNoRealm):
 		return BadRequest("Org is inactive"), true
-	case errors.Is(err, session.ErrNotFound), errors.Is(err, session.ErrToken):
+	case errors.Is(err, session.ErrNotFound), errors.Is(err, session.ErrInvalidToken):
 		return ErrUnauthorised, true
 	case errors.As(err, &outage):
 		e := Error{Status: http.StatusServiceUnavailable, RetryAfter: max(outage.RetryAfter, RetryAfter)}

@@ -65,14 +65,14 @@ func classifyWord(text string, start, end int) (kind tokenKind, from, to int) {
 		if to < len(text) && text[to] == '*' {
 			to++
 		}
-		if clientside.Session.Begins(text[to:]) {
+		if clientside.Session.HasTokenPrefix(text[to:]) {
 			return sessionToken, from, skipDotted(text, to)
 		}
 		return sessionToken, max(0, from-sessionSecretLength), to
 	case !strings.HasPrefix(word, "eyJ"): // as every JWT starts
-	case clientside.PersistentCookie.Begins(word):
+	case clientside.PersistentCookie.HasTokenPrefix(word):
 		return persistentCookieToken, start, skipDotted(text, end)
-	case clientside.Session.Begins(word):
+	case clientside.Session.HasTokenPrefix(word):
 		return bareSessionToken, start, skipDotted(text, end)
 	}
 	return opaqueToken, start, end

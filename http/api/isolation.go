@@ -186,8 +186,8 @@ func (f *realmFilter) isForeign(kind tokenKind, token string) bool {
 		if errors.Is(err, session.ErrNotFound) {
 			// The format does not mark the end of a client-side token, so it may be a
 			// valid one with something appended.
-			text, _ := session.TokenID(token).Carries()
-			return clientside.Session.Begins(text)
+			text, _ := session.TokenID(token).ClientSideJWT()
+			return clientside.Session.HasTokenPrefix(text)
 		}
 		return err != nil || found.Principal.Realm != f.r.Realm
 	case persistentCookieToken:

@@ -131,7 +131,7 @@ func identify(r *api.Request, x session.Session, settings *realm.Settings) {
 	for _, m := range settings.ForwardHeaders {
 		value := x.Property(m.Attribute)
 		if value == "" {
-			value = x.Properties[session.PropertyForward+m.Property]
+			value = x.Properties[session.PropertyForwardPrefix+m.Property]
 		}
 		h[http.CanonicalHeaderKey(m.Property)] = []string{plain(value)}
 	}

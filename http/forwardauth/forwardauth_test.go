@@ -62,7 +62,7 @@ func visit(method, accept string) []string {
 func TestVerdicts(t *testing.T) {
 	s := newStand(t)
 	token, x := s.Login("/alpha", "jürgen")
-	x = x.WithProperties(map[string]string{session.PropertyForward + "remote-email": "j@example.test"})
+	x = x.WithProperties(map[string]string{session.PropertyForwardPrefix + "remote-email": "j@example.test"})
 	s.Store.All[x.ID] = x
 	remembers := base64.RawURLEncoding.EncodeToString([]byte(`{"typ":"JWT","kid":"cookie.1.HS256","alg":"HS256"}`)) + ".e30.x"
 	cookie := "a=b; iPlanetDirectoryPro=" + string(token) + "; stay=" + remembers + "; session-jwt=of-am; c=d"

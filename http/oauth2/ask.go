@@ -244,11 +244,11 @@ const (
 
 // lacks says what a session lacks for a wish. m is nil for who does not come from the login page.
 func (w wish) lacks(x session.Session, m *mark, now time.Time) lack {
-	old := w.login || w.maxAge >= 0 && now.Sub(x.Proved()) > w.maxAge+time.Second // clocks differ
+	old := w.login || w.maxAge >= 0 && now.Sub(x.AuthTime()) > w.maxAge+time.Second // clocks differ
 	switch {
 	case old && (m == nil || m.session == x.ID):
 		return freshLogin
-	case old && x.Proved().Before(m.at.Add(-slack)):
+	case old && x.AuthTime().Before(m.at.Add(-slack)):
 		if m.session == (session.ID{}) { // a cookie has let them in before they were asked
 			return freshLogin
 		}

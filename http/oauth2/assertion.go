@@ -55,8 +55,8 @@ func (s *Server) asserted(ctx context.Context, r realm.Name, form api.Query, our
 	}
 	// Without a name of its own an assertion is what it says.
 	name := cmp.Or(said.ID, strings.Split(text, ".")[1])
-	err = s.config.Grants.Once(ctx, r, c.ID, name, said.Expiry.Time().Add(2*jwt.DefaultLeeway))
-	if errors.Is(err, grant.ErrUsed) {
+	err = s.config.Grants.ConsumeJTI(ctx, r, c.ID, name, said.Expiry.Time().Add(2*jwt.DefaultLeeway))
+	if errors.Is(err, grant.ErrAlreadyUsed) {
 		return nil, errClient
 	}
 	return c, err

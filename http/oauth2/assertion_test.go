@@ -86,7 +86,7 @@ func grants(t testing.TB) *grant.Service {
 	}
 	return grant.New(grant.Config{
 		Store: ctstest.Open(t, cts.Config{Now: clock.Now}), Keys: func() *grant.Keys { return keys },
-		Current: func(context.Context) error { return nil }, Now: clock.Now, Rand: rand.Reader,
+		CheckKeysCurrent: func(context.Context) error { return nil }, Now: clock.Now, Rand: rand.Reader,
 	})
 }
 

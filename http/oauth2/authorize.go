@@ -150,7 +150,7 @@ func (v *visit) sessionUser(x session.Session) (user, error) {
 	}
 	u, err := v.findUser(v.r, x.Principal.Username)
 	switch {
-	case errors.Is(err, grant.ErrToken):
+	case errors.Is(err, grant.ErrInvalidToken):
 		return u, errAccount
 	case err == nil && v.expectedID != "" && u.id != "" && v.expectedID != u.id, err == nil && account.ReplacedSince(u.Identity, x):
 		return u, errOther
@@ -185,7 +185,7 @@ func (v *visit) consent(x session.Session, u user) (asks bool, err error) {
 		return false, nil
 	}
 	if !v.wish.consent && !v.anyProgram() {
-		given, err := v.config.Grants.Of(v.r.Context(), v.r.Realm, x.Principal.Username)
+		given, err := v.config.Grants.ListByUser(v.r.Context(), v.r.Realm, x.Principal.Username)
 		if err != nil {
 			return false, err
 		}
@@ -198,7 +198,7 @@ func (v *visit) consent(x session.Session, u user) (asks bool, err error) {
 	}
 	fields := v.fields()
 	fields.Set(paramCSRF, v.config.Grants.Seal(grant.Token{
-		Kind: grant.Asked, Grant: grant.Grant{Realm: v.r.Realm, Client: v.client.ID, Session: x.ID}, Redirect: v.to,
+		Kind: grant.AuthRequest, Grant: grant.Grant{Realm: v.r.Realm, Client: v.client.ID, Session: x.ID}, RedirectURI: v.to,
 	}, markLife))
 	v.config.Pages.Consent(v.r, v.client, v.wish.scopes, fields)
 	return true, nil
@@ -224,11 +224,11 @@ func (v *visit) genuine(x session.Session) (bool, error) {
 	if subtle.ConstantTimeCompare([]byte(v.ask.csrf), []byte(token)) == 1 {
 		return true, nil
 	}
-	t, err := v.config.Grants.Open(v.r.Context(), grant.Asked, v.ask.csrf)
+	t, err := v.config.Grants.Open(v.r.Context(), grant.AuthRequest, v.ask.csrf)
 	switch {
-	case err == nil && t.Session == x.ID && t.Client == v.client.ID && t.Redirect == v.to: // which a mark has not
+	case err == nil && t.Session == x.ID && t.Client == v.client.ID && t.RedirectURI == v.to: // which a mark has not
 		return true, nil
-	case err != nil && !errors.Is(err, grant.ErrToken):
+	case err != nil && !errors.Is(err, grant.ErrInvalidToken):
 		return false, err
 	}
 	v.config.Pages.Fault(v.r, "The consent decision did not come from the consent page: start the login again")
@@ -237,13 +237,13 @@ func (v *visit) genuine(x session.Session) (bool, error) {
 
 // give makes a code. It is not stored: its use will be.
 func (v *visit) give(x session.Session, u user) (string, error) {
-	root, gives := x.Root()
+	root, gives := x.OIDCSessionID()
 	g, err := v.grant(x, u, root, gives)
-	if errors.Is(err, grant.ErrToken) && root != x.ID && !x.ClientSide { // another session with this root has been logged out
+	if errors.Is(err, grant.ErrInvalidToken) && root != x.ID && !x.ClientSide { // another session with this root has been logged out
 		g, err = v.grant(x, u, x.ID, false)
 	}
 	switch {
-	case errors.Is(err, session.ErrNotFound), errors.Is(err, grant.ErrToken): // the session ends at this moment, or lives on without a root
+	case errors.Is(err, session.ErrNotFound), errors.Is(err, grant.ErrInvalidToken): // the session ends at this moment, or lives on without a root
 		next := v.firstLogin()
 		next.after, next.fresh = x.ID, true
 		return "", v.redirectToLogin(next)
@@ -252,20 +252,20 @@ func (v *visit) give(x session.Session, u user) (string, error) {
 	}
 	v.r.Touch(x)
 	v.r.By = x.Principal.UniversalID // for the audit: of others no client is told
-	return v.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, Redirect: v.ask.redirect, Challenge: v.ask.challenge}, v.p.CodeLifetime), nil
+	return v.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, RedirectURI: v.ask.redirect, CodeChallenge: v.ask.challenge}, v.p.CodeLifetime), nil
 }
 
 // grant begins what the client is given in a session with a root. Unless the session has that, it
 // gets it first: its logout has to take back what is given from now on.
 func (v *visit) grant(x session.Session, u user, root session.ID, has bool) (grant.Grant, error) {
 	if !has {
-		if _, err := v.config.Sessions.SetProperties(v.r.Context(), x, map[string]string{session.PropertyRoot: root.String()}, x.Principal.UniversalID); err != nil {
+		if _, err := v.config.Sessions.SetProperties(v.r.Context(), x, map[string]string{session.PropertyOIDCSessionID: root.String()}, x.Principal.UniversalID); err != nil {
 			return grant.Grant{}, err
 		}
 	}
-	return v.config.Grants.Begin(v.r.Context(), grant.Grant{
+	return v.config.Grants.NewGrant(v.r.Context(), grant.Grant{
 		Realm: v.r.Realm, Client: v.client.ID, Username: x.Principal.Username, Scopes: v.wish.scopes,
-		Session: root, SignedIn: x.Proved(), Level: x.AuthLevel, ACR: v.wish.acr, Nonce: v.ask.nonce,
+		Session: root, AuthTime: x.AuthTime(), AuthLevel: x.AuthLevel, ACR: v.wish.acr, Nonce: v.ask.nonce,
 		Binding: bind(v.client, u, account.SessionProof(x).Methods),
 	})
 }

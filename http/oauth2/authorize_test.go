@@ -47,7 +47,7 @@ func TestLoginPage(t *testing.T) {
 	if now := s.store.Applied(); now != before {
 		t.Errorf("who has not logged in has written %d entries", now-before)
 	}
-	token, _ := s.login("ann", func(c *session.Creation) { c.Session.Trees = []string{"Second"} })
+	token, _ := s.login("ann", func(c *session.CreateRequest) { c.Session.Trees = []string{"Second"} })
 	to, told = s.follow(path, token)
 	if to != home || told.Get("state") != "s 1" {
 		t.Errorf("the way back leads to %s with %v", to, told)
@@ -59,7 +59,7 @@ func TestLoginPage(t *testing.T) {
 
 func TestSilent(t *testing.T) {
 	s := newStand(t)
-	other, _ := s.login("ann", func(c *session.Creation) { c.Session.Principal.Realm = "/" })
+	other, _ := s.login("ann", func(c *session.CreateRequest) { c.Session.Principal.Realm = "/" })
 	own, _ := s.login("ann")
 	for name, tt := range map[string]struct {
 		cookie session.TokenID
@@ -91,7 +91,7 @@ func TestLoginAgain(t *testing.T) {
 		t.Errorf("without a new login: %s %v", to, told)
 	}
 	s.clock.Advance(10 * time.Second)
-	fresh, _ := s.login("ann", func(c *session.Creation) { c.Replaces = &x })
+	fresh, _ := s.login("ann", func(c *session.CreateRequest) { c.Replaces = &x })
 	for range 2 {
 		if to, told := s.follow(path, fresh); to != home || told.Get("code") == "" {
 			t.Errorf("after a new login: %s %v", to, told)
@@ -111,8 +111,8 @@ func TestLoginAgain(t *testing.T) {
 		}
 	}
 	// A journey that asks for nothing has not shown who the user is.
-	lent, _ := s.login("ann", func(c *session.Creation) {
-		c.Session.Properties = map[string]string{session.PropertyProved: x.Created.Format(time.RFC3339)}
+	lent, _ := s.login("ann", func(c *session.CreateRequest) {
+		c.Session.Properties = map[string]string{session.PropertyAuthTime: x.Created.Format(time.RFC3339)}
 	})
 	if to, told := s.follow(path, lent); to != home || told.Get("error") != "login_required" {
 		t.Errorf("after a login that has asked for nothing: %s %v", to, told)
@@ -124,8 +124,8 @@ func TestLoginByCookie(t *testing.T) {
 	s := newStand(t)
 	to, told := s.authorize("", "prompt", "login")
 	path := s.back(to, told)
-	lent := func(c *session.Creation) {
-		c.Session.Properties = map[string]string{session.PropertyProved: time.Time{}.Format(time.RFC3339)}
+	lent := func(c *session.CreateRequest) {
+		c.Session.Properties = map[string]string{session.PropertyAuthTime: time.Time{}.Format(time.RFC3339)}
 	}
 	token, _ := s.login("ann", lent)
 	to, told = s.follow(path, token)
@@ -177,9 +177,9 @@ func TestSessionsAway(t *testing.T) {
 // A session that its holder keeps cannot get another root: its user gets another session.
 func TestHeldRootTakenBack(t *testing.T) {
 	s := newStand(t)
-	token, x := s.login("ann", func(c *session.Creation) { c.ClientSide = true })
+	token, x := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = true })
 	s.code(token)
-	if err := s.grants.EndSession(t.Context(), "/alpha", "ann", x.ID); err != nil {
+	if err := s.grants.RevokeSession(t.Context(), "/alpha", "ann", x.ID); err != nil {
 		t.Fatal(err)
 	}
 	if to, told := s.authorize(token); to != "/am/XUI/" || told.Get("ForceAuth") != "true" {
@@ -214,9 +214,9 @@ func TestRootTakenBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	token, _ := s.login("ann", func(c *session.Creation) { c.Session = c.Session.Upgrading(x) })
-	root, _ := x.Root()
-	if err := s.grants.EndSession(t.Context(), "/alpha", "ann", root); err != nil {
+	token, _ := s.login("ann", func(c *session.CreateRequest) { c.Session = c.Session.UpgradedFrom(x) })
+	root, _ := x.OIDCSessionID()
+	if err := s.grants.RevokeSession(t.Context(), "/alpha", "ann", root); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
@@ -252,9 +252,9 @@ func TestAddressWithQuery(t *testing.T) {
 func TestLoginAgainByAnotherJourney(t *testing.T) {
 	s := newStand(t)
 	by := func(tree string, old *session.Session) session.TokenID {
-		token, x := s.login("ann", func(c *session.Creation) {
+		token, x := s.login("ann", func(c *session.CreateRequest) {
 			if c.Session.Trees = []string{tree}; old != nil {
-				c.Session, c.Replaces = c.Session.Upgrading(*old), old
+				c.Session, c.Replaces = c.Session.UpgradedFrom(*old), old
 			}
 		})
 		if old != nil {
@@ -262,7 +262,7 @@ func TestLoginAgainByAnotherJourney(t *testing.T) {
 		}
 		return token
 	}
-	first, x := s.login("ann", func(c *session.Creation) { c.Session.Trees = []string{"Second"} })
+	first, x := s.login("ann", func(c *session.CreateRequest) { c.Session.Trees = []string{"Second"} })
 	s.code(first, "acr_values", "mfa")
 	s.clock.Advance(time.Hour)
 	to, told := s.authorize(first, "acr_values", "mfa", "prompt", "login")

@@ -23,14 +23,14 @@ const seesAll = "am-introspect-all-tokens"
 func (s *Server) living(r *api.Request, text string) (t grant.Token, c *realm.Client, err error) {
 	t, err = s.config.Grants.Open(r.Context(), grant.Access, text)
 	if err == nil && t.Realm != r.Realm {
-		err = grant.ErrToken
+		err = grant.ErrInvalidToken
 	}
 	if err != nil {
 		return t, nil, err
 	}
 	c, err = s.config.Clients.Client(r.Context(), r.Realm, t.Client)
 	if errors.Is(err, realm.ErrNoClient) || err == nil && !t.IssuedTo(c) {
-		err = grant.ErrToken
+		err = grant.ErrInvalidToken
 	}
 	if err == nil {
 		err = s.checkRevocation(r, t.Grant)
@@ -63,7 +63,7 @@ func (s *Server) userinfo(r *api.Request) error {
 
 // ofBearer says of an access token that it is no good.
 func ofBearer(err error) error {
-	if errors.Is(err, grant.ErrToken) {
+	if errors.Is(err, grant.ErrInvalidToken) {
 		return errBearer
 	}
 	return err
@@ -80,7 +80,7 @@ func (s *Server) introspect(r *api.Request) error {
 	}
 	t, _, err := s.living(r, f.get("token", maxToken))
 	if err == nil && t.Client != c.ID && !slices.Contains(c.Scopes, seesAll) {
-		err = grant.ErrToken
+		err = grant.ErrInvalidToken
 	}
 	if err == nil && t.Username != "" && t.UserID == "" && r.Settings.Provider.StableSubject { // a token of release 0.3.0
 		var u user
@@ -92,7 +92,7 @@ func (s *Server) introspect(r *api.Request) error {
 		return f.fault
 	case err == nil:
 		return r.Answer(s.appendToken(r.Buf[:0], r, t))
-	case !errors.Is(err, grant.ErrToken):
+	case !errors.Is(err, grant.ErrInvalidToken):
 		return err
 	}
 	return r.Answer(append(r.Buf[:0], `{"active":false}`...))
@@ -122,7 +122,7 @@ func (s *Server) appendToken(b []byte, r *api.Request, t grant.Token) []byte {
 	}
 	text("iss", s.issuer(r))
 	number("iat", t.Issued.Unix())
-	number("auth_level", int64(t.Level))
+	number("auth_level", int64(t.AuthLevel))
 	text("authGrantId", hex.EncodeToString(t.ID[:]))
 	number("expires_in", int64(t.Expires.Sub(r.Now).Seconds()))
 	return append(b, '}')
@@ -147,7 +147,7 @@ func (s *Server) tokeninfo(r *api.Request) error {
 	}
 	all := map[string]any{
 		"access_token": text, "token_type": "Bearer", "realm": t.Realm, "client_id": t.Client, "scope": t.Scopes,
-		"auth_level": t.Level, "expires_in": int64(t.Expires.Sub(r.Now).Seconds()),
+		"auth_level": t.AuthLevel, "expires_in": int64(t.Expires.Sub(r.Now).Seconds()),
 	}
 	return answer(r, all)
 }
@@ -166,15 +166,15 @@ func (s *Server) revoke(r *api.Request) error {
 	for _, kind := range [...]grant.Kind{grant.Access, grant.Refresh} {
 		t, err := s.config.Grants.Open(r.Context(), kind, text)
 		switch {
-		case errors.Is(err, grant.ErrToken):
+		case errors.Is(err, grant.ErrInvalidToken):
 			continue
 		case err != nil:
 			return err
 		case t.Client != c.ID || t.Realm != r.Realm:
 		case kind == grant.Access:
-			err = s.config.Grants.EndToken(r.Context(), t)
+			err = s.config.Grants.RevokeToken(r.Context(), t)
 		default:
-			err = s.config.Grants.End(r.Context(), t.Grant)
+			err = s.config.Grants.Revoke(r.Context(), t.Grant)
 		}
 		if err != nil {
 			return err

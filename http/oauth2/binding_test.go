@@ -238,7 +238,7 @@ func TestUnavailableUserStoreIsNotARevocation(t *testing.T) {
 func TestSessionOfAReplacedLDAPEntry(t *testing.T) {
 	s := newStand(t)
 	s.setAnnsID("ann-1")
-	cookie, _ := s.login("ann", func(c *session.Creation) {
+	cookie, _ := s.login("ann", func(c *session.CreateRequest) {
 		c.Session = c.Session.WithProperties(map[string]string{session.PropertyAccount: "ann-1"})
 	})
 	s.issue(cookie)

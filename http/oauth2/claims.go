@@ -100,7 +100,7 @@ func (s *Server) givenIn(ctx context.Context, g grant.Grant) (map[string]string,
 		if err != nil {
 			return nil, err
 		}
-		if root, _ := x.Root(); root == g.Session {
+		if root, _ := x.OIDCSessionID(); root == g.Session {
 			return x.AllProperties(), nil
 		}
 	}
@@ -115,7 +115,7 @@ func (s *Server) sessionsOf(ctx context.Context, r realm.Name, username string) 
 	return func(yield func(session.Session, error) bool) {
 		var after session.ID
 		for {
-			some, err := s.config.Sessions.SessionsOf(ctx, r, username, after, page)
+			some, err := s.config.Sessions.ListByUser(ctx, r, username, after, page)
 			if err != nil {
 				yield(session.Session{}, err)
 				return

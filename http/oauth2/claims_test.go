@@ -124,7 +124,7 @@ func (s scripted) Claims(ctx context.Context, _ realm.Name, id string, about scr
 // annsSessions are more than are read at once, and the one that counts is the last.
 type annsSessions struct{ Sessions }
 
-func (annsSessions) SessionsOf(_ context.Context, _ realm.Name, _ string, after session.ID, limit int) (some []session.Session, err error) {
+func (annsSessions) ListByUser(_ context.Context, _ realm.Name, _ string, after session.ID, limit int) (some []session.Session, err error) {
 	for i := int(after[1]) + 1; i <= limit+9 && len(some) < limit; i++ {
 		some = append(some, session.Session{ID: session.ID{1, byte(i)}, AuthLevel: i})
 	}

@@ -57,7 +57,7 @@ func (t idToken) claims(p realm.Provider) ([]byte, error) {
 	}
 	for name, value := range map[string]any{
 		"iss": t.Issuer, "subname": subname, "subid": subid, "aud": g.Client, "azp": g.Client,
-		"iat": t.Now.Unix(), "exp": t.Now.Add(p.IDTokenLifetime).Unix(), "auth_time": g.SignedIn.Unix(),
+		"iat": t.Now.Unix(), "exp": t.Now.Add(p.IDTokenLifetime).Unix(), "auth_time": g.AuthTime.Unix(),
 		"nonce": g.Nonce, "acr": g.ACR, "amr": amr, "sid": sessionOf(g.Session, g.Client),
 		"at_hash": halfHash(t.Access), "c_hash": halfHash(t.Code),
 		"realm": g.Realm, "tokenName": theKind, "tokenType": "JWTToken",
@@ -166,7 +166,7 @@ func (s *Server) hinted(r *api.Request, text string) (hint, error) {
 		return hint{}, err
 	}
 	if own, err := r.Caller(); err == nil {
-		if root, _ := own.Root(); h.means(root) { // a script may have it call the user otherwise
+		if root, _ := own.OIDCSessionID(); h.means(root) { // a script may have it call the user otherwise
 			h.Subject = own.Principal.Username
 		}
 	}

@@ -48,7 +48,7 @@ func annsLogin() idToken {
 	noon := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	return idToken{
 		Grant: grant.Grant{
-			Realm: "/alpha", Client: "app", Username: "ann", Session: session.ID{1}, SignedIn: noon.Add(-time.Minute), Nonce: "n-1", ACR: "mfa",
+			Realm: "/alpha", Client: "app", Username: "ann", Session: session.ID{1}, AuthTime: noon.Add(-time.Minute), Nonce: "n-1", ACR: "mfa",
 		},
 		Issuer: "https://sso.example.com/am/oauth2/alpha", Now: noon, Access: "jHkWEdUXMU1BwAsC4vtUsZwnNvTIxEl0z9K3vx5KF0Y",
 	}

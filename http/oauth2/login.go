@@ -21,12 +21,12 @@ const markLife = time.Hour
 // whom the application expects.
 func (v *visit) readMark() error {
 	if v.ask.mark != "" {
-		t, err := v.config.Grants.Open(v.r.Context(), grant.Asked, v.ask.mark)
+		t, err := v.config.Grants.Open(v.r.Context(), grant.AuthRequest, v.ask.mark)
 		switch {
 		case err == nil && t.Realm == v.r.Realm && t.Client == v.client.ID && t.Nonce == v.ask.own():
-			v.mark, v.expectedName, v.expectedID = &mark{t.Session, t.Issued, progress(t.Turn)}, t.Username, t.UserID
+			v.mark, v.expectedName, v.expectedID = &mark{t.Session, t.Issued, progress(t.Seq)}, t.Username, t.UserID
 			return nil
-		case err != nil && !errors.Is(err, grant.ErrToken):
+		case err != nil && !errors.Is(err, grant.ErrInvalidToken):
 			return err
 		}
 	}
@@ -92,7 +92,7 @@ func (v *visit) redirectToLogin(next nextLogin) error {
 	back.Del(paramMark)
 	if v.wish.login || next.fresh || v.expectedName != "" || next.progress != 0 {
 		back.Del(paramHint) // the mark names the user
-		back.Set(paramMark, v.config.Grants.Seal(grant.Token{Kind: grant.Asked, Turn: uint64(next.progress), Grant: grant.Grant{
+		back.Set(paramMark, v.config.Grants.Seal(grant.Token{Kind: grant.AuthRequest, Seq: uint64(next.progress), Grant: grant.Grant{
 			Realm: v.r.Realm, Client: v.client.ID, Nonce: v.ask.own(), Session: next.after, Username: v.expectedName, Binding: grant.Binding{UserID: v.expectedID},
 		}}, markLife))
 	}

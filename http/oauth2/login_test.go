@@ -21,7 +21,7 @@ type browser struct {
 }
 
 func (b *browser) logIn(journey string, methods ...account.Method) {
-	b.cookie, b.session = b.login("ann", func(c *session.Creation) {
+	b.cookie, b.session = b.login("ann", func(c *session.CreateRequest) {
 		used := account.SessionProof(b.session).Methods
 		for _, m := range methods {
 			used = used.With(m, b.clock.Now())
@@ -29,7 +29,7 @@ func (b *browser) logIn(journey string, methods ...account.Method) {
 		c.Session.Trees = []string{journey}
 		c.Session = c.Session.WithProperties(map[string]string{session.PropertyMethods: used.String()})
 		if old := b.session; b.cookie != "" {
-			c.Session, c.Replaces = c.Session.Upgrading(old), &old
+			c.Session, c.Replaces = c.Session.UpgradedFrom(old), &old
 		}
 	})
 }

@@ -100,7 +100,7 @@ func (s *Server) end(r *api.Request, h hint) error {
 		if err != nil {
 			return err
 		}
-		if root, _ := x.Root(); h.means(root) {
+		if root, _ := x.OIDCSessionID(); h.means(root) {
 			found = append(found, x)
 		}
 	}
@@ -108,7 +108,7 @@ func (s *Server) end(r *api.Request, h hint) error {
 	if err != nil && !errors.Is(err, session.ErrNotFound) {
 		return err
 	}
-	root, _ := own.Root()
+	root, _ := own.OIDCSessionID()
 	holds := err == nil && h.means(root)
 	if holds && own.ClientSide { // which the token store does not list
 		found = append(found, own)
@@ -118,7 +118,7 @@ func (s *Server) end(r *api.Request, h hint) error {
 			return err
 		}
 	}
-	given, err := s.config.Grants.Of(r.Context(), r.Realm, h.Subject)
+	given, err := s.config.Grants.ListByUser(r.Context(), r.Realm, h.Subject)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (s *Server) end(r *api.Request, h hint) error {
 		if !h.means(g.Session) {
 			continue
 		}
-		if err := s.config.Grants.EndSession(r.Context(), g.Realm, g.Username, g.Session); err != nil {
+		if err := s.config.Grants.RevokeSession(r.Context(), g.Realm, g.Username, g.Session); err != nil {
 			return err
 		}
 		break // all of one session

@@ -85,7 +85,7 @@ func TestHintOfPseudonym(t *testing.T) {
 // The token store does not know a session that its holder keeps.
 func TestEndOfHeldSession(t *testing.T) {
 	s := newStand(t)
-	token, _ := s.login("ann", func(c *session.Creation) { c.ClientSide = true })
+	token, _ := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = true })
 	got, _ := s.redeem(s.code(token))
 	if status := s.logout(token, "id_token_hint", got.IDToken); status != http.StatusNoContent || s.lives(token) || s.introspect(got.Access) {
 		t.Errorf("%d; the session lives: %t, its token: %t", status, s.lives(token), s.introspect(got.Access))

@@ -79,7 +79,7 @@ type Sessions interface {
 	SetProperties(ctx context.Context, x session.Session, changes map[string]string, by string) (session.Session, error)
 	// SessionsOf lists the sessions of a user that the token store keeps, from the first one
 	// after after.
-	SessionsOf(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
+	ListByUser(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
 	// End returns when no member calls any of the sessions valid, nor what was given in them.
 	End(ctx context.Context, why session.Cause, all ...session.Session) ([]bool, error)
 }

@@ -46,7 +46,7 @@ func explain(r *api.Request, err error) refusal {
 	if own, ok := errors.AsType[refusal](err); ok {
 		return own
 	}
-	if errors.Is(err, grant.ErrToken) || errors.Is(err, grant.ErrUsed) {
+	if errors.Is(err, grant.ErrInvalidToken) || errors.Is(err, grant.ErrAlreadyUsed) {
 		return errGrant
 	}
 	e := r.Conclude(err)

@@ -67,12 +67,12 @@ func newStand(t testing.TB) *stand {
 		t.Fatal(err)
 	}
 	s.grants = grant.New(grant.Config{
-		Store: s.store, Keys: func() *grant.Keys { return sealing }, Current: func(context.Context) error { return s.outage }, Now: s.clock.Now, Rand: rand.Reader,
-		Life: func(context.Context, realm.Name) (time.Duration, error) { return 7 * 24 * time.Hour, nil },
+		Store: s.store, Keys: func() *grant.Keys { return sealing }, CheckKeysCurrent: func(context.Context) error { return s.outage }, Now: s.clock.Now, Rand: rand.Reader,
+		MaxLifetime: func(context.Context, realm.Name) (time.Duration, error) { return 7 * 24 * time.Hour, nil },
 	})
 	s.Rig = apitest.New(t, func(c *apitest.Config) {
 		s.sessions, err = sessions.New(sessions.Config{
-			Store: s.store, Realms: c.API.Realms, Keys: sessionKeys, HolderKeys: func() *clientside.Keys { return holders },
+			Store: s.store, Realms: c.API.Realms, Keys: sessionKeys, ClientSideKeys: func() *clientside.Keys { return holders },
 			ServerID: "01", Audit: slog.New(slog.DiscardHandler), Now: s.clock.Now, Rand: rand.Reader,
 		})
 		if err != nil {
@@ -127,19 +127,19 @@ func (s *stand) Session(ctx context.Context, token session.TokenID) (session.Ses
 
 func (s *stand) Touch(x session.Session, now time.Time) { s.sessions.Touch(x, now) }
 
-func sessionKeys() session.Keys {
-	return session.Keys{Secret: bytes.Repeat([]byte{1}, 32), Mark: bytes.Repeat([]byte{2}, 32)}
+func sessionKeys() session.TokenKeys {
+	return session.TokenKeys{Secret: bytes.Repeat([]byte{1}, 32), MACKey: bytes.Repeat([]byte{2}, 32)}
 }
 
 // login makes a session as a journey does.
-func (s *stand) login(name string, edit ...func(*session.Creation)) (session.TokenID, session.Session) {
+func (s *stand) login(name string, edit ...func(*session.CreateRequest)) (session.TokenID, session.Session) {
 	s.T.Helper()
 	x := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, TouchInterval: time.Minute},
 		session.Principal{Realm: "/alpha", Username: name, UniversalID: realm.Name("/alpha").UniversalID(name, "dc=example")}, s.clock.Now())
 	_, _ = rand.Read(x.Journey[:])
 	x.ID, x.Trees = sessionKeys().SessionID(x.Journey), []string{"Login"}
-	c := session.Creation{Session: x}
+	c := session.CreateRequest{Session: x}
 	for _, e := range edit {
 		e(&c)
 	}

@@ -73,7 +73,7 @@ func (e exchange) code(f *fields) (given, error) {
 	if err != nil {
 		return given{}, err
 	}
-	if code.Redirect != redirect && (code.Redirect != "" || !e.client.AllowsRedirectURI(redirect)) || !verifies(verifier, code.Challenge) {
+	if code.RedirectURI != redirect && (code.RedirectURI != "" || !e.client.AllowsRedirectURI(redirect)) || !verifies(verifier, code.CodeChallenge) {
 		return given{}, errGrant
 	}
 	u, err := e.authorizeUser(&code.Grant)
@@ -84,7 +84,7 @@ func (e exchange) code(f *fields) (given, error) {
 	if err != nil {
 		return given{}, err
 	}
-	return made, e.config.Grants.Use(e.r.Context(), code, e.longest())
+	return made, e.config.Grants.RedeemCode(e.r.Context(), code, e.longest())
 }
 
 // refresh exchanges a refresh token, for which there is another one then.
@@ -115,11 +115,11 @@ func (e exchange) refresh(f *fields) (given, error) {
 		}
 	}
 	renews := e.p.RotateRefreshTokens || e.client.Public // of whom a stolen token would be good for ever
-	made, err := e.make(t.Grant, fewer, u, "", renews, t.Turn+1)
+	made, err := e.make(t.Grant, fewer, u, "", renews, t.Seq+1)
 	if err != nil || !renews {
 		return made, err
 	}
-	return made, e.config.Grants.Continue(e.r.Context(), t, e.longest(), e.p.RefreshGracePeriod)
+	return made, e.config.Grants.RotateRefreshToken(e.r.Context(), t, e.longest(), e.p.RefreshGracePeriod)
 }
 
 // credentials gives a client a token for itself.
@@ -134,7 +134,7 @@ func (e exchange) credentials(f *fields) (given, error) {
 	if err != nil {
 		return given{}, err
 	}
-	g, err := e.config.Grants.Begin(e.r.Context(), grant.Grant{
+	g, err := e.config.Grants.NewGrant(e.r.Context(), grant.Grant{
 		Realm: e.r.Realm, Client: e.client.ID, Scopes: slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == openID }),
 		Binding: bind(e.client, user{}, account.Methods{}),
 	})
@@ -184,7 +184,7 @@ func (e exchange) make(whole, g grant.Grant, u user, code string, refreshes bool
 		Scope:  strings.Join(g.Scopes, " "), Type: "Bearer", Expires: int64(e.p.AccessTokenLifetime/time.Second) - 1, // as AM says it
 	}
 	if refreshes {
-		made.Refresh = e.config.Grants.Seal(grant.Token{Grant: whole, Kind: grant.Refresh, Turn: turn}, e.p.RefreshTokenLifetime)
+		made.Refresh = e.config.Grants.Seal(grant.Token{Grant: whole, Kind: grant.Refresh, Seq: turn}, e.p.RefreshTokenLifetime)
 	}
 	if !slices.Contains(g.Scopes, openID) {
 		return made, nil

@@ -39,7 +39,7 @@ func (s *Server) findUser(r *api.Request, name string) (user, error) {
 		id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:no-profile:"+string(r.Realm.Key())+"\x00"+identity.Key(name)))
 		return user{identity.Identity{Realm: r.Realm, Name: name}, id.String()}, nil
 	case errors.Is(err, identity.ErrNotFound), err == nil && who.Status == identity.Inactive:
-		return user{}, grant.ErrToken
+		return user{}, grant.ErrInvalidToken
 	case err != nil:
 		return user{}, err
 	case who.StableID() == "" && r.Settings.Provider.StableSubject:
@@ -56,7 +56,7 @@ func (s *Server) userOf(r *api.Request, g grant.Grant) (user, error) {
 	case err != nil:
 		return u, err
 	case u.revokes(g):
-		return u, grant.ErrToken
+		return u, grant.ErrInvalidToken
 	case g.UserID != "" && u.id == "":
 		return u, missingID(r, g.Username)
 	}
@@ -66,7 +66,7 @@ func (s *Server) userOf(r *api.Request, g grant.Grant) (user, error) {
 // revokes reports whether a grant for the user's name is from an earlier account, or predates this
 // account's revocation marker.
 func (u user) revokes(g grant.Grant) bool {
-	return g.RevokedBy(u.id, u.Revocation()) || g.UserID == "" && !u.MatchesAccountRef("", g.Given)
+	return g.RevokedBy(u.id, u.Revocation()) || g.UserID == "" && !u.MatchesAccountRef("", g.GrantedAt)
 }
 
 // checkRevocation returns grant.ErrToken if the account has revoked a grant. Unlike userOf, it sends no
@@ -80,7 +80,7 @@ func (s *Server) checkRevocation(r *api.Request, g grant.Grant) error {
 	case errors.Is(err, identity.ErrNotFound) && !r.Settings.ProfileRequired:
 		return nil
 	case errors.Is(err, identity.ErrNotFound), err == nil && g.RevokedBy(id, marker):
-		return grant.ErrToken
+		return grant.ErrInvalidToken
 	}
 	return err
 }
@@ -89,7 +89,7 @@ func (s *Server) checkRevocation(r *api.Request, g grant.Grant) error {
 func bind(c *realm.Client, u user, methods account.Methods) grant.Binding {
 	return grant.Binding{
 		ClientID: c.StableID, ClientCreated: c.Created,
-		UserID: u.id, Seen: u.Revocation().Logins, Methods: methods.WithoutTimes().String(),
+		UserID: u.id, RevocationMarker: u.Revocation().Logins, Methods: methods.WithoutTimes().String(),
 	}
 }
 

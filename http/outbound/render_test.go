@@ -21,7 +21,7 @@ func aSession(properties map[string]string) session.Session {
 	}
 }
 
-func of(x session.Session, r session.Reason) map[string]string {
+func of(x session.Session, r session.EndReason) map[string]string {
 	return (&ended{session: x, reason: r}).values()
 }
 

@@ -75,7 +75,7 @@ type Webhooks struct {
 type ended struct {
 	name    string
 	session session.Session
-	reason  session.Reason
+	reason  session.EndReason
 }
 
 // lane is where calls of one webhook go.
@@ -127,7 +127,7 @@ func NewWebhooks(c WebhooksConfig) (*Webhooks, error) {
 
 // Ended has the webhooks of a session told that it ended. It does not block: when
 // too many calls wait, these are dropped.
-func (s *Webhooks) Ended(x session.Session, r session.Reason) {
+func (s *Webhooks) Ended(x session.Session, r session.EndReason) {
 	names := x.Webhooks()
 	if len(names) == 0 {
 		return

@@ -129,7 +129,7 @@ func TestEachReasonIsToldOnce(t *testing.T) {
 		"one": `{"url":"` + r.URL + `/one?id=${AMCtxId}","body":"{\"type\":\"${WebhookEventType}\"}","headers":{"X-Key":"k"}}`,
 		"two": `{"url":"` + r.URL + `/two","body":"${WebhookEventType}"}`,
 	}})
-	for _, reason := range []session.Reason{session.Logout, session.Upgraded, session.Destroyed, session.MaxTimeout, session.IdleTimeout} {
+	for _, reason := range []session.EndReason{session.Logout, session.Upgraded, session.Destroyed, session.MaxTimeout, session.IdleTimeout} {
 		s.Ended(with("one"), reason)
 		got := r.await(t, 1)
 		if want := `POST /one?id=ctx-1 k {"type":"` + reason.String() + `"}`; got[len(got)-1] != want {

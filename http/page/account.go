@@ -223,7 +223,7 @@ func (v *view) changed() { v.redirect(v.Base + accountPath + "?" + paramSaved + 
 // reports whether it has.
 func (v *view) askAgain(who wire.SessionInfo) bool {
 	x, err := v.r.Caller()
-	if err != nil || !v.r.Settings.Account.NeedsReauth(x.Proved(), v.r.Now) {
+	if err != nil || !v.r.Settings.Account.NeedsReauth(x.AuthTime(), v.r.Now) {
 		return false
 	}
 	v.redirect(v.signIn(who.Realm, true))

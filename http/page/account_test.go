@@ -83,7 +83,7 @@ func TestAllowed(t *testing.T) {
 	g.rig.Grants.Known = map[string]*realm.Client{"plans/1": {ID: "plans/1", Name: map[string]string{"": "Plans <1>"}}}
 	for i, client := range []string{"plans/1", "mail"} {
 		g.rig.Grants.All = append(g.rig.Grants.All, grant.Grant{
-			ID: [16]byte{byte(i)}, Realm: "/alpha", Client: client, Username: "bjensen", Scopes: []string{"openid", "email"}, Given: time.Unix(1000, 0),
+			ID: [16]byte{byte(i)}, Realm: "/alpha", Client: client, Username: "bjensen", Scopes: []string{"openid", "email"}, GrantedAt: time.Unix(1000, 0),
 		})
 	}
 	page := parse(t, g.get(account, as(token)).Body.String())

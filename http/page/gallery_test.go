@@ -249,7 +249,7 @@ func failures() map[string]failure {
 		"barred":  {done: journey.Done{Message: "User Locked Out.", Lockout: true, Because: node.AccountInactive}},
 		"last":    {done: journey.Done{Message: "Warning: You will be locked out after 2 more failure(s).", Lockout: true}},
 		"locked":  {done: journey.Done{Message: "User Locked Out.", Lockout: true}},
-		"devices": {done: journey.Done{Message: session.ErrQuota.Error()}},
+		"devices": {done: journey.Done{Message: session.ErrQuotaExceeded.Error()}},
 		"tree":    {done: journey.Done{Message: "Your <b>contract</b> has ended."}},
 		"java":    {done: journey.Done{Message: "org.forgerock.openam.auth.node.api.NodeProcessException: x"}},
 		"away":    {done: journey.Done{URL: "/sorry"}},

@@ -63,7 +63,7 @@ func (p *Pages) refused(v *view, f *wire.Failure, out *api.Reply, given form.Ans
 		v.redirect(v.signInFirst())
 	case strings.Contains(f.Message, "SuspendedAuthSessionException"), v.why == node.Revoked && v.r.Query.Get("suspendedId") != "":
 		v.notice(http.StatusOK, bad(texts.LinkUsed), v.startAgain())
-	case f.Message == session.ErrQuota.Error(), code(f) == "115":
+	case f.Message == session.ErrQuotaExceeded.Error(), code(f) == "115":
 		v.notice(http.StatusOK, bad(texts.TooManyDevices), again)
 	case f.Message == "User Locked Out.", code(f) == "112", code(f) == "104":
 		v.notice(http.StatusOK, bad(v.locked()), link(texts.UseOther, v.login()))

@@ -135,7 +135,7 @@ func endHandles(ctx context.Context, env Env, c *client.Client, realm string, ha
 	handles = slices.Compact(slices.Sorted(slices.Values(handles)))
 	there := 0
 	for _, handle := range handles {
-		_, clientSide := session.Handle(handle).Denial()
+		_, clientSide := session.Handle(handle).Revocation()
 		found, err := clientSide, error(nil)
 		if !clientSide {
 			found, err = listed(ctx, c, realm, handle)

@@ -14,12 +14,12 @@ import (
 func TestAuditOfGrants(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Folder = folder }), nil)
-	g, err := m.grants.Begin(t.Context(), grant.Grant{Realm: "/", Client: "app", Username: "demo", Scopes: []string{"openid"}})
+	g, err := m.grants.NewGrant(t.Context(), grant.Grant{Realm: "/", Client: "app", Username: "demo", Scopes: []string{"openid"}})
 	if err == nil {
-		err = m.grants.Use(t.Context(), grant.Token{Grant: g, Kind: grant.Code, Expires: time.Now().Add(time.Minute)}, time.Hour)
+		err = m.grants.RedeemCode(t.Context(), grant.Token{Grant: g, Kind: grant.Code, Expires: time.Now().Add(time.Minute)}, time.Hour)
 	}
 	if err == nil {
-		err = m.grants.End(t.Context(), g)
+		err = m.grants.Revoke(t.Context(), g)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -100,7 +100,7 @@ func TestTimeoutIsAuditedOnce(t *testing.T) {
 		past := time.Now().Add(-time.Hour)
 		x := session.New(session.Policy{MaxSession: time.Minute}, session.Principal{Realm: "/", Username: user, UniversalID: "id=" + user}, past)
 		x.ID = session.ID{byte(i + 1)}
-		if _, err := m.store.Create(t.Context(), session.Creation{Session: x}); err != nil {
+		if _, err := m.store.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "the audit has a time-out", func() bool { return count(user) > 0 })

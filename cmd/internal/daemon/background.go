@@ -70,7 +70,7 @@ func (d *Daemon) hear(ctx context.Context, from *sessions.Listener) {
 		case err != nil:
 			return
 		default:
-			d.sessions.Heard(change.Event)
+			d.sessions.HandleEvent(change.Event)
 		}
 	}
 }
@@ -108,7 +108,7 @@ func (d *dispatcher) happened(e session.Event) {
 // the state of another member was taken over, as a whole.
 func (d *dispatcher) changed(kind realm.DocumentKind, in realm.Name) {
 	if kind == "" {
-		d.changes.Missed()
+		d.changes.MarkGap()
 	}
 	to := d.to.Load()
 	if to == nil {
@@ -120,6 +120,6 @@ func (d *dispatcher) changed(kind realm.DocumentKind, in realm.Name) {
 		to.registry.Changed()
 	}
 	if kind == "" {
-		to.sessions.Restored()
+		to.sessions.HandleRestore()
 	}
 }

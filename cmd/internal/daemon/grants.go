@@ -18,8 +18,8 @@ import (
 // makeGrants makes what gives applications tokens.
 func (d *Daemon) makeGrants(catalog *catalog.Catalog) *grant.Service {
 	return grant.New(grant.Config{
-		Store: d.store, Keys: d.keys.Grants, Current: d.keys.Current, Told: d.granted, Now: time.Now, Rand: rand.Reader,
-		Life: func(ctx context.Context, r realm.Name) (time.Duration, error) {
+		Store: d.store, Keys: d.keys.Grants, CheckKeysCurrent: d.keys.Current, OnGrantChange: d.granted, Now: time.Now, Rand: rand.Reader,
+		MaxLifetime: func(ctx context.Context, r realm.Name) (time.Duration, error) {
 			if r == "" { // of a session that its holder keeps and that is ended by its handle
 				return realm.MaxGrantLifetime, nil
 			}

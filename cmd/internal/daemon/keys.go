@@ -76,7 +76,7 @@ type edition struct {
 	until   time.Time // when a generation ends; zero for never
 
 	authIDs *wire.AuthIDKeys
-	marks   session.Keys
+	marks   session.TokenKeys
 	tokens  *clientside.Keys
 	grants  *grant.Keys
 	signers map[clientside.Algorithm]jose.Signer // of ID tokens
@@ -102,11 +102,11 @@ func (k *keyManager) AuthIDs() *wire.AuthIDKeys { return k.fresh().authIDs }
 func (k *keyManager) Tokens() *clientside.Keys { return k.fresh().tokens }
 
 // Marks are the keys of the tokens of stored sessions.
-func (k *keyManager) Marks() session.Keys { return k.fresh().marks }
+func (k *keyManager) Marks() session.TokenKeys { return k.fresh().marks }
 
 // First are the keys that make the ids of sessions, which no rotation changes. It
 // reads nothing.
-func (k *keyManager) First() session.Keys { return k.current.Load().marks }
+func (k *keyManager) First() session.TokenKeys { return k.current.Load().marks }
 
 // Current is nil when this member has all keys that others may have used. It
 // waits for that as a read does; the error is a *unavailable.Error.
@@ -126,31 +126,31 @@ func (k *keyManager) ready(rings map[clientside.RingID]clientside.Ring, changes 
 	for _, p := range clientside.RingIDs() {
 		ring, there := rings[p]
 		if !there {
-			ring = clientside.FirstRing()
+			ring = clientside.InitialRing()
 		}
-		readable := ring.Readable(p, k.derive)
-		if len(readable.Privates()) < len(ring.Privates()) {
+		readable := ring.WithoutUnreadableKeys(p, k.derive)
+		if len(readable.PrivateKeyAlgorithms()) < len(ring.PrivateKeyAlgorithms()) {
 			k.cfg.Log.Warn("private keys were encrypted with a different cluster secret: generating new keys", "purpose", p)
 		}
 		ring = readable
 		e.rings[p] = ring
-		if next := ring.Changes(now); !next.IsZero() && (e.until.IsZero() || next.Before(e.until)) {
+		if next := ring.NextChange(now); !next.IsZero() && (e.until.IsZero() || next.Before(e.until)) {
 			e.until = next
 		}
 		switch p {
 		case clientside.AuthID:
-			s := ring.Secrets(p, k.derive, now)
+			s := ring.DeriveSecrets(p, k.derive, now)
 			e.authIDs = &wire.AuthIDKeys{Active: s.Active, Older: s.Others}
-		case clientside.TokenMark:
-			s := ring.Secrets(p, k.derive, now)
-			e.marks = session.Keys{Secret: k.cfg.Secret.First().Derive(secret.TokenSecret), Mark: s.Active, Accepted: s.Others}
+		case clientside.TokenMAC:
+			s := ring.DeriveSecrets(p, k.derive, now)
+			e.marks = session.TokenKeys{Secret: k.cfg.Secret.First().Derive(secret.TokenSecret), MACKey: s.Active, AcceptedMACKeys: s.Others}
 		case clientside.GrantEncryption:
-			e.grants, err = grant.NewKeys(ring.Secrets(p, k.derive, now))
+			e.grants, err = grant.NewKeys(ring.DeriveSecrets(p, k.derive, now))
 		case clientside.GrantSigning:
 			e.signers, e.public, err = signing(ring, k.derive, now)
 		default:
 			var more []clientside.Key
-			more, err = ring.ClientSide(p, k.derive, now)
+			more, err = ring.ClientSideKeys(p, k.derive, now)
 			tokens = append(tokens, more...)
 		}
 		if err != nil {
@@ -218,7 +218,7 @@ func (c keyCodec) Open(p clientside.Purpose, text string) (clientside.Content, e
 		return clientside.Content{}, err
 	}
 	if content, err = c.Codec.Open(p, text); errors.As(err, &newer) {
-		err = clientside.ErrToken
+		err = clientside.ErrInvalidToken
 	}
 	return content, err
 }

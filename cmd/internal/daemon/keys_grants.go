@@ -63,7 +63,7 @@ func (k *keyManager) signs(ctx context.Context) (*edition, error) {
 	if err := k.Current(ctx); err != nil {
 		return nil, err
 	}
-	if _, err := k.rotate(ctx, clientside.GrantSigning, clientside.GrantSigning.Keep(), wanted...); err != nil {
+	if _, err := k.rotate(ctx, clientside.GrantSigning, clientside.GrantSigning.DefaultRetention(), wanted...); err != nil {
 		return nil, err
 	}
 	return k.current.Load(), nil
@@ -71,7 +71,7 @@ func (k *keyManager) signs(ctx context.Context) (*edition, error) {
 
 // signing makes the keys of ID tokens ready. A key's id is its thumbprint (RFC 7638): no other
 // has it, also after a backup was restored.
-func signing(ring clientside.Ring, derive clientside.Derive, now time.Time) (map[clientside.Algorithm]jose.Signer, *jose.JSONWebKeySet, error) {
+func signing(ring clientside.Ring, derive clientside.DeriveFunc, now time.Time) (map[clientside.Algorithm]jose.Signer, *jose.JSONWebKeySet, error) {
 	all, err := ring.SigningKeys(derive, now)
 	if err != nil {
 		return nil, nil, err
@@ -85,7 +85,7 @@ func signing(ring clientside.Ring, derive clientside.Derive, now time.Time) (map
 		}
 		key.KeyID = base64.RawURLEncoding.EncodeToString(sum)
 		public.Keys = append(public.Keys, key.Public())
-		if !one.Signs {
+		if !one.Active {
 			continue
 		}
 		signers[one.Algorithm], err = jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(one.Algorithm), Key: key}, new(jose.SignerOptions).WithType("JWT"))

@@ -84,7 +84,7 @@ func TestSigningKeysRotate(t *testing.T) {
 		if _, err := k.Rotate(t.Context(), []string{string(clientside.GrantSigning)}, nil); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(clientside.Published - time.Second)
+		time.Sleep(clientside.PublicationDelay - time.Second)
 		first := checked(t, sign(), before)
 		time.Sleep(time.Second)
 		now, err := k.Public(t.Context())

@@ -29,11 +29,11 @@ func (k *keyManager) Keys(ctx context.Context) ([]wire.KeyRing, error) {
 
 func shown(p clientside.RingID, r clientside.Ring, now time.Time) wire.KeyRing {
 	out := wire.KeyRing{Purpose: string(p), Private: []string{}}
-	for _, a := range r.Privates() {
+	for _, a := range r.PrivateKeyAlgorithms() {
 		out.Private = append(out.Private, string(a))
 	}
 	active := r.Active
-	if signs := r.Signs(clientside.RS256, now); p == clientside.GrantSigning && signs > 0 {
+	if signs := r.SigningGeneration(clientside.RS256, now); p == clientside.GrantSigning && signs > 0 {
 		active = signs
 	}
 	for _, g := range r.Accepted(now) {
@@ -83,7 +83,7 @@ func (k *keyManager) keep(ctx context.Context, p clientside.RingID, asked *time.
 	if asked != nil {
 		return *asked, nil
 	}
-	longest := p.Keep()
+	longest := p.DefaultRetention()
 	err := k.eachRealm(ctx, func(name realm.Name, s *realm.Settings) error {
 		switch p {
 		case clientside.GrantEncryption:
@@ -136,13 +136,13 @@ func (k *keyManager) rotate(ctx context.Context, p clientside.RingID, keep time.
 			return clientside.Ring{}, err
 		}
 		if target == 0 {
-			target = ring.Next()
+			target = ring.NextGeneration()
 		}
-		if ring.Active >= target || len(more) > 0 && hasAll(ring.Readable(p, k.derive), more) {
+		if ring.Active >= target || len(more) > 0 && hasAll(ring.WithoutUnreadableKeys(p, k.derive), more) {
 			return ring, k.renew(ctx)
 		}
 		if p == clientside.GrantSigning {
-			ring = ring.MakeRoom(k.now(), shownFor)
+			ring = ring.DropOldestIfFull(k.now(), shownFor)
 		}
 		if _, there := ring.Announced(); !there && private == nil {
 			if private, err = k.privates(p, ring, more); err != nil {
@@ -155,7 +155,7 @@ func (k *keyManager) rotate(ctx context.Context, p clientside.RingID, keep time.
 			rev, err = k.put(ctx, p, ring, rev)
 		}
 		if err == nil {
-			_, err = k.put(ctx, p, ring.Use(k.now(), keep), rev)
+			_, err = k.put(ctx, p, ring.Activate(k.now(), keep), rev)
 		}
 		switch {
 		case errors.Is(err, clientside.ErrRingFull):
@@ -169,17 +169,17 @@ func (k *keyManager) rotate(ctx context.Context, p clientside.RingID, keep time.
 }
 
 func hasAll(r clientside.Ring, wanted []clientside.Algorithm) bool {
-	return !slices.ContainsFunc(wanted, func(a clientside.Algorithm) bool { return !r.Has(a) })
+	return !slices.ContainsFunc(wanted, func(a clientside.Algorithm) bool { return !r.HasPrivateKey(a) })
 }
 
 func (k *keyManager) privates(p clientside.RingID, ring clientside.Ring, more []clientside.Algorithm) (map[clientside.Algorithm][]byte, error) {
 	made := map[clientside.Algorithm][]byte{}
-	for _, a := range append(ring.Privates(), more...) {
+	for _, a := range append(ring.PrivateKeyAlgorithms(), more...) {
 		if len(made[a]) > 0 {
 			continue
 		}
 		var err error
-		if made[a], err = ring.MakePrivate(p, a, k.present(), k.derive, k.random); err != nil {
+		if made[a], err = ring.GeneratePrivateKey(p, a, k.present(), k.derive, k.random); err != nil {
 			return nil, err
 		}
 	}
@@ -191,7 +191,7 @@ func (k *keyManager) privates(p clientside.RingID, ring clientside.Ring, more []
 func (k *keyManager) stored(ctx context.Context, p clientside.RingID) (clientside.Ring, string, error) {
 	d, err := k.cfg.Documents.Document(ctx, realm.KindKeys, realm.Root, string(p))
 	if errors.Is(err, realm.ErrNoDocument) {
-		return clientside.FirstRing(), "", nil
+		return clientside.InitialRing(), "", nil
 	}
 	if err != nil {
 		return clientside.Ring{}, "", fmt.Errorf("read the keys for %s: %w", p, err)
@@ -260,8 +260,8 @@ func (k *keyManager) Tend(ctx context.Context, leads func() bool) {
 func (k *keyManager) make(ctx context.Context) error {
 	missing := map[clientside.RingID][]clientside.Algorithm{}
 	want := func(tokens clientside.Purpose, a clientside.Algorithm) {
-		p, there := clientside.RingOf(tokens, a)
-		if there && !slices.Contains(missing[p], a) && !k.current.Load().rings[p].Has(a) {
+		p, there := clientside.RingFor(tokens, a)
+		if there && !slices.Contains(missing[p], a) && !k.current.Load().rings[p].HasPrivateKey(a) {
 			missing[p] = append(missing[p], a)
 		}
 	}
@@ -271,7 +271,7 @@ func (k *keyManager) make(ctx context.Context) error {
 	gives := false
 	err := k.eachRealm(ctx, func(_ realm.Name, s *realm.Settings) error {
 		gives = gives || s.Provider != nil
-		for _, a := range clientside.Needs(s.ClientSide) {
+		for _, a := range clientside.RequiredAlgorithms(s.ClientSide) {
 			if a.Symmetric() {
 				continue
 			}

@@ -284,7 +284,7 @@ func TestKeysEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 		journeyID := [16]byte{1}
-		marked, id := k.Marks().Mint(journeyID, 7, "01"), k.Marks().SessionID(journeyID)
+		marked, id := k.Marks().NewToken(journeyID, 7, "01"), k.Marks().SessionID(journeyID)
 		keep := time.Hour
 		if _, err := k.Rotate(t.Context(), nil, &keep); err != nil {
 			t.Fatal(err)
@@ -300,7 +300,7 @@ func TestKeysEnd(t *testing.T) {
 		if !good() {
 			t.Error("what was made before the rotation is worth nothing after it")
 		}
-		if again := k.Marks().Mint(journeyID, 7, "01"); again == marked || k.Marks().SessionID(journeyID) != id {
+		if again := k.Marks().NewToken(journeyID, 7, "01"); again == marked || k.Marks().SessionID(journeyID) != id {
 			t.Error("the mark has not changed, or the session's id has")
 		}
 		time.Sleep(time.Hour - time.Second)
@@ -327,7 +327,7 @@ func TestKeepIsLongEnough(t *testing.T) {
 	l := newLagging(t, 1)
 	k := l.managers[0]
 	k.cfg.Realms.(*oneRealm).settings.MaxSession = 90 * 24 * time.Hour
-	for p, want := range map[clientside.RingID]time.Duration{clientside.AuthID: 24 * time.Hour, clientside.TokenMark: 90 * 24 * time.Hour} {
+	for p, want := range map[clientside.RingID]time.Duration{clientside.AuthID: 24 * time.Hour, clientside.TokenMAC: 90 * 24 * time.Hour} {
 		before := time.Now().Truncate(time.Millisecond) // as a listing tells it
 		all, err := k.Rotate(t.Context(), []string{string(p)}, nil)
 		if err != nil {
@@ -412,7 +412,7 @@ func TestNewerKeys(t *testing.T) {
 		t.Errorf("while cut off: %v", err)
 	}
 	behind.cfg.Reached = func(context.Context) error { return nil }
-	if _, err := behind.Codec().Open(clientside.PersistentCookie, text); !errors.Is(err, clientside.ErrToken) {
+	if _, err := behind.Codec().Open(clientside.PersistentCookie, text); !errors.Is(err, clientside.ErrInvalidToken) {
 		t.Errorf("with all keys that there are: %v", err)
 	}
 	behind.cfg.Reached = func(context.Context) error { l.apply(1, 1); return nil }
@@ -449,7 +449,7 @@ func TestFirstGenerationIsOfBefore(t *testing.T) {
 	if !bytes.Equal(k.AuthIDs().Active, s.Derive(secret.AuthID)) {
 		t.Error("authIds have another key")
 	}
-	if m := k.Marks(); !bytes.Equal(m.Mark, s.Derive(secret.TokenMark)) || !bytes.Equal(m.Secret, s.Derive(secret.TokenSecret)) {
+	if m := k.Marks(); !bytes.Equal(m.MACKey, s.Derive(secret.TokenMark)) || !bytes.Equal(m.Secret, s.Derive(secret.TokenSecret)) {
 		t.Error("tokens have other keys")
 	}
 }

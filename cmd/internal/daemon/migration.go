@@ -13,7 +13,7 @@ import (
 
 // foreignTokens reads the tokens of an AM, if any are taken. suffix is what
 // universal ids end with here.
-func foreignTokens(m config.Migration, suffix string) (sessions.Foreign, error) {
+func foreignTokens(m config.Migration, suffix string) (sessions.ForeignTokenReader, error) {
 	until, err := m.End()
 	if err != nil || until.IsZero() {
 		return nil, err

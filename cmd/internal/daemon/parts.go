@@ -57,21 +57,21 @@ func (d *Daemon) storeConfig(atRest []byte, events *dispatcher) cts.Config {
 	}
 }
 
-func (d *Daemon) sessionsConfig(catalog *catalog.Catalog, foreign sessions.Foreign, audit *slog.Logger) sessions.Config {
+func (d *Daemon) sessionsConfig(catalog *catalog.Catalog, foreign sessions.ForeignTokenReader, audit *slog.Logger) sessions.Config {
 	c := d.config
 	return sessions.Config{
-		Store:       tokens{d.store},
-		Realms:      lasting{catalog},
-		Grants:      d.grants,
-		Keys:        d.keys.Marks,
-		HolderKeys:  d.keys.Tokens,
-		Current:     d.keys.Current,
-		Foreign:     foreign,
-		HolderEnded: d.webhooks.Ended,
-		ServerID:    c.Cookie.LBValue,
-		Audit:       audit,
-		Now:         time.Now,
-		Rand:        rand.Reader,
+		Store:             tokens{d.store},
+		Realms:            lasting{catalog},
+		Grants:            d.grants,
+		Keys:              d.keys.Marks,
+		ClientSideKeys:    d.keys.Tokens,
+		CheckKeysCurrent:  d.keys.Current,
+		Foreign:           foreign,
+		OnClientSideEnded: d.webhooks.Ended,
+		ServerID:          c.Cookie.LBValue,
+		Audit:             audit,
+		Now:               time.Now,
+		Rand:              rand.Reader,
 	}
 }
 

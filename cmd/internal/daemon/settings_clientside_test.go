@@ -20,7 +20,7 @@ func TestClientSideSettingsAgree(t *testing.T) {
 					`","statelessEncryptionType":"` + string(encryption) + `"}}`),
 			}
 			_, settings := l.Settings()
-			tokens := clientside.Check(realm.ClientSide{Signing: signing, Encryption: encryption})
+			tokens := clientside.ValidateSettings(realm.ClientSide{Signing: signing, Encryption: encryption})
 			if (settings == nil) != (tokens == nil) {
 				t.Errorf("%s and %s: settings say %v, tokens say %v", signing, encryption, settings, tokens)
 			}

@@ -45,7 +45,7 @@ func sessionEffects() map[string]func(*testing.T, *site) {
 		"session general.latestAccessTimeUpdateFrequency": func(t *testing.T, s *site) {
 			s.set(realm.DocumentSession, `{"general":{"latestAccessTimeUpdateFrequency":17}}`)
 			x := s.stored(s.token())
-			if at := x.LastAccess; x.Policy.TouchDue(at, at.Add(16*time.Second)) || !x.Policy.TouchDue(at, at.Add(17*time.Second)) {
+			if at := x.LastAccess; x.Policy.ShouldPersistAccess(at, at.Add(16*time.Second)) || !x.Policy.ShouldPersistAccess(at, at.Add(17*time.Second)) {
 				t.Errorf("written every %v", x.Policy.TouchInterval)
 			}
 		},

@@ -64,7 +64,7 @@ func (l *Leases) OnHeartbeat(voter string) {
 // empty. Remote queries run in goroutines that wg tracks.
 func (l *Leases) queryTerms(wg *sync.WaitGroup, term uint64, voter string) {
 	self := l.o.RPC.Self
-	query := record.Term{Term: term, Life: l.timing.Lease, Own: l.timing.LeaderLease, From: self}
+	query := record.TermRequest{Term: term, LeaseDuration: l.timing.Lease, LeaderLeaseDuration: l.timing.LeaderLease, From: self}
 	applied, _ := l.o.Raft.AppliedConfiguration()
 	for _, id := range replication.Voters(applied) {
 		if voter != "" && id != voter && id != self {
@@ -82,7 +82,7 @@ func (l *Leases) queryTerms(wg *sync.WaitGroup, term uint64, voter string) {
 		l.mu.Unlock()
 		wg.Go(func() {
 			msg, err := l.o.RPC.Request(l.o.RPC.Ctx, id, query, l.timing.MaxConfirmationAge())
-			if resp, ok := msg.(record.TermIs); err == nil && ok {
+			if resp, ok := msg.(record.TermResponse); err == nil && ok {
 				l.recordTermResponse(id, sentAt, lease.TermResponse(resp))
 			}
 		})
@@ -122,13 +122,13 @@ func (l *Leases) renewLeaderLease() {
 // invalidations and lease releases. from is the member ID of the calling process.
 func (l *Leases) HandleRequest(ctx context.Context, from string, request record.Message) (record.Message, error) {
 	switch r := request.(type) {
-	case record.Term:
+	case record.TermRequest:
 		return l.handleTermQuery(r)
-	case record.Renew:
+	case record.LeaseRequest:
 		return l.handleRenew(r, from)
-	case record.Barrier:
+	case record.BarrierRequest:
 		return l.handleInvalidation(ctx, r)
-	case record.Parted:
+	case record.LeaseReleaseRequest:
 		return l.handleRelease(r, from)
 	default:
 		panic(fmt.Sprintf("coherence: request of type %T", r))
@@ -137,18 +137,18 @@ func (l *Leases) HandleRequest(ctx context.Context, from string, request record.
 
 // handleTermQuery responds to a leader's term query. It fails if the two members use different
 // lease durations.
-func (l *Leases) handleTermQuery(query record.Term) (record.Message, error) {
-	if query.Life != l.timing.Lease {
-		return nil, timingMismatchError(l.timing.Lease, query.Life)
+func (l *Leases) handleTermQuery(query record.TermRequest) (record.Message, error) {
+	if query.LeaseDuration != l.timing.Lease {
+		return nil, timingMismatchError(l.timing.Lease, query.LeaseDuration)
 	}
-	if query.Own != l.timing.LeaderLease {
-		return nil, timingMismatchError(l.timing.LeaderLease, query.Own)
+	if query.LeaderLeaseDuration != l.timing.LeaderLease {
+		return nil, timingMismatchError(l.timing.LeaderLease, query.LeaderLeaseDuration)
 	}
 	resp, ok := l.respondAsVoter(query)
 	if !ok {
-		return nil, record.Elsewhere("this member has already responded in a later term")
+		return nil, record.NotLeader("this member has already responded in a later term")
 	}
-	return record.TermIs(resp), nil
+	return record.TermResponse(resp), nil
 }
 
 // timingMismatchError returns the error for two members that use different lease durations, and so
@@ -159,7 +159,7 @@ func timingMismatchError(ours, theirs time.Duration) error {
 
 // respondAsVoter returns this member's response to a term query. It returns false if the member has
 // already responded in a higher term.
-func (l *Leases) respondAsVoter(query record.Term) (lease.TermResponse, bool) {
+func (l *Leases) respondAsVoter(query record.TermRequest) (lease.TermResponse, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	term, config := l.o.Raft.CurrentTerm(), l.o.State.Meta().ConfigIndex
@@ -168,9 +168,9 @@ func (l *Leases) respondAsVoter(query record.Term) (lease.TermResponse, bool) {
 
 // handleRenew handles a follower's request for a read lease, and records the follower's replication
 // progress. incarnation is the member ID of the requesting process.
-func (l *Leases) handleRenew(req record.Renew, incarnation string) (record.Message, error) {
-	if req.Life != l.timing.Lease {
-		return nil, timingMismatchError(l.timing.Lease, req.Life)
+func (l *Leases) handleRenew(req record.LeaseRequest, incarnation string) (record.Message, error) {
+	if req.LeaseDuration != l.timing.Lease {
+		return nil, timingMismatchError(l.timing.Lease, req.LeaseDuration)
 	}
 	l.o.Raft.MarkReachable(req.From)
 	applied := l.o.State.Applied()
@@ -184,16 +184,16 @@ func (l *Leases) handleRenew(req record.Renew, incarnation string) (record.Messa
 	if err != nil {
 		return nil, record.Unavailable("%v", err)
 	}
-	return record.Lease{Term: g.Term, Need: g.MinIndex}, nil
+	return record.LeaseResponse{Term: g.Term, RequiredIndex: g.MinIndex}, nil
 }
 
 // handleRelease records that a member's process has given up its read lease. The release is valid
 // only in the term that it names, because the member accepts no leases from earlier terms.
-func (l *Leases) handleRelease(req record.Parted, incarnation string) (record.Message, error) {
+func (l *Leases) handleRelease(req record.LeaseReleaseRequest, incarnation string) (record.Message, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.granter.Release(req.From, incarnation, l.o.Clock(), req.Term) {
-		return nil, record.Elsewhere("this member is not the leader in that term")
+		return nil, record.NotLeader("this member is not the leader in that term")
 	}
 	return record.Ack{}, nil
 }

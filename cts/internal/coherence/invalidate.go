@@ -14,18 +14,18 @@ import (
 // AwaitSessionsInvalidated waits until no other member can accept the sessions that the log entry
 // at pos ended. Each member must acknowledge the tombstones, or its read lease must expire. This
 // member must already have applied the entry.
-func (l *Leases) AwaitSessionsInvalidated(ctx context.Context, pos record.Place, ids ...session.ID) error {
+func (l *Leases) AwaitSessionsInvalidated(ctx context.Context, pos record.LogPosition, ids ...session.ID) error {
 	stones := make([]record.Tombstone, len(ids))
 	for i, id := range ids {
 		stones[i] = record.Tombstone{ID: id, Index: pos.Index}
 	}
-	return l.invalidateEverywhere(ctx, pos, l.tombstoneSender, record.Barrier{Tombstones: stones})
+	return l.invalidateEverywhere(ctx, pos, l.tombstoneSender, record.BarrierRequest{Tombstones: stones})
 }
 
 // AwaitAppliedEverywhere waits until every other member has applied the log entry at pos or has
 // lost its read lease.
-func (l *Leases) AwaitAppliedEverywhere(ctx context.Context, pos record.Place) error {
-	return l.invalidateEverywhere(ctx, pos, l.appliedSender, record.Barrier{Applied: pos.Index})
+func (l *Leases) AwaitAppliedEverywhere(ctx context.Context, pos record.LogPosition) error {
+	return l.invalidateEverywhere(ctx, pos, l.appliedSender, record.BarrierRequest{Applied: pos.Index})
 }
 
 // HasTombstone reports whether the leader has announced the deletion of a session whose log entry
@@ -35,14 +35,14 @@ func (l *Leases) HasTombstone(id session.ID) bool { return l.tombstones.has(id) 
 // invalidateEverywhere sends barrier to every member that may hold a read lease, and waits until
 // each has acknowledged it or its lease has expired. pos is the position of the committed write. An
 // error means that the write may not be visible everywhere yet.
-func (l *Leases) invalidateEverywhere(ctx context.Context, pos record.Place, via *invalidator, barrier record.Barrier) error {
+func (l *Leases) invalidateEverywhere(ctx context.Context, pos record.LogPosition, via *invalidator, barrier record.BarrierRequest) error {
 	l.awaitTermConfirmed(ctx)
 	l.mu.Lock()
 	l.syncConfiguration()
 	holders, isLeader := l.granter.Holders(l.o.Clock(), pos.Term, pos.Index)
 	l.mu.Unlock()
 	if !isLeader {
-		return record.Unknown("the leader changed before all members acknowledged the write")
+		return record.UnknownOutcome("the leader changed before all members acknowledged the write")
 	}
 	if len(holders) == 0 {
 		return nil
@@ -58,9 +58,9 @@ func (l *Leases) invalidateEverywhere(ctx context.Context, pos record.Place, via
 		select {
 		case <-inv.done:
 		case <-ctx.Done():
-			return record.Unknown("the write is committed, but not all members have acknowledged it yet")
+			return record.UnknownOutcome("the write is committed, but not all members have acknowledged it yet")
 		case <-l.o.RPC.Ctx.Done():
-			return record.Unknown("closing")
+			return record.UnknownOutcome("closing")
 		}
 	}
 	return nil
@@ -94,7 +94,7 @@ func (l *Leases) awaitTermConfirmed(ctx context.Context) {
 
 // handleInvalidation stores the barrier's tombstones and waits until its log index is applied. It
 // acknowledges only when no later read on this member can return the old data.
-func (l *Leases) handleInvalidation(ctx context.Context, barrier record.Barrier) (record.Message, error) {
+func (l *Leases) handleInvalidation(ctx context.Context, barrier record.BarrierRequest) (record.Message, error) {
 	if !l.tombstones.add(barrier.Tombstones, l.o.State.Applied()) {
 		return nil, record.Unavailable("this member is too far behind in applying ended sessions")
 	}
@@ -120,15 +120,15 @@ func newInvalidator() *invalidator { return &invalidator{waiting: map[string][]*
 
 // invalidation is a barrier that one lease holder must acknowledge before a write returns.
 type invalidation struct {
-	record.Barrier
+	record.BarrierRequest
 	holder lease.PossibleHolder
 	done   chan struct{} // closed when the member has acknowledged or its lease has expired
 }
 
 // send queues an invalidation for a lease holder, and starts a delivery goroutine for that member
 // if none is running.
-func (v *invalidator) send(l *Leases, holder lease.PossibleHolder, barrier record.Barrier) *invalidation {
-	inv := &invalidation{Barrier: barrier, holder: holder, done: make(chan struct{})}
+func (v *invalidator) send(l *Leases, holder lease.PossibleHolder, barrier record.BarrierRequest) *invalidation {
+	inv := &invalidation{BarrierRequest: barrier, holder: holder, done: make(chan struct{})}
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	waiting, running := v.waiting[holder.Member]
@@ -164,7 +164,7 @@ func (v *invalidator) deliver(l *Leases, member string) {
 
 // nextBatch merges a member's pending invalidations into one message, and completes those whose
 // lease has expired. If none remain, it returns an empty batch and marks the delivery as finished.
-func (v *invalidator) nextBatch(l *Leases, member string) (batch []*invalidation, barrier record.Barrier) {
+func (v *invalidator) nextBatch(l *Leases, member string) (batch []*invalidation, barrier record.BarrierRequest) {
 	now := l.o.Clock()
 	v.mu.Lock()
 	defer v.mu.Unlock()

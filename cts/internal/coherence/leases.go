@@ -50,7 +50,7 @@ type Writes interface {
 	// earlier entries, or 0 otherwise.
 	LeaderTerm() uint64
 	// Write executes a write operation on the leader, forwarding it if necessary.
-	Write(ctx context.Context, o record.Operation) (record.Outcome, error)
+	Write(ctx context.Context, o record.Operation) (record.OperationResult, error)
 	// ProposeNoop appends an empty entry to an idle raft log. Followers learn at once that an entry
 	// is committed only when they receive the next entry.
 	ProposeNoop()

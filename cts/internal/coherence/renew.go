@@ -160,16 +160,16 @@ func (l *Leases) requestGrant() (lease.Grant, error) {
 }
 
 func (l *Leases) requestGrantFrom(ctx context.Context, leader string) (lease.Grant, error) {
-	req := record.Renew{From: l.o.RPC.Self, Applied: l.o.State.Applied(), Life: l.timing.Lease}
+	req := record.LeaseRequest{From: l.o.RPC.Self, Applied: l.o.State.Applied(), LeaseDuration: l.timing.Lease}
 	resp, err := l.o.RPC.Request(ctx, leader, req, l.timing.Lease)
 	if err != nil {
 		return lease.Grant{}, err
 	}
-	grant, ok := resp.(record.Lease)
+	grant, ok := resp.(record.LeaseResponse)
 	if !ok {
 		return lease.Grant{}, replication.ErrBadResponse
 	}
-	return lease.Grant{Term: grant.Term, MinIndex: grant.Need}, nil
+	return lease.Grant{Term: grant.Term, MinIndex: grant.RequiredIndex}, nil
 }
 
 // releaseTimeout limits how long Release waits for a leader to acknowledge the release.
@@ -190,7 +190,7 @@ func (l *Leases) Release() {
 			return
 		case leader == "":
 		default:
-			release := record.Parted{From: l.o.RPC.Self, Term: l.o.Raft.CurrentTerm()}
+			release := record.LeaseReleaseRequest{From: l.o.RPC.Self, Term: l.o.Raft.CurrentTerm()}
 			if _, err := l.o.RPC.Request(ctx, leader, release, timeout); err == nil {
 				return
 			}

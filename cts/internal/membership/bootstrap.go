@@ -101,12 +101,12 @@ func (c *Cluster) bootstrapSelf() roster.BootstrapMember {
 }
 
 // handleVoteRequest handles a bootstrap candidate's request for this member's vote.
-func (c *Cluster) handleVoteRequest(req record.Promise) (record.Message, error) {
-	expect := int(min(req.Expect, 1<<20)) //nolint:gosec // the value is clamped to 1<<20
+func (c *Cluster) handleVoteRequest(req record.BootstrapVoteRequest) (record.Message, error) {
+	expect := int(min(req.ExpectedMembers, 1<<20)) //nolint:gosec // the value is clamped to 1<<20
 	v := &c.vote
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	err := v.cast(c.bootstrapSelf(), roster.VoteRequest{Candidate: req.Candidate, Expect: expect, Votes: req.Have})
+	err := v.cast(c.bootstrapSelf(), roster.VoteRequest{Candidate: req.Candidate, Expect: expect, Votes: req.Votes})
 	if denied, ok := errors.AsType[*roster.VoteDeniedError](err); ok {
 		return nil, record.Refused(denied.Error())
 	}
@@ -159,7 +159,7 @@ func (c *Cluster) tryBootstrap() string {
 	}
 	reason := ""
 	for _, id := range slices.DeleteFunc(ballot.Electors, func(id string) bool { return id == c.opts.RPC.Self }) {
-		req := record.Promise{Candidate: c.opts.RPC.Self, Expect: uint64(c.opts.Expect), Have: votes} //nolint:gosec // Expect is never negative
+		req := record.BootstrapVoteRequest{Candidate: c.opts.RPC.Self, ExpectedMembers: uint64(c.opts.Expect), Votes: votes} //nolint:gosec // Expect is never negative
 		if _, err := c.opts.RPC.Request(c.opts.RPC.Ctx, id, req, c.opts.RPC.Scale(voteTimeout)); err != nil {
 			reason = fmt.Sprintf("member %s did not vote for the bootstrap: %v", id, err)
 			continue

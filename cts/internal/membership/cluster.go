@@ -47,7 +47,7 @@ type Writes interface {
 	coherence.Writes
 	// ForceCommit commits a command in the given raft term, even if the store is otherwise
 	// unavailable.
-	ForceCommit(ctx context.Context, term uint64, c record.Command) (record.Done, error)
+	ForceCommit(ctx context.Context, term uint64, c record.Command) (record.AppliedResult, error)
 	// SetLeaderTerm makes this member accept writes as the leader of term, and wakes the writes
 	// that wait for a leader. Term 0 stops it.
 	SetLeaderTerm(term uint64)
@@ -104,11 +104,11 @@ func (c *Cluster) NotifyClusterID() { replication.Signal(c.idChanged) }
 // from other members.
 func (c *Cluster) HandleMembershipRequest(ctx context.Context, request record.Message) (record.Message, error) {
 	switch r := request.(type) {
-	case record.Promise:
+	case record.BootstrapVoteRequest:
 		return c.handleVoteRequest(r)
-	case record.Status:
+	case record.StatusRequest:
 		return c.localStatus(), nil
-	case record.Lost:
+	case record.LeaderLostRequest:
 		return c.handleSurvey(ctx, r), nil
 	default:
 		panic(fmt.Sprintf("membership: request of type %T", r))

@@ -141,9 +141,9 @@ func (c *Cluster) probeLeaderGone(ctx context.Context, leader leaderInfo) bool {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.RPC.Scale(probeTimeout))
 	defer cancel()
 	for ctx.Err() == nil {
-		resp, err := c.opts.RPC.Request(ctx, leader.store, record.Status{}, c.opts.RPC.Scale(probeTimeout))
+		resp, err := c.opts.RPC.Request(ctx, leader.store, record.StatusRequest{}, c.opts.RPC.Scale(probeTimeout))
 		if err == nil {
-			status, ok := resp.(record.Condition)
+			status, ok := resp.(record.StatusResponse)
 			return ok && status.Store == leader.store && (status.Leader != leader.store || status.Term != leader.term)
 		}
 		if errors.Is(err, replication.ErrRefused) {
@@ -198,8 +198,8 @@ func (c *Cluster) surveyVoters(leader leaderInfo) (roster.Survey, []roster.Voter
 // as not having lost it.
 func (c *Cluster) requestReport(ctx context.Context, voter string, leader leaderInfo) roster.VoterReport {
 	report := roster.VoterReport{Voter: voter}
-	resp, err := c.opts.RPC.Request(ctx, voter, record.Lost{Leader: leader.store, Term: leader.term}, c.opts.RPC.Scale(surveyTimeout))
-	if status, ok := resp.(record.LostIs); err == nil && ok {
+	resp, err := c.opts.RPC.Request(ctx, voter, record.LeaderLostRequest{Leader: leader.store, Term: leader.term}, c.opts.RPC.Scale(surveyTimeout))
+	if status, ok := resp.(record.LeaderLostResponse); err == nil && ok {
 		report.LostLeader, report.InLaterTerm, report.LogEnd = status.Lost, status.Term > leader.term, roster.LogPosition{Term: status.LastTerm, Index: status.LastIndex}
 	}
 	return report
@@ -208,9 +208,9 @@ func (c *Cluster) requestReport(ctx context.Context, voter string, leader leader
 // handleSurvey responds to a voter that asks whether this member has lost the leader. If this
 // member has just started an election, it reports the next term early, because raft first writes
 // that term to disk.
-func (c *Cluster) handleSurvey(ctx context.Context, req record.Lost) record.LostIs {
+func (c *Cluster) handleSurvey(ctx context.Context, req record.LeaderLostRequest) record.LeaderLostResponse {
 	end, current := c.opts.Raft.LastLogPosition(), c.currentLeader()
-	resp := record.LostIs{Term: current.term, LastTerm: end.Term, LastIndex: end.Index}
+	resp := record.LeaderLostResponse{Term: current.term, LastTerm: end.Term, LastIndex: end.Index}
 	switch {
 	case current.term == req.Term && c.challengedTerm.Load() == req.Term:
 		resp.Term++

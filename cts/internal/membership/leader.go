@@ -63,7 +63,7 @@ func (c *Cluster) becomeLeader(term uint64) error {
 	var first record.Command = record.Noop{}
 	if id == [16]byte{} {
 		_, _ = rand.Read(id[:]) // crypto/rand.Read never returns an error
-		first = record.ClusterID{ID: id}
+		first = record.SetClusterID{ID: id}
 	}
 	if _, err := c.opts.Writes.ForceCommit(c.opts.RPC.Ctx, term, first); err != nil {
 		return err

@@ -93,8 +93,8 @@ func (c *Cluster) Members(ctx context.Context) ([]Member, error) {
 			continue
 		}
 		wg.Go(func() {
-			resp, err := c.opts.RPC.Request(ctx, m.ID, record.Status{}, c.opts.RPC.Scale(membersTimeout))
-			if status, ok := resp.(record.Condition); err == nil && ok && status.Store == m.ID {
+			resp, err := c.opts.RPC.Request(ctx, m.ID, record.StatusRequest{}, c.opts.RPC.Scale(membersTimeout))
+			if status, ok := resp.(record.StatusResponse); err == nil && ok && status.Store == m.ID {
 				m.applyStatus(status)
 			}
 		})
@@ -115,9 +115,9 @@ func (c *Cluster) Members(ctx context.Context) ([]Member, error) {
 	return members, nil
 }
 
-func (m *Member) applyStatus(status record.Condition) {
+func (m *Member) applyStatus(status record.StatusResponse) {
 	m.Responded = true
-	m.Name, m.Applied, m.Lease, m.LivePeers = status.Name, status.Applied, status.Lease, status.Sees
+	m.Name, m.Applied, m.Lease, m.LivePeers = status.Name, status.Applied, status.LeaseRemaining, status.LivePeers
 }
 
 // failureDetectionSkew is how much later than this member the leader may detect that another member
@@ -153,14 +153,14 @@ func (c *Cluster) Promote(ctx context.Context, storeID string) error {
 }
 
 // localStatus returns this member's response to a status request.
-func (c *Cluster) localStatus() record.Condition {
+func (c *Cluster) localStatus() record.StatusResponse {
 	_, leader := c.opts.Raft.LeaderWithID()
-	status := record.Condition{
+	status := record.StatusResponse{
 		Store: c.opts.RPC.Self, Name: c.opts.Name, Term: c.opts.Raft.CurrentTerm(), Leader: string(leader),
-		Applied: c.opts.State.Applied(), Lease: c.opts.Leases.Remaining(),
+		Applied: c.opts.State.Applied(), LeaseRemaining: c.opts.Leases.Remaining(),
 	}
 	for _, p := range c.opts.RPC.Peers() {
-		status.Sees = append(status.Sees, p.Store)
+		status.LivePeers = append(status.LivePeers, p.Store)
 	}
 	return status
 }

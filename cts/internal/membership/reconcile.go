@@ -160,7 +160,7 @@ func (c *Cluster) applyOperatorChange(ctx context.Context, decide func(roster.St
 	defer c.cancelEviction()
 	for {
 		if c.opts.Writes.LeaderTerm() == 0 {
-			return record.Elsewhere("no leader")
+			return record.NotLeader("no leader")
 		}
 		state, index := c.rosterState(nil)
 		change, err := decide(state)
@@ -198,9 +198,9 @@ func translateRaftError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
-		return record.Elsewhere("no leader")
+		return record.NotLeader("no leader")
 	case errors.Is(err, raft.ErrLeadershipLost), errors.Is(err, raft.ErrRaftShutdown):
-		return record.Unknown("the leader has changed")
+		return record.UnknownOutcome("the leader has changed")
 	default:
 		return err
 	}

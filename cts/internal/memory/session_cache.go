@@ -242,7 +242,7 @@ func (c *SessionCache) Touch(id session.ID, at time.Time) (due, found bool) {
 	policy := session.Policy{TouchInterval: e.touchInterval}
 	for {
 		stored := e.storedAccess.Load()
-		if !policy.TouchDue(time.Unix(0, stored), at) {
+		if !policy.ShouldPersistAccess(time.Unix(0, stored), at) {
 			return false, true
 		}
 		if e.storedAccess.CompareAndSwap(stored, at.UnixNano()) {
@@ -336,7 +336,7 @@ func (s *shard) setRecord(e *entry, sess session.Session, compressed []byte) {
 	if !s.arena.fits(len(compressed)) {
 		s.compact(len(compressed))
 	}
-	e.id, e.touchInterval = sess.ID, sess.Policy.TouchEvery()
+	e.id, e.touchInterval = sess.ID, sess.Policy.EffectiveTouchInterval()
 	e.record = s.arena.add(compressed)
 }
 

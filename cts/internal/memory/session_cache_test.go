@@ -53,12 +53,12 @@ func TestSessionsAgainstMap(t *testing.T) {
 				delete(truth, id(n))
 			case 2:
 				if _, found := m.Touch(id(n), at); found {
-					truth[id(n)] = was.Touched(at)
+					truth[id(n)] = was.WithLastAccess(at)
 				}
 			case 3:
 				if alive {
 					m.MarkAccessStored(id(n), at)
-					truth[id(n)] = was.Touched(at)
+					truth[id(n)] = was.WithLastAccess(at)
 				}
 			case 4:
 				generation := m.Generation(id(n))

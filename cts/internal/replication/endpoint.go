@@ -64,7 +64,7 @@ func (e *Endpoint) Request(ctx context.Context, store string, req record.Message
 		return nil, ErrBadResponse
 	}
 	if f, ok := resp.(*record.Failure); ok {
-		return nil, record.ErrorOf(f)
+		return nil, record.FailureToError(f)
 	}
 	return resp, nil
 }
@@ -74,7 +74,7 @@ func (e *Endpoint) Request(ctx context.Context, store string, req record.Message
 func (e *Endpoint) Serve(handler func(ctx context.Context, from string, req record.Message) (record.Message, error)) {
 	e.Handle(func(ctx context.Context, from string, body []byte) ([]byte, error) {
 		if !e.beginTask() {
-			return record.AppendMessage(nil, record.FailureOf(record.Elsewhere("closing")))
+			return record.AppendMessage(nil, record.ErrorToFailure(record.NotLeader("closing")))
 		}
 		defer e.running.Done()
 		ctx, cancel := context.WithCancel(ctx)
@@ -86,7 +86,7 @@ func (e *Endpoint) Serve(handler func(ctx context.Context, from string, req reco
 		}
 		resp, err := handler(ctx, from, request)
 		if err != nil {
-			resp = record.FailureOf(err)
+			resp = record.ErrorToFailure(err)
 		}
 		return record.AppendMessage(nil, resp)
 	})

@@ -64,7 +64,7 @@ func TestStrangeRequest(t *testing.T) {
 		}
 	}
 	e.Shutdown()
-	if got := code(nil); got != record.CodeElsewhere {
+	if got := code(nil); got != record.CodeNotLeader {
 		t.Errorf("after the end: %v", got)
 	}
 }

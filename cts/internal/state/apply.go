@@ -145,10 +145,10 @@ func (b *batch) applyCommands(l *raft.Log, e record.Entry) (any, error) {
 	results := make([]record.Result, len(e.Commands))
 	for i, data := range e.Commands {
 		if e.Term != l.Term {
-			results[i].Err = record.ErrStale
+			results[i].Err = record.ErrStaleTerm
 			continue
 		}
-		c, err := record.Decode(data)
+		c, err := record.DecodeCommand(data)
 		if err != nil {
 			return nil, err
 		}

@@ -68,9 +68,9 @@ func (f *Machine) writeStream(dst io.Writer, makeHeader func(Meta) StreamHeader,
 					return false, nil
 				}
 				switch {
-				case bytes.Equal(key, record.MetaKey()), record.Own(key) && !includeMetadata:
+				case bytes.Equal(key, record.MetaKey()), record.IsMetadataKey(key) && !includeMetadata:
 					return true, nil
-				case !record.Own(key):
+				case !record.IsMetadataKey(key):
 					AddToTotals(&totals, key, value)
 				}
 				return true, w.WritePair(key, value)

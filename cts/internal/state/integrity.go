@@ -110,7 +110,7 @@ func (r *pinnedReader) verifyTotals(want Meta) (err error) {
 					nextKey, more = append(nextKey[:0], key...), true
 					return false, nil
 				}
-				if !record.Own(key) {
+				if !record.IsMetadataKey(key) {
 					AddToTotals(&got, key, value)
 				}
 				return true, nil

@@ -31,7 +31,7 @@ func isOverflowKey(key []byte) bool { return len(key) > 0 && key[0] == overflowK
 // contain part of the change.
 func (c change) applyTo(txn *badger.Txn) error {
 	large := !c.deleted && len(c.value) >= largeValueSize
-	if !large && record.MayBeLong(c.key) {
+	if !large && record.MayHaveLargeValue(c.key) {
 		if err := deleteOverflow(txn, c.key); err != nil {
 			return err
 		}

@@ -181,7 +181,7 @@ func TestDocumentsChangeTheirLength(t *testing.T) {
 				if last := tt.sizes[len(tt.sizes)-1]; size < last || size > last+200 || m.failure != nil {
 					t.Errorf("%d keys of %d bytes, want %d, %v", len(got), size, last, m.failure)
 				}
-				m.Apply(entry(t, 100, record.Wipe{Restore: [16]byte{1}}))
+				m.Apply(entry(t, 100, record.Wipe{RestoreID: [16]byte{1}}))
 				if n := m.Meta().Totals.Count; n != 0 || m.failure != nil {
 					t.Errorf("%d keys are left, %v", n, m.failure)
 				}

@@ -34,7 +34,7 @@ const (
 	// transaction.
 	maxReusedChanges = 4096
 	// Compile-time check that the largest command fits in one Badger transaction.
-	_ = uint(memTableSize*15/100 - record.MaxCommand)
+	_ = uint(memTableSize*15/100 - record.MaxCommandBytes)
 )
 
 // ErrClosed means that the state machine is closed or is shutting down.

@@ -125,7 +125,7 @@ func (m *member) content(t testing.TB) map[string]string {
 			return err
 		}
 		err = v.Scan(nil, nil, func(key, value []byte) (bool, error) {
-			if !record.Own(key) {
+			if !record.IsMetadataKey(key) {
 				state.AddToTotals(&got, key, value)
 			}
 			all[string(key)] = string(value)
@@ -146,7 +146,7 @@ func entry(t testing.TB, index uint64, commands ...record.Command) *raft.Log {
 	t.Helper()
 	e := record.Entry{Term: 1}
 	for _, c := range commands {
-		data, err := record.Append(nil, c)
+		data, err := record.AppendCommand(nil, c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -241,7 +241,7 @@ func TestStaleTermChangesNothing(t *testing.T) {
 	l := entry(t, 1, record.PutIdentity{Identity: identity.Identity{Realm: "/", Name: "demo"}})
 	l.Term = 2
 	results, ok := m.Apply(l).(state.Results)
-	if !ok || !errors.Is(results.Each[0].Err, record.ErrStale) || m.Meta().Totals.Count != 0 || m.Applied() != 1 {
+	if !ok || !errors.Is(results.Each[0].Err, record.ErrStaleTerm) || m.Meta().Totals.Count != 0 || m.Applied() != 1 {
 		t.Errorf("results %+v, %v", results, m.Meta())
 	}
 }
@@ -272,7 +272,7 @@ func TestInstall(t *testing.T) {
 	servers := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "b"}}}
 	from.apply(t, r, []*raft.Log{
 		{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(servers)},
-		entry(t, 2, record.ClusterID{ID: [16]byte{1}}),
+		entry(t, 2, record.SetClusterID{ID: [16]byte{1}}),
 	})
 	from.apply(t, r, logs[2:])
 	from.checkpoint(t, 400)
@@ -408,7 +408,7 @@ func TestWipe(t *testing.T) {
 	m.apply(t, r, logs)
 	m.ApplyBatch([]*raft.Log{
 		entry(t, 20_001, put("before")),
-		entry(t, 20_002, put("with"), record.Wipe{Restore: [16]byte{1}}, put(name(1)), put(name(19_999))),
+		entry(t, 20_002, put("with"), record.Wipe{RestoreID: [16]byte{1}}, put(name(1)), put(name(19_999))),
 		entry(t, 20_003, put("after"), put(name(1))),
 	})
 	if m.failure != nil {
@@ -416,7 +416,7 @@ func TestWipe(t *testing.T) {
 	}
 	count := 0
 	for key := range m.content(t) {
-		if !record.Own([]byte(key)) {
+		if !record.IsMetadataKey([]byte(key)) {
 			count++
 		}
 	}

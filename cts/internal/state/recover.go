@@ -114,7 +114,7 @@ func compareTotals(got record.Totals, want Meta) error {
 func computeTotals(txn *badger.Txn) (record.Totals, error) {
 	var t record.Totals
 	err := scan(txn, nil, nil, true, func(key, value []byte) (bool, error) {
-		if !record.Own(key) {
+		if !record.IsMetadataKey(key) {
 			AddToTotals(&t, key, value)
 		}
 		return true, nil

@@ -177,7 +177,7 @@ func (f *Machine) install(src io.Reader) error {
 	next := Meta{
 		Applied: header.Index, Term: header.Term, Totals: want, ConfigIndex: header.ConfigIndex, Config: header.Config,
 	}
-	metaPair := []record.Pair{{Key: record.MetaKey(), Value: next.encode()}}
+	metaPair := []record.KeyValue{{Key: record.MetaKey(), Value: next.encode()}}
 	if err := errors.Join(l.load(header, metaPair), l.flush()); err != nil {
 		return err
 	}
@@ -217,18 +217,18 @@ type snapshotLoader struct {
 // taken during an unfinished restore from backup, and otherwise record.RestoreCompleted.
 func (l *snapshotLoader) effect() record.Effect {
 	if l.restoring {
-		return record.Restoring{}
+		return record.RestoreStarted{}
 	}
-	return record.Restored{}
+	return record.RestoreCompleted{}
 }
 
 // load writes key-value pairs from a snapshot to the database, and adds them to the running key
 // count and checksum.
-func (l *snapshotLoader) load(h StreamHeader, pairs []record.Pair) error {
+func (l *snapshotLoader) load(h StreamHeader, pairs []record.KeyValue) error {
 	l.version = h.Index
 	for _, p := range pairs {
 		l.restoring = l.restoring || bytes.Equal(p.Key, record.RestoreKey())
-		if !record.Own(p.Key) {
+		if !record.IsMetadataKey(p.Key) {
 			AddToTotals(&l.totals, p.Key, p.Value)
 		}
 		if err := l.write(change{key: p.Key, value: p.Value}); err != nil {

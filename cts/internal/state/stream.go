@@ -19,7 +19,7 @@ const (
 	streamVersion   = 1
 	streamHeaderLen = len(streamMagic) + 2 + 3*8 + 4
 	maxConfigBytes  = 1 << 20
-	maxFrameBytes   = record.MaxCommand + record.ChunkSize + disk.SealOverhead
+	maxFrameBytes   = record.MaxCommandBytes + record.ChunkSize + disk.SealOverhead
 	lastFrameFlag   = 1 << 31
 )
 
@@ -168,7 +168,7 @@ func (w *StreamWriter) Close(totals record.Totals) error {
 // each frame, which visit may retain. The stream must be encrypted with one of ciphers, or be
 // unencrypted if ciphers is empty. Some corruption is detected only at the end, so a caller that
 // cannot undo visit should first read the stream once with a visit that does nothing.
-func ReadStream(src io.Reader, ciphers []*disk.Cipher, visit func(StreamHeader, []record.Pair) error) (StreamHeader, record.Totals, error) {
+func ReadStream(src io.Reader, ciphers []*disk.Cipher, visit func(StreamHeader, []record.KeyValue) error) (StreamHeader, record.Totals, error) {
 	r := streamReader{src: bufio.NewReaderSize(src, 1<<16), digest: sha256.New(), ciphers: ciphers}
 	h, err := r.readHeader()
 	if err != nil {
@@ -254,7 +254,7 @@ func (r *streamReader) readHeader() (StreamHeader, error) {
 
 // readFrame reads the next frame and returns its key-value pairs. For the last frame, it instead
 // returns the stream's key count and checksum, and verifies the trailing digest.
-func (r *streamReader) readFrame() ([]record.Pair, *record.Totals, error) {
+func (r *streamReader) readFrame() ([]record.KeyValue, *record.Totals, error) {
 	b, err := r.read(4)
 	if err != nil {
 		return nil, nil, err
@@ -320,10 +320,10 @@ func (r *streamReader) verifyTrailer() error {
 
 // decodePairs decodes the length-prefixed keys and values in one frame of a stream. The results
 // share memory with b.
-func decodePairs(b []byte) ([]record.Pair, error) {
-	var pairs []record.Pair
+func decodePairs(b []byte) ([]record.KeyValue, error) {
+	var pairs []record.KeyValue
 	for len(b) > 0 {
-		var p record.Pair
+		var p record.KeyValue
 		var ok bool
 		if p.Key, b, ok = cutLengthPrefixed(b); !ok {
 			return nil, formatErrorf("a key is truncated")

@@ -25,7 +25,7 @@ func box(t testing.TB, secret byte) *disk.Cipher {
 	return b
 }
 
-func write(t testing.TB, secret byte, n int) (data []byte, pairs []record.Pair) {
+func write(t testing.TB, secret byte, n int) (data []byte, pairs []record.KeyValue) {
 	t.Helper()
 	var b bytes.Buffer
 	w, err := state.NewStreamWriter(&b, state.StreamHeader{Index: 7, Term: 2, ConfigIndex: 1, Config: []byte("conf")}, box(t, secret))
@@ -33,7 +33,7 @@ func write(t testing.TB, secret byte, n int) (data []byte, pairs []record.Pair) 
 		t.Fatal(err)
 	}
 	for i := range n {
-		p := record.Pair{Key: fmt.Appendf(nil, "s%08d", i), Value: bytes.Repeat([]byte{byte(i)}, i%300)}
+		p := record.KeyValue{Key: fmt.Appendf(nil, "s%08d", i), Value: bytes.Repeat([]byte{byte(i)}, i%300)}
 		if p.Value == nil {
 			p.Value = []byte{}
 		}
@@ -48,10 +48,10 @@ func write(t testing.TB, secret byte, n int) (data []byte, pairs []record.Pair) 
 	return b.Bytes(), pairs
 }
 
-func read(data []byte, boxes ...*disk.Cipher) (state.StreamHeader, record.Totals, []record.Pair, error) {
-	var pairs []record.Pair
+func read(data []byte, boxes ...*disk.Cipher) (state.StreamHeader, record.Totals, []record.KeyValue, error) {
+	var pairs []record.KeyValue
 	boxes = slices.DeleteFunc(boxes, func(b *disk.Cipher) bool { return b == nil })
-	h, totals, err := state.ReadStream(bytes.NewReader(data), boxes, func(_ state.StreamHeader, p []record.Pair) error {
+	h, totals, err := state.ReadStream(bytes.NewReader(data), boxes, func(_ state.StreamHeader, p []record.KeyValue) error {
 		pairs = append(pairs, p...)
 		return nil
 	})

@@ -42,7 +42,7 @@ func (t *tx) Get(key []byte) ([]byte, bool) {
 	if i, ok := t.latest[string(key)]; ok {
 		return t.changes[i].value, !t.changes[i].deleted
 	}
-	if t.cleared && !record.Own(key) {
+	if t.cleared && !record.IsMetadataKey(key) {
 		return nil, false
 	}
 	item, err := t.txn.Get(key)
@@ -96,7 +96,7 @@ func (t *tx) set(key, value []byte) { t.addChange(change{key: key, value: value}
 
 // Insert implements record.Tx.
 func (t *tx) Insert(key, value []byte) {
-	if !record.Own(key) {
+	if !record.IsMetadataKey(key) {
 		AddToTotals(t.totals, key, value)
 	}
 	t.set(key, value)
@@ -104,7 +104,7 @@ func (t *tx) Insert(key, value []byte) {
 
 // Replace implements record.Tx.
 func (t *tx) Replace(key, old, value []byte) {
-	if !record.Own(key) {
+	if !record.IsMetadataKey(key) {
 		removeFromTotals(t.totals, key, old)
 		AddToTotals(t.totals, key, value)
 	}
@@ -113,7 +113,7 @@ func (t *tx) Replace(key, old, value []byte) {
 
 // Remove implements record.Tx.
 func (t *tx) Remove(key, old []byte) {
-	if !record.Own(key) {
+	if !record.IsMetadataKey(key) {
 		removeFromTotals(t.totals, key, old)
 	}
 	t.addChange(change{key: key, deleted: true})
@@ -129,7 +129,7 @@ func (t *tx) RemoveAll() {
 	defer view.Discard()
 	w := batchWriter{db: t.db, version: t.index, waitForSpace: t.waitForSpace}
 	err := scan(view, nil, nil, false, func(key, _ []byte) (bool, error) {
-		if record.Own(key) {
+		if record.IsMetadataKey(key) {
 			return true, nil
 		}
 		return true, w.write(change{key: append([]byte(nil), key...), deleted: true})
@@ -137,7 +137,7 @@ func (t *tx) RemoveAll() {
 	if err = errors.Join(err, w.flush()); err != nil {
 		t.fail(fmt.Errorf("clear the store: %w", err))
 	}
-	t.changes = slices.DeleteFunc(t.changes, func(c change) bool { return !record.Own(c.key) })
+	t.changes = slices.DeleteFunc(t.changes, func(c change) bool { return !record.IsMetadataKey(c.key) })
 	t.spill()
 	t.cleared = true
 	*t.totals = record.Totals{}

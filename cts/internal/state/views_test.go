@@ -54,7 +54,7 @@ func TestStreamIsOfOneInstant(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := map[string]string{}
-	_, _, err = state.ReadStream(&got, nil, func(_ state.StreamHeader, pairs []record.Pair) error {
+	_, _, err = state.ReadStream(&got, nil, func(_ state.StreamHeader, pairs []record.KeyValue) error {
 		for _, p := range pairs {
 			all[string(p.Key)] = string(p.Value)
 		}

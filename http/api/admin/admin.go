@@ -43,11 +43,11 @@ type Users interface {
 
 // Sessions are those of a realm, which end with it.
 type Sessions interface {
-	Sessions(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
+	ListByRealm(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
 	// Expel ends every session of users who may not log in any more.
-	Expel(ctx context.Context, why session.Cause, r realm.Name, usernames ...string) error
+	EndForDeletedAccounts(ctx context.Context, why session.Cause, r realm.Name, usernames ...string) error
 	// EndAllOf ends all of a user but one session. Who logs in afterwards stays.
-	EndAllOf(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error
+	EndAllForUser(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error
 }
 
 // Config is what the configuration's own API needs. Every field but Mixed is required.

@@ -304,7 +304,7 @@ func (c Config) removeUsers(ctx context.Context, r *api.Request, in realm.Name, 
 // directory's.
 func (c Config) expelAll(r *api.Request, in realm.Name) error {
 	for last := (session.ID{}); ; {
-		some, err := c.Sessions.Sessions(r.Context(), in, last, page)
+		some, err := c.Sessions.ListByRealm(r.Context(), in, last, page)
 		if err != nil || len(some) == 0 {
 			return err
 		}
@@ -320,7 +320,7 @@ func (c Config) expelAll(r *api.Request, in realm.Name) error {
 }
 
 func (c Config) expel(ctx context.Context, r *api.Request, in realm.Name, names []string) error {
-	return c.Sessions.Expel(r.Acting(ctx), session.Cause{Reason: session.Destroyed, By: r.By}, in, names...)
+	return c.Sessions.EndForDeletedAccounts(r.Acting(ctx), session.Cause{Reason: session.Destroyed, By: r.By}, in, names...)
 }
 
 // reservedNames are those that AM lets no realm have: its endpoints, which in the short

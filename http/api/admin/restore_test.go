@@ -74,11 +74,11 @@ type cutSessions struct {
 	cut *cut
 }
 
-func (c cutSessions) EndAllOf(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error {
+func (c cutSessions) EndAllForUser(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error {
 	if err := c.cut.write(); err != nil {
 		return err
 	}
-	return c.held.EndAllOf(ctx, why, r, username, but)
+	return c.held.EndAllForUser(ctx, why, r, username, but)
 }
 
 func (c *cut) Writable(realm.DocumentKind) error {

@@ -190,7 +190,7 @@ func (re *restoring) putBack(ctx context.Context, is *identity.Identity, was ide
 		if err := re.Users.ReturnIdentity(ctx, between); err != nil {
 			return err
 		}
-		if err := re.Sessions.EndAllOf(re.r.Acting(ctx), session.Cause{Reason: session.Destroyed, By: re.r.By}, was.Realm, was.Name, session.ID{}); err != nil {
+		if err := re.Sessions.EndAllForUser(re.r.Acting(ctx), session.Cause{Reason: session.Destroyed, By: re.r.By}, was.Realm, was.Name, session.ID{}); err != nil {
 			return err
 		}
 	}

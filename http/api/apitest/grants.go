@@ -15,13 +15,13 @@ type Grants struct {
 	Known map[string]*realm.Client
 }
 
-// Of implements users.Grants.
-func (g *Grants) Of(_ context.Context, r realm.Name, username string) ([]grant.Grant, error) {
+// ListByUser implements users.Grants.
+func (g *Grants) ListByUser(_ context.Context, r realm.Name, username string) ([]grant.Grant, error) {
 	return slices.DeleteFunc(slices.Clone(g.All), func(one grant.Grant) bool { return one.Realm != r || !identity.SameName(one.Username, username) }), nil
 }
 
-// End implements users.Grants.
-func (g *Grants) End(_ context.Context, gone ...grant.Grant) error {
+// Revoke implements users.Grants.
+func (g *Grants) Revoke(_ context.Context, gone ...grant.Grant) error {
 	g.All = slices.DeleteFunc(g.All, func(one grant.Grant) bool {
 		return slices.ContainsFunc(gone, func(other grant.Grant) bool { return one.ID == other.ID })
 	})

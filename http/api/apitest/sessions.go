@@ -39,8 +39,8 @@ type Sessions struct {
 	Stuck session.ID
 }
 
-func testKeys() session.Keys {
-	return session.Keys{Secret: []byte("a secret for tests, 32 bytes long"), Mark: []byte("a mark for tests, 32 bytes long..")}
+func testKeys() session.TokenKeys {
+	return session.TokenKeys{Secret: []byte("a secret for tests, 32 bytes long"), MACKey: []byte("a mark for tests, 32 bytes long..")}
 }
 
 func newSessions() *Sessions { return &Sessions{All: map[session.ID]session.Session{}} }
@@ -60,7 +60,7 @@ func (r *Rig) Login(where realm.Name, name string, edit ...func(*session.Session
 		e(&s)
 	}
 	r.Store.put(s)
-	return testKeys().Mint(journeyID, uint64(n), "01"), s //nolint:gosec // a small count
+	return testKeys().NewToken(journeyID, uint64(n), "01"), s //nolint:gosec // a small count
 }
 
 // FailWith makes every call fail, also while there are some.
@@ -107,7 +107,7 @@ func (m *Sessions) Touch(x session.Session, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if s, ok := m.All[x.ID]; ok && !x.ClientSide {
-		m.All[x.ID] = s.Touched(now)
+		m.All[x.ID] = s.WithLastAccess(now)
 	}
 }
 
@@ -152,8 +152,8 @@ func (m *Sessions) EndByHandle(_ context.Context, _ session.Cause, handles ...se
 	return gone, m.Fail
 }
 
-func (m *Sessions) EndAllOf(ctx context.Context, why session.Cause, where realm.Name, username string, but session.ID) error {
-	all, err := m.SessionsOf(ctx, where, username, session.ID{}, len(m.All))
+func (m *Sessions) EndAllForUser(ctx context.Context, why session.Cause, where realm.Name, username string, but session.ID) error {
+	all, err := m.ListByUser(ctx, where, username, session.ID{}, len(m.All))
 	if err == nil {
 		all = slices.DeleteFunc(all, func(x session.Session) bool { return x.ID == but && !x.ClientSide })
 		_, err = m.End(ctx, why, all...)
@@ -161,8 +161,8 @@ func (m *Sessions) EndAllOf(ctx context.Context, why session.Cause, where realm.
 	return err
 }
 
-func (m *Sessions) EndStored(ctx context.Context, why session.Cause, where realm.Name, username string, but session.ID) error {
-	all, err := m.SessionsOf(ctx, where, username, session.ID{}, len(m.All))
+func (m *Sessions) EndServerSide(ctx context.Context, why session.Cause, where realm.Name, username string, but session.ID) error {
+	all, err := m.ListByUser(ctx, where, username, session.ID{}, len(m.All))
 	if err == nil {
 		_, err = m.End(ctx, why, slices.DeleteFunc(all, func(x session.Session) bool { return x.ID == but || x.ClientSide })...)
 	}
@@ -170,38 +170,38 @@ func (m *Sessions) EndStored(ctx context.Context, why session.Cause, where realm
 }
 
 // EndedSince returns false: only journeys repeat an edit.
-func (m *Sessions) EndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
+func (m *Sessions) AllEndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
 	return false, m.Fail
 }
 
-func (m *Sessions) Expel(ctx context.Context, why session.Cause, where realm.Name, usernames ...string) error {
+func (m *Sessions) EndForDeletedAccounts(ctx context.Context, why session.Cause, where realm.Name, usernames ...string) error {
 	for _, username := range usernames {
 		m.mu.Lock()
 		m.Expelled = append(m.Expelled, username+" by "+why.By)
 		m.mu.Unlock()
-		if err := m.EndAllOf(ctx, why, where, username, session.ID{}); err != nil {
+		if err := m.EndAllForUser(ctx, why, where, username, session.ID{}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (m *Sessions) Close(ctx context.Context, why session.Cause, where realm.Name, username string) error {
-	return m.Expel(ctx, why, where, username)
+func (m *Sessions) EndForDisabledAccount(ctx context.Context, why session.Cause, where realm.Name, username string) error {
+	return m.EndForDeletedAccounts(ctx, why, where, username)
 }
 
-func (m *Sessions) Forget(_ context.Context, text string) error {
+func (m *Sessions) RevokePersistentCookie(_ context.Context, text string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.Forgotten = append(m.Forgotten, text)
 	return m.Fail
 }
 
-func (m *Sessions) Renew(_ context.Context, x session.Session) (session.TokenID, error) {
+func (m *Sessions) ReissueToken(_ context.Context, x session.Session) (session.TokenID, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.All[x.ID] = x
-	return testKeys().Mint(x.Journey, 1, "01"), m.Fail
+	return testKeys().NewToken(x.Journey, 1, "01"), m.Fail
 }
 
 func (m *Sessions) SetProperties(_ context.Context, x session.Session, changes map[string]string, _ string) (session.Session, error) {
@@ -222,13 +222,13 @@ func (m *Sessions) SetProperties(_ context.Context, x session.Session, changes m
 	return s, nil
 }
 
-func (m *Sessions) SessionsOf(_ context.Context, where realm.Name, username string, after session.ID, limit int) ([]session.Session, error) {
+func (m *Sessions) ListByUser(_ context.Context, where realm.Name, username string, after session.ID, limit int) ([]session.Session, error) {
 	return m.list(after, limit, func(s session.Session) bool {
 		return s.Principal.Realm == where && identity.SameName(s.Principal.Username, username)
 	})
 }
 
-func (m *Sessions) Sessions(_ context.Context, where realm.Name, after session.ID, limit int) ([]session.Session, error) {
+func (m *Sessions) ListByRealm(_ context.Context, where realm.Name, after session.ID, limit int) ([]session.Session, error) {
 	return m.list(after, limit, func(s session.Session) bool { return s.Principal.Realm == where })
 }
 

@@ -90,7 +90,7 @@ func (h *handler) sign(r *api.Request, ref journey.Ref) (wire.SignedAuthID, erro
 
 // tooMuch tells the operator of a journey that a client cannot carry.
 func tooMuch(r *api.Request, ref journey.Ref, err error) error {
-	if !errors.Is(err, clientside.ErrSize) && !errors.Is(err, wire.ErrAuthIDSize) {
+	if !errors.Is(err, clientside.ErrTooLarge) && !errors.Is(err, wire.ErrAuthIDSize) {
 		return err
 	}
 	r.Logger().Log(r.Context(), r.WarnLevel(), "journey state is too large for client-side storage: enable compression, or use the CTS store",
@@ -111,7 +111,7 @@ func (h *handler) reference(r *api.Request, a wire.AuthID) (journey.Ref, error) 
 	switch newer, ok := errors.AsType[*clientside.NewerKeyError](err); {
 	case ok: // what is around it was signed by a key of this cluster
 		return ref, &unavailable.Error{Reason: newer.Error(), RetryAfter: api.RetryAfter}
-	case errors.Is(err, clientside.ErrToken): // as above, so its key has gone since
+	case errors.Is(err, clientside.ErrInvalidToken): // as above, so its key has gone since
 		return ref, journey.ErrGone
 	case err != nil:
 		return ref, err

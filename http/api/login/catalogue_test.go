@@ -310,7 +310,9 @@ func TestErrorCatalogue(t *testing.T) {
 		{name: "deadline", set: fails(context.DeadlineExceeded), status: 503, want: unavailableBody},
 		{
 			name: "sessions unavailable", set: func(s *stand) { s.sessions.fail = &unavailable.Error{Reason: "no lease"} },
-			edit:   func(r *http.Request) { r.Header.Set("iPlanetDirectoryPro", string(tokens.Mint([16]byte{9}, 1, "01"))) },
+			edit: func(r *http.Request) {
+				r.Header.Set("iPlanetDirectoryPro", string(tokens.NewToken([16]byte{9}, 1, "01")))
+			},
 			status: 503, want: unavailableBody,
 		},
 	} {

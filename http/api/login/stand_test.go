@@ -22,7 +22,7 @@ import (
 var (
 	at      = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 	authIDs = wire.AuthIDKeys{Active: bytes.Repeat([]byte{1}, wire.MinKey)}
-	tokens  = session.Keys{Secret: []byte("secret"), Mark: []byte("mark")}
+	tokens  = session.TokenKeys{Secret: []byte("secret"), MACKey: []byte("mark")}
 )
 
 // journeys is a Journeys of functions.
@@ -130,7 +130,7 @@ func (s *stand) login(in realm.Name, user string) session.TokenID {
 	x := session.New(session.Policy{MaxIdle: time.Hour}, session.Principal{Realm: in, Username: user}, at)
 	x.ID = tokens.SessionID(id)
 	s.sessions.known[x.ID] = x
-	return tokens.Mint(id, 7, "01")
+	return tokens.NewToken(id, 7, "01")
 }
 
 // request makes a POST with a JSON body unless that is empty; edits change it.

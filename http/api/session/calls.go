@@ -163,7 +163,7 @@ func info(touch bool) func(*api.Request) error {
 			return err
 		}
 		if touch && !found.ClientSide { // nobody notes its accesses
-			found = found.Touched(r.Now)
+			found = found.WithLastAccess(r.Now)
 			r.Touch(found)
 		}
 		shown, err := describe(r, found)
@@ -210,7 +210,7 @@ func refresh(r *api.Request) error {
 	if found.ClientSide {
 		return errNotRefreshed
 	}
-	found = found.Touched(r.Now)
+	found = found.WithLastAccess(r.Now)
 	r.Touch(found)
 	return api.AnswerJSON(r, wire.Refreshed{
 		UID:            found.Principal.Username,

@@ -18,7 +18,7 @@ type (
 	slowList struct{ store }
 )
 
-func (slowList) SessionsOf(ctx context.Context, _ realm.Name, _ string, _ session.ID, _ int) ([]session.Session, error) {
+func (slowList) ListByUser(ctx context.Context, _ realm.Name, _ string, _ session.ID, _ int) ([]session.Session, error) {
 	<-ctx.Done()
 	return nil, context.Cause(ctx)
 }

@@ -69,7 +69,7 @@ func (h *handler) logout(r *api.Request) error {
 // well: somebody may have copied them.
 func (h *handler) forget(r *api.Request) error {
 	for _, text := range r.PersistentCookies() {
-		if err := h.Store.Forget(r.Acting(r.Context()), text); err != nil {
+		if err := h.Store.RevokePersistentCookie(r.Acting(r.Context()), text); err != nil {
 			return err
 		}
 	}
@@ -139,7 +139,7 @@ func (h *handler) logoutByHandle(r *api.Request) error {
 // mayEnd lets administrators end all sessions, support those of users without a role, and everybody
 // else their own. One that is not there any more is nobody's; one that its holder keeps only the
 // holder knows, so only administrators of all realms end it.
-func (h *handler) mayEnd(r *api.Request, named []session.Handle) (session.Reason, error) {
+func (h *handler) mayEnd(r *api.Request, named []session.Handle) (session.EndReason, error) {
 	operator, err := r.Operator()
 	if operator || err != nil {
 		return session.Destroyed, err
@@ -157,7 +157,7 @@ func (h *handler) mayEnd(r *api.Request, named []session.Handle) (session.Reason
 		if handle == caller.Handle() {
 			continue
 		}
-		if _, holders := handle.Denial(); holders {
+		if _, holders := handle.Revocation(); holders {
 			if unknown != nil {
 				return 0, unknown
 			}

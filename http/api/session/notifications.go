@@ -128,7 +128,7 @@ func (s *stream) listen() (missed bool) {
 		s.listener = changes.Listen()
 		return false
 	}
-	place, ok := sessions.ParsePlace(last)
+	place, ok := sessions.ParsePosition(last)
 	if !ok {
 		s.listener = changes.Listen()
 		return true
@@ -213,7 +213,7 @@ func (s *stream) refused() string {
 const overEnded = "the session has ended"
 
 // tell sends a change, if it is one for this client, and reports whether to go on.
-func (s *stream) tell(e sessions.Change) bool {
+func (s *stream) tell(e sessions.FeedEvent) bool {
 	mine := s.token != "" && e.Session.ID == s.own
 	if s.concerns(e, mine) {
 		if !mine && time.Since(s.looked) >= trust && !s.may() {
@@ -237,7 +237,7 @@ func (s *stream) tell(e sessions.Change) bool {
 // concerns reports whether a client is to be told of a change. The realm of a
 // session that its holder kept is not known: administrators of every realm hear
 // that it ended.
-func (s *stream) concerns(e sessions.Change, mine bool) bool {
+func (s *stream) concerns(e sessions.FeedEvent, mine bool) bool {
 	where := e.Session.Principal.Realm
 	switch {
 	case !mine && !s.all, !mine && where != "" && where != s.r.Realm:
@@ -259,11 +259,11 @@ func (s *stream) concerns(e sessions.Change, mine bool) bool {
 // its holder kept says its end as well, which a denial does not know: what is told
 // is the id alone, whose first 21 characters behind the prefix are those of the
 // session's handle.
-func shownChange(e sessions.Change) wire.SessionChange {
+func shownChange(e sessions.FeedEvent) wire.SessionChange {
 	who := e.Session.Principal
 	at := e.At.UTC()
 	c := wire.SessionChange{
-		Kind: wire.ChangeEnded, Place: e.Place.String(), Reason: e.Reason.String(), Time: &at,
+		Kind: wire.ChangeEnded, Place: e.Position.String(), Reason: e.Reason.String(), Time: &at,
 		Handle: string(e.Session.ID.Handle()), TrackingID: e.Session.Property(session.PropertyContextID),
 		Realm: string(who.Realm), Username: who.Username, UniversalID: who.UniversalID,
 	}

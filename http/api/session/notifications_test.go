@@ -121,7 +121,7 @@ func changesRig(t *testing.T, kept int, edits ...func(*apitest.Config)) (*apites
 	return r, f
 }
 
-func endOf(index uint64, s session.Session, why session.Reason) session.Event {
+func endOf(index uint64, s session.Session, why session.EndReason) session.Event {
 	return session.Event{Kind: session.EventEnded, Session: s, Reason: why, Index: index, At: apitest.Noon}
 }
 
@@ -309,9 +309,9 @@ func TestNotificationsResume(t *testing.T) {
 				t.Errorf("resumed after %s: %s, want %s", id, got, want)
 			}
 		}
-		f.Missed()
+		f.MarkGap()
 		slow := listen(t, r, "/realms/root/realms/alpha", apitest.Bearer(apitest.OperatorToken))
-		f.Missed()
+		f.MarkGap()
 		if got, want := ids(slow), begin+", missed data: {}, retry: 2000 , over data: {\"reason\":\"the client is too slow\"}, END "; got != want {
 			t.Errorf("one that missed something: %s, want %s", got, want)
 		}

@@ -175,7 +175,7 @@ func (h *handler) applyProperties(r *api.Request, found session.Session, changes
 		return session.Session{}, err
 	}
 	for name := range changes {
-		if !slices.Contains(names, name) || session.Protected(name) {
+		if !slices.Contains(names, name) || session.IsProtectedProperty(name) {
 			return session.Session{}, api.ErrForbidden
 		}
 	}

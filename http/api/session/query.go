@@ -123,7 +123,7 @@ func (h *handler) find(ctx context.Context, w wanted, after session.ID, limit in
 		}
 		return []session.Session{one}, nil
 	case w.of.Username != "":
-		return all.SessionsOf(ctx, w.of.Realm, w.of.Username, after, limit)
+		return all.ListByUser(ctx, w.of.Realm, w.of.Username, after, limit)
 	}
-	return all.Sessions(ctx, w.of.Realm, after, limit)
+	return all.ListByRealm(ctx, w.of.Realm, after, limit)
 }

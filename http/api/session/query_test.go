@@ -186,7 +186,7 @@ func TestClientSideSession(t *testing.T) {
 	r := apitest.New(t)
 	token, s := r.Login("/alpha", "bjensen", func(s *session.Session) {
 		id := s.ID
-		*s = s.KeptByHolder()
+		*s = s.AsClientSide()
 		s.ID = id
 	})
 	r.Now = apitest.Noon.Add(90 * time.Minute)

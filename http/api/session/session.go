@@ -27,15 +27,15 @@ type Store interface {
 	// knows: another may know better.
 	EndByToken(ctx context.Context, why session.Cause, token session.TokenID) error
 	// Forget ends the persistent cookie that a text is, if it is one.
-	Forget(ctx context.Context, text string) error
+	RevokePersistentCookie(ctx context.Context, text string) error
 	// SetProperties changes the named properties, an empty value removes one,
 	// and returns the session as it is then. by is the Cause's.
 	SetProperties(ctx context.Context, x session.Session, changes map[string]string, by string) (session.Session, error)
 	// SessionsOf lists at most limit sessions of a user, Sessions of a realm, in
 	// the order of their ids and from the first one after after. Client-side
 	// sessions are not in it, and ByHandle finds none.
-	SessionsOf(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
-	Sessions(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
+	ListByUser(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
+	ListByRealm(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
 	ByHandle(ctx context.Context, handle session.Handle) (session.Session, error)
 }
 
@@ -119,7 +119,7 @@ func explain(err error) (api.Error, bool) {
 }
 
 // cause is why a session ends, by whom was let in.
-func cause(r *api.Request, why session.Reason) session.Cause {
+func cause(r *api.Request, why session.EndReason) session.Cause {
 	return session.Cause{Reason: why, By: r.By}
 }
 

@@ -19,9 +19,9 @@ import (
 // Grants are what users have let applications have.
 type Grants interface {
 	// Of lists what a user has given and is still good, the latest first.
-	Of(ctx context.Context, r realm.Name, username string) ([]grant.Grant, error)
+	ListByUser(ctx context.Context, r realm.Name, username string) ([]grant.Grant, error)
 	// End takes some of one user's back. It returns when no member calls a token of them good.
-	End(ctx context.Context, all ...grant.Grant) error
+	Revoke(ctx context.Context, all ...grant.Grant) error
 }
 
 // application is what the API tells of a client, and the grants by which it has what it has.
@@ -37,7 +37,7 @@ func (c Config) applications(r *api.Request) ([]*application, error) {
 	if err != nil {
 		return nil, err
 	}
-	given, err := c.Grants.Of(r.Context(), r.Realm, name)
+	given, err := c.Grants.ListByUser(r.Context(), r.Realm, name)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func (c Config) applications(r *api.Request) ([]*application, error) {
 			at, all = len(all), append(all, &application{Application: wire.Application{ID: g.Client, Name: title, Scopes: map[string]string{}}})
 		}
 		a := all[at]
-		a.grants, a.Given = append(a.grants, g), g.Given.Truncate(time.Second)
+		a.grants, a.Given = append(a.grants, g), g.GrantedAt.Truncate(time.Second)
 		for _, scope := range g.Scopes {
 			a.Scopes[scope] = described(r, scope)
 		}
@@ -115,7 +115,7 @@ func (c Config) endApplication(r *api.Request) error {
 	if at < 0 {
 		return identity.ErrNotFound
 	}
-	if err := c.Grants.End(r.Context(), all[at].grants...); err != nil {
+	if err := c.Grants.Revoke(r.Context(), all[at].grants...); err != nil {
 		return err
 	}
 	body, rev, err := all[at].show()

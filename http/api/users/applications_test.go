@@ -18,7 +18,7 @@ func TestApplications(t *testing.T) {
 	r := apitest.New(t)
 	r.Realms["/alpha"].Provider = &realm.Provider{Scopes: map[string]map[string]string{"profile": {"en": "Your name", "de": "Ihr Name"}}}
 	given := func(id byte, client, username string, after time.Duration, scopes ...string) grant.Grant {
-		return grant.Grant{ID: token.ID{id}, Realm: "/alpha", Client: client, Username: username, Scopes: scopes, Given: apitest.Noon.Add(after)}
+		return grant.Grant{ID: token.ID{id}, Realm: "/alpha", Client: client, Username: username, Scopes: scopes, GrantedAt: apitest.Noon.Add(after)}
 	}
 	r.Grants.All = []grant.Grant{
 		given(1, "plans", "bjensen", time.Hour, "openid", "email"), given(2, "gone", "bjensen", time.Minute), given(3, "plans", "bjensen", 0, "profile"), given(4, "plans", "scarter", 0),

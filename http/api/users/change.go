@@ -299,5 +299,5 @@ func cause(r *api.Request) session.Cause {
 
 // expel ends the sessions of a user whose account is gone.
 func (c Config) expel(ctx context.Context, r *api.Request, name string) error {
-	return c.Sessions.Expel(r.Acting(ctx), cause(r), r.Realm, name)
+	return c.Sessions.EndForDeletedAccounts(r.Acting(ctx), cause(r), r.Realm, name)
 }

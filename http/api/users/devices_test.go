@@ -185,7 +185,7 @@ func TestFreshLogin(t *testing.T) {
 	r := withDevices(t)
 	token, own := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	byCookie := func(s *session.Session) {
-		s.Properties[session.PropertyProved] = r.Now.Add(-time.Hour).Format(time.RFC3339)
+		s.Properties[session.PropertyAuthTime] = r.Now.Add(-time.Hour).Format(time.RFC3339)
 		s.Properties[session.PropertyMethods] = "password=1 rememberMe=1 securityKey=1"
 	}
 	remembered, _ := r.Login("/alpha", "bjensen", byCookie)

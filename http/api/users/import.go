@@ -217,7 +217,7 @@ func (in *importer) change(ctx context.Context, found identity.Identity, u wire.
 	}
 	switch {
 	case edit.Status == identity.Inactive:
-		return in.Sessions.Close(in.r.Acting(ctx), cause(in.r), in.r.Realm, found.Name)
+		return in.Sessions.EndForDisabledAccount(in.r.Acting(ctx), cause(in.r), in.r.Realm, found.Name)
 	case edit.Hash != "", edit.Admin != nil && !*edit.Admin:
 		return in.expel(ctx, in.r, found.Name)
 	}

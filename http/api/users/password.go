@@ -139,7 +139,7 @@ func (c Config) renewSession(r *api.Request, own session.Session, name string) (
 	if !own.ClientSide || !api.IsOf(own, session.Principal{Realm: r.Realm, Username: name}) {
 		return "", nil
 	}
-	if token, err = c.Sessions.Renew(r.Context(), own); err != nil {
+	if token, err = c.Sessions.ReissueToken(r.Context(), own); err != nil {
 		return "", err
 	}
 	if _, from := r.Token(); from == api.InCookie {

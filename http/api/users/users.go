@@ -58,11 +58,11 @@ type Editor interface {
 type Sessions interface {
 	// Close ends all of a user who may not log in any more, Expel those of users whose
 	// accounts are gone.
-	Close(ctx context.Context, why session.Cause, r realm.Name, username string) error
-	Expel(ctx context.Context, why session.Cause, r realm.Name, usernames ...string) error
+	EndForDisabledAccount(ctx context.Context, why session.Cause, r realm.Name, username string) error
+	EndForDeletedAccounts(ctx context.Context, why session.Cause, r realm.Name, usernames ...string) error
 	// Renew is another token for a session that its holder keeps, and that EndAllOf has
 	// ended with the others.
-	Renew(ctx context.Context, x session.Session) (session.TokenID, error)
+	ReissueToken(ctx context.Context, x session.Session) (session.TokenID, error)
 }
 
 // Config is what the users need. Every field is required.

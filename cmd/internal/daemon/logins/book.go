@@ -117,7 +117,7 @@ func (b *Book) Moved(r actors.Report) {
 func from(s *logbook.Step, r *node.Request) (device string) {
 	s.Request, s.Client = strings.Clone(r.Transaction()), strings.Clone(r.ClientIP)
 	if agents := r.Headers["User-Agent"]; len(agents) > 0 {
-		device = session.DeviceOf(agents[0])
+		device = session.DescribeDevice(agents[0])
 	}
 	return device
 }

@@ -29,8 +29,8 @@ func ofAM() []family {
 			sessionCounts,
 		},
 		{"am_session_lifetime", "Lifetime of the sessions that have ended.", amTimer, []string{"session_type"}, func(r *rows, now, _ *Sample) {
-			r.spent(now.Sessions.Stored.Aged, now.Sessions.Stored.Lifetime, stored)
-			r.spent(now.Sessions.Held.Aged, now.Sessions.Held.Lifetime, held)
+			r.spent(now.Sessions.ServerSide.LifetimeCount, now.Sessions.ServerSide.LifetimeSum, stored)
+			r.spent(now.Sessions.ClientSide.LifetimeCount, now.Sessions.ClientSide.LifetimeSum, held)
 		}},
 		{
 			"am_cts_task", "Duration of token store operations on this member. An operation counts as a failure only if it still failed after retries.",
@@ -58,12 +58,12 @@ func ofAM() []family {
 			},
 		},
 		{"am_oauth2_grant", "OAuth 2.0 grants used at the token endpoint, by grant type.", amCount, []string{"grant_type"}, func(r *rows, now, _ *Sample) {
-			r.total(now.Grants.Used, "authorization-code")
-			r.total(now.Grants.Continued, "refresh")
-			r.total(now.Grants.Own, "client-credentials")
+			r.total(now.Grants.CodesRedeemed, "authorization-code")
+			r.total(now.Grants.Refreshes, "refresh")
+			r.total(now.Grants.ClientCredentials, "client-credentials")
 		}},
 		{"am_oauth2_grant_revoke", "OAuth 2.0 grants that were revoked. A logout that revokes all grants of a session counts once.", amCount, []string{"grant_type"}, func(r *rows, now, _ *Sample) {
-			r.total(now.Grants.Ended, "unknown")
+			r.total(now.Grants.Revoked, "unknown")
 		}},
 		{"am_oauth2_token_issue", "OAuth 2.0 authorization codes and tokens that were issued.", amCount, []string{"token_type"}, func(r *rows, now, _ *Sample) {
 			r.total(now.Grants.Codes, "authorization-code")
@@ -71,7 +71,7 @@ func ofAM() []family {
 			r.total(now.Grants.Refresh, "refresh-token")
 		}},
 		{"am_oauth2_token_revoke", "Access tokens that were revoked individually.", amCount, []string{"token_type"}, func(r *rows, now, _ *Sample) {
-			r.total(now.Grants.EndedTokens, "access-token")
+			r.total(now.Grants.RevokedTokens, "access-token")
 		}},
 	}
 }
@@ -98,15 +98,15 @@ func sessionCounts(r *rows, now, _ *Sample) {
 	r.total(whole(now.Journeys.TimedOutCarried), journeyWithClient, "max-timeout", success)
 	for _, of := range [...]struct {
 		kind  string
-		lives *sessions.Lives
-	}{{stored, &now.Sessions.Stored}, {held, &now.Sessions.Held}} {
+		lives *sessions.LifecycleStats
+	}{{stored, &now.Sessions.ServerSide}, {held, &now.Sessions.ClientSide}} {
 		ended := &of.lives.Ended
-		r.total(of.lives.Made, of.kind, "create", success)
+		r.total(of.lives.Created, of.kind, "create", success)
 		r.total(ended[session.Logout], of.kind, "logout", success)
 		r.total(ended[session.Destroyed]+ended[session.Upgraded], of.kind, "destroy", success)
 	}
-	r.total(now.Sessions.Stored.Ended[session.IdleTimeout], stored, "idle-timeout", success)
-	r.total(now.Sessions.Stored.Ended[session.MaxTimeout], stored, "max-timeout", success)
+	r.total(now.Sessions.ServerSide.Ended[session.IdleTimeout], stored, "idle-timeout", success)
+	r.total(now.Sessions.ServerSide.Ended[session.MaxTimeout], stored, "max-timeout", success)
 }
 
 func tasks(r *rows, now, was *Sample) {
