@@ -236,7 +236,7 @@ func TestCarriedIsRepairedAndDrained(t *testing.T) {
 func TestNothingCarried(t *testing.T) {
 	m := newMember(t, time.Now)
 	_, err := m.answer(t, journey.Ref{
-		Journey: journey.ID{1}, Step: 2, Realm: "/", Store: realm.JWT, State: journey.Carried{9}, Expires: time.Now().Add(time.Minute),
+		Journey: journey.ID{1}, Step: 2, Realm: "/", Store: realm.JWT, State: journey.ClientState{9}, Expires: time.Now().Add(time.Minute),
 	}, "demo")
 	if _, away := err.(*unavailable.Error); err == nil || away { //nolint:errorlint // not wrapped
 		t.Errorf("what is no journey: %v", err)

@@ -36,7 +36,7 @@ func chainType() node.Type {
 }
 
 func (chainNode) Process(c *node.Context) (node.Action, error) {
-	value, steps := c.State.Text("chain"), int(c.State.Number("links"))
+	value, steps := c.State.GetString("chain"), int(c.State.GetNumber("links"))
 	if len(c.Answers) > 0 {
 		nonce, err := c.Answers[0].Text(0)
 		if err != nil {

@@ -21,7 +21,7 @@ import (
 
 // drive takes the journey's step, and creates the session of a journey that succeeded.
 func (j *Journey) drive(ctx context.Context) (err error) {
-	j.env.World = j.world(ctx)
+	j.env.RunEffect = j.world(ctx)
 	defer j.returnPermit(false)
 	switch {
 	case j.next != nil: // a start that needed nobody
@@ -34,7 +34,7 @@ func (j *Journey) drive(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	j.plan = j.plan.Of(j.state)
+	j.plan = j.plan.ForState(j.state)
 	switch now := j.next.(type) {
 	case journey.Ask:
 		j.ask = &now
@@ -48,7 +48,7 @@ func (j *Journey) drive(ctx context.Context) (err error) {
 }
 
 // world does the effects of a step, each under its own name.
-func (j *Journey) world(ctx context.Context) journey.World {
+func (j *Journey) world(ctx context.Context) journey.EffectFunc {
 	once := effect.Once{Journey: j.id, Step: j.step, Digest: j.digest, Until: j.ref.Expires, Passwords: j.settings.Passwords, Lockout: j.settings.Lockout}
 	once.DeferRelease = func(r identity.Release) { j.permit = &r }
 	if j.caller != nil {
@@ -66,7 +66,7 @@ func (j *Journey) world(ctx context.Context) journey.World {
 		}
 		once.Request, once.User, once.VerifiedEmail = j.env.Request, now.User(), now.Login.VerifiedEmail
 		once.Authorize = func(who identity.Identity, changes account.Changes) error {
-			return now.AuthorizeChange(j.plan.Of(*now), j.env, who, changes)
+			return now.AuthorizeChange(j.plan.ForState(*now), j.env, who, changes)
 		}
 		result, err := j.all.effects.Run(ctx, once, j.plan.Realm, wanted)
 		once.N++
@@ -132,7 +132,7 @@ func (j *Journey) createSession(ctx context.Context) error {
 		}
 	}
 	c.Session, c.Release = x, j.permit
-	made, err := j.all.config.Sessions.Create(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.Transaction()), c)
+	made, err := j.all.config.Sessions.Create(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.TransactionID()), c)
 	j.returnPermit(made.Released)
 	var size *session.TokenSizeError
 	switch {
@@ -192,7 +192,7 @@ func endedOf(j *Journey) *record.End {
 	done := j.done
 	e := &record.End{
 		Success: done.Success, NoSession: done.NoSession, Lockout: done.Lockout, Transaction: done.Transaction,
-		URL: done.URL, Message: done.Message, Details: done.Shown(), Cookies: done.Because.Among(done.Cookies), Token: j.token,
+		URL: done.URL, Message: done.Message, Details: done.ResponseDetails(), Cookies: done.Because.AppendToCookies(done.Cookies), Token: j.token,
 	}
 	if e.Replaced = j.denied; j.replaced != nil {
 		e.Replaced = j.replaced.Handle()
@@ -235,7 +235,7 @@ func (j *Journey) audit() {
 // request carries: a transaction that was begun in somebody's session is
 // authorised in it, or not at all.
 func (j *Journey) mayApprove(t *journey.Transaction, wanted any) bool {
-	settle, ok := wanted.(node.Settle)
+	settle, ok := wanted.(node.SettleTransaction)
 	if !ok || !settle.Approved || t == nil || !t.Known {
 		return true
 	}

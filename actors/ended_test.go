@@ -37,7 +37,7 @@ func TestSuccessDetails(t *testing.T) {
 					if err != nil || last.Done == nil || !last.Done.Success {
 						t.Fatalf("%+v, %v", last.Done, err)
 					}
-					shown = append(shown, last.Done.Shown())
+					shown = append(shown, last.Done.ResponseDetails())
 				}
 				want := map[string]string{
 					"fix": "1", "ctx": shown[0]["ctx"], "level": "0", "user": "demo",

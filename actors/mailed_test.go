@@ -77,7 +77,7 @@ func TestMagicLink(t *testing.T) {
 	if done, err := open(2); err != nil || done.Done == nil || !done.Done.Success || done.Done.Session.Principal.Username != "ann@example.com" {
 		t.Fatalf("the link: %+v, %v", done, err)
 	}
-	if again, err := open(0); !errors.Is(err, journey.ErrSuspended) {
+	if again, err := open(0); !errors.Is(err, journey.ErrCannotResume) {
 		t.Errorf("the link again: %+v, %v", again, err)
 	}
 }

@@ -45,7 +45,7 @@ func (j *Journey) describeRejection() string {
 func findRejection(visits []journey.Visit, reasons ...node.Reason) string {
 	var failure journey.Done
 	for i := range slices.Backward(visits) {
-		if why := failure.Why(visits[i : i+1]); slices.Contains(reasons, why.Reason) {
+		if why := failure.ExplainFailure(visits[i : i+1]); slices.Contains(reasons, why.Reason) {
 			return why.Text
 		}
 	}

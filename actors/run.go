@@ -250,7 +250,7 @@ func (j *Journey) report() {
 		return
 	}
 	r := Report{
-		Journey: j.id, Realm: j.ref.Realm, Tree: j.tree(), User: j.state.Named(), Level: int(j.state.Values.Number(node.KeyAuthLevel)), Started: j.state.Started, Asked: j.began, At: j.all.config.Now(),
+		Journey: j.id, Realm: j.ref.Realm, Tree: j.tree(), User: j.state.UserForLog(), Level: int(j.state.Values.GetNumber(node.KeyAuthLevel)), Started: j.state.Started, Asked: j.began, At: j.all.config.Now(),
 		Expires: j.reply.Ref.Expires, Request: j.env.Request, Visits: j.state.Visits(), Suspended: j.state.Suspended != nil, Resumed: j.comes(), Done: j.done,
 	}
 	switch {
@@ -261,7 +261,7 @@ func (j *Journey) report() {
 	case j.denied != "":
 		r.Why = "the user has reached the session limit"
 	default:
-		why := j.done.Why(r.Visits)
+		why := j.done.ExplainFailure(r.Visits)
 		r.Why, r.Cause = why.Text, why.Reason
 	}
 	j.all.config.Report(r)
@@ -303,7 +303,7 @@ func (j *Journey) fits(ctx context.Context) error {
 	if err == nil {
 		_, _, err = journey.Advance(j.plan, j.state, journey.Input{Answers: j.answer.Request.Answers}, j.env)
 	}
-	if errors.Is(err, journey.ErrOutside) {
+	if errors.Is(err, journey.ErrNeedsEffect) {
 		return nil
 	}
 	return err
@@ -341,7 +341,7 @@ func (j *Journey) prepare(ctx context.Context) error {
 func (all *Journeys) env(id journey.ID, answers record.Digest, settings *realm.Settings, r *node.Request) journey.Env {
 	return journey.Env{
 		Now: all.config.Now(), Rand: all.config.Rand, Settings: settings, Request: r,
-		Suspending: all, Journey: id, Answers: answers, LoginPage: all.config.LoginPage, MixedCluster: all.mixed(),
+		SuspendIDs: all, JourneyID: id, AnswersDigest: answers, LoginPage: all.config.LoginPage, MixedCluster: all.mixed(),
 	}
 }
 
@@ -393,7 +393,7 @@ func (j *Journey) replay(ctx context.Context) error {
 	then := j.env
 	then.Now, then.Rand, then.Request = j.ref.Started, noRandom{}, &j.trace.Request
 	state, step, err := j.opens.Start(then, j.trace.NoSession, nil)
-	if _, asks := step.(journey.Ask); err != nil || !asks || state.Traced || state.Step != j.ref.Step {
+	if _, asks := step.(journey.Ask); err != nil || !asks || state.MustStore || state.Step != j.ref.Step {
 		return errors.New("replaying the start of the login gave a different result")
 	}
 	j.state = state

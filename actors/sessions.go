@@ -45,7 +45,7 @@ func (j *Journey) outlived(ctx context.Context) (bool, error) {
 	if errors.Is(err, identity.ErrNotFound) {
 		return true, nil
 	}
-	return err == nil && (id != "" && id != met.ID || j.state.RevokedBy(j.id, met.Name, marker)), err
+	return err == nil && (id != "" && id != met.ID || j.state.IsRevokedBy(j.id, met.Name, marker)), err
 }
 
 // revocations is implemented by userstore.ByRealm.
@@ -60,7 +60,7 @@ func (j *Journey) endReplaced(ctx context.Context) error {
 	if j.replaced == nil {
 		return nil
 	}
-	_, err := j.all.config.Sessions.End(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.Transaction()), superseded(j.replaced.Principal.UniversalID), *j.replaced)
+	_, err := j.all.config.Sessions.End(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.TransactionID()), superseded(j.replaced.Principal.UniversalID), *j.replaced)
 	return err
 }
 

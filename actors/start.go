@@ -20,7 +20,7 @@ func (all *Journeys) open(id journey.ID, r journey.StartRequest, plan *catalog.P
 	begun := all.started(id, r, plan, settings)
 	all.counts.started.Add(1)
 	ask, ok := begun.step.(journey.Ask)
-	if !ok || begun.state.Traced {
+	if !ok || begun.state.MustStore {
 		return journey.Reply{}, begun, nil
 	}
 	t := record.Trace{Tree: plan.Name, Version: plan.Version, NoSession: r.NoSession, Request: begun.state.Request}

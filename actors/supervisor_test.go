@@ -29,7 +29,7 @@ func panicType() node.Type {
 }
 
 func (panicNode) Process(c *node.Context) (node.Action, error) {
-	if c.State.Text(node.KeyUsername) == panicUser {
+	if c.State.GetString(node.KeyUsername) == panicUser {
 		panic(panicValue)
 	}
 	return node.Goto(node.Next), nil

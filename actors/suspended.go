@@ -71,7 +71,7 @@ func (s suspending) mark(about string, parts ...[]byte) string {
 // Suspend implements journey.Suspending. The id is made, not drawn: a step that
 // is run again, here or elsewhere, is suspended under the id that the first run
 // has mailed.
-func (all *Journeys) Suspend(id journey.ID, step uint32, answers [16]byte) journey.SuspendedID {
+func (all *Journeys) DeriveID(id journey.ID, step uint32, answers [16]byte) journey.SuspendedID {
 	return journey.SuspendedID(all.suspending.mark("id", id[:], binary.BigEndian.AppendUint32(nil, step), answers[:]))
 }
 
@@ -93,7 +93,7 @@ func (s suspending) proof(id journey.SuspendedID) node.Cookie {
 // node says, with the cookie that the realm may want.
 func (j *Journey) suspends(at journey.Suspended) {
 	if j.settings.ResumeInSameBrowser {
-		cookie := j.all.suspending.proof(j.all.Suspend(j.id, j.step, j.digest))
+		cookie := j.all.suspending.proof(j.all.DeriveID(j.id, j.step, j.digest))
 		cookie.Secure = j.settings.Deployment.Cookies.Secure
 		cookie.MaxAge = max(time.Second, at.Until.Sub(j.env.Now)).Truncate(time.Second)
 		at.Cookies = append(slices.Clip(at.Cookies), cookie)
@@ -118,7 +118,7 @@ func (j *Journey) storeSuspended(ctx context.Context, b *record.Status) error {
 	if err := mayWait(ctx); err != nil {
 		return err
 	}
-	id := j.all.Suspend(j.id, b.Step-1, b.Digest)
+	id := j.all.DeriveID(j.id, b.Step-1, b.Digest)
 	kept := suspendedState{
 		Journey: j.id, Realm: j.ref.Realm, IndexType: j.ref.IndexType, IndexValue: j.ref.IndexValue,
 		Started: state.Started, Expires: b.Expires, Until: state.Suspended.Until,
@@ -189,7 +189,7 @@ func (all *Journeys) returning(ctx context.Context, r journey.ResumeSuspendedReq
 // suspended reads a suspended journey, if the one who asks for it may have it.
 func (all *Journeys) suspended(ctx context.Context, r journey.ResumeSuspendedRequest) (*back, error) {
 	if raw, err := base64.RawURLEncoding.Strict().DecodeString(string(r.ID)); err != nil || len(raw) != suspendedLen {
-		return nil, journey.ErrSuspended
+		return nil, journey.ErrCannotResume
 	}
 	if all.config.Stored == nil {
 		return nil, errNoStore
@@ -197,11 +197,11 @@ func (all *Journeys) suspended(ctx context.Context, r journey.ResumeSuspendedReq
 	t, err := all.config.Stored.Token(ctx, token.Suspended, tokenOf(r.ID), 0)
 	switch {
 	case errors.Is(err, token.ErrNotFound):
-		return nil, journey.ErrSuspended
+		return nil, journey.ErrCannotResume
 	case err != nil:
 		return nil, unavailable.FromContextError(err)
 	case len(t.Body) == 0: // used
-		return nil, journey.ErrSuspended
+		return nil, journey.ErrCannotResume
 	}
 	kept, err := all.unseal(r.ID, t)
 	if err != nil {
@@ -212,7 +212,7 @@ func (all *Journeys) suspended(ctx context.Context, r journey.ResumeSuspendedReq
 		return hmac.Equal([]byte(value), []byte(proof.Value))
 	})
 	if kept.Realm != r.Realm || !all.config.Now().Before(kept.Until) || kept.Bound && !shown {
-		return nil, journey.ErrSuspended
+		return nil, journey.ErrCannotResume
 	}
 	return kept, nil
 }
@@ -239,7 +239,7 @@ func (all *Journeys) unseal(id journey.SuspendedID, t token.Token) (*back, error
 func (j *Journey) comeBack(ctx context.Context) error {
 	kept := j.suspended
 	if j.version.Seq != kept.Seq {
-		return journey.ErrSuspended
+		return journey.ErrCannotResume
 	}
 	j.body = record.Status{Kind: record.Waits, Step: j.step, Expires: j.ref.Expires, Replicas: j.replicas}
 	j.state = kept.waiting
@@ -282,7 +282,7 @@ func (all *Journeys) ResumeSuspended(ctx context.Context, r journey.ResumeSuspen
 		err = a.Err
 	}
 	switch {
-	case errors.Is(err, journey.ErrSuspended):
+	case errors.Is(err, journey.ErrCannotResume):
 		all.counts.notResumed.Add(1)
 	case err == nil:
 		all.counts.resumed.Add(1)

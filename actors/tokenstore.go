@@ -65,7 +65,7 @@ func (k tokenStore) find(ctx context.Context, j *Journey) error {
 		j.version = &version{}
 		return nil
 	case errors.Is(err, token.ErrNotFound) && j.comes():
-		return journey.ErrSuspended
+		return journey.ErrCannotResume
 	case errors.Is(err, token.ErrNotFound):
 		return journey.ErrGone
 	case err != nil:

@@ -34,7 +34,7 @@ func choose(ref journey.Ref, i int) journey.ResumeRequest {
 }
 
 // wants starts what an advice wants, and expects to be asked.
-func (m *testMember) wants(t *testing.T, w journey.Wanted) journey.Reply {
+func (m *testMember) wants(t *testing.T, w journey.Goal) journey.Reply {
 	t.Helper()
 	reply, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Wanted: &w, ForceAuth: true})
 	if err != nil {
@@ -61,7 +61,7 @@ func choicesOf(t *testing.T, ask *journey.Ask) []string {
 // had begun on it: nothing is kept until the choice is answered.
 func TestChoice(t *testing.T) {
 	m := newMember(t, time.Now)
-	asked := m.wants(t, journey.Wanted{Trees: []string{"Steps", "Login", "Nothing", "Login"}})
+	asked := m.wants(t, journey.Goal{Trees: []string{"Steps", "Login", "Nothing", "Login"}})
 	if got := choicesOf(t, asked.Ask); !slices.Equal(got, []string{"Login", "Steps"}) {
 		t.Fatalf("choices %q", got)
 	}
@@ -90,7 +90,7 @@ func TestChoice(t *testing.T) {
 // A choice that is malformed leaves the question where it was.
 func TestChoiceMalformed(t *testing.T) {
 	m := newMember(t, time.Now)
-	asked := m.wants(t, journey.Wanted{Trees: []string{"Steps", "Login"}})
+	asked := m.wants(t, journey.Goal{Trees: []string{"Steps", "Login"}})
 	var value *callback.ValueError
 	if _, err := m.Resume(t.Context(), choose(asked.Ref, 2)); !errors.As(err, &value) {
 		t.Errorf("a choice that is not there: %v", err)
@@ -104,7 +104,7 @@ func TestChoiceMalformed(t *testing.T) {
 // trees by then.
 func TestChoiceAtAnyMember(t *testing.T) {
 	c := newCluster(t, 3)
-	asked := c.members[0].wants(t, journey.Wanted{Trees: []string{"Steps", "Login"}})
+	asked := c.members[0].wants(t, journey.Goal{Trees: []string{"Steps", "Login"}})
 	c.members[0].publishLogin("Login", "Another header")
 	for _, m := range c.members {
 		m.catalog.Invalidate(realm.KindNode, realm.Root)
@@ -122,14 +122,14 @@ func TestChoiceAtAnyMember(t *testing.T) {
 func TestWanted(t *testing.T) {
 	m := newMember(t, time.Now)
 	m.publishStepUp("StepUp")
-	reaches := journey.Wanted{Level: 5, ByLevel: true}
+	reaches := journey.Goal{Level: 5, ByLevel: true}
 	if reply := m.wants(t, reaches); reply.Ask.Callbacks[0].Type != callback.Name {
 		t.Errorf("the one tree that reaches the level is not run: %+v", reply.Ask)
 	}
-	if reply := m.wants(t, journey.Wanted{Trees: []string{"Login", "StepUp"}, Level: 5, ByLevel: true}); reply.Ask.Callbacks[0].Type != callback.Name {
+	if reply := m.wants(t, journey.Goal{Trees: []string{"Login", "StepUp"}, Level: 5, ByLevel: true}); reply.Ask.Callbacks[0].Type != callback.Name {
 		t.Errorf("of two trees the one that reaches the level is not run: %+v", reply.Ask)
 	}
-	if reply := m.wants(t, journey.Wanted{Trees: []string{"Login", "Steps"}, Level: 5, ByLevel: true}); reply.Ask.Callbacks[0].Type != callback.Choice {
+	if reply := m.wants(t, journey.Goal{Trees: []string{"Login", "Steps"}, Level: 5, ByLevel: true}); reply.Ask.Callbacks[0].Type != callback.Choice {
 		t.Errorf("no named tree reaches the level: %+v", reply.Ask)
 	}
 	m.publishStepUp("StepUp2")
@@ -137,11 +137,11 @@ func TestWanted(t *testing.T) {
 		t.Errorf("choices %q", got)
 	}
 	for name, w := range map[string]struct {
-		wanted journey.Wanted
+		wanted journey.Goal
 		want   error
 	}{
-		"a level that no tree reaches": {journey.Wanted{Level: 6, ByLevel: true}, journey.ErrLevel},
-		"trees that are not there":     {journey.Wanted{Trees: []string{"A", "B"}}, journey.ErrNoTree},
+		"a level that no tree reaches": {journey.Goal{Level: 6, ByLevel: true}, journey.ErrLevel},
+		"trees that are not there":     {journey.Goal{Trees: []string{"A", "B"}}, journey.ErrNoTree},
 	} {
 		if _, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Wanted: &w.wanted}); !errors.Is(err, w.want) {
 			t.Errorf("%s: %v", name, err)
@@ -167,7 +167,7 @@ func TestStepUp(t *testing.T) {
 	start := func(x *session.Session, force bool) journey.Reply {
 		t.Helper()
 		reply, err := m.Start(t.Context(), journey.StartRequest{
-			Realm: realm.Root, Session: x, ForceAuth: force, Wanted: &journey.Wanted{Level: 5, ByLevel: true},
+			Realm: realm.Root, Session: x, ForceAuth: force, Wanted: &journey.Goal{Level: 5, ByLevel: true},
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -10,35 +10,36 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Proof is what a session or a login in progress has shown about its user.
+// Proof records how and when the user of a session, or of a login in progress, authenticated.
 type Proof struct {
 	Methods Methods
-	// At is when the user last authenticated in any way. That includes ways that the server cannot
-	// name, such as a script's own check.
+	// At is when the user last authenticated by any means, including those without a Method, such
+	// as a check in a script.
 	At time.Time
 }
 
-// SessionProof returns the proof that a session holds. Sessions of release 0.3.0 recorded no methods.
-func SessionProof(x session.Session) Proof {
-	return Proof{Methods: ParseMethods(x.Properties[session.PropertyMethods]), At: x.AuthTime()}
+// SessionProof returns how and when a session's user authenticated. Sessions of release 0.3.0
+// recorded no methods.
+func SessionProof(sess session.Session) Proof {
+	return Proof{Methods: ParseMethods(sess.Properties[session.PropertyMethods]), At: sess.AuthTime()}
 }
 
-// Requirement specifies how strong a Proof must be. The zero value accepts any.
+// Requirement specifies how strong a Proof must be. The zero value accepts any proof.
 type Requirement struct {
 	// Enrolled requires a second factor if the account has one.
 	Enrolled bool
 	// MFA requires two factors. An account without a second factor must enroll one.
 	MFA bool
-	// Strongest requires the strongest login that the account can do.
+	// Strongest requires the strongest combination of authentication factors that the account has.
 	Strongest bool
 	// Since is the time after which the strongest factor must have been used. Zero accepts any time.
 	Since time.Time
 }
 
-// Gap is the next thing that a user must do to meet a Requirement.
+// Gap is the next authentication step that a user must complete to meet a Requirement.
 type Gap int
 
-// The gaps.
+// The results of Check.
 const (
 	Satisfied Gap = iota
 	NeedsPassword
@@ -46,43 +47,44 @@ const (
 	NeedsEnrollment
 )
 
-// Check compares a proof with an account's authenticators and a requirement.
+// Check returns the next authentication step that the user must complete to meet a requirement, or
+// Satisfied if proof is sufficient.
 //
 // A second factor counts only while the account has an authenticator of that kind. An authenticator
 // that cannot be read still counts as enrolled, so the check fails closed.
-func Check(who identity.Identity, proof Proof, need Requirement) Gap {
-	used, secondFactors := proof.Methods, secondFactorMethods(who)
-	if len(secondFactors) == 0 || !need.Enrolled && !need.MFA && !need.Strongest {
+func Check(user identity.Identity, proof Proof, required Requirement) Gap {
+	used, secondFactors := proof.Methods, secondFactorMethods(user)
+	if len(secondFactors) == 0 || !required.Enrolled && !required.MFA && !required.Strongest {
 		switch {
-		case need.MFA && !used.hasFirstFactor(), !need.Since.IsZero() && !proof.At.After(need.Since):
+		case required.MFA && !used.hasFirstFactor(), !required.Since.IsZero() && !proof.At.After(required.Since):
 			return NeedsPassword
-		case need.MFA:
+		case required.MFA:
 			return NeedsEnrollment
 		}
 		return Satisfied
 	}
-	if !need.MFA && !need.Strongest {
+	if !required.MFA && !required.Strongest {
 		secondFactors = append(secondFactors, Unrecorded)
 	}
 	switch {
-	case !used.usedAfter(need.Since, secondFactors...):
+	case !used.usedAfter(required.Since, secondFactors...):
 		return NeedsSecondFactor
-	case !used.hasFirstFactor() && (need.MFA || need.Strongest && who.HasPassword()):
+	case !used.hasFirstFactor() && (required.MFA || required.Strongest && user.HasPassword()):
 		return NeedsPassword
 	}
 	return Satisfied
 }
 
-// secondFactorMethods returns the methods that count as a second factor of this account. It returns
-// none if the account has no authenticator app, passkey or phone.
+// secondFactorMethods returns the methods that count as a second factor for this account. It
+// returns nil if the account has no authenticator app, passkey or phone for push approval.
 //
-// A device key counts only in addition to those. Browsers cannot use a device key and it has no
-// recovery codes, so requiring it would lock its owner out. If it is not required, it must not count
-// either: the password alone could bind another.
-func secondFactorMethods(who identity.Identity) []Method {
+// A device key counts only in addition to one of those. Browsers cannot use a device key and it has
+// no recovery codes, so requiring it would lock its owner out. If a device key is not required, it
+// must not count either, because an attacker with only the password could bind a new one.
+func secondFactorMethods(user identity.Identity) []Method {
 	var methods []Method
-	bound := false
-	for name, values := range who.Attributes {
+	hasDeviceKey := false
+	for name, values := range user.Attributes {
 		switch {
 		case len(values) == 0:
 		case strings.EqualFold(name, string(factor.OATH)):
@@ -92,33 +94,34 @@ func secondFactorMethods(who identity.Identity) []Method {
 		case strings.EqualFold(name, string(factor.Push)):
 			methods = append(methods, Push)
 		case name == string(factor.Bound):
-			bound = true
+			hasDeviceKey = true
 		}
 	}
 	if len(methods) == 0 {
 		return nil
 	}
-	if bound {
+	if hasDeviceKey {
 		methods = append(methods, DeviceKey)
 	}
 	return append(methods, RecoveryCode)
 }
 
 // HasSecondFactor reports whether the account has an authenticator app, a passkey or a phone.
-func HasSecondFactor(who identity.Identity) bool { return len(secondFactorMethods(who)) > 0 }
+func HasSecondFactor(user identity.Identity) bool { return len(secondFactorMethods(user)) > 0 }
 
 // PolicyRequiresMFA reports whether the realm's policy requires two factors of this user. Agents and
 // IoT devices are exempt, because they cannot enroll a second factor.
-func PolicyRequiresMFA(s *realm.Settings, who identity.Identity) bool {
-	return s.MFA.IsRequiredForAnyUser() && !who.IsMachine() && s.MFA.IsRequired(who.Role(s.Roles), who.Groups())
+func PolicyRequiresMFA(settings *realm.Settings, user identity.Identity) bool {
+	return settings.MFA.IsRequiredForAnyUser() && !user.IsMachine() && settings.MFA.IsRequired(user.Role(settings.Roles), user.Groups())
 }
 
-// ChangeRequirement returns what users must show at now to change the security settings of their own
-// account: the changes for which Changes.NeedStrongestLogin is true.
-func ChangeRequirement(s *realm.Settings, now time.Time) Requirement {
-	need := Requirement{Strongest: s.Account.StrongestLogin}
-	if s.Account.MaxAuthAge > 0 {
-		need.Since = now.Add(-s.Account.MaxAuthAge)
+// ChangeRequirement returns how strong and how recent a login must be, at the time now, for users
+// to change the security settings of their account. It applies if Changes.NeedStrongestLogin is
+// true.
+func ChangeRequirement(settings *realm.Settings, now time.Time) Requirement {
+	required := Requirement{Strongest: settings.Account.StrongestLogin}
+	if settings.Account.MaxAuthAge > 0 {
+		required.Since = now.Add(-settings.Account.MaxAuthAge)
 	}
-	return need
+	return required
 }

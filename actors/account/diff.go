@@ -13,13 +13,15 @@ import (
 // Changes lists the security-relevant differences between two states of an account.
 type Changes struct {
 	Password bool
-	// Email is true if an address was added, replaced or removed.
+	// Email is true if an email address was added, replaced or removed.
 	Email bool
-	// Phone is true if a number that can receive one-time codes was replaced or removed.
+	// Phone is true if a phone number that can receive one-time codes was replaced or removed.
 	Phone bool
-	// Added and Removed list kinds of authenticators. A replaced authenticator is in both.
+	// Added and Removed list the kinds of authenticators that were added or removed. A replaced
+	// authenticator is in both.
 	Added, Removed []factor.Kind
-	// RecoveryCodes is true if codes were issued. Using a code is no change.
+	// RecoveryCodes is true if new recovery codes were issued. Using a code does not count as a
+	// change.
 	RecoveryCodes bool
 	// Providers is true if an identity provider was linked or unlinked.
 	Providers         bool
@@ -28,14 +30,15 @@ type Changes struct {
 	OptOut bool
 }
 
-// NeedStrongestLogin reports whether there is any change. Users may make these changes to their own
-// account only if they meet ChangeRequirement.
+// NeedStrongestLogin reports whether c contains any security-relevant change. Users may make such
+// changes to their account only if their login meets ChangeRequirement.
 func (c Changes) NeedStrongestLogin() bool {
 	return c.Password || c.Email || c.Phone || len(c.Added) > 0 || len(c.Removed) > 0 ||
 		c.RecoveryCodes || c.Providers || c.SecurityQuestions || c.OptOut
 }
 
-// Diff compares two states of an account. It does not see password changes in an LDAP directory.
+// Diff returns the security-relevant changes between two states of an account. It cannot detect
+// password changes in an LDAP directory.
 func Diff(before, after identity.Identity) Changes {
 	changed := func(attribute string) bool { return !slices.Equal(before.Values(attribute), after.Values(attribute)) }
 	c := Changes{
@@ -60,7 +63,8 @@ func Diff(before, after identity.Identity) Changes {
 	return c
 }
 
-// compareDevices ignores what changes with normal use: names, counters, dates and used codes.
+// compareDevices records in c whether authenticators of one kind were added or removed, or recovery
+// codes issued. It ignores what changes in normal use: names, counters, dates and used codes.
 func (c *Changes) compareDevices(kind factor.Kind, before, after []string) {
 	oldKeys, oldCodes := factor.Credentials(before)
 	newKeys, newCodes := factor.Credentials(after)
@@ -73,9 +77,9 @@ func (c *Changes) compareDevices(kind factor.Kind, before, after []string) {
 	c.RecoveryCodes = c.RecoveryCodes || !isSubset(newCodes, oldCodes)
 }
 
-func isSubset(part, whole map[string]bool) bool {
-	for key := range maps.Keys(part) {
-		if !whole[key] {
+func isSubset(subset, superset map[string]bool) bool {
+	for key := range maps.Keys(subset) {
+		if !superset[key] {
 			return false
 		}
 	}

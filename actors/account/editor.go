@@ -20,48 +20,54 @@ type Users interface {
 	Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error)
 }
 
-// Sessions ends a user's sessions, remember-me cookies and OAuth grants.
+// Sessions revokes a user's sessions, remember-me cookies and OAuth grants.
 type Sessions interface {
-	// EndStored ends the user's server-side sessions, except one.
-	EndServerSide(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error
-	// EndAllOf ends everything, except one server-side session. Later logins are not affected.
-	EndAllForUser(ctx context.Context, why session.Cause, r realm.Name, username string, except session.ID) error
-	// EndedSince reports whether a call of EndAllOf or Close for the user has completed since a time.
+	// EndServerSide revokes only the user's server-side sessions, apart from the session with the
+	// ID except.
+	EndServerSide(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error
+	// EndAllForUser revokes all of the user's sessions, remember-me cookies and grants, apart from
+	// the server-side session with the ID except. Later logins are not affected.
+	EndAllForUser(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error
+	// AllEndedSince reports whether a revocation of all of the user's sessions has completed since
+	// the given time.
 	AllEndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error)
-	// Close ends everything of a user whose account was disabled.
-	EndForDisabledAccount(ctx context.Context, why session.Cause, r realm.Name, username string) error
+	// EndForDisabledAccount revokes all sessions, remember-me cookies and grants of a user whose
+	// account was disabled.
+	EndForDisabledAccount(ctx context.Context, cause session.Cause, r realm.Name, username string) error
 }
 
 // Editor changes existing accounts. It is safe for concurrent use.
 type Editor struct {
 	Users Users
 	// Hash hashes the new password of a user in the embedded store.
-	Hash func(ctx context.Context, who identity.Identity, password identity.Secret) (identity.SetPassword, error)
+	Hash func(ctx context.Context, user identity.Identity, password identity.Secret) (identity.SetPassword, error)
 	// Directory writes the passwords of LDAP users. It may be nil if there are none.
 	Directory identity.DirectoryPasswords
-	// MoveDirectoryMarker stores the revocation marker of an LDAP user without asking the directory. It
-	// may be nil if there are no LDAP users.
-	MoveDirectoryMarker func(ctx context.Context, r realm.Name, name string, to identity.Revocation) error
-	// Sessions may be nil if there are none to end.
+	// SetDirectoryMarker stores the revocation marker of an LDAP user without contacting the LDAP
+	// directory. It may be nil if there are no LDAP users.
+	SetDirectoryMarker func(ctx context.Context, r realm.Name, name string, to identity.Revocation) error
+	// Sessions revokes the sessions that an edit invalidates. It may be nil if there are no
+	// sessions.
 	Sessions Sessions
-	// Changed is called once for each edit that was stored. It may be nil, and must not block.
-	Changed func(ctx context.Context, e Event)
-	Now     func() time.Time
+	// OnChange is called once for each edit that was stored. It may be nil, and must not block.
+	OnChange func(ctx context.Context, e Event)
+	Now      func() time.Time
 }
 
 // Edit is a requested change of an account.
 type Edit struct {
-	// Change holds the new attributes, status, administrator flag and precomputed hash. If its Seen is
-	// set and the account no longer matches it, Apply returns realm.ErrConflict.
+	// Change holds the new attributes, status, administrator flag and precomputed password hash. If
+	// it has a precondition that the account no longer meets, Apply returns realm.ErrConflict.
 	Change identity.CompareAndSet
 	// Password is a new password in clear text. The caller has checked it against the password policy.
 	Password identity.Secret
-	// Current, if set, is verified before Password is stored.
+	// Current, if set, is the user's current password, which is verified before the new Password is
+	// stored.
 	Current *CurrentPassword
-	// Revoke ends the user's sessions and moves the revocation marker, even if nothing else changes.
+	// Revoke revokes the user's sessions and logins in progress, even if nothing else changes.
 	Revoke bool
-	// Lock specifies that the status Inactive is a lockout, which revokes nothing: otherwise anybody
-	// could log a user out by guessing passwords.
+	// Lock marks a change to the status Inactive as a lockout, which revokes nothing. Otherwise an
+	// attacker could log a user out by guessing passwords.
 	Lock bool
 }
 
@@ -73,29 +79,34 @@ type CurrentPassword struct {
 
 // Actor describes who requests an edit, and under which rules.
 type Actor struct {
-	// Cause is recorded for the sessions that the edit ends. Cause.By names the actor in the audit log.
+	// Cause is the reason that is recorded for the sessions that the edit revokes. It also names
+	// the actor in the audit log.
 	Cause session.Cause
-	// Login identifies the login in progress that makes the edit, if one does. Tracking is its audit ID.
+	// Login identifies the login in progress that makes the edit, if any. Tracking is that login's
+	// audit ID.
 	Login    identity.Digest
 	Tracking string
-	// Step identifies the edit within that login. It is the same when the login repeats its step.
+	// Step is the edit's idempotency key within the login. It stays the same when the login's
+	// request is retried.
 	Step identity.Digest
 	// Transaction is the request's transaction ID.
 	Transaction string
-	// Session is the actor's own session, which the edit does not end.
+	// Session is the actor's current session, which the edit does not revoke.
 	Session session.ID
 	// KeepSessions makes a password change leave sessions, remember-me cookies and grants valid.
 	KeepSessions bool
-	// Bulk marks an import or restore. It ends sessions itself, and users get no notifications.
+	// Bulk marks an edit by an import or restore. The caller then revokes sessions itself, and
+	// users get no notifications.
 	Bulk bool
 	// SelfService marks an edit by the user or by a journey. The email addresses that it adds are
 	// unverified, except for VerifiedEmail.
 	SelfService   bool
 	VerifiedEmail string
-	// Lockout is the realm's policy, which distinguishes a locked account from a disabled one.
+	// Lockout is the realm's lockout policy, which is needed to distinguish a locked account from a
+	// disabled one.
 	Lockout realm.Lockout
-	// Authorize may refuse the edit. In the embedded store, the edit is written only if the account is
-	// still in the state that Authorize saw. Nil allows everything.
+	// Authorize rejects the edit by returning an error; nil allows every edit. In the embedded
+	// store, the edit is written only if the account is still in the state that Authorize saw.
 	Authorize func(before identity.Identity, changes Changes) error
 }
 
@@ -111,12 +122,14 @@ type PasswordError struct{ Verdict identity.Verdict }
 
 func (*PasswordError) Error() string { return "the current password was not accepted" }
 
-// maxAttempts limits how often an edit is retried while other edits of the same account win.
+// maxAttempts limits how often an edit is retried after conflicts with concurrent edits of the same
+// account.
 const maxAttempts = 50
 
-// Apply makes an edit and returns the stored account. When it returns without an error, no member
-// accepts anything that the edit revokes.
-func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit, by Actor) (identity.Identity, error) {
+// Apply authorizes and stores an edit of the named account, retrying after conflicts, and returns
+// the stored account. Once it returns without an error, no cluster member accepts a session or
+// token that the edit revokes.
+func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit, actor Actor) (identity.Identity, error) {
 	before, err := e.Users.Lookup(ctx, r, name)
 	if err != nil {
 		return identity.Identity{}, err
@@ -126,10 +139,10 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	if edit.Current != nil && edit.Password == "" {
 		return identity.Identity{}, fmt.Errorf("%w: the password is empty", identity.ErrPassword)
 	}
-	op := operation{Editor: e, realm: r, edit: edit, by: by}
+	op := editOperation{Editor: e, realm: r, edit: edit, actor: actor}
 	for range maxAttempts {
-		op.edit.Change.Attributes = by.TrackUnverifiedEmail(before, edit.Change.Attributes)
-		after, err := op.attempt(ctx, before)
+		op.edit.Change.Attributes = actor.TrackUnverifiedEmail(before, edit.Change.Attributes)
+		after, err := op.tryApply(ctx, before)
 		if !errors.Is(err, realm.ErrConflict) || edit.Change.Seen != (identity.Digest{}) {
 			return after, err
 		}
@@ -140,28 +153,29 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	return identity.Identity{}, realm.ErrConflict
 }
 
-// operation is one call of Apply.
-type operation struct {
+// editOperation holds the state of one call of Editor.Apply, across its retries.
+type editOperation struct {
 	*Editor
 	realm realm.Name
 	edit  Edit
-	by    Actor
-	// hashed is the new password's hash, once it is computed. verified is the hash that the current
-	// password was checked against.
-	hashed   identity.SetPassword
-	verified identity.Hash
+	actor Actor
+	// newHash caches the hash of the new password across retries. verifiedHash is the stored hash
+	// that the current password was checked against.
+	newHash      identity.SetPassword
+	verifiedHash identity.Hash
 }
 
-// attempt makes the edit if the account is still in the state before.
-func (op *operation) attempt(ctx context.Context, before identity.Identity) (identity.Identity, error) {
+// tryApply makes one attempt to authorize and store the edit, based on the account state before. It
+// returns realm.ErrConflict if a concurrent change prevents that.
+func (op *editOperation) tryApply(ctx context.Context, before identity.Identity) (identity.Identity, error) {
 	change := op.edit.Change
 	if change.Seen != (identity.Digest{}) && !change.Matches(before) {
 		return identity.Identity{}, realm.ErrConflict
 	}
 	changes := Diff(before, identity.Apply(before, change))
 	changes.Password = changes.Password || op.edit.Password != ""
-	if op.by.Authorize != nil {
-		if err := op.by.Authorize(before, changes); err != nil {
+	if op.actor.Authorize != nil {
+		if err := op.actor.Authorize(before, changes); err != nil {
 			return identity.Identity{}, err
 		}
 	}
@@ -172,48 +186,51 @@ func (op *operation) attempt(ctx context.Context, before identity.Identity) (ide
 	if before.InDirectory {
 		write = op.writeDirectory
 	}
-	revoked := op.revocationOf(before, changes)
+	revoked := op.revocationScopeFor(before, changes)
 	after, err := write(ctx, before, changes, revoked)
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	return after, op.finish(ctx, before, after, changes, revoked)
+	return after, op.notifyAndRevokeSessions(ctx, before, after, changes, revoked)
 }
 
-// completedEarlier reports whether an earlier run of the login's step has stored this edit and ended the
-// user's sessions. That run may have created the login's session since, which must not be ended.
-func (op *operation) completedEarlier(ctx context.Context, who identity.Identity) (bool, error) {
-	marker := who.Revocation()
-	if op.Sessions == nil || op.by.Step == (identity.Digest{}) || marker.Step != op.by.Step {
+// completedEarlier reports whether an earlier attempt of the same login request has already stored
+// this edit and revoked the user's sessions. That attempt may since have created the login's
+// session, which a retry must not revoke.
+func (op *editOperation) completedEarlier(ctx context.Context, user identity.Identity) (bool, error) {
+	marker := user.Revocation()
+	if op.Sessions == nil || op.actor.Step == (identity.Digest{}) || marker.Step != op.actor.Step {
 		return false, nil
 	}
-	return op.Sessions.AllEndedSince(ctx, op.realm, who.Name, marker.Logins)
+	return op.Sessions.AllEndedSince(ctx, op.realm, user.Name, marker.Logins)
 }
 
-// finish reports a stored edit, and ends the sessions that it revokes.
-func (op *operation) finish(ctx context.Context, before, after identity.Identity, changes Changes, revoked revocation) error {
-	if op.Changed != nil {
-		op.Changed(ctx, Event{Before: before, After: after, Changes: changes, Actor: op.by})
+// notifyAndRevokeSessions reports a stored edit to OnChange, and revokes the sessions that the edit
+// invalidates.
+func (op *editOperation) notifyAndRevokeSessions(ctx context.Context, before, after identity.Identity, changes Changes, revoked revocationScope) error {
+	if op.OnChange != nil {
+		op.OnChange(ctx, Event{Before: before, After: after, Changes: changes, Actor: op.actor})
 	}
 	return op.endSessions(ctx, after.Name, revoked)
 }
 
-// revocation specifies what an edit revokes. Each value includes the ones before it.
-type revocation int
+// revocationScope specifies what an edit revokes. Each value includes the ones before it.
+type revocationScope int
 
 const (
-	revokeNothing  revocation = iota
-	revokeLogins              // logins in progress and emailed links
-	revokeTokens              // remember-me cookies and OAuth grants
-	revokeSessions            // all sessions but the actor's
-	revokeAccount             // the actor's session too
+	revokeNothing  revocationScope = iota
+	revokeLogins                   // revokes logins in progress and emailed links
+	revokeTokens                   // also revokes remember-me cookies and OAuth grants
+	revokeSessions                 // also revokes all sessions except the actor's
+	revokeAccount                  // also revokes the actor's session
 )
 
-func (op *operation) revocationOf(before identity.Identity, changes Changes) revocation {
+// revocationScopeFor returns which logins, tokens and sessions the edit must revoke.
+func (op *editOperation) revocationScopeFor(before identity.Identity, changes Changes) revocationScope {
 	switch {
 	case op.edit.Change.Status == identity.Inactive && !op.edit.Lock:
 		return revokeAccount
-	case op.edit.Revoke, changes.Password && !op.by.KeepSessions:
+	case op.edit.Revoke, changes.Password && !op.actor.KeepSessions:
 		return revokeSessions
 	case changes.Email && len(before.Values(identity.AttributeEmail)) > 0:
 		return revokeTokens
@@ -223,20 +240,22 @@ func (op *operation) revocationOf(before identity.Identity, changes Changes) rev
 	return revokeNothing
 }
 
-// withMarker returns attributes plus the account's next revocation marker.
-func (op *operation) withMarker(attributes map[string][]string, who identity.Identity, revoked revocation) map[string][]string {
-	next := who.Revocation().Next(op.Now(), op.by.Login, revoked < revokeTokens)
-	if !who.InDirectory { // there, the marker does not show that the edit was stored
-		next.Step = op.by.Step
+// withNextMarker returns a copy of attributes with a new revocation marker for the account. The
+// marker invalidates earlier logins and, depending on revoked, earlier tokens.
+func (op *editOperation) withNextMarker(attributes map[string][]string, user identity.Identity, revoked revocationScope) map[string][]string {
+	next := user.Revocation().Next(op.Now(), op.actor.Login, revoked < revokeTokens)
+	if !user.InDirectory { // an LDAP user's marker is written separately, so it cannot prove that the edit was stored
+		next.Step = op.actor.Step
 	}
-	all := map[string][]string{}
-	maps.Copy(all, attributes)
-	all[identity.AttributeRevocation] = next.Values()
-	return all
+	merged := map[string][]string{}
+	maps.Copy(merged, attributes)
+	merged[identity.AttributeRevocation] = next.Values()
+	return merged
 }
 
-// writeEmbedded stores the edit and the revocation marker in one compare-and-set.
-func (op *operation) writeEmbedded(ctx context.Context, before identity.Identity, changes Changes, revoked revocation) (identity.Identity, error) {
+// writeEmbedded stores the edit of a user in the embedded store. The edit and the revocation marker
+// are written in one compare-and-set.
+func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Identity, changes Changes, revoked revocationScope) (identity.Identity, error) {
 	change := op.edit.Change
 	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Seen == (identity.Digest{}) && change.Admin == nil {
 		return op.writeUnconditionally(ctx, before, change)
@@ -245,18 +264,19 @@ func (op *operation) writeEmbedded(ctx context.Context, before identity.Identity
 		if err := op.preparePassword(ctx, before); err != nil {
 			return identity.Identity{}, err
 		}
-		change.Hash, change.Imported = op.hashed.Hash, op.hashed.Imported
+		change.Hash, change.Imported = op.newHash.Hash, op.newHash.Imported
 	}
-	if change.Hash != "" && change.Status == "" && !op.by.Bulk && !before.Disabled(op.by.Lockout) {
-		change.Status = identity.Active // ends a lockout: the wrong guesses were at the old password
+	if change.Hash != "" && change.Status == "" && !op.actor.Bulk && !before.Disabled(op.actor.Lockout) {
+		change.Status = identity.Active // unlock the account, because the failed attempts concerned the old password
 	}
 	if revoked != revokeNothing {
-		change.Attributes = op.withMarker(change.Attributes, before, revoked)
+		change.Attributes = op.withNextMarker(change.Attributes, before, revoked)
 	}
-	// Sessions also end before the write. If this member failed right after it, nobody could repeat the
-	// request with the old password, and they would stay.
-	if changes.Password && revoked == revokeSessions && op.Sessions != nil && !op.by.Bulk {
-		if err := op.Sessions.EndServerSide(ctx, op.by.Cause, op.realm, before.Name, op.by.Session); err != nil {
+	// Revoke sessions before the write as well as after it. If this member crashed right after the
+	// write, the request could not be retried with the old password, and the sessions would stay
+	// valid.
+	if changes.Password && revoked == revokeSessions && op.Sessions != nil && !op.actor.Bulk {
+		if err := op.Sessions.EndServerSide(ctx, op.actor.Cause, op.realm, before.Name, op.actor.Session); err != nil {
 			return identity.Identity{}, err
 		}
 	}
@@ -264,34 +284,36 @@ func (op *operation) writeEmbedded(ctx context.Context, before identity.Identity
 	change.Seen = before.Fingerprint(change.At)
 	after, err := op.Users.Update(ctx, op.realm, before.Name, change)
 	if err == nil && change.Hash != "" && after.MustChangePassword() && !identity.Apply(before, change).MustChangePassword() {
-		// A leader of release 0.2.0 does not clear the flag with the old password.
+		// A Raft leader of release 0.2.0 does not clear the must-change-password flag when the
+		// password changes, so clear it here.
 		return op.Users.Update(ctx, op.realm, before.Name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: nil}})
 	}
 	return after, err
 }
 
-// writeUnconditionally stores the parts of a change one after the other, so that concurrent edits of
-// a profile do not conflict.
-func (op *operation) writeUnconditionally(ctx context.Context, who identity.Identity, change identity.CompareAndSet) (identity.Identity, error) {
+// writeUnconditionally stores each part of a change separately and without compare-and-set, so that
+// concurrent edits of a profile do not conflict.
+func (op *editOperation) writeUnconditionally(ctx context.Context, user identity.Identity, change identity.CompareAndSet) (identity.Identity, error) {
 	var err error
 	for _, part := range change.Changes() {
-		if who, err = op.Users.Update(ctx, op.realm, who.Name, part); err != nil {
+		if user, err = op.Users.Update(ctx, op.realm, user.Name, part); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	return who, nil
+	return user, nil
 }
 
-// preparePassword verifies the current password and hashes the new one, each once for all attempts.
-func (op *operation) preparePassword(ctx context.Context, who identity.Identity) (err error) {
-	if op.hashed.Hash != "" {
-		if op.edit.Current != nil && who.Hash != op.verified { // another password change has won
+// preparePassword verifies the current password and hashes the new one. Retries of the edit reuse
+// the results.
+func (op *editOperation) preparePassword(ctx context.Context, user identity.Identity) (err error) {
+	if op.newHash.Hash != "" {
+		if op.edit.Current != nil && user.Hash != op.verifiedHash { // a concurrent request changed the password after it was verified
 			return &PasswordError{identity.Mismatch}
 		}
 		return nil
 	}
 	if current := op.edit.Current; current != nil {
-		verdict, checked, err := op.Users.Authenticate(ctx, op.realm, who.Name, current.Password, current.Guess)
+		verdict, checked, err := op.Users.Authenticate(ctx, op.realm, user.Name, current.Password, current.Guess)
 		switch {
 		case err != nil:
 			return err
@@ -300,101 +322,110 @@ func (op *operation) preparePassword(ctx context.Context, who identity.Identity)
 		case verdict == identity.Expired && op.edit.Password == current.Password:
 			return fmt.Errorf("%w: the new password must differ from the current one", identity.ErrPassword)
 		}
-		op.verified = checked.Hash
+		op.verifiedHash = checked.Hash
 	}
-	op.hashed, err = op.Hash(ctx, who, op.edit.Password)
+	op.newHash, err = op.Hash(ctx, user, op.edit.Password)
 	return err
 }
 
 // writeDirectory stores the edit of an LDAP user, whose revocation marker is in the embedded store.
-// The two writes cannot be atomic, so the marker moves twice: first, so that a failure in between
-// revokes too much and not too little; and last, for logins that used the old password meanwhile. An
-// edit with a current password skips the first move, because a wrong guess must revoke nothing.
-func (op *operation) writeDirectory(ctx context.Context, before identity.Identity, _ Changes, revoked revocation) (identity.Identity, error) {
-	change, who := op.edit.Change, before
+// The two writes cannot be atomic, so the marker advances twice. It advances before the LDAP write,
+// so that a crash revokes too much instead of too little. It advances again afterwards, to revoke
+// logins that used the old password in between. An edit with a current password skips the first
+// advance, because a wrong guess must revoke nothing.
+func (op *editOperation) writeDirectory(ctx context.Context, before identity.Identity, _ Changes, revoked revocationScope) (identity.Identity, error) {
+	change, user := op.edit.Change, before
 	var err error
 	if revoked != revokeNothing && (op.edit.Password != "" || len(change.Changes()) > 0) && op.edit.Current == nil {
-		// Cookies and grants stay valid until the directory has accepted the edit.
-		if who, err = op.moveMarker(ctx, who, revokeLogins); err != nil {
+		// Revoke only logins for now. Cookies and grants stay valid until the LDAP directory has
+		// accepted the edit.
+		if user, err = op.advanceMarker(ctx, user, revokeLogins); err != nil {
 			return identity.Identity{}, err
 		}
 	}
 	if op.edit.Password != "" {
-		if who, err = op.writeDirectoryPassword(ctx, who); err != nil {
+		if user, err = op.writeDirectoryPassword(ctx, user); err != nil {
 			return identity.Identity{}, err
 		}
-		change.Seen = identity.Digest{} // the directory changes attributes with the password
+		change.Seen = identity.Digest{} // drop the precondition, because a password change also modifies the LDAP entry's attributes
 	}
 	var after identity.Identity
 	if change.Seen != (identity.Digest{}) {
-		change.Seen = who.Fingerprint(change.At)
-		after, err = op.Users.Update(ctx, op.realm, who.Name, change)
+		change.Seen = user.Fingerprint(change.At)
+		after, err = op.Users.Update(ctx, op.realm, user.Name, change)
 	} else {
-		after, err = op.writeUnconditionally(ctx, who, change)
+		after, err = op.writeUnconditionally(ctx, user, change)
 	}
 	if err == nil && revoked != revokeNothing {
-		who = after
-		after, err = op.moveMarker(ctx, who, revoked)
+		user = after
+		after, err = op.advanceMarker(ctx, user, revoked)
 	}
 	if err != nil && op.edit.Password != "" {
-		err = errors.Join(err, op.finishPartialEdit(ctx, before, who, min(revoked, revokeSessions)))
+		err = errors.Join(err, op.finishPartialEdit(ctx, before, user, min(revoked, revokeSessions)))
 	}
 	return after, err
 }
 
-// finishPartialEdit revokes what the old password has opened, if a step failed after the directory had
-// stored the new one.
-func (op *operation) finishPartialEdit(ctx context.Context, before, stored identity.Identity, revoked revocation) error {
+// finishPartialEdit revokes the logins and sessions that relied on the old password. It is called
+// if the LDAP directory stored the new password but the rest of the edit failed.
+func (op *editOperation) finishPartialEdit(ctx context.Context, before, stored identity.Identity, revoked revocationScope) error {
 	changes := Diff(before, stored)
 	changes.Password = true
-	_, err := op.moveMarker(ctx, stored, revoked)
-	return errors.Join(err, op.finish(ctx, before, stored, changes, revoked))
+	_, err := op.advanceMarker(ctx, stored, revoked)
+	return errors.Join(err, op.notifyAndRevokeSessions(ctx, before, stored, changes, revoked))
 }
 
-// moveMarker moves the revocation marker of an LDAP user.
-func (op *operation) moveMarker(ctx context.Context, who identity.Identity, revoked revocation) (identity.Identity, error) {
-	return op.Users.Update(ctx, op.realm, who.Name, identity.SetAttributes{Attributes: op.withMarker(nil, who, revoked)})
+// advanceMarker stores a new revocation marker for an LDAP user, which invalidates earlier logins
+// and, depending on revoked, earlier tokens.
+func (op *editOperation) advanceMarker(ctx context.Context, user identity.Identity, revoked revocationScope) (identity.Identity, error) {
+	return op.Users.Update(ctx, op.realm, user.Name, identity.SetAttributes{Attributes: op.withNextMarker(nil, user, revoked)})
 }
 
-func (op *operation) writeDirectoryPassword(ctx context.Context, who identity.Identity) (identity.Identity, error) {
+// writeDirectoryPassword stores the new password in the LDAP directory: as a change by the user if
+// the edit has the current password, and otherwise as a reset.
+func (op *editOperation) writeDirectoryPassword(ctx context.Context, user identity.Identity) (identity.Identity, error) {
 	current := op.edit.Current
 	if current == nil {
-		return op.Directory.ResetPassword(ctx, op.realm, who.Name, op.edit.Password)
+		return op.Directory.ResetPassword(ctx, op.realm, user.Name, op.edit.Password)
 	}
-	verdict, after, err := op.Directory.ChangePassword(ctx, op.realm, who.Name, current.Password, op.edit.Password, current.Guess)
+	verdict, after, err := op.Directory.ChangePassword(ctx, op.realm, user.Name, current.Password, op.edit.Password, current.Guess)
 	if err == nil && verdict != identity.Match {
 		err = &PasswordError{verdict}
 	}
 	return after, err
 }
 
-func (op *operation) endSessions(ctx context.Context, name string, revoked revocation) error {
+// endSessions revokes the named user's sessions if the revocation scope includes sessions.
+func (op *editOperation) endSessions(ctx context.Context, name string, revoked revocationScope) error {
 	switch {
-	case op.Sessions == nil || op.by.Bulk || revoked < revokeSessions:
+	case op.Sessions == nil || op.actor.Bulk || revoked < revokeSessions:
 		return nil
 	case revoked == revokeAccount:
-		return op.Sessions.EndForDisabledAccount(ctx, op.by.Cause, op.realm, name)
+		return op.Sessions.EndForDisabledAccount(ctx, op.actor.Cause, op.realm, name)
 	}
-	return op.Sessions.EndAllForUser(ctx, op.by.Cause, op.realm, name, op.by.Session)
+	return op.Sessions.EndAllForUser(ctx, op.actor.Cause, op.realm, name, op.actor.Session)
 }
 
-// RevokeAll ends a user's sessions and moves the revocation marker. The user need not have an account:
-// a realm can allow logins without a profile. Sessions end even if the account cannot be read.
-func (e *Editor) RevokeAll(ctx context.Context, r realm.Name, name string, by Actor) error {
-	_, err := e.Apply(ctx, r, name, Edit{Revoke: true}, by)
+// RevokeAll revokes a user's sessions, tokens and logins in progress. The user need not have an
+// account, because a realm can allow logins without a profile. Sessions are revoked even if the
+// account cannot be read.
+func (e *Editor) RevokeAll(ctx context.Context, r realm.Name, name string, actor Actor) error {
+	_, err := e.Apply(ctx, r, name, Edit{Revoke: true}, actor)
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, identity.ErrUnavailable) && e.MoveDirectoryMarker != nil {
-		err = e.MoveDirectoryMarker(ctx, r, name, identity.Revocation{}.Next(e.Now(), by.Login, false))
+	if errors.Is(err, identity.ErrUnavailable) && e.SetDirectoryMarker != nil {
+		err = e.SetDirectoryMarker(ctx, r, name, identity.Revocation{}.Next(e.Now(), actor.Login, false))
 	}
 	if e.Sessions == nil {
-		return withoutMissingAccount(err)
+		return ignoreMissingAccount(err)
 	}
-	return errors.Join(withoutMissingAccount(err), e.Sessions.EndAllForUser(ctx, by.Cause, r, name, by.Session))
+	return errors.Join(ignoreMissingAccount(err), e.Sessions.EndAllForUser(ctx, actor.Cause, r, name, actor.Session))
 }
 
-func withoutMissingAccount(err error) error {
+// ignoreMissingAccount returns nil if err means that no account, or no unique account, was found.
+// Otherwise it returns err.
+func ignoreMissingAccount(err error) error {
 	if slices.ContainsFunc([]error{identity.ErrNotFound, identity.ErrAmbiguous}, func(missing error) bool { return errors.Is(err, missing) }) {
 		return nil
 	}

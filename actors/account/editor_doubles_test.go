@@ -44,7 +44,7 @@ func (w *world) editor() *account.Editor {
 		Hash: func(_ context.Context, _ identity.Identity, password identity.Secret) (identity.SetPassword, error) {
 			return identity.SetPassword{Hash: "hash of " + identity.Hash(password)}, w.call("hash")
 		},
-		Changed: func(_ context.Context, e account.Event) { w.events = append(w.events, e) },
+		OnChange: func(_ context.Context, e account.Event) { w.events = append(w.events, e) },
 	}
 }
 

@@ -284,7 +284,7 @@ func TestRevokeAllWhileTheDirectoryIsDown(t *testing.T) {
 	w.once("lookup", func() error { return identity.ErrUnavailable })
 	editor := w.editor()
 	var moved identity.Revocation
-	editor.MoveDirectoryMarker = func(_ context.Context, _ realm.Name, _ string, to identity.Revocation) error {
+	editor.SetDirectoryMarker = func(_ context.Context, _ realm.Name, _ string, to identity.Revocation) error {
 		moved = to
 		return nil
 	}

@@ -7,23 +7,24 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// TrackUnverifiedEmail returns the attributes that an actor sets on an account, plus the list of
-// unverified email addresses if that changes. An address that the account already has keeps its state.
-func (by Actor) TrackUnverifiedEmail(before identity.Identity, attributes map[string][]string) map[string][]string {
+// TrackUnverifiedEmail returns the attributes that the actor sets on an account, plus an updated
+// list of unverified email addresses if that list changes. An address that the account already has
+// keeps its verification status.
+func (actor Actor) TrackUnverifiedEmail(before identity.Identity, attributes map[string][]string) map[string][]string {
 	changed := identity.Identity{Attributes: attributes}
-	if _, explicit := attributes[identity.AttributeUnverifiedEmail]; explicit && !by.SelfService || changed.Values(identity.AttributeEmail) == nil {
+	if _, explicit := attributes[identity.AttributeUnverifiedEmail]; explicit && !actor.SelfService || changed.Values(identity.AttributeEmail) == nil {
 		return attributes
 	}
-	had := before.Values(identity.AttributeEmail)
+	existing := before.Values(identity.AttributeEmail)
 	addresses := identity.Apply(before, identity.SetAttributes{Attributes: attributes}).Values(identity.AttributeEmail)
-	if before.InDirectory { // the list is written first, and the LDAP directory may then refuse the change
-		addresses = slices.Concat(addresses, had)
+	if before.InDirectory { // keep the old addresses, because the LDAP directory may reject the change after the list is written
+		addresses = slices.Concat(addresses, existing)
 	}
 	var unverified []string
 	for _, address := range addresses {
 		same := func(other string) bool { return strings.EqualFold(other, address) }
-		verified := !by.SelfService || same(by.VerifiedEmail)
-		if slices.ContainsFunc(had, same) {
+		verified := !actor.SelfService || same(actor.VerifiedEmail)
+		if slices.ContainsFunc(existing, same) {
 			verified = before.EmailVerified(address)
 		}
 		if !verified && !slices.ContainsFunc(unverified, same) {

@@ -21,12 +21,13 @@ const (
 	// DeviceKey is the key of a bound mobile app or of an IoT device.
 	DeviceKey
 	RememberMe
-	// Unrecorded stands for the login behind a remember-me cookie that was issued while any member ran
-	// release 0.3.0 or earlier, so that its methods were not recorded.
+	// Unrecorded represents the unknown methods of the login that issued a remember-me cookie.
+	// Methods were not recorded while any member ran release 0.3.0 or earlier.
 	Unrecorded
 	TOTP
 	Push
-	// SecurityKey is WebAuthn without user verification. Passkey is WebAuthn with it, which makes two factors.
+	// SecurityKey is WebAuthn without user verification. Passkey is WebAuthn with user
+	// verification, which counts as two factors.
 	SecurityKey
 	Passkey
 	RecoveryCode
@@ -36,7 +37,7 @@ const (
 
 // methodTable holds each method's stored name, and its value in the amr claim. The values are those of
 // RFC 8176, except for "email" and "fed", which other providers use and the RFC lacks.
-var methodTable = [methodCount]struct{ name, amr string }{ //nolint:gochecknoglobals // never changed
+var methodTable = [methodCount]struct{ name, amr string }{ //nolint:gochecknoglobals // read-only lookup table
 	Password:          {"password", "pwd"},
 	EmailLink:         {"emailLink", "email"},
 	EmailCode:         {"emailCode", "email"},
@@ -56,7 +57,7 @@ var methodTable = [methodCount]struct{ name, amr string }{ //nolint:gochecknoglo
 // String returns the method's stored name.
 func (m Method) String() string { return methodTable[m].name }
 
-// ParseMethod returns the method with a stored name.
+// ParseMethod returns the authentication method that has the given stored name, such as "totp".
 func ParseMethod(name string) (Method, bool) {
 	for m := range methodCount {
 		if methodTable[m].name == name {
@@ -69,30 +70,30 @@ func ParseMethod(name string) (Method, bool) {
 // Methods records which authentication methods were used, and when each was last used. It is a
 // comparable value. The zero value records none.
 type Methods struct {
-	at [methodCount]int64 // Unix seconds; zero if unused
+	lastUsed [methodCount]int64 // Unix time in seconds for each method; zero if the method was not used
 }
 
-// longAgo is the time of a method that must never count as recent.
-const longAgo = 1
+// neverRecent is the Unix time recorded for a method that was used but must never count as recent.
+const neverRecent = 1
 
-// With returns the methods plus one that was used at a time.
+// With returns a copy of ms that also records the use of method m at the given time.
 func (ms Methods) With(m Method, at time.Time) Methods {
-	ms.at[m] = max(ms.at[m], at.Unix(), longAgo)
+	ms.lastUsed[m] = max(ms.lastUsed[m], at.Unix(), neverRecent)
 	return ms
 }
 
-// Merge returns the methods of both, each with its later time.
+// Merge returns the union of two sets of methods, with the later time of use for each method.
 func (ms Methods) Merge(other Methods) Methods {
-	for m, at := range other.at {
-		ms.at[m] = max(ms.at[m], at)
+	for m, at := range other.lastUsed {
+		ms.lastUsed[m] = max(ms.lastUsed[m], at)
 	}
 	return ms
 }
 
-// WithoutTimes returns the same methods, none of which counts as recent.
+// WithoutTimes returns the same methods without their times of use, so that none counts as recent.
 func (ms Methods) WithoutTimes() Methods {
-	for m, at := range ms.at {
-		ms.at[m] = min(at, longAgo)
+	for m, at := range ms.lastUsed {
+		ms.lastUsed[m] = min(at, neverRecent)
 	}
 	return ms
 }
@@ -104,14 +105,14 @@ func (ms Methods) IsZero() bool { return ms == Methods{} }
 func (ms Methods) Has(wanted ...Method) bool { return ms.usedAfter(time.Time{}, wanted...) }
 
 func (ms Methods) usedAfter(t time.Time, wanted ...Method) bool {
-	return slices.ContainsFunc(wanted, func(m Method) bool { return ms.at[m] != 0 && time.Unix(ms.at[m], 0).After(t) })
+	return slices.ContainsFunc(wanted, func(m Method) bool { return ms.lastUsed[m] != 0 && time.Unix(ms.lastUsed[m], 0).After(t) })
 }
 
 // AMR returns the values of the amr claim (RFC 8176), sorted. It includes "mfa" only for methods that
 // satisfy an MFA policy.
 func (ms Methods) AMR() []string {
 	var values []string
-	for m, at := range ms.at {
+	for m, at := range ms.lastUsed {
 		if amr := methodTable[m].amr; at != 0 && amr != "" {
 			values = append(values, amr)
 		}
@@ -132,7 +133,7 @@ func (ms Methods) hasFirstFactor() bool {
 // "password=1766722628 totp=1766722640".
 func (ms Methods) String() string {
 	b := make([]byte, 0, 64)
-	for m, at := range ms.at {
+	for m, at := range ms.lastUsed {
 		if at == 0 {
 			continue
 		}
@@ -144,15 +145,15 @@ func (ms Methods) String() string {
 	return string(b)
 }
 
-// ParseMethods reads what String returns. It skips entries that it does not know, which a later
-// release may have written: fewer methods never grant more access.
-func ParseMethods(text string) Methods {
+// ParseMethods parses the output of Methods.String. It skips unknown entries, which a later release
+// may have written. That is safe because fewer methods never grant more access.
+func ParseMethods(s string) Methods {
 	var ms Methods
-	for entry := range strings.FieldsSeq(text) {
+	for entry := range strings.FieldsSeq(s) {
 		name, seconds, _ := strings.Cut(entry, "=")
 		m, known := ParseMethod(name)
 		if at, err := strconv.ParseInt(seconds, 10, 64); known && err == nil && at > 0 {
-			ms.at[m] = at
+			ms.lastUsed[m] = at
 		}
 	}
 	return ms

@@ -11,13 +11,14 @@ import (
 //
 // Members of release 0.3.0 record no methods, so an enrolled second factor is not required in a mixed
 // cluster. Journeys do not require it there either.
-func SessionRequirement(s *realm.Settings, who identity.Identity, mixedCluster bool) Requirement {
-	return Requirement{MFA: PolicyRequiresMFA(s, who), Enrolled: s.MFA.Mode == realm.MFAEnrolled && !mixedCluster}
+func SessionRequirement(settings *realm.Settings, user identity.Identity, mixedCluster bool) Requirement {
+	return Requirement{MFA: PolicyRequiresMFA(settings, user), Enrolled: settings.MFA.Mode == realm.MFAEnrolled && !mixedCluster}
 }
 
-// ReplacedSince reports whether the account is a later one of the same name than that of the session.
-// Only an LDAP entry can be: its directory does not end sessions when it is deleted.
-func ReplacedSince(who identity.Identity, x session.Session) bool {
-	id := x.Properties[session.PropertyAccount]
-	return id != "" && who.AccountID() != "" && id != who.AccountID()
+// ReplacedSince reports whether the session's account was deleted and another account was created
+// with the same name. This can happen only with LDAP, because deleting an LDAP entry does not
+// revoke sessions.
+func ReplacedSince(user identity.Identity, sess session.Session) bool {
+	id := sess.Properties[session.PropertyAccount]
+	return id != "" && user.AccountID() != "" && id != user.AccountID()
 }

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Text returns input i as a string. Numbers and booleans, which lenient
-// clients send for text, are written out; null is empty.
+// Text returns input i as a string. It also accepts numbers and booleans, which some clients send
+// instead of strings, and returns "" for null.
 func (a Answer) Text(i int) (string, error) {
 	v, err := a.value(i)
 	if err != nil {
@@ -27,8 +27,7 @@ func (a Answer) Text(i int) (string, error) {
 	return "", &ValueError{a.Type, "the input is not a string"}
 }
 
-// Int returns input i as a whole number; numeric strings count, as AM lets
-// them.
+// Int returns input i as an integer. Like PingAM, it also accepts a numeric string.
 func (a Answer) Int(i int) (int, error) {
 	v, err := a.value(i)
 	if err != nil {
@@ -49,20 +48,21 @@ func (a Answer) Int(i int) (int, error) {
 	return 0, &ValueError{a.Type, "the input is not a whole number"}
 }
 
-// Index returns input i as an index into a list of n options; one outside the
-// list is a ValueError.
+// Index returns input i as an index into a list of n options. It returns a *ValueError if the index
+// is out of range.
 func (a Answer) Index(i, n int) (int, error) {
-	at, err := a.Int(i)
+	index, err := a.Int(i)
 	if err != nil {
 		return 0, err
 	}
-	if at < 0 || at >= n {
+	if index < 0 || index >= n {
 		return 0, &ValueError{a.Type, "the input is not one of the options"}
 	}
-	return at, nil
+	return index, nil
 }
 
-// Bool returns input i as a boolean; "true" and "false" count.
+// Bool returns input i as a boolean. It also accepts strings such as "true" and "false", and treats
+// null as false.
 func (a Answer) Bool(i int) (bool, error) {
 	v, err := a.value(i)
 	if err != nil {
@@ -81,6 +81,7 @@ func (a Answer) Bool(i int) (bool, error) {
 	return false, &ValueError{a.Type, "the input is not a boolean"}
 }
 
+// value returns input i as decoded from JSON, or ErrInput if the client sent too few inputs.
 func (a Answer) value(i int) (any, error) {
 	if i >= len(a.Values) {
 		return nil, ErrInput

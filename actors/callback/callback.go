@@ -1,11 +1,10 @@
-// Package callback holds the questions that a journey puts to its client, and
-// the client's answers, as values.
+// Package callback defines callbacks, the prompts that the server sends to a client during a login,
+// and the client's answers to them.
 //
-// A callback is a type, some outputs (what the client shows) and some inputs
-// (what the client fills in). The wire form, {"type","output","input","_id"}
-// with inputs named IDToken1, IDToken2validateOnly and so on, belongs to
-// http/wire; here an input knows only the suffix that follows "IDToken<n>".
-// Source of names, types and defaults: am-contract section 3.
+// A callback has a type, outputs (which the client displays) and inputs (which the client fills
+// in). Names, types and defaults are those of PingAM. Package http/wire implements the JSON format,
+// {"type","output","input","_id"}, with inputs named IDToken1, IDToken2validateOnly and so on. In
+// this package, an input's name is only the suffix after "IDToken<n>".
 package callback
 
 import (
@@ -17,10 +16,10 @@ import (
 	"sojourn/internal/octets"
 )
 
-// Type is a callback's name on the wire.
+// Type is a callback's type name in JSON, such as "NameCallback".
 type Type string
 
-// The callback types that journeys of this server send.
+// The callback types that this server sends.
 const (
 	Name             Type = "NameCallback"
 	Password         Type = "PasswordCallback"
@@ -48,43 +47,45 @@ const (
 	Provider         Type = "IdPCallback"
 )
 
-// Entry is one named value of a callback. As an output, Name is the wire name
-// ("prompt"). As an input it is the suffix after "IDToken<n>", empty for the
-// plain one; Value is then what the client sees before it fills it in.
-// Values are JSON values: string, bool, int, float64, nil, []any,
-// []string, map[string]any.
+// Entry is one named output or input of a callback.
+//
+// For an output, Name is the name in JSON, such as "prompt". For an input, Name is the suffix after
+// "IDToken<n>", which is empty for the main input, and Value is the initial value that the client
+// sees. Value has one of the types string, bool, int, float64, nil, []any, []string and
+// map[string]any.
 type Entry struct {
 	Name  string `json:"n,omitempty"`
 	Value any    `json:"v"`
 }
 
-// Callback is one question. The zero value asks nothing.
+// Callback is one prompt or message for the client, such as a password field.
 type Callback struct {
 	Type   Type    `json:"t"`
 	Output []Entry `json:"o,omitempty"`
 	Input  []Entry `json:"i,omitempty"`
-	// ID is the number a page gave it; meaningful only when Numbered.
+	// ID is the callback's number on a page of several nodes ("_id" in JSON). It is valid only if
+	// Numbered is true.
 	ID       int  `json:"id,omitempty"`
 	Numbered bool `json:"n,omitempty"`
 }
 
-// Answer is what a client made of one callback: its type as the client named
-// it, and the values of its inputs by position, as decoded from JSON.
+// Answer is the client's response to one callback. It holds the callback type that the client
+// named, and the input values in order, as decoded from JSON.
 type Answer struct {
 	Type   Type
 	Values []any
 }
 
-// What can be wrong with the answers to a step. Their texts are AM's and reach
-// the client (am-contract section 1.7).
+// Errors for answers that do not match the callbacks that were sent. The messages are PingAM's, and
+// are returned to the client.
 var (
-	ErrCount = errors.New("Incorrect number of callbacks found in JSON response") //nolint:staticcheck // AM's text, sent as it stands
-	ErrType  = errors.New("Required callback not found in JSON response")         //nolint:staticcheck // AM's text, sent as it stands
-	ErrInput = errors.New("JSON Callback does not include a input field")         //nolint:staticcheck // AM's text, sent as it stands
+	ErrCount = errors.New("Incorrect number of callbacks found in JSON response") //nolint:staticcheck // PingAM's exact message, which clients receive
+	ErrType  = errors.New("Required callback not found in JSON response")         //nolint:staticcheck // PingAM's exact message, which clients receive
+	ErrInput = errors.New("JSON Callback does not include a input field")         //nolint:staticcheck // PingAM's exact message, which clients receive
 )
 
-// ValueError says that an input holds a value that its callback cannot mean,
-// such as a choice outside the list.
+// ValueError reports that an input value is invalid for its callback, such as a choice index that
+// is out of range.
 type ValueError struct {
 	Type   Type
 	Detail string
@@ -92,43 +93,43 @@ type ValueError struct {
 
 func (e *ValueError) Error() string { return fmt.Sprintf("%s: %s", e.Type, e.Detail) }
 
-// Match checks that answers fit what was asked: the same number, the same type
-// at each position, a value for each input. Values themselves are judged by
-// the node that reads them.
-func Match(asked []Callback, answers []Answer) error {
-	if len(asked) != len(answers) {
+// Match checks that answers correspond to the callbacks that were sent: the same count, the same
+// type at each position, and a value for each input. The node that reads the values validates them.
+func Match(sent []Callback, answers []Answer) error {
+	if len(sent) != len(answers) {
 		return ErrCount
 	}
 	for i, a := range answers {
-		if a.Type != asked[i].Type {
+		if a.Type != sent[i].Type {
 			return ErrType
 		}
-		if len(a.Values) < len(asked[i].Input) {
+		if len(a.Values) < len(sent[i].Input) {
 			return ErrInput
 		}
 	}
 	return nil
 }
 
-// validateOnly is the input by which a client has a value judged, and no more.
+// validateOnly is the name of the input with which a client requests validation of a value without
+// submitting it.
 const validateOnly = "validateOnly"
 
-// OnlyJudged reports whether an answer that fits the callback asks for no more than to be
-// judged.
+// OnlyJudged reports whether the answer sets the callback's validateOnly input, which requests
+// validation of the value without advancing the login.
 func (c Callback) OnlyJudged(a Answer) bool {
 	for i, in := range c.Input {
 		if in.Name == validateOnly {
-			only, err := a.Bool(i)
-			return only && err == nil
+			validate, err := a.Bool(i)
+			return validate && err == nil
 		}
 	}
 	return false
 }
 
-// Interactive reports whether the callback has something to fill in.
+// Interactive reports whether the callback has inputs for the client to fill in.
 func (c Callback) Interactive() bool { return len(c.Input) > 0 }
 
-// Out returns the named output, nil when there is none.
+// Out returns the value of the named output, or nil if the callback has no such output.
 func (c Callback) Out(name string) any {
 	for _, e := range c.Output {
 		if e.Name == name {
@@ -138,30 +139,33 @@ func (c Callback) Out(name string) any {
 	return nil
 }
 
-// failedPolicies is the output that says what is wrong with an earlier answer.
+// failedPolicies is the name of the output that lists the validation errors of the previous answer.
 const failedPolicies = "failedPolicies"
 
-// Complains reports whether the callback does nothing but say what is wrong.
+// Complains reports whether the callback is an error message: a TextOutputCallback of kind
+// ErrorText.
 func (c Callback) Complains() bool {
 	return c.Type == TextOutput && c.Out("messageType") == strconv.Itoa(int(ErrorText))
 }
 
-// Faultless is the callback without what it says of an earlier answer.
+// Faultless returns a copy of the callback without the validation errors of the previous answer
+// (the failedPolicies output).
 func (c Callback) Faultless() Callback {
 	for i, e := range c.Output {
 		if e.Name == failedPolicies {
 			c.Output = slices.Clone(c.Output)
-			c.Output[i].Value = list(nil)
+			c.Output[i].Value = emptyIfNil(nil)
 		}
 	}
 	return c
 }
 
-// Pass writes or reads a callback, for members and for what is kept.
-func Pass(f *octets.Codec, c *Callback) {
-	f.Serialize((*string)(&c.Type))
+// Pass encodes or decodes a callback in the binary format that is used for storage and between
+// cluster members.
+func Pass(enc *octets.Codec, c *Callback) {
+	enc.Serialize((*string)(&c.Type))
 	for _, entries := range []*[]Entry{&c.Output, &c.Input} {
-		octets.SerializeList(f, entries, func(f *octets.Codec, e *Entry) { f.Serialize(&e.Name, &e.Value) })
+		octets.SerializeList(enc, entries, func(enc *octets.Codec, e *Entry) { enc.Serialize(&e.Name, &e.Value) })
 	}
-	f.Serialize(&c.ID, &c.Numbered)
+	enc.Serialize(&c.ID, &c.Numbered)
 }

@@ -2,7 +2,7 @@ package callback
 
 import "strconv"
 
-// MessageKind tells a client how to show a text.
+// MessageKind specifies how the client displays a message.
 type MessageKind int
 
 // Kinds of TextOutput and Confirmation messages.
@@ -10,20 +10,20 @@ const (
 	Information MessageKind = 0
 	Warning     MessageKind = 1
 	ErrorText   MessageKind = 2
-	Script      MessageKind = 4 // JavaScript for the client to run; TextOutput only
+	Script      MessageKind = 4 // JavaScript for the client to run; valid only in a TextOutputCallback
 )
 
-// NewName asks for a user name.
+// NewName returns a NameCallback, which prompts for a username.
 func NewName(prompt, value string) Callback {
 	return Callback{Type: Name, Output: []Entry{{"prompt", prompt}}, Input: []Entry{{"", value}}}
 }
 
-// NewPassword asks for a secret. Its input is always sent empty.
+// NewPassword returns a PasswordCallback, which prompts for a secret. Its input is never prefilled.
 func NewPassword(prompt string) Callback {
 	return Callback{Type: Password, Output: []Entry{{"prompt", prompt}}, Input: []Entry{{"", ""}}}
 }
 
-// NewTextInput asks for a line of text.
+// NewTextInput returns a TextInputCallback, which prompts for a line of text.
 func NewTextInput(prompt, value string) Callback {
 	return Callback{
 		Type:   TextInput,
@@ -32,7 +32,8 @@ func NewTextInput(prompt, value string) Callback {
 	}
 }
 
-// NewTextOutput shows a text. The kind travels as a string.
+// NewTextOutput returns a TextOutputCallback, which displays a message. The kind is encoded as a
+// string.
 func NewTextOutput(kind MessageKind, message string) Callback {
 	return Callback{
 		Type:   TextOutput,
@@ -40,15 +41,16 @@ func NewTextOutput(kind MessageKind, message string) Callback {
 	}
 }
 
-// NewSuspendedText shows a text to a client whose journey is suspended.
+// NewSuspendedText returns the callback that displays a message while a login is suspended, for
+// example until the user opens an emailed link.
 func NewSuspendedText(message string) Callback {
 	c := NewTextOutput(Information, message)
 	c.Type = SuspendedText
 	return c
 }
 
-// NewHiddenValue asks a script in the page for a value. The input's default is
-// the id itself, as AM sends it.
+// NewHiddenValue returns a HiddenValueCallback, a hidden form field for a script on the login page
+// to fill in. As in PingAM, the input's initial value is id.
 func NewHiddenValue(id, value string) Callback {
 	return Callback{
 		Type:   HiddenValue,
@@ -57,18 +59,19 @@ func NewHiddenValue(id, value string) Callback {
 	}
 }
 
-// NewChoice asks for one of choices; the answer is an index.
-func NewChoice(prompt string, choices []string, preset int) Callback {
+// NewChoice returns a ChoiceCallback, which prompts the user to select one of choices. The answer
+// is an index.
+func NewChoice(prompt string, choices []string, defaultIndex int) Callback {
 	return Callback{
 		Type:   Choice,
-		Output: []Entry{{"prompt", prompt}, {"choices", choices}, {"defaultChoice", preset}},
-		Input:  []Entry{{"", preset}},
+		Output: []Entry{{"prompt", prompt}, {"choices", choices}, {"defaultChoice", defaultIndex}},
+		Input:  []Entry{{"", defaultIndex}},
 	}
 }
 
-// NewConfirmation asks for one of options, shown as buttons; the answer is an
-// index. selected is the value that the input starts with.
-func NewConfirmation(kind MessageKind, options []string, preset, selected int) Callback {
+// NewConfirmation returns a ConfirmationCallback, which displays options as buttons. The answer is
+// an index, and selected is the input's initial value.
+func NewConfirmation(kind MessageKind, options []string, defaultIndex, selected int) Callback {
 	return Callback{
 		Type: Confirmation,
 		Output: []Entry{
@@ -76,14 +79,14 @@ func NewConfirmation(kind MessageKind, options []string, preset, selected int) C
 			{"messageType", int(kind)},
 			{"options", options},
 			{"optionType", -1},
-			{"defaultOption", preset},
+			{"defaultOption", defaultIndex},
 		},
 		Input: []Entry{{"", selected}},
 	}
 }
 
-// NewPollingWait tells the client to come back after wait milliseconds. The
-// number travels as a string.
+// NewPollingWait returns a PollingWaitCallback, which instructs the client to poll again after
+// waitMillis milliseconds. The number is encoded as a string.
 func NewPollingWait(waitMillis int64, message string) Callback {
 	return Callback{
 		Type:   PollingWait,
@@ -91,18 +94,19 @@ func NewPollingWait(waitMillis int64, message string) Callback {
 	}
 }
 
-// NewMetadata hands data to the client without asking anything.
+// NewMetadata returns a MetadataCallback, which passes data to the client and has no input.
 func NewMetadata(data map[string]any) Callback {
 	return Callback{Type: Metadata, Output: []Entry{{"data", data}}}
 }
 
-// NewCreateUsername asks for a user name under policies.
+// NewCreateUsername returns a callback that prompts for a new username, which must satisfy
+// policies. failed lists the policies that the previous answer violated.
 func NewCreateUsername(prompt, value string, policies map[string]any, failed []string) Callback {
 	return Callback{
 		Type: CreateUsername,
 		Output: []Entry{
 			{"policies", policies},
-			{failedPolicies, list(failed)},
+			{failedPolicies, emptyIfNil(failed)},
 			{validateOnly, false},
 			{"prompt", prompt},
 		},
@@ -110,14 +114,15 @@ func NewCreateUsername(prompt, value string, policies map[string]any, failed []s
 	}
 }
 
-// NewCreatePassword asks for a new password under policies.
+// NewCreatePassword returns a callback that prompts for a new password, which must satisfy
+// policies. failed lists the policies that the previous answer violated.
 func NewCreatePassword(prompt string, policies map[string]any, failed []string) Callback {
 	return Callback{
 		Type: CreatePassword,
 		Output: []Entry{
 			{"echoOn", false},
 			{"policies", policies},
-			{failedPolicies, list(failed)},
+			{failedPolicies, emptyIfNil(failed)},
 			{validateOnly, false},
 			{"prompt", prompt},
 		},
@@ -125,17 +130,20 @@ func NewCreatePassword(prompt string, policies map[string]any, failed []string) 
 	}
 }
 
-// NewStringAttribute asks for an attribute of a managed object that is a text.
+// NewStringAttribute returns a callback that prompts for a string attribute of the user's profile.
 func NewStringAttribute(name, prompt, value string, required bool, policies map[string]any, failed []string) Callback {
-	return attribute(StringAttribute, name, prompt, value, required, policies, failed)
+	return newAttributeInput(StringAttribute, name, prompt, value, required, policies, failed)
 }
 
-// NewBooleanAttribute asks for one that is true or false.
+// NewBooleanAttribute returns a callback that prompts for a boolean attribute of the user's
+// profile.
 func NewBooleanAttribute(name, prompt string, value, required bool, policies map[string]any, failed []string) Callback {
-	return attribute(BooleanAttribute, name, prompt, value, required, policies, failed)
+	return newAttributeInput(BooleanAttribute, name, prompt, value, required, policies, failed)
 }
 
-func attribute(t Type, name, prompt string, value any, required bool, policies map[string]any, failed []string) Callback {
+// newAttributeInput returns a callback of type t that prompts for an attribute of the user's
+// profile.
+func newAttributeInput(t Type, name, prompt string, value any, required bool, policies map[string]any, failed []string) Callback {
 	return Callback{
 		Type: t,
 		Output: []Entry{
@@ -143,7 +151,7 @@ func attribute(t Type, name, prompt string, value any, required bool, policies m
 			{"prompt", prompt},
 			{"required", required},
 			{"policies", policies},
-			{failedPolicies, list(failed)},
+			{failedPolicies, emptyIfNil(failed)},
 			{validateOnly, false},
 			{"value", value},
 		},
@@ -151,8 +159,9 @@ func attribute(t Type, name, prompt string, value any, required bool, policies m
 	}
 }
 
-// NewDeviceProfile asks a client what it knows of its device: an object, as a text, with
-// an "identifier", and with "metadata" and "location" where these are wanted.
+// NewDeviceProfile returns a callback that requests information about the client's device. The
+// answer is a JSON object in a string, with the key "identifier", and with "metadata" and
+// "location" if they are requested.
 func NewDeviceProfile(metadata, location bool, message string) Callback {
 	return Callback{
 		Type:   DeviceProfile,
@@ -161,18 +170,18 @@ func NewDeviceProfile(metadata, location bool, message string) Callback {
 	}
 }
 
-// NewQuestion asks for a security question, one of some or one of the user's own, and for
-// its answer.
-func NewQuestion(prompt string, questions []string, own bool) Callback {
+// NewQuestion returns a callback that prompts the user to choose a security question and answer it.
+// If allowCustom is true, the user may write a question instead.
+func NewQuestion(prompt string, questions []string, allowCustom bool) Callback {
 	return Callback{
 		Type:   Question,
-		Output: []Entry{{"prompt", prompt}, {"predefinedQuestions", list(questions)}, {"allowUserDefinedQuestions", own}},
+		Output: []Entry{{"prompt", prompt}, {"predefinedQuestions", emptyIfNil(questions)}, {"allowUserDefinedQuestions", allowCustom}},
 		Input:  []Entry{{"question", ""}, {"answer", ""}},
 	}
 }
 
-// NewTerms asks whether a client accepts the terms and conditions of a version. Date is when
-// they were written, in ISO 8601.
+// NewTerms returns a callback that prompts the user to accept a version of the terms and
+// conditions. date is their creation date in ISO 8601 format.
 func NewTerms(version, terms, date string) Callback {
 	return Callback{
 		Type:   Terms,
@@ -181,14 +190,14 @@ func NewTerms(version, terms, date string) Callback {
 	}
 }
 
-// NewConsent asks whether somebody may have the client's data. Name is an id of whom, shown what
-// people call them.
-func NewConsent(name, shown, message string, required bool) Callback {
+// NewConsent returns a callback that prompts for consent to share the user's data with a third
+// party, which name identifies.
+func NewConsent(name, displayName, message string, required bool) Callback {
 	return Callback{
 		Type: Consent,
 		Output: []Entry{
 			{"name", name},
-			{"displayName", shown},
+			{"displayName", displayName},
 			{"icon", ""},
 			{"accessLevel", ""},
 			{"isRequired", required},
@@ -199,20 +208,22 @@ func NewConsent(name, shown, message string, required bool) Callback {
 	}
 }
 
-// Prompt is what an application shows while it asks its user to unlock a key.
+// Prompt describes the dialog that a mobile app displays when it prompts its user to unlock a
+// device key.
 type Prompt struct {
 	Title, Subtitle, Description string
-	Timeout                      int // seconds
+	Timeout                      int // in seconds
 }
 
-// NewDeviceBinding asks an application to make a key for a user, and to sign the challenge with it.
-func NewDeviceBinding(userID, username, unlocks, challenge string, p Prompt) Callback {
+// NewDeviceBinding returns a callback that instructs a mobile app to create a key pair for the user
+// and to sign the challenge with it.
+func NewDeviceBinding(userID, username, authType, challenge string, p Prompt) Callback {
 	return Callback{
 		Type: DeviceBinding,
 		Output: []Entry{
 			{"userId", userID},
 			{"username", username},
-			{"authenticationType", unlocks},
+			{"authenticationType", authType},
 			{"challenge", challenge},
 			{"title", p.Title},
 			{"subtitle", p.Subtitle},
@@ -224,8 +235,8 @@ func NewDeviceBinding(userID, username, unlocks, challenge string, p Prompt) Cal
 	}
 }
 
-// NewDeviceSigning asks an application to sign a challenge with the key of a user, or of any when userID is
-// empty.
+// NewDeviceSigning returns a callback that instructs a mobile app to sign the challenge with the
+// user's device key. If userID is empty, the app may use the key of any user.
 func NewDeviceSigning(userID, challenge string, p Prompt) Callback {
 	return Callback{
 		Type: DeviceSigning,
@@ -241,27 +252,30 @@ func NewDeviceSigning(userID, challenge string, p Prompt) Callback {
 	}
 }
 
-// NewRedirect sends a browser elsewhere. What it comes back with are parameters of the next request.
-func NewRedirect(to string) Callback {
-	return Callback{Type: Redirect, Output: []Entry{{"redirectUrl", to}, {"redirectMethod", "GET"}, {"trackingCookie", true}}}
+// NewRedirect returns a callback that redirects the browser to location. When the browser returns,
+// the result arrives in the query parameters of the next request.
+func NewRedirect(location string) Callback {
+	return Callback{Type: Redirect, Output: []Entry{{"redirectUrl", location}, {"redirectMethod", "GET"}, {"trackingCookie", true}}}
 }
 
-// NewProviderChoice asks for one of several identity providers, each an object with its name under "provider".
+// NewProviderChoice returns a callback that prompts the user to select an identity provider. Each
+// element of providers is a JSON object that has the name under the key "provider".
 func NewProviderChoice(providers []any) Callback {
 	return Callback{Type: ProviderChoice, Output: []Entry{{"providers", providers}, {"value", ""}}, Input: []Entry{{"", ""}}}
 }
 
-// NewProvider asks an application to sign in at an identity provider by itself, and for the token that it gets.
-func NewProvider(name, clientID, returnTo, nonce string, scopes, levels []string) Callback {
+// NewProvider returns a callback that instructs an app to sign in directly at an identity provider
+// and to submit the token that it obtains.
+func NewProvider(name, clientID, redirectURI, nonce string, scopes, acrValues []string) Callback {
 	return Callback{
 		Type: Provider,
 		Output: []Entry{
 			{"provider", name},
 			{"clientId", clientID},
-			{"redirectUri", returnTo},
-			{"scopes", list(scopes)},
+			{"redirectUri", redirectURI},
+			{"scopes", emptyIfNil(scopes)},
 			{"nonce", nonce},
-			{"acrValues", list(levels)},
+			{"acrValues", emptyIfNil(acrValues)},
 			{"request", ""},
 			{"requestUri", ""},
 			{"acceptsJSON", false},
@@ -270,10 +284,11 @@ func NewProvider(name, clientID, returnTo, nonce string, scopes, levels []string
 	}
 }
 
-// list is never null on the wire.
-func list(texts []string) []string {
-	if texts == nil {
+// emptyIfNil replaces a nil slice by an empty one, so that it is encoded in JSON as [] instead of
+// null.
+func emptyIfNil(values []string) []string {
+	if values == nil {
 		return []string{}
 	}
-	return texts
+	return values
 }

@@ -2,21 +2,22 @@ package callback
 
 import "fmt"
 
-// Option is one of those that a question can be answered with.
+// Option is one selectable option of a ChoiceCallback or ConfirmationCallback.
 type Option struct {
 	Text  string
 	Value int
 }
 
-// Options are those that a question lists: choices, or what a ConfirmationCallback offers.
-// The latter can also be of a kind that lists nothing, whose options Java has numbered.
+// Options returns the selectable options of a ChoiceCallback or ConfirmationCallback. If a
+// ConfirmationCallback lists no options, its optionType selects a predefined set such as Yes and
+// No, with the values of Java's ConfirmationCallback.
 func (c Callback) Options() []Option {
-	switch all := c.listed().(type) {
+	switch labels := c.optionsOutput().(type) {
 	case []string:
-		return optionsOf(all)
+		return toOptions(labels)
 	case []any:
-		if len(all) > 0 {
-			return optionsOf(all)
+		if len(labels) > 0 {
+			return toOptions(labels)
 		}
 	}
 	if c.Type != Confirmation {
@@ -34,17 +35,20 @@ func (c Callback) Options() []Option {
 	return nil
 }
 
-func (c Callback) listed() any {
+// optionsOutput returns the value of the output that lists the callback's options, or nil if there
+// is none.
+func (c Callback) optionsOutput() any {
 	if c.Type == Choice {
 		return c.Out("choices")
 	}
 	return c.Out("options")
 }
 
-func optionsOf[T any](all []T) []Option {
-	options := make([]Option, len(all))
-	for i, one := range all {
-		options[i] = Option{fmt.Sprint(one), i}
+// toOptions converts labels to options whose values are their indexes.
+func toOptions[T any](labels []T) []Option {
+	options := make([]Option, len(labels))
+	for i, label := range labels {
+		options[i] = Option{fmt.Sprint(label), i}
 	}
 	return options
 }

@@ -174,7 +174,7 @@ func (c *Catalog) readTree(get realm.DocumentGetter, r realm.Name, name string, 
 					return err
 				}
 			}
-			if inner := tree.InnerTree(config); inner != "" && !slices.Contains(seen, inner) {
+			if inner := tree.InnerTreeName(config); inner != "" && !slices.Contains(seen, inner) {
 				seen = append(seen, inner)
 			}
 		}
@@ -251,7 +251,7 @@ func (c *Catalog) resolved(r realm.Name, config tree.Config) tree.Config {
 	if value == nil {
 		value = func(string) (string, bool) { return "", false }
 	}
-	config, missing := node.Resolve(config, value)
+	config, missing := node.ResolvePlaceholders(config, value)
 	if len(missing) > 0 {
 		c.logger.Error("logins will fail at a node whose placeholders have no value: set them in scripts.values", "realm", r, "node", config.ID, "placeholders", missing)
 	}

@@ -147,7 +147,7 @@ const lingering = 5 * time.Minute
 
 // lasting is how long a journey on a plan may last.
 func lasting(settings *realm.Settings, p *journey.Plan) time.Duration {
-	return p.Longest(settings.JourneyMaxDuration) + lingering
+	return p.LongestTimeout(settings.JourneyMaxDuration) + lingering
 }
 
 // archived is the body of a document of realm.KindVersion: the definitions that
@@ -179,7 +179,7 @@ func archive(set *tree.Set, name string, now time.Time) (archived, error) {
 		Format: archiveFormat, Tree: name, Since: now.UTC(),
 		Trees: map[string]json.RawMessage{}, Nodes: map[tree.NodeID]json.RawMessage{},
 	}
-	reach, _ := set.Reach(name)
+	reach, _ := set.Dependencies(name)
 	for _, name := range reach.Trees {
 		t, ok := set.Trees[name]
 		if !ok {

@@ -116,7 +116,7 @@ func TestCorpusIsKept(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		set := (&tree.Set{Realm: realm.Root}).With(export)
+		set := (&tree.Set{Realm: realm.Root}).WithExport(export)
 		for name := range set.Trees {
 			plan, err := journey.Compile(set, name, nodes.Builtin())
 			if err != nil {

@@ -13,28 +13,28 @@ import (
 
 // callServer asks another server for a node, as scripts do and within their bounds. A call that
 // is made once is kept as theirs are.
-func (s *Scripts) callServer(ctx context.Context, once Once, r realm.Name, c node.CallServer) (node.Called, error) {
+func (s *Scripts) callServer(ctx context.Context, once Once, r realm.Name, c node.CallServer) (node.CallResult, error) {
 	if s == nil {
-		return node.Called{Fault: "outgoing HTTP requests are not available"}, nil
+		return node.CallResult{Fault: "outgoing HTTP requests are not available"}, nil
 	}
-	got, fault, err := kept(ctx, s, once, r, c.Request, c.Once, func(again bool) node.Called {
+	got, fault, err := kept(ctx, s, once, r, c.Request, c.Once, func(again bool) node.CallResult {
 		if again && !harmless(c.Request.Method) {
-			return node.Called{Fault: errLost.Error()}
+			return node.CallResult{Fault: errLost.Error()}
 		}
 		// Also when nobody waits for it any more: who asks again must find what came of it.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.Time)
 		defer cancel()
 		answer, err := s.config.Call(ctx, c.Request)
 		if refused, ok := errors.AsType[*script.Error](err); ok {
-			return node.Called{Fault: refused.Text}
+			return node.CallResult{Fault: refused.Text}
 		}
 		if err != nil {
-			return node.Called{Fault: err.Error()}
+			return node.CallResult{Fault: err.Error()}
 		}
-		return node.Called{Answer: answer}
+		return node.CallResult{Answer: answer}
 	})
 	if fault != "" {
-		got = node.Called{Fault: fault}
+		got = node.CallResult{Fault: fault}
 	}
 	if err == nil && got.Fault != "" {
 		s.config.Log.Warn("HTTP request from a node failed", "realm", r, "err", got.Fault)

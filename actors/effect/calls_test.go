@@ -41,7 +41,7 @@ func TestCallServer(t *testing.T) {
 					return nil
 				}
 			}
-			call := func() (got node.Called, err error) {
+			call := func() (got node.CallResult, err error) {
 				defer func() {
 					if lost := recover(); lost != nil {
 						err, _ = lost.(error)
@@ -49,7 +49,7 @@ func TestCallServer(t *testing.T) {
 				}()
 				result, err := member(t, store, s, at).Run(t.Context(), Once{Journey: journey.ID{1}, Step: 2, Until: at.Add(time.Hour)}, realm.Root,
 					node.CallServer{Request: script.Request{Method: tt.method, URL: "https://a/"}, Time: time.Second, Once: tt.once})
-				got, _ = result.(node.Called)
+				got, _ = result.(node.CallResult)
 				return got, err
 			}
 			if first, err := call(); errors.Is(err, errPower) != tt.dies || err == nil && first.Answer.Body != `{"n":1}` {
@@ -68,7 +68,7 @@ func TestCallServer(t *testing.T) {
 		e := member(t, &tokens{stored: map[token.ID]token.Token{}}, &server{}, at)
 		e.config.Scripts.config.Call = func(context.Context, script.Request) (script.Response, error) { return script.Response{}, fault }
 		got, err := e.Run(t.Context(), Once{Until: at}, realm.Root, node.CallServer{Time: time.Second, Once: true})
-		if called, _ := got.(node.Called); err != nil || called.Fault == "" || !strings.Contains(fault.Error(), called.Fault) {
+		if called, _ := got.(node.CallResult); err != nil || called.Fault == "" || !strings.Contains(fault.Error(), called.Fault) {
 			t.Errorf("%v: %+v, %v", fault, got, err)
 		}
 	}

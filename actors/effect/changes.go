@@ -15,7 +15,7 @@ import (
 // actor describes the journey to the account.Editor.
 func (e *Runner) actor(once Once, r realm.Name) account.Actor {
 	by := account.Actor{
-		Cause: session.Cause{Reason: session.Destroyed}, Login: once.Journey.Mark(), Step: once.mark("edit"), Tracking: once.Journey.Tracking(),
+		Cause: session.Cause{Reason: session.Destroyed}, Login: once.Journey.Mark(), Step: once.mark("edit"), Tracking: once.Journey.AuditID(),
 		Session: once.Session, KeepSessions: once.Passwords.KeepSessions, Lockout: once.Lockout, Authorize: once.Authorize,
 		SelfService: true, VerifiedEmail: once.VerifiedEmail,
 	}
@@ -23,7 +23,7 @@ func (e *Runner) actor(once Once, r realm.Name) account.Actor {
 		by.Cause.By = r.UniversalID(once.User, e.config.Suffix)
 	}
 	if once.Request != nil {
-		by.Transaction = once.Request.Transaction()
+		by.Transaction = once.Request.TransactionID()
 	}
 	return by
 }
@@ -42,7 +42,7 @@ func withClient(ctx context.Context, once Once) context.Context {
 	if once.Request == nil {
 		return ctx
 	}
-	return session.WithClient(ctx, once.Request.ClientIP, once.Request.Transaction())
+	return session.WithClient(ctx, once.Request.ClientIP, once.Request.TransactionID())
 }
 
 // update makes the change of a node.Update. Counters go straight to the store, once for each effect.
@@ -69,7 +69,7 @@ func (e *Runner) update(ctx context.Context, once Once, r realm.Name, name strin
 
 // report passes on an event that did not go through the Editor.
 func (e *Runner) report(ctx context.Context, event account.Event) {
-	if changed := e.config.Editor.Changed; changed != nil {
+	if changed := e.config.Editor.OnChange; changed != nil {
 		changed(ctx, event)
 	}
 }

@@ -18,9 +18,9 @@ type Directories interface {
 
 // bind checks or replaces a password in a directory that counts failures itself. What follows a new
 // password follows it here too: whoever knew the old one may have sessions of the realm.
-func (e *Runner) bind(ctx context.Context, once Once, r realm.Name, b node.Bind) (node.Bound, error) {
+func (e *Runner) bind(ctx context.Context, once Once, r realm.Name, b node.Bind) (node.BindResult, error) {
 	if e.config.Directories == nil {
-		return node.Bound{Fault: "LDAP connections are not available"}, nil
+		return node.BindResult{Fault: "LDAP connections are not available"}, nil
 	}
 	var verdict identity.Verdict
 	var who identity.Identity
@@ -35,15 +35,15 @@ func (e *Runner) bind(ctx context.Context, once Once, r realm.Name, b node.Bind)
 	fault, refused := errors.AsType[*identity.DirectoryError](err)
 	switch {
 	case refused:
-		return node.Bound{Fault: fault.Message}, nil
+		return node.BindResult{Fault: fault.Message}, nil
 	case b.New != "" && (errors.Is(err, identity.ErrReadOnly) || errors.Is(err, identity.ErrPassword)):
-		return node.Bound{Verdict: identity.Expired, Refused: true}, nil
+		return node.BindResult{Verdict: identity.Expired, Refused: true}, nil
 	case err != nil:
-		return node.Bound{}, err
+		return node.BindResult{}, err
 	case verdict != identity.Match:
-		return node.Bound{Verdict: verdict}, nil
+		return node.BindResult{Verdict: verdict}, nil
 	}
-	return node.Bound{Verdict: verdict, Name: who.Name, UniversalID: r.UniversalID(who.Name, e.config.Suffix)}, nil
+	return node.BindResult{Verdict: verdict, Name: who.Name, UniversalID: r.UniversalID(who.Name, e.config.Suffix)}, nil
 }
 
 // changeBoundPassword replaces a password in a directory that a tree names. The user's profile, if there

@@ -15,7 +15,7 @@ import (
 // why there is no answer.
 type Providers interface {
 	Authorize(ctx context.Context, a node.Authorize) (address string, err error)
-	Redeem(ctx context.Context, r node.Redeem) (node.Vouched, error)
+	Redeem(ctx context.Context, r node.Redeem) (node.FederatedIdentity, error)
 }
 
 const noProviders = "identity providers are not available"
@@ -29,22 +29,22 @@ func (e *Runner) authorize(ctx context.Context, r realm.Name, a node.Authorize) 
 }
 
 // redeem keeps what a provider has said as it keeps what a script's call has brought: a code is good once.
-func (e *Runner) redeem(ctx context.Context, once Once, r realm.Name, proof node.Redeem) (node.Vouched, error) {
+func (e *Runner) redeem(ctx context.Context, once Once, r realm.Name, proof node.Redeem) (node.FederatedIdentity, error) {
 	if e.config.Providers == nil || e.config.Scripts == nil {
-		return node.Vouched{Fault: noProviders}, nil
+		return node.FederatedIdentity{Fault: noProviders}, nil
 	}
 	p := *proof.Provider
 	proof.Provider = &p
 	if p.Secret = e.secret(p.Secret); node.HasPlaceholder(string(p.Secret)) {
-		return node.Vouched{Fault: e.providerFault(r, &p, errors.New("the placeholder in clientSecret has no value: set it in scripts.values"))}, nil
+		return node.FederatedIdentity{Fault: e.providerFault(r, &p, errors.New("the placeholder in clientSecret has no value: set it in scripts.values"))}, nil
 	}
-	got, fault, err := kept(ctx, e.config.Scripts, once, r, []string{p.Name, proof.Kind, proof.Proof}, true, func(again bool) node.Vouched {
+	got, fault, err := kept(ctx, e.config.Scripts, once, r, []string{p.Name, proof.Kind, proof.Proof}, true, func(again bool) node.FederatedIdentity {
 		vouched, err := e.config.Providers.Redeem(ctx, proof)
 		vouched.Fault, vouched.Lost = e.providerFault(r, &p, err), again && err != nil
 		return vouched
 	})
 	if fault != "" {
-		got = node.Vouched{Fault: fault}
+		got = node.FederatedIdentity{Fault: fault}
 	}
 	return got, err
 }

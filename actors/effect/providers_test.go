@@ -20,24 +20,24 @@ type onceOnly struct {
 	dies    bool
 }
 
-func (p *onceOnly) Redeem(_ context.Context, r node.Redeem) (node.Vouched, error) {
+func (p *onceOnly) Redeem(_ context.Context, r node.Redeem) (node.FederatedIdentity, error) {
 	switch p.secrets = append(p.secrets, r.Provider.Secret); {
 	case len(p.secrets) > 1:
-		return node.Vouched{}, errors.New("invalid_grant")
+		return node.FederatedIdentity{}, errors.New("invalid_grant")
 	case p.dies:
 		panic(errPower)
 	}
-	return node.Vouched{Subject: "1"}, nil
+	return node.FederatedIdentity{Subject: "1"}, nil
 }
 
 func TestCodeIsRedeemedOnce(t *testing.T) {
 	for _, dies := range []bool{false, true} {
 		store, p, at := &tokens{stored: map[token.ID]token.Token{}}, &onceOnly{dies: dies}, time.Now()
-		redeem := func() (v node.Vouched) {
+		redeem := func() (v node.FederatedIdentity) {
 			defer func() { _ = recover() }()
 			e := member(t, store, &server{}, at)
 			e.config.Providers, e.config.Value = p, func(string) (string, bool) { return "s3cret", true }
-			proof := node.Redeem{Authorize: node.Authorize{Provider: &realm.IdentityProvider{Name: "p", Secret: "&{esv.secret}"}}, Kind: node.Code, Proof: "c"}
+			proof := node.Redeem{Authorize: node.Authorize{Provider: &realm.IdentityProvider{Name: "p", Secret: "&{esv.secret}"}}, Kind: node.AuthorizationCode, Proof: "c"}
 			v, _ = e.redeem(t.Context(), Once{Journey: journey.ID{1}, Until: at.Add(time.Hour)}, realm.Root, proof)
 			return v
 		}

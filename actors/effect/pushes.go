@@ -87,14 +87,14 @@ func pushKey(r realm.Name, about string) token.ID {
 	return token.ID(sum[:16])
 }
 
-func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.PushMessage) (node.Pushed, error) {
+func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.PushMessage) (node.PushResult, error) {
 	if p == nil {
-		return node.Pushed{Fault: "push notifications are not available"}, nil
+		return node.PushResult{Fault: "push notifications are not available"}, nil
 	}
 	m.ID = p.pushID(uuid.UUID(once.mark("push", identity.Key(m.User))), m.IsRegistration)
 	if !m.IsRegistration {
 		if may, err := p.mayAsk(ctx, r, m); err != nil || !may {
-			return node.Pushed{Fault: fmt.Sprintf("rate limit reached: the user approved none of %d push notifications within %v", maxUnapproved, unapprovedFor)}, err
+			return node.PushResult{Fault: fmt.Sprintf("rate limit reached: the user approved none of %d push notifications within %v", maxUnapproved, unapprovedFor)}, err
 		}
 	}
 	now, _, err := p.put(ctx, r, m, 0)
@@ -102,14 +102,14 @@ func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.Pus
 		m, err = p.open(now)
 	}
 	if err != nil {
-		return node.Pushed{}, err
+		return node.PushResult{}, err
 	}
-	pushed := node.Pushed{Message: m, Endpoint: p.config.Base + "/json/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(r), "/"), "/", "/realms/") + "/push/sns/message"}
+	pushed := node.PushResult{Message: m, Endpoint: p.config.Base + "/json/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(r), "/"), "/", "/realms/") + "/push/sns/message"}
 	if !m.IsRegistration && m.ResponseHash == "" {
 		pushed.Fault = p.send(ctx, r, m)
 	}
 	if ctx.Err() != nil {
-		return node.Pushed{}, unavailable.FromContextError(context.Cause(ctx))
+		return node.PushResult{}, unavailable.FromContextError(context.Cause(ctx))
 	}
 	return pushed, nil
 }
@@ -203,7 +203,7 @@ func (p *Pushes) open(t token.Token) (m factor.PushMessage, err error) {
 	return m, nil
 }
 
-func (p *Pushes) find(ctx context.Context, r realm.Name, f node.FindPush) (found node.Pushed, err error) {
+func (p *Pushes) find(ctx context.Context, r realm.Name, f node.FindPush) (found node.PushResult, err error) {
 	if p == nil {
 		return found, nil
 	}

@@ -44,7 +44,7 @@ func newPushing(t *testing.T) *pushing {
 }
 
 // ask is a step of a journey, which draws a challenge.
-func (p *pushing) ask(step uint32, challenge string) node.Pushed {
+func (p *pushing) ask(step uint32, challenge string) node.PushResult {
 	m := factor.PushMessage{User: "ann", Challenge: []byte(challenge), Until: time.Now().Add(time.Hour)}
 	m.Device.Secret = factor.Secret(base64.StdEncoding.EncodeToString(p.phone.Secret))
 	m.SignedToken = p.phone.Sign(map[string]any{"u": "m", "c": base64.StdEncoding.EncodeToString(m.Challenge)})

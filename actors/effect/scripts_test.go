@@ -96,13 +96,13 @@ func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 var errPower = errors.New("power is gone")
 
 // visits runs a script at a member, which may lose its power meanwhile.
-func visits(t *testing.T, e *Runner, text string, at time.Time, seed byte) (r node.Scripted, err error) {
+func visits(t *testing.T, e *Runner, text string, at time.Time, seed byte) (r node.ScriptResult, err error) {
 	t.Helper()
 	return visitsFor(t.Context(), e, text, at, seed)
 }
 
 // visitsFor is visits for a client that may give up.
-func visitsFor(ctx context.Context, e *Runner, text string, at time.Time, seed byte) (r node.Scripted, err error) {
+func visitsFor(ctx context.Context, e *Runner, text string, at time.Time, seed byte) (r node.ScriptResult, err error) {
 	defer func() {
 		if lost := recover(); lost != nil {
 			err, _ = lost.(error)
@@ -113,7 +113,7 @@ func visitsFor(ctx context.Context, e *Runner, text string, at time.Time, seed b
 		Program: &script.Program{Name: "S", Text: text, Next: true},
 		World:   script.World{Realm: "/", Now: at, Seed: [32]byte{seed}},
 	})
-	r, _ = got.(node.Scripted)
+	r, _ = got.(node.ScriptResult)
 	return r, err
 }
 

@@ -31,7 +31,7 @@ func TestUpdateTooLate(t *testing.T) {
 		t.Fatal(err)
 	}
 	result, err := e.Run(t.Context(), Once{}, realm.Root, node.Update{User: "demo", Change: identity.CompareAndSet{Seen: identity.Digest{1}}})
-	if found, ok := result.(node.Found); err != nil || !ok || !found.OK || found.Identity.LoginCount != 3 {
+	if found, ok := result.(node.UserResult); err != nil || !ok || !found.OK || found.Identity.LoginCount != 3 {
 		t.Errorf("got %+v, %v", result, err)
 	}
 }

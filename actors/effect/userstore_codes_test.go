@@ -22,7 +22,7 @@ type app struct {
 	typed    string
 }
 
-func (a app) Judge(who identity.Identity, attempt string) (bool, identity.Change, error) {
+func (a app) Verify(who identity.Identity, attempt string) (bool, identity.Change, error) {
 	if who.Name != "" {
 		a.compared.Add(1)
 	}
@@ -97,7 +97,7 @@ func TestAPasswordGivesNoMoreGuessesAtACode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if password, is := result.(node.Authenticated); is && password.Verdict != identity.Match {
+			if password, is := result.(node.AuthenticateResult); is && password.Verdict != identity.Match {
 				continue
 			}
 			once.N++

@@ -64,7 +64,7 @@ func TestCodesOfADirectory(t *testing.T) {
 		t.Errorf("%d codes were compared, and %d are allowed", n, limit)
 	}
 	once := effect.Once{Journey: journey.ID{9}, Until: time.Now().Add(time.Minute)}
-	if result, err := g.effects[0].Run(t.Context(), once, "/", node.Prove{User: "nobody", Proof: phone, Lockout: limited(limit)}); err != nil || result.(node.Proven).Verdict != identity.Unknown {
+	if result, err := g.effects[0].Run(t.Context(), once, "/", node.Prove{User: "nobody", Proof: phone, Lockout: limited(limit)}); err != nil || result.(node.ProveResult).Verdict != identity.Unknown {
 		t.Errorf("nobody's code: %+v, %v", result, err)
 	}
 }
@@ -73,7 +73,7 @@ func TestDirectoryMarkerMovesWhileTheDirectoryIsDown(t *testing.T) {
 	entries, local := userstoretest.New(identity.Identity{Name: "demo", InDirectory: true}), newEmbedded(t, userstore.EmbeddedConfig{Users: userstoretest.New()})
 	d := userstore.Directory{LDAP: userstoretest.Directory{Repository: newEmbedded(t, userstore.EmbeddedConfig{Users: entries})}, Local: local}
 	users := userstore.ByRealm{Default: local, Realms: map[realm.Name]userstore.Directory{realm.Root.Key(): d}}
-	editor := account.Editor{Users: users, MoveDirectoryMarker: users.MoveDirectoryMarker, Now: time.Now}
+	editor := account.Editor{Users: users, SetDirectoryMarker: users.MoveDirectoryMarker, Now: time.Now}
 	entries.Err = identity.ErrUnavailable
 	if err := editor.RevokeAll(t.Context(), realm.Root, "Demo", account.Actor{}); err != nil {
 		t.Fatal(err)

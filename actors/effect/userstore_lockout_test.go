@@ -151,14 +151,14 @@ func TestParallelRetries(t *testing.T) {
 	for n := range passes {
 		all.Go(func() {
 			once := effect.Once{Journey: journey.ID{byte(n >> 8), byte(n)}, Until: time.Now().Add(time.Minute)}
-			var first node.Found
+			var first node.UserResult
 			for i := range 2 { // each step is run twice, and comes out the same
 				result, err := g.effects[(n+i)%3].Run(t.Context(), once, "/", node.Update{User: "demo", Change: retry})
 				if err != nil {
 					t.Error(err)
 					return
 				}
-				found := result.(node.Found)
+				found := result.(node.UserResult)
 				if i == 0 {
 					first = found
 				} else if found.Identity.Retries["n"] != first.Identity.Retries["n"] {

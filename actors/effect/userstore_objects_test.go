@@ -37,7 +37,7 @@ func found(t *testing.T, e *effect.Runner, once effect.Once, what any) (identity
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := result.(node.Found)
+	f := result.(node.UserResult)
 	return f.Identity, f.OK
 }
 
@@ -133,7 +133,7 @@ func TestPatchObject(t *testing.T) {
 		}
 	}
 	// The journey has met an earlier account of this name.
-	once, state := onceOf(1), journey.State{Account: &journey.Account{Name: identity.Key("demo"), ID: "gone"}}
+	once, state := onceOf(1), journey.State{Account: &journey.AccountRef{Name: identity.Key("demo"), ID: "gone"}}
 	once.Authorize = func(who identity.Identity, changes account.Changes) error {
 		return state.AuthorizeChange(nil, journey.Env{}, who, changes)
 	}
@@ -157,7 +157,7 @@ func TestARepeatedStepChangesAUserOnce(t *testing.T) {
 	device := identity.CompareAndSet{Seen: demo.Fingerprint(now), At: now, Attributes: map[string][]string{"webauthnDeviceProfiles": {"{}"}}}
 	for i := range 4 {
 		editor := editorOf(g.members[i%2])
-		editor.Changed = func(_ context.Context, c account.Event) {
+		editor.OnChange = func(_ context.Context, c account.Event) {
 			if c.Before.Status != c.After.Status || !maps.EqualFunc(c.Before.Attributes, c.After.Attributes, slices.Equal) {
 				by, _, _ := realm.ParseUniversalID(c.Actor.Cause.By)
 				told[c.After.Name+" by "+by]++

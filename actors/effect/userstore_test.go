@@ -89,10 +89,10 @@ func (g *guessers) loginBy(ctx context.Context, n int, check any) (identity.Verd
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	if proven, is := result.(node.Proven); is {
-		result = node.Authenticated(proven)
+	if proven, is := result.(node.ProveResult); is {
+		result = node.AuthenticateResult(proven)
 	}
-	checked := result.(node.Authenticated)
+	checked := result.(node.AuthenticateResult)
 	if checked.Verdict == identity.Match || checked.Verdict == identity.MatchButLocked {
 		return checked.Verdict, identity.Identity{}, nil
 	}

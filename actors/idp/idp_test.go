@@ -91,7 +91,7 @@ func provider(typ, more string) *realm.IdentityProvider {
 }
 
 func code(p *realm.IdentityProvider) node.Redeem {
-	return node.Redeem{Authorize: node.Authorize{Provider: p, State: "s", Nonce: "n", Verifier: "v"}, Kind: node.Code, Proof: "c"}
+	return node.Redeem{Authorize: node.Authorize{Provider: p, State: "s", Nonce: "n", Verifier: "v"}, Kind: node.AuthorizationCode, Proof: "c"}
 }
 
 func TestAuthorize(t *testing.T) {

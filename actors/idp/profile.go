@@ -21,7 +21,7 @@ const (
 )
 
 // Vouch is what comes of the claims that a provider has made for a proof.
-func Vouch(r node.Redeem, claims map[string]any) (v node.Vouched, err error) {
+func Vouch(r node.Redeem, claims map[string]any) (v node.FederatedIdentity, err error) {
 	if v.Subject = text(claims, r.Provider.SubjectField); v.Subject == "" {
 		return v, fmt.Errorf("the user's profile has no claim %.80q: check authenticationIdKey", r.Provider.SubjectField)
 	}

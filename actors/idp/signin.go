@@ -64,7 +64,7 @@ func (all *Providers) clientOf(p *realm.IdentityProvider, m *metadata) *oauth2.C
 }
 
 // Redeem returns who has brought a proof back. The provider's secret has no placeholder.
-func (all *Providers) Redeem(ctx context.Context, r node.Redeem) (v node.Vouched, err error) {
+func (all *Providers) Redeem(ctx context.Context, r node.Redeem) (v node.FederatedIdentity, err error) {
 	p := r.Provider
 	err = all.with(ctx, p, func(ctx context.Context, m *metadata) error {
 		if r.Issuer != "" && m.IssuerURL != "" && !m.issues(p, r.Issuer) {
@@ -90,7 +90,7 @@ func (all *Providers) Redeem(ctx context.Context, r node.Redeem) (v node.Vouched
 		return err
 	})
 	if err != nil {
-		return node.Vouched{}, err
+		return node.FederatedIdentity{}, err
 	}
 	return v, nil
 }
@@ -107,7 +107,7 @@ func (m *metadata) issues(p *realm.IdentityProvider, issuer string) bool {
 // tokens are those that a proof is, or is good for.
 func (all *Providers) tokens(ctx context.Context, m *metadata, r node.Redeem) (map[string]string, error) {
 	switch {
-	case r.Kind == node.Code:
+	case r.Kind == node.AuthorizationCode:
 		return all.exchange(ctx, m, r)
 	case r.Kind == node.IDToken && r.Provider.UsesOpenID():
 		return map[string]string{r.Kind: r.Proof}, nil

@@ -7,37 +7,41 @@ import (
 	"sojourn/cts/session"
 )
 
-// A session says when its user last showed who they are (session.Proved). Who has a session
-// already, or a persistent cookie, can come to the end of many trees without showing anything:
-// the new session then has the old time. It stands among the properties that nodes leave for
-// the session, and is empty there once something was shown.
+// Each session records when its user last authenticated. With an existing session or a remember-me
+// cookie, a user can complete many trees without authenticating, so the new session must inherit
+// the old time. During the login, the inherited time is stored among the pending session
+// properties. It is set to "" once the user authenticates.
 
-// proved notes that the user has shown who they are.
-func (r *run) proved() {
-	if _, lent := r.s.Ending.Properties[session.PropertyAuthTime]; lent {
-		r.s.Ending.SetProperty(session.PropertyAuthTime, "")
+// markAuthenticatedNow records that the user has authenticated during this login, by clearing any
+// inherited authentication time.
+func (e *executor) markAuthenticatedNow() {
+	if _, inherited := e.state.Ending.Properties[session.PropertyAuthTime]; inherited {
+		e.state.Ending.SetProperty(session.PropertyAuthTime, "")
 	}
 }
 
-// lent notes that the browser alone may say who the user is, who showed that at a time before
-// the journey.
-func (r *run) lent(at string) {
-	if _, known := r.s.Ending.Properties[session.PropertyAuthTime]; !known {
-		r.s.Ending.SetProperty(session.PropertyAuthTime, at)
+// inheritAuthTime records that the login may rely on an earlier authentication, at authTime,
+// through a session or cookie. It does nothing if a time was already inherited or cleared.
+func (e *executor) inheritAuthTime(authTime string) {
+	if _, known := e.state.Ending.Properties[session.PropertyAuthTime]; !known {
+		e.state.Ending.SetProperty(session.PropertyAuthTime, authTime)
 	}
 }
 
-// lentBySession is lent for who is signed in.
-func (r *run) lentBySession() {
-	if own := r.request.Session; own != nil {
-		r.lent(sessionProvedAt(own))
+// inheritSessionAuthTime makes the login inherit the authentication time of the request's session,
+// if there is one.
+func (e *executor) inheritSessionAuthTime() {
+	if sessionProperties := e.request.Session; sessionProperties != nil {
+		e.inheritAuthTime(sessionAuthTime(sessionProperties))
 	}
 }
 
-// sessionProvedAt returns when the user of a session last authenticated. properties may be nil.
-func sessionProvedAt(properties map[string]string) string {
-	return cmp.Or(properties[session.PropertyAuthTime], properties["authInstant"], never())
+// sessionAuthTime returns when the user of a session last authenticated, in RFC 3339 format.
+// properties may be nil.
+func sessionAuthTime(properties map[string]string) string {
+	return cmp.Or(properties[session.PropertyAuthTime], properties["authInstant"], epochAuthTime())
 }
 
-// never is the time at which somebody has shown who they are whom a persistent cookie let in.
-func never() string { return time.Unix(0, 0).UTC().Format(time.RFC3339) }
+// epochAuthTime returns the Unix epoch in RFC 3339 format. It is the authentication time of a login
+// by remember-me cookie, which must never count as recent.
+func epochAuthTime() string { return time.Unix(0, 0).UTC().Format(time.RFC3339) }

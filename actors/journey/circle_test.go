@@ -22,7 +22,7 @@ func TestCircle(t *testing.T) {
 		t.Fatal(err)
 	}
 	env, rounds := p.env(), 0
-	env.World = func(*journey.State, any) (any, time.Time, error) {
+	env.RunEffect = func(*journey.State, any) (any, time.Time, error) {
 		if rounds++; rounds > 20_000 {
 			return nil, env.Now, errNotSaid
 		}

@@ -14,278 +14,289 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// AM's texts for a failed journey (am-contract section 1.7).
+// PingAM's messages for a failed login.
 const (
-	textFailure   = "Login failure"
-	textLockedOut = "User Locked Out."
-	textNoProfile = "User Requires Profile to Login"
-	textWarning   = "Warning: You will be locked out after %d more failure(s)."
+	messageFailure        = "Login failure"
+	messageLockedOut      = "User Locked Out."
+	messageNoProfile      = "User Requires Profile to Login"
+	messageLockoutWarning = "Warning: You will be locked out after %d more failure(s)."
 )
 
-// Attributes of a user's profile that say where a journey ends.
+// The user attributes that hold the redirect URLs after a successful and a failed login.
 const (
 	attributeSuccessURL = "iplanet-am-user-success-url"
 	attributeFailureURL = "iplanet-am-user-failure-url"
 )
 
-// Parameters of a request that say where the client wants to be led.
+// The query parameters that hold the redirect URLs after a successful and a failed login.
 const (
-	gotoSuccess = "goto"
-	gotoFailure = "gotoOnFail"
+	parameterGoto       = "goto"
+	parameterGotoOnFail = "gotoOnFail"
 )
 
-// close runs the end of a journey (am-contract section 7.3).
-func (r *run) close(success bool) Done {
-	r.s.Traced, r.ended = true, true
+// completeLogin ends a login that has reached the Success or Failure node of its main tree.
+func (e *executor) completeLogin(success bool) Done {
+	e.state.MustStore, e.treeEnded = true, true
 	if success {
-		r.context.PresumeUser()
-		r.lentBySession()
-		return r.succeed()
+		e.context.DefaultToSessionUser()
+		e.inheritSessionAuthTime()
+		return e.completeSuccess()
 	}
-	return r.fail()
+	return e.completeFailure()
 }
 
-// succeed lets the user in, who must have a profile and an account in good standing, and
-// forgets past failures.
-func (r *run) succeed() Done {
-	name := r.s.User()
+// completeSuccess handles the Success node. It checks that the user has a profile if one is
+// required, that the account is not locked, replaced or revoked, and that the MFA policy is met. It
+// then resets the failure counters and issues remember-me cookies.
+func (e *executor) completeSuccess() Done {
+	name := e.state.User()
 	if name == "" {
-		return r.refused(errors.New("the journey reached Success without identifying a user"))
+		return e.failureResult(errors.New("the journey reached Success without identifying a user"))
 	}
-	who := r.profile(name)
+	profile := e.lookupProfile(name)
 	switch {
-	case !who.OK && r.env.Settings.ProfileRequired:
-		return Done{Message: textNoProfile, URL: r.failureURL()}
-	case r.s.lost(name, who):
-		return r.refused(errReplaced)
-	case !who.OK:
-		return r.approveWithoutProfile(name)
-	case r.s.revoked(r.env.Journey, who.Identity):
-		return r.refused(errRevoked)
-	case r.lockedOut(who.Identity):
-		r.reason = refusing(who.Identity)
-		return Done{Message: textLockedOut, Lockout: true}
+	case !profile.OK && e.env.Settings.ProfileRequired:
+		return Done{Message: messageNoProfile, URL: e.failureURL()}
+	case e.state.isAccountGone(name, profile):
+		return e.failureResult(errAccountReplaced)
+	case !profile.OK:
+		return e.approveWithoutProfile(name)
+	case e.state.isRevoked(e.env.JourneyID, profile.Identity):
+		return e.failureResult(errRevoked)
+	case e.isLockedOut(profile.Identity):
+		e.reason = lockReason(profile.Identity)
+		return Done{Message: messageLockedOut, Lockout: true}
 	}
-	if gap := r.loginGap(who.Identity); gap != account.Satisfied {
-		r.halt = &WeakLoginError{Account: who.Identity, Gap: gap}
+	if gap := e.missingFactor(profile.Identity); gap != account.Satisfied {
+		e.interrupt = &WeakLoginError{Account: profile.Identity, Gap: gap}
 		return Done{}
 	}
-	r.user = who.Identity
-	r.s.Ending.UniversalID = who.UniversalID
-	for _, change := range r.toClear(r.user) {
-		node.Do(&r.context, node.Update{User: r.user.Name, Change: change})
+	e.user = profile.Identity
+	e.state.Ending.UniversalID = profile.UniversalID
+	for _, change := range e.counterResets(e.user) {
+		node.Do(&e.context, node.Update{User: e.user.Name, Change: change})
 	}
-	if r.mayCreateSession(r.user.Name) {
-		for _, p := range r.s.Ending.Persist {
-			if err := r.persist(p); err != nil {
-				return r.refused(err)
+	if e.mayCreateSession(e.user.Name) {
+		for _, p := range e.state.Ending.Persist {
+			if err := e.issuePersistentCookie(p); err != nil {
+				return e.failureResult(err)
 			}
 		}
 	}
-	return r.approve(r.user.Name, who.UniversalID)
+	return e.approveAndSucceed(e.user.Name, profile.UniversalID)
 }
 
-// approveWithoutProfile lets in a user who has no account, and so cannot have a second factor.
-func (r *run) approveWithoutProfile(name string) Done {
-	if r.loginGap(identity.Identity{Realm: r.plan.Realm, Name: name}) != account.Satisfied {
-		return r.refused(node.Refusal{Reason: node.MFARequired, Text: "MFA is required, and the user has no profile"})
+// approveWithoutProfile completes the login of a user who has no account. The login fails if MFA is
+// required, because such a user cannot have a second factor.
+func (e *executor) approveWithoutProfile(name string) Done {
+	if e.missingFactor(identity.Identity{Realm: e.plan.Realm, Name: name}) != account.Satisfied {
+		return e.failureResult(node.Refusal{Reason: node.MFARequired, Text: "MFA is required, and the user has no profile"})
 	}
-	return r.approve(name, "")
+	return e.approveAndSucceed(name, "")
 }
 
-// profile is the user as stored. One whom this very request has seen is not looked up again.
-func (r *run) profile(name string) node.Found {
-	if r.known != nil && identity.SameName(r.known.Identity.Name, name) {
-		return *r.known
+// lookupProfile returns the named user's account. It skips the lookup if an effect in this request
+// has just returned that account.
+func (e *executor) lookupProfile(name string) node.UserResult {
+	if e.lastAccount != nil && identity.SameName(e.lastAccount.Identity.Name, name) {
+		return *e.lastAccount
 	}
-	return node.Do(&r.context, node.Lookup{User: name})
+	return node.Do(&e.context, node.Lookup{User: name})
 }
 
-// toClear lists the counters that this success resets.
-func (r *run) toClear(who identity.Identity) []identity.Change {
+// counterResets returns the account changes that reset the user's failure and retry counters after
+// a successful login.
+func (e *executor) counterResets(user identity.Identity) []identity.Change {
 	var changes []identity.Change
-	// Failures are those of the password, or of a check by the journey's own nodes or scripts.
-	used := r.s.loginOf(who.Name).Methods
-	ownCheck := used.IsZero() && r.s.Ending.Properties[session.PropertyAuthTime] == ""
-	if who.Failures != (identity.Failures{}) && (used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck) {
+	// Reset the failure count only if the login checked the password, or if the journey's nodes or
+	// scripts authenticated the user in an unrecorded way.
+	used := e.state.loginOf(user.Name).Methods
+	ownCheck := used.IsZero() && e.state.Ending.Properties[session.PropertyAuthTime] == ""
+	if user.Failures != (identity.Failures{}) && (used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck) {
 		changes = append(changes, identity.ClearFailures{})
 	}
-	for _, id := range r.s.Ending.ClearRetries {
-		if who.Retries[id] > 0 {
+	for _, id := range e.state.Ending.ClearRetries {
+		if user.Retries[id] > 0 {
 			changes = append(changes, identity.SetRetries{Node: id})
 		}
 	}
 	return changes
 }
 
-// persist makes a persistent cookie for the user, who must have a profile: the
-// next journey looks for it.
-func (r *run) persist(p node.Persist) error {
+// issuePersistentCookie creates a remember-me cookie and adds it to the response. The user must
+// have a profile, because a login with the cookie looks it up.
+func (e *executor) issuePersistentCookie(spec node.PersistentCookieSpec) error {
 	var effect node.SealCookie
-	if _, err := io.ReadFull(r.env.Rand, effect.ID[:]); err != nil {
+	if _, err := io.ReadFull(e.env.Rand, effect.ID[:]); err != nil {
 		return fmt.Errorf("generate a persistent cookie ID: %w", err)
 	}
-	cookie, kept := p.At(r.env.Now, r.user.Name, r.plan.Realm, r.request.ClientIP)
-	cookie.Account, cookie.Seen = r.user.AccountID(), r.user.Revocation().Logins
-	cookie.Methods = r.s.proof(r.env, r.user.Name).Methods.WithoutTimes()
-	if r.env.MixedCluster { // the methods of earlier steps were not stored
+	cookie, maxAge := spec.NewCookie(e.env.Now, e.user.Name, e.plan.Realm, e.request.ClientIP)
+	cookie.Account, cookie.Seen = e.user.AccountID(), e.user.Revocation().Logins
+	cookie.Methods = e.state.combinedProof(e.env, e.user.Name).Methods.WithoutTimes()
+	if e.env.MixedCluster { // while members of release 0.3.0 run, the methods of earlier steps are not stored
 		cookie.Methods = cookie.Methods.With(account.Unrecorded, time.Time{})
 	}
 	effect.Cookie = cookie
-	text := node.Do(&r.context, effect)
-	r.s.Ending.SetCookie(node.Cookie{Name: p.Name, Value: string(text), MaxAge: kept, Secure: p.Secure, HTTPOnly: p.HTTPOnly})
+	value := node.Do(&e.context, effect)
+	e.state.Ending.SetCookie(node.Cookie{Name: spec.Name, Value: string(value), MaxAge: maxAge, Secure: spec.Secure, HTTPOnly: spec.HTTPOnly})
 	return nil
 }
 
-// approve has the transaction told, if it is one that the journey is about: the
-// first of several journeys for it decides.
-func (r *run) approve(user, universalID string) Done {
-	if t := r.s.Transaction; t != nil {
-		if t.User != "" && !identity.SameName(user, t.User) {
-			return r.refused(errors.New("the transaction is for another user"))
+// approveAndSucceed approves the login's transaction, if it has one, and returns the successful
+// result. The login fails if the transaction is for another user or has already ended, for example
+// through another login.
+func (e *executor) approveAndSucceed(username, universalID string) Done {
+	if tx := e.state.Transaction; tx != nil {
+		if tx.User != "" && !identity.SameName(username, tx.User) {
+			return e.failureResult(errors.New("the transaction is for another user"))
 		}
-		r.settled = true
-		if !node.Do(&r.context, node.Settle{Transaction: t.Key, Approved: true, By: r.user, Properties: r.s.Ending.Properties}) {
-			return r.refused(errors.New("the transaction has already ended"))
+		e.transactionSettled = true
+		if !node.Do(&e.context, node.SettleTransaction{Transaction: tx.Key, Approved: true, By: e.user, Properties: e.state.Ending.Properties}) {
+			return e.failureResult(errors.New("the transaction has already ended"))
 		}
 	}
-	return r.welcome(user, universalID)
+	return e.successResult(username, universalID)
 }
 
-// deny has the transaction told, if it is one that the journey is about, before
-// the client is told that the journey failed, whatever it failed by. One that would
-// not be approved was over before.
-func (r *run) deny() {
-	if t := r.s.Transaction; t != nil && !r.settled {
-		node.Do(&r.context, node.Settle{Transaction: t.Key})
+// denyTransaction denies the transaction of a failed login, if it has one, before the client learns
+// of the failure. It does nothing after a failed approval, since the transaction has then already
+// ended.
+func (e *executor) denyTransaction() {
+	if tx := e.state.Transaction; tx != nil && !e.transactionSettled {
+		node.Do(&e.context, node.SettleTransaction{Transaction: tx.Key})
 	}
 }
 
-func (r *run) welcome(user, universalID string) Done {
-	who := r.user
+// successResult builds the result of a successful login: the session to create, the redirect URL,
+// cookies and response details.
+func (e *executor) successResult(username, universalID string) Done {
+	user := e.user
 	policy := session.Policy{
-		MaxSession:    cmp.Or(userMinutes(who, userMaxSession), r.s.Ending.MaxSession, r.plan.maxSession, r.env.Settings.MaxSession),
-		MaxIdle:       cmp.Or(userMinutes(who, userMaxIdle), r.s.Ending.MaxIdle, r.plan.maxIdle, r.env.Settings.MaxIdle),
-		TouchInterval: r.env.Settings.TouchInterval,
+		MaxSession:    cmp.Or(minutesAttribute(user, attributeMaxSession), e.state.Ending.MaxSession, e.plan.maxSession, e.env.Settings.MaxSession),
+		MaxIdle:       cmp.Or(minutesAttribute(user, attributeMaxIdle), e.state.Ending.MaxIdle, e.plan.maxIdle, e.env.Settings.MaxIdle),
+		TouchInterval: e.env.Settings.TouchInterval,
 	}
-	x := session.New(policy, session.Principal{
-		Realm:       r.plan.Realm,
-		Username:    user,
+	sess := session.New(policy, session.Principal{
+		Realm:       e.plan.Realm,
+		Username:    username,
 		UniversalID: universalID,
-	}, r.env.Now)
-	x.AuthLevel = int(r.s.Values.Number(node.KeyAuthLevel))
-	if !r.s.Login.StepUpOnly {
-		x.Trees = []string{r.plan.Name}
+	}, e.env.Now)
+	sess.AuthLevel = int(e.state.Values.GetNumber(node.KeyAuthLevel))
+	if !e.state.Login.StepUpOnly {
+		sess.Trees = []string{e.plan.Name}
 	}
-	x.Admin = who.Admin
-	x.Properties = properties(who, r.env.Settings, r.s.Ending.Properties)
-	x.Properties[session.PropertyContextID] = r.env.Journey.Tracking()
-	if who.InDirectory && who.AccountID() != "" {
-		x.Properties[session.PropertyAccount] = who.AccountID()
+	sess.Admin = user.Admin
+	sess.Properties = sessionProperties(user, e.env.Settings, e.state.Ending.Properties)
+	sess.Properties[session.PropertyContextID] = e.env.JourneyID.AuditID()
+	if user.InDirectory && user.AccountID() != "" {
+		sess.Properties[session.PropertyAccount] = user.AccountID()
 	}
-	delete(x.Properties, session.PropertyMethods)
-	if methods := r.s.proof(r.env, user).Methods; !methods.IsZero() {
-		x.Properties[session.PropertyMethods] = methods.String()
+	delete(sess.Properties, session.PropertyMethods)
+	if methods := e.state.combinedProof(e.env, username).Methods; !methods.IsZero() {
+		sess.Properties[session.PropertyMethods] = methods.String()
 	}
-	if r.request.ClientIP != "" {
-		x.Properties[session.PropertyHost] = r.request.ClientIP
+	if e.request.ClientIP != "" {
+		sess.Properties[session.PropertyHost] = e.request.ClientIP
 	}
-	if device := session.DescribeDevice(strings.Join(r.request.Headers["User-Agent"], " ")); device != "" {
-		x.Properties[session.PropertyDevice] = device
+	if device := session.DescribeDevice(strings.Join(e.request.Headers["User-Agent"], " ")); device != "" {
+		sess.Properties[session.PropertyDevice] = device
 	}
-	if types := r.s.Ending.NodeTypes; len(types) > 0 {
-		x.Properties[session.PropertyNodeType] = strings.Join(types, "|") + "|"
+	if types := e.state.Ending.NodeTypes; len(types) > 0 {
+		sess.Properties[session.PropertyNodeType] = strings.Join(types, "|") + "|"
 	}
 	return Done{
 		Success:         true,
-		URL:             r.successURL(),
-		FailureURL:      r.failureURL(),
-		Session:         x,
-		NoSession:       !r.mayCreateSession(user),
-		Quota:           int(userNumber(who, userQuota)),
-		Details:         r.s.Ending.SuccessDetails,
-		PropertyDetails: r.s.Ending.SuccessProperties,
-		Cookies:         r.s.Ending.Cookies,
-		Transaction:     r.s.Transaction != nil,
+		URL:             e.successURL(),
+		FailureURL:      e.failureURL(),
+		Session:         sess,
+		NoSession:       !e.mayCreateSession(username),
+		Quota:           int(positiveIntAttribute(user, attributeSessionQuota)),
+		Details:         e.state.Ending.SuccessDetails,
+		PropertyDetails: e.state.Ending.SuccessProperties,
+		Cookies:         e.state.Ending.Cookies,
+		Transaction:     e.state.Transaction != nil,
 	}
 }
 
-// fail ends the journey at the Failure node. As in AM, that counts as a failed login, unless a wrong
-// guess was counted when it was checked, or the password was correct and has to be changed.
-func (r *run) fail() Done {
-	lockout := r.env.Settings.Lockout
-	user := r.s.User()
+// completeFailure handles the Failure node. As in PingAM, reaching it counts toward account
+// lockout, unless a wrong guess was already counted or the password was correct but has expired.
+func (e *executor) completeFailure() Done {
+	lockout := e.env.Settings.Lockout
+	user := e.state.User()
 	switch {
-	case !lockout.Enabled || user == "" || r.reason == node.PasswordExpired:
-		return r.refused(nil)
-	case r.guessed != nil:
-		r.user = *r.guessed
-	case r.s.Login.Counted:
-		return r.refused(nil)
+	case !lockout.Enabled || user == "" || e.reason == node.PasswordExpired:
+		return e.failureResult(nil)
+	case e.wrongPasswordUser != nil:
+		e.user = *e.wrongPasswordUser
+	case e.state.Login.Counted:
+		return e.failureResult(nil)
 	default:
-		counted := node.Do(&r.context, node.Update{User: user, Change: identity.CountFailure{At: r.env.Now, Policy: lockout}})
+		counted := node.Do(&e.context, node.Update{User: user, Change: identity.CountFailure{At: e.env.Now, Policy: lockout}})
 		if !counted.OK {
-			return r.refused(nil)
+			return e.failureResult(nil)
 		}
-		r.user = counted.Identity
+		e.user = counted.Identity
 	}
-	if r.user.Locked(r.env.Now) {
-		r.reason = refusing(r.user)
-		return Done{Message: textLockedOut, Lockout: true}
+	if e.user.Locked(e.env.Now) {
+		e.reason = lockReason(e.user)
+		return Done{Message: messageLockedOut, Lockout: true}
 	}
-	if n := r.user.Failures.Count; lockout.WarnAfter > 0 && n >= lockout.WarnAfter {
-		return Done{Message: fmt.Sprintf(textWarning, lockout.Failures-n), Lockout: true}
+	if n := e.user.Failures.Count; lockout.WarnAfter > 0 && n >= lockout.WarnAfter {
+		return Done{Message: fmt.Sprintf(messageLockoutWarning, lockout.Failures-n), Lockout: true}
 	}
-	return r.refused(nil)
+	return e.failureResult(nil)
 }
 
-// refused is a failed journey with the message that a node left, or AM's own.
-// err, when not nil, is for the operator.
-func (r *run) refused(err error) Done {
-	message := cmp.Or(r.s.Ending.FailureMessage, textFailure)
-	return Done{Message: message, URL: r.failureURL(), Details: r.s.Ending.FailureDetails, Err: err}
+// failureResult returns the result of a failed login, with the failure message that a node set or
+// else PingAM's default. err may be nil, and is reported only to the operator.
+func (e *executor) failureResult(err error) Done {
+	message := cmp.Or(e.state.Ending.FailureMessage, messageFailure)
+	return Done{Message: message, URL: e.failureURL(), Details: e.state.Ending.FailureDetails, Err: err}
 }
 
-// failed is a journey that an error ended. The client is told what the node
-// says in an ErrorMessage, else what Set Error Details left, else nothing.
-func (r *run) failed(err error) Done {
-	message := cmp.Or(r.s.Ending.ErrorMessage, textFailure)
-	if told, ok := errors.AsType[*node.ErrorMessage](err); ok {
-		message = told.Text
+// errorResult returns the result of a login that err ended. The client gets the text of a
+// *node.ErrorMessage, else the message from a Set Error Details node, else the generic "Login
+// failure".
+func (e *executor) errorResult(err error) Done {
+	message := cmp.Or(e.state.Ending.ErrorMessage, messageFailure)
+	if errMessage, ok := errors.AsType[*node.ErrorMessage](err); ok {
+		message = errMessage.Text
 	}
-	return Done{Message: message, URL: r.failureURL(), Details: r.s.Ending.ErrorDetails, Err: err}
+	return Done{Message: message, URL: e.failureURL(), Details: e.state.Ending.ErrorDetails, Err: err}
 }
 
-// successURL takes the highest of goto, the Success URL node, the user's
-// profile, the realm (am-contract section 5.6). A goto parameter has been
-// validated before it came here.
-func (r *run) successURL() string {
+// successURL returns the redirect URL after a successful login. As in PingAM, the order of
+// precedence is the goto parameter, the Success URL node, the user's profile and the realm. The
+// goto parameter has already been validated.
+func (e *executor) successURL() string {
 	return cmp.Or(
-		one(r.request.Parameters, gotoSuccess),
-		r.s.Values.Text(node.KeySuccessURL),
-		one(r.user.Attributes, attributeSuccessURL),
-		r.env.Settings.SuccessURL,
-		r.env.Settings.Deployment.ConsolePath,
+		firstValue(e.request.Parameters, parameterGoto),
+		e.state.Values.GetString(node.KeySuccessURL),
+		firstValue(e.user.Attributes, attributeSuccessURL),
+		e.env.Settings.SuccessURL,
+		e.env.Settings.Deployment.ConsolePath,
 	)
 }
 
-// failureURL does so for a failed journey. Nobody looks a user up to tell where
-// it may go: its profile counts if the journey has just seen it.
-func (r *run) failureURL() string {
-	user := r.user
-	if user.Name == "" && r.known != nil && identity.SameName(r.known.Identity.Name, r.s.User()) {
-		user = r.known.Identity
+// failureURL returns the redirect URL after a failed login. The order of precedence is the
+// gotoOnFail parameter, the Failure URL node, the user's profile and the realm. The profile is used
+// only if this request has already loaded it.
+func (e *executor) failureURL() string {
+	user := e.user
+	if user.Name == "" && e.lastAccount != nil && identity.SameName(e.lastAccount.Identity.Name, e.state.User()) {
+		user = e.lastAccount.Identity
 	}
 	return cmp.Or(
-		one(r.request.Parameters, gotoFailure),
-		r.s.Values.Text(node.KeyFailureURL),
-		one(user.Attributes, attributeFailureURL),
-		r.env.Settings.FailureURL,
+		firstValue(e.request.Parameters, parameterGotoOnFail),
+		e.state.Values.GetString(node.KeyFailureURL),
+		firstValue(user.Attributes, attributeFailureURL),
+		e.env.Settings.FailureURL,
 	)
 }
 
-func one(all map[string][]string, name string) string {
-	if values := all[name]; len(values) > 0 {
+// firstValue returns the first value for name, or "" if there is none.
+func firstValue(multimap map[string][]string, name string) string {
+	if values := multimap[name]; len(values) > 0 {
 		return values[0]
 	}
 	return ""

@@ -6,90 +6,94 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Do has an effect done, and notes what it tells of the journey's user. It implements node.World.
-func (r *run) Do(effect any) any {
-	r.recordVerification()
+// Do implements node.EffectRunner. It executes an effect and records what the result reveals about
+// the login's user. It returns nil if the result is unavailable or the node must be interrupted.
+func (e *executor) Do(effect any) any {
+	e.recordVerification()
 	switch {
-	case r.outage != nil, r.halt != nil:
+	case e.outage != nil, e.interrupt != nil:
 		return nil
-	case r.env.World == nil:
-		r.outage = ErrOutside
+	case e.env.RunEffect == nil:
+		e.outage = ErrNeedsEffect
 		return nil
 	}
-	r.lentBySession()
-	result, now, err := r.env.World(&r.s, effect)
+	e.inheritSessionAuthTime()
+	result, now, err := e.env.RunEffect(&e.state, effect)
 	if err != nil {
 		if IsRefusal(err) {
-			r.halt = err
+			e.interrupt = err
 		} else {
-			r.outage = err
+			e.outage = err
 		}
 		return nil
 	}
-	r.env.Now, r.context.Now = now, now
-	if !r.ended {
-		r.found = shown(effect, result)
-		r.judge(effect, result)
-		if opened, is := result.(node.CookieOpened); is && opened.OK {
-			r.lent(never())
+	e.env.Now, e.context.Now = now, now
+	if !e.treeEnded {
+		e.nodeRefusal = refusalFromEffect(effect, result)
+		e.updateReasonFromEffect(effect, result)
+		if opened, ok := result.(node.CookieOpened); ok && opened.OK {
+			e.inheritAuthTime(epochAuthTime())
 		}
 	}
-	r.note(result)
-	if lookup, is := effect.(node.Lookup); is && lookup.BeforeChange && r.halt == nil {
-		if found, _ := result.(node.Found); found.OK {
-			r.halt = r.s.AuthorizeChange(r.plan, r.env, found.Identity, account.Changes{RecoveryCodes: true}) // as any new authenticator
+	e.recordEffectResult(result)
+	if lookup, ok := effect.(node.Lookup); ok && lookup.BeforeChange && e.interrupt == nil {
+		if found, _ := result.(node.UserResult); found.OK {
+			e.interrupt = e.state.AuthorizeChange(e.plan, e.env, found.Identity, account.Changes{RecoveryCodes: true}) // new recovery codes require the same login strength as any new authenticator
 		}
 	}
-	if r.halt != nil {
+	if e.interrupt != nil {
 		return nil
 	}
 	return result
 }
 
-// note remembers the identity that an effect showed.
-func (r *run) note(result any) {
+// recordEffectResult remembers the account that an effect returned, and whether the effect counted
+// a failed attempt.
+func (e *executor) recordEffectResult(result any) {
 	switch result := result.(type) {
-	case node.Authenticated:
-		r.noteVerdict(result.Verdict, result.Identity, result.UniversalID)
-		r.noteGuess(result.Verdict, result.Identity)
-	case node.Proven:
-		r.noteVerdict(result.Verdict, result.Identity, result.UniversalID)
+	case node.AuthenticateResult:
+		e.recordVerifiedAccount(result.Verdict, result.Identity, result.UniversalID)
+		e.recordWrongPassword(result.Verdict, result.Identity)
+	case node.ProveResult:
+		e.recordVerifiedAccount(result.Verdict, result.Identity, result.UniversalID)
 		if result.Verdict != identity.Match && result.Verdict != identity.MatchButLocked {
-			r.s.Login.Counted = true
+			e.state.Login.Counted = true
 		}
 	case node.PasswordChanged:
 		if result.Verdict == identity.Match {
-			r.known = &node.Found{OK: true, Identity: result.Identity, UniversalID: result.UniversalID}
+			e.lastAccount = &node.UserResult{OK: true, Identity: result.Identity, UniversalID: result.UniversalID}
 		} else if !result.Refused {
-			r.s.Login.Counted = true
+			e.state.Login.Counted = true
 		}
-	case node.Found:
+	case node.UserResult:
 		if result.OK {
-			r.known = &result
+			e.lastAccount = &result
 		}
 	case node.CookieOpened:
 		if result.Found.OK {
-			r.known = &result.Found
+			e.lastAccount = &result.Found
 		}
 	default:
 		return
 	}
-	if r.known != nil {
-		r.s.meet(r.known.Identity)
-		r.observe(r.known.Identity)
+	if e.lastAccount != nil {
+		e.state.rememberAccount(e.lastAccount.Identity)
+		e.observeAccount(e.lastAccount.Identity)
 	}
 }
 
-// noteVerdict remembers a user whose password or code was correct.
-func (r *run) noteVerdict(v identity.Verdict, who identity.Identity, universalID string) {
-	if v == identity.Match || v == identity.MatchButLocked || v == identity.Expired {
-		r.known = &node.Found{OK: true, Identity: who, UniversalID: universalID}
+// recordVerifiedAccount remembers the user's account if the verdict shows that the password or code
+// was correct.
+func (e *executor) recordVerifiedAccount(verdict identity.Verdict, user identity.Identity, universalID string) {
+	if verdict == identity.Match || verdict == identity.MatchButLocked || verdict == identity.Expired {
+		e.lastAccount = &node.UserResult{OK: true, Identity: user, UniversalID: universalID}
 	}
 }
 
-// noteGuess remembers a wrong password, which the store has counted.
-func (r *run) noteGuess(v identity.Verdict, who identity.Identity) {
-	if v != identity.Match && v != identity.MatchButLocked && v != identity.Expired && r.env.Settings.Lockout.Enabled && !who.InDirectory {
-		r.s.Login.Counted, r.guessed = true, &who
+// recordWrongPassword notes that the store has counted a wrong password toward lockout, so that the
+// Failure node does not count it again.
+func (e *executor) recordWrongPassword(verdict identity.Verdict, user identity.Identity) {
+	if verdict != identity.Match && verdict != identity.MatchButLocked && verdict != identity.Expired && e.env.Settings.Lockout.Enabled && !user.InDirectory {
+		e.state.Login.Counted, e.wrongPasswordUser = true, &user
 	}
 }

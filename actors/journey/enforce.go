@@ -13,26 +13,26 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// This file enforces the account security model, whatever the journey's nodes do. There are two
-// checkpoints: each change of an account (AuthorizeChange), and the Success node (loginGap). A login
-// that has shown too little at either one runs a step-up tree, and then returns to the same node.
+// This file enforces the account security rules, regardless of the journey's nodes. There are two
+// checkpoints: each change of an account (AuthorizeChange), and the Success node (missingFactor). A
+// login that lacks a factor at either one runs a step-up tree, and then returns to the same node.
 
-// ParameterRequireMFA is a request parameter that raises the requirement for one login. It never
+// ParameterRequireMFA is a query parameter that raises the MFA requirement for one login. It never
 // lowers it.
 const ParameterRequireMFA = "requireMfa"
 
 // Values of ParameterRequireMFA.
 const (
-	RequireMFA      = "true"     // two factors; a user without a second factor must enroll one
-	RequireEnrolled = "enrolled" // a second factor, if the user has one
+	RequireMFA      = "true"     // requires two factors; a user without a second factor must enroll one
+	RequireEnrolled = "enrolled" // requires a second factor if the user has enrolled one
 )
 
-// parameterStepUp makes a request with a session skip the journey's nodes, and ask only for what the
-// session lacks.
+// parameterStepUp is a query parameter that makes a request with a session skip the journey's
+// nodes, and prompt only for the factors that the session lacks.
 const parameterStepUp = "sojournStepUp"
 
-// WithStepUp returns the parameters of a first request, marked as a step-up or not. Only the server
-// decides that, so a client's own mark is removed.
+// WithStepUp returns the query parameters of a login's first request with the step-up parameter set
+// or removed. Only the server may set that parameter, so a value from the client is discarded.
 func WithStepUp(parameters map[string][]string, stepUp bool) map[string][]string {
 	if !stepUp && parameters[parameterStepUp] == nil {
 		return parameters
@@ -45,7 +45,8 @@ func WithStepUp(parameters map[string][]string, stepUp bool) map[string][]string
 	return marked
 }
 
-// WeakLoginError reports that a login must close a gap before it changes an account.
+// WeakLoginError reports that the user must complete step-up authentication before the login may
+// succeed or change the account.
 type WeakLoginError struct {
 	Account identity.Identity
 	Gap     account.Gap
@@ -55,149 +56,159 @@ func (*WeakLoginError) Error() string {
 	return "this change requires a recent login with the account's strongest authenticator"
 }
 
-// AuthorizeChange decides whether the journey may change an account. A World calls it for each change,
-// and returns its error unchanged: a node.Refusal or a *WeakLoginError.
-func (s *State) AuthorizeChange(p *Plan, env Env, who identity.Identity, changes account.Changes) error {
-	if !s.Account.Is(who) || s.revoked(env.Journey, who) {
+// AuthorizeChange decides whether the login may make the given changes to an account. It returns
+// nil, a node.Refusal or a *WeakLoginError. An EffectFunc must call it for each change and return
+// its error unchanged.
+func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, changes account.Changes) error {
+	if !s.Account.Matches(user) || s.isRevoked(env.JourneyID, user) {
 		return errRevoked
 	}
 	if !changes.NeedStrongestLogin() {
 		return nil
 	}
-	// AM's trees for a password reset may unlock the account after they have stored the password.
-	if who.Disabled(env.Settings.Lockout) && !p.unlocks {
+	// Reject changes to a disabled account, unless the journey can unlock it: PingAM's password
+	// reset trees may unlock after storing the password.
+	if user.Disabled(env.Settings.Lockout) && !p.unlocks {
 		return node.Refusal{Reason: node.AccountInactive, Text: "the account is disabled"}
 	}
 	if env.MixedCluster || !env.Settings.Account.StrongestLogin {
 		return nil
 	}
-	gap := account.Check(who, s.proof(env, who.Name), account.ChangeRequirement(env.Settings, env.Now))
+	gap := account.Check(user, s.combinedProof(env, user.Name), account.ChangeRequirement(env.Settings, env.Now))
 	if gap == account.Satisfied && changes.Password && p.managesAccount {
-		// The policy is met first. A new password ends a client-side session, so no step can follow it.
-		gap = account.Check(who, s.proof(env, who.Name), account.Requirement{MFA: account.PolicyRequiresMFA(env.Settings, who)})
+		// Enforce the MFA policy before the password changes. A new password revokes a client-side
+		// session, so no step-up can follow.
+		gap = account.Check(user, s.combinedProof(env, user.Name), account.Requirement{MFA: account.PolicyRequiresMFA(env.Settings, user)})
 	}
-	// After the second factor, a reset does not ask for the forgotten password. The journey's own check,
-	// such as a script's, is its first factor.
-	if gap == account.Satisfied || gap == account.NeedsPassword && changes.Password && account.HasSecondFactor(who) {
+	// A password reset that has verified the second factor must not prompt for the forgotten
+	// password. The journey's check, such as a script, serves as the first factor.
+	if gap == account.Satisfied || gap == account.NeedsPassword && changes.Password && account.HasSecondFactor(user) {
 		return nil
 	}
-	return &WeakLoginError{Account: who, Gap: gap}
+	return &WeakLoginError{Account: user, Gap: gap}
 }
 
-// IsRefusal reports whether an error is one of AuthorizeChange.
+// IsRefusal reports whether err is a rejection by AuthorizeChange: a node.Refusal or a
+// *WeakLoginError.
 func IsRefusal(err error) bool {
-	_, refused := errors.AsType[node.Refusal](err)
+	_, isRefusal := errors.AsType[node.Refusal](err)
 	_, weak := errors.AsType[*WeakLoginError](err)
-	return refused || weak
+	return isRefusal || weak
 }
 
-// loginGap returns what the user must still do before the journey may succeed.
-func (r *run) loginGap(who identity.Identity) account.Gap {
-	settings, asked := r.env.Settings, r.s.Request.Parameters[ParameterRequireMFA]
-	mfa := slices.Contains(asked, RequireMFA) || account.PolicyRequiresMFA(settings, who)
-	enrolled := mfa || slices.Contains(asked, RequireEnrolled) || settings.MFA.Mode == realm.MFAEnrolled ||
-		settings.MFA.Mode == realm.MFABuiltIn && r.plan.builtIn
-	if !enrolled || !mfa && (r.env.MixedCluster || !account.HasSecondFactor(who)) {
+// missingFactor returns the authentication step that the user must still complete before the login
+// may succeed, or account.Satisfied.
+func (e *executor) missingFactor(user identity.Identity) account.Gap {
+	settings, requested := e.env.Settings, e.state.Request.Parameters[ParameterRequireMFA]
+	mfa := slices.Contains(requested, RequireMFA) || account.PolicyRequiresMFA(settings, user)
+	enrolled := mfa || slices.Contains(requested, RequireEnrolled) || settings.MFA.Mode == realm.MFAEnrolled ||
+		settings.MFA.Mode == realm.MFABuiltIn && e.plan.builtIn
+	if !enrolled || !mfa && (e.env.MixedCluster || !account.HasSecondFactor(user)) {
 		return account.Satisfied
 	}
-	proof := r.s.proof(r.env, who.Name)
-	if !r.plan.managesAccount {
-		// A journey that authenticates the user again may not borrow the second factor of a session.
+	proof := e.state.combinedProof(e.env, user.Name)
+	if !e.plan.managesAccount {
+		// A login that authenticates the user again must not reuse the second factor of an existing
+		// session.
 		own := proof
-		if methods := r.s.loginOf(who.Name).Methods; !methods.IsZero() {
+		if methods := e.state.loginOf(user.Name).Methods; !methods.IsZero() {
 			own.Methods = methods
 		}
-		if gap := account.Check(who, own, account.Requirement{Enrolled: true}); gap != account.Satisfied {
+		if gap := account.Check(user, own, account.Requirement{Enrolled: true}); gap != account.Satisfied {
 			return gap
 		}
 	}
-	return account.Check(who, proof, account.Requirement{MFA: mfa})
+	return account.Check(user, proof, account.Requirement{MFA: mfa})
 }
 
-// enterStepUp starts the step-up tree for a gap. When that tree succeeds, the journey runs the node
-// that it is at again, from its first call.
-func (r *run) enterStepUp(who identity.Identity, gap account.Gap) error {
-	name, available := r.plan.stepUpTrees[gap]
+// enterStepUp starts the step-up tree that prompts for a missing factor. When that tree succeeds,
+// the interrupted node runs again from its first call.
+func (e *executor) enterStepUp(user identity.Identity, gap account.Gap) error {
+	name, available := e.plan.stepUpTrees[gap]
 	switch {
-	case r.env.MixedCluster:
+	case e.env.MixedCluster:
 		return node.Refusal{Reason: node.MFARequired, Text: "MFA is required, and the server cannot ask for it until all members run release 0.4.0"}
-	case gap == account.NeedsPassword && !who.HasPassword():
+	case gap == account.NeedsPassword && !user.HasPassword():
 		return node.Refusal{Reason: node.LoginRequired, Text: "a new login is required, and the user has no password to confirm"}
-	case !available || len(r.s.Frames) >= maxFrames:
+	case !available || len(e.state.Frames) >= maxFrames:
 		return node.Refusal{Reason: node.MFARequired, Text: "a stronger login is required, but cannot be requested at this point"}
 	}
-	if !identity.SameName(r.s.Ending.User, who.Name) {
-		r.s.Ending.User, r.s.Ending.UniversalID = who.Name, ""
+	if !identity.SameName(e.state.Ending.User, user.Name) {
+		e.state.Ending.User, e.state.Ending.UniversalID = user.Name, ""
 	}
-	r.answers, r.resumed, r.ended, r.s.Paged, r.s.Traced = nil, false, false, nil, true
-	r.reason, r.found = "", node.Refusal{}
-	r.callers, r.s.Values.Transient = append(r.callers, r.s.Values.Transient), nil
-	r.s.Frames = append(r.s.Frames, Frame{Tree: name, Node: r.plan.stepUps[name].entry})
+	e.answers, e.resumed, e.treeEnded, e.state.Paged, e.state.MustStore = nil, false, false, nil, true
+	e.reason, e.nodeRefusal = "", node.Refusal{}
+	e.callerTransients, e.state.Values.Transient = append(e.callerTransients, e.state.Values.Transient), nil
+	e.state.Frames = append(e.state.Frames, Frame{Tree: name, Node: e.plan.stepUps[name].entry})
 	return nil
 }
 
-// leaveStepUp returns from a step-up tree. Its failure is that of the whole journey, so that no outcome
-// leads around it.
-func (r *run) leaveStepUp(success bool) {
-	r.s.Values.Transient = r.popCallers(len(r.s.Frames) - 2)
-	if r.s.Frames = r.s.Frames[:len(r.s.Frames)-1]; !success {
-		r.s.Frames, r.s.Login.Counted = r.s.Frames[:1], true // a second factor's failure is not the password's
-		r.s.top().Node = tree.Failure
+// leaveStepUp returns from a step-up tree. If the step-up failed, the whole login fails, so that no
+// outcome can bypass it.
+func (e *executor) leaveStepUp(success bool) {
+	e.state.Values.Transient = e.popCallerTransients(len(e.state.Frames) - 2)
+	if e.state.Frames = e.state.Frames[:len(e.state.Frames)-1]; !success {
+		e.state.Frames, e.state.Login.Counted = e.state.Frames[:1], true // set Counted so that a failed second factor does not count as a wrong password
+		e.state.currentFrame().Node = tree.Failure
 	}
 }
 
-// checkSession refuses a step of an account journey or a step-up whose request has no session. The
-// exception is a journey that continues from an emailed link, which may be opened in another browser.
-func (r *run) checkSession() error {
+// checkSession rejects a request without a session if the login manages an account or is a step-up.
+// A login that was resumed from an emailed link is exempt, because the link may be opened in
+// another browser.
+func (e *executor) checkSession() error {
 	switch {
-	case r.request.Session != nil || r.s.Resumed:
-	case r.plan.managesAccount:
+	case e.request.Session != nil || e.state.Resumed:
+	case e.plan.managesAccount:
 		return node.Refusal{Reason: node.LoginRequired, Text: "the journey manages an account, and the request has no session"}
-	case r.s.Login.StepUpOnly:
+	case e.state.Login.StepUpOnly:
 		return node.Refusal{Reason: node.LoginRequired, Text: "the login adds a factor to a session, and the request has no session"}
 	}
 	return nil
 }
 
-// mayCreateSession reports whether the journey's success may sign the user in.
-func (r *run) mayCreateSession(user string) bool {
-	if r.s.Login.StepUpOnly && r.s.Login.Methods.IsZero() { // a new session would only extend the old one's life
+// mayCreateSession reports whether the successful login may create a session for the user.
+func (e *executor) mayCreateSession(username string) bool {
+	if e.state.Login.StepUpOnly && e.state.Login.Methods.IsZero() { // no factor was added, so a new session would only extend the old session's lifetime
 		return false
 	}
-	allowed := r.env.Settings.LoginJourneys
-	isLogin := !r.plan.managesAccount && (len(allowed) == 0 || slices.Contains(allowed, r.plan.Name))
-	return !r.s.NoSession && !r.plan.NoSession && (isLogin || hasSession(&r.request, user))
+	allowed := e.env.Settings.LoginJourneys
+	isLogin := !e.plan.managesAccount && (len(allowed) == 0 || slices.Contains(allowed, e.plan.Name))
+	return !e.state.NoSession && !e.plan.NoSession && (isLogin || hasSession(&e.request, username))
 }
 
-// checkResumed ends a journey as soon as its emailed link is opened, if the link was revoked.
-func (r *run) checkResumed() {
-	if r.s.Account == nil {
+// checkLinkNotRevoked runs when an emailed link resumes a login. It fails the login immediately if
+// a change of the account has revoked it.
+func (e *executor) checkLinkNotRevoked() {
+	if e.state.Account == nil {
 		return
 	}
-	reason := r.reason
-	if found := node.Do(&r.context, node.Lookup{User: r.s.Account.Name}); found.OK && r.s.revoked(r.env.Journey, found.Identity) {
-		r.halt = errRevoked
+	reason := e.reason
+	if found := node.Do(&e.context, node.Lookup{User: e.state.Account.Name}); found.OK && e.state.isRevoked(e.env.JourneyID, found.Identity) {
+		e.interrupt = errRevoked
 	}
-	r.reason, r.found = reason, node.Refusal{}
+	e.reason, e.nodeRefusal = reason, node.Refusal{}
 }
 
-// forgetProofOfOtherSession drops what an account journey has verified, if its emailed link is opened
-// outside the session that began it. Whoever has the link must not inherit the user's second factor.
-func (r *run) forgetProofOfOtherSession() {
-	if began := r.s.Login.Session; began == "" || began == r.request.Session[session.PropertyContextID] {
+// forgetProofOfOtherSession discards the authentication methods of an account management login if
+// its emailed link is opened outside the session that started it. The holder of the link must not
+// inherit the user's second factor.
+func (e *executor) forgetProofOfOtherSession() {
+	if startSession := e.state.Login.Session; startSession == "" || startSession == e.request.Session[session.PropertyContextID] {
 		return
 	}
-	r.s.Login.Methods = account.Methods{}
-	r.s.Ending.SetProperty(session.PropertyAuthTime, sessionProvedAt(r.request.Session))
+	e.state.Login.Methods = account.Methods{}
+	e.state.Ending.SetProperty(session.PropertyAuthTime, sessionAuthTime(e.request.Session))
 }
 
-// lockedOut reports whether a lock refuses this login. A temporary lock stops password guessing, so it
-// spares a passkey, and a correct password from an address where the user has logged in before.
-func (r *run) lockedOut(who identity.Identity) bool {
-	if !who.Locked(r.env.Now) {
+// isLockedOut reports whether an account lock blocks this login. A temporary lock only serves to
+// stop password guessing, so it does not block a passkey, or a correct password from an IP address
+// where the user has logged in before.
+func (e *executor) isLockedOut(user identity.Identity) bool {
+	if !user.Locked(e.env.Now) {
 		return false
 	}
-	used := r.s.loginOf(who.Name).Methods
-	spared := used.Has(account.Passkey) || used.Has(account.Password) && slices.Contains(who.KnownAddresses, identity.RateLimitKey(r.request.ClientIP))
-	return who.Status == identity.Inactive || !spared
+	used := e.state.loginOf(user.Name).Methods
+	exempt := used.Has(account.Passkey) || used.Has(account.Password) && slices.Contains(user.KnownAddresses, identity.RateLimitKey(e.request.ClientIP))
+	return user.Status == identity.Inactive || !exempt
 }

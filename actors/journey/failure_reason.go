@@ -16,36 +16,37 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Visit is a node that a journey has left, for those who want to know how it went.
+// Visit records that a login completed a node, for logs and troubleshooting.
 type Visit struct {
 	Tree string
 	Node tree.NodeID
-	// Type is the node's type, Name what its tree calls it, if anything.
+	// Type is the node's type, and Name is its display name in the tree, if any.
 	Type, Name string
 	Outcome    tree.Outcome
-	// After is when the node was left, counted from the journey's start.
+	// After is the time from the start of the login until the node completed.
 	After time.Duration
-	// Found is what was in the way, in words for the operator; empty where nothing was. No
-	// secret is in it. Because is the same as a value, empty for what has none.
+	// Found describes for the operator what went wrong in the node, without any secrets; it is
+	// empty if nothing did. Because is the matching reason code, if there is one.
 	Found   string
 	Because node.Reason
 
-	of *node.Type
+	nodeType *node.Type
 }
 
-// maxVisits bounds what is remembered of one request.
+// maxVisits limits how many node visits are recorded for one request.
 const maxVisits = 100
 
-// Visits are the nodes that the request has left, and those of the start if that was
-// replayed for it.
+// Visits returns the nodes that were completed during this request, including those of a replayed
+// start.
 func (s State) Visits() []Visit { return s.visits }
 
-// User is whom the journey speaks of: the identified user, else the name that was collected.
-func (s *State) User() string { return cmp.Or(s.Ending.User, s.Values.Text(node.KeyUsername)) }
+// User returns the username that the login concerns: the user that a node identified, or else the
+// name that was entered.
+func (s *State) User() string { return cmp.Or(s.Ending.User, s.Values.GetString(node.KeyUsername)) }
 
-// Named is the user as records have him. Of a name that nobody has they have the first letters
-// alone, before a "…": it may be a password that went into the wrong field.
-func (s State) Named() string {
+// UserForLog returns the login's username for logs. An unknown username is truncated to two
+// characters and "…", because it may be a password that was typed into the wrong field.
+func (s State) UserForLog() string {
 	name := []rune(s.User())
 	if s.Ending.User == "" && len(name) > 0 && slices.ContainsFunc(s.visits, func(v Visit) bool { return v.Because == node.NoSuchUser }) {
 		return string(name[:min(len(name), 2)]) + "…"
@@ -53,55 +54,57 @@ func (s State) Named() string {
 	return string(name)
 }
 
-// left notes that the journey leaves a node.
-func (r *run) left(v *vertex, outcome tree.Outcome) {
-	if v.page != nil { // its type's version decides how the last child's outcome is called
+// recordVisit records that node v completed with the given outcome, and updates the login's failure
+// reason.
+func (e *executor) recordVisit(v *vertex, outcome tree.Outcome) {
+	if v.page != nil { // a page of version 2 prefixes its outcomes with the last child's ID, so strip that
 		last := v.page.children[len(v.page.children)-1]
 		outcome = tree.Outcome(strings.TrimPrefix(string(outcome), string(last.id)+"-"))
 	}
-	if len(r.s.visits) < maxVisits {
-		r.s.visits = append(r.s.visits, Visit{
-			Tree: r.s.top().Tree, Node: v.id, Type: v.typ.Name, Name: v.name, Outcome: outcome,
-			After: r.env.Now.Sub(r.s.Started), Found: r.found.Text, Because: r.found.Reason, of: v.typ,
+	if len(e.state.visits) < maxVisits {
+		e.state.visits = append(e.state.visits, Visit{
+			Tree: e.state.currentFrame().Tree, Node: v.id, Type: v.typ.Name, Name: v.name, Outcome: outcome,
+			After: e.env.Now.Sub(e.state.Started), Found: e.nodeRefusal.Text, Because: e.nodeRefusal.Reason, nodeType: v.typ,
 		})
 	}
-	r.found = node.Refusal{}
-	r.refuses(v.typ, outcome)
+	e.nodeRefusal = node.Refusal{}
+	e.updateReasonFromOutcome(v.typ, outcome)
 }
 
-// shown is what an effect has put in the way of a journey.
-func shown(effect, result any) node.Refusal {
+// refusalFromEffect describes for the operator what went wrong in an effect, such as a wrong
+// password. It returns the zero Refusal if there is nothing to report.
+func refusalFromEffect(effect, result any) node.Refusal {
 	switch result := result.(type) {
-	case node.Authenticated:
+	case node.AuthenticateResult:
 		switch {
 		case result.Verdict == identity.Locked && result.Identity.Name == "":
-			return noSuchUser()
+			return noSuchUserRefusal()
 		case result.Identity.Status == identity.Inactive &&
 			(result.Verdict == identity.MatchButLocked || result.Verdict == identity.Locked && result.Identity.Failures.Locks == 0):
 			return node.Refusal{Reason: node.AccountInactive, Text: "the account is inactive"}
 		case result.Verdict == identity.Expired && result.Identity.MustChangePassword():
 			return node.Refusal{Reason: node.PasswordExpired, Text: "the password must be changed"}
 		}
-		return judged(result.Verdict)
-	case node.Proven:
-		if _, answers := effect.(node.CheckAnswers); answers && result.Verdict == identity.Mismatch {
+		return refusalFromVerdict(result.Verdict)
+	case node.ProveResult:
+		if _, isAnswerCheck := effect.(node.CheckAnswers); isAnswerCheck && result.Verdict == identity.Mismatch {
 			return node.Refusal{Reason: node.WrongAnswer, Text: "wrong answer to a security question"}
 		}
 		if result.Verdict == identity.Unknown || result.Verdict == identity.Mismatch || result.Verdict == identity.Passwordless {
-			return node.Refusal{} // the node says what was wrong
+			return node.Refusal{} // the node reports the details itself
 		}
-		return shown(effect, node.Authenticated(result))
+		return refusalFromEffect(effect, node.AuthenticateResult(result))
 	case node.PasswordChanged:
 		if result.Refused {
-			return node.Refusal{Reason: node.UnfitPassword, Text: "the new password is not accepted"}
+			return node.Refusal{Reason: node.PasswordRejected, Text: "the new password is not accepted"}
 		}
-		return judged(result.Verdict)
-	case node.Found:
-		_, looks := effect.(node.Lookup)
+		return refusalFromVerdict(result.Verdict)
+	case node.UserResult:
+		_, isLookup := effect.(node.Lookup)
 		switch {
 		case result.OK:
-		case looks:
-			return noSuchUser()
+		case isLookup:
+			return noSuchUserRefusal()
 		default:
 			return node.Refusal{Text: "the user could not be updated"}
 		}
@@ -116,11 +119,11 @@ func shown(effect, result any) node.Refusal {
 		case !result.OK:
 			return node.Refusal{Text: "the user has no valid email address or phone number"}
 		}
-	case node.Called:
+	case node.CallResult:
 		if result.Fault != "" {
 			return node.Refusal{Text: "an HTTP request failed: " + result.Fault}
 		}
-	case node.Scripted:
+	case node.ScriptResult:
 		if result.Fault != nil {
 			return node.Refusal{Text: result.Fault.Error()}
 		}
@@ -128,204 +131,218 @@ func shown(effect, result any) node.Refusal {
 	return node.Refusal{}
 }
 
-func noSuchUser() node.Refusal { return node.Refusal{Reason: node.NoSuchUser, Text: "no such user"} }
+func noSuchUserRefusal() node.Refusal {
+	return node.Refusal{Reason: node.NoSuchUser, Text: "no such user"}
+}
 
-func judged(v identity.Verdict) node.Refusal {
-	switch v {
+// refusalFromVerdict describes for the operator why a password check failed. It returns the zero
+// Refusal if the password matched.
+func refusalFromVerdict(verdict identity.Verdict) node.Refusal {
+	switch verdict {
 	case identity.Match:
 	case identity.Mismatch:
 		return node.Refusal{Reason: node.WrongPassword, Text: "wrong password"}
 	case identity.Passwordless:
 		return node.Refusal{Text: "the user has no password"}
 	case identity.Unknown:
-		return noSuchUser()
+		return noSuchUserRefusal()
 	case identity.Expired:
 		return node.Refusal{Reason: node.PasswordExpired, Text: "the password has expired"}
 	case identity.Locked, identity.MatchButLocked:
-		return locked()
+		return accountLockedRefusal()
 	}
 	return node.Refusal{}
 }
 
-func locked() node.Refusal {
+func accountLockedRefusal() node.Refusal {
 	return node.Refusal{Reason: node.AccountLocked, Text: "the account is locked"}
 }
 
-// Why says why a journey has failed that came to its end over these nodes, in plain words and,
-// for what has one, as a value. Other than Because it keeps nothing from the operator.
-func (d *Done) Why(visits []Visit) node.Refusal {
+// ExplainFailure returns why the login failed, based on the nodes that it visited. The result is
+// meant for the operator, so unlike Done.Because it may reveal details such as an unknown username.
+func (d *Done) ExplainFailure(visits []Visit) node.Refusal {
 	switch refusal, refused := errors.AsType[node.Refusal](d.Err); {
-	case refused && refusal.Reason == node.TooManyAttempts: // no error of the node, so the text does not name it
+	case refused && refusal.Reason == node.TooManyAttempts: // an authenticator lock is not the node's error, so omit the node from the message
 		return refusal
 	case d.Err != nil:
-		return node.Refusal{Reason: reasonOf(d.Err), Text: d.Err.Error()}
-	case d.Message == textLockedOut: // AM's words for an inactive account as well
+		return node.Refusal{Reason: reasonFromError(d.Err), Text: d.Err.Error()}
+	case d.Message == messageLockedOut: // PingAM uses the lockout message for inactive accounts too
 		if n := len(visits); n > 0 && visits[n-1].Found != "" {
-			return visits[n-1].why()
+			return visits[n-1].explain()
 		}
-		return locked()
-	case d.Message == textNoProfile:
+		return accountLockedRefusal()
+	case d.Message == messageNoProfile:
 		return node.Refusal{Text: "the user has no profile"}
 	}
 	exhausted := ""
 	for i := len(visits) - 1; i >= 0; i-- {
 		switch v := &visits[i]; {
 		case v.Found != "":
-			why := v.why()
-			why.Text += exhausted
-			return why
-		case v.of.CountsTries:
+			cause := v.explain()
+			cause.Text += exhausted
+			return cause
+		case v.nodeType.CountsRetries:
 			exhausted = ", and the retry limit was reached"
 		case v.Outcome != node.Next && v.Type != node.InnerTreeType:
-			return v.why()
+			return v.explain()
 		}
 	}
 	return node.Refusal{Text: "the journey leads to Failure"}
 }
 
-// why is what was in the way, else what it means that the node was left in this way.
-func (v *Visit) why() node.Refusal {
+// explain returns what went wrong during the visit, or otherwise the meaning of the node's outcome.
+func (v *Visit) explain() node.Refusal {
 	if v.Found != "" {
 		return node.Refusal{Reason: v.Because, Text: v.Found}
 	}
-	if refusal := v.of.Refusals[v.Outcome]; refusal.Text != "" {
+	if refusal := v.nodeType.Refusals[v.Outcome]; refusal.Text != "" {
 		return refusal
 	}
 	return node.Refusal{Text: fmt.Sprintf("%s had the outcome %q", v.Title(), v.Outcome)}
 }
 
-// Title is what people call the node.
+// Title returns the node's display name, or its type without the suffix "Node" if it has no name.
 func (v *Visit) Title() string { return cmp.Or(v.Name, strings.TrimSuffix(v.Type, "Node")) }
 
-// judge takes the reason from the result of an effect. What was right since then makes up
-// for what was wrong.
-func (r *run) judge(effect, result any) {
+// updateReasonFromEffect sets the failure reason for the client from an effect's result. A
+// successful check clears the reason of an earlier failed one.
+func (e *executor) updateReasonFromEffect(effect, result any) {
 	switch result := result.(type) {
-	case node.Authenticated:
-		r.reason = ofVerdict(result.Verdict, result.Identity)
+	case node.AuthenticateResult:
+		e.reason = reasonFromVerdict(result.Verdict, result.Identity)
 	case node.PasswordChanged:
-		r.reason = ofVerdict(result.Verdict, result.Identity)
+		e.reason = reasonFromVerdict(result.Verdict, result.Identity)
 	case node.MailSent:
 		if result.Fault != "" {
-			r.reason = node.Fault
+			e.reason = node.InternalError
 		}
-	case node.Found:
-		r.reason = ofFound(effect, result, r.reason)
-	case node.Proven:
-		if _, checks := effect.(node.CheckAnswers); checks {
-			r.reason = unless(result.Verdict != identity.Mismatch, node.WrongAnswer)
+	case node.UserResult:
+		e.reason = reasonFromUserResult(effect, result, e.reason)
+	case node.ProveResult:
+		if _, isAnswerCheck := effect.(node.CheckAnswers); isAnswerCheck {
+			e.reason = reasonUnless(result.Verdict != identity.Mismatch, node.WrongAnswer)
 		}
 	}
 }
 
-// ofFound is the reason after a user was looked for or stored, was the one before.
-func ofFound(effect any, result node.Found, was node.Reason) node.Reason {
-	_, looks := effect.(node.Lookup)
+// reasonFromUserResult returns the login's failure reason after an effect that looked up or stored
+// a user. previous is the reason before that effect.
+func reasonFromUserResult(effect any, result node.UserResult, previous node.Reason) node.Reason {
+	_, isLookup := effect.(node.Lookup)
 	switch {
 	case errors.Is(result.Refused, identity.ErrNameTaken):
 		return node.NameTaken
 	case errors.Is(result.Refused, identity.ErrPassword):
-		return node.UnfitPassword
-	case looks && !result.OK && was == "":
+		return node.PasswordRejected
+	case isLookup && !result.OK && previous == "":
 		return node.NoSuchUser
-	case !looks && result.OK && (was == node.NameTaken || was == node.UnfitPassword):
+	case !isLookup && result.OK && (previous == node.NameTaken || previous == node.PasswordRejected):
 		return ""
 	}
-	return was
+	return previous
 }
 
-func ofVerdict(v identity.Verdict, who identity.Identity) node.Reason {
-	switch v {
+// reasonFromVerdict returns the failure reason for the client after a password check, or "" if the
+// password matched. An unknown user is reported as a wrong password, to prevent account
+// enumeration.
+func reasonFromVerdict(verdict identity.Verdict, user identity.Identity) node.Reason {
+	switch verdict {
 	case identity.Match:
 	case identity.Mismatch, identity.Passwordless, identity.Unknown:
 		return node.WrongPassword
 	case identity.Expired:
 		return node.PasswordExpired
 	case identity.Locked, identity.MatchButLocked:
-		return refusing(who)
+		return lockReason(user)
 	}
 	return ""
 }
 
-// refusing is why an account may not log in.
-func refusing(who identity.Identity) node.Reason {
-	if who.Status == identity.Inactive {
+// lockReason returns why a blocked account cannot log in: it is either inactive or temporarily
+// locked.
+func lockReason(user identity.Identity) node.Reason {
+	if user.Status == identity.Inactive {
 		return node.AccountInactive
 	}
 	return node.AccountLocked
 }
 
-func unless(right bool, r node.Reason) node.Reason {
-	if right {
+// reasonUnless returns reason, or "" if ok is true.
+func reasonUnless(ok bool, reason node.Reason) node.Reason {
+	if ok {
 		return ""
 	}
-	return r
+	return reason
 }
 
-// refuses takes the reason from the way in which a node was left that judges by itself.
-func (r *run) refuses(t *node.Type, outcome tree.Outcome) {
+// updateReasonFromOutcome sets the failure reason for the client from a node's outcome, if the
+// node's type declares Refusals.
+func (e *executor) updateReasonFromOutcome(t *node.Type, outcome tree.Outcome) {
 	if t.Refusals == nil {
 		return
 	}
-	r.reason = t.Refusals[outcome].Reason
-	if r.reason == node.AccountInactive && r.known != nil {
-		r.reason = refusing(r.known.Identity) // or locked for a while
+	e.reason = t.Refusals[outcome].Reason
+	if e.reason == node.AccountInactive && e.lastAccount != nil {
+		e.reason = lockReason(e.lastAccount.Identity) // distinguish an inactive account from a temporarily locked one
 	}
 }
 
-// whyAsked is the reason for a question that follows answers.
-func (r *run) whyAsked(ask Ask) node.Reason {
+// promptReason returns the reason to send with a prompt if the previous answers were rejected or
+// the prompt is repeated. Otherwise it returns "".
+func (e *executor) promptReason(ask Ask) node.Reason {
 	switch {
-	case r.s.Step == 0:
+	case e.state.Step == 0:
 		return ""
-	case r.reason != "" && r.reason != node.NoSuchUser && r.reason != node.NotLinked && r.reason != node.Fault:
-		return r.reason
-	case r.s.Asked.same(ask):
+	case e.reason != "" && e.reason != node.NoSuchUser && e.reason != node.NotLinked && e.reason != node.InternalError:
+		return e.reason
+	case e.state.Asked.isSamePrompt(ask):
 		return node.Repeated
 	}
 	return ""
 }
 
-// same reports whether two questions look the same to whoever is asked. One that only waits
-// is no question.
-func (a Ask) same(b Ask) bool {
+// isSamePrompt reports whether two prompts look the same to the user. Polling prompts are never
+// considered the same, because repeating them is normal.
+func (a Ask) isSamePrompt(b Ask) bool {
 	if len(a.Callbacks) != len(b.Callbacks) || a.Header != b.Header || a.Description != b.Description {
 		return false
 	}
 	for i, c := range a.Callbacks {
-		if c.Type == callback.PollingWait || c.Type != b.Callbacks[i].Type || !bytes.Equal(shownOf(c), shownOf(b.Callbacks[i])) {
+		if c.Type == callback.PollingWait || c.Type != b.Callbacks[i].Type || !bytes.Equal(comparableOutputs(c), comparableOutputs(b.Callbacks[i])) {
 			return false
 		}
 	}
 	return true
 }
 
-// shownOf is what a callback shows, but for what may have been filled in since. A state that
-// was stored has its outputs in other types: they are compared as JSON.
-func shownOf(c callback.Callback) []byte {
+// comparableOutputs returns a callback's outputs as JSON, without prefilled values and validation
+// errors. JSON is used for the comparison because storing a state changes the Go types of its
+// outputs.
+func comparableOutputs(c callback.Callback) []byte {
 	out := slices.DeleteFunc(slices.Clone(c.Faultless().Output), func(e callback.Entry) bool { return e.Name == "value" || e.Name == "defaultText" })
 	raw, err := json.Marshal(out)
 	if err != nil {
-		return nil // nor can it be sent
+		return nil // such a callback could not be sent to the client either
 	}
 	return raw
 }
 
-// whyFailed is the reason for the end of a journey in Failure.
-func (r *run) whyFailed(d Done) node.Reason {
+// failureReason returns the reason to send to the client when a login has failed.
+func (e *executor) failureReason(done Done) node.Reason {
 	switch {
-	case d.Err != nil:
-		return reasonOf(d.Err)
-	case r.reason != "":
-		return r.reason
+	case done.Err != nil:
+		return reasonFromError(done.Err)
+	case e.reason != "":
+		return e.reason
 	}
 	return node.Denied
 }
 
-// reasonOf is that of an error which has ended a journey.
-func reasonOf(err error) node.Reason {
-	if refusal, is := errors.AsType[node.Refusal](err); is {
+// reasonFromError returns the reason code for an error that ended a login. It is node.InternalError
+// unless err is a node.Refusal.
+func reasonFromError(err error) node.Reason {
+	if refusal, ok := errors.AsType[node.Refusal](err); ok {
 		return refusal.Reason
 	}
-	return node.Fault
+	return node.InternalError
 }

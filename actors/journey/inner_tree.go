@@ -8,75 +8,78 @@ import (
 	"sojourn/actors/tree"
 )
 
-// enterInner calls another tree, which finds those transient values alone that its nodes name
-// among their inputs.
-func (r *run) enterInner(v *vertex) error {
-	if len(r.s.Frames) == maxFrames {
+// enterInnerTree calls the inner tree of v. The inner tree sees only the transient values that its
+// nodes declare as inputs.
+func (e *executor) enterInnerTree(v *vertex) error {
+	if len(e.state.Frames) == maxFrames {
 		return &nodeError{v, fmt.Errorf("inner journeys are nested more than %d levels deep", maxFrames)}
 	}
-	called := r.plan.programs[v.inner.name]
-	own := r.s.Values.Transient
-	r.callers = append(r.callers, own)
-	r.s.Values.Transient = nil
+	called := e.plan.trees[v.inner.name]
+	callerValues := e.state.Values.Transient
+	e.callerTransients = append(e.callerTransients, callerValues)
+	e.state.Values.Transient = nil
 	if first, ok := called.vertices[called.entry]; ok {
-		r.s.Values.Transient = only(own, first.keep.has)
+		e.state.Values.Transient = filterValues(callerValues, first.neededInputs.has)
 	}
-	r.s.Frames = append(r.s.Frames, Frame{Tree: v.inner.name, Node: called.entry})
+	e.state.Frames = append(e.state.Frames, Frame{Tree: v.inner.name, Node: called.entry})
 	return nil
 }
 
-// leaveTo goes on in a tree that has called others. It finds its own transient values again, and
-// of theirs those that its nodes name among their inputs.
-func (r *run) leaveTo(frame int, outcome tree.Outcome) error {
-	theirs := r.s.Values.Transient
-	r.s.Values.Transient = r.popCallers(frame)
-	r.s.Frames = r.s.Frames[:frame+1]
-	top := r.s.top()
-	err := r.follow(r.plan.program(top.Tree).vertices[top.Node], outcome)
-	for key, value := range only(theirs, func(key string) bool { return r.s.wants(r.plan, key) }) {
-		r.s.Values.Transient = put(r.s.Values.Transient, key, value)
+// returnToFrame leaves inner trees and continues in the calling tree at index frame, with the given
+// outcome. It restores the caller's transient values, and adds those of the inner tree that later
+// nodes declare as inputs.
+func (e *executor) returnToFrame(frame int, outcome tree.Outcome) error {
+	innerValues := e.state.Values.Transient
+	e.state.Values.Transient = e.popCallerTransients(frame)
+	e.state.Frames = e.state.Frames[:frame+1]
+	top := e.state.currentFrame()
+	err := e.followOutcome(e.plan.treeByName(top.Tree).vertices[top.Node], outcome)
+	for key, value := range filterValues(innerValues, func(key string) bool { return e.state.needsInput(e.plan, key) }) {
+		e.state.Values.Transient = withValue(e.state.Values.Transient, key, value)
 	}
 	return err
 }
 
-// popCallers returns the transient values that a calling frame had, unless a reply has dropped them.
-func (r *run) popCallers(frame int) (transient node.Values) {
-	kept := len(r.callers) - (len(r.s.Frames) - 1 - frame)
+// popCallerTransients removes and returns the saved transient values of the calling tree at index
+// frame. It returns nil if they were dropped because a response was sent since the call.
+func (e *executor) popCallerTransients(frame int) (transient node.Values) {
+	kept := len(e.callerTransients) - (len(e.state.Frames) - 1 - frame)
 	if kept < 0 {
-		r.callers = nil
+		e.callerTransients = nil
 		return nil
 	}
-	transient, r.callers = r.callers[kept], r.callers[:kept]
+	transient, e.callerTransients = e.callerTransients[kept], e.callerTransients[:kept]
 	return transient
 }
 
-func only(values node.Values, wanted func(key string) bool) node.Values {
-	some := node.Values{}
+// filterValues returns a new map with the entries of values whose keys satisfy wanted.
+func filterValues(values node.Values, wanted func(key string) bool) node.Values {
+	filtered := node.Values{}
 	for key, value := range values {
 		if wanted(key) {
-			some[key] = value
+			filtered[key] = value
 		}
 	}
-	return some
+	return filtered
 }
 
-// escape takes an error to the nearest calling node that has an error outcome;
-// without one the error stands.
-func (r *run) escape(err error) error {
-	for i := len(r.s.Frames) - 2; i >= 0; i-- {
-		frame := r.s.Frames[i]
-		if r.plan.stepUps[r.s.Frames[i+1].Tree] != nil { // no outcome leads around a step-up
+// catchError passes err to the nearest enclosing inner tree node that has an error outcome, and
+// continues the login there. It returns err if there is no such node.
+func (e *executor) catchError(err error) error {
+	for i := len(e.state.Frames) - 2; i >= 0; i-- {
+		frame := e.state.Frames[i]
+		if e.plan.stepUps[e.state.Frames[i+1].Tree] != nil { // an error outcome must not bypass step-up authentication
 			return err
 		}
-		caller := r.plan.programs[frame.Tree].vertices[frame.Node]
+		caller := e.plan.trees[frame.Tree].vertices[frame.Node]
 		if !caller.inner.errorOutcome {
 			continue
 		}
-		if at, ok := errors.AsType[*nodeError](err); ok {
-			r.s.Values.PutShared("errorNode", string(at.v.id))
+		if nodeErr, ok := errors.AsType[*nodeError](err); ok {
+			e.state.Values.PutShared("errorNode", string(nodeErr.vertex.id))
 		}
-		r.s.Values.PutShared(node.KeyErrorMessage, err.Error())
-		return r.leaveTo(i, node.Failed)
+		e.state.Values.PutShared(node.KeyErrorMessage, err.Error())
+		return e.returnToFrame(i, node.ErrorOutcome)
 	}
 	return err
 }

@@ -30,8 +30,8 @@ func (k keepNode) Process(c *node.Context) (node.Action, error) {
 
 func keeping(seen *[]string) *node.Registry {
 	return node.NewRegistry(append(builtins(), node.Type{Name: "KeepNode", Title: "Keep", New: func(c *node.Config) (node.Node, error) {
-		c.Reads(c.List("reads", "Reads")...)
-		return keepNode{c.Text("sets", "Sets"), c.Flag("asks", "Asks"), seen}, nil
+		c.Inputs(c.StringList("reads", "Reads")...)
+		return keepNode{c.String("sets", "Sets"), c.Bool("asks", "Asks"), seen}, nil
 	}})...)
 }
 

@@ -34,7 +34,7 @@ func TestMaxLevel(t *testing.T) {
 		{"in a circle", []string{
 			"tree Main", "node a ModifyAuthLevelNode outcome>b", `config a {"authLevelIncrement": 1}`,
 			"node b DataStoreDecisionNode true>success false>a",
-		}, journey.AnyLevel},
+		}, journey.UnboundedLevel},
 		{"in a circle that takes away", []string{
 			"tree Main", "node a ModifyAuthLevelNode outcome>b", `config a {"authLevelIncrement": -1}`,
 			"node b DataStoreDecisionNode true>success false>a",
@@ -57,7 +57,7 @@ func TestMaxLevel(t *testing.T) {
 			"tree Main", "node a ModifyAuthLevelNode outcome>b", `config a {"authLevelIncrement": 1}`,
 			"node b DataStoreDecisionNode true>success false>c",
 			"node c InnerTreeEvaluatorNode true>success false>failure", `config c {"tree": "Main"}`,
-		}, journey.AnyLevel},
+		}, journey.UnboundedLevel},
 		{"on a page", []string{
 			"tree Main", "node a PageNode outcome>success", "node b ModifyAuthLevelNode", "node c UsernameCollectorNode",
 			`config b {"authLevelIncrement": 4}`, `config a {"children": ["b", "c"]}`,
@@ -76,8 +76,8 @@ func TestMaxLevel(t *testing.T) {
 				t.Fatal(err)
 			}
 			want, succeeds := start+tt.want, tt.want != never
-			if tt.want == journey.AnyLevel {
-				want = journey.AnyLevel
+			if tt.want == journey.UnboundedLevel {
+				want = journey.UnboundedLevel
 			}
 			if level, ok := plan.MaxLevel(start); ok != succeeds || ok && level != want {
 				t.Errorf("reaches %d, %v; want %d, %v", level, ok, want, succeeds)
@@ -144,9 +144,9 @@ func TestMaxLevelAgainstWalks(t *testing.T) {
 		switch {
 		case ok != found:
 			t.Fatalf("ok %v, a walk says %v", ok, found)
-		case ok && level == journey.AnyLevel && long <= short:
+		case ok && level == journey.UnboundedLevel && long <= short:
 			t.Fatalf("any level, but longer walks gain no more than %d", short)
-		case ok && level != journey.AnyLevel && (level != long || level != short):
+		case ok && level != journey.UnboundedLevel && (level != long || level != short):
 			t.Fatalf("level %d, walks say %d and %d", level, short, long)
 		}
 	})

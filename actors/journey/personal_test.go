@@ -15,11 +15,11 @@ func TestUserLimits(t *testing.T) {
 		"": 0, "0": 0, "-1": 0, "1.5": 0, "ten": 0, "1": time.Minute, "90": 90 * time.Minute, "2147483648": 0,
 		"2147483647": math.MaxInt64 / time.Minute * time.Minute,
 	} {
-		who := identity.Identity{Attributes: map[string][]string{userMaxIdle: {text}}}
-		if got := userMinutes(who, userMaxIdle); got != want {
+		who := identity.Identity{Attributes: map[string][]string{attributeMaxIdle: {text}}}
+		if got := minutesAttribute(who, attributeMaxIdle); got != want {
 			t.Errorf("%q is %v, want %v", text, got, want)
 		}
-		if got := userNumber(who, userQuota); got != 0 {
+		if got := positiveIntAttribute(who, attributeSessionQuota); got != 0 {
 			t.Errorf("another attribute counts: %d", got)
 		}
 	}
@@ -35,7 +35,7 @@ func TestPropertiesOfANewSession(t *testing.T) {
 		{Attribute: "empty", Property: "user.empty"},
 		{Attribute: "none", Property: "user.none"},
 	}
-	got := properties(who, &realm.Settings{SessionMapping: mapping}, map[string]string{"by.node": "node", "removed": "", "own": "x"})
+	got := sessionProperties(who, &realm.Settings{SessionMapping: mapping}, map[string]string{"by.node": "node", "removed": "", "own": "x"})
 	want := map[string]string{"user.mail": "a@example.com", "by.node": "node", "own": "x"}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

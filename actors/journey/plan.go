@@ -12,111 +12,112 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Version identifies the exact definitions that a journey runs on: a hash over
-// its tree, the inner trees it can enter, and their nodes' configurations.
+// Version identifies the exact definitions that a login runs on. It is a hash of the tree, its
+// inner trees and the configurations of their nodes.
 type Version = tree.Version
 
-// Plan is a tree made ready to run: node configurations decoded, connections
-// resolved, inner trees included. It is immutable and shared by all journeys
-// of its version.
+// Plan is a compiled tree, with its nodes built, its connections resolved and its inner trees
+// included. It is immutable and shared by all logins on the same version.
 type Plan struct {
 	Realm   realm.Name
 	Name    string
 	Version Version
-	// MustRun and NoSession are the tree's flags of those names.
+	// MustRun runs the tree even if the user already has a session. NoSession makes a successful
+	// login create no session.
 	MustRun, NoSession bool
-	// Transactional trees run only inside a transaction.
+	// Transactional is true if the tree may run only to authorize a transaction.
 	Transactional bool
 
 	maxDuration, maxSession, maxIdle time.Duration
 
-	// builtIn and managesAccount describe the main tree: see tree.Tree. unlocks is true if any node may
-	// activate an inactive account.
+	// builtIn and managesAccount cache the main tree's BuiltIn and ManagesAccount. unlocks is true
+	// if any node may activate an inactive account.
 	builtIn, managesAccount, unlocks bool
-	// stepUps are the server's step-up trees by name, and stepUpTrees names the one for each gap.
-	stepUps     map[string]*program
+	// stepUps holds the server's step-up trees by name, and stepUpTrees names the tree that prompts
+	// for each missing factor.
+	stepUps     map[string]*compiledTree
 	stepUpTrees map[account.Gap]string
 
-	main     *program
-	programs map[string]*program
-	// choices are the trees that a choice may become, by name; nil for a tree.
+	main  *compiledTree
+	trees map[string]*compiledTree
+	// choices holds the plans from which the user may choose, by name. It is nil unless
+	// NewChoicePlan created this plan.
 	choices map[string]*Plan
 }
 
-type program struct {
+type compiledTree struct {
 	name     string
 	tree     *tree.Tree
 	entry    tree.NodeID
 	vertices map[tree.NodeID]*vertex
 }
 
-// vertex is a node in its place. Exactly one of node, page, inner and err is
-// set; err says why a journey that comes here cannot go on.
+// vertex is a compiled node with its connections. One of node, page, inner and err is set; err is
+// the reason why a login that reaches the node fails.
 type vertex struct {
 	id   tree.NodeID
 	typ  *node.Type
-	name string // what the tree calls it
+	name string // the node's display name in its tree
 	next map[tree.Outcome]tree.NodeID
 
 	node  node.Node
 	pure  bool
-	page  *page
-	inner *inner
+	page  *compiledPage
+	inner *innerTreeCall
 	err   error
 
-	// keep are the transient keys that survive while a journey waits here:
-	// what this node and all that may follow it declare as inputs.
-	keep inputs
+	// neededInputs is the set of state keys that this node and all possible later nodes declare as
+	// inputs. Only these transient values survive while a login waits here.
+	neededInputs keySet
 }
 
-type page struct {
+type compiledPage struct {
 	node.Page
-	version  string // of the page's type: it decides how outcomes are called
+	version  string // version of the Page node type, which determines the names of its outcomes
 	children []*vertex
 }
 
-type inner struct {
+type innerTreeCall struct {
 	name         string
 	errorOutcome bool
 }
 
-// inputs is a set of state keys, or all of them.
-type inputs struct {
+// keySet is a set of state keys. If all is true, it contains every key.
+type keySet struct {
 	all  bool
 	keys map[string]struct{}
 }
 
-func (in inputs) has(key string) bool {
-	_, ok := in.keys[key]
-	return in.all || ok
+func (set keySet) has(key string) bool {
+	_, ok := set.keys[key]
+	return set.all || ok
 }
 
-// merge adds other's keys and reports whether that changed anything.
-func (in *inputs) merge(other inputs) bool {
-	if in.all {
+// merge adds the keys of other to the set, and reports whether the set changed.
+func (set *keySet) merge(other keySet) bool {
+	if set.all {
 		return false
 	}
 	if other.all {
-		in.all = true
+		set.all = true
 		return true
 	}
 	changed := false
 	for key := range other.keys {
-		if _, ok := in.keys[key]; !ok {
-			if in.keys == nil {
-				in.keys = map[string]struct{}{}
+		if _, ok := set.keys[key]; !ok {
+			if set.keys == nil {
+				set.keys = map[string]struct{}{}
 			}
-			in.keys[key] = struct{}{}
+			set.keys[key] = struct{}{}
 			changed = true
 		}
 	}
 	return changed
 }
 
-// Compile makes the plan of a realm's tree. It fails with ErrNoTree, and the
-// reason beside it, for a tree that AM would not start: missing, disabled,
-// inner only, without its entry node, or with node ids that are not UUIDs.
-// What is wrong with a single node only ends the journeys that reach it.
+// Compile builds the plan for the named tree. It returns an error that wraps ErrNoTree if PingAM
+// would not start the tree: it is missing, disabled or inner-only, lacks its entry node, or has
+// node IDs that are not UUIDs. An invalid node fails only the logins that reach it.
 func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 	main, ok := set.Trees[name]
 	switch {
@@ -127,11 +128,11 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 	case main.InnerOnly:
 		return nil, fmt.Errorf("%w: journey %q runs only as an inner journey", ErrNoTree, name)
 	}
-	c := compiler{set: set, types: types, programs: map[string]*program{}, configs: map[tree.NodeID]tree.Config{}}
-	if err := c.program(main); err != nil {
+	c := compiler{set: set, types: types, trees: map[string]*compiledTree{}, configs: map[tree.NodeID]tree.Config{}}
+	if err := c.compileTree(main); err != nil {
 		return nil, err
 	}
-	c.keepInputs()
+	c.propagateInputs()
 	plan := &Plan{
 		Realm:     set.Realm,
 		Name:      name,
@@ -143,8 +144,8 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 		maxDuration:   main.MaxDuration,
 		maxSession:    main.MaxSession,
 		maxIdle:       main.MaxIdle,
-		main:          c.programs[name],
-		programs:      c.programs,
+		main:          c.trees[name],
+		trees:         c.trees,
 
 		builtIn: main.BuiltIn(), managesAccount: main.ManagesAccount(), unlocks: c.unlocks,
 	}
@@ -154,47 +155,49 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 	return plan, nil
 }
 
-func compileStepUps(trees node.StepUps) map[string]*program {
-	c := compiler{set: trees.Set, types: trees.Types, programs: map[string]*program{}, configs: map[tree.NodeID]tree.Config{}}
+// compileStepUps compiles the server's trees for step-up authentication and returns them by name.
+func compileStepUps(trees node.StepUps) map[string]*compiledTree {
+	c := compiler{set: trees.Set, types: trees.Types, trees: map[string]*compiledTree{}, configs: map[tree.NodeID]tree.Config{}}
 	for _, t := range trees.Set.Trees {
-		c.addProgram(t)
+		c.compileNodes(t)
 	}
-	c.keepInputs()
-	return c.programs
+	c.propagateInputs()
+	return c.trees
 }
 
-// program returns one of the plan's trees, or a step-up tree.
-func (p *Plan) program(name string) *program {
-	if own := p.programs[name]; own != nil {
-		return own
+// treeByName returns the plan's main tree, inner tree or step-up tree with the given name.
+func (p *Plan) treeByName(name string) *compiledTree {
+	if compiled := p.trees[name]; compiled != nil {
+		return compiled
 	}
 	return p.stepUps[name]
 }
 
-// compiler holds what one Compile gathers.
+// compiler holds the intermediate results of one call of Compile.
 type compiler struct {
-	set      *tree.Set
-	types    *node.Registry
-	programs map[string]*program
-	configs  map[tree.NodeID]tree.Config // of the nodes that were compiled
-	unlocks  bool
+	set     *tree.Set
+	types   *node.Registry
+	trees   map[string]*compiledTree
+	configs map[tree.NodeID]tree.Config // configurations of the nodes that were compiled successfully
+	unlocks bool
 }
 
-// addProgram compiles the nodes of one tree.
-func (c *compiler) addProgram(t *tree.Tree) *program {
-	p := &program{name: t.Name, tree: t, entry: t.Entry, vertices: make(map[tree.NodeID]*vertex, len(t.Nodes))}
-	c.programs[t.Name] = p
+// compileNodes compiles the nodes of one tree, without following inner trees, and adds the result
+// to c.trees.
+func (c *compiler) compileNodes(t *tree.Tree) *compiledTree {
+	p := &compiledTree{name: t.Name, tree: t, entry: t.Entry, vertices: make(map[tree.NodeID]*vertex, len(t.Nodes))}
+	c.trees[t.Name] = p
 	for id, v := range t.Nodes {
-		made := c.vertex(id, v.Type, v.Version, v.Connections)
-		made.name = v.DisplayName
-		p.vertices[id] = made
+		compiled := c.compileVertex(id, v.Type, v.Version, v.Connections)
+		compiled.name = v.DisplayName
+		p.vertices[id] = compiled
 	}
 	return p
 }
 
-// program validates and compiles a realm's tree and the trees that it calls.
-func (c *compiler) program(t *tree.Tree) error {
-	if _, ok := t.Nodes[t.Entry]; !ok && !ending(t.Entry) {
+// compileTree validates and compiles a tree and, recursively, the inner trees that it calls.
+func (c *compiler) compileTree(t *tree.Tree) error {
+	if _, ok := t.Nodes[t.Entry]; !ok && !isTerminal(t.Entry) {
 		return fmt.Errorf("%w: entry node %s of journey %q does not exist", ErrNoTree, t.Entry, t.Name)
 	}
 	for id := range t.Nodes {
@@ -202,8 +205,8 @@ func (c *compiler) program(t *tree.Tree) error {
 			return fmt.Errorf("%w: node id %q of journey %q is not a UUID", ErrNoTree, id, t.Name)
 		}
 	}
-	for _, v := range c.addProgram(t).vertices {
-		if v.inner == nil || c.programs[v.inner.name] != nil {
+	for _, v := range c.compileNodes(t).vertices {
+		if v.inner == nil || c.trees[v.inner.name] != nil {
 			continue
 		}
 		called, ok := c.set.Trees[v.inner.name]
@@ -212,16 +215,18 @@ func (c *compiler) program(t *tree.Tree) error {
 			v.inner = nil
 			continue
 		}
-		if err := c.program(called); err != nil {
+		if err := c.compileTree(called); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func ending(id tree.NodeID) bool { return id == tree.Success || id == tree.Failure }
+func isTerminal(id tree.NodeID) bool { return id == tree.Success || id == tree.Failure }
 
-func (c *compiler) vertex(id tree.NodeID, typeName, version string, next map[tree.Outcome]tree.NodeID) *vertex {
+// compileVertex builds one node from its configuration. An error is stored in the vertex, so that
+// it fails only the logins that reach the node.
+func (c *compiler) compileVertex(id tree.NodeID, typeName, version string, next map[tree.Outcome]tree.NodeID) *vertex {
 	v := &vertex{id: id, next: next}
 	t, ok := c.types.Type(typeName)
 	if !ok {
@@ -234,26 +239,27 @@ func (c *compiler) vertex(id tree.NodeID, typeName, version string, next map[tre
 		v.err = errors.New("the node has no configuration")
 		return v
 	}
-	made, err := t.Make(raw)
-	v.keep.merge(inputsOf(made.Inputs))
+	instance, err := t.Build(raw)
+	v.neededInputs.merge(newKeySet(instance.Inputs))
 	if v.err = err; err != nil {
 		return v
 	}
-	switch n := made.Node.(type) {
+	switch n := instance.Node.(type) {
 	case node.Page:
-		v.page, v.err = c.page(v, n, raw, cmp.Or(version, raw.Version))
+		v.page, v.err = c.compilePage(v, n, raw, cmp.Or(version, raw.Version))
 	case node.InnerTree:
-		v.inner = &inner{name: n.Tree, errorOutcome: n.ErrorOutcome}
+		v.inner = &innerTreeCall{name: n.Tree, errorOutcome: n.ErrorOutcome}
 	default:
-		v.node, v.pure, c.configs[id] = n, made.Pure, raw
-		if unlocker, is := n.(node.Unlocker); is && unlocker.Unlocks() {
+		v.node, v.pure, c.configs[id] = n, instance.Pure, raw
+		if unlocker, ok := n.(node.Unlocker); ok && unlocker.Unlocks() {
 			c.unlocks = true
 		}
 	}
 	return v
 }
 
-func (c *compiler) page(v *vertex, def node.Page, raw tree.Config, version string) (*page, error) {
+// compilePage compiles the children of the Page node v, and adds their inputs to v.
+func (c *compiler) compilePage(v *vertex, def node.Page, raw tree.Config, version string) (*compiledPage, error) {
 	children, err := tree.Children(raw)
 	if err != nil {
 		return nil, fmt.Errorf("page %s: %w", raw.ID, err)
@@ -261,196 +267,198 @@ func (c *compiler) page(v *vertex, def node.Page, raw tree.Config, version strin
 	if len(children) == 0 {
 		return nil, errors.New("the page has no nodes")
 	}
-	p := &page{Page: def, version: version}
+	p := &compiledPage{Page: def, version: version}
 	for _, child := range children {
-		cv := c.vertex(child.ID, child.Type, child.Version, nil)
+		cv := c.compileVertex(child.ID, child.Type, child.Version, nil)
 		if cv.page != nil || cv.inner != nil {
 			return nil, fmt.Errorf("a page cannot contain the %s %s", child.Type, child.ID)
 		}
 		if cv.err != nil {
 			return nil, fmt.Errorf("page child %s: %w", child.ID, cv.err)
 		}
-		v.keep.merge(cv.keep)
+		v.neededInputs.merge(cv.neededInputs)
 		p.children = append(p.children, cv)
 	}
 	return p, nil
 }
 
-func inputsOf(keys []string) inputs {
-	var in inputs
+// newKeySet returns the set of the given state keys, where "*" means every key.
+func newKeySet(keys []string) keySet {
+	var set keySet
 	for _, key := range keys {
 		if key == "*" {
-			return inputs{all: true}
+			return keySet{all: true}
 		}
-		in.merge(inputs{keys: map[string]struct{}{key: {}}})
+		set.merge(keySet{keys: map[string]struct{}{key: {}}})
 	}
-	return in
+	return set
 }
 
-// keepInputs spreads each node's inputs to all nodes that can come before it,
-// and those of a whole inner tree to the node that calls it, until nothing
-// changes.
-func (c *compiler) keepInputs() {
+// propagateInputs computes neededInputs for every vertex, as in a liveness analysis. It copies each
+// node's inputs to its predecessors, and an inner tree's inputs to the calling node, until it
+// reaches a fixed point.
+func (c *compiler) propagateInputs() {
 	for changed := true; changed; {
 		changed = false
-		for _, p := range c.programs {
+		for _, p := range c.trees {
 			for _, v := range p.vertices {
 				for _, id := range v.next {
 					if after, ok := p.vertices[id]; ok {
-						changed = v.keep.merge(after.keep) || changed
+						changed = v.neededInputs.merge(after.neededInputs) || changed
 					}
 				}
 				if v.inner == nil {
 					continue
 				}
-				called := c.programs[v.inner.name]
+				called := c.trees[v.inner.name]
 				if first, ok := called.vertices[called.entry]; ok {
-					changed = v.keep.merge(first.keep) || changed
+					changed = v.neededInputs.merge(first.neededInputs) || changed
 				}
 			}
 		}
 	}
 }
 
-// year bounds what Longest says.
-const year = 366 * 24 * time.Hour
+// maxLoginDuration caps the result of LongestTimeout at one year.
+const maxLoginDuration = 366 * 24 * time.Hour
 
-// Longest is how long a journey on this plan can last in a realm of the given
-// limit: the tree's own limit, what nodes set, and what they add, each of them
-// counted once, and a year at most. A journey that comes to such a node again and
-// again may outlast it.
-func (p *Plan) Longest(limit time.Duration) time.Duration {
-	longest, added := cmp.Or(p.maxDuration, limit), time.Duration(0)
-	for _, program := range p.programs {
-		for _, v := range program.vertices {
+// LongestTimeout returns how long a login on this plan can last, at most one year. It takes the
+// longest timeout that the tree (or else the realm) or any node sets, and adds each node's
+// extension once. A login that loops through an extending node can last longer.
+func (p *Plan) LongestTimeout(realmTimeout time.Duration) time.Duration {
+	longest, added := cmp.Or(p.maxDuration, realmTimeout), time.Duration(0)
+	for _, compiled := range p.trees {
+		for _, v := range compiled.vertices {
 			limiter, ok := v.node.(node.TimeLimiter)
 			if !ok {
 				continue
 			}
 			if d, adds := limiter.TimeLimit(); adds {
-				added = min(year, added+min(year, max(0, d)))
+				added = min(maxLoginDuration, added+min(maxLoginDuration, max(0, d)))
 			} else {
 				longest = max(longest, d)
 			}
 		}
 	}
-	return min(year, min(year, longest)+added)
+	return min(maxLoginDuration, min(maxLoginDuration, longest)+added)
 }
 
-// AnyLevel is what a plan reaches that can add to its level again and again.
-const AnyLevel = 1 << 30
+// UnboundedLevel is the maximum authentication level of a plan that can raise its level in a loop.
+const UnboundedLevel = 1 << 30
 
-// none is the level at a place that no journey comes to.
-const none = -1 << 40
+// unreachableLevel is the level gain of a Success or Failure node that no login can reach.
+const unreachableLevel = -1 << 40
 
-// MaxLevel is the highest authentication level with which a journey on the plan
-// can succeed when it starts with the given one; ok is false when it can never
-// succeed. It follows all connections, whatever the users do, inner trees
-// included. A node that cannot run leads nowhere, and neither does the error
-// outcome of an inner tree.
+// MaxLevel returns the highest authentication level with which a login on this plan can succeed,
+// given its initial level. ok is false if the login can never succeed. It considers every
+// connection, including inner trees, except those of invalid nodes and the error outcomes of inner
+// trees.
 func (p *Plan) MaxLevel(start int) (level int, ok bool) {
-	g := gains{p, make(map[string]ends, len(p.programs))}
-	for name := range p.programs {
-		g.ends[name] = ends{none, none}
+	g := levelAnalysis{p, make(map[string]treeGains, len(p.trees))}
+	for name := range p.trees {
+		g.byTree[name] = treeGains{unreachableLevel, unreachableLevel}
 	}
-	// What an inner tree adds is known once those that it calls are known. Trees
-	// that call each other in a circle, and gain by that, have no end to it.
+	// A tree's gain depends on the trees that it calls, so iterate to a fixed point. Mutually
+	// recursive trees whose gain keeps growing are unbounded.
 	for round := 0; ; round++ {
 		changed := false
-		for name, program := range p.programs {
-			was, is := g.ends[name], g.of(program)
-			if is == was {
+		for name, compiled := range p.trees {
+			previous, current := g.byTree[name], g.maxGains(compiled)
+			if current == previous {
 				continue
 			}
 			changed = true
-			if round > len(p.programs) {
-				is = ends{limitless(was.success, is.success), limitless(was.failure, is.failure)}
+			if round > len(p.trees) {
+				current = treeGains{unboundedIfGrowing(previous.success, current.success), unboundedIfGrowing(previous.failure, current.failure)}
 			}
-			g.ends[name] = is
+			g.byTree[name] = current
 		}
 		if !changed {
 			break
 		}
 	}
-	switch gain := g.ends[p.main.name].success; gain {
-	case none:
+	switch gain := g.byTree[p.main.name].success; gain {
+	case unreachableLevel:
 		return 0, false
-	case AnyLevel:
-		return AnyLevel, true
+	case UnboundedLevel:
+		return UnboundedLevel, true
 	default:
 		return start + gain, true
 	}
 }
 
-// limitless is AnyLevel for what still grows.
-func limitless(was, is int) int {
-	if is > was && was != none {
-		return AnyLevel
+// unboundedIfGrowing returns UnboundedLevel if a level gain has grown since the previous iteration,
+// and otherwise current.
+func unboundedIfGrowing(previous, current int) int {
+	if current > previous && previous != unreachableLevel {
+		return UnboundedLevel
 	}
-	return is
+	return current
 }
 
-// ends are the most that a run of a tree can gain up to its two ends.
-type ends struct{ success, failure int }
+// treeGains holds the largest increase of the authentication level on any path through a tree to
+// Success, and to Failure.
+type treeGains struct{ success, failure int }
 
-type gains struct {
-	plan *Plan
-	ends map[string]ends
+type levelAnalysis struct {
+	plan   *Plan
+	byTree map[string]treeGains
 }
 
-// of works out the ends of one program from those of the trees that it calls:
-// the longest ways through a graph that may have circles.
-func (g gains) of(p *program) ends {
-	at := map[tree.NodeID]int{p.entry: 0}
-	reach := func(id tree.NodeID, gain int) bool {
-		was, known := at[id]
-		if known && gain <= was {
+// maxGains computes the largest increase of the authentication level on the paths through one tree,
+// using the known gains of its inner trees. It finds longest paths in a graph with cycles, by
+// Bellman-Ford relaxation.
+func (g levelAnalysis) maxGains(p *compiledTree) treeGains {
+	best := map[tree.NodeID]int{p.entry: 0}
+	relax := func(id tree.NodeID, gain int) bool {
+		previous, known := best[id]
+		if known && gain <= previous {
 			return false
 		}
-		at[id] = min(gain, AnyLevel)
-		return at[id] != was || !known
+		best[id] = min(gain, UnboundedLevel)
+		return best[id] != previous || !known
 	}
-	// A way without circles has fewer steps than there are vertices. What grows
-	// after that grows for ever, and so does what it leads to.
+	// A path without cycles has fewer edges than there are vertices. A gain that still grows after
+	// that many rounds is unbounded, and so are the gains of its successors.
 	for round := 0; ; round++ {
 		changed := false
 		for id, v := range p.vertices {
-			gained, known := at[id]
+			gained, known := best[id]
 			if !known || v.err != nil {
 				continue
 			}
 			for outcome, next := range v.next {
-				adds, passes := g.adds(v, outcome)
-				if !passes {
+				adds, possible := g.outcomeGain(v, outcome)
+				if !possible {
 					continue
 				}
-				to := plus(gained, adds)
-				if was, known := at[next]; round > len(p.vertices) && known && to > was {
-					to = AnyLevel
+				to := addLevels(gained, adds)
+				if previous, known := best[next]; round > len(p.vertices) && known && to > previous {
+					to = UnboundedLevel
 				}
-				changed = reach(next, to) || changed
+				changed = relax(next, to) || changed
 			}
 		}
 		if !changed {
 			break
 		}
 	}
-	out := ends{none, none}
-	if gain, ok := at[tree.Success]; ok {
+	out := treeGains{unreachableLevel, unreachableLevel}
+	if gain, ok := best[tree.Success]; ok {
 		out.success = gain
 	}
-	if gain, ok := at[tree.Failure]; ok {
+	if gain, ok := best[tree.Failure]; ok {
 		out.failure = gain
 	}
 	return out
 }
 
-// adds is what a vertex adds on its way to an outcome; passes is false when it
-// never takes that.
-func (g gains) adds(v *vertex, outcome tree.Outcome) (gain int, passes bool) {
+// outcomeGain returns how much v adds to the authentication level when it takes the given outcome.
+// possible is false if that outcome cannot occur or is an inner tree's error outcome.
+func (g levelAnalysis) outcomeGain(v *vertex, outcome tree.Outcome) (gain int, possible bool) {
 	switch {
 	case v.inner != nil:
-		called := g.ends[v.inner.name]
+		called := g.byTree[v.inner.name]
 		switch outcome {
 		case node.True:
 			gain = called.success
@@ -459,25 +467,25 @@ func (g gains) adds(v *vertex, outcome tree.Outcome) (gain int, passes bool) {
 		default:
 			return 0, false
 		}
-		return gain, gain != none
+		return gain, gain != unreachableLevel
 	case v.page != nil:
 		for _, child := range v.page.children {
-			gain = plus(gain, levelGain(child.node))
+			gain = addLevels(gain, levelGain(child.node))
 		}
 		return gain, true
 	}
 	return levelGain(v.node), true
 }
 
-// plus adds levels; AnyLevel stays what it is.
-func plus(a, b int) int {
-	if a == AnyLevel || b == AnyLevel {
-		return AnyLevel
+// addLevels adds two authentication levels, saturating at UnboundedLevel.
+func addLevels(a, b int) int {
+	if a == UnboundedLevel || b == UnboundedLevel {
+		return UnboundedLevel
 	}
-	return min(a+b, AnyLevel)
+	return min(a+b, UnboundedLevel)
 }
 
-// levelGain is what a node adds to its journey's level.
+// levelGain returns how much node n adds to the login's authentication level.
 func levelGain(n node.Node) int {
 	if g, ok := n.(node.LevelGainer); ok {
 		return g.LevelGain()

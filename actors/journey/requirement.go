@@ -4,11 +4,11 @@ import "sojourn/actors/account"
 
 // RequireMFAValue returns the value of ParameterRequireMFA that makes a login meet a requirement, or ""
 // if the requirement needs no second factor.
-func RequireMFAValue(need account.Requirement) string {
+func RequireMFAValue(required account.Requirement) string {
 	switch {
-	case need.MFA:
+	case required.MFA:
 		return RequireMFA
-	case need.Enrolled:
+	case required.Enrolled:
 		return RequireEnrolled
 	}
 	return ""

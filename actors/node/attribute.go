@@ -12,47 +12,49 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// Property is one attribute of a type's configuration.
+// Property describes one configuration attribute of a node type.
 type Property struct {
 	Name, Title string
-	// Type is JSON schema's word for it: string, boolean, integer, array (of
-	// strings, but for a page's nodes) or object (text by key).
+	// Type is the attribute's JSON Schema type: string, boolean, integer, array or object. Arrays
+	// and objects contain strings, except for the list of a page's nodes.
 	Type string
-	// Default is the value of an attribute that is not given, nil for the empty one. Shown is
-	// the same as an editor shows it: lists and maps are there though empty, texts and numbers
-	// without a default are not.
-	Default, Shown any
+	// Default is the value of an omitted attribute; nil means the zero value. TemplateValue is the
+	// initial value in a journey editor. Without a default, it is false for booleans, empty for
+	// lists and maps, and nil for strings and numbers.
+	Default, TemplateValue any
 	// Required attributes must not be empty, and must be present when they
 	// have no Default.
 	Required bool
-	// Options, when set, are the only values that a text may have.
+	// Options, if not empty, lists the only allowed values of a string attribute.
 	Options []string
-	// Min is the smallest whole number allowed, when not zero.
+	// Min, if not zero, is the smallest allowed value of an integer attribute.
 	Min int
-	// Secret and Destination are set by the rule Secret.
+	// Secret marks an attribute that exports omit. Destination names the attributes that determine
+	// which server receives the secret.
 	Secret      bool
 	Destination []string
 }
 
 var errRequired = errors.New("a value is required")
 
-// valueOf reads an attribute by parse, which is given no null.
-func valueOf[T any](p *Property, raw json.RawMessage, parse func(json.RawMessage) (T, error)) (value T, err error) {
+// parseAttribute parses an attribute's JSON value and validates it against the rules in p. For a
+// missing or null value it returns the default, without calling parse.
+func parseAttribute[T any](p *Property, raw json.RawMessage, parse func(json.RawMessage) (T, error)) (value T, err error) {
 	raw = bytes.TrimSpace(raw)
 	if amjson.IsAbsent(raw) {
 		if p.Required && p.Default == nil {
 			return value, errRequired
 		}
-		return preset[T](p), nil
+		return defaultOf[T](p), nil
 	}
 	if value, err = parse(raw); err != nil {
 		return value, err
 	}
-	if p.Required && empty(value) {
+	if p.Required && isEmpty(value) {
 		return value, errRequired
 	}
-	if text, ok := any(value).(string); ok && len(p.Options) > 0 && !slices.Contains(p.Options, text) {
-		return value, fmt.Errorf("%q must be one of %s", text, strings.Join(p.Options, ", "))
+	if s, ok := any(value).(string); ok && len(p.Options) > 0 && !slices.Contains(p.Options, s) {
+		return value, fmt.Errorf("%q must be one of %s", s, strings.Join(p.Options, ", "))
 	}
 	if n, ok := any(value).(int); ok && p.Min != 0 && n < p.Min {
 		return value, fmt.Errorf("%d is less than %d", n, p.Min)
@@ -60,14 +62,16 @@ func valueOf[T any](p *Property, raw json.RawMessage, parse func(json.RawMessage
 	return value, nil
 }
 
-func preset[T any](p *Property) (value T) {
+// defaultOf returns the attribute's default value, or the zero value of T if it has none.
+func defaultOf[T any](p *Property) (value T) {
 	if p.Default != nil {
 		value = p.Default.(T)
 	}
 	return value
 }
 
-func empty(value any) bool {
+// isEmpty reports whether value is an empty string, string list or string map.
+func isEmpty(value any) bool {
 	switch value := value.(type) {
 	case string:
 		return value == ""
@@ -79,70 +83,75 @@ func empty(value any) bool {
 	return false
 }
 
-// single reads a text, a number or a flag as the text that it stands for; null as an empty one.
-func single(raw json.RawMessage) (string, error) {
+// parseString converts a JSON string, number or boolean to a string. It returns "" for null.
+func parseString(raw json.RawMessage) (string, error) {
 	if amjson.IsAbsent(raw) {
 		return "", nil
 	}
-	text, err := amjson.String(raw)
+	s, err := amjson.String(raw)
 	if err != nil {
 		return "", fmt.Errorf("expected a single value, got %.40s", raw)
 	}
-	return text, nil
+	return s, nil
 }
 
-func flag(raw json.RawMessage) (bool, error) {
-	text, err := single(raw)
+// parseBool parses a JSON boolean, which may also be written as a string.
+func parseBool(raw json.RawMessage) (bool, error) {
+	s, err := parseString(raw)
 	if err != nil {
 		return false, err
 	}
-	on, err := strconv.ParseBool(text)
+	b, err := strconv.ParseBool(s)
 	if err != nil {
-		return false, fmt.Errorf("%.40q is not true or false", text)
+		return false, fmt.Errorf("%.40q is not true or false", s)
 	}
-	return on, nil
+	return b, nil
 }
 
-func whole(raw json.RawMessage) (int, error) {
-	text, err := single(raw)
+// parseInt parses a JSON integer, which may also be written as a string.
+func parseInt(raw json.RawMessage) (int, error) {
+	s, err := parseString(raw)
 	if err != nil {
 		return 0, err
 	}
-	n, err := strconv.Atoi(text)
+	n, err := strconv.Atoi(s)
 	if err != nil {
-		return 0, fmt.Errorf("%.40q is not a whole number", text)
+		return 0, fmt.Errorf("%.40q is not a whole number", s)
 	}
 	return n, nil
 }
 
-func list(raw json.RawMessage) ([]string, error) {
+// parseStringList parses a JSON array of scalars as strings. A single scalar is treated as a list
+// with one element.
+func parseStringList(raw json.RawMessage) ([]string, error) {
 	if raw[0] != '[' {
-		text, err := single(raw)
-		return []string{text}, err
+		s, err := parseString(raw)
+		return []string{s}, err
 	}
 	var items []json.RawMessage
 	err := json.Unmarshal(raw, &items)
-	texts := make([]string, len(items))
+	values := make([]string, len(items))
 	for i := 0; i < len(items) && err == nil; i++ {
-		texts[i], err = single(items[i])
+		values[i], err = parseString(items[i])
 	}
 	if err != nil {
 		return nil, fmt.Errorf("expected a list of single values, got %.40s", raw)
 	}
-	return texts, nil
+	return values, nil
 }
 
-func dict(raw json.RawMessage) (map[string]string, error) {
-	members, err := amjson.Object(raw)
-	texts := make(map[string]string, len(members))
-	for key, value := range members {
-		text, wrong := single(value)
-		texts[key], err = text, errors.Join(err, wrong)
+// parseStringMap parses a JSON object of scalars as a map of strings.
+func parseStringMap(raw json.RawMessage) (map[string]string, error) {
+	fields, err := amjson.Object(raw)
+	values := make(map[string]string, len(fields))
+	for key, value := range fields {
+		s, valueErr := parseString(value)
+		values[key], err = s, errors.Join(err, valueErr)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("expected an object of single values, got %.40s", raw)
 	}
-	return texts, nil
+	return values, nil
 }
 
-func asItIs(raw json.RawMessage) (json.RawMessage, error) { return raw, nil }
+func parseRaw(raw json.RawMessage) (json.RawMessage, error) { return raw, nil }

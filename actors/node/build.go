@@ -8,63 +8,70 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Made is a node as its type has made it of a configuration.
-type Made struct {
+// Instance is a node that was built from its configuration, together with its declared inputs and
+// outcomes.
+type Instance struct {
 	Node Node
-	// Inputs and Outcomes are what New has said: see Config.Reads and Config.Leaves.
+	// Inputs and Outcomes are the state keys and outcomes that the node's constructor declared with
+	// Config.Inputs and Config.Outcomes.
 	Inputs   []string
 	Outcomes []tree.Outcome
-	// Pure is Type.Pure, for this node.
+	// Pure is true if the node's type is pure (see Type.Pure) and its constructor did not call
+	// Config.MarkImpure.
 	Pure bool
 }
 
-// Make makes a node. Exports are read as they are: null is the default, numbers and booleans
-// may be strings, a single string may stand for a list, and attributes that the type does not
-// know are passed over (Registry.Describe names them). What cannot be read is reported in
-// one error that names every fault.
-func (t *Type) Make(raw tree.Config) (Made, error) {
-	raw, missing := Resolve(raw, noValue)
-	c, n, err := t.read(raw)
+// Build creates a node from its configuration, and reports all invalid attributes in one error. It
+// is lenient, to accept real exports: null means the default, numbers and booleans may be strings,
+// and a single string may replace a list. Unknown attributes are ignored; Registry.Describe reports
+// them.
+func (t *Type) Build(raw tree.Config) (Instance, error) {
+	raw, missing := ResolvePlaceholders(raw, lookupNothing)
+	c, n, err := t.readConfig(raw)
 	for _, name := range missing {
-		c.faults = append(c.faults, fmt.Sprintf("the placeholder &{%.80s} has no value", name))
+		c.problems = append(c.problems, fmt.Sprintf("the placeholder &{%.80s} has no value", name))
 	}
-	if len(c.faults) > 0 {
-		return Made{}, fmt.Errorf("%s %s: %s", t.Name, raw.ID, strings.Join(c.faults, "; "))
+	if len(c.problems) > 0 {
+		return Instance{}, fmt.Errorf("%s %s: %s", t.Name, raw.ID, strings.Join(c.problems, "; "))
 	}
-	return Made{Node: n, Inputs: c.inputs, Outcomes: t.outcomes(c), Pure: t.Pure && !c.impure}, err
+	return Instance{Node: n, Inputs: c.inputs, Outcomes: t.outcomesFor(c), Pure: t.Pure && !c.impure}, err
 }
 
-func (t *Type) read(raw tree.Config) (*Config, Node, error) {
+// readConfig runs the type's constructor on raw. The returned Config holds the attributes, inputs,
+// outcomes and errors that the constructor recorded.
+func (t *Type) readConfig(raw tree.Config) (*Config, Node, error) {
 	c := &Config{ID: raw.ID, raw: raw.Attributes}
 	n, err := t.New(c)
 	return c, n, err
 }
 
-func (t *Type) outcomes(c *Config) []tree.Outcome {
+// outcomesFor returns the outcomes that were declared in c. If there are none, it returns only
+// Next, except for a Page node.
+func (t *Type) outcomesFor(c *Config) []tree.Outcome {
 	if c.outcomes == nil && t.Name != PageType {
 		return []tree.Outcome{Next}
 	}
 	return c.outcomes
 }
 
-// Properties are the attributes that a configuration may have, in the order in which an
-// editor shows them.
+// Properties returns the type's configuration attributes, in the order in which an editor displays
+// them.
 func (t *Type) Properties() []Property {
-	c, _, _ := t.read(tree.Config{}) // what is missing does not matter
-	return c.read
+	c, _, _ := t.readConfig(tree.Config{}) // only the declared attributes are needed, so ignore errors about missing values
+	return c.properties
 }
 
-// Preset is what a node of the type reads of the state, and how it may be left whatever its
-// flags say, if nothing else is configured. There are no outcomes where each configuration
-// names its own.
-func (t *Type) Preset(id tree.NodeID) (inputs []string, outcomes []tree.Outcome) {
-	for _, flags := range []*bool{nil, new(false), new(true)} {
-		c := &Config{ID: id, flags: flags}
-		_, _ = t.New(c) // as in Properties
-		if flags == nil {
+// DefaultInputsAndOutcomes returns the state keys that a node of this type reads by default, and
+// the outcomes that it has with its boolean attributes at their defaults, all false or all true.
+// There are no outcomes if each configuration defines its own.
+func (t *Type) DefaultInputsAndOutcomes(id tree.NodeID) (inputs []string, outcomes []tree.Outcome) {
+	for _, boolOverride := range []*bool{nil, new(false), new(true)} {
+		c := &Config{ID: id, boolOverride: boolOverride}
+		_, _ = t.New(c) // only the declarations are needed, so ignore errors about missing values
+		if boolOverride == nil {
 			inputs = c.inputs
 		}
-		for _, outcome := range t.outcomes(c) {
+		for _, outcome := range t.outcomesFor(c) {
 			if !slices.Contains(outcomes, outcome) {
 				outcomes = append(outcomes, outcome)
 			}

@@ -11,42 +11,40 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Cookie is one that a reply asks the client to keep. http/api/login adds what all
-// cookies of the server share, and sends none that Check refuses.
+// Cookie is an HTTP cookie that a login response sets. Package http/api/login adds the server's
+// default attributes, and drops cookies that fail Check.
 type Cookie struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
-	// MaxAge is how long it is kept, in whole seconds. Zero is until the browser
-	// ends, less than zero takes the cookie away.
+	// MaxAge is the cookie's lifetime, in whole seconds. Zero means until the browser closes, and a
+	// negative value deletes the cookie.
 	MaxAge time.Duration `json:"maxAge,omitempty"`
-	// Path is "/" when empty; Domain, when empty, is the server's own cookie
-	// domains.
+	// Path defaults to "/". Domain defaults to the server's configured cookie domains.
 	Path   string `json:"path,omitempty"`
 	Domain string `json:"domain,omitempty"`
-	// SameSite is "lax", "strict" or "none"; empty is the server's setting.
+	// SameSite is "lax", "strict" or "none". If it is empty, the server's setting applies.
 	SameSite string `json:"sameSite,omitempty"`
 	Secure   bool   `json:"secure,omitempty"`
 	HTTPOnly bool   `json:"httpOnly,omitempty"`
 }
 
-// maxCookie bounds a cookie's name and value together, in bytes: browsers drop
-// a longer one without a word.
-const maxCookie = 4096
+// maxCookieBytes limits the combined size of a cookie's name and value. Browsers silently drop
+// larger cookies.
+const maxCookieBytes = 4096
 
-// Check says what could not stand in a Set-Cookie header, or would not be kept
-// (RFC 6265, section 4.1.1). Nothing that it takes can end the header or begin
-// another attribute.
+// Check returns an error if the cookie is not valid in a Set-Cookie header (RFC 6265, section
+// 4.1.1) or is too large for browsers. A valid cookie cannot inject headers or cookie attributes.
 func (c Cookie) Check() error {
 	switch {
-	case !isToken(c.Name):
+	case !isHTTPToken(c.Name):
 		return fmt.Errorf("%.80q is not a valid cookie name", c.Name)
-	case len(c.Name)+len(c.Value) > maxCookie:
-		return fmt.Errorf("the cookie %s is longer than %d bytes", c.Name, maxCookie)
-	case !all(c.Value, func(b byte) bool { return b > ' ' && b < 0x7f && !strings.ContainsRune(`",;\`, rune(b)) }):
+	case len(c.Name)+len(c.Value) > maxCookieBytes:
+		return fmt.Errorf("the cookie %s is longer than %d bytes", c.Name, maxCookieBytes)
+	case !allBytes(c.Value, func(b byte) bool { return b > ' ' && b < 0x7f && !strings.ContainsRune(`",;\`, rune(b)) }):
 		return fmt.Errorf("the value of the cookie %s must be printable ASCII without spaces, quotes, commas, semicolons or backslashes", c.Name)
-	case !all(c.Path, func(b byte) bool { return b >= ' ' && b < 0x7f && b != ';' }) || c.Path != "" && c.Path[0] != '/':
+	case !allBytes(c.Path, func(b byte) bool { return b >= ' ' && b < 0x7f && b != ';' }) || c.Path != "" && c.Path[0] != '/':
 		return fmt.Errorf("the path of the cookie %s must start with a slash and contain no semicolon", c.Name)
-	case !all(c.Domain, func(b byte) bool {
+	case !allBytes(c.Domain, func(b byte) bool {
 		return b == '.' || b == '-' || '0' <= b && b <= '9' || 'a' <= b|0x20 && b|0x20 <= 'z'
 	}):
 		return fmt.Errorf("the domain of the cookie %s must be a host name", c.Name)
@@ -56,34 +54,36 @@ func (c Cookie) Check() error {
 	return nil
 }
 
-func all(text string, ok func(byte) bool) bool {
-	for i := range len(text) {
-		if !ok(text[i]) {
+// allBytes reports whether every byte of s satisfies allowed.
+func allBytes(s string, allowed func(byte) bool) bool {
+	for i := range len(s) {
+		if !allowed(s[i]) {
 			return false
 		}
 	}
 	return true
 }
 
-func isToken(text string) bool {
-	return text != "" && all(text, func(b byte) bool {
+// isHTTPToken reports whether s is a token as HTTP defines it, which a cookie name must be.
+func isHTTPToken(s string) bool {
+	return s != "" && allBytes(s, func(b byte) bool {
 		return '0' <= b && b <= '9' || 'a' <= b|0x20 && b|0x20 <= 'z' || strings.IndexByte("!#$%&'*+-.^_`|~", b) >= 0
 	})
 }
 
-// maxSameName bounds the cookies of one name that are looked at. A browser may hold one
-// for a host, and one for each domain above it.
-const maxSameName = 6
+// maxCookiesPerName limits how many request cookies with the same name are considered. A browser
+// may send one for the host and one for each parent domain.
+const maxCookiesPerName = 6
 
-// Cookies returns the values of the cookies of that name in the request, each once, in
-// the order in which they came. Names compare without case, as in AM.
+// Cookies returns the distinct values of the request's cookies with the given name, in order. As in
+// PingAM, names are case-insensitive.
 func (r *Request) Cookies(name string) []string {
 	var found []string
 	for _, line := range r.Headers["Cookie"] {
 		for pair := range strings.SplitSeq(line, ";") {
 			key, value, _ := strings.Cut(strings.TrimSpace(pair), "=")
 			value = strings.TrimSuffix(strings.TrimPrefix(value, `"`), `"`)
-			if strings.EqualFold(key, name) && value != "" && !slices.Contains(found, value) && len(found) < maxSameName {
+			if strings.EqualFold(key, name) && value != "" && !slices.Contains(found, value) && len(found) < maxCookiesPerName {
 				found = append(found, value)
 			}
 		}
@@ -91,54 +91,54 @@ func (r *Request) Cookies(name string) []string {
 	return found
 }
 
-// AllCookies returns the first value of each cookie of the request by its name, as AM has it.
+// AllCookies returns the request's cookies by name. As in PingAM, the first value of each name
+// wins.
 func (r *Request) AllCookies() map[string]string {
-	all := map[string]string{}
+	cookies := map[string]string{}
 	for _, line := range r.Headers["Cookie"] {
 		for pair := range strings.SplitSeq(line, ";") {
 			key, value, ok := strings.Cut(strings.TrimSpace(pair), "=")
-			if _, seen := all[key]; ok && !seen {
-				all[key] = strings.TrimSuffix(strings.TrimPrefix(value, `"`), `"`)
+			if _, seen := cookies[key]; ok && !seen {
+				cookies[key] = strings.TrimSuffix(strings.TrimPrefix(value, `"`), `"`)
 			}
 		}
 	}
-	return all
+	return cookies
 }
 
-// SetCookie has the next reply that is not a failure set a cookie. One of the
-// same name that waits for it is replaced.
+// SetCookie queues a cookie for the next response that is not a failure. It replaces a queued
+// cookie with the same name.
 func (e *Ending) SetCookie(c Cookie) {
 	kept := slices.DeleteFunc(slices.Clone(e.Cookies), func(other Cookie) bool { return other.Name == c.Name })
 	e.Cookies = append(kept, c)
 }
 
-// Persist is a persistent cookie that a success makes.
-type Persist struct {
+// PersistentCookieSpec describes a remember-me cookie to issue when the login succeeds.
+type PersistentCookieSpec struct {
 	Name string `json:"name"`
-	// Idle is how long the cookie is good without being used, Max how long it is
-	// good at all. Ends, when set, is the end of an older cookie that this one
-	// takes the place of: it lives no longer.
+	// Idle is how long the cookie stays valid without use, and Max is its maximum lifetime. Ends,
+	// if set, is the absolute expiry inherited from the cookie that this one replaces.
 	Idle time.Duration `json:"idle"`
 	Max  time.Duration `json:"max,omitempty"`
 	Ends time.Time     `json:"ends,omitzero"`
-	// Key tells apart the cookies of trees that say that they use different
-	// keys.
+	// Key identifies the node's signing key. Journeys with different keys do not accept each
+	// other's cookies.
 	Key      string `json:"key,omitempty"`
 	Secure   bool   `json:"secure,omitempty"`
 	HTTPOnly bool   `json:"httpOnly,omitempty"`
 }
 
-// SetPersistent notes a persistent cookie; the last node to ask for one of a name has
-// its way.
-func (e *Ending) SetPersistent(p Persist) {
-	kept := slices.DeleteFunc(slices.Clone(e.Persist), func(other Persist) bool { return other.Name == p.Name })
+// SetPersistentCookie requests a remember-me cookie for when the login succeeds. It replaces an
+// earlier request for the same cookie name.
+func (e *Ending) SetPersistentCookie(p PersistentCookieSpec) {
+	kept := slices.DeleteFunc(slices.Clone(e.Persist), func(other PersistentCookieSpec) bool { return other.Name == p.Name })
 	e.Persist = append(kept, p)
 }
 
-// At is the cookie's content for a user at now, and how long a browser is to
-// keep it.
-func (p Persist) At(now time.Time, who string, r realm.Name, clientIP string) (PersistentCookie, time.Duration) {
-	c := PersistentCookie{Realm: r, User: who, Issued: now, Ends: p.Ends, Key: p.Key, ClientIP: clientIP}
+// NewCookie returns the content of a remember-me cookie that is issued to the user at now, and the
+// cookie's Max-Age.
+func (p PersistentCookieSpec) NewCookie(now time.Time, username string, r realm.Name, clientIP string) (PersistentCookie, time.Duration) {
+	c := PersistentCookie{Realm: r, User: username, Issued: now, Ends: p.Ends, Key: p.Key, ClientIP: clientIP}
 	if c.Ends.IsZero() {
 		c.Ends = now.Add(p.Max)
 	}
@@ -149,24 +149,26 @@ func (p Persist) At(now time.Time, who string, r realm.Name, clientIP string) (P
 	return c, c.Expires.Sub(now)
 }
 
-// PersistentCookie is what a persistent cookie says.
+// PersistentCookie is the decrypted content of a remember-me cookie.
 type PersistentCookie struct {
 	Realm realm.Name
 	User  string
-	// Account is the id of the user's account.
+	// Account is the stable ID of the user's account.
 	Account string
-	// Methods are those of the login that created the cookie, without their times.
+	// Methods holds the authentication methods of the login that created the cookie, without their
+	// times.
 	Methods account.Methods
 	// Seen is the account's revocation marker when the cookie was created.
 	Seen time.Time
-	// Expires is when it stops being good unless it is used, Ends when it does
-	// so in any case.
+	// Issued is when the cookie was created. Expires is its idle expiry, which using the cookie
+	// extends, and Ends is its absolute expiry.
 	Issued, Expires, Ends time.Time
 	Key                   string
-	ClientIP              string // of the client that it was made for
+	ClientIP              string // IP address of the client to which the cookie was issued
 }
 
-// PassCookie writes or reads a cookie, for members and for what is kept.
-func PassCookie(f *octets.Codec, c *Cookie) {
-	f.Serialize(&c.Name, &c.Value, &c.MaxAge, &c.Path, &c.Domain, &c.SameSite, &c.Secure, &c.HTTPOnly)
+// SerializeCookie encodes or decodes a cookie in the binary format that is used for storage and
+// between cluster members.
+func SerializeCookie(enc *octets.Codec, c *Cookie) {
+	enc.Serialize(&c.Name, &c.Value, &c.MaxAge, &c.Path, &c.Domain, &c.SameSite, &c.Secure, &c.HTTPOnly)
 }

@@ -1,16 +1,14 @@
-// Package node says what a node of a tree is: its type, its configuration, what it is
-// given and what it may decide.
+// Package node defines the interface between the journey engine and its nodes: a node's type,
+// configuration, inputs and possible actions.
 //
-// A node is given the state of the journey and the answers to what it asked, and
-// returns exactly one Action. What it wants done outside the journey, such as a user
-// looked up, it has done by Do on its way. It does no other I/O, reads no clock and no
-// random source but those in its Context, and keeps nothing between calls: what it must
-// remember it puts into State. The engine (actors/journey) calls it
+// A node receives the login's state and the answers to its callbacks, and returns exactly one
+// Action. It performs side effects, such as looking up a user, only through Do. It does no other
+// I/O, and takes the time and random bytes only from its Context. It retains nothing between calls,
+// so it must store in State whatever it needs later. The engine (actors/journey) calls a node:
 //
 //   - first without answers;
-//   - after Ask, again with the answers to the callbacks it sent;
+//   - after Ask, again with the answers to the node's callbacks;
 //   - after Suspend, again with Resumed set.
 //
-// The types themselves are in package nodes. The checklist for adding one is in
-// actors/DESIGN.md.
+// The built-in node types are in package nodes. actors/DESIGN.md explains how to add one.
 package node

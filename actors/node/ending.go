@@ -9,109 +9,114 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Ending gathers what nodes say about the end of the journey. It is part of
-// the journey's state, and inner trees write to the same one. Its maps and
-// lists are replaced, never changed in place: an Ending that was copied stays
-// as it was.
+// Ending collects the settings that nodes make for the end of a login, such as session properties
+// and cookies. It is part of the login's state and is shared with inner trees. Its maps and slices
+// are copy-on-write, so a copy of an Ending never changes.
 type Ending struct {
-	// Properties go into the session; an empty value removes one.
+	// Properties are set on the new session. An empty value removes the property.
 	Properties map[string]string `json:"properties,omitempty"`
-	// MaxSession and MaxIdle override tree and realm; the last node wins.
+	// MaxSession and MaxIdle override the session lifetime and idle timeout of the tree and the
+	// realm. The last node to set them wins.
 	MaxSession time.Duration `json:"maxSession,omitempty"`
 	MaxIdle    time.Duration `json:"maxIdle,omitempty"`
-	// MaxDuration, when set, is the journey's own time limit from its start.
+	// MaxDuration, if set, overrides the login's timeout, which counts from the start of the login.
 	MaxDuration time.Duration `json:"maxDuration,omitempty"`
-	// SuccessDetails and FailureDetails are merged into the final answer;
-	// SuccessProperties name session properties to merge, key to property.
+	// SuccessDetails and FailureDetails are added to the login's final response. SuccessProperties
+	// maps further response keys to the session properties that supply their values.
 	SuccessDetails    map[string]string `json:"successDetails,omitempty"`
 	SuccessProperties map[string]string `json:"successProperties,omitempty"`
 	FailureDetails    map[string]string `json:"failureDetails,omitempty"`
 	FailureMessage    string            `json:"failureMessage,omitempty"`
-	// ErrorDetails and ErrorMessage do the same when an error ends the journey.
+	// ErrorDetails and ErrorMessage are added to the final response if an error ends the login.
 	ErrorDetails map[string]string `json:"errorDetails,omitempty"`
 	ErrorMessage string            `json:"errorMessage,omitempty"`
-	// Cookies are set by the next reply that is not a failure, Persist are the
-	// persistent ones that a success makes.
-	Cookies []Cookie  `json:"cookies,omitempty"`
-	Persist []Persist `json:"persist,omitempty"`
-	// ClearRetries are the nodes whose counters on the user a success resets.
+	// Cookies are set by the next response that is not a failure. Persist lists the remember-me
+	// cookies to issue if the login succeeds.
+	Cookies []Cookie               `json:"cookies,omitempty"`
+	Persist []PersistentCookieSpec `json:"persist,omitempty"`
+	// ClearRetries lists the IDs of the nodes whose retry counters in the user's account are reset
+	// if the login succeeds.
 	ClearRetries []string `json:"clearRetries,omitempty"`
-	// UniversalID and User name whom a node identified.
+	// User and UniversalID name the user that a node has identified.
 	User        string `json:"user,omitempty"`
 	UniversalID string `json:"universalId,omitempty"`
-	// NodeTypes are the names added to AM's NodeType session property.
+	// NodeTypes lists the names to put in the session property NodeType, as PingAM does.
 	NodeTypes []string `json:"nodeTypes,omitempty"`
 }
 
-// SetProperty notes a session property; an empty value removes it.
+// SetProperty sets a property of the session that the login will create. An empty value removes the
+// property.
 func (e *Ending) SetProperty(name, value string) {
-	e.Properties = Merged(e.Properties, map[string]string{name: value})
+	e.Properties = MergeMaps(e.Properties, map[string]string{name: value})
 }
 
-// ClearRetry notes that success resets the counter of a node.
-func (e *Ending) ClearRetry(id string) {
-	if !slices.Contains(e.ClearRetries, id) {
-		e.ClearRetries = append(slices.Clone(e.ClearRetries), id)
+// ResetRetriesOnSuccess arranges for the given node's retry counter to be reset if the login
+// succeeds.
+func (e *Ending) ResetRetriesOnSuccess(nodeID string) {
+	if !slices.Contains(e.ClearRetries, nodeID) {
+		e.ClearRetries = append(slices.Clone(e.ClearRetries), nodeID)
 	}
 }
 
-// AddNodeType adds a name to NodeTypes, once: a tree may come round again.
+// AddNodeType adds a name to NodeTypes. It ignores duplicates, because a login can pass the same
+// node repeatedly.
 func (e *Ending) AddNodeType(name string) {
 	if !slices.Contains(e.NodeTypes, name) {
 		e.NodeTypes = append(slices.Clone(e.NodeTypes), name)
 	}
 }
 
-// Merged is a new map with the entries of both; those of over win.
-func Merged(under, over map[string]string) map[string]string {
-	if len(under)+len(over) == 0 {
+// MergeMaps returns a new map with the entries of base and overrides, or nil if both are empty.
+func MergeMaps(base, overrides map[string]string) map[string]string {
+	if len(base)+len(overrides) == 0 {
 		return nil
 	}
-	all := make(map[string]string, len(under)+len(over))
-	maps.Copy(all, under)
-	maps.Copy(all, over)
-	return all
+	merged := make(map[string]string, len(base)+len(overrides))
+	maps.Copy(merged, base)
+	maps.Copy(merged, overrides)
+	return merged
 }
 
-// SealCookie makes the text of a persistent cookie, which is another one each time.
+// SealCookie is the effect that encrypts a remember-me cookie. It returns a different value each
+// time.
 type SealCookie struct {
-	ID     [16]byte // random
+	ID     [16]byte // a random value that makes the cookie unique
 	Cookie PersistentCookie
 }
 
-// Settle says what came of the transaction that a journey is to authorise, and reports
-// whether that counts: it does not when the transaction was over before.
-type Settle struct {
-	Transaction [16]byte // the key that it is kept under
+// SettleTransaction is the effect that approves or denies the transaction that a login was started
+// to authorize. Its result is false if the transaction had already ended.
+type SettleTransaction struct {
+	Transaction [16]byte // the transaction's key in the store
 	Approved    bool
-	// By is who approves it.
+	// By is the user who approves the transaction.
 	By identity.Identity
-	// Properties are those that the journey set for a session.
+	// Properties holds the session properties that the login's nodes have set.
 	Properties map[string]string
 }
 
-func (SealCookie) nothing() (n SealedText) { return n }
-func (Settle) nothing() (n bool)           { return n }
+func (SealCookie) zeroResult() (zero SealedText)  { return zero }
+func (SettleTransaction) zeroResult() (zero bool) { return zero }
 
-// PassEnding writes or reads what nodes have left for the end of a journey.
-func PassEnding(f *octets.Codec, e *Ending) {
-	some := e.MaxSession != 0 || e.MaxIdle != 0 || e.MaxDuration != 0 ||
+// SerializeEnding encodes or decodes an Ending in the binary format of the login state.
+func SerializeEnding(c *octets.Codec, e *Ending) {
+	nonEmpty := e.MaxSession != 0 || e.MaxIdle != 0 || e.MaxDuration != 0 ||
 		e.FailureMessage != "" || e.ErrorMessage != "" || e.User != "" || e.UniversalID != "" ||
 		len(e.Properties)+len(e.SuccessDetails)+len(e.SuccessProperties)+len(e.FailureDetails)+len(e.ErrorDetails)+
 			len(e.Cookies)+len(e.Persist)+len(e.ClearRetries)+len(e.NodeTypes) > 0
-	if f.Serialize(&some); !some { // as for most
+	if c.Serialize(&nonEmpty); !nonEmpty { // most logins have an empty Ending, which is encoded as a single flag
 		return
 	}
-	f.Serialize(&e.Properties, &e.MaxSession, &e.MaxIdle, &e.MaxDuration,
+	c.Serialize(&e.Properties, &e.MaxSession, &e.MaxIdle, &e.MaxDuration,
 		&e.SuccessDetails, &e.SuccessProperties, &e.FailureDetails, &e.ErrorDetails,
 		&e.FailureMessage, &e.ErrorMessage, &e.User, &e.UniversalID)
-	octets.SerializeList(f, &e.Cookies, PassCookie)
-	octets.SerializeList(f, &e.Persist, func(f *octets.Codec, p *Persist) {
-		ends := !p.Ends.IsZero()
-		if f.Serialize(&p.Name, &p.Key, &p.Idle, &p.Max, &ends); ends {
-			f.Serialize(&p.Ends)
+	octets.SerializeList(c, &e.Cookies, SerializeCookie)
+	octets.SerializeList(c, &e.Persist, func(c *octets.Codec, p *PersistentCookieSpec) {
+		hasExpiry := !p.Ends.IsZero()
+		if c.Serialize(&p.Name, &p.Key, &p.Idle, &p.Max, &hasExpiry); hasExpiry {
+			c.Serialize(&p.Ends)
 		}
-		f.Serialize(&p.Secure, &p.HTTPOnly)
+		c.Serialize(&p.Secure, &p.HTTPOnly)
 	})
-	f.Serialize(&e.ClearRetries, &e.NodeTypes)
+	c.Serialize(&e.ClearRetries, &e.NodeTypes)
 }

@@ -12,37 +12,39 @@ import (
 	"sojourn/actors/tree"
 )
 
-// placeholder is what AM puts a configured value in the place of: "&{esv.retries}",
-// or "&{am.platform.url|https://login.example.com}" with a default.
-var placeholder = regexp.MustCompile(`&\{([^{}|]+)(\|[^{}]*)?\}`)
+// placeholderPattern matches PingAM's placeholders for configured values: "&{esv.retries}", or with
+// a default "&{am.platform.url|https://login.example.com}".
+var placeholderPattern = regexp.MustCompile(`&\{([^{}|]+)(\|[^{}]*)?\}`)
 
-// Resolve puts values in the place of a node's placeholders, and names those without one,
-// which stay. Definitions keep them: who stores a node stores it as it was written.
-func Resolve(c tree.Config, value func(name string) (string, bool)) (_ tree.Config, missing []string) {
-	resolved, own := c, false
+// ResolvePlaceholders returns a copy of a node's configuration with placeholders replaced by their
+// values from lookup. It also returns the names of the placeholders that have neither a value nor a
+// default, and leaves their attributes unchanged. Store the original configuration, not the
+// resolved one.
+func ResolvePlaceholders(c tree.Config, lookup func(name string) (string, bool)) (_ tree.Config, missing []string) {
+	resolved, cloned := c, false
 	for _, name := range slices.Sorted(maps.Keys(c.Attributes)) {
 		raw := c.Attributes[name]
-		if !holds(raw) || (Property{Name: name}).Given() {
+		if !jsonHasPlaceholder(raw) || (Property{Name: name}).IsInternal() {
 			continue
 		}
 		decoder := json.NewDecoder(bytes.NewReader(raw))
 		decoder.UseNumber()
-		var read any
-		if decoder.Decode(&read) != nil {
-			continue // no JSON, which Make says
+		var decoded any
+		if decoder.Decode(&decoded) != nil {
+			continue // skip invalid JSON, which Type.Build reports
 		}
-		r := resolver{value: value}
-		put := r.resolve(read)
+		r := resolver{lookup: lookup}
+		expanded := r.resolve(decoded)
 		missing = append(missing, r.missing...)
 		if len(r.missing) > 0 {
 			continue
 		}
-		raw, err := json.Marshal(put)
+		raw, err := json.Marshal(expanded)
 		if err != nil {
 			continue
 		}
-		if !own {
-			resolved.Attributes, own = maps.Clone(c.Attributes), true
+		if !cloned {
+			resolved.Attributes, cloned = maps.Clone(c.Attributes), true
 		}
 		resolved.Attributes[name] = raw
 	}
@@ -50,28 +52,31 @@ func Resolve(c tree.Config, value func(name string) (string, bool)) (_ tree.Conf
 	return resolved, slices.Compact(missing)
 }
 
-// ResolveDocument is Resolve for another object of JSON. Without value it is as it was.
-func ResolveDocument(raw json.RawMessage, value func(name string) (string, bool)) json.RawMessage {
+// ResolveDocument replaces the placeholders in any JSON object, like ResolvePlaceholders. It
+// returns raw unchanged if lookup is nil.
+func ResolveDocument(raw json.RawMessage, lookup func(name string) (string, bool)) json.RawMessage {
 	var c tree.Config
-	if value == nil || json.Unmarshal(raw, &c.Attributes) != nil {
+	if lookup == nil || json.Unmarshal(raw, &c.Attributes) != nil {
 		return raw
 	}
-	c, _ = Resolve(c, value)
-	if with, err := json.Marshal(c.Attributes); err == nil {
-		return with
+	c, _ = ResolvePlaceholders(c, lookup)
+	if resolved, err := json.Marshal(c.Attributes); err == nil {
+		return resolved
 	}
 	return raw
 }
 
 type resolver struct {
-	value   func(name string) (string, bool)
+	lookup  func(name string) (string, bool)
 	missing []string
 }
 
+// resolve recursively replaces the placeholders in a decoded JSON value, including typed ones such
+// as {"$int": "&{name}"}.
 func (r *resolver) resolve(value any) any {
 	switch value := value.(type) {
 	case string:
-		return r.text(value)
+		return r.expandString(value)
 	case []any:
 		out := make([]any, len(value))
 		for i, item := range value {
@@ -81,7 +86,7 @@ func (r *resolver) resolve(value any) any {
 	case map[string]any:
 		for kind, item := range value {
 			if text, ok := item.(string); ok && len(value) == 1 && strings.HasPrefix(kind, "$") {
-				return typed(kind, r.text(text))
+				return convertTyped(kind, r.expandString(text))
 			}
 		}
 		out := make(map[string]any, len(value))
@@ -93,63 +98,67 @@ func (r *resolver) resolve(value any) any {
 	return value
 }
 
-func (r *resolver) text(text string) string {
-	return placeholder.ReplaceAllStringFunc(text, func(found string) string {
-		parts := placeholder.FindStringSubmatch(found)
-		if value, ok := r.value(parts[1]); ok {
+// expandString replaces each placeholder in s by its value or default. Placeholders that have
+// neither are left in place and recorded in r.missing.
+func (r *resolver) expandString(s string) string {
+	return placeholderPattern.ReplaceAllStringFunc(s, func(match string) string {
+		parts := placeholderPattern.FindStringSubmatch(match)
+		if value, ok := r.lookup(parts[1]); ok {
 			return value
 		}
 		if parts[2] != "" {
 			return parts[2][1:]
 		}
 		r.missing = append(r.missing, parts[1])
-		return found
+		return match
 	})
 }
 
-// typed is a text as AM's {"$int": "..."} and its kin want it read; the text itself where it
-// is none of the kind, for Make to refuse.
-func typed(kind, text string) any {
+// convertTyped converts the value of a typed placeholder, such as PingAM's {"$int": "..."}, to the
+// type that kind names. If the conversion fails it returns s, which Type.Build then rejects.
+func convertTyped(kind, s string) any {
 	switch kind {
 	case "$int", "$number":
-		if _, err := strconv.ParseFloat(text, 64); err == nil {
-			return json.Number(text)
+		if _, err := strconv.ParseFloat(s, 64); err == nil {
+			return json.Number(s)
 		}
 	case "$bool":
-		if on, err := strconv.ParseBool(text); err == nil {
-			return on
+		if b, err := strconv.ParseBool(s); err == nil {
+			return b
 		}
 	case "$list":
-		if list := strings.Split(text, ","); !json.Valid([]byte(text)) {
+		if list := strings.Split(s, ","); !json.Valid([]byte(s)) {
 			return list
 		}
 		fallthrough
 	case "$array", "$object":
 		var value any
-		if json.Unmarshal([]byte(text), &value) == nil {
+		if json.Unmarshal([]byte(s), &value) == nil {
 			return value
 		}
 	}
-	return text
+	return s
 }
 
-// HasPlaceholder reports whether a text has one.
-func HasPlaceholder(text string) bool { return placeholder.MatchString(text) }
+// HasPlaceholder reports whether s contains a placeholder such as "&{name}".
+func HasPlaceholder(s string) bool { return placeholderPattern.MatchString(s) }
 
-// noValue leaves each placeholder its default.
-func noValue(string) (string, bool) { return "", false }
+// lookupNothing is a placeholder lookup that finds no values, so that only defaults apply.
+func lookupNothing(string) (string, bool) { return "", false }
 
-// holds reports whether a JSON text has a placeholder; "&" may be escaped in it.
-func holds(raw []byte) bool {
-	return placeholder.Match(bytes.ReplaceAll(raw, []byte(`\u0026`), []byte("&")))
+// jsonHasPlaceholder reports whether raw JSON contains a placeholder, whose "&" may be escaped as
+// \u0026.
+func jsonHasPlaceholder(raw []byte) bool {
+	return placeholderPattern.Match(bytes.ReplaceAll(raw, []byte(`\u0026`), []byte("&")))
 }
 
-// withoutPlaceholders is a configuration without the attributes that still need values.
-func withoutPlaceholders(c tree.Config, needs []string) tree.Config {
-	if len(needs) == 0 {
+// dropUnresolvedAttributes returns a copy of c without the attributes that still contain
+// placeholders. missing is the list from ResolvePlaceholders.
+func dropUnresolvedAttributes(c tree.Config, missing []string) tree.Config {
+	if len(missing) == 0 {
 		return c
 	}
 	c.Attributes = maps.Clone(c.Attributes)
-	maps.DeleteFunc(c.Attributes, func(_ string, raw json.RawMessage) bool { return holds(raw) })
+	maps.DeleteFunc(c.Attributes, func(_ string, raw json.RawMessage) bool { return jsonHasPlaceholder(raw) })
 	return c
 }

@@ -33,7 +33,7 @@ func TestResolve(t *testing.T) {
 	} {
 		c := config(t, "T", `{"x":`+text+`,"other":"&{a}"}`)
 		before := string(c.Attributes["x"])
-		got, missing := node.Resolve(c, value)
+		got, missing := node.ResolvePlaceholders(c, value)
 		if string(got.Attributes["x"]) != tt.want || !slices.Equal(missing, tt.missing) || string(got.Attributes["other"]) != `"1"` {
 			t.Errorf("%s is %s, and %v missing; want %s, %v", text, got.Attributes["x"], missing, tt.want, tt.missing)
 		}

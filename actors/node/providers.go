@@ -7,64 +7,69 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Authorize makes the address at which somebody signs in at an identity provider. State, Nonce and Verifier
-// are new for each such visit: by them what comes back is known to belong to it.
+// Authorize is the effect that builds the authorization URL of an identity provider. State, Nonce
+// and the PKCE Verifier are new for each redirect, and bind the provider's response to it.
 type Authorize struct {
 	Provider               *realm.IdentityProvider
 	State, Nonce, Verifier string
 }
 
-// GoString names the provider alone.
+// GoString prints only the identity provider's name, because the other fields are secret.
 func (a Authorize) GoString() string { return fmt.Sprintf("node.Authorize{%q}", a.Provider.Name) }
 
-// String is GoString.
+// String prints only the identity provider's name, like GoString.
 func (a Authorize) String() string { return a.GoString() }
 
-// Authorization is that address, or why there is none.
+// Authorization is the result of Authorize: the URL to redirect to, or an error message in Fault.
 type Authorization struct{ URL, Fault string }
 
-// Redeem asks a provider who has brought a proof back from it: once, however often its step is run.
-// Without a Nonce or a Verifier the provider was given none.
+// Redeem is the effect that exchanges an authorization code or token from an identity provider for
+// the user's identity. The exchange happens only once, even if the request is retried. Nonce and
+// Verifier are empty if they were not sent to the provider.
 type Redeem struct {
 	Authorize
 
-	// Kind says what Proof is: Code, IDToken or AccessToken.
+	// Proof is the credential from the identity provider. Kind is its type: AuthorizationCode,
+	// IDToken or AccessToken.
 	Kind, Proof string
-	// Issuer is who has sent the browser back, if it says that (RFC 9207). User is what Apple tells of
-	// somebody that way, the first time.
+	// Issuer is the iss parameter of the authorization response (RFC 9207), if present. User is the
+	// profile that Apple includes in that response on a user's first sign-in.
 	Issuer, User string
 }
 
-// What people bring back from a provider, as applications name it.
+// The kinds of credentials from an identity provider, under the names that client apps use.
 const (
-	Code        = "authorization_code"
-	IDToken     = "id_token"
-	AccessToken = "access_token"
+	AuthorizationCode = "authorization_code"
+	IDToken           = "id_token"
+	AccessToken       = "access_token"
 )
 
-// GoString names the provider and the kind of proof alone.
+// GoString prints only the identity provider's name and the kind of credential, because the other
+// fields are secret.
 func (r Redeem) GoString() string { return fmt.Sprintf("node.Redeem{%q, %q}", r.Provider.Name, r.Kind) }
 
-// String is GoString.
+// String prints only the identity provider's name and the kind of credential, like GoString.
 func (r Redeem) String() string { return r.GoString() }
 
-// Vouched is what a provider says of somebody.
-type Vouched struct {
-	// Subject is who they are there, for good. Raw is all that it says, Profile the same in the form that
-	// AM calls normalised. Neither has an address that the provider does not vouch for.
+// FederatedIdentity is the result of Redeem: what an identity provider asserts about a user.
+type FederatedIdentity struct {
+	// Subject is the user's permanent ID at the identity provider. Raw holds all claims, and
+	// Profile holds them in PingAM's normalized form. Neither presents an unverified email address
+	// as the user's.
 	Subject      string
 	Raw, Profile map[string]any
-	// Tokens are those that it has given, by their names in OAuth 2.0.
+	// Tokens holds the tokens that the identity provider issued, by their OAuth 2.0 names.
 	Tokens map[string]string
-	// Fault, when it is not empty, says why it vouches for nobody. Lost says that a member may have used the
-	// proof up before it ended.
+	// Fault, if not empty, explains why no identity was obtained. Lost is true if a member may have
+	// used up the authorization code and then crashed.
 	Fault string
 	Lost  bool
 }
 
-// FindScript reads a script of the realm that no tree names.
+// FindScript is the effect that loads one of the realm's scripts by ID, for scripts that no tree
+// refers to.
 type FindScript struct{ ID string }
 
-func (Authorize) nothing() (n Authorization)    { return n }
-func (Redeem) nothing() (n Vouched)             { return n }
-func (FindScript) nothing() (n script.Resolved) { return n }
+func (Authorize) zeroResult() (zero Authorization)    { return zero }
+func (Redeem) zeroResult() (zero FederatedIdentity)   { return zero }
+func (FindScript) zeroResult() (zero script.Resolved) { return zero }

@@ -6,32 +6,34 @@ import (
 	"sojourn/internal/users/factor"
 )
 
-// Push keeps a message for a phone to answer, at any member, and has it sent unless the phone is to read it off a code. A
-// step that is run again gets the message of its first run, and sends that again.
+// Push is the effect that stores a push message, to which a phone can respond at any member. It
+// also sends the message, unless the phone is to scan it from a QR code. A retried request sends
+// the message of the first attempt again.
 type Push struct{ Message factor.PushMessage }
 
-// GoString says whom it is for: the rest is secret.
+// GoString prints the recipient, purpose and display text of the push message, and omits its
+// secrets.
 func (p Push) GoString() string {
 	return fmt.Sprintf("node.Push{User:%q, Registers:%t, Text:%q}", p.Message.User, p.Message.IsRegistration, p.Message.Text)
 }
 
-// String is GoString.
+// String prints the push message without its secrets, like GoString.
 func (p Push) String() string { return p.GoString() }
 
-// FindPush reads a message, with the phone's answer if that has come. Only a Last look is sure to see one that another
-// member has just taken.
+// FindPush is the effect that reads a push message, with the phone's response if it has arrived.
+// Only if Last is set is the read guaranteed to see a response that another member has just stored.
 type FindPush struct {
 	ID   string
 	Last bool
 }
 
-// Pushed is a message as it is kept: one without an ID where there is none. Endpoint is where phones answer. Fault says why
-// it was not sent.
-type Pushed struct {
+// PushResult is the result of Push and FindPush. Message has no ID if it was not found. Endpoint is
+// the URL to which phones respond. Fault explains why the message was not sent.
+type PushResult struct {
 	Message  factor.PushMessage
 	Endpoint string
 	Fault    string
 }
 
-func (Push) nothing() (n Pushed)     { return n }
-func (FindPush) nothing() (n Pushed) { return n }
+func (Push) zeroResult() (zero PushResult)     { return zero }
+func (FindPush) zeroResult() (zero PushResult) { return zero }

@@ -6,62 +6,65 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Reason says why answers did not lead on, so that a page can say it in its visitor's
-// language. It tells a stranger no more than what he is shown next: a wrong password and
-// a name that nobody has are one reason.
+// Reason is a code for why a login failed or prompts again, which the login page translates into
+// the user's language. It reveals no more than the next page does: for example, a wrong password
+// and an unknown username have the same reason.
 type Reason string
 
-// Reasons of an Ask are those that its client has to do with; a failed Done has any.
+// The reasons. A repeated prompt carries only reasons that the user can act on. A failed login can
+// carry any reason.
 const (
-	WrongPassword   Reason = "password" // or there is no such user
-	WrongCode       Reason = "code"     // good once, or for recovery
-	WrongAnswer     Reason = "answer"   // to a security question
-	NoPasskey       Reason = "passkey"  // none was used, or made
-	NoApproval      Reason = "push"     // a phone has denied it, or not answered
-	NoProvider      Reason = "provider" // an identity provider has vouched for nobody
-	NotLinked       Reason = "unlinked" // it has, for somebody who has no account
-	LinkedElsewhere Reason = "linked"   // or who has another one
-	PasswordExpired Reason = "expired"
-	NameTaken       Reason = "taken"
-	UnfitPassword   Reason = "unfit"    // a new one, by the rules for them
-	AccountLocked   Reason = "locked"   // after too many failures
-	AccountInactive Reason = "inactive" // until somebody changes that
-	TooManyAttempts Reason = "attempts" // Done alone: an authenticator is locked after wrong codes
-	Revoked         Reason = "revoked"  // Done alone: the account has revoked the login
-	LoginRequired   Reason = "login"    // Done alone: the user must sign in first
-	MFARequired     Reason = "mfa"      // Done alone: a second factor is required and cannot be asked for
-	Repeated        Reason = "again"    // the same is asked again, and nothing else is known
-	NoSuchUser      Reason = "user"     // Done alone: to most trees it is no failure
-	Denied          Reason = "denied"   // Done alone: nothing that was answered was wrong
-	Fault           Reason = "fault"    // Done alone: the tree could not go on
+	WrongPassword    Reason = "password" // the password is wrong, or the user does not exist
+	WrongCode        Reason = "code"     // the one-time code or recovery code is wrong
+	WrongAnswer      Reason = "answer"   // the answer to a security question is wrong
+	NoPasskey        Reason = "passkey"  // no passkey was used or created
+	NoApproval       Reason = "push"     // the push request was denied or not answered
+	NoProvider       Reason = "provider" // the identity provider did not authenticate the user
+	NotLinked        Reason = "unlinked" // the external identity is not linked to an account
+	LinkedElsewhere  Reason = "linked"   // the external identity is linked to another account
+	PasswordExpired  Reason = "expired"
+	NameTaken        Reason = "taken"
+	PasswordRejected Reason = "unfit"    // the new password violates the password policy
+	AccountLocked    Reason = "locked"   // the account is locked after too many failed attempts
+	AccountInactive  Reason = "inactive" // the account is inactive until it is reactivated
+	TooManyAttempts  Reason = "attempts" // failed logins only: an authenticator is locked after too many wrong codes
+	Revoked          Reason = "revoked"  // failed logins only: a change of the account revoked the login
+	LoginRequired    Reason = "login"    // failed logins only: the user must sign in first
+	MFARequired      Reason = "mfa"      // failed logins only: a required second factor cannot be prompted for
+	Repeated         Reason = "again"    // the same prompt is shown again, for an unknown reason
+	NoSuchUser       Reason = "user"     // failed logins only, since most journeys continue for an unknown user
+	Denied           Reason = "denied"   // failed logins only: the journey denied access although no answer was wrong
+	InternalError    Reason = "fault"    // failed logins only: an error prevented the journey from continuing
 )
 
-// reasonCookie carries a reason to other members, and through what is kept for an answer that
-// is asked for twice: all releases hand cookies on. Those that know of no reasons set one
-// that is over at once.
-const reasonCookie = "sojourn-reason"
+// reasonCookieName is the name of a pseudo-cookie that carries a Reason between members and in the
+// stored responses for retries. A cookie is used because all releases pass cookies on. A release
+// that does not know reasons sends it to the browser, where it expires immediately.
+const reasonCookieName = "sojourn-reason"
 
-// Among is the cookies of a reply with the reason, as members pass it on.
-func (r Reason) Among(cookies []Cookie) []Cookie {
+// AppendToCookies returns a response's cookies plus a pseudo-cookie that carries the reason to
+// other cluster members. An empty reason adds nothing.
+func (r Reason) AppendToCookies(cookies []Cookie) []Cookie {
 	if r == "" {
 		return cookies
 	}
-	return append(slices.Clip(cookies), r.cookie())
+	return append(slices.Clip(cookies), r.toCookie())
 }
 
-func (r Reason) cookie() Cookie {
-	return Cookie{Name: reasonCookie, Value: string(r), MaxAge: -1}
+func (r Reason) toCookie() Cookie {
+	return Cookie{Name: reasonCookieName, Value: string(r), MaxAge: -1}
 }
 
-// Apart undoes Among.
-func Apart(cookies []Cookie) (Reason, []Cookie) {
+// ExtractReason removes the pseudo-cookie that Reason.AppendToCookies added, and returns the reason
+// and the remaining cookies.
+func ExtractReason(cookies []Cookie) (Reason, []Cookie) {
 	last := len(cookies) - 1
 	if last < 0 {
 		return "", cookies
 	}
 	r := Reason(cookies[last].Value)
 	switch {
-	case r == "" || cookies[last] != r.cookie():
+	case r == "" || cookies[last] != r.toCookie():
 		return "", cookies
 	case last == 0:
 		return r, nil
@@ -69,14 +72,15 @@ func Apart(cookies []Cookie) (Reason, []Cookie) {
 	return r, cookies[:last]
 }
 
-// Refusal is what it means that a node was left by an outcome: why, and the same in words for
-// the operator. A node that has no such outcome returns it as its error.
-type Refusal struct { //nolint:errname // an error for few
+// Refusal explains why a login cannot proceed, as a Reason code and as a message for the operator.
+// It usually describes an outcome of a node. A node that has no suitable outcome returns the
+// Refusal as its error.
+type Refusal struct { //nolint:errname // mostly a plain value, and only sometimes returned as an error
 	Reason Reason
 	Text   string
 }
 
 func (r Refusal) Error() string { return r.Text }
 
-// Refusals are those of a type, by outcome.
+// Refusals maps the negative outcomes of a node type to their explanations.
 type Refusals map[tree.Outcome]Refusal

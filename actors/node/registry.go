@@ -10,19 +10,19 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Registry knows node types by name. It is immutable once made.
+// Registry is an immutable set of node types, indexed by name.
 type Registry struct {
-	types   map[string]*Type
-	stepUps func(map[tree.NodeID]tree.Config) StepUps
+	types       map[string]*Type
+	makeStepUps func(map[tree.NodeID]tree.Config) StepUps
 }
 
-// NewRegistry returns a registry of the given types. Two of one name, or one
-// without a way to make nodes, is a programming error and panics.
+// NewRegistry returns a registry of the given node types. It panics if a name is empty or
+// duplicated, or if a type has no constructor.
 func NewRegistry(types ...Type) *Registry {
 	r := &Registry{types: make(map[string]*Type, len(types))}
 	for i := range types {
 		t := &types[i]
-		if _, twice := r.types[t.Name]; twice || t.Name == "" {
+		if _, duplicate := r.types[t.Name]; duplicate || t.Name == "" {
 			panic(fmt.Sprintf("node type %q registered twice or unnamed", t.Name))
 		}
 		if t.New == nil {
@@ -33,10 +33,11 @@ func NewRegistry(types ...Type) *Registry {
 	return r
 }
 
-// Type finds a type by the name that a tree uses; "product-X" is X.
+// Type returns the node type with the given name, ignoring a "product-" prefix. All Node Designer
+// types map to one registered type.
 func (r *Registry) Type(name string) (*Type, bool) {
-	if name = tree.Base(name); tree.IsDesigned(name) {
-		name = tree.DesignedType
+	if name = tree.BaseType(name); tree.IsDesignerType(name) {
+		name = tree.DesignerTypePrefix
 	}
 	t, ok := r.types[name]
 	return t, ok
@@ -52,18 +53,18 @@ func (r *Registry) Types() []*Type {
 	return out
 }
 
-// Schema says how a type is configured, in the order in which an editor shows
-// the attributes; false when there is no such type.
+// Schema returns the configurable attributes of the named node type, in the order in which an
+// editor displays them. It returns false if the type is unknown.
 func (r *Registry) Schema(name string) ([]Property, bool) {
 	t, ok := r.Type(name)
 	if !ok {
 		return nil, false
 	}
-	return slices.DeleteFunc(t.Properties(), Property.Given), true
+	return slices.DeleteFunc(t.Properties(), Property.IsInternal), true
 }
 
-// Template is a configuration to start from: every attribute that has a
-// default. It is false when there is no such type.
+// Template returns the initial configuration for a new node of the named type, with every attribute
+// that has a default. It returns false if the type is unknown.
 func (r *Registry) Template(name string) (map[string]any, bool) {
 	t, ok := r.Type(name)
 	if !ok {
@@ -71,61 +72,62 @@ func (r *Registry) Template(name string) (map[string]any, bool) {
 	}
 	template := map[string]any{}
 	for _, p := range t.Properties() {
-		if p.Shown != nil && !p.Given() {
-			template[p.Name] = p.Shown
+		if p.TemplateValue != nil && !p.IsInternal() {
+			template[p.Name] = p.TemplateValue
 		}
 	}
 	return template, true
 }
 
-// Given reports whether the server itself sets the attribute: AM has none that begins so.
-func (p Property) Given() bool { return strings.HasPrefix(p.Name, "_") }
+// IsInternal reports whether the server sets the attribute, instead of the journey's author. Such
+// names start with an underscore, which PingAM's attribute names never do.
+func (p Property) IsInternal() bool { return strings.HasPrefix(p.Name, "_") }
 
 var _ tree.Types = (*Registry)(nil)
 
-// Describe tells package tree about a configured node: what is wrong with its
-// attributes, those that its type does not have, and its outcomes when nothing
-// is wrong.
+// Describe implements tree.Types. It returns the node's title, its invalid and unknown attributes,
+// and its outcomes if the configuration is valid.
 func (r *Registry) Describe(c tree.Config) (tree.Description, bool) {
 	t, ok := r.Type(c.Type)
 	if !ok {
 		return tree.Description{}, false
 	}
-	d := tree.Description{Title: t.Title, Named: t.Named}
-	c, d.Needs = Resolve(c, noValue)
-	config, _, err := t.read(withoutPlaceholders(c, d.Needs))
-	faults := config.faults
-	if t.Open {
+	d := tree.Description{Title: t.Title, CustomOutcomes: t.CustomOutcomes}
+	c, d.MissingPlaceholders = ResolvePlaceholders(c, lookupNothing)
+	config, _, err := t.readConfig(dropUnresolvedAttributes(c, d.MissingPlaceholders))
+	problems := config.problems
+	if t.AllowsExtraAttributes {
 		d.Title = cmp.Or(c.Title, t.Title)
 	} else {
-		d.Unknown = unread(c, config.read)
+		d.UnknownAttributes = unknownAttributes(c, config.properties)
 	}
-	if len(d.Needs) > 0 { // what they stand for is not known here, and so not judged
-		judged := slices.DeleteFunc(slices.Clone(faults), func(fault string) bool {
-			name, _, _ := strings.Cut(fault, ": ")
-			return holds(c.Attributes[name])
+	if len(d.MissingPlaceholders) > 0 { // placeholder values are unknown here, so ignore errors in the attributes that use them
+		remaining := slices.DeleteFunc(slices.Clone(problems), func(problem string) bool {
+			name, _, _ := strings.Cut(problem, ": ")
+			return jsonHasPlaceholder(c.Attributes[name])
 		})
-		if len(judged) < len(faults) {
-			d.Faults = judged
+		if len(remaining) < len(problems) {
+			d.Errors = remaining
 			return d, true
 		}
 	}
-	if len(faults) == 0 && len(d.Needs) == 0 && err != nil {
-		faults = append(faults, err.Error())
+	if len(problems) == 0 && len(d.MissingPlaceholders) == 0 && err != nil {
+		problems = append(problems, err.Error())
 	}
-	if len(faults) > 0 {
-		d.Faults = faults
+	if len(problems) > 0 {
+		d.Errors = problems
 		return d, true
 	}
-	d.Outcomes = slices.Clone(t.outcomes(config))
+	d.Outcomes = slices.Clone(t.outcomesFor(config))
 	return d, true
 }
 
-// unread names the attributes of a node that its type does not have, sorted.
-func unread(c tree.Config, read []Property) []string {
+// unknownAttributes returns the sorted names of the attributes in c that the node's type does not
+// declare.
+func unknownAttributes(c tree.Config, declared []Property) []string {
 	var unknown []string
 	for name := range c.Attributes {
-		if !slices.ContainsFunc(read, func(p Property) bool { return p.Name == name }) {
+		if !slices.ContainsFunc(declared, func(p Property) bool { return p.Name == name }) {
 			unknown = append(unknown, name)
 		}
 	}

@@ -13,9 +13,10 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// Secret marks an attribute that exports omit and imports keep. In a Dict, such as the headers
-// of a request, only the entries whose names suggest a secret are secret. destination names
-// the attributes that decide which server gets the secret, and over which kind of connection.
+// Secret returns a rule that marks an attribute as secret: exports omit it and imports keep its
+// stored value. In a StringMap, such as HTTP headers, only the entries whose names suggest a secret
+// are secret. destination names the attributes that determine which server gets the secret, and
+// over which kind of connection.
 func Secret(destination ...string) Rule {
 	return func(p *Property) { p.Secret, p.Destination = true, destination }
 }
@@ -41,19 +42,20 @@ func (r *Registry) OmitSecrets(c tree.Config) (_ tree.Config, omitted []string) 
 	return c, omitted
 }
 
-// KeepSecrets returns c with the secrets that it omits taken from stored, the node that it
-// replaces. An empty string is not omitted, and removes a secret. A secret is not kept if c would
-// send it to another destination: dropped names those.
+// KeepSecrets returns c with its omitted secrets copied from stored, the configuration that c
+// replaces. An empty string does not count as omitted, and removes the secret. A secret is not
+// copied if c would send it to another destination; dropped names those secrets.
 func (r *Registry) KeepSecrets(c, stored tree.Config) (_ tree.Config, dropped []string) {
-	if tree.Base(c.Type) != tree.Base(stored.Type) {
+	if tree.BaseType(c.Type) != tree.BaseType(stored.Type) {
 		return c, nil
 	}
 	properties := r.listProperties(c.Type)
 	secrets, merged := findSecrets(stored, properties), c
 	for _, s := range secrets {
-		// An entry or an undeclared attribute that is missing altogether was deleted.
+		// If a map entry or an undeclared attribute is missing instead of null, the author deleted
+		// the secret.
 		value, present := s.get(c)
-		if !amjson.IsAbsent(value) || !present && (s.inDict || !s.declared) {
+		if !amjson.IsAbsent(value) || !present && (s.inMap || !s.declared) {
 			continue
 		}
 		same := s.declared && hasSameDestination(c, stored, properties[s.attribute].Destination, properties) ||
@@ -81,9 +83,9 @@ func (r *Registry) KeepDocumentSecrets(body, stored json.RawMessage) (_ json.Raw
 		return nil, nil, err
 	}
 	c, dropped = r.KeepSecrets(c, before)
-	members, _ := amjson.Object(body) // DecodeNode has read it
-	maps.Copy(members, c.Attributes)
-	body, err = amjson.MarshalWithoutMetadata(members, true)
+	fields, _ := amjson.Object(body) // cannot fail, because DecodeNode has parsed the same JSON
+	maps.Copy(fields, c.Attributes)
+	body, err = amjson.MarshalWithoutMetadata(fields, true)
 	return body, dropped, err
 }
 
@@ -101,15 +103,15 @@ func (r *Registry) listProperties(typeName string) map[string]Property {
 // secret is one secret value in a node's configuration.
 type secret struct {
 	attribute string
-	entry     string // if inDict
-	inDict    bool
+	entry     string // the key within the attribute's map, if inMap is true
+	inMap     bool
 	declared  bool
 	value     json.RawMessage
 }
 
-// String returns where the secret is, never its value.
+// String returns the name of the secret's attribute and map entry, never its value.
 func (s secret) String() string {
-	if s.inDict {
+	if s.inMap {
 		return s.attribute + "." + s.entry
 	}
 	return s.attribute
@@ -117,8 +119,8 @@ func (s secret) String() string {
 
 // get returns c's value for the secret's attribute or entry.
 func (s secret) get(c tree.Config) (value json.RawMessage, present bool) {
-	if value, present = c.Attributes[s.attribute]; s.inDict {
-		entries, _ := amjson.Object(value) // anything else has no entries
+	if value, present = c.Attributes[s.attribute]; s.inMap {
+		entries, _ := amjson.Object(value) // a value that is not a JSON object has no entries
 		value, present = entries[s.entry]
 	}
 	return value, present
@@ -127,10 +129,10 @@ func (s secret) get(c tree.Config) (value json.RawMessage, present bool) {
 // set returns a copy of c with value for the secret's attribute or entry.
 // An entry must exist already.
 func (s secret) set(c tree.Config, value json.RawMessage) tree.Config {
-	if s.inDict {
+	if s.inMap {
 		entries, _ := amjson.Object(c.Attributes[s.attribute])
 		entries[s.entry] = value
-		value, _ = amjson.Marshal(entries) // all of it was decoded from JSON
+		value, _ = amjson.Marshal(entries) // cannot fail, because all entries were decoded from JSON
 	}
 	attributes := map[string]json.RawMessage{}
 	maps.Copy(attributes, c.Attributes)
@@ -150,10 +152,10 @@ func findSecrets(c tree.Config, properties map[string]Property) (found []secret)
 			}
 		case !p.Secret:
 		case p.Type == "object":
-			entries, _ := amjson.Object(value) // anything else has no entries
+			entries, _ := amjson.Object(value) // a value that is not a JSON object has no entries
 			for _, entry := range slices.Sorted(maps.Keys(entries)) {
 				if secretEntryName.MatchString(entry) && isLiteralSecret(entries[entry], nil) {
-					found = append(found, secret{attribute: name, entry: entry, inDict: true, declared: true, value: entries[entry]})
+					found = append(found, secret{attribute: name, entry: entry, inMap: true, declared: true, value: entries[entry]})
 				}
 			}
 		case isLiteralSecret(value, p.Default):
@@ -166,19 +168,19 @@ func findSecrets(c tree.Config, properties map[string]Property) (found []secret)
 // isLiteralSecret reports whether the value of a secret attribute reveals anything: it is not
 // empty, not the default, and not a reference.
 func isLiteralSecret(value json.RawMessage, defaultValue any) bool {
-	text, err := single(value)
+	s, err := parseString(value)
 	if err != nil {
-		var typed map[string]string // AM's {"$string": "&{name}"}
+		var typed map[string]string // PingAM's typed placeholder, {"$string": "&{name}"}
 		if json.Unmarshal(value, &typed) != nil || len(typed) != 1 || typed["$string"] == "" {
 			return true
 		}
-		text = typed["$string"]
+		s = typed["$string"]
 	}
-	return text != "" && text != defaultValue && !secretReference.MatchString(text)
+	return s != "" && s != defaultValue && !secretReference.MatchString(s)
 }
 
-// hasSameDestination reports whether c names only servers that stored names too, in each of
-// the given attributes.
+// hasSameDestination reports whether every server that c names in the given attributes is also
+// named in stored.
 func hasSameDestination(c, stored tree.Config, attributes []string, properties map[string]Property) bool {
 	for _, name := range attributes {
 		before := listDestinations(stored, properties[name])
@@ -191,20 +193,20 @@ func hasSameDestination(c, stored tree.Config, attributes []string, properties m
 	return true
 }
 
-// listDestinations returns the values of an attribute, or its default. URLs are cut to scheme,
-// host and port. A URL with a placeholder or a variable in these parts does not parse, and so
-// stays whole.
+// listDestinations returns the servers that attribute p names in c, or in its default. URLs are
+// reduced to scheme, host and port. A URL with a placeholder or a variable in these parts does not
+// parse, and is returned whole.
 func listDestinations(c tree.Config, p Property) []string {
 	raw := c.Attributes[p.Name]
 	if amjson.IsAbsent(raw) {
 		if p.Type == "array" {
 			return nil
 		}
-		raw, _ = json.Marshal(p.Default) // a string, a number or nil
+		raw, _ = json.Marshal(p.Default) // cannot fail, because the default is a string, a number or nil
 	}
-	values, err := list(raw)
+	values, err := parseStringList(raw)
 	if err != nil {
-		return []string{strings.Join(strings.Fields(string(raw)), "")} // a typed placeholder, however indented
+		return []string{strings.Join(strings.Fields(string(raw)), "")} // compare a typed placeholder as JSON, ignoring whitespace
 	}
 	for i, value := range values {
 		if u, err := url.Parse(value); err == nil && u.Host != "" {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Well-known keys of a journey's state (am-contract section 7.2).
+// Well-known keys of the login state, with the names that PingAM uses.
 const (
 	KeyRealm        = "realm"
 	KeyUsername     = "username"
@@ -24,30 +24,27 @@ const (
 	KeyTerms        = "termsAccepted"
 )
 
-// Values are JSON values by key: string, bool, float64, []any, map[string]any.
-// Whole numbers are float64 too, so that a value is the same before and after
-// a round trip through JSON.
+// Values maps keys to JSON values: string, bool, float64, []any or map[string]any. Integers are
+// stored as float64, so that a round trip through JSON does not change a value.
 type Values = map[string]any
 
-// State is what a journey knows, in AM's three scopes. Shared lives as long as
-// the journey. Transient lives until the next reply to the client; what of it
-// a later node declares as input is then moved to Secure, the rest is dropped
-// (the engine does that). Reading looks in Transient, Secure, Shared, in this
-// order. The zero value is empty and ready.
+// State holds the values that nodes pass to each other during a login, in PingAM's three scopes.
+// Shared lasts for the whole login. Transient lasts until the next response; the engine then moves
+// the values that a later node declares as inputs to Secure, and drops the rest. Reads search
+// Transient, Secure and Shared, in that order. The zero value is ready to use.
 //
-// Maps are replaced, never changed in place: a State that was copied stays as
-// it was.
+// The maps are copy-on-write, so a copy of a State never changes.
 type State struct {
 	Shared    Values `json:"shared,omitempty"`
 	Transient Values `json:"-"`
 	Secure    Values `json:"secure,omitempty"`
 }
 
-// Get returns the value of key from the narrowest scope that has it, nil when
-// none has. The containers under KeyAttributes are merged over the scopes.
+// Get returns the value of key from the first scope that has it (transient, secure, shared), or
+// nil. For KeyAttributes it merges the maps of all scopes.
 func (s *State) Get(key string) any {
 	if key == KeyAttributes {
-		return s.attributes()
+		return s.mergedAttributes()
 	}
 	for _, scope := range []Values{s.Transient, s.Secure, s.Shared} {
 		if v, ok := scope[key]; ok {
@@ -57,14 +54,14 @@ func (s *State) Get(key string) any {
 	return nil
 }
 
-// Text returns Get(key) when it is a string, else "".
-func (s *State) Text(key string) string {
-	text, _ := s.Get(key).(string)
-	return text
+// GetString returns the value of key, or "" if it is missing or not a string.
+func (s *State) GetString(key string) string {
+	value, _ := s.Get(key).(string)
+	return value
 }
 
-// Number returns Get(key) when it is a number, else 0.
-func (s *State) Number(key string) float64 {
+// GetNumber returns the value of key, or 0 if it is missing or not a number.
+func (s *State) GetNumber(key string) float64 {
 	switch n := s.Get(key).(type) {
 	case float64:
 		return n
@@ -74,62 +71,65 @@ func (s *State) Number(key string) float64 {
 	return 0
 }
 
-// Has reports whether any scope has the key.
+// Has reports whether key has a non-nil value.
 func (s *State) Has(key string) bool { return s.Get(key) != nil }
 
 // PutShared sets a key in the shared scope and removes it from the others.
 func (s *State) PutShared(key string, value any) {
-	s.Transient, s.Secure = without(s.Transient, key), without(s.Secure, key)
-	s.Shared = with(s.Shared, key, value)
+	s.Transient, s.Secure = withoutKey(s.Transient, key), withoutKey(s.Secure, key)
+	s.Shared = withKey(s.Shared, key, value)
 }
 
 // PutTransient sets a key in the transient scope and removes it from the
 // others.
 func (s *State) PutTransient(key string, value any) {
-	s.Shared, s.Secure = without(s.Shared, key), without(s.Secure, key)
-	s.Transient = with(s.Transient, key, value)
+	s.Shared, s.Secure = withoutKey(s.Shared, key), withoutKey(s.Secure, key)
+	s.Transient = withKey(s.Transient, key, value)
 }
 
-// Remove deletes a key everywhere.
+// Remove deletes a key from all scopes.
 func (s *State) Remove(key string) {
-	s.Shared, s.Transient, s.Secure = without(s.Shared, key), without(s.Transient, key), without(s.Secure, key)
+	s.Shared, s.Transient, s.Secure = withoutKey(s.Shared, key), withoutKey(s.Transient, key), withoutKey(s.Secure, key)
 }
 
-// Attribute returns a managed object's attribute as collected so far. A slash
-// in name descends into nested objects.
+// Attribute returns the value that the login has collected for a user attribute, or nil. A slash in
+// name selects a field of a nested object.
 func (s *State) Attribute(name string) any {
-	at := s.attributes()
+	current := s.mergedAttributes()
 	for part := range strings.SplitSeq(name, "/") {
-		object, ok := at.(map[string]any)
+		object, ok := current.(map[string]any)
 		if !ok {
 			return nil
 		}
-		at = object[part]
+		current = object[part]
 	}
-	return at
+	return current
 }
 
-// PutSharedAttribute and PutTransientAttribute set a managed object's
-// attribute in one scope, leaving the other attributes there as they are. What is put into the shared one is
-// not hidden by an earlier value, such as one that an identity provider has told.
+// PutSharedAttribute sets one collected user attribute in the shared scope. It removes that
+// attribute from the other scopes, so that an earlier value, such as one from an identity provider,
+// does not shadow it.
 func (s *State) PutSharedAttribute(name string, value any) {
 	for _, scope := range []*Values{&s.Transient, &s.Secure} {
-		if _, there := object(*scope)[name]; there {
-			*scope = with(*scope, KeyAttributes, without(object(*scope), name))
+		if _, exists := attributesIn(*scope)[name]; exists {
+			*scope = withKey(*scope, KeyAttributes, withoutKey(attributesIn(*scope), name))
 		}
 	}
-	s.Shared = with(s.Shared, KeyAttributes, nest(object(s.Shared), strings.Split(name, "/"), value))
+	s.Shared = withKey(s.Shared, KeyAttributes, withNestedKey(attributesIn(s.Shared), strings.Split(name, "/"), value))
 }
 
-// PutTransientAttribute is described at PutSharedAttribute.
+// PutTransientAttribute sets one collected user attribute in the transient scope, and leaves the
+// other attributes unchanged.
 func (s *State) PutTransientAttribute(name string, value any) {
-	s.Transient = with(s.Transient, KeyAttributes, nest(object(s.Transient), strings.Split(name, "/"), value))
+	s.Transient = withKey(s.Transient, KeyAttributes, withNestedKey(attributesIn(s.Transient), strings.Split(name, "/"), value))
 }
 
-func (s *State) attributes() any {
+// mergedAttributes returns the collected user attributes of all scopes as one map, or nil if there
+// are none. Transient values override secure ones, which override shared ones.
+func (s *State) mergedAttributes() any {
 	var merged Values
 	for _, scope := range []Values{s.Shared, s.Secure, s.Transient} {
-		if part := object(scope); len(part) > 0 {
+		if part := attributesIn(scope); len(part) > 0 {
 			if merged == nil {
 				merged = Values{}
 			}
@@ -142,20 +142,24 @@ func (s *State) attributes() any {
 	return merged
 }
 
-func object(scope Values) Values {
+// attributesIn returns the collected user attributes in one scope of the state, or nil.
+func attributesIn(scope Values) Values {
 	o, _ := scope[KeyAttributes].(map[string]any)
 	return o
 }
 
-func nest(o Values, path []string, value any) Values {
+// withNestedKey returns a copy of o with value set at path, creating nested objects as needed.
+func withNestedKey(o Values, path []string, value any) Values {
 	if len(path) == 1 {
-		return with(o, path[0], value)
+		return withKey(o, path[0], value)
 	}
 	inner, _ := o[path[0]].(map[string]any)
-	return with(o, path[0], nest(inner, path[1:], value))
+	return withKey(o, path[0], withNestedKey(inner, path[1:], value))
 }
 
-func with(m Values, key string, value any) Values {
+// withKey returns a copy of m with key set to value. An int is stored as a float64, as JSON would
+// decode it.
+func withKey(m Values, key string, value any) Values {
 	if n, ok := value.(int); ok {
 		value = float64(n)
 	}
@@ -165,7 +169,8 @@ func with(m Values, key string, value any) Values {
 	return out
 }
 
-func without(m Values, key string) Values {
+// withoutKey returns m without key. It copies m instead of modifying it.
+func withoutKey(m Values, key string) Values {
 	if _, ok := m[key]; !ok {
 		return m
 	}

@@ -98,7 +98,7 @@ func agrees(rt *rapid.T, s *node.State, m model, key string) {
 	}
 	text, _ := want.(string)
 	number, _ := want.(float64)
-	if s.Has(key) != (want != nil) || s.Text(key) != text || s.Number(key) != number {
+	if s.Has(key) != (want != nil) || s.GetString(key) != text || s.GetNumber(key) != number {
 		rt.Fatalf("%s: Has, Text, Number do not agree with %v", key, want)
 	}
 }

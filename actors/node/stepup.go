@@ -5,30 +5,33 @@ import (
 	"sojourn/actors/tree"
 )
 
-// StepUps are the trees that the server runs when a login has shown too little for what it is about to
-// do, whatever its own journey asks for. Each ends in Success once the user has closed a gap. They
-// are part of the server and of no realm.
+// StepUps holds the trees for step-up authentication. The server runs one when a login lacks a
+// factor that it needs to succeed or to change an account, regardless of the journey's nodes. Each
+// tree ends in Success once the user has supplied the factor. The trees are built in and belong to
+// no realm.
 type StepUps struct {
-	// Trees names the tree of Set for each gap.
+	// Trees maps each missing authentication step to the name of the tree in Set that prompts for
+	// it.
 	Trees map[account.Gap]string
 	Set   *tree.Set
-	// Types has the node types of Set, which include some that journeys cannot use.
+	// Types holds the node types that the step-up trees use, including some that ordinary journeys
+	// cannot use.
 	Types *Registry
 }
 
-// WithStepUps returns the registry with step-up trees. makeTrees receives the nodes of the journey that
-// the trees will run in.
+// WithStepUps returns a copy of the registry that provides step-up trees. makeTrees receives the
+// nodes of the journey in which the trees will run.
 func (r *Registry) WithStepUps(makeTrees func(map[tree.NodeID]tree.Config) StepUps) *Registry {
-	return &Registry{types: r.types, stepUps: makeTrees}
+	return &Registry{types: r.types, makeStepUps: makeTrees}
 }
 
 // StepUps returns the step-up trees for a journey with the given nodes. ok is false if the registry has
 // none.
 func (r *Registry) StepUps(nodes map[tree.NodeID]tree.Config) (trees StepUps, ok bool) {
-	if r.stepUps == nil {
+	if r.makeStepUps == nil {
 		return StepUps{}, false
 	}
-	return r.stepUps(nodes), true
+	return r.makeStepUps(nodes), true
 }
 
 // Verification reports that a node has authenticated a user.
@@ -42,5 +45,5 @@ func (c *Context) Verified(user string, m account.Method) {
 	c.Verification = Verification{User: user, Methods: account.Methods{}.With(m, c.Now)}
 }
 
-// Unlocker is a node that may activate an inactive account.
+// Unlocker is implemented by nodes that may activate an inactive account.
 type Unlocker interface{ Unlocks() bool }

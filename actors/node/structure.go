@@ -6,27 +6,29 @@ import (
 	"sojourn/actors/tree"
 )
 
-// The structural types: their nodes contain or call other nodes, and the engine runs them.
+// The structural node types, which contain or call other nodes. The engine runs them itself.
 const (
 	PageType      = tree.PageType
 	InnerTreeType = tree.InnerTreeType
 )
 
-// IsStructural reports whether the type is one of these.
+// IsStructural reports whether t is the Page or inner tree type, whose nodes contain or call other
+// nodes.
 func (t *Type) IsStructural() bool { return t.Name == PageType || t.Name == InnerTreeType }
 
-// Structural are the types of PageType and InnerTreeType.
-func Structural() []Type { return []Type{pageType(), innerTreeType()} }
+// StructuralTypes returns the definitions of the Page and inner tree node types.
+func StructuralTypes() []Type { return []Type{pageType(), innerTreeType()} }
 
-// Page is what a PageNode's configuration says beside its children (tree.Children). The
-// engine runs it: all children in order, in one step (am-contract section 7.5).
+// Page is the configuration of a PageNode, apart from its children (see tree.Children). The engine
+// runs all children in order within one step.
 type Page struct {
-	Node // none
+	Node // always nil; embedded only to satisfy the interface
 
 	Header, Description map[string]string
 	Stage               string
 }
 
+// pageType returns the definition of the PageNode type, which shows several nodes on one page.
 func pageType() Type {
 	return Type{
 		Name:  PageType,
@@ -35,9 +37,9 @@ func pageType() Type {
 		Pure:  true,
 		New: func(c *Config) (Node, error) {
 			p := Page{
-				Header:      c.Dict("pageHeader", "Page Header"),
-				Description: c.Dict("pageDescription", "Page Description"),
-				Stage:       c.Text("stage", "Stage"),
+				Header:      c.StringMap("pageHeader", "Page Header"),
+				Description: c.StringMap("pageDescription", "Page Description"),
+				Stage:       c.String("stage", "Stage"),
 			}
 			c.Raw("nodes", "Nodes", Default(json.RawMessage("[]")))
 			return p, nil
@@ -45,6 +47,7 @@ func pageType() Type {
 	}
 }
 
+// describePage returns the reference documentation of the PageNode type.
 func describePage() Help {
 	return Help{
 		Category: CategoryFlow,
@@ -61,20 +64,22 @@ func describePage() Help {
 	}
 }
 
-// InnerTree is what an InnerTreeEvaluatorNode's configuration says. The engine
+// InnerTree is the configuration of an InnerTreeEvaluatorNode, which calls another tree. The engine
 // runs it.
 type InnerTree struct {
-	Node // none
+	Node // always nil; embedded only to satisfy the interface
 
 	Tree string
-	// ErrorOutcome makes an error inside the tree an outcome instead of the
-	// journey's end.
+	// ErrorOutcome makes an error in the inner tree take the outcome "error" instead of failing the
+	// login.
 	ErrorOutcome bool
 }
 
-// Failed is the outcome of an inner tree that ended in an error.
-const Failed tree.Outcome = "error"
+// ErrorOutcome is the outcome of an inner tree that ended with an error.
+const ErrorOutcome tree.Outcome = "error"
 
+// innerTreeType returns the definition of the InnerTreeEvaluatorNode type, which calls another
+// tree.
 func innerTreeType() Type {
 	return Type{
 		Name:  InnerTreeType,
@@ -83,18 +88,19 @@ func innerTreeType() Type {
 		Pure:  true,
 		New: func(c *Config) (Node, error) {
 			t := InnerTree{
-				Tree:         c.Text("tree", "Tree Name", Required),
-				ErrorOutcome: c.Flag("displayErrorOutcome", "Display Error Outcome"),
+				Tree:         c.String("tree", "Tree Name", Required),
+				ErrorOutcome: c.Bool("displayErrorOutcome", "Display Error Outcome"),
 			}
-			c.Leaves(True, False)
+			c.Outcomes(True, False)
 			if t.ErrorOutcome {
-				c.Leaves(Failed)
+				c.Outcomes(ErrorOutcome)
 			}
 			return t, nil
 		},
 	}
 }
 
+// describeInnerTree returns the reference documentation of the InnerTreeEvaluatorNode type.
 func describeInnerTree() Help {
 	return Help{
 		Category: CategoryFlow,

@@ -9,151 +9,161 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Type describes a node type: AM's name, and how to make a Node of a configuration.
+// Type describes a node type: its name in PingAM, and how to build a Node from a configuration.
 type Type struct {
-	// Name is AM's, without a "product-" prefix; Title is what AM's editor
-	// shows.
+	// Name is the type's name in PingAM, without a "product-" prefix. Title is its display name in
+	// PingAM's editor.
 	Name, Title string
 	// Help documents the type for the authors of journeys.
 	Help Help
-	// Pure says that Process depends on configuration, settings, locale and state alone:
-	// no effect, no randomness, no headers, no clock. A journey that meets only
-	// pure nodes before its first callbacks is kept nowhere until it is
-	// answered.
+	// Pure is true if Process depends only on the configuration, settings, locale and state, and
+	// uses no effects, randomness, headers or clock. If only pure nodes run before the first
+	// prompt, the server stores nothing for the login until the client answers.
 	Pure bool
-	// Suspends says that the node may return Suspend: only then does its Context
-	// say how the journey can be resumed. Such a node is not Pure.
+	// Suspends is true if the node may return Suspend, which gives it access to Context.ResumeURI.
+	// Such a node must not be Pure.
 	Suspends bool
-	// SkipsPage is an outcome by which the node, as the last of a page, leaves that whatever the others ask.
-	SkipsPage tree.Outcome
-	// Open types have attributes that they do not declare: see Config.Others.
-	Open bool
-	// Named says that the configuration names the outcomes.
-	Named bool
-	// Refusals say why a journey goes no further where the node, which judges by itself, is left
-	// by one of these outcomes. CountsTries says that it only counts what came before it.
-	Refusals    Refusals
-	CountsTries bool
-	// New reads a node's attributes, says which state the node reads and how it is left, and
-	// makes it. It does so before it judges anything, for it is also called with no
-	// attributes, to learn what the type has. An error names the attribute.
+	// SkipPageOutcome, if set, is an outcome with which the last node on a page leaves the page,
+	// even if the other nodes still need input.
+	SkipPageOutcome tree.Outcome
+	// AllowsExtraAttributes is true if the type accepts attributes that it does not declare. See
+	// Config.ExtraAttributes.
+	AllowsExtraAttributes bool
+	// CustomOutcomes is true if the node's configuration defines the names of its outcomes.
+	CustomOutcomes bool
+	// Refusals explains the negative outcomes of a node that verifies something itself.
+	// CountsRetries marks a node that only counts retries, so that a failure is attributed to an
+	// earlier node.
+	Refusals      Refusals
+	CountsRetries bool
+	// New reads the node's attributes, declares its inputs and outcomes, and builds the node. It
+	// must do all reading and declaring before it validates anything, because it is also called
+	// with an empty configuration to discover the attributes. An error must name the attribute.
 	New func(*Config) (Node, error)
 }
 
-// Config is what a tree says of one node. A type reads each attribute once, by a line that is
-// its documentation as well:
+// Config gives a node's constructor access to its configuration. The constructor reads each
+// attribute once, with a call that also declares the attribute for the schema:
 //
-//	amount: c.Whole("amount", "Amount", node.Default(25), node.AtLeast(1)),
+//	amount: c.Int("amount", "Amount", node.Default(25), node.AtLeast(1)),
 //
-// What cannot be read is noted, and the default taken.
+// If a value is invalid, the call records the error and returns the default.
 type Config struct {
 	ID tree.NodeID
 
-	raw      map[string]json.RawMessage
-	flags    *bool // what all flags are, whatever raw says
-	read     []Property
-	faults   []string
-	inputs   []string
-	outcomes []tree.Outcome
-	impure   bool
+	raw          map[string]json.RawMessage
+	boolOverride *bool // if set, the value of every boolean attribute, regardless of raw
+	properties   []Property
+	problems     []string
+	inputs       []string
+	outcomes     []tree.Outcome
+	impure       bool
 }
 
-// Reads says which keys of the state the node reads; "*" is all. Transient
-// values that no later node reads do not survive a round trip.
-func (c *Config) Reads(keys ...string) { c.inputs = append(c.inputs, keys...) }
+// Inputs declares the state keys that the node reads; "*" means all keys. The engine drops
+// transient values that no later node declares when it sends a response.
+func (c *Config) Inputs(keys ...string) { c.inputs = append(c.inputs, keys...) }
 
-// Leaves says by which outcomes the node may be left. Without it there is Next alone.
-func (c *Config) Leaves(outcomes ...tree.Outcome) {
+// Outcomes declares outcomes that the node can take. If it is never called, the only outcome is
+// Next.
+func (c *Config) Outcomes(outcomes ...tree.Outcome) {
 	c.outcomes = append(append([]tree.Outcome{}, c.outcomes...), outcomes...)
 }
 
-// Impure says that this node is not as Pure as others of its type.
-func (c *Config) Impure() { c.impure = true }
+// MarkImpure declares that this node is not pure, although its type is. See Type.Pure.
+func (c *Config) MarkImpure() { c.impure = true }
 
-// Rule says more of an attribute than its name and its title in AM's editor.
+// Rule is an option of a configuration attribute, such as a default value or a constraint.
 type Rule func(*Property)
 
-// Default is the value of an attribute that is not given, as the method that reads it
-// returns it.
-func Default(value any) Rule { return func(p *Property) { p.Default, p.Shown = value, value } }
+// Default returns a rule that sets the value of an omitted attribute. value must have the Go type
+// in which the attribute is read, such as int for Config.Int.
+func Default(value any) Rule { return func(p *Property) { p.Default, p.TemplateValue = value, value } }
 
-// Required attributes must not be empty, and must be given when they have no Default.
+// Required is the rule that an attribute must not be empty, and must be present unless it has a
+// Default.
 func Required(p *Property) { p.Required = true }
 
-// OneOf has the only values of a Text.
+// OneOf returns a rule that restricts a string attribute to the given values.
 func OneOf(options ...string) Rule { return func(p *Property) { p.Options = options } }
 
-// AtLeast is the smallest Whole, which is not zero.
+// AtLeast returns a rule that sets the minimum of an integer attribute. An n of zero has no effect.
 func AtLeast(n int) Rule { return func(p *Property) { p.Min = n } }
 
-// Text reads a text.
-func (c *Config) Text(name, title string, rules ...Rule) string {
-	return get(c, single, Property{Name: name, Title: title, Type: "string"}, rules)
+// String declares a string attribute and returns its configured value.
+func (c *Config) String(name, title string, rules ...Rule) string {
+	return readAttribute(c, parseString, Property{Name: name, Title: title, Type: "string"}, rules)
 }
 
-// Flag reads what is true or false.
-func (c *Config) Flag(name, title string, rules ...Rule) bool {
-	on := get(c, flag, Property{Name: name, Title: title, Type: "boolean", Shown: false}, rules)
-	if c.flags != nil {
-		return *c.flags
+// Bool declares a boolean attribute and returns its configured value.
+func (c *Config) Bool(name, title string, rules ...Rule) bool {
+	value := readAttribute(c, parseBool, Property{Name: name, Title: title, Type: "boolean", TemplateValue: false}, rules)
+	if c.boolOverride != nil {
+		return *c.boolOverride
 	}
-	return on
+	return value
 }
 
-// Whole reads a whole number.
-func (c *Config) Whole(name, title string, rules ...Rule) int {
-	return get(c, whole, Property{Name: name, Title: title, Type: "integer"}, rules)
+// Int declares an integer attribute and returns its configured value.
+func (c *Config) Int(name, title string, rules ...Rule) int {
+	return readAttribute(c, parseInt, Property{Name: name, Title: title, Type: "integer"}, rules)
 }
 
-// Minutes reads a Whole number of minutes as a duration, which ends at a hundred
-// years in either direction.
+// Minutes declares an integer attribute in minutes and returns it as a duration, clamped to plus or
+// minus 100 years.
 func (c *Config) Minutes(name, title string, rules ...Rule) time.Duration {
-	return duration(c.Whole(name, title, rules...), time.Minute)
+	return clampedDuration(c.Int(name, title, rules...), time.Minute)
 }
 
-// Hours reads a Whole number of hours as Minutes does.
+// Hours declares an integer attribute in hours and returns it as a duration, clamped to plus or
+// minus 100 years.
 func (c *Config) Hours(name, title string, rules ...Rule) time.Duration {
-	return duration(c.Whole(name, title, rules...), time.Hour)
+	return clampedDuration(c.Int(name, title, rules...), time.Hour)
 }
 
-func duration(n int, unit time.Duration) time.Duration {
-	most := int(100 * 365 * 24 * time.Hour / unit)
-	return time.Duration(min(max(n, -most), most)) * unit
+// clampedDuration returns n times unit, clamped to plus or minus 100 years to prevent overflow.
+func clampedDuration(n int, unit time.Duration) time.Duration {
+	limit := int(100 * 365 * 24 * time.Hour / unit)
+	return time.Duration(min(max(n, -limit), limit)) * unit
 }
 
-// List reads a list of texts.
-func (c *Config) List(name, title string, rules ...Rule) []string {
-	return get(c, list, Property{Name: name, Title: title, Type: "array", Shown: []string{}}, rules)
+// StringList declares an attribute that is a list of strings and returns its configured value.
+func (c *Config) StringList(name, title string, rules ...Rule) []string {
+	return readAttribute(c, parseStringList, Property{Name: name, Title: title, Type: "array", TemplateValue: []string{}}, rules)
 }
 
-// Dict reads texts by key, or by locale for Context.Localise.
-func (c *Config) Dict(name, title string, rules ...Rule) map[string]string {
-	return get(c, dict, Property{Name: name, Title: title, Type: "object", Shown: map[string]string{}}, rules)
+// StringMap declares an attribute that is a map of strings, such as translations by locale, and
+// returns its configured value.
+func (c *Config) StringMap(name, title string, rules ...Rule) map[string]string {
+	return readAttribute(c, parseStringMap, Property{Name: name, Title: title, Type: "object", TemplateValue: map[string]string{}}, rules)
 }
 
-// Raw reads an attribute as it stands.
+// Raw declares an attribute and returns its value as unparsed JSON.
 func (c *Config) Raw(name, title string, rules ...Rule) json.RawMessage {
-	return get(c, asItIs, Property{Name: name, Title: title, Type: "array"}, rules)
+	return readAttribute(c, parseRaw, Property{Name: name, Title: title, Type: "array"}, rules)
 }
 
-// Others are the attributes of an Open type that have not been read.
-func (c *Config) Others() map[string]json.RawMessage {
-	others := maps.Clone(c.raw)
-	for _, p := range c.read {
-		delete(others, p.Name)
+// ExtraAttributes returns the configured attributes that the constructor has not read. It is meant
+// for types that set AllowsExtraAttributes.
+func (c *Config) ExtraAttributes() map[string]json.RawMessage {
+	extra := maps.Clone(c.raw)
+	for _, p := range c.properties {
+		delete(extra, p.Name)
 	}
-	return others
+	return extra
 }
 
-func get[T any](c *Config, parse func(json.RawMessage) (T, error), p Property, rules []Rule) T {
+// readAttribute declares the attribute p with the given rules and returns its parsed value. If the
+// value is invalid, it records the error in c and returns the default.
+func readAttribute[T any](c *Config, parse func(json.RawMessage) (T, error), p Property, rules []Rule) T {
 	for _, rule := range rules {
 		rule(&p)
 	}
-	c.read = append(c.read, p)
-	value, err := valueOf(&p, c.raw[p.Name], parse)
+	c.properties = append(c.properties, p)
+	value, err := parseAttribute(&p, c.raw[p.Name], parse)
 	if err != nil {
-		c.faults = append(c.faults, fmt.Sprintf("%s: %v", p.Name, err))
-		return preset[T](&p)
+		c.problems = append(c.problems, fmt.Sprintf("%s: %v", p.Name, err))
+		return defaultOf[T](&p)
 	}
 	return value
 }

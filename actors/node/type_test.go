@@ -30,16 +30,16 @@ type values struct {
 func sample() *node.Type {
 	return &node.Type{Name: "SampleNode", New: func(c *node.Config) (node.Node, error) {
 		return values{
-			Text:    c.Text("text", "", node.Default("preset")),
-			Choice:  c.Text("choice", "", node.Default("A"), node.OneOf("A", "B")),
-			Flag:    c.Flag("flag", "", node.Default(true)),
-			Whole:   c.Whole("whole", "", node.Default(7), node.AtLeast(2)),
-			List:    c.List("list", ""),
-			Dict:    c.Dict("dict", ""),
-			Locales: c.Dict("locales", ""),
+			Text:    c.String("text", "", node.Default("preset")),
+			Choice:  c.String("choice", "", node.Default("A"), node.OneOf("A", "B")),
+			Flag:    c.Bool("flag", "", node.Default(true)),
+			Whole:   c.Int("whole", "", node.Default(7), node.AtLeast(2)),
+			List:    c.StringList("list", ""),
+			Dict:    c.StringMap("dict", ""),
+			Locales: c.StringMap("locales", ""),
 			Raw:     string(c.Raw("raw", "")),
-			Needed:  c.Text("needed", "", node.Required),
-			Preset:  c.Text("preset", "", node.Default("there"), node.Required),
+			Needed:  c.String("needed", "", node.Required),
+			Preset:  c.String("preset", "", node.Default("there"), node.Required),
 		}, nil
 	}}
 }
@@ -68,7 +68,7 @@ func TestMakeReadsExports(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			made, err := sample().Make(config(t, "SampleNode", test.attributes))
+			made, err := sample().Build(config(t, "SampleNode", test.attributes))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -80,7 +80,7 @@ func TestMakeReadsExports(t *testing.T) {
 }
 
 func TestMakeNamesEveryFault(t *testing.T) {
-	_, err := sample().Make(config(t, "SampleNode",
+	_, err := sample().Build(config(t, "SampleNode",
 		`{"text":{},"choice":"C","flag":"maybe","whole":1,"list":[[]],"dict":"x","preset":""}`))
 	if err == nil {
 		t.Fatal("no error")
@@ -102,7 +102,7 @@ func TestMinutesNeverOverflow(t *testing.T) {
 			got = c.Minutes("m", "")
 			return nil, nil
 		}}
-		if _, err := typ.Make(config(t, "T", `{"m":`+whole+`}`)); err != nil {
+		if _, err := typ.Build(config(t, "T", `{"m":`+whole+`}`)); err != nil {
 			t.Fatal(err)
 		}
 		if got != want {
@@ -143,7 +143,7 @@ func TestLocalise(t *testing.T) {
 			texts[name] = "text of " + name
 		}
 		wanted := rapid.SliceOfN(locales, 0, 3).Draw(rt, "wanted")
-		got := node.Localise(texts, wanted, "built in")
+		got := node.Localize(texts, wanted, "built in")
 		if allowed := best(texts, wanted); !slices.Contains(allowed, got) {
 			rt.Fatalf("got %q of %v for %v, want one of %q", got, slices.Sorted(maps.Keys(texts)), wanted, allowed)
 		}

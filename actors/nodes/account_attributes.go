@@ -16,9 +16,9 @@ func attributePresentDecisionType() node.Type {
 		Title: "Attribute Present Decision",
 		Help:  describeAttributePresentDecision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return attributePresentDecision{
-				name:      c.Text("presentAttribute", "Present Attribute", node.Default(node.KeyPassword)),
+				name:      c.String("presentAttribute", "Present Attribute", node.Default(node.KeyPassword)),
 				attribute: identityAttribute(c, "userName"),
 			}, nil
 		},
@@ -43,9 +43,9 @@ func (n attributePresentDecision) Process(c *node.Context) (node.Action, error) 
 		return nil, err
 	}
 	if n.name == node.KeyPassword {
-		return node.Truth(who.HasPassword()), nil
+		return node.BoolOutcome(who.HasPassword()), nil
 	}
-	return node.Truth(len(valuesOf(who, n.name)) > 0), nil
+	return node.BoolOutcome(len(valuesOf(who, n.name)) > 0), nil
 }
 
 // attributeValueDecision compares an attribute of the user with a value, as
@@ -62,11 +62,11 @@ func attributeValueDecisionType() node.Type {
 		Title: "Attribute Value Decision",
 		Help:  describeAttributeValueDecision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return attributeValueDecision{
-				present:   c.Text("comparisonOperation", "Comparison Operation", node.Default("EQUALS"), node.OneOf("PRESENT", "EQUALS")) == "PRESENT",
-				name:      c.Text("comparisonAttribute", "Comparison Attribute", node.Required),
-				value:     c.Text("comparisonValue", "Comparison Value"),
+				present:   c.String("comparisonOperation", "Comparison Operation", node.Default("EQUALS"), node.OneOf("PRESENT", "EQUALS")) == "PRESENT",
+				name:      c.String("comparisonAttribute", "Comparison Attribute", node.Required),
+				value:     c.String("comparisonValue", "Comparison Value"),
 				attribute: identityAttribute(c, "userName"),
 			}, nil
 		},
@@ -96,7 +96,7 @@ func (n attributeValueDecision) Process(c *node.Context) (node.Action, error) {
 	}
 	values := valuesOf(who, n.name)
 	if n.present {
-		return node.Truth(len(values) > 0), nil
+		return node.BoolOutcome(len(values) > 0), nil
 	}
-	return node.Truth(n.value != "" && slices.Contains(values, n.value)), nil
+	return node.BoolOutcome(n.value != "" && slices.Contains(values, n.value)), nil
 }

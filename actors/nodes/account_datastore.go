@@ -19,8 +19,8 @@ func dataStoreDecisionType() node.Type {
 		Title: "Data Store Decision",
 		Help:  describeDataStoreDecision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, node.KeyPassword)
-			c.Leaves(node.True, node.False)
+			c.Inputs(node.KeyUsername, node.KeyPassword)
+			c.Outcomes(node.True, node.False)
 			return dataStoreDecision{}, nil
 		},
 	}
@@ -41,8 +41,8 @@ func agentDataStoreDecisionType() node.Type {
 	t.Name, t.Title = "AgentDataStoreDecisionNode", "Agent Data Store Decision"
 	t.Help = describeAgentDataStoreDecision()
 	t.New = func(c *node.Config) (node.Node, error) {
-		c.Reads(node.KeyUsername, node.KeyPassword)
-		c.Leaves(node.True, node.False)
+		c.Inputs(node.KeyUsername, node.KeyPassword)
+		c.Outcomes(node.True, node.False)
 		return dataStoreDecision{agents: true}, nil
 	}
 	return t
@@ -62,14 +62,14 @@ func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if !c.State.Has(node.KeyPassword) {
 		return nil, node.ErrMissingInput
 	}
-	password := c.State.Text(node.KeyPassword)
+	password := c.State.GetString(node.KeyPassword)
 	if password == "" {
 		return node.Goto(node.False), nil
 	}
 	if !n.agents {
-		c.PresumeUser()
+		c.DefaultToSessionUser()
 	}
-	checked := node.Do(c, node.Authenticate{User: c.State.Text(node.KeyUsername), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
+	checked := node.Do(c, node.Authenticate{User: c.State.GetString(node.KeyUsername), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
 	// Without a lockout, an account that may not log in goes on as AM lets it:
 	// the end of the tree refuses it, and says why to whoever knew the
 	// password.

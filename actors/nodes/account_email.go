@@ -37,14 +37,14 @@ func emailSuspendType() node.Type {
 		Suspends: true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := emailSuspend{
-				template:          c.Text("emailTemplateName", "Email Template Name", node.Default("registration"), node.Required),
-				addressAttribute:  c.Text("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
-				message:           c.Dict("emailSuspendMessage", "Email Suspend Message", node.Default(map[string]string{"en": defaultSuspendMessage})),
-				fromStore:         c.Flag("objectLookup", "Object Lookup"),
+				template:          c.String("emailTemplateName", "Email Template Name", node.Default("registration"), node.Required),
+				addressAttribute:  c.String("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
+				message:           c.StringMap("emailSuspendMessage", "Email Suspend Message", node.Default(map[string]string{"en": defaultSuspendMessage})),
+				fromStore:         c.Bool("objectLookup", "Object Lookup"),
 				identityAttribute: identityAttribute(c, "userName"),
 				duration:          c.Minutes("suspendDuration", "Suspend Duration (minutes)"),
 			}
-			c.Reads(keyLinkRecipient)
+			c.Inputs(keyLinkRecipient)
 			if n.duration < 0 {
 				return nil, errors.New("suspendDuration: must not be negative")
 			}
@@ -73,7 +73,7 @@ func describeEmailSuspend() node.Help {
 }
 
 func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
-	recipient := c.State.Text(keyLinkRecipient)
+	recipient := c.State.GetString(keyLinkRecipient)
 	c.State.Remove(keyLinkRecipient)
 	if c.Resumed {
 		if recipient == "" && n.fromStore {
@@ -87,7 +87,7 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 		}
 		return node.Goto(node.Next), nil
 	}
-	wait := node.Suspend{Message: c.Localise(n.message, defaultSuspendMessage), Duration: n.duration}
+	wait := node.Suspend{Message: c.Localize(n.message, defaultSuspendMessage), Duration: n.duration}
 	address, values := n.collected(c)
 	if n.fromStore {
 		who, err := findUser(c, n.identityAttribute)
@@ -174,11 +174,11 @@ func emailTemplateType() node.Type {
 		Title: "Email Template Node",
 		Help:  describeEmailTemplate(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyOTP)
-			c.Leaves(emailSent, emailNotSent)
+			c.Inputs(node.KeyOTP)
+			c.Outcomes(emailSent, emailNotSent)
 			return emailTemplate{
-				template:          c.Text("emailTemplateName", "Email Template Name", node.Default("welcome"), node.Required),
-				addressAttribute:  c.Text("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
+				template:          c.String("emailTemplateName", "Email Template Name", node.Default("welcome"), node.Required),
+				addressAttribute:  c.String("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
 				identityAttribute: identityAttribute(c, "userName"),
 			}, nil
 		},
@@ -211,7 +211,7 @@ func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
 	if address == "" {
 		return node.Goto(emailNotSent), nil
 	}
-	if code := c.State.Text(node.KeyOTP); code != "" {
+	if code := c.State.GetString(node.KeyOTP); code != "" {
 		values[node.KeyOTP] = mail.Secret(code)
 	}
 	sent := node.Do(c, node.SendMail{To: address, Template: n.template, Locales: c.Request.Locales, Values: values})

@@ -64,13 +64,13 @@ func identityStoreDecisionType() node.Type {
 		Title: "Identity Store Decision",
 		Help:  describeIdentityStoreDecision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, node.KeyPassword)
-			c.Leaves(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
+			c.Inputs(node.KeyUsername, node.KeyPassword)
+			c.Outcomes(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
 			return identityStoreDecision{
 				passwords:     ofRealm{},
-				minLength:     c.Whole("minimumPasswordLength", "Minimum Password Length", node.Default(8)),
-				universalName: c.Flag("useUniversalIdForUsername", "Username as Universal Identifier"),
-				mixedCase:     c.Flag("mixedCaseForPasswordChangeMessages", "Use mixed case for password change messages"),
+				minLength:     c.Int("minimumPasswordLength", "Minimum Password Length", node.Default(8)),
+				universalName: c.Bool("useUniversalIdForUsername", "Username as Universal Identifier"),
+				mixedCase:     c.Bool("mixedCaseForPasswordChangeMessages", "Use mixed case for password change messages"),
 			}, nil
 		},
 	}
@@ -97,7 +97,7 @@ func (n identityStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if !c.State.Has(node.KeyPassword) {
 		return nil, node.ErrMissingInput
 	}
-	user, password := c.State.Text(node.KeyUsername), c.State.Text(node.KeyPassword)
+	user, password := c.State.GetString(node.KeyUsername), c.State.GetString(node.KeyPassword)
 	if strings.TrimSpace(user) == "" || strings.TrimSpace(password) == "" {
 		return node.Goto(storeFalse), nil
 	}
@@ -158,7 +158,7 @@ func (n identityStoreDecision) change(c *node.Context) (node.Action, error) {
 			return nil, err
 		}
 	}
-	user := c.State.Text(node.KeyUsername)
+	user := c.State.GetString(node.KeyUsername)
 	switch {
 	case renewed == "" || utf8.RuneCountInString(renewed) < n.minLength:
 		return n.ask(callback.ErrorText, "New password is too short."), nil

@@ -22,35 +22,35 @@ func ldapDecisionType() node.Type {
 			storeExpired: {Reason: node.PasswordExpired, Text: "the password has expired in the LDAP directory"},
 		},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, node.KeyPassword)
-			c.Leaves(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
-			first := c.List("primaryServers", "Primary LDAP Server", node.Required)
-			then := c.List("secondaryServers", "Secondary LDAP Server")
+			c.Inputs(node.KeyUsername, node.KeyPassword)
+			c.Outcomes(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
+			first := c.StringList("primaryServers", "Primary LDAP Server", node.Required)
+			then := c.StringList("secondaryServers", "Secondary LDAP Server")
 			to := identity.Directory{
-				BaseDN:          strings.Join(c.List("accountSearchBaseDn", "DN to Start User Search", node.Required), ","),
-				BindDN:          c.Text("adminDn", "Bind User DN"),
-				BindPassword:    identity.Secret(c.Text("adminPassword", "Bind User Password", node.Secret("primaryServers", "secondaryServers", "ldapConnectionMode"))),
-				NameAttribute:   c.Text("userProfileAttribute", "Attribute Used to Retrieve User Profile", node.Default("uid"), node.Required),
-				LoginAttributes: strings.Join(c.List("searchFilterAttributes", "Attributes Used to Search for a User to be Authenticated", node.Default([]string{"uid"}), node.Required), " "),
-				Filter:          filterOf(c.Text("userSearchFilter", "User Search Filter")),
-				Scope: map[string]identity.Scope{"OBJECT": identity.Base, "ONE_LEVEL": identity.OneLevel}[c.Text("searchScope", "Search Scope",
+				BaseDN:          strings.Join(c.StringList("accountSearchBaseDn", "DN to Start User Search", node.Required), ","),
+				BindDN:          c.String("adminDn", "Bind User DN"),
+				BindPassword:    identity.Secret(c.String("adminPassword", "Bind User Password", node.Secret("primaryServers", "secondaryServers", "ldapConnectionMode"))),
+				NameAttribute:   c.String("userProfileAttribute", "Attribute Used to Retrieve User Profile", node.Default("uid"), node.Required),
+				LoginAttributes: strings.Join(c.StringList("searchFilterAttributes", "Attributes Used to Search for a User to be Authenticated", node.Default([]string{"uid"}), node.Required), " "),
+				Filter:          filterOf(c.String("userSearchFilter", "User Search Filter")),
+				Scope: map[string]identity.Scope{"OBJECT": identity.Base, "ONE_LEVEL": identity.OneLevel}[c.String("searchScope", "Search Scope",
 					node.Default("SUBTREE"), node.OneOf("OBJECT", "ONE_LEVEL", "SUBTREE"))],
 			}
-			mode := c.Text("ldapConnectionMode", "LDAP Connection Mode", node.Default("LDAP"), node.OneOf("LDAP", "LDAPS", "START_TLS"))
+			mode := c.String("ldapConnectionMode", "LDAP Connection Mode", node.Default("LDAP"), node.OneOf("LDAP", "LDAPS", "START_TLS"))
 			to.StartTLS = mode == "START_TLS"
 			to.Servers = serversOf(append(first, then...), mode == "LDAPS")
-			byCertificate := c.Flag("mtlsEnabled", "mTLS Enabled")
-			c.Text("mtlsSecretLabel", "mTLS Secret Label Identifier")
-			c.Flag("returnUserDn", "Return User DN to DataStore", node.Default(true))
-			c.List("userCreationAttrs", "User Creation Attributes")
-			n := identityStoreDecision{minLength: c.Whole("minimumPasswordLength", "Minimum Password Length", node.Default(8))}
-			c.Flag("beheraEnabled", "LDAP Behera Password Policy Support", node.Default(true))
-			c.Flag("trustAllServerCertificates", "Trust All Server Certificates")
-			c.Whole("heartbeatInterval", "LDAP Connection Heartbeat Interval", node.Default(10))
-			c.Text("heartbeatTimeUnit", "LDAP Connection Heartbeat Time Unit", node.Default("SECONDS"))
-			to.Timeout = time.Duration(min(max(c.Whole("ldapOperationsTimeout", "LDAP Operations Timeout"), 0), 60)) * time.Second
-			n.mixedCase = c.Flag("mixedCaseForPasswordChangeMessages", "Use mixed case for password change messages")
-			c.Text("affinityLevel", "LDAP Affinity Level", node.Default("NONE"))
+			byCertificate := c.Bool("mtlsEnabled", "mTLS Enabled")
+			c.String("mtlsSecretLabel", "mTLS Secret Label Identifier")
+			c.Bool("returnUserDn", "Return User DN to DataStore", node.Default(true))
+			c.StringList("userCreationAttrs", "User Creation Attributes")
+			n := identityStoreDecision{minLength: c.Int("minimumPasswordLength", "Minimum Password Length", node.Default(8))}
+			c.Bool("beheraEnabled", "LDAP Behera Password Policy Support", node.Default(true))
+			c.Bool("trustAllServerCertificates", "Trust All Server Certificates")
+			c.Int("heartbeatInterval", "LDAP Connection Heartbeat Interval", node.Default(10))
+			c.String("heartbeatTimeUnit", "LDAP Connection Heartbeat Time Unit", node.Default("SECONDS"))
+			to.Timeout = time.Duration(min(max(c.Int("ldapOperationsTimeout", "LDAP Operations Timeout"), 0), 60)) * time.Second
+			n.mixedCase = c.Bool("mixedCaseForPasswordChangeMessages", "Use mixed case for password change messages")
+			c.String("affinityLevel", "LDAP Affinity Level", node.Default("NONE"))
 			n.passwords = ofDirectory{to}
 			if byCertificate {
 				return nil, errors.New("mtlsEnabled: LDAP client certificates are not supported: set it to false, and use adminDn and adminPassword")

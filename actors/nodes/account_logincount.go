@@ -58,10 +58,10 @@ func loginCountDecisionType() node.Type {
 		Title: "Login Count Decision",
 		Help:  describeLoginCountDecision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return loginCountDecision{
-				every:     c.Text("interval", "Interval", node.Default("AT"), node.OneOf("AT", "EVERY")) == "EVERY",
-				amount:    c.Whole("amount", "Amount", node.Default(25), node.AtLeast(1)),
+				every:     c.String("interval", "Interval", node.Default("AT"), node.OneOf("AT", "EVERY")) == "EVERY",
+				amount:    c.Int("amount", "Amount", node.Default(25), node.AtLeast(1)),
 				attribute: identityAttribute(c, "userName"),
 			}, nil
 		},
@@ -88,7 +88,7 @@ func (n loginCountDecision) Process(c *node.Context) (node.Action, error) {
 	}
 	count := who.LoginCount
 	if n.every {
-		return node.Truth(count > 0 && count%n.amount == 0), nil
+		return node.BoolOutcome(count > 0 && count%n.amount == 0), nil
 	}
-	return node.Truth(count == n.amount), nil
+	return node.BoolOutcome(count == n.amount), nil
 }

@@ -27,16 +27,16 @@ type retryLimitDecision struct {
 
 func retryLimitDecisionType() node.Type {
 	return node.Type{
-		Name:        "RetryLimitDecisionNode",
-		Title:       "Retry Limit Decision",
-		Help:        describeRetryLimitDecision(),
-		CountsTries: true,
+		Name:          "RetryLimitDecisionNode",
+		Title:         "Retry Limit Decision",
+		Help:          describeRetryLimitDecision(),
+		CountsRetries: true,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(string(c.ID)+retryCount, node.KeyUsername)
-			c.Leaves(retry, reject)
+			c.Inputs(string(c.ID)+retryCount, node.KeyUsername)
+			c.Outcomes(retry, reject)
 			return retryLimitDecision{
-				limit:  c.Whole("retryLimit", "Retry Limit", node.Default(3), node.AtLeast(1)),
-				onUser: c.Flag("incrementUserAttributeOnFailure", "Save Retry Limit to User", node.Default(true)),
+				limit:  c.Int("retryLimit", "Retry Limit", node.Default(3), node.AtLeast(1)),
+				onUser: c.Bool("incrementUserAttributeOnFailure", "Save Retry Limit to User", node.Default(true)),
 			}, nil
 		},
 	}
@@ -67,11 +67,11 @@ const retryCount = ".retryCount"
 
 func (n retryLimitDecision) Process(c *node.Context) (node.Action, error) {
 	id, key := string(c.ID), string(c.ID)+retryCount
-	count := int(c.State.Number(key))
+	count := int(c.State.GetNumber(key))
 	if n.onUser && c.User() != "" {
 		counted := node.Do(c, node.Update{User: c.User(), Change: identity.CountRetry{Node: id, Limit: n.limit}})
 		if counted.OK {
-			c.Ending.ClearRetry(id)
+			c.Ending.ResetRetriesOnSuccess(id)
 			if count = counted.Identity.Retries[id] - 1; count < 0 {
 				return node.Goto(reject), nil
 			}

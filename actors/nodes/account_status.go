@@ -16,8 +16,8 @@ func accountActiveDecisionType() node.Type {
 		Help:     describeAccountActiveDecision(),
 		Refusals: node.Refusals{node.False: {Reason: node.AccountInactive, Text: "the account is inactive"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername)
-			c.Leaves(node.True, node.False)
+			c.Inputs(node.KeyUsername)
+			c.Outcomes(node.True, node.False)
 			return accountActiveDecision{}, nil
 		},
 	}
@@ -39,7 +39,7 @@ func (accountActiveDecision) Process(c *node.Context) (node.Action, error) {
 	if !found.OK {
 		return nil, errNobody
 	}
-	return node.Truth(!found.Identity.Locked(c.Now)), nil
+	return node.BoolOutcome(!found.Identity.Locked(c.Now)), nil
 }
 
 // accountLockout makes the journey's user inactive, or active again. A step
@@ -53,8 +53,8 @@ func accountLockoutType() node.Type {
 		Title: "Account Lockout",
 		Help:  describeAccountLockout(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername)
-			if c.Text("lockAction", "Lock Action", node.Default("LOCK"), node.OneOf("LOCK", "UNLOCK")) == "UNLOCK" {
+			c.Inputs(node.KeyUsername)
+			if c.String("lockAction", "Lock Action", node.Default("LOCK"), node.OneOf("LOCK", "UNLOCK")) == "UNLOCK" {
 				return accountLockout{identity.Active}, nil
 			}
 			return accountLockout{identity.Inactive}, nil

@@ -17,8 +17,8 @@ func anonymousUser() node.Type {
 		Help:  describeAnonymousUser(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			name := c.Text("anonymousUserName", "Anonymous User Name", node.Default("anonymous"), node.Required)
-			return node.Then(func(c *node.Context) {
+			name := c.String("anonymousUserName", "Anonymous User Name", node.Default("anonymous"), node.Required)
+			return node.Func(func(c *node.Context) {
 				c.State.PutShared(node.KeyUsername, name)
 				c.State.Remove(node.KeyUniversalID)
 				c.Ending.User, c.Ending.UniversalID = name, ""
@@ -49,10 +49,10 @@ func displayUserNameType() node.Type {
 		Help:  describeDisplayUserName(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := displayUserName{
-				name:      c.Text("userName", "Username", node.Default("userName"), node.Required),
+				name:      c.String("userName", "Username", node.Default("userName"), node.Required),
 				attribute: identityAttribute(c, "mail"),
 			}
-			c.Reads(n.name)
+			c.Inputs(n.name)
 			return n, nil
 		},
 	}
@@ -76,7 +76,7 @@ func (n displayUserName) Process(c *node.Context) (node.Action, error) {
 	}
 	name, _ := c.State.Attribute(n.name).(string)
 	if name == "" {
-		name = c.State.Text(n.name)
+		name = c.State.GetString(n.name)
 	}
 	if name == "" {
 		who, err := findUser(c, n.attribute)
@@ -102,9 +102,9 @@ func identifyExistingUserType() node.Type {
 		Title: "Identify Existing User",
 		Help:  describeIdentifyExistingUser(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return identifyExistingUser{
-				identifier: c.Text("identifier", "Identifier", node.Default("userName")),
+				identifier: c.String("identifier", "Identifier", node.Default("userName")),
 				attribute:  identityAttribute(c, "mail"),
 			}, nil
 		},

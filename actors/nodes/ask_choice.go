@@ -19,16 +19,16 @@ type choiceCollector struct {
 
 func choiceCollectorType() node.Type {
 	return node.Type{
-		Name:  "ChoiceCollectorNode",
-		Title: "Choice Collector",
-		Help:  describeChoiceCollector(),
-		Pure:  true,
-		Named: true,
+		Name:           "ChoiceCollectorNode",
+		Title:          "Choice Collector",
+		Help:           describeChoiceCollector(),
+		Pure:           true,
+		CustomOutcomes: true,
 		New: func(c *node.Config) (node.Node, error) {
-			n := choiceCollector{choices: c.List("choices", "Choices")}
-			n.preset = max(slices.Index(n.choices, c.Text("defaultChoice", "Default Choice")), 0)
-			n.prompt = c.Text("prompt", "Prompt")
-			c.Leaves(outcomesOf(n.choices)...)
+			n := choiceCollector{choices: c.StringList("choices", "Choices")}
+			n.preset = max(slices.Index(n.choices, c.String("defaultChoice", "Default Choice")), 0)
+			n.prompt = c.String("prompt", "Prompt")
+			c.Outcomes(outcomesOf(n.choices)...)
 			return n, nil
 		},
 	}
@@ -81,12 +81,12 @@ func messageType() node.Type {
 		Help:  describeMessage(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return message{
-				text:  c.Dict("message", "Message"),
-				yes:   c.Dict("messageYes", "Positive Answer"),
-				no:    c.Dict("messageNo", "Negative Answer"),
-				field: c.Text("stateField", "Shared State Property Name"),
+				text:  c.StringMap("message", "Message"),
+				yes:   c.StringMap("messageYes", "Positive Answer"),
+				no:    c.StringMap("messageNo", "Negative Answer"),
+				field: c.String("stateField", "Shared State Property Name"),
 			}, nil
 		},
 	}
@@ -112,9 +112,9 @@ func describeMessage() node.Help {
 
 func (n message) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
-		options := []string{c.Localise(n.yes, "Yes"), c.Localise(n.no, "No")}
+		options := []string{c.Localize(n.yes, "Yes"), c.Localize(n.no, "No")}
 		return node.Ask{Callbacks: []callback.Callback{
-			callback.NewTextOutput(callback.Information, c.Localise(n.text, "Default message")),
+			callback.NewTextOutput(callback.Information, c.Localize(n.text, "Default message")),
 			callback.NewConfirmation(callback.Information, options, 1, 0),
 		}}, nil
 	}
@@ -125,5 +125,5 @@ func (n message) Process(c *node.Context) (node.Action, error) {
 	if n.field != "" {
 		c.State.PutShared(n.field, pressed)
 	}
-	return node.Truth(pressed == 0), nil
+	return node.BoolOutcome(pressed == 0), nil
 }

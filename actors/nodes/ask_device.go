@@ -24,10 +24,10 @@ func deviceProfileCollectorType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return deviceProfileCollector{
-				maxBytes: min(c.Whole("maximumSize", "Maximum Profile Size (KB)", node.Default(3), node.AtLeast(1)), maxProfile) << 10,
-				metadata: c.Flag("deviceMetadata", "Collect Device Metadata", node.Default(true)),
-				location: c.Flag("deviceLocation", "Collect Device Location"),
-				message:  c.Dict("message", "Message"),
+				maxBytes: min(c.Int("maximumSize", "Maximum Profile Size (KB)", node.Default(3), node.AtLeast(1)), maxProfile) << 10,
+				metadata: c.Bool("deviceMetadata", "Collect Device Metadata", node.Default(true)),
+				location: c.Bool("deviceLocation", "Collect Device Location"),
+				message:  c.StringMap("message", "Message"),
 			}, nil
 		},
 	}
@@ -56,7 +56,7 @@ const (
 
 func (n deviceProfileCollector) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
-		message := c.Localise(n.message, "Collecting information about your device")
+		message := c.Localize(n.message, "Collecting information about your device")
 		return node.Ask{Callbacks: []callback.Callback{callback.NewDeviceProfile(n.metadata, n.location, message)}}, nil
 	}
 	text, err := c.Answer(0).Text(0)

@@ -53,7 +53,7 @@ func createPasswordType() node.Type {
 		Help:  describeCreatePassword(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			return createPassword{c.Whole("minPasswordLength", "Minimum Password Length", node.Default(8))}, nil
+			return createPassword{c.Int("minPasswordLength", "Minimum Password Length", node.Default(8))}, nil
 		},
 	}
 }
@@ -86,7 +86,7 @@ func (n createPassword) Process(c *node.Context) (node.Action, error) {
 	switch {
 	case strings.TrimSpace(password) == "", utf8.RuneCountInString(password) < least:
 		return n.ask(fmt.Sprintf("The password needs at least %d characters.", least)), nil
-	case rules.RejectCommon && identity.IsCommonPassword(identity.Secret(password), c.State.Text(node.KeyUsername)):
+	case rules.RejectCommon && identity.IsCommonPassword(identity.Secret(password), c.State.GetString(node.KeyUsername)):
 		return n.ask("This password is one of those that are guessed first. Choose another one."), nil
 	case password != confirmed:
 		return n.ask("The passwords do not match."), nil
@@ -122,8 +122,8 @@ func validatedPasswordType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return validatedPassword{
-				validate:  c.Flag("validateInput", "Validate Password"),
-				attribute: c.Text("passwordAttribute", "Password Attribute", node.Default(node.KeyPassword)),
+				validate:  c.Bool("validateInput", "Validate Password"),
+				attribute: c.String("passwordAttribute", "Password Attribute", node.Default(node.KeyPassword)),
 			}, nil
 		},
 	}
@@ -142,7 +142,7 @@ func describeValidatedPassword() node.Help {
 }
 
 func (n validatedPassword) Process(c *node.Context) (node.Action, error) {
-	policies := passwordPolicies(n.attribute, c.State.Text(node.KeyUsername), c.Settings.Passwords)
+	policies := passwordPolicies(n.attribute, c.State.GetString(node.KeyUsername), c.Settings.Passwords)
 	if len(c.Answers) == 0 {
 		return n.ask(policies, nil), nil
 	}

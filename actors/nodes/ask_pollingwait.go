@@ -35,21 +35,21 @@ func pollingWaitType() node.Type {
 		Title: "Polling Wait Node",
 		Help:  describePollingWait(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(string(c.ID)+waitEnd, string(c.ID)+waitEarly)
+			c.Inputs(string(c.ID)+waitEnd, string(c.ID)+waitEarly)
 			n := pollingWait{
-				seconds:   c.Whole("secondsToWait", "Seconds To Wait", node.Default(8)),
-				spam:      c.Flag("spamDetectionEnabled", "Enable Spam Detection"),
-				tolerance: c.Whole("spamDetectionTolerance", "Spam Tolerance", node.Default(3)),
-				waitText:  c.Dict("waitingMessage", "Waiting Message"),
-				exitable:  c.Flag("exitable", "Exitable"),
-				exitText:  c.Dict("exitMessage", "Exit Message"),
+				seconds:   c.Int("secondsToWait", "Seconds To Wait", node.Default(8)),
+				spam:      c.Bool("spamDetectionEnabled", "Enable Spam Detection"),
+				tolerance: c.Int("spamDetectionTolerance", "Spam Tolerance", node.Default(3)),
+				waitText:  c.StringMap("waitingMessage", "Waiting Message"),
+				exitable:  c.Bool("exitable", "Exitable"),
+				exitText:  c.StringMap("exitMessage", "Exit Message"),
 			}
-			c.Leaves(waitDone)
+			c.Outcomes(waitDone)
 			if n.exitable {
-				c.Leaves(waitExited)
+				c.Outcomes(waitExited)
 			}
 			if n.spam {
-				c.Leaves(waitSpam)
+				c.Outcomes(waitSpam)
 			}
 			return n, nil
 		},
@@ -99,12 +99,12 @@ func (n pollingWait) Process(c *node.Context) (node.Action, error) {
 	case !waiting:
 		c.State.PutShared(end, now+1000*float64(n.seconds))
 		c.State.PutShared(early, 0)
-	case n.spam && int(c.State.Number(early)) > n.tolerance:
+	case n.spam && int(c.State.GetNumber(early)) > n.tolerance:
 		return n.leave(c, waitSpam), nil
-	case now > c.State.Number(end):
+	case now > c.State.GetNumber(end):
 		return n.leave(c, waitDone), nil
 	default:
-		c.State.PutShared(early, int(c.State.Number(early))+1)
+		c.State.PutShared(early, int(c.State.GetNumber(early))+1)
 	}
 	return n.ask(c), nil
 }
@@ -122,9 +122,9 @@ func (n pollingWait) waiting(text string) callback.Callback {
 }
 
 func (n pollingWait) ask(c *node.Context) node.Action {
-	callbacks := []callback.Callback{n.waiting(c.Localise(n.waitText, waitingText))}
+	callbacks := []callback.Callback{n.waiting(c.Localize(n.waitText, waitingText))}
 	if n.exitable {
-		options := []string{c.Localise(n.exitText, "Cancel")}
+		options := []string{c.Localize(n.exitText, "Cancel")}
 		callbacks = append(callbacks, callback.NewConfirmation(callback.Information, options, 0, notPressed))
 	}
 	return node.Ask{Callbacks: callbacks}

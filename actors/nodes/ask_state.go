@@ -21,8 +21,8 @@ func metadataType() node.Type {
 		Help:  describeMetadata(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			n := metadata{c.List("attributes", "Attributes")}
-			c.Reads(n.attributes...)
+			n := metadata{c.StringList("attributes", "Attributes")}
+			c.Inputs(n.attributes...)
 			return n, nil
 		},
 	}
@@ -62,8 +62,8 @@ func debugType() node.Type {
 		Help:  describeDebug(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads("*")
-			return debug{c.Flag("popupEnabled", "Popup Enabled", node.Default(true))}, nil
+			c.Inputs("*")
+			return debug{c.Bool("popupEnabled", "Popup Enabled", node.Default(true))}, nil
 		},
 	}
 }

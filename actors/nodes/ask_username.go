@@ -14,7 +14,7 @@ func usernameCollectorType() node.Type {
 		Help:  describeUsernameCollector(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			c.List("autocompleteValues", "Autocomplete Values")
+			c.StringList("autocompleteValues", "Autocomplete Values")
 			return usernameCollector{}, nil
 		},
 	}
@@ -63,12 +63,12 @@ func validatedUsernameType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := validatedUsername{
-				validate:  c.Flag("validateInput", "Validate Username"),
-				attribute: c.Text("usernameAttribute", "Username Attribute", node.Default("userName")),
+				validate:  c.Bool("validateInput", "Validate Username"),
+				attribute: c.String("usernameAttribute", "Username Attribute", node.Default("userName")),
 			}
-			c.List("autocompleteValues", "Autocomplete Values")
-			if n.prefill = c.Flag("prepopulate", "Prepopulate"); n.prefill {
-				c.Reads(node.KeyUsername)
+			c.StringList("autocompleteValues", "Autocomplete Values")
+			if n.prefill = c.Bool("prepopulate", "Prepopulate"); n.prefill {
+				c.Inputs(node.KeyUsername)
 			}
 			n.policies = usernamePolicies(n.attribute)
 			return n, nil
@@ -94,7 +94,7 @@ func (n validatedUsername) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		name := ""
 		if n.prefill {
-			name = c.State.Text(node.KeyUsername)
+			name = c.State.GetString(node.KeyUsername)
 		}
 		return n.ask(name, nil), nil
 	}

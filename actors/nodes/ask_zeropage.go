@@ -24,12 +24,12 @@ func zeroPageLoginType() node.Type {
 		Title: "Zero Page Login Collector",
 		Help:  describeZeroPageLogin(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return zeroPageLogin{
-				usernameHeader: textproto.CanonicalMIMEHeaderKey(c.Text("usernameHeader", "Username Header name", node.Default("X-OpenAM-Username"))),
-				passwordHeader: textproto.CanonicalMIMEHeaderKey(c.Text("passwordHeader", "Password Header name", node.Default("X-OpenAM-Password"))),
-				anyReferer:     c.Flag("allowWithoutReferer", "Allow without referer", node.Default(true)),
-				referers:       c.List("referrerWhiteList", "Referer Whitelist"),
+				usernameHeader: textproto.CanonicalMIMEHeaderKey(c.String("usernameHeader", "Username Header name", node.Default("X-OpenAM-Username"))),
+				passwordHeader: textproto.CanonicalMIMEHeaderKey(c.String("passwordHeader", "Password Header name", node.Default("X-OpenAM-Password"))),
+				anyReferer:     c.Bool("allowWithoutReferer", "Allow without referer", node.Default(true)),
+				referers:       c.StringList("referrerWhiteList", "Referer Whitelist"),
 			}, nil
 		},
 	}

@@ -47,11 +47,11 @@ func TestCorpus(t *testing.T) {
 					others++
 					continue
 				}
-				configured[tree.Base(c.Type)]++
-				if len(d.Faults) > 0 {
-					t.Errorf("%s: %s %s: %v", file, c.Type, c.ID, d.Faults)
+				configured[tree.BaseType(c.Type)]++
+				if len(d.Errors) > 0 {
+					t.Errorf("%s: %s %s: %v", file, c.Type, c.ID, d.Errors)
 				}
-				for _, name := range d.Unknown {
+				for _, name := range d.UnknownAttributes {
 					if !unknown[c.Type+"."+name] {
 						t.Errorf("%s: %s has an attribute %s", file, c.Type, name)
 					}

@@ -25,13 +25,13 @@ type appKey struct {
 
 func appKeyOf(c *node.Config, faults ...string) appKey {
 	return appKey{
-		applications: c.List("applicationIds", "Application Ids"),
-		title:        c.Dict("title", "Title"),
-		subtitle:     c.Dict("subtitle", "Subtitle"),
-		description:  c.Dict("description", "Description"),
-		timeout:      c.Whole("timeout", "Timeout", node.Default(60)),
-		skew:         time.Duration(min(max(c.Whole("skewAllowance", "Skew Allowance", node.Default(60)), 0), 3600)) * time.Second,
-		errors:       c.List("clientErrorOutcomes", "Client Error Outcomes", node.Default(faults)),
+		applications: c.StringList("applicationIds", "Application Ids"),
+		title:        c.StringMap("title", "Title"),
+		subtitle:     c.StringMap("subtitle", "Subtitle"),
+		description:  c.StringMap("description", "Description"),
+		timeout:      c.Int("timeout", "Timeout", node.Default(60)),
+		skew:         time.Duration(min(max(c.Int("skewAllowance", "Skew Allowance", node.Default(60)), 0), 3600)) * time.Second,
+		errors:       c.StringList("clientErrorOutcomes", "Client Error Outcomes", node.Default(faults)),
 	}
 }
 
@@ -50,8 +50,8 @@ func describeAppKeyAttributes() map[string]string {
 
 func (k appKey) prompt(c *node.Context) callback.Prompt {
 	return callback.Prompt{
-		Title: c.Localise(k.title, "Confirm that it is you"), Subtitle: c.Localise(k.subtitle, "This device is to be known"),
-		Description: c.Localise(k.description, "Unlock your key to go on"), Timeout: k.timeout,
+		Title: c.Localize(k.title, "Confirm that it is you"), Subtitle: c.Localize(k.subtitle, "This device is to be known"),
+		Description: c.Localize(k.description, "Unlock your key to go on"), Timeout: k.timeout,
 	}
 }
 
@@ -88,20 +88,20 @@ func deviceBindingType() node.Type {
 		Help:     describeDeviceBinding(),
 		Refusals: node.Refusals{failed: {Text: "the app's key was rejected"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, challengeKey(c.ID))
+			c.Inputs(node.KeyUsername, challengeKey(c.ID))
 			n := deviceBinding{
-				unlocks: c.Text("authenticationType", "Authentication Type", node.Default("BIOMETRIC_ALLOW_FALLBACK"),
+				unlocks: c.String("authenticationType", "Authentication Type", node.Default("BIOMETRIC_ALLOW_FALLBACK"),
 					node.OneOf("BIOMETRIC_ONLY", "BIOMETRIC_ALLOW_FALLBACK", "APPLICATION_PIN", "NONE")),
-				most:      c.Whole("maxSavedDevices", "Maximum Saved Devices"),
-				postponed: c.Flag("postponeDeviceProfileStorage", "Store device data in transient state"),
+				most:      c.Int("maxSavedDevices", "Maximum Saved Devices"),
+				postponed: c.Bool("postponeDeviceProfileStorage", "Store device data in transient state"),
 				appKey:    appKeyOf(c, "Unsupported", "Abort", "Timeout"),
 			}
-			attests := c.Flag("attestation", "Android Key Attestation")
-			c.Leaves(passed, failed)
+			attests := c.Bool("attestation", "Android Key Attestation")
+			c.Outcomes(passed, failed)
 			if n.most > 0 {
-				c.Leaves(exceeded)
+				c.Outcomes(exceeded)
 			}
-			c.Leaves(outcomesOf(n.errors)...)
+			c.Outcomes(outcomesOf(n.errors)...)
 			if attests {
 				return nil, errors.New("attestation: key attestation is not supported: set it to false")
 			}
@@ -115,7 +115,7 @@ func describeDeviceBinding() node.Help {
 		Category: node.CategoryDevices,
 		Purpose: "Binds a mobile device to the user's account. " +
 			"The app creates a key pair and signs a challenge, and Sojourn stores the public key for the Device Signing Verifier node. " + deviceStorageHelp,
-		Attributes: node.Merged(describeAppKeyAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeAppKeyAttributes(), map[string]string{
 			"authenticationType":           "How the user unlocks the private key on the device.",
 			"maxSavedDevices":              "The maximum number of bound devices per user. 0 means no limit.",
 			"postponeDeviceProfileStorage": "Leaves the device in transient state, for a later Device Binding Storage node to store.",
@@ -169,7 +169,7 @@ func (n deviceBinding) full(who identity.Identity) bool {
 	return n.most > 0 && len(factor.Devices(who, factor.Bound)) >= n.most
 }
 
-func (n deviceBinding) bind(c *node.Context, found node.Found, signed, name, id string) (node.Action, error) {
+func (n deviceBinding) bind(c *node.Context, found node.UserResult, signed, name, id string) (node.Action, error) {
 	token, challenge, read := signedAnswer(c, signed)
 	if !read || !n.signs(c, token, challenge) {
 		return node.Goto(failed), nil

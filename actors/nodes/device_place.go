@@ -17,7 +17,7 @@ import (
 
 // decimal reads an attribute that AM keeps as a text, and that lies between 0 and most.
 func decimal(c *node.Config, name, title, preset string, most float64) (float64, error) {
-	text := c.Text(name, title, node.Default(preset))
+	text := c.String(name, title, node.Default(preset))
 	n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !(n >= 0 && n <= most) {
 		return 0, fmt.Errorf("%s: %.40q is not a number in the allowed range, such as %s", name, text, preset)
@@ -38,10 +38,10 @@ func geofenceType() node.Type {
 		Help:     describeGeofence(),
 		Refusals: node.Refusals{node.False: {Text: "the device is not at a trusted location, or did not report its location"}},
 		New: func(c *node.Config) (_ node.Node, err error) {
-			c.Reads(keyDeviceProfile)
-			c.Leaves(node.True, node.False)
+			c.Inputs(keyDeviceProfile)
+			c.Outcomes(node.True, node.False)
 			var n geofence
-			texts := c.List("locations", "Trusted Locations", node.Required)
+			texts := c.StringList("locations", "Trusted Locations", node.Required)
 			n.radius, err = decimal(c, "distance", "Geofence Radius (km)", "10", math.MaxFloat64)
 			for _, text := range texts {
 				at, ok := factor.ParseLocation(text)
@@ -72,7 +72,7 @@ func describeGeofence() node.Help {
 func (n geofence) Process(c *node.Context) (node.Action, error) {
 	told, err := collectedProfile(c)
 	at, known := told.Location()
-	return node.Truth(known && slices.ContainsFunc(n.places, func(p factor.Location) bool { return p.DistanceKm(at) < n.radius })), err
+	return node.BoolOutcome(known && slices.ContainsFunc(n.places, func(p factor.Location) bool { return p.DistanceKm(at) < n.radius })), err
 }
 
 // locationMatch asks whether a device is near where it was when its profile was saved.
@@ -85,8 +85,8 @@ func locationMatchType() node.Type {
 		Help:     describeLocationMatch(),
 		Refusals: node.Refusals{node.False: {Text: "the device is too far from its saved location"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(keyDeviceProfile, node.KeyUsername)
-			c.Leaves(node.True, node.False, unknownDevice)
+			c.Inputs(keyDeviceProfile, node.KeyUsername)
+			c.Outcomes(node.True, node.False, unknownDevice)
 			radius, err := decimal(c, "distance", "Maximum Radius (km)", "10", math.MaxFloat64)
 			return locationMatch{radius}, err
 		},
@@ -118,7 +118,7 @@ func (n locationMatch) Process(c *node.Context) (node.Action, error) {
 	}
 	for _, saved := range factor.ProfilesOf(node.Do(c, node.Lookup{User: c.User()}).Identity) {
 		if was, known := saved.Location(); known && saved.ID() == told.ID() {
-			return node.Truth(was.DistanceKm(at) < n.radius), nil
+			return node.BoolOutcome(was.DistanceKm(at) < n.radius), nil
 		}
 	}
 	return node.Goto(unknownDevice), nil
@@ -134,8 +134,8 @@ func tamperingType() node.Type {
 		Help:     describeTampering(),
 		Refusals: node.Refusals{node.False: {Text: "the device may be rooted, or did not report a tampering score"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(keyDeviceProfile)
-			c.Leaves(node.True, node.False)
+			c.Inputs(keyDeviceProfile)
+			c.Outcomes(node.True, node.False)
 			most, err := decimal(c, "score", "Score Threshold", "0", 1)
 			return tampering{most}, err
 		},
@@ -162,5 +162,5 @@ func (n tampering) Process(c *node.Context) (node.Action, error) {
 	metadata, _ := told[factor.ProfileMetadata].(map[string]any)
 	platform, _ := metadata["platform"].(map[string]any)
 	score, said := platform["jailBreakScore"].(float64)
-	return node.Truth(said && score <= n.most), err
+	return node.BoolOutcome(said && score <= n.most), err
 }

@@ -25,7 +25,7 @@ func collectedProfile(c *node.Context) (factor.Profile, error) {
 
 // changeProfiles has a user's profiles changed, and again where somebody else was faster. It is false
 // where the store does not take them.
-func changeProfiles(c *node.Context, found node.Found, change func([]factor.Profile) []factor.Profile) (bool, error) {
+func changeProfiles(c *node.Context, found node.UserResult, change func([]factor.Profile) []factor.Profile) (bool, error) {
 	for {
 		wanted := change(factor.ProfilesOf(found.Identity))
 		put, err := factor.ReplaceProfiles(found.Identity, wanted, c.Now)
@@ -65,13 +65,13 @@ func deviceMatchType() node.Type {
 		Suspends: true, // as its script may
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceMatch{
-				variance: c.Whole("acceptableVariance", "Acceptable Variance"),
-				keeps:    time.Duration(min(c.Whole("expiration", "Expiration", node.Default(30), node.AtLeast(1)), maxDays)) * 24 * time.Hour,
+				variance: c.Int("acceptableVariance", "Acceptable Variance"),
+				keeps:    time.Duration(min(c.Int("expiration", "Expiration", node.Default(30), node.AtLeast(1)), maxDays)) * 24 * time.Hour,
 			}
-			byScript := c.Flag("useScript", "Use Custom Matching Script")
-			id := c.Text("script", "Custom Matching Script")
-			c.Reads(keyDeviceProfile, node.KeyUsername)
-			c.Leaves(node.True, node.False, unknownDevice)
+			byScript := c.Bool("useScript", "Use Custom Matching Script")
+			id := c.String("script", "Custom Matching Script")
+			c.Inputs(keyDeviceProfile, node.KeyUsername)
+			c.Outcomes(node.True, node.False, unknownDevice)
 			r, err := runningOf(c, id)
 			if !byScript {
 				return n, nil
@@ -130,7 +130,7 @@ func (n deviceMatch) Process(c *node.Context) (node.Action, error) {
 		}
 		return all
 	})
-	return node.Truth(differences(all[at][factor.ProfileMetadata], metadata) <= n.variance), err
+	return node.BoolOutcome(differences(all[at][factor.ProfileMetadata], metadata) <= n.variance), err
 }
 
 // differences counts what differs between two values, as AM does: members of objects one by one, and
@@ -178,14 +178,14 @@ func deviceSaveType() node.Type {
 		Help:  describeDeviceSave(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceSave{
-				nameKey:  c.Text("variableName", "Device Name Variable"),
-				most:     min(c.Whole("maxSavedProfiles", "Maximum Saved Profiles", node.Default(5), node.AtLeast(1)), maxProfiles),
-				metadata: c.Flag("saveDeviceMetadata", "Save Device Metadata", node.Default(true)),
-				location: c.Flag("saveDeviceLocation", "Save Device Location", node.Default(true)),
+				nameKey:  c.String("variableName", "Device Name Variable"),
+				most:     min(c.Int("maxSavedProfiles", "Maximum Saved Profiles", node.Default(5), node.AtLeast(1)), maxProfiles),
+				metadata: c.Bool("saveDeviceMetadata", "Save Device Metadata", node.Default(true)),
+				location: c.Bool("saveDeviceLocation", "Save Device Location", node.Default(true)),
 			}
-			c.Reads(keyDeviceProfile, node.KeyUsername)
+			c.Inputs(keyDeviceProfile, node.KeyUsername)
 			if n.nameKey != "" {
-				c.Reads(n.nameKey)
+				c.Inputs(n.nameKey)
 			}
 			return n, nil
 		},
@@ -244,7 +244,7 @@ func (n deviceSave) renew(c *node.Context, device, told factor.Profile) factor.P
 	platform, _ := metadata["platform"].(map[string]any)
 	name := ""
 	if n.nameKey != "" {
-		name = c.State.Text(n.nameKey)
+		name = c.State.GetString(n.nameKey)
 	}
 	if _, named := device[factor.ProfileName]; name == "" && !named {
 		name, _ = platform["deviceName"].(string)

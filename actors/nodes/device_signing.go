@@ -42,17 +42,17 @@ func deviceSigningType() node.Type {
 		Refusals: node.Refusals{failed: {Text: "the app's signature is not valid"}, noBound: {Text: "the user has no bound device"}, keyNotFound: {Text: "the user has not bound this device"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceSigning{}
-			drawn := c.Flag("challenge", "Challenge", node.Default(true))
-			data := c.Text("sharedStateAttribute", "Shared State Attribute")
-			c.Reads(node.KeyUsername, challengeKey(c.ID))
+			drawn := c.Bool("challenge", "Challenge", node.Default(true))
+			data := c.String("sharedStateAttribute", "Shared State Attribute")
+			c.Inputs(node.KeyUsername, challengeKey(c.ID))
 			if !drawn {
 				n.data = data
-				c.Reads(data)
+				c.Inputs(data)
 			}
 			n.appKey = appKeyOf(c, "Unsupported", "Abort", "Timeout", "ClientNotRegistered")
-			c.Flag("captureFailure", "Capture Failure")
-			c.Leaves(passed, failed, noBound, keyNotFound)
-			c.Leaves(outcomesOf(n.errors)...)
+			c.Bool("captureFailure", "Capture Failure")
+			c.Outcomes(passed, failed, noBound, keyNotFound)
+			c.Outcomes(outcomesOf(n.errors)...)
 			if !drawn && data == "" {
 				return nil, errors.New("sharedStateAttribute: a value is required if challenge is false")
 			}
@@ -66,7 +66,7 @@ func describeDeviceSigning() node.Help {
 		Category: node.CategoryDevices,
 		Purpose: "Authenticates the user with a signature from a device that was registered by the Device Binding node. " +
 			"If no username has been collected, the token that the device has signed identifies the user.",
-		Attributes: node.Merged(describeAppKeyAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeAppKeyAttributes(), map[string]string{
 			"challenge":            "Has the app sign a random, single-use challenge. If false, the app signs the value of `sharedStateAttribute`.",
 			"sharedStateAttribute": "The state key of the value to sign. Required if `challenge` is false.",
 			"captureFailure":       node.NoEffect + " The reason for an invalid signature is always stored in shared state as `DeviceSigningVerifierNode.FAILURE`.",
@@ -113,7 +113,7 @@ func (n deviceSigning) Process(c *node.Context) (node.Action, error) {
 		}
 		user = found.UniversalID
 	}
-	challenge, err := c.State.Text(n.data), error(nil)
+	challenge, err := c.State.GetString(n.data), error(nil)
 	if n.data == "" {
 		challenge, err = newChallenge(c, 32, base64.StdEncoding)
 	}
@@ -126,7 +126,7 @@ func (n deviceSigning) Process(c *node.Context) (node.Action, error) {
 func (n deviceSigning) verify(c *node.Context, signed string) (node.Action, error) {
 	token, challenge, read := signedAnswer(c, signed)
 	if n.data != "" {
-		challenge = c.State.Text(n.data)
+		challenge = c.State.GetString(n.data)
 	}
 	if !read {
 		return n.refuse(c, "INVALID_SUBJECT"), nil

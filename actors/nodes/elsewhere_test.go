@@ -94,7 +94,7 @@ func (p *player) elsewhere(name, rest string) any {
 	case "vouched":
 		var claims map[string]any
 		if json.Unmarshal([]byte(rest), &claims) != nil {
-			return node.Vouched{Fault: rest, Lost: rest == "lost"}
+			return node.FederatedIdentity{Fault: rest, Lost: rest == "lost"}
 		}
 		vouched, err := idp.Vouch(p.last.(node.Redeem), claims)
 		if err != nil {
@@ -106,7 +106,7 @@ func (p *player) elsewhere(name, rest string) any {
 		return script.Resolved{Program: &script.Program{Name: "S"}}
 	case "transformed":
 		w := p.last.(node.RunScript).World
-		return node.Scripted{Result: script.Result{Config: json.RawMessage(rest), Shared: w.Shared, Transient: w.Transient, Secure: w.Secure}}
+		return node.ScriptResult{Result: script.Result{Config: json.RawMessage(rest), Shared: w.Shared, Transient: w.Transient, Secure: w.Secure}}
 	case "pushed":
 		p.message = p.last.(node.Push).Message
 		p.message.ID = map[bool]string{true: "REGISTER:1", false: "AUTHENTICATE:1"}[p.message.IsRegistration]
@@ -114,9 +114,9 @@ func (p *player) elsewhere(name, rest string) any {
 			claims, err := userPhone().VerifyMessage(p.message.SignedToken)
 			p.said = fmt.Sprintf("the phone reads %s, %v\n", compact(claims), err)
 		}
-		return node.Pushed{Message: p.message, Endpoint: "https://login.example/push", Fault: rest}
+		return node.PushResult{Message: p.message, Endpoint: "https://login.example/push", Fault: rest}
 	case "phone":
-		return node.Pushed{Message: p.phone(rest)}
+		return node.PushResult{Message: p.phone(rest)}
 	}
 	return nil
 }

@@ -20,16 +20,16 @@ func setCustomCookie() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			cookie := node.Cookie{
-				Name:     c.Text("name", "Custom Cookie Name", node.Required),
-				Value:    c.Text("value", "Custom Cookie Value", node.Required),
-				MaxAge:   time.Duration(c.Whole("maxAge", "Max Age (seconds)")) * time.Second,
-				Domain:   c.Text("domain", "Custom Cookie Domain"),
-				Path:     c.Text("path", "Custom Cookie Path"),
-				Secure:   c.Flag("useSecureCookie", "Use Secure Cookie"),
-				HTTPOnly: c.Flag("useHttpOnlyCookie", "Use HTTP Only Cookie"),
-				SameSite: strings.ToLower(c.Text("sameSite", "Custom Cookie SameSite attribute", node.Default("LAX"), node.OneOf("LAX", "STRICT", "NONE"))),
+				Name:     c.String("name", "Custom Cookie Name", node.Required),
+				Value:    c.String("value", "Custom Cookie Value", node.Required),
+				MaxAge:   time.Duration(c.Int("maxAge", "Max Age (seconds)")) * time.Second,
+				Domain:   c.String("domain", "Custom Cookie Domain"),
+				Path:     c.String("path", "Custom Cookie Path"),
+				Secure:   c.Bool("useSecureCookie", "Use Secure Cookie"),
+				HTTPOnly: c.Bool("useHttpOnlyCookie", "Use HTTP Only Cookie"),
+				SameSite: strings.ToLower(c.String("sameSite", "Custom Cookie SameSite attribute", node.Default("LAX"), node.OneOf("LAX", "STRICT", "NONE"))),
 			}
-			return node.Then(func(c *node.Context) { c.Ending.SetCookie(cookie) }), cookie.Check()
+			return node.Func(func(c *node.Context) { c.Ending.SetCookie(cookie) }), cookie.Check()
 		},
 	}
 }
@@ -65,9 +65,9 @@ func setPersistentCookie() node.Type {
 		Help:  describeSetPersistentCookie(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			p := node.Persist{Idle: idleTimeout(c), Max: c.Hours("maxLife", "Max Life (hours)", node.Default(5), node.AtLeast(1))}
+			p := node.PersistentCookieSpec{Idle: idleTimeout(c), Max: c.Hours("maxLife", "Max Life (hours)", node.Default(5), node.AtLeast(1))}
 			err := describeCookie(c, &p)
-			return node.Then(func(c *node.Context) { c.Ending.SetPersistent(p) }), err
+			return node.Func(func(c *node.Context) { c.Ending.SetPersistentCookie(p) }), err
 		},
 	}
 }
@@ -77,7 +77,7 @@ func describeSetPersistentCookie() node.Help {
 		Category: node.CategoryResults,
 		Purpose: "Sets a persistent \"remember me\" cookie if the login succeeds. " +
 			"In later logins, the Persistent Cookie Decision node authenticates the user with that cookie.",
-		Attributes: node.Merged(describePersistentCookieAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describePersistentCookieAttributes(), map[string]string{
 			"maxLife": "The cookie's maximum lifetime, in hours, however often it is used.",
 		}),
 	}
@@ -88,11 +88,11 @@ func idleTimeout(c *node.Config) time.Duration {
 }
 
 // describeCookie reads what both nodes say of their cookie.
-func describeCookie(c *node.Config, p *node.Persist) error {
-	p.Secure = c.Flag("useSecureCookie", "Use Secure Cookie", node.Default(true))
-	p.HTTPOnly = c.Flag("useHttpOnlyCookie", "Use HTTP Only Cookie", node.Default(true))
-	p.Key = keyName(c.Text("hmacSigningKey", "HMAC Signing Key", node.Secret()), c.Text("signingKeyPurpose", "Signing Key Secret Label Identifier"))
-	p.Name = c.Text("persistentCookieName", "Persistent Cookie Name", node.Default(persistentCookieName), node.Required)
+func describeCookie(c *node.Config, p *node.PersistentCookieSpec) error {
+	p.Secure = c.Bool("useSecureCookie", "Use Secure Cookie", node.Default(true))
+	p.HTTPOnly = c.Bool("useHttpOnlyCookie", "Use HTTP Only Cookie", node.Default(true))
+	p.Key = keyName(c.String("hmacSigningKey", "HMAC Signing Key", node.Secret()), c.String("signingKeyPurpose", "Signing Key Secret Label Identifier"))
+	p.Name = c.String("persistentCookieName", "Persistent Cookie Name", node.Default(persistentCookieName), node.Required)
 	return node.Cookie{Name: p.Name}.Check()
 }
 
@@ -126,7 +126,7 @@ func keyName(hmacKey, purpose string) string {
 // persistentCookieDecision lets in whom a persistent cookie of the realm names,
 // and has a success renew the cookie.
 type persistentCookieDecision struct {
-	cookie    node.Persist
+	cookie    node.PersistentCookieSpec
 	enforceIP bool
 }
 
@@ -136,10 +136,10 @@ func persistentCookieDecisionType() node.Type {
 		Title: "Persistent Cookie Decision",
 		Help:  describePersistentCookieDecision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			n := persistentCookieDecision{
-				cookie:    node.Persist{Idle: idleTimeout(c)},
-				enforceIP: c.Flag("enforceClientIp", "Enforce Client IP"),
+				cookie:    node.PersistentCookieSpec{Idle: idleTimeout(c)},
+				enforceIP: c.Bool("enforceClientIp", "Enforce Client IP"),
 			}
 			err := describeCookie(c, &n.cookie)
 			return n, err
@@ -152,7 +152,7 @@ func describePersistentCookieDecision() node.Help {
 		Category: node.CategoryResults,
 		Purpose: "Authenticates the user with a \"remember me\" cookie that a Set Persistent Cookie node has set in the same realm. " +
 			"The outcome is `true` if the request has a valid cookie. A successful login renews the cookie's idle timeout.",
-		Attributes: node.Merged(describePersistentCookieAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describePersistentCookieAttributes(), map[string]string{
 			"enforceClientIp": "Accepts the cookie only from the IP address that it was issued to.",
 		}),
 	}
@@ -167,7 +167,7 @@ func (n persistentCookieDecision) Process(c *node.Context) (node.Action, error) 
 			c.Verification = node.Verification{User: opened.Cookie.User, Methods: opened.Cookie.Methods.With(account.RememberMe, time.Time{})}
 			renewed := n.cookie
 			renewed.Ends = opened.Cookie.Ends
-			c.Ending.SetPersistent(renewed)
+			c.Ending.SetPersistentCookie(renewed)
 			return node.Goto(node.True), nil
 		}
 	}

@@ -48,12 +48,12 @@ func details(of string, help node.Help, in func(*node.Ending) (message *string, 
 		Help:  help,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			message := c.Dict(strings.ToLower(of)+"Message", of+" Message")
-			details := c.Dict(strings.ToLower(of)+"Details", of+" Details")
-			return node.Then(func(c *node.Context) {
+			message := c.StringMap(strings.ToLower(of)+"Message", of+" Message")
+			details := c.StringMap(strings.ToLower(of)+"Details", of+" Details")
+			return node.Func(func(c *node.Context) {
 				toMessage, toDetails := in(c.Ending)
-				*toMessage = c.Localise(message, *toMessage)
-				*toDetails = node.Merged(*toDetails, details)
+				*toMessage = c.Localize(message, *toMessage)
+				*toDetails = node.MergeMaps(*toDetails, details)
 			}), nil
 		},
 	}
@@ -68,7 +68,7 @@ func setSuccessDetails() node.Type {
 		Help:  describeSetSuccessDetails(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			details, properties := c.Dict("successDetails", "Success Details"), c.Dict("sessionProperties", "Session Properties")
+			details, properties := c.StringMap("successDetails", "Success Details"), c.StringMap("sessionProperties", "Session Properties")
 			for _, key := range []string{"tokenId", "successUrl", "realm"} {
 				const fault = "%s: %s is a reserved response field"
 				if _, there := details[key]; there {
@@ -78,9 +78,9 @@ func setSuccessDetails() node.Type {
 					return nil, fmt.Errorf(fault, "sessionProperties", key)
 				}
 			}
-			return node.Then(func(c *node.Context) {
-				c.Ending.SuccessDetails = node.Merged(c.Ending.SuccessDetails, details)
-				c.Ending.SuccessProperties = node.Merged(c.Ending.SuccessProperties, properties)
+			return node.Func(func(c *node.Context) {
+				c.Ending.SuccessDetails = node.MergeMaps(c.Ending.SuccessDetails, details)
+				c.Ending.SuccessProperties = node.MergeMaps(c.Ending.SuccessProperties, properties)
 			}), nil
 		},
 	}
@@ -137,8 +137,8 @@ func setURL(name, title, property, key string, help node.Help) node.Type {
 		Help:  help,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			url := c.Text(property, title, node.Required)
-			return node.Then(func(c *node.Context) { c.State.PutShared(key, url) }), nil
+			url := c.String(property, title, node.Required)
+			return node.Func(func(c *node.Context) { c.State.PutShared(key, url) }), nil
 		},
 	}
 }

@@ -19,7 +19,7 @@ func setSessionProperties() node.Type {
 		Help:  describeSetSessionProperties(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			properties := c.Dict("properties", "Properties")
+			properties := c.StringMap("properties", "Properties")
 			maxSession := c.Minutes("maxSessionTime", "Maximum Session Time", node.AtLeast(1))
 			maxIdle := c.Minutes("maxIdleTime", "Maximum Idle Time", node.AtLeast(1))
 			for name := range properties {
@@ -27,8 +27,8 @@ func setSessionProperties() node.Type {
 					return nil, fmt.Errorf("properties: %s can be set only by the server", name)
 				}
 			}
-			return node.Then(func(c *node.Context) {
-				c.Ending.Properties = node.Merged(c.Ending.Properties, properties)
+			return node.Func(func(c *node.Context) {
+				c.Ending.Properties = node.MergeMaps(c.Ending.Properties, properties)
 				c.Ending.MaxSession, c.Ending.MaxIdle = cmp.Or(maxSession, c.Ending.MaxSession), cmp.Or(maxIdle, c.Ending.MaxIdle)
 			}), nil
 		},
@@ -57,13 +57,13 @@ func removeSessionProperties() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			names := map[string]string{}
-			for _, name := range c.List("propertyNames", "Property Names", node.Required) {
+			for _, name := range c.StringList("propertyNames", "Property Names", node.Required) {
 				if session.IsProtectedProperty(name) {
 					return nil, fmt.Errorf("propertyNames: %s can be changed only by the server", name)
 				}
 				names[name] = ""
 			}
-			return node.Then(func(c *node.Context) { c.Ending.Properties = node.Merged(c.Ending.Properties, names) }), nil
+			return node.Func(func(c *node.Context) { c.Ending.Properties = node.MergeMaps(c.Ending.Properties, names) }), nil
 		},
 	}
 }
@@ -88,11 +88,11 @@ func registerLogoutWebhook() node.Type {
 		Help:  describeRegisterLogoutWebhook(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			name := c.Text("webhookName", "Webhook Name", node.Required)
+			name := c.String("webhookName", "Webhook Name", node.Required)
 			if strings.Contains(name, "|") {
 				return nil, errors.New("webhookName: must not contain a vertical bar")
 			}
-			return node.Then(func(c *node.Context) {
+			return node.Func(func(c *node.Context) {
 				c.Ending.SetProperty(session.PropertyWebhooks, session.AddWebhook(c.Ending.Properties[session.PropertyWebhooks], name))
 			}), nil
 		},

@@ -13,9 +13,9 @@ func authLevelDecisionType() node.Type {
 		Help:  describeAuthLevelDecision(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyAuthLevel)
-			c.Leaves(node.True, node.False)
-			return authLevelDecision{c.Whole("authLevelRequirement", "Sufficient Authentication Level")}, nil
+			c.Inputs(node.KeyAuthLevel)
+			c.Outcomes(node.True, node.False)
+			return authLevelDecision{c.Int("authLevelRequirement", "Sufficient Authentication Level")}, nil
 		},
 	}
 }
@@ -33,7 +33,7 @@ func describeAuthLevelDecision() node.Help {
 }
 
 func (n authLevelDecision) Process(c *node.Context) (node.Action, error) {
-	return node.Truth(c.State.Has(node.KeyAuthLevel) && int(c.State.Number(node.KeyAuthLevel)) >= n.wanted), nil
+	return node.BoolOutcome(c.State.Has(node.KeyAuthLevel) && int(c.State.GetNumber(node.KeyAuthLevel)) >= n.wanted), nil
 }
 
 type modifyAuthLevel struct{ increment int }
@@ -45,8 +45,8 @@ func modifyAuthLevelType() node.Type {
 		Help:  describeModifyAuthLevel(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyAuthLevel)
-			return modifyAuthLevel{c.Whole("authLevelIncrement", "Value to Add")}, nil
+			c.Inputs(node.KeyAuthLevel)
+			return modifyAuthLevel{c.Int("authLevelIncrement", "Value to Add")}, nil
 		},
 	}
 }
@@ -63,7 +63,7 @@ func describeModifyAuthLevel() node.Help {
 }
 
 func (n modifyAuthLevel) Process(c *node.Context) (node.Action, error) {
-	c.State.PutShared(node.KeyAuthLevel, int(c.State.Number(node.KeyAuthLevel))+n.increment)
+	c.State.PutShared(node.KeyAuthLevel, int(c.State.GetNumber(node.KeyAuthLevel))+n.increment)
 	return node.Goto(node.Next), nil
 }
 

@@ -24,10 +24,10 @@ func flowControlType() node.Type {
 		Title: "Flow Control",
 		Help:  describeFlowControl(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(flowA, flowB)
-			n := flowControl{c.Whole("percentageA", "Percentage A", node.Default(50))}
-			c.Text("outcomeADisplayName", "Outcome A Display Name", node.Default("A"))
-			c.Text("outcomeBDisplayName", "Outcome B Display Name", node.Default("B"))
+			c.Outcomes(flowA, flowB)
+			n := flowControl{c.Int("percentageA", "Percentage A", node.Default(50))}
+			c.String("outcomeADisplayName", "Outcome A Display Name", node.Default("A"))
+			c.String("outcomeBDisplayName", "Outcome B Display Name", node.Default("B"))
 			if n.percentageA < 0 || n.percentageA > 100 {
 				return nil, errors.New("percentageA: must be between 0 and 100")
 			}

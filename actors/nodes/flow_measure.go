@@ -18,7 +18,7 @@ func meterType() node.Type {
 		Title: "Meter",
 		Help:  describeMeter(),
 		New: func(c *node.Config) (node.Node, error) {
-			return meter{c.Text("metricKey", "Metric Key", node.Required)}, nil
+			return meter{c.String("metricKey", "Metric Key", node.Required)}, nil
 		},
 	}
 }
@@ -43,7 +43,7 @@ func (n meter) Process(c *node.Context) (node.Action, error) {
 // startTime names the state key that the two timer nodes share: a time
 // in milliseconds since 1970.
 func startTime(c *node.Config) string {
-	return c.Text("startTimeProperty", "Start Time Property", node.Default("TimerNodeStartTime"), node.Required)
+	return c.String("startTimeProperty", "Start Time Property", node.Default("TimerNodeStartTime"), node.Required)
 }
 
 // timerStart notes the time, for a Timer Stop.
@@ -54,7 +54,7 @@ func timerStart() node.Type {
 		Help:  describeTimerStart(),
 		New: func(c *node.Config) (node.Node, error) {
 			key := startTime(c)
-			return node.Then(func(c *node.Context) { c.State.PutShared(key, float64(c.Now.UnixMilli())) }), nil
+			return node.Func(func(c *node.Context) { c.State.PutShared(key, float64(c.Now.UnixMilli())) }), nil
 		},
 	}
 }
@@ -79,8 +79,8 @@ func timerStopType() node.Type {
 		Title: "Timer Stop",
 		Help:  describeTimerStop(),
 		New: func(c *node.Config) (node.Node, error) {
-			n := timerStop{key: startTime(c), metric: c.Text("metricKey", "Metric Key", node.Required)}
-			c.Reads(n.key)
+			n := timerStop{key: startTime(c), metric: c.String("metricKey", "Metric Key", node.Required)}
+			c.Inputs(n.key)
 			return n, nil
 		},
 	}
@@ -100,7 +100,7 @@ func describeTimerStop() node.Help {
 }
 
 func (n timerStop) Process(c *node.Context) (node.Action, error) {
-	if started := int64(c.State.Number(n.key)); started != 0 {
+	if started := int64(c.State.GetNumber(n.key)); started != 0 {
 		node.Do(c, node.Measure{Kind: node.Timer, Key: n.metric, Value: max(c.Now.Sub(time.UnixMilli(started)), 0)})
 	}
 	return node.Goto(node.Next), nil

@@ -10,8 +10,8 @@ func setState() node.Type {
 		Help:  describeSetState(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			attributes := c.Dict("attributes", "Attributes")
-			return node.Then(func(c *node.Context) {
+			attributes := c.StringMap("attributes", "Attributes")
+			return node.Func(func(c *node.Context) {
 				for key, value := range attributes {
 					c.State.PutShared(key, value)
 				}
@@ -40,15 +40,15 @@ func sessionData() node.Type {
 		Title: "Get Session Data",
 		Help:  describeSessionData(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername)
-			property := c.Text("sessionDataKey", "Session Data Key", node.Required)
-			key := c.Text("sharedStateKey", "Shared State Key", node.Required)
-			return node.Then(func(c *node.Context) {
+			c.Inputs(node.KeyUsername)
+			property := c.String("sessionDataKey", "Session Data Key", node.Required)
+			key := c.String("sharedStateKey", "Shared State Key", node.Required)
+			return node.Func(func(c *node.Context) {
 				if value, ok := c.Request.Session[property]; ok {
 					c.State.PutShared(key, value)
 					c.State.PutSharedAttribute(key, value)
 				}
-				c.PresumeUser()
+				c.DefaultToSessionUser()
 			}), nil
 		},
 	}

@@ -21,7 +21,7 @@ func updateJourneyTimeoutType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := updateJourneyTimeout{
-				add:   c.Text("operation", "Operation", node.Required, node.OneOf("SET", "MODIFY")) == "MODIFY",
+				add:   c.String("operation", "Operation", node.Required, node.OneOf("SET", "MODIFY")) == "MODIFY",
 				value: c.Minutes("value", "Value", node.Required),
 			}
 			if !n.add && n.value <= 0 {
@@ -47,10 +47,10 @@ func describeUpdateJourneyTimeout() node.Help {
 func (n updateJourneyTimeout) Process(c *node.Context) (node.Action, error) {
 	limit := n.value
 	if n.add {
-		limit += c.Limit
+		limit += c.LoginTimeout
 	}
 	if limit <= 0 {
-		return nil, fmt.Errorf("the login timeout of %v is no longer positive after adding %v", c.Limit, n.value)
+		return nil, fmt.Errorf("the login timeout of %v is no longer positive after adding %v", c.LoginTimeout, n.value)
 	}
 	c.Ending.MaxDuration = limit
 	return node.Goto(node.Next), nil

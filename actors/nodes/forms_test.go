@@ -20,7 +20,7 @@ func TestForms(t *testing.T) {
 		for _, j := range export.Journeys {
 			for _, c := range j.Nodes {
 				want, known := types.Describe(c)
-				if !known || undefined(c) || tree.IsDesigned(c.Type) {
+				if !known || undefined(c) || tree.IsDesignerType(c.Type) {
 					continue
 				}
 				other := c
@@ -28,7 +28,7 @@ func TestForms(t *testing.T) {
 				for name, value := range c.Attributes {
 					other.Attributes[name] = asText(value)
 				}
-				if tree.Base(c.Type) == c.Type {
+				if tree.BaseType(c.Type) == c.Type {
 					other.Type = "product-" + c.Type
 				}
 				got, known := types.Describe(other)

@@ -35,7 +35,7 @@ func TestEveryTypeIsDescribed(t *testing.T) {
 
 func TestEveryOutcomeIsDescribed(t *testing.T) {
 	for _, typ := range nodes.Builtin().Types() {
-		_, outcomes := typ.Preset("")
+		_, outcomes := typ.DefaultInputsAndOutcomes("")
 		for _, outcome := range outcomes {
 			obvious := len(typ.Help.Outcomes) == 0 && slices.Contains([]tree.Outcome{node.Next, node.True, node.False}, outcome)
 			if !obvious && !strings.HasSuffix(typ.Help.Outcomes[string(outcome)], ".") {
@@ -59,6 +59,6 @@ func listOutcomesWithValues(typ *node.Type) []tree.Outcome {
 			c.Attributes[p.Name] = json.RawMessage("1")
 		}
 	}
-	made, _ := typ.Make(c) // a type that rejects these values adds no outcomes
+	made, _ := typ.Build(c) // a type that rejects these values adds no outcomes
 	return made.Outcomes
 }

@@ -64,7 +64,7 @@ func collectedObject(s *node.State, ignored []string) node.Object {
 	o := node.Object{Attributes: map[string][]string{}}
 	all, _ := s.Get(node.KeyAttributes).(map[string]any)
 	shared, _ := s.Shared[node.KeyAttributes].(map[string]any)
-	password := s.Text(node.KeyPassword)
+	password := s.GetString(node.KeyPassword)
 	for name, value := range all {
 		text, _ := value.(string)
 		_, open := shared[name]

@@ -35,14 +35,14 @@ type appLook struct {
 
 func appLookOf(c *node.Config) appLook {
 	return appLook{
-		issuer:  c.Text("issuer", "Issuer", node.Default("ForgeRock"), node.Required),
-		color:   strings.TrimPrefix(c.Text("bgColor", "Background Color", node.Default("032b75")), "#"),
-		image:   c.Text("imgUrl", "Logo Image URL"),
-		codes:   c.Flag("generateRecoveryCodes", "Generate Recovery Codes", node.Default(true)),
-		message: c.Dict("scanQRCodeMessage", "QR code message"),
+		issuer:  c.String("issuer", "Issuer", node.Default("ForgeRock"), node.Required),
+		color:   strings.TrimPrefix(c.String("bgColor", "Background Color", node.Default("032b75")), "#"),
+		image:   c.String("imgUrl", "Logo Image URL"),
+		codes:   c.Bool("generateRecoveryCodes", "Generate Recovery Codes", node.Default(true)),
+		message: c.StringMap("scanQRCodeMessage", "QR code message"),
 		attribute: map[string]string{
 			"COMMON_NAME": "cn", "EMAIL_ADDRESS": "mail", "EMPLOYEE_NUMBER": "employeeNumber", "GIVEN_NAME": "givenName", "LAST_NAME": "sn",
-		}[c.Text("accountName", "Account Name", node.Default("USERNAME"),
+		}[c.String("accountName", "Account Name", node.Default("USERNAME"),
 			node.OneOf("USERNAME", "COMMON_NAME", "EMAIL_ADDRESS", "EMPLOYEE_NUMBER", "GIVEN_NAME", "LAST_NAME"))],
 	}
 }
@@ -66,7 +66,7 @@ func (l appLook) show(c *node.Context, address string, then callback.Callback) (
 		return nil, err
 	}
 	return node.Ask{Callbacks: []callback.Callback{
-		callback.NewTextOutput(callback.Information, c.Localise(l.message, "Scan this code with your authenticator app")),
+		callback.NewTextOutput(callback.Information, c.Localize(l.message, "Scan this code with your authenticator app")),
 		callback.NewTextOutput(callback.Script, script),
 		callback.NewHiddenValue(appField, address),
 		then,
@@ -96,20 +96,20 @@ func appRegistrationType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			n := appRegistration{
 				appLook: appLookOf(c),
-				secret:  min(max(c.Whole("minSharedSecretLength", "Minimum Secret Key Length", node.Default(minSecret)), minSecret), maxSecret),
-				counted: c.Text("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
-				period:  c.Whole("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1)),
+				secret:  min(max(c.Int("minSharedSecretLength", "Minimum Secret Key Length", node.Default(minSecret)), minSecret), maxSecret),
+				counted: c.String("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
+				period:  c.Int("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1)),
 				hash:    hashOf(c),
 			}
 			n.digits = "6"
-			if c.Text("passwordLength", "One Time Password Length", node.Default("SIX_DIGITS"), node.OneOf("SIX_DIGITS", "EIGHT_DIGITS")) == "EIGHT_DIGITS" {
+			if c.String("passwordLength", "One Time Password Length", node.Default("SIX_DIGITS"), node.OneOf("SIX_DIGITS", "EIGHT_DIGITS")) == "EIGHT_DIGITS" {
 				n.digits = "8"
 			}
-			n.checksum = c.Flag("addChecksum", "HOTP Checksum Digit")
-			n.offset = c.Whole("truncationOffset", "HOTP Truncation Offset", node.Default(-1))
-			n.postponed = c.Flag("postponeDeviceProfileStorage", "Store device data in shared state")
-			c.Reads(node.KeyUsername, keyApp)
-			c.Leaves(succeeded, unsuccessful)
+			n.checksum = c.Bool("addChecksum", "HOTP Checksum Digit")
+			n.offset = c.Int("truncationOffset", "HOTP Truncation Offset", node.Default(-1))
+			n.postponed = c.Bool("postponeDeviceProfileStorage", "Store device data in shared state")
+			c.Inputs(node.KeyUsername, keyApp)
+			c.Outcomes(succeeded, unsuccessful)
 			return n, nil
 		},
 	}
@@ -121,7 +121,7 @@ func describeAppRegistration() node.Help {
 		Purpose: "Enrolls an authenticator app (TOTP or HOTP) by showing a QR code. " +
 			"OATH Registration does not check that the user has scanned the QR code. " +
 			"To save the app only after a valid code, set `postponeDeviceProfileStorage` and add two nodes: OATH Token Verifier, then OATH Device Storage Node. " + deviceStorageHelp,
-		Attributes: node.Merged(describeAppLookAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeAppLookAttributes(), map[string]string{
 			"minSharedSecretLength":        "The length of the shared secret, in hexadecimal digits. Values outside 32 to 256 are adjusted to that range.",
 			"algorithm":                    oathAlgorithmHelp,
 			"totpTimeInterval":             totpIntervalHelp,
@@ -151,7 +151,7 @@ func (n appRegistration) Process(c *node.Context) (node.Action, error) {
 	case !ok:
 		return node.Goto(unsuccessful), nil
 	case n.postponed:
-		c.State.PutTransient(keyApp, c.State.Text(keyApp))
+		c.State.PutTransient(keyApp, c.State.GetString(keyApp))
 		c.State.PutTransient(keyAppCodes, n.codes)
 		return node.Goto(succeeded), nil
 	}

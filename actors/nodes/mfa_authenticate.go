@@ -34,18 +34,18 @@ func authenticationType() node.Type {
 			faulty: {Reason: node.NoPasskey},
 		},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, keyChallenge, keyExtensions)
+			c.Inputs(node.KeyUsername, keyChallenge, keyExtensions)
 			n := authentication{
 				ceremony: ceremonyOf(c),
-				recovers: c.Flag("isRecoveryCodeAllowed", "Allow recovery code"),
-				counts:   c.Flag("detectSignCountMismatch", "Detect sign count mismatch"),
+				recovers: c.Bool("isRecoveryCodeAllowed", "Allow recovery code"),
+				counts:   c.Bool("detectSignCountMismatch", "Detect sign count mismatch"),
 			}
-			c.Leaves(unsupported, noDevice, passed, failed, faulty)
+			c.Outcomes(unsupported, noDevice, passed, failed, faulty)
 			if n.recovers {
-				c.Leaves(recovery)
+				c.Outcomes(recovery)
 			}
 			if n.counts {
-				c.Leaves(miscounted)
+				c.Outcomes(miscounted)
 			}
 			return n, nil
 		},
@@ -57,7 +57,7 @@ func describeAuthentication() node.Help {
 		Category: node.CategoryMFA,
 		Purpose: "Authenticates the user with a passkey or security key (WebAuthn, FIDO2). " +
 			"An earlier node must collect the username, unless `requiresResidentKey` is true.",
-		Attributes: node.Merged(describeCeremonyAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeCeremonyAttributes(), map[string]string{
 			"isRecoveryCodeAllowed":   "Offers to use a recovery code instead, and adds the outcome `recoveryCode`.",
 			"detectSignCountMismatch": "Adds the outcome `successSignCountMismatch`, to detect cloned authenticators.",
 		}),
@@ -148,7 +148,7 @@ func (n authentication) judge(c *node.Context) (node.Action, error) {
 	found := node.Do(c, node.Lookup{User: user})
 	device, _ := factor.FindByCredential(factor.Devices(found.Identity, factor.WebAuthn), credential)
 	party := n.party(c)
-	count, err := party.Authenticate(answer, c.State.Text(keyChallenge), device)
+	count, err := party.Authenticate(answer, c.State.GetString(keyChallenge), device)
 	if err != nil {
 		explain(c, answer, party)
 		return leave(c, failed), nil
@@ -163,7 +163,7 @@ func (n authentication) judge(c *node.Context) (node.Action, error) {
 
 // accept notes who has signed, and how often the device has: a login does not fail because
 // that cannot be noted.
-func (n authentication) accept(c *node.Context, found node.Found, device factor.Device, count uint32) (node.Action, error) {
+func (n authentication) accept(c *node.Context, found node.UserResult, device factor.Device, count uint32) (node.Action, error) {
 	outcome := passed
 	if n.counts && count <= device.SignCount && device.SignCount > 0 {
 		outcome = miscounted

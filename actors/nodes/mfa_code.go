@@ -50,18 +50,18 @@ func tokenVerifierType() node.Type {
 		Refusals: node.Refusals{unsuccessful: {Reason: node.WrongCode, Text: "wrong authenticator app code"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := tokenVerifier{rule: factor.OTPPolicy{
-				HOTP:        c.Text("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
-				LookAhead:   min(c.Whole("hotpWindowSize", "HOTP Window Size", node.Default(100), node.AtLeast(1)), mostSteps),
-				Period:      int64(c.Whole("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1))),
-				WindowSteps: int64(min(c.Whole("totpTimeSteps", "TOTP Time Steps", node.Default(2), node.AtLeast(1)), mostSteps)),
+				HOTP:        c.String("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
+				LookAhead:   min(c.Int("hotpWindowSize", "HOTP Window Size", node.Default(100), node.AtLeast(1)), mostSteps),
+				Period:      int64(c.Int("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1))),
+				WindowSteps: int64(min(c.Int("totpTimeSteps", "TOTP Time Steps", node.Default(2), node.AtLeast(1)), mostSteps)),
 				Hash:        hashOf(c),
-				MaxDrift:    int64(c.Whole("maximumAllowedClockDrift", "TOTP Maximum Allowed Clock Drift", node.Default(5), node.AtLeast(1))),
+				MaxDrift:    int64(c.Int("maximumAllowedClockDrift", "TOTP Maximum Allowed Clock Drift", node.Default(5), node.AtLeast(1))),
 			}}
-			n.recovers = c.Flag("isRecoveryCodeAllowed", "Allow recovery codes")
-			c.Reads(node.KeyUsername, keyApp)
-			c.Leaves(succeeded, unsuccessful, unregistered)
+			n.recovers = c.Bool("isRecoveryCodeAllowed", "Allow recovery codes")
+			c.Inputs(node.KeyUsername, keyApp)
+			c.Outcomes(succeeded, unsuccessful, unregistered)
 			if n.recovers {
-				c.Leaves(byRecovery)
+				c.Outcomes(byRecovery)
 			}
 			return n, nil
 		},
@@ -92,7 +92,7 @@ func describeTokenVerifier() node.Help {
 }
 
 func hashOf(c *node.Config) factor.Hash {
-	return factor.Hash(c.Text("totpHashAlgorithm", "TOTP Hash Algorithm", node.Default(string(factor.SHA1)),
+	return factor.Hash(c.String("totpHashAlgorithm", "TOTP Hash Algorithm", node.Default(string(factor.SHA1)),
 		node.OneOf(string(factor.SHA1), string(factor.SHA256), string(factor.SHA512))))
 }
 
@@ -169,7 +169,7 @@ type appCode struct {
 }
 
 // Judge looks for the device that shows the code.
-func (p appCode) Judge(who identity.Identity, attempt string) (right bool, change identity.Change, err error) {
+func (p appCode) Verify(who identity.Identity, attempt string) (right bool, change identity.Change, err error) {
 	for _, device := range factor.Devices(who, factor.OATH) {
 		right, changed := device.UseCode(string(p.Code), attempt, p.Rule, p.At)
 		if changed {
@@ -184,7 +184,7 @@ func (p appCode) Judge(who identity.Identity, attempt string) (right bool, chang
 
 // appOf is the device that an earlier node has made and not stored.
 func appOf(c *node.Context) (app factor.Device, ok bool) {
-	text, err := base64.StdEncoding.DecodeString(c.State.Text(keyApp))
+	text, err := base64.StdEncoding.DecodeString(c.State.GetString(keyApp))
 	if err != nil || json.Unmarshal(text, &app) != nil {
 		return app, false
 	}

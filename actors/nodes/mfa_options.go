@@ -14,7 +14,7 @@ import (
 
 // factorOf is the sort of device that an earlier node has missed.
 func factorOf(c *node.Context) (factor.Kind, error) {
-	kind, ok := map[string]factor.Kind{"oath": factor.OATH, "push": factor.Push, "webauthn": factor.WebAuthn}[c.State.Text(keyMethod)]
+	kind, ok := map[string]factor.Kind{"oath": factor.OATH, "push": factor.Push, "webauthn": factor.WebAuthn}[c.State.GetString(keyMethod)]
 	if !ok {
 		return "", fmt.Errorf("%s: %w", keyMethod, node.ErrMissingInput)
 	}
@@ -39,9 +39,9 @@ func registrationOptionsType() node.Type {
 		Title: "MFA Registration Options",
 		Help:  describeRegistrationOptions(),
 		New: func(c *node.Config) (node.Node, error) {
-			mandatory := c.Flag("mandatory", "Remove 'skip' option")
-			app := c.Flag("getApp", "Display Get Authenticator App", node.Default(true))
-			n := registrationOptions{message: c.Dict("message", "Message")}
+			mandatory := c.Bool("mandatory", "Remove 'skip' option")
+			app := c.Bool("getApp", "Display Get Authenticator App", node.Default(true))
+			n := registrationOptions{message: c.StringMap("message", "Message")}
 			for _, one := range []struct {
 				offered           bool
 				name, title, text string
@@ -52,13 +52,13 @@ func registrationOptionsType() node.Type {
 				{!mandatory, "skipStepLabel", "Skip this Step", "Not now", "skipOutcome"},
 				{!mandatory, "optOutLabel", "Opt-out", "Go without it", "optOutOutcome"},
 			} {
-				labels := c.Dict(one.name, one.title)
+				labels := c.StringMap(one.name, one.title)
 				if one.offered {
 					n.options = append(n.options, registrationOption{labels, one.text, one.leads})
-					c.Leaves(one.leads)
+					c.Outcomes(one.leads)
 				}
 			}
-			c.Reads(node.KeyUsername, keyMethod)
+			c.Inputs(node.KeyUsername, keyMethod)
 			return n, nil
 		},
 	}
@@ -106,10 +106,10 @@ func (n registrationOptions) Process(c *node.Context) (node.Action, error) {
 	}
 	labels := make([]string, len(n.options))
 	for i, option := range n.options {
-		labels[i] = c.Localise(option.labels, option.label)
+		labels[i] = c.Localize(option.labels, option.label)
 	}
 	return node.Ask{Callbacks: []callback.Callback{
-		callback.NewTextOutput(callback.Information, c.Localise(n.message, "Protect your account by a second step when you sign in")),
+		callback.NewTextOutput(callback.Information, c.Localize(n.message, "Protect your account by a second step when you sign in")),
 		callback.NewConfirmation(callback.Information, labels, 0, 0),
 	}}, nil
 }
@@ -123,7 +123,7 @@ func optOutType() node.Type {
 		Title: "Opt-out Multi-Factor Authentication",
 		Help:  describeOptOut(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, keyMethod)
+			c.Inputs(node.KeyUsername, keyMethod)
 			return optOut{}, nil
 		},
 	}
@@ -170,10 +170,10 @@ func appLinksType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return appLinks{
-				message: c.Dict("message", "Get App Authenticator Message"),
-				button:  c.Dict("continueLabel", "Continue Label"),
-				apple:   c.Text("appleLink", "Apple App Store URL", node.Default("https://itunes.apple.com/app/forgerock-authenticator/id1038442926")),
-				google:  c.Text("googleLink", "Google Play URL", node.Default("https://play.google.com/store/apps/details?id=com.forgerock.authenticator")),
+				message: c.StringMap("message", "Get App Authenticator Message"),
+				button:  c.StringMap("continueLabel", "Continue Label"),
+				apple:   c.String("appleLink", "Apple App Store URL", node.Default("https://itunes.apple.com/app/forgerock-authenticator/id1038442926")),
+				google:  c.String("googleLink", "Google Play URL", node.Default("https://play.google.com/store/apps/details?id=com.forgerock.authenticator")),
 			}, nil
 		},
 	}
@@ -198,14 +198,14 @@ func (n appLinks) Process(c *node.Context) (node.Action, error) {
 	}
 	return node.Ask{Callbacks: []callback.Callback{
 		callback.NewTextOutput(callback.Script, showingScript(n.text(c))),
-		callback.NewConfirmation(callback.Information, []string{c.Localise(n.button, "Continue")}, 0, 0),
+		callback.NewConfirmation(callback.Information, []string{c.Localize(n.button, "Continue")}, 0, 0),
 	}}, nil
 }
 
 // text is the message with its links. One that names the stores itself has links of its own.
 func (n appLinks) text(c *node.Context) string {
 	const apple, google = "App Store", "Google Play"
-	message := c.Localise(n.message, "Get an authenticator app: {{appleLink}} {{googleLink}}")
+	message := c.Localize(n.message, "Get an authenticator app: {{appleLink}} {{googleLink}}")
 	if strings.Contains(message, "{{appleLabel}}") || strings.Contains(message, "{{googleLabel}}") {
 		return strings.NewReplacer("{{appleLabel}}", apple, "{{googleLabel}}", google,
 			"{{appleLink}}", html.EscapeString(n.apple), "{{googleLink}}", html.EscapeString(n.google)).Replace(message)

@@ -32,7 +32,7 @@ func oneTimePasswordGeneratorType() node.Type {
 		Title: "HOTP Generator",
 		Help:  describeOneTimePasswordGenerator(),
 		New: func(c *node.Config) (node.Node, error) {
-			n := oneTimePasswordGenerator{c.Whole("length", "One Time Password Length", node.Default(8), node.AtLeast(minOTP))}
+			n := oneTimePasswordGenerator{c.Int("length", "One Time Password Length", node.Default(8), node.AtLeast(minOTP))}
 			if n.length > maxOTP {
 				return nil, fmt.Errorf("length: %d is more than %d", n.length, maxOTP)
 			}
@@ -79,8 +79,8 @@ func oneTimePasswordCollectorType() node.Type {
 		Pure:     true,
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "wrong one-time password"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyOTP, node.KeyOTPTime, node.KeyUsername, keyOTPDelivery, keyOTPFailures)
-			c.Leaves(node.True, node.False)
+			c.Inputs(node.KeyOTP, node.KeyOTPTime, node.KeyUsername, keyOTPDelivery, keyOTPFailures)
+			c.Outcomes(node.True, node.False)
 			return oneTimePasswordCollector{c.Minutes("passwordExpiryTime", "One Time Password Validity Length", node.Default(5))}, nil
 		},
 	}
@@ -112,7 +112,7 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 	right, err := n.verify(c, code)
 	if right {
 		collected, _ := c.State.Attribute(identity.AttributeEmail).(string)
-		if to := cmp.Or(c.State.Text(node.KeyEmail), collected); c.State.Text(keyOTPDelivery) == deliveryOf(addressRecipient(to), account.EmailCode) {
+		if to := cmp.Or(c.State.GetString(node.KeyEmail), collected); c.State.GetString(keyOTPDelivery) == deliveryOf(addressRecipient(to), account.EmailCode) {
 			c.VerifiedEmail = to
 		}
 		c.State.Remove(keyOTPDelivery)
@@ -120,7 +120,7 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 		c.State.Remove(node.KeyOTP)
 		c.State.Remove(node.KeyOTPTime)
 	}
-	return node.Truth(right), err
+	return node.BoolOutcome(right), err
 }
 
 // Keys of the state for a one-time password. keyOTPDelivery holds deliveryOf the user and the method,
@@ -144,7 +144,7 @@ func addressRecipient(address string) string { return "\x00" + hex.EncodeToStrin
 // verify checks a code within two limits: that of the user's account, and the same number for this one
 // code, which also holds if there is no account yet.
 func (n oneTimePasswordCollector) verify(c *node.Context, code string) (right bool, err error) {
-	failures := int(c.State.Number(keyOTPFailures))
+	failures := int(c.State.GetNumber(keyOTPFailures))
 	if failures >= identity.CodePolicy(c.Settings.Lockout).Failures {
 		return false, errTooManyAttempts
 	}
@@ -156,7 +156,7 @@ func (n oneTimePasswordCollector) verify(c *node.Context, code string) (right bo
 	}
 	prove := node.Prove{User: c.User(), Authenticator: identity.OtherCodeAuthenticator, Proof: comparedCode{right}, Lockout: c.Settings.Lockout}
 	method := account.EmailCode
-	switch c.State.Text(keyOTPDelivery) {
+	switch c.State.GetString(keyOTPDelivery) {
 	case deliveryOf(c.User(), account.EmailCode):
 		prove.Authenticator = identity.EmailAuthenticator
 	case deliveryOf(c.User(), account.SMSCode):
@@ -178,17 +178,17 @@ func (n oneTimePasswordCollector) verify(c *node.Context, code string) (right bo
 type comparedCode struct{ Right bool }
 
 // Judge implements node.Proof.
-func (p comparedCode) Judge(identity.Identity, string) (bool, identity.Change, error) {
+func (p comparedCode) Verify(identity.Identity, string) (bool, identity.Change, error) {
 	return p.Right, nil, nil
 }
 
 func (n oneTimePasswordCollector) matches(c *node.Context, code string) bool {
-	want := c.State.Text(node.KeyOTP)
+	want := c.State.GetString(node.KeyOTP)
 	same := subtle.ConstantTimeCompare([]byte(factor.NormalizeCode(code)), []byte(factor.NormalizeCode(want))) == 1
 	if want == "" || !c.State.Has(node.KeyOTPTime) {
 		return false
 	}
-	made := time.Unix(int64(c.State.Number(node.KeyOTPTime)), 0)
+	made := time.Unix(int64(c.State.GetNumber(node.KeyOTPTime)), 0)
 	return same && c.Now.Before(made.Add(n.lifetime))
 }
 

@@ -38,14 +38,14 @@ func oneTimePasswordMailType() node.Type {
 		Help:  describeOneTimePasswordMail(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := newOTPSender(c, "mail")
-			attribute := cmp.Or(c.Text("emailAttribute", "Email Attribute Name", node.Default("mail")), "mail")
-			n.subject = c.Dict("emailSubject", "The subject of the email")
-			n.text = c.Dict("emailContent", "The content of the email")
+			attribute := cmp.Or(c.String("emailAttribute", "Email Attribute Name", node.Default("mail")), "mail")
+			n.subject = c.StringMap("emailSubject", "The subject of the email")
+			n.text = c.StringMap("emailContent", "The content of the email")
 			n.method, n.address = account.EmailCode, func(c *node.Context) (string, bool) { return mailAddress(c, attribute) }
 			n.defaultText = func(locales []string) string {
-				return node.Localise(otpTexts(), locales, "") + "\n\n" + node.Localise(otpWarnings(), locales, "")
+				return node.Localize(otpTexts(), locales, "") + "\n\n" + node.Localize(otpWarnings(), locales, "")
 			}
-			c.Reads(node.KeyEmail)
+			c.Inputs(node.KeyEmail)
 			return n, nil
 		},
 	}
@@ -57,7 +57,7 @@ func describeOneTimePasswordMail() node.Help {
 		Purpose: "Sends the one-time password from the HOTP Generator node by email. " +
 			"The node uses the email address that the journey has collected, or else the address in the user's profile. " +
 			"If the user has no email address, the login continues as if the code had been sent.",
-		Attributes: node.Merged(describeOTPSenderAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeOTPSenderAttributes(), map[string]string{
 			"passwordPurpose": "A label for reading the SMTP password from `scripts.values`. " +
 				"With the label `LABEL`, the value is named `am.authentication.nodes.otp.mail.LABEL.password`.",
 			"emailAttribute": "The attribute that contains the email address.",
@@ -77,13 +77,13 @@ func oneTimePasswordTextType() node.Type {
 		Help:  describeOneTimePasswordText(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := newOTPSender(c, "sms")
-			number := c.Text("mobilePhoneAttributeName", "Mobile Phone Number Attribute Name", node.Default("telephoneNumber"), node.Required)
-			carrier := c.Text("mobileCarrierAttributeName", "Mobile Carrier Attribute Name")
-			n.subject = c.Dict("smsSubject", "The subject of the message")
-			n.text = c.Dict("smsContent", "The content of the message")
+			number := c.String("mobilePhoneAttributeName", "Mobile Phone Number Attribute Name", node.Default("telephoneNumber"), node.Required)
+			carrier := c.String("mobileCarrierAttributeName", "Mobile Carrier Attribute Name")
+			n.subject = c.StringMap("smsSubject", "The subject of the message")
+			n.text = c.StringMap("smsContent", "The content of the message")
 			byMail := n.webhook == ""
 			n.method, n.address = account.SMSCode, func(c *node.Context) (string, bool) { return phoneAddress(c, number, carrier, byMail) }
-			n.defaultText = func(locales []string) string { return node.Localise(otpTexts(), locales, "") }
+			n.defaultText = func(locales []string) string { return node.Localize(otpTexts(), locales, "") }
 			return n, nil
 		},
 	}
@@ -94,7 +94,7 @@ func describeOneTimePasswordText() node.Help {
 		Category: node.CategoryMFA,
 		Purpose: "Sends the one-time password from the HOTP Generator node by SMS, through a webhook or as an email to `number@carrier`. " +
 			"If the user has no phone number, the login continues as if the code had been sent.",
-		Attributes: node.Merged(describeOTPSenderAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeOTPSenderAttributes(), map[string]string{
 			"passwordPurpose": "A label for reading the SMTP password from `scripts.values`. " +
 				"With the label `LABEL`, the value is named `am.authentication.nodes.otp.sms.LABEL.password`.",
 			"mobilePhoneAttributeName": "The profile attribute that contains the phone number.",
@@ -109,20 +109,20 @@ func describeOneTimePasswordText() node.Help {
 
 // newOTPSender reads what both have.
 func newOTPSender(c *node.Config, kind string) otpSender {
-	c.Reads(node.KeyOTP, node.KeyUsername, node.KeyAttributes, "userName")
+	c.Inputs(node.KeyOTP, node.KeyUsername, node.KeyAttributes, "userName")
 	n := otpSender{server: mail.Server{
-		Host:     c.Text("hostName", "Mail Server Host Name"),
-		Port:     c.Whole("hostPort", "Mail Server Host Port"),
-		User:     c.Text("username", "Mail Server Authentication Username"),
-		Password: mail.Secret(c.Text("password", "Mail Server Authentication Password", node.Secret("hostName", "hostPort", "sslOption"))),
-		From:     c.Text("fromEmailAddress", "Email From Address"),
-		TLS: map[string]string{"SSL": "tls", "START_TLS": "starttls", "NON_SSL": "none"}[c.Text("sslOption", "Mail Server Secure Connection",
+		Host:     c.String("hostName", "Mail Server Host Name"),
+		Port:     c.Int("hostPort", "Mail Server Host Port"),
+		User:     c.String("username", "Mail Server Authentication Username"),
+		Password: mail.Secret(c.String("password", "Mail Server Authentication Password", node.Secret("hostName", "hostPort", "sslOption"))),
+		From:     c.String("fromEmailAddress", "Email From Address"),
+		TLS: map[string]string{"SSL": "tls", "START_TLS": "starttls", "NON_SSL": "none"}[c.String("sslOption", "Mail Server Secure Connection",
 			node.Default("SSL"), node.OneOf("SSL", "START_TLS", "NON_SSL"))],
 	}}
-	if label := c.Text("passwordPurpose", "Mail Server Secret Label Identifier"); label != "" {
+	if label := c.String("passwordPurpose", "Mail Server Secret Label Identifier"); label != "" {
 		n.password = "am.authentication.nodes.otp." + kind + "." + label + ".password"
 	}
-	if gateway := c.Text("smsGatewayImplementationClass", "Gateway Implementation Class", node.Default(mailGateway)); gateway != mailGateway {
+	if gateway := c.String("smsGatewayImplementationClass", "Gateway Implementation Class", node.Default(mailGateway)); gateway != mailGateway {
 		n.webhook = gateway
 	}
 	switch {
@@ -150,7 +150,7 @@ func describeOTPSenderAttributes() map[string]string {
 }
 
 func (n otpSender) Process(c *node.Context) (node.Action, error) {
-	code := c.State.Text(node.KeyOTP)
+	code := c.State.GetString(node.KeyOTP)
 	if code == "" {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, node.KeyOTP)
 	}
@@ -162,8 +162,8 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 	c.State.PutTransient(keyOTPDelivery, deliveryOf(recipient, n.method))
 	sent := node.Do(c, node.SendText{
 		To:      to,
-		Subject: c.Localise(n.subject, node.Localise(otpSubjects(), c.Request.Locales, "")),
-		Text:    withCode(c.Localise(n.text, n.defaultText(c.Request.Locales)), code),
+		Subject: c.Localize(n.subject, node.Localize(otpSubjects(), c.Request.Locales, "")),
+		Text:    withCode(c.Localize(n.text, n.defaultText(c.Request.Locales)), code),
 		Server:  n.server, PasswordLabel: n.password, Webhook: n.webhook,
 	})
 	return node.Goto(node.Next), fault(sent)
@@ -174,7 +174,7 @@ func mailAddress(c *node.Context, attribute string) (to string, stored bool) {
 	who, _ := findIdentified(c, "userName") // nobody has no address
 	own := firstOf(who, attribute)
 	collected, _ := c.State.Attribute(attribute).(string)
-	if to = cmp.Or(c.State.Text(node.KeyEmail), collected); to == "" && own != "" {
+	if to = cmp.Or(c.State.GetString(node.KeyEmail), collected); to == "" && own != "" {
 		// Not shared, as with AM: the size of a state that clients keep would tell that there is one.
 		c.State.PutTransient(node.KeyEmail, own)
 		to = own

@@ -47,18 +47,18 @@ type ceremony struct {
 
 func ceremonyOf(c *node.Config) ceremony {
 	n := ceremony{
-		domain:  c.Text("relyingPartyDomain", "Relying party identifier"),
-		origins: c.List("origins", "Origin domains"),
-		verification: strings.ToLower(c.Text(
+		domain:  c.String("relyingPartyDomain", "Relying party identifier"),
+		origins: c.StringList("origins", "Origin domains"),
+		verification: strings.ToLower(c.String(
 			"userVerificationRequirement", "User verification requirement", node.Default("PREFERRED"), node.OneOf("REQUIRED", "PREFERRED", "DISCOURAGED"),
 		)),
-		timeout:  min(c.Whole("timeout", "Timeout", node.Default(60), node.AtLeast(1)), 24*60*60),
-		resident: c.Flag("requiresResidentKey", "Username to device"),
+		timeout:  min(c.Int("timeout", "Timeout", node.Default(60), node.AtLeast(1)), 24*60*60),
+		resident: c.Bool("requiresResidentKey", "Username to device"),
 	}
-	if c.Text("residentKeyRequirement", "Resident key requirement") == "REQUIRED" {
+	if c.String("residentKeyRequirement", "Resident key requirement") == "REQUIRED" {
 		n.resident = true
 	}
-	n.asScript = c.Flag("asScript", "Return challenge as JavaScript", node.Default(true))
+	n.asScript = c.Bool("asScript", "Return challenge as JavaScript", node.Default(true))
 	return n
 }
 

@@ -24,7 +24,7 @@ func recoveryDisplayType() node.Type {
 		Help:  describeRecoveryDisplay(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(keyRecovery, keyRecoveryFor)
+			c.Inputs(keyRecovery, keyRecoveryFor)
 			return recoveryDisplay{}, nil
 		},
 	}
@@ -44,7 +44,7 @@ func (recoveryDisplay) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 || len(codes) == 0 {
 		return node.Goto(node.Next), nil
 	}
-	device := factor.NormalizeName(c.State.Text(keyRecoveryFor))
+	device := factor.NormalizeName(c.State.GetString(keyRecoveryFor))
 	c.State.Remove(keyRecovery)
 	c.State.Remove(keyRecoveryFor)
 	return node.Ask{
@@ -101,9 +101,9 @@ func recoveryCollectorType() node.Type {
 		Help:     describeRecoveryCollector(),
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "wrong recovery code"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, own(c.ID))
-			c.Leaves(node.True, node.False)
-			c.Text("recoveryCodeType", "Recovery Code Type", node.Default("OATH"), node.OneOf("OATH", "PUSH", "WEB_AUTHN"))
+			c.Inputs(node.KeyUsername, own(c.ID))
+			c.Outcomes(node.True, node.False)
+			c.String("recoveryCodeType", "Recovery Code Type", node.Default("OATH"), node.OneOf("OATH", "PUSH", "WEB_AUTHN"))
 			return recoveryCollector{}, nil
 		},
 	}
@@ -142,7 +142,7 @@ func (n recoveryCollector) Process(c *node.Context) (node.Action, error) {
 	if right {
 		identify(c, proven.Identity, proven.UniversalID)
 	}
-	return node.Truth(right), err
+	return node.BoolOutcome(right), err
 }
 
 // recoveryCode is a recovery code that a user has entered.
@@ -152,7 +152,7 @@ type recoveryCode struct {
 }
 
 // Judge implements node.Proof.
-func (p recoveryCode) Judge(who identity.Identity, attempt string) (right bool, change identity.Change, err error) {
+func (p recoveryCode) Verify(who identity.Identity, attempt string) (right bool, change identity.Change, err error) {
 	right, changed, err := factor.UseAccountRecoveryCode(who, string(p.Code), attempt)
 	if len(changed) > 0 {
 		change = identity.CompareAndSet{Seen: who.Fingerprint(p.At), At: p.At, Attributes: changed}

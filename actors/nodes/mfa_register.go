@@ -40,7 +40,7 @@ func describeRegistration() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose:  "Registers a passkey or security key (WebAuthn, FIDO2) for the user. Attestation certificates are not verified. " + deviceStorageHelp,
-		Attributes: node.Merged(describeCeremonyAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeCeremonyAttributes(), map[string]string{
 			"relyingPartyName":      "The service name that the browser shows.",
 			"attestationPreference": "Must be `NONE`. PingAM's values `INDIRECT` and `DIRECT` are rejected, because attestation is not verified.",
 			"acceptedSigningAlgorithms": "The accepted signature algorithms, in order of preference. " +
@@ -70,28 +70,28 @@ func describeRegistration() node.Help {
 }
 
 func newRegistration(c *node.Config) (node.Node, error) {
-	n := registration{site: c.Text("relyingPartyName", "Relying party", node.Default("ForgeRock"))}
-	attestation := c.Text("attestationPreference", "Preferred mode of attestation", node.Default("NONE"), node.OneOf("NONE", "INDIRECT", "DIRECT"))
-	algorithms := c.List("acceptedSigningAlgorithms", "Accepted signing algorithms", node.Default([]string{"ES256", "RS256"}), node.Required)
-	attachment := c.Text(
+	n := registration{site: c.String("relyingPartyName", "Relying party", node.Default("ForgeRock"))}
+	attestation := c.String("attestationPreference", "Preferred mode of attestation", node.Default("NONE"), node.OneOf("NONE", "INDIRECT", "DIRECT"))
+	algorithms := c.StringList("acceptedSigningAlgorithms", "Accepted signing algorithms", node.Default([]string{"ES256", "RS256"}), node.Required)
+	attachment := c.String(
 		"authenticatorAttachment", "Authentication attachment", node.Default("UNSPECIFIED"), node.OneOf("UNSPECIFIED", "PLATFORM", "CROSS_PLATFORM"),
 	)
 	n.attachment = map[string]string{"PLATFORM": "platform", "CROSS_PLATFORM": "cross-platform"}[attachment]
-	c.Text("trustStoreAlias", "Trust store alias", node.Default("trustalias"))
-	c.Flag("enforceRevocationCheck", "Enforce revocation check")
-	c.Flag("validateFidoU2fAaguid", "FIDO U2F AAGUID validation", node.Default(true))
-	certified := c.Text("fidoCertificationLevel", "FIDO certification level", node.Default("OFF"))
-	n.exclude = c.Flag("excludeCredentials", "Limit registrations")
-	n.codes = c.Flag("generateRecoveryCodes", "Generate recovery codes", node.Default(true))
-	n.tell = c.Flag("storeAttestationDataInTransientState", "Store data in transient state")
-	n.postponed = c.Flag("postponeDeviceProfileStorage", "Store device data in transient state")
-	n.displayName = c.Text("displayNameSharedState", "Shared state attribute for display name")
-	n.most = c.Whole("maxSavedDevices", "Maximum saved devices")
+	c.String("trustStoreAlias", "Trust store alias", node.Default("trustalias"))
+	c.Bool("enforceRevocationCheck", "Enforce revocation check")
+	c.Bool("validateFidoU2fAaguid", "FIDO U2F AAGUID validation", node.Default(true))
+	certified := c.String("fidoCertificationLevel", "FIDO certification level", node.Default("OFF"))
+	n.exclude = c.Bool("excludeCredentials", "Limit registrations")
+	n.codes = c.Bool("generateRecoveryCodes", "Generate recovery codes", node.Default(true))
+	n.tell = c.Bool("storeAttestationDataInTransientState", "Store data in transient state")
+	n.postponed = c.Bool("postponeDeviceProfileStorage", "Store device data in transient state")
+	n.displayName = c.String("displayNameSharedState", "Shared state attribute for display name")
+	n.most = c.Int("maxSavedDevices", "Maximum saved devices")
 	n.ceremony = ceremonyOf(c)
-	c.Reads(node.KeyUsername, keyChallenge, keyExtensions, n.displayName)
-	c.Leaves(unsupported, passed, failed, faulty)
+	c.Inputs(node.KeyUsername, keyChallenge, keyExtensions, n.displayName)
+	c.Outcomes(unsupported, passed, failed, faulty)
 	if n.most > 0 && !n.postponed {
-		c.Leaves(exceeded)
+		c.Outcomes(exceeded)
 	}
 	if attestation != "NONE" {
 		return nil, fmt.Errorf("attestationPreference: %s is not supported, because attestation is not verified: use NONE", attestation)
@@ -156,7 +156,7 @@ func (n registration) offer(c *node.Context, devices []factor.Device) (node.Acti
 		devices = nil
 	}
 	user := c.User()
-	data["userName"], data["displayName"], data["userId"] = user, cmp.Or(c.State.Text(n.displayName), user), passkey.UserHandle(user)
+	data["userName"], data["displayName"], data["userId"] = user, cmp.Or(c.State.GetString(n.displayName), user), passkey.UserHandle(user)
 	data["relyingPartyName"], data["attestationPreference"] = n.site, "none"
 	data["_authenticatorSelection"], data["authenticatorSelection"] = selection, literal(selection)
 	data["_pubKeyCredParams"], data["pubKeyCredParams"] = algorithms, "[ "+strings.Join(pieces, ", ")+" ]"
@@ -174,12 +174,12 @@ func (n registration) register(c *node.Context) (node.Action, error) {
 	if outcome := refused(c, answer); outcome != "" {
 		return leave(c, outcome), nil
 	}
-	var found node.Found
+	var found node.UserResult
 	if !n.postponed {
 		found = node.Do(c, node.Lookup{User: c.User()})
 	}
 	party := n.party(c)
-	made, err := party.Register(answer, c.State.Text(keyChallenge), n.algorithms)
+	made, err := party.Register(answer, c.State.GetString(keyChallenge), n.algorithms)
 	if err != nil {
 		explain(c, answer, party)
 		return leave(c, failed), nil

@@ -31,13 +31,13 @@ func passkeyStorageType() node.Type {
 		Help:  describePasskeyStorage(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := passkeyStorage{
-				codes: c.Flag("generateRecoveryCodes", "Generate recovery codes", node.Default(true)),
-				most:  c.Whole("maxSavedDevices", "Maximum saved devices"),
+				codes: c.Bool("generateRecoveryCodes", "Generate recovery codes", node.Default(true)),
+				most:  c.Int("maxSavedDevices", "Maximum saved devices"),
 			}
-			c.Reads(node.KeyUsername, keyPasskey)
-			c.Leaves(passed, failed)
+			c.Inputs(node.KeyUsername, keyPasskey)
+			c.Outcomes(passed, failed)
 			if n.most > 0 {
-				c.Leaves(exceeded)
+				c.Outcomes(exceeded)
 			}
 			return n, nil
 		},
@@ -63,7 +63,7 @@ func describePasskeyStorage() node.Help {
 
 func (n passkeyStorage) Process(c *node.Context) (node.Action, error) {
 	var device factor.Device
-	if json.Unmarshal([]byte(c.State.Text(keyPasskey)), &device) != nil || device.CredentialID == "" {
+	if json.Unmarshal([]byte(c.State.GetString(keyPasskey)), &device) != nil || device.CredentialID == "" {
 		return node.Goto(failed), nil
 	}
 	c.State.Remove(keyPasskey)
@@ -90,8 +90,8 @@ func appStorageType() node.Type {
 		Title: "OATH Device Storage Node",
 		Help:  describeAppStorage(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, keyApp, keyAppCodes)
-			c.Leaves(succeeded, unsuccessful)
+			c.Inputs(node.KeyUsername, keyApp, keyAppCodes)
+			c.Outcomes(succeeded, unsuccessful)
 			return appStorage{}, nil
 		},
 	}
@@ -127,8 +127,8 @@ func deviceBindingStorageType() node.Type {
 		Title: "Device Binding Storage",
 		Help:  describeDeviceBindingStorage(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, keyBound)
-			c.Leaves(node.True, node.False)
+			c.Inputs(node.KeyUsername, keyBound)
+			c.Outcomes(node.True, node.False)
 			return deviceBindingStorage{}, nil
 		},
 	}
@@ -147,11 +147,11 @@ type deviceBindingStorage struct{}
 
 func (deviceBindingStorage) Process(c *node.Context) (node.Action, error) {
 	var device factor.Device
-	if json.Unmarshal([]byte(c.State.Text(keyBound)), &device) != nil || device.UUID == "" {
+	if json.Unmarshal([]byte(c.State.GetString(keyBound)), &device) != nil || device.UUID == "" {
 		return node.Goto(node.False), nil
 	}
 	outcome, err := storeDevice(c, node.Do(c, node.Lookup{User: c.User()}), device, factor.Bound, 0)
-	return node.Truth(outcome == passed), err
+	return node.BoolOutcome(outcome == passed), err
 }
 
 // devicesOf are somebody's devices of a kind. Those from an AM that encrypts them end the journey: who has one must not get
@@ -211,7 +211,7 @@ func drawCodes(c *node.Context, device *factor.Device) error {
 // storeDevice keeps a device with its user, if there are fewer than most others of its kind; zero is
 // no limit. Where somebody else has changed the user meanwhile it judges again. The recovery codes of a
 // device that is not kept are shown to nobody.
-func storeDevice(c *node.Context, found node.Found, device factor.Device, kind factor.Kind, most int) (tree.Outcome, error) {
+func storeDevice(c *node.Context, found node.UserResult, device factor.Device, kind factor.Kind, most int) (tree.Outcome, error) {
 	outcome := failed
 	for found.OK {
 		others := factor.Devices(found.Identity, kind)

@@ -36,7 +36,7 @@ type twilio struct {
 }
 
 func twilioOf(c *node.Config) twilio {
-	key := c.Text("identifierSharedState", "Identifier Shared State")
+	key := c.String("identifierSharedState", "Identifier Shared State")
 	return twilio{cmp.Or(key, keyRecipient), key != ""}
 }
 
@@ -85,17 +85,17 @@ func twilioSenderType() node.Type {
 		Title: "Twilio Verify Sender",
 		Help:  describeTwilioSender(),
 		New: func(c *node.Config) (node.Node, error) {
-			login := c.Text("accountSID", "Account SID", node.Required) + ":" + c.Text("authToken", "Authentication Token", node.Secret("url"))
+			login := c.String("accountSID", "Account SID", node.Required) + ":" + c.String("authToken", "Authentication Token", node.Secret("url"))
 			n := twilioSender{
-				service: strings.TrimSuffix(c.Text("url", "Services", node.Default("https://verify.twilio.com/v2/Services")), "/") + "/" +
-					url.PathEscape(c.Text("serviceSID", "Service SID", node.Required)),
+				service: strings.TrimSuffix(c.String("url", "Services", node.Default("https://verify.twilio.com/v2/Services")), "/") + "/" +
+					url.PathEscape(c.String("serviceSID", "Service SID", node.Required)),
 				login:   base64.StdEncoding.EncodeToString([]byte(login)),
-				channel: strings.ToLower(c.Text("channel", "Channel", node.Default("SMS"), node.OneOf("SMS", "CALL", "EMAIL", "WHATSAPP"))),
-				asks:    c.Flag("requestIdentifier", "Request Identifier"),
+				channel: strings.ToLower(c.String("channel", "Channel", node.Default("SMS"), node.OneOf("SMS", "CALL", "EMAIL", "WHATSAPP"))),
+				asks:    c.Bool("requestIdentifier", "Request Identifier"),
 				twilio:  twilioOf(c),
 			}
-			if c.Reads(n.key); n.newer {
-				c.Leaves(node.True, twilioError)
+			if c.Inputs(n.key); n.newer {
+				c.Outcomes(node.True, twilioError)
 			}
 			return n, nil
 		},
@@ -131,7 +131,7 @@ func describeTwilioSender() node.Help {
 }
 
 func (n twilioSender) Process(c *node.Context) (node.Action, error) {
-	to, prompt := c.State.Text(n.key), "Telephone Number"
+	to, prompt := c.State.GetString(n.key), "Telephone Number"
 	if to == "" && len(c.Answers) > 0 {
 		var err error
 		if to, err = c.Answer(0).Text(0); err != nil {
@@ -181,10 +181,10 @@ func twilioCollectorType() node.Type {
 		Help:     describeTwilioCollector(),
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "Twilio rejected the code"}},
 		New: func(c *node.Config) (node.Node, error) {
-			n := twilioCollector{hidden: c.Flag("hideCode", "Hide Code", node.Default(true)), twilio: twilioOf(c)}
-			c.Reads(n.key, keyVerification)
-			if c.Leaves(node.True, node.False); n.newer {
-				c.Leaves(twilioError)
+			n := twilioCollector{hidden: c.Bool("hideCode", "Hide Code", node.Default(true)), twilio: twilioOf(c)}
+			c.Inputs(n.key, keyVerification)
+			if c.Outcomes(node.True, node.False); n.newer {
+				c.Outcomes(twilioError)
 			}
 			return n, nil
 		},
@@ -208,7 +208,7 @@ func describeTwilioCollector() node.Help {
 }
 
 func (n twilioCollector) Process(c *node.Context) (node.Action, error) {
-	login, service, sent := strings.Cut(c.State.Text(keyVerification), " ")
+	login, service, sent := strings.Cut(c.State.GetString(keyVerification), " ")
 	if !sent {
 		return n.fail(c, fmt.Errorf("%w: %s", node.ErrMissingInput, keyVerification))
 	}
@@ -227,11 +227,11 @@ func (n twilioCollector) Process(c *node.Context) (node.Action, error) {
 	case len(code) < 4 || len(code) > 10: // which Twilio would call an error
 		return node.Goto(node.False), nil
 	}
-	status, err := n.post(c, service+"/VerificationCheck", login, url.Values{"To": {c.State.Text(n.key)}, "Code": {code}})
+	status, err := n.post(c, service+"/VerificationCheck", login, url.Values{"To": {c.State.GetString(n.key)}, "Code": {code}})
 	if err != nil {
 		return n.fail(c, err)
 	}
-	return node.Truth(status == "approved"), nil
+	return node.BoolOutcome(status == "approved"), nil
 }
 
 // twilioRecipient takes the number or address from the user's account.
@@ -243,9 +243,9 @@ func twilioRecipientType() node.Type {
 		Title: "Twilio Verify Identifier",
 		Help:  describeTwilioRecipient(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername)
-			c.Leaves(node.True, node.False, twilioError)
-			return twilioRecipient{c.Text("identifierAttribute", "Identifier Attribute", node.Default("telephoneNumber")), twilioOf(c).key}, nil
+			c.Inputs(node.KeyUsername)
+			c.Outcomes(node.True, node.False, twilioError)
+			return twilioRecipient{c.String("identifierAttribute", "Identifier Attribute", node.Default("telephoneNumber")), twilioOf(c).key}, nil
 		},
 	}
 }
@@ -273,5 +273,5 @@ func (n twilioRecipient) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(twilioError), nil
 	}
 	c.State.PutShared(n.key, to)
-	return node.Truth(to != ""), nil
+	return node.BoolOutcome(to != ""), nil
 }

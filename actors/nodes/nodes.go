@@ -9,7 +9,7 @@ import (
 func Builtin() *node.Registry {
 	var all *node.Registry
 	find := func(name string) (*node.Type, bool) { return all.Type(name) }
-	all = node.NewRegistry(append(node.Structural(),
+	all = node.NewRegistry(append(node.StructuralTypes(),
 		// Questions to the user, or to the client.
 		choiceCollectorType(),
 		createPasswordType(),

@@ -21,11 +21,11 @@ func TestDescribe(t *testing.T) {
 	}{
 		"good": {
 			config(t, "product-PollingWaitNode", `{"exitable":true,"newer":1,"a":2}`),
-			tree.Description{Title: "Polling Wait Node", Outcomes: []tree.Outcome{"DONE", "EXITED"}, Unknown: []string{"a", "newer"}},
+			tree.Description{Title: "Polling Wait Node", Outcomes: []tree.Outcome{"DONE", "EXITED"}, UnknownAttributes: []string{"a", "newer"}},
 		},
 		"bad attributes": {
 			config(t, "RetryLimitDecisionNode", `{"retryLimit":"x","incrementUserAttributeOnFailure":"y"}`),
-			tree.Description{Title: "Retry Limit Decision", Faults: []string{
+			tree.Description{Title: "Retry Limit Decision", Errors: []string{
 				`retryLimit: "x" is not a whole number`, `incrementUserAttributeOnFailure: "y" is not true or false`,
 			}},
 		},
@@ -36,8 +36,8 @@ func TestDescribe(t *testing.T) {
 		"placeholders": {
 			config(t, "RetryLimitDecisionNode", `{"retryLimit":{"$int":"&{esv.retries}"},"incrementUserAttributeOnFailure":"y"}`),
 			tree.Description{
-				Title: "Retry Limit Decision", Needs: []string{"esv.retries"},
-				Faults: []string{`incrementUserAttributeOnFailure: "y" is not true or false`},
+				Title: "Retry Limit Decision", MissingPlaceholders: []string{"esv.retries"},
+				Errors: []string{`incrementUserAttributeOnFailure: "y" is not true or false`},
 			},
 		},
 		"placeholder with a default, within a text": {
@@ -120,11 +120,11 @@ func TestEveryTemplateIsAConfiguration(t *testing.T) {
 		delete(template, "cfgAttributeMappingClasses") // which need not be there
 		c := config(t, typ.Name, compact(template))
 		d, _ := types.Describe(c)
-		if typ.Name != node.PageType && !typ.Open && len(d.Faults) > 0 {
-			t.Errorf("%s: %s: %v", typ.Name, compact(template), d.Faults)
+		if typ.Name != node.PageType && !typ.AllowsExtraAttributes && len(d.Errors) > 0 {
+			t.Errorf("%s: %s: %v", typ.Name, compact(template), d.Errors)
 		}
-		if len(d.Unknown) > 0 {
-			t.Errorf("%s reads %v only sometimes", typ.Name, d.Unknown)
+		if len(d.UnknownAttributes) > 0 {
+			t.Errorf("%s reads %v only sometimes", typ.Name, d.UnknownAttributes)
 		}
 	}
 }
@@ -147,8 +147,8 @@ func FuzzDescribe(f *testing.F) {
 			t.Fatalf("%s is not known", c.Type)
 		}
 		typ, _ := types.Type(c.Type)
-		made, err := typ.Make(c)
-		if len(d.Faults) > 0 || typ.IsStructural() {
+		made, err := typ.Build(c)
+		if len(d.Errors) > 0 || typ.IsStructural() {
 			return
 		}
 		if err != nil {

@@ -21,13 +21,13 @@ func attributeCollectorType() node.Type {
 		Title: "Attribute Collector",
 		Help:  describeAttributeCollector(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyAttributes)
-			names := c.List("attributesToCollect", "Attributes to Collect", node.Required)
+			c.Inputs(node.KeyAttributes)
+			names := c.StringList("attributesToCollect", "Attributes to Collect", node.Required)
 			n := attributeCollector{
-				required: c.Flag("required", "All Attributes Required"),
-				validate: c.Flag("validateInputs", "Validate Inputs"),
+				required: c.Bool("required", "All Attributes Required"),
+				validate: c.Bool("validateInputs", "Validate Inputs"),
 			}
-			c.Text("identityAttribute", "Identity Attribute", node.Default("userName"))
+			c.String("identityAttribute", "Identity Attribute", node.Default("userName"))
 			for _, name := range names {
 				if !isShown(name) {
 					continue
@@ -65,7 +65,7 @@ func (n attributeCollector) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return n.read(c)
 	}
-	var found node.Found
+	var found node.UserResult
 	if c.Ending.User != "" {
 		found = node.Do(c, node.Lookup{User: c.Ending.User})
 	}

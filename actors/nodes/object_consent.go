@@ -22,8 +22,8 @@ func consentCollectorType() node.Type {
 		Help:  describeConsentCollector(),
 		New: func(c *node.Config) (node.Node, error) {
 			return consentCollector{
-				required: c.Flag("allRequired", "All Required"),
-				message:  c.Dict("message", "Privacy & Consent Message"),
+				required: c.Bool("allRequired", "All Required"),
+				message:  c.StringMap("message", "Privacy & Consent Message"),
 			}, nil
 		},
 	}
@@ -54,10 +54,10 @@ func (n consentCollector) Process(c *node.Context) (node.Action, error) {
 		}
 	}
 	if ids := slices.Sorted(maps.Keys(c.Settings.Consents)); len(ids) > 0 && (len(c.Asked) == 0 || n.required && len(agreed) < len(c.Asked)) {
-		message := c.Localise(n.message, "May we share your data with them?")
+		message := c.Localize(n.message, "May we share your data with them?")
 		ask := node.Ask{}
 		for _, id := range ids {
-			ask.Callbacks = append(ask.Callbacks, callback.NewConsent(id, c.Localise(c.Settings.Consents[id], id), message, n.required))
+			ask.Callbacks = append(ask.Callbacks, callback.NewConsent(id, c.Localize(c.Settings.Consents[id], id), message, n.required))
 		}
 		return ask, nil
 	}

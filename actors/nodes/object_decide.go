@@ -19,8 +19,8 @@ func queryFilterDecisionType() node.Type {
 		Title: "Query Filter Decision",
 		Help:  describeQueryFilterDecision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
-			text := c.Text("queryFilter", "Query Filter", node.Required)
+			c.Outcomes(node.True, node.False)
+			text := c.String("queryFilter", "Query Filter", node.Required)
 			n := queryFilterDecision{attribute: identityAttribute(c, "userName")}
 			var err error
 			if n.filter, err = filter.Parse(text); err != nil {
@@ -49,7 +49,7 @@ func (n queryFilterDecision) Process(c *node.Context) (node.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	return node.Truth(n.filter.Matches(filteredUser{Identity: who})), nil
+	return node.BoolOutcome(n.filter.Matches(filteredUser{Identity: who})), nil
 }
 
 // requiredAttributesDecision asks whether all is collected that a managed user must have.
@@ -62,8 +62,8 @@ func requiredAttributesDecisionType() node.Type {
 		Help:  describeRequiredAttributesDecision(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyAttributes)
-			c.Leaves(node.True, node.False)
+			c.Inputs(node.KeyAttributes)
+			c.Outcomes(node.True, node.False)
 			identityResource(c)
 			return requiredAttributesDecision{}, nil
 		},
@@ -81,5 +81,5 @@ func describeRequiredAttributesDecision() node.Help {
 }
 
 func (requiredAttributesDecision) Process(c *node.Context) (node.Action, error) {
-	return node.Truth(isComplete(c.State.Attribute)), nil
+	return node.BoolOutcome(isComplete(c.State.Attribute)), nil
 }

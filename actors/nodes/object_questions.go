@@ -29,8 +29,8 @@ func defineQuestionsType() node.Type {
 		Help:  describeDefineQuestions(),
 		New: func(c *node.Config) (node.Node, error) {
 			return defineQuestions{
-				message: c.Dict("message", "Purpose Message"),
-				own:     c.Flag("allowUserDefinedQuestions", "Allow User-Defined Questions", node.Default(true)),
+				message: c.StringMap("message", "Purpose Message"),
+				own:     c.Bool("allowUserDefinedQuestions", "Allow User-Defined Questions", node.Default(true)),
 			}, nil
 		},
 	}
@@ -69,9 +69,9 @@ func (n defineQuestions) Process(c *node.Context) (node.Action, error) {
 	})
 	questions := make([]string, len(ids))
 	for i, id := range ids {
-		questions[i] = c.Localise(texts[id], "")
+		questions[i] = c.Localize(texts[id], "")
 	}
-	one := callback.NewQuestion(c.Localise(n.message, "Select a security question"), questions, n.own)
+	one := callback.NewQuestion(c.Localize(n.message, "Select a security question"), questions, n.own)
 	return node.Ask{Callbacks: slices.Repeat([]callback.Callback{one}, needed)}, nil
 }
 
@@ -136,7 +136,7 @@ func questionID(texts map[string]map[string]string, plain string) (string, bool)
 // answer to a question that the realm has no more cannot be asked for.
 func askable(c *node.Context, who identity.Identity, attribute string) (kept []node.KeptAnswer, questions []string) {
 	for _, a := range keptAnswers(who, attribute) {
-		if text := cmp.Or(a.Own, c.Localise(c.Settings.Questions.Texts[a.ID], "")); text != "" {
+		if text := cmp.Or(a.Own, c.Localize(c.Settings.Questions.Texts[a.ID], "")); text != "" {
 			kept, questions = append(kept, a), append(questions, text)
 		}
 	}
@@ -152,7 +152,7 @@ func questionsDecisionType() node.Type {
 		Title: "KBA Decision",
 		Help:  describeQuestionsDecision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return questionsDecision{identityAttribute(c, "userName")}, nil
 		},
 	}
@@ -175,7 +175,7 @@ func (n questionsDecision) Process(c *node.Context) (node.Action, error) {
 		return nil, err
 	}
 	kept, _ := askable(c, who, identity.AttributeQuestions)
-	return node.Truth(len(kept) >= c.Settings.Questions.RequiredAnswers()), nil
+	return node.BoolOutcome(len(kept) >= c.Settings.Questions.RequiredAnswers()), nil
 }
 
 // verifyQuestions asks a user's security questions: always the same ones, so that nobody
@@ -188,9 +188,9 @@ func verifyQuestionsType() node.Type {
 		Title: "KBA Verification",
 		Help:  describeVerifyQuestions(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return verifyQuestions{
-				answers:   c.Text("kbaInfoAttribute", "KBA Attribute", node.Default(identity.AttributeQuestions)),
+				answers:   c.String("kbaInfoAttribute", "KBA Attribute", node.Default(identity.AttributeQuestions)),
 				attribute: identityAttribute(c, "userName"),
 			}, nil
 		},
@@ -235,7 +235,7 @@ func (n verifyQuestions) Process(c *node.Context) (node.Action, error) {
 	}
 	if kept, questions = kept[:wanted], questions[:wanted]; slices.Equal(questions, asked) {
 		right, err := acceptProof(c, node.Do(c, node.CheckAnswers{User: who.Name, Kept: kept, Given: given, Lockout: c.Settings.Lockout}), account.SecurityQuestions)
-		return node.Truth(right), err
+		return node.BoolOutcome(right), err
 	}
 	callbacks := make([]callback.Callback, wanted)
 	for i, question := range questions {

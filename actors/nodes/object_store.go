@@ -19,7 +19,7 @@ const (
 // identityResource is what IDM calls the kind of object. There is one kind here, so that
 // it may say anything.
 func identityResource(c *node.Config) {
-	c.Text("identityResource", "Identity Resource", node.Default("managed/user"))
+	c.String("identityResource", "Identity Resource", node.Default("managed/user"))
 }
 
 // patchObject stores at the user what the journey has collected. That is the user whom a
@@ -36,10 +36,10 @@ func patchObjectType() node.Type {
 		Title: "Patch Object",
 		Help:  describePatchObject(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(append(objectInputs(), keyCopiedLinks)...)
-			c.Leaves(patched, failure)
-			c.Flag("patchAsObject", "Patch as Object")
-			n := patchObject{ignored: c.List("ignoredFields", "Ignored Fields")}
+			c.Inputs(append(objectInputs(), keyCopiedLinks)...)
+			c.Outcomes(patched, failure)
+			c.Bool("patchAsObject", "Patch as Object")
+			n := patchObject{ignored: c.StringList("ignoredFields", "Ignored Fields")}
 			identityResource(c)
 			n.attribute = identityAttribute(c, "userName")
 			return n, nil
@@ -71,7 +71,7 @@ func (n patchObject) Process(c *node.Context) (node.Action, error) {
 		return nil, errNobody
 	}
 	o := collectedObject(c.State, n.ignored)
-	if o.Name == user.User || o.Name == c.State.Text(node.KeyUsername) {
+	if o.Name == user.User || o.Name == c.State.GetString(node.KeyUsername) {
 		o.Name = "" // by which the user was found, and maybe one of several
 	}
 	// Writing an unchanged copy back would restore links that were removed while the login waited.
@@ -94,8 +94,8 @@ func createObjectType() node.Type {
 		Title: "Create Object",
 		Help:  describeCreateObject(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(objectInputs()...)
-			c.Leaves(created, failure)
+			c.Inputs(objectInputs()...)
+			c.Outcomes(created, failure)
 			identityResource(c)
 			return createObject{}, nil
 		},
@@ -127,18 +127,18 @@ func (createObject) Process(c *node.Context) (node.Action, error) {
 
 // createAccount stores a new account. Its user has just chosen its password, or signed in at the
 // identity provider that it is linked to, which counts as authenticating with it.
-func createAccount(c *node.Context, o node.Object) node.Found {
+func createAccount(c *node.Context, o node.Object) node.UserResult {
 	made := node.Do(c, node.CreateObject{Object: o, At: c.Now})
 	switch {
 	case made.OK && o.Password != "":
 		c.Verified(made.Identity.Name, account.Password)
-	case made.OK && c.State.Text(keyLink) != "":
+	case made.OK && c.State.GetString(keyLink) != "":
 		c.Verified(made.Identity.Name, account.IdentityProvider)
 	}
 	return made
 }
 
-func outcome(stored node.Found, done tree.Outcome) node.Goto {
+func outcome(stored node.UserResult, done tree.Outcome) node.Goto {
 	if stored.OK {
 		return node.Goto(done)
 	}

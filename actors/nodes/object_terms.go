@@ -23,7 +23,7 @@ func acceptTermsType() node.Type {
 		Title: "Accept Terms and Conditions",
 		Help:  describeAcceptTerms(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(keyVersion)
+			c.Inputs(keyVersion)
 			return acceptTerms{}, nil
 		},
 	}
@@ -46,7 +46,7 @@ func (acceptTerms) Process(c *node.Context) (node.Action, error) {
 		}
 		if accepted {
 			c.State.PutShared(node.KeyTerms, map[string]any{
-				termsVersion: c.State.Text(keyVersion),
+				termsVersion: c.State.GetString(keyVersion),
 				termsDate:    c.Now.UTC().Format("2006-01-02T15:04:05.000Z"),
 			})
 			return node.Goto(node.Next), nil
@@ -61,7 +61,7 @@ func (acceptTerms) Process(c *node.Context) (node.Action, error) {
 	}
 	c.State.PutShared(keyVersion, terms.Version)
 	return node.Ask{Callbacks: []callback.Callback{
-		callback.NewTerms(terms.Version, c.Localise(terms.Texts, ""), terms.Date),
+		callback.NewTerms(terms.Version, c.Localize(terms.Texts, ""), terms.Date),
 	}}, nil
 }
 
@@ -74,7 +74,7 @@ func termsDecisionType() node.Type {
 		Title: "Terms and Conditions Decision",
 		Help:  describeTermsDecision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return termsDecision{identityAttribute(c, "userName")}, nil
 		},
 	}
@@ -100,5 +100,5 @@ func (n termsDecision) Process(c *node.Context) (node.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	return node.Truth(slices.Contains(valuesOf(who, node.KeyTerms+"/"+termsVersion), version)), nil
+	return node.BoolOutcome(slices.Contains(valuesOf(who, node.KeyTerms+"/"+termsVersion), version)), nil
 }

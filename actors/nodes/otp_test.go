@@ -31,7 +31,7 @@ func TestOneTimePasswordDigitsAreEquallyLikely(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		code := state.Text(node.KeyOTP)
+		code := state.GetString(node.KeyOTP)
 		if len(code) != 50 {
 			t.Fatalf("the code has %d digits", len(code))
 		}
@@ -63,7 +63,7 @@ func TestOneTimePasswordNeedsRandomness(t *testing.T) {
 func generate(t *testing.T, attributes string, random io.Reader) (node.State, error) {
 	t.Helper()
 	typ, _ := nodes.Builtin().Type("OneTimePasswordGeneratorNode")
-	made, err := typ.Make(config(t, typ.Name, attributes))
+	made, err := typ.Build(config(t, typ.Name, attributes))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,13 +89,13 @@ func TestOneTimePasswordMail(t *testing.T) {
 	}
 	send := func(attributes, locale string) string {
 		typ, _ := nodes.Builtin().Type("OneTimePasswordSmtpSenderNode")
-		made, err := typ.Make(config(t, typ.Name, attributes))
+		made, err := typ.Build(config(t, typ.Name, attributes))
 		if err != nil {
 			t.Fatal(err)
 		}
 		world := &outbox{}
 		state := node.State{Transient: node.Values{node.KeyOTP: "123456"}, Shared: node.Values{node.KeyEmail: "ann@example.com"}}
-		if _, err := made.Node.Process(&node.Context{State: &state, Ending: &node.Ending{}, Request: &node.Request{Locales: []string{locale}}, World: world}); err != nil {
+		if _, err := made.Node.Process(&node.Context{State: &state, Ending: &node.Ending{}, Request: &node.Request{Locales: []string{locale}}, Effects: world}); err != nil {
 			t.Fatal(err)
 		}
 		return world.sent[0].Subject + ": " + string(world.sent[0].Text)

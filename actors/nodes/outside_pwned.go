@@ -27,18 +27,18 @@ func pwnedPasswordType() node.Type {
 		Name:     "HaveIBeenPwnedPasswordNode",
 		Title:    "Have I Been Pwned Password",
 		Help:     describePwnedPassword(),
-		Refusals: node.Refusals{node.True: {Reason: node.UnfitPassword, Text: "the password appears in known data breaches"}},
+		Refusals: node.Refusals{node.True: {Reason: node.PasswordRejected, Text: "the password appears in known data breaches"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pwnedPassword{
-				url:       c.Text("url", "Range API", node.Default("https://api.pwnedpasswords.com/range/"), node.Required),
-				agent:     c.Text("userAgent", "User Agent", node.Default("ForgeRock")),
-				apiKey:    c.Text("apiKey", "API Key", node.Default("apiKey"), node.Secret("url")),
-				password:  c.Text("password", "Password", node.Default(node.KeyPassword), node.Required),
-				threshold: c.Whole("threshold", "Threshold"),
-				breaches:  c.Text("breaches", "Breaches", node.Default("breaches")),
+				url:       c.String("url", "Range API", node.Default("https://api.pwnedpasswords.com/range/"), node.Required),
+				agent:     c.String("userAgent", "User Agent", node.Default("ForgeRock")),
+				apiKey:    c.String("apiKey", "API Key", node.Default("apiKey"), node.Secret("url")),
+				password:  c.String("password", "Password", node.Default(node.KeyPassword), node.Required),
+				threshold: c.Int("threshold", "Threshold"),
+				breaches:  c.String("breaches", "Breaches", node.Default("breaches")),
 			}
-			c.Reads(n.password)
-			c.Leaves(node.True, node.False)
+			c.Inputs(n.password)
+			c.Outcomes(node.True, node.False)
 			return n, nil
 		},
 	}
@@ -68,7 +68,7 @@ func describePwnedPassword() node.Help {
 }
 
 func (n pwnedPassword) Process(c *node.Context) (node.Action, error) {
-	password := c.State.Text(n.password)
+	password := c.State.GetString(n.password)
 	if password == "" {
 		return node.Goto(node.True), nil // as the published node has it
 	}
@@ -90,7 +90,7 @@ func (n pwnedPassword) Process(c *node.Context) (node.Action, error) {
 	if n.breaches != "" {
 		c.State.PutShared(n.breaches, float64(count))
 	}
-	return node.Truth(count > n.threshold), nil
+	return node.BoolOutcome(count > n.threshold), nil
 }
 
 // breachesOf reads lines of "the rest of a hash:how often it was seen".

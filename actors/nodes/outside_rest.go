@@ -46,7 +46,7 @@ type rest struct {
 }
 
 func restType() node.Type {
-	return node.Type{Name: "RESTNode", Title: "HTTP Client", Help: describeRest(), Named: true, New: newREST}
+	return node.Type{Name: "RESTNode", Title: "HTTP Client", Help: describeRest(), CustomOutcomes: true, New: newREST}
 }
 
 func describeRest() node.Help {
@@ -97,32 +97,32 @@ func describeRest() node.Help {
 
 func newREST(c *node.Config) (node.Node, error) {
 	n := rest{
-		url:       c.Text("restURL", "Rest URL", node.Required),
-		method:    c.Text("requestMode", "Request Method", node.Default("GET"), node.OneOf("GET", "POST", "PUT", "DELETE", "PATCH", "HEAD")),
-		query:     c.Dict("queryParamsMap", "Query Parameters", node.Secret("restURL")),
-		headers:   c.Dict("headersMap", "Headers", node.Secret("restURL")),
+		url:       c.String("restURL", "Rest URL", node.Required),
+		method:    c.String("requestMode", "Request Method", node.Default("GET"), node.OneOf("GET", "POST", "PUT", "DELETE", "PATCH", "HEAD")),
+		query:     c.StringMap("queryParamsMap", "Query Parameters", node.Secret("restURL")),
+		headers:   c.StringMap("headersMap", "Headers", node.Secret("restURL")),
 		login:     basicLogin(c),
-		body:      c.Text("payload", "Body Content"),
-		kind:      bodyKind(c.Text("bodyType", "Body Content Encoding", node.Default("JSON"), node.OneOf("XWWWFORMURLENCODED", "JSON", "XML", "PLAIN", "CUSTOM"))),
-		time:      min(time.Duration(c.Whole("timeout", "Timeout (seconds)", node.Default(30), node.AtLeast(1)))*time.Second, restTime),
-		codes:     c.List("responseCodes", "Response Codes"),
-		statusKey: c.Text("statusCodeReturn", "Status Code Shared State Variable"),
-		bodyKey:   c.Text("bodyReturn", "Returned Body Shared State Variable"),
+		body:      c.String("payload", "Body Content"),
+		kind:      bodyKind(c.String("bodyType", "Body Content Encoding", node.Default("JSON"), node.OneOf("XWWWFORMURLENCODED", "JSON", "XML", "PLAIN", "CUSTOM"))),
+		time:      min(time.Duration(c.Int("timeout", "Timeout (seconds)", node.Default(30), node.AtLeast(1)))*time.Second, restTime),
+		codes:     c.StringList("responseCodes", "Response Codes"),
+		statusKey: c.String("statusCodeReturn", "Status Code Shared State Variable"),
+		bodyKey:   c.String("bodyReturn", "Returned Body Shared State Variable"),
 	}
-	parts, outcomes := c.Dict("jpToSSMapper", "JSON Response Handler"), c.Dict("jpToOutcomeMapper", "JSON Response Outcome Handler")
+	parts, outcomes := c.StringMap("jpToSSMapper", "JSON Response Handler"), c.StringMap("jpToOutcomeMapper", "JSON Response Outcome Handler")
 	bodyless := n.method == "GET" || n.method == "HEAD" || n.method == "DELETE"
-	if sent := c.Flag("deleteRequestBody", "Send Body with DELETE") && n.method == "DELETE"; bodyless && !sent {
+	if sent := c.Bool("deleteRequestBody", "Send Body with DELETE") && n.method == "DELETE"; bodyless && !sent {
 		n.body = ""
 	}
-	certificate, key := c.Text("publicCert", "mTLS Public Certificate"), c.Text("privateKey", "mTLS Private Key", node.Secret("restURL"))
-	if c.Flag("usemTLS", "Use mTLS") { // exports have both also where they are not used
+	certificate, key := c.String("publicCert", "mTLS Public Certificate"), c.String("privateKey", "mTLS Private Key", node.Secret("restURL"))
+	if c.Bool("usemTLS", "Use mTLS") { // exports have both also where they are not used
 		n.certificate = certificate + "\n" + key
 	}
-	anyCertificate := c.Flag("disableCertChecks", "Disable Certificate Checks")
-	c.Leaves(outcomesOf(slices.Concat(n.codes, slices.Sorted(maps.Keys(outcomes))))...)
-	c.Leaves(anyResponse, noResponse)
+	anyCertificate := c.Bool("disableCertChecks", "Disable Certificate Checks")
+	c.Outcomes(outcomesOf(slices.Concat(n.codes, slices.Sorted(maps.Keys(outcomes))))...)
+	c.Outcomes(anyResponse, noResponse)
 	for _, text := range slices.Concat([]string{n.url, n.body, n.login, n.certificate}, slices.Collect(maps.Values(n.query)), slices.Collect(maps.Values(n.headers))) {
-		c.Reads(variablesOf(text)...)
+		c.Inputs(variablesOf(text)...)
 	}
 
 	if anyCertificate {
@@ -149,8 +149,8 @@ func inLines(pem string) string {
 }
 
 func basicLogin(c *node.Config) string {
-	user, password := c.Text("basicAuthnUsername", `HTTP "Basic" Username`), c.Text("basicAuthnPassword", `HTTP "Basic" Password`, node.Secret("restURL"))
-	if !c.Flag("basicAuthn", `Use HTTP "Basic" Authentication`) {
+	user, password := c.String("basicAuthnUsername", `HTTP "Basic" Username`), c.String("basicAuthnPassword", `HTTP "Basic" Password`, node.Secret("restURL"))
+	if !c.Bool("basicAuthn", `Use HTTP "Basic" Authentication`) {
 		return ""
 	}
 	return user + ":" + password

@@ -20,7 +20,7 @@ type server struct{ asked node.CallServer }
 
 func (s *server) Do(effect any) any {
 	s.asked = effect.(node.CallServer)
-	return node.Called{Answer: script.Response{Status: 200}}
+	return node.CallResult{Answer: script.Response{Status: 200}}
 }
 
 func callREST(t *testing.T, attributes map[string]any, shared node.Values) node.CallServer {
@@ -30,12 +30,12 @@ func callREST(t *testing.T, attributes map[string]any, shared node.Values) node.
 		t.Fatal(err)
 	}
 	typ, _ := nodes.Builtin().Type("RESTNode")
-	made, err := typ.Make(config(t, typ.Name, string(raw)))
+	made, err := typ.Build(config(t, typ.Name, string(raw)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	to, state := &server{}, node.State{Shared: shared}
-	if _, err := made.Node.Process(&node.Context{State: &state, Ending: &node.Ending{}, Request: &node.Request{}, World: to}); err != nil {
+	if _, err := made.Node.Process(&node.Context{State: &state, Ending: &node.Ending{}, Request: &node.Request{}, Effects: to}); err != nil {
 		t.Fatal(err)
 	}
 	return to.asked

@@ -38,9 +38,9 @@ func pushRegistrationType() node.Type {
 		},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushRegistration{appLook: appLookOf(c)}
-			n.timeout = time.Duration(min(c.Whole("timeout", "Registration Response Timeout", node.Default(60), node.AtLeast(1)), int(maxPushTime/time.Second))) * time.Second
-			c.Reads(node.KeyUsername, challengeKey(c.ID))
-			c.Leaves(succeeded, unsuccessful, timedOut)
+			n.timeout = time.Duration(min(c.Int("timeout", "Registration Response Timeout", node.Default(60), node.AtLeast(1)), int(maxPushTime/time.Second))) * time.Second
+			c.Inputs(node.KeyUsername, challengeKey(c.ID))
+			c.Outcomes(succeeded, unsuccessful, timedOut)
 			return n, nil
 		},
 	}
@@ -51,7 +51,7 @@ func describePushRegistration() node.Help {
 		Category: node.CategoryMFA,
 		Purpose: "Registers the user's phone for push notifications by showing a QR code, and waits for the app to respond. " +
 			"Each user can have one phone. " + deviceStorageHelp,
-		Attributes: node.Merged(describeAppLookAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeAppLookAttributes(), map[string]string{
 			"timeout": "How long the user has to scan the QR code, in seconds, capped at 3600.",
 		}),
 		Outcomes: map[string]string{
@@ -64,7 +64,7 @@ func describePushRegistration() node.Help {
 }
 
 func (n pushRegistration) Process(c *node.Context) (node.Action, error) {
-	id := c.State.Text(challengeKey(c.ID))
+	id := c.State.GetString(challengeKey(c.ID))
 	if c.Answers == nil || id == "" {
 		return n.offer(c)
 	}
@@ -133,7 +133,7 @@ func (n pushRegistration) offer(c *node.Context) (node.Action, error) {
 }
 
 // address is what the phone is told.
-func (n pushRegistration) address(c *node.Context, pushed node.Pushed, account string) (string, error) {
+func (n pushRegistration) address(c *node.Context, pushed node.PushResult, account string) (string, error) {
 	m := pushed.Message
 	secret, err := base64.StdEncoding.DecodeString(string(m.Device.Secret))
 	coded := func(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }

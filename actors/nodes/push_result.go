@@ -34,8 +34,8 @@ func pushResultType() node.Type {
 			pushExpired: {Reason: node.NoApproval, Text: "the push notification was not answered in time"},
 		},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(node.KeyUsername, keyPush)
-			c.Leaves(pushApproved, pushDenied, pushExpired, pushWaiting)
+			c.Inputs(node.KeyUsername, keyPush)
+			c.Outcomes(pushApproved, pushDenied, pushExpired, pushWaiting)
 			return pushResult{}, nil
 		},
 	}
@@ -56,7 +56,7 @@ func describePushResult() node.Help {
 }
 
 func (pushResult) Process(c *node.Context) (node.Action, error) {
-	id := c.State.Text(keyPush)
+	id := c.State.GetString(keyPush)
 	if id == "" {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyPush)
 	}
@@ -99,12 +99,12 @@ func pushWaitType() node.Type {
 		Help:  describePushWait(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushWait{pollingWait: pollingWait{exitable: true}}
-			n.seconds = c.Whole("secondsToWait", "Seconds To Wait", node.Default(5))
-			n.waitText = c.Dict("waitingMessage", "Waiting Message")
-			n.numberText = c.Dict("challengeMessage", "Push Challenge Message")
-			n.exitText = c.Dict("exitMessage", "Exit Message")
-			c.Reads(string(c.ID)+waitEnd, string(c.ID)+waitEarly, keyPush, keyPushNumber)
-			c.Leaves(waitDone, waitExited)
+			n.seconds = c.Int("secondsToWait", "Seconds To Wait", node.Default(5))
+			n.waitText = c.StringMap("waitingMessage", "Waiting Message")
+			n.numberText = c.StringMap("challengeMessage", "Push Challenge Message")
+			n.exitText = c.StringMap("exitMessage", "Exit Message")
+			c.Inputs(string(c.ID)+waitEnd, string(c.ID)+waitEarly, keyPush, keyPushNumber)
+			c.Outcomes(waitDone, waitExited)
 			return n, nil
 		},
 	}
@@ -134,11 +134,11 @@ func (n pushWait) Process(c *node.Context) (node.Action, error) {
 	if !asks {
 		return action, err
 	}
-	if id := c.State.Text(keyPush); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Last: true}).Message.ResponseHash != "" {
+	if id := c.State.GetString(keyPush); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Last: true}).Message.ResponseHash != "" {
 		return n.leave(c, waitDone), nil
 	}
-	if number := c.State.Text(keyPushNumber); number != "" {
-		text := strings.ReplaceAll(c.Localise(n.numberText, "Choose this number in the app on your phone"), "{{challenge}}", number)
+	if number := c.State.GetString(keyPushNumber); number != "" {
+		text := strings.ReplaceAll(c.Localize(n.numberText, "Choose this number in the app on your phone"), "{{challenge}}", number)
 		ask.Callbacks = []callback.Callback{n.waiting(text), callback.NewHiddenValue("pushChallengeNumber", number), ask.Callbacks[1]}
 	}
 	return ask, nil

@@ -50,20 +50,20 @@ func pushSenderType() node.Type {
 		Refusals: node.Refusals{noPhone: {Text: "the user has no phone registered for push notifications"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushSender{
-				timeout:   time.Duration(min(c.Whole("messageTimeout", "Message Timeout", node.Default(120_000), node.AtLeast(1)), int(maxPushTime/time.Millisecond))) * time.Millisecond,
-				text:      c.Dict("userMessage", "User Message"),
-				mandatory: c.Flag("mandatory", "Remove 'skip' option"),
-				context:   c.Flag("contextInfo", "Share Context info"),
-				payload:   c.List("customPayload", "Custom Payload Attributes"),
-				kind:      strings.ToLower(c.Text("pushType", "Push Type", node.Default("DEFAULT"), node.OneOf("DEFAULT", "CHALLENGE", "BIOMETRIC"))),
-				captures:  c.Flag("captureFailure", "Capture failure"),
+				timeout:   time.Duration(min(c.Int("messageTimeout", "Message Timeout", node.Default(120_000), node.AtLeast(1)), int(maxPushTime/time.Millisecond))) * time.Millisecond,
+				text:      c.StringMap("userMessage", "User Message"),
+				mandatory: c.Bool("mandatory", "Remove 'skip' option"),
+				context:   c.Bool("contextInfo", "Share Context info"),
+				payload:   c.StringList("customPayload", "Custom Payload Attributes"),
+				kind:      strings.ToLower(c.String("pushType", "Push Type", node.Default("DEFAULT"), node.OneOf("DEFAULT", "CHALLENGE", "BIOMETRIC"))),
+				captures:  c.Bool("captureFailure", "Capture failure"),
 			}
-			c.Reads(append([]string{node.KeyUsername, keyPush, keyDeviceProfile}, n.payload...)...)
-			if c.Leaves(pushSent, noPhone); !n.mandatory {
-				c.Leaves(pushSkipped)
+			c.Inputs(append([]string{node.KeyUsername, keyPush, keyDeviceProfile}, n.payload...)...)
+			if c.Outcomes(pushSent, noPhone); !n.mandatory {
+				c.Outcomes(pushSkipped)
 			}
 			if n.captures {
-				c.Leaves(failure)
+				c.Outcomes(failure)
 			}
 			return n, nil
 		},
@@ -143,7 +143,7 @@ func (n pushSender) message(c *node.Context, who identity.Identity, phone factor
 	phone.RecoveryCodes = nil
 	m = factor.PushMessage{User: who.Name, Device: phone, Until: c.Now.Add(n.timeout)}
 	m.Text = strings.NewReplacer("{{user}}", who.Name, "{{issuer}}", phone.ExtraField(factor.FieldIssuer)).
-		Replace(c.Localise(n.text, "Login attempt from {{user}} at {{issuer}}"))
+		Replace(c.Localize(n.text, "Login attempt from {{user}} at {{issuer}}"))
 	if m.Challenge, err = draw(c, 32, "a challenge"); err != nil {
 		return m, err
 	}

@@ -19,7 +19,7 @@ func (p *player) result(name, rest string) any {
 	switch name {
 	case "authenticated":
 		verdict, user, _ := strings.Cut(rest, " ")
-		result := node.Authenticated{Verdict: p.verdict(verdict)}
+		result := node.AuthenticateResult{Verdict: p.verdict(verdict)}
 		if result.Verdict != identity.Unknown {
 			if who.Name = user; strings.HasPrefix(user, "{") {
 				p.decode(user, &who)
@@ -28,7 +28,7 @@ func (p *player) result(name, rest string) any {
 		}
 		return result
 	case "bound":
-		var bound node.Bound
+		var bound node.BindResult
 		verdict, user, _ := strings.Cut(rest, " ")
 		switch verdict {
 		case "refused":
@@ -44,12 +44,12 @@ func (p *player) result(name, rest string) any {
 		return bound
 	case "found":
 		if refused, is := map[string]error{"": nil, "several": identity.ErrAmbiguous, "taken": identity.ErrNameTaken}[rest]; is {
-			return node.Found{Refused: refused}
+			return node.UserResult{Refused: refused}
 		}
 		rest, who.InDirectory = strings.CutSuffix(rest, " in a directory")
 		p.decode(strings.NewReplacer(`"KEYS1"`, compact(thingKeys(p.t, 1)), `"PHONE"`, compact(storedPhone)).Replace(rest), &who)
 		p.who = who
-		return node.Found{OK: true, Identity: who, UniversalID: p.universal(who)}
+		return node.UserResult{OK: true, Identity: who, UniversalID: p.universal(who)}
 	case "changed":
 		if rest == "refused" {
 			return node.PasswordChanged{Refused: true}
@@ -61,14 +61,14 @@ func (p *player) result(name, rest string) any {
 		return result
 	case "stored":
 		p.who = identity.Apply(p.who, p.update.Change)
-		return node.Found{OK: true, Identity: p.who, UniversalID: p.universal(p.who)}
+		return node.UserResult{OK: true, Identity: p.who, UniversalID: p.universal(p.who)}
 	case "judged":
 		return p.judged(rest)
 	case "scripted":
 		if !strings.HasPrefix(rest, "{") {
-			return node.Scripted{Fault: &script.Error{Script: "S", Line: 3, Text: rest}}
+			return node.ScriptResult{Fault: &script.Error{Script: "S", Line: 3, Text: rest}}
 		}
-		var came node.Scripted
+		var came node.ScriptResult
 		p.decode(rest, &came.Result)
 		return came
 	case "opened":
@@ -86,9 +86,9 @@ func (p *player) result(name, rest string) any {
 	case "called":
 		status, body, _ := strings.Cut(rest, " ")
 		if code, err := strconv.Atoi(status); err == nil {
-			return node.Called{Answer: script.Response{Status: code, Body: body}}
+			return node.CallResult{Answer: script.Response{Status: code, Body: body}}
 		}
-		return node.Called{Fault: rest}
+		return node.CallResult{Fault: rest}
 	case "value":
 		return strings.Replace(rest, "authorities", authorities(p.t), 1)
 	case "right", "wrong":
@@ -103,8 +103,8 @@ func (p *player) result(name, rest string) any {
 }
 
 // proven returns the result of a check of demo's code or answers, whatever they are.
-func (p *player) proven(verdict string) node.Proven {
-	result := node.Proven{Verdict: p.verdict(verdict)}
+func (p *player) proven(verdict string) node.ProveResult {
+	result := node.ProveResult{Verdict: p.verdict(verdict)}
 	if result.Verdict != identity.Unknown {
 		result.Identity = identity.Identity{Realm: "/alpha", Name: "demo"}
 		result.UniversalID = p.universal(result.Identity)
@@ -112,12 +112,12 @@ func (p *player) proven(verdict string) node.Proven {
 	return result
 }
 
-func (p *player) judged(rest string) node.Proven {
+func (p *player) judged(rest string) node.ProveResult {
 	if rest != "" {
 		p.who = identity.Identity{Realm: "/alpha", Name: "demo"}
 		p.decode(rest, &p.who)
 	}
-	right, change, err := p.proof.Judge(p.who, fmt.Sprint(p.steps))
+	right, change, err := p.proof.Verify(p.who, fmt.Sprint(p.steps))
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -129,7 +129,7 @@ func (p *player) judged(rest string) node.Proven {
 	if right {
 		verdict = identity.Match
 	}
-	return node.Proven{Verdict: verdict, Identity: p.who, UniversalID: p.universal(p.who)}
+	return node.ProveResult{Verdict: verdict, Identity: p.who, UniversalID: p.universal(p.who)}
 }
 
 func (p *player) verdict(name string) identity.Verdict {

@@ -23,19 +23,19 @@ type decision struct {
 
 func decisionType() node.Type {
 	return node.Type{
-		Name:     "ScriptedDecisionNode",
-		Title:    "Scripted Decision",
-		Help:     describeDecision(),
-		Suspends: true,
-		Named:    true,
+		Name:           "ScriptedDecisionNode",
+		Title:          "Scripted Decision",
+		Help:           describeDecision(),
+		Suspends:       true,
+		CustomOutcomes: true,
 		New: func(c *node.Config) (node.Node, error) {
-			id := c.Text("script", "Script")
-			n := decision{outcomes: c.List("outcomes", "Outcomes")}
+			id := c.String("script", "Script")
+			n := decision{outcomes: c.StringList("outcomes", "Outcomes")}
 			// A script that may read all keeps no value of the transient scope alive by that.
-			inputs := named(c.List("inputs", "Script Inputs", node.Default([]string{all})))
-			n.outputs = named(c.List("outputs", "Script Outputs", node.Default([]string{all})))
-			c.Reads(inputs...)
-			c.Leaves(outcomesOf(n.outcomes)...)
+			inputs := named(c.StringList("inputs", "Script Inputs", node.Default([]string{all})))
+			n.outputs = named(c.StringList("outputs", "Script Outputs", node.Default([]string{all})))
+			c.Inputs(inputs...)
+			c.Outcomes(outcomesOf(n.outcomes)...)
 			var err error
 			n.running, err = runningOf(c, id)
 			n.inputs = inputs
@@ -90,7 +90,7 @@ func (n *decision) follow(c *node.Context, r script.Result) (node.Action, error)
 	if err := n.keep(c.State, r); err != nil {
 		return nil, err
 	}
-	e.Properties = node.Merged(e.Properties, r.Properties)
+	e.Properties = node.MergeMaps(e.Properties, r.Properties)
 	e.MaxSession, e.MaxIdle = cmp.Or(r.MaxSession, e.MaxSession), cmp.Or(r.MaxIdle, e.MaxIdle)
 	if r.ErrorMessage != "" {
 		e.FailureMessage, e.ErrorMessage = r.ErrorMessage, r.ErrorMessage

@@ -32,7 +32,7 @@ type design struct {
 }
 
 func designOf(c *node.Config) (design, error) {
-	raw := c.Raw(tree.Design, "Definition")
+	raw := c.Raw(tree.TypeDefinitionAttribute, "Definition")
 	if len(raw) == 0 {
 		return design{}, errors.New("the node type's definition is missing: add a file with nodeTypes to the journey's directory")
 	}
@@ -45,18 +45,18 @@ func designOf(c *node.Config) (design, error) {
 
 func designedType() node.Type {
 	return node.Type{
-		Name:     tree.DesignedType,
-		Title:    "types of the Node Designer",
-		Help:     describeDesigned(),
-		Open:     true,
-		Suspends: true,
-		Named:    true,
+		Name:                  tree.DesignerTypePrefix,
+		Title:                 "types of the Node Designer",
+		Help:                  describeDesigned(),
+		AllowsExtraAttributes: true,
+		Suspends:              true,
+		CustomOutcomes:        true,
 		New: func(c *node.Config) (node.Node, error) {
 			d, err := designOf(c)
-			c.Reads(named(d.Inputs)...)
-			c.Leaves(outcomesOf(d.Outcomes)...)
+			c.Inputs(named(d.Inputs)...)
+			c.Outcomes(outcomesOf(d.Outcomes)...)
 			if d.ErrorOutcome {
-				c.Leaves(scriptError)
+				c.Outcomes(scriptError)
 			}
 			if err != nil {
 				return nil, err
@@ -73,7 +73,7 @@ func designedType() node.Type {
 			for name, property := range d.Properties {
 				settings[name] = property.DefaultValue
 			}
-			for name, raw := range c.Others() {
+			for name, raw := range c.ExtraAttributes() {
 				var value any
 				if err := json.Unmarshal(raw, &value); err != nil {
 					return nil, fmt.Errorf("%s: %w", name, err)

@@ -27,23 +27,23 @@ func configProviderType(find func(name string) (*node.Type, bool)) node.Type {
 		Help:     describeConfigProvider(),
 		Suspends: true,
 		New: func(c *node.Config) (node.Node, error) {
-			id := c.Text("script", "Script")
-			name := c.Text("nodeType", "Node Type", node.Required)
-			c.Text("nodeVersion", "Node Version")
-			inputs := named(c.List("scriptInputs", "Script Inputs", node.Default([]string{all})))
+			id := c.String("script", "Script")
+			name := c.String("nodeType", "Node Type", node.Required)
+			c.String("nodeVersion", "Node Version")
+			inputs := named(c.StringList("scriptInputs", "Script Inputs", node.Default([]string{all})))
 			r, err := runningOf(c, id)
 			r.inputs = inputs
-			c.Reads(append([]string{configKey(c.ID)}, inputs...)...)
+			c.Inputs(append([]string{configKey(c.ID)}, inputs...)...)
 			t, ok := find(name)
 			if !ok {
-				c.Leaves(configurationFailed)
+				c.Outcomes(configurationFailed)
 				return nil, fmt.Errorf("nodeType: the type %.80q is not supported", name)
 			}
-			reads, outcomes := t.Preset(c.ID)
-			c.Reads(reads...)
-			c.Leaves(append(outcomes, configurationFailed)...)
+			reads, outcomes := t.DefaultInputsAndOutcomes(c.ID)
+			c.Inputs(reads...)
+			c.Outcomes(append(outcomes, configurationFailed)...)
 			// What such types run, or lead to, is known before a journey begins.
-			if t.IsStructural() || slices.ContainsFunc(t.Properties(), node.Property.Given) || len(outcomes) == 0 {
+			if t.IsStructural() || slices.ContainsFunc(t.Properties(), node.Property.IsInternal) || len(outcomes) == 0 {
 				return nil, fmt.Errorf("nodeType: the type %s cannot be configured by a script", t.Name)
 			}
 			return &configProvider{r, t}, err
@@ -90,7 +90,7 @@ func (n *configProvider) Process(c *node.Context) (node.Action, error) {
 		}
 		c.State.PutTransient(key, string(ran.Result.Config))
 	}
-	made, err := n.configured(c.ID, c.State.Text(key))
+	made, err := n.configured(c.ID, c.State.GetString(key))
 	if err != nil {
 		return n.failed(c, err), nil
 	}
@@ -107,7 +107,7 @@ func (n *configProvider) configured(id tree.NodeID, config string) (node.Node, e
 	if err := json.Unmarshal([]byte(config), &raw.Attributes); err != nil {
 		return nil, n.fault("config must be an object")
 	}
-	made, err := n.typ.Make(raw)
+	made, err := n.typ.Build(raw)
 	return made.Node, err
 }
 

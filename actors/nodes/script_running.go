@@ -41,8 +41,8 @@ func named(keys []string) []string {
 }
 
 // run runs the script in the journey's world. with adds what is there for this kind of script alone.
-func (n running) run(c *node.Context, with func(*script.World)) (node.Scripted, error) {
-	var none node.Scripted
+func (n running) run(c *node.Context, with func(*script.World)) (node.ScriptResult, error) {
+	var none node.ScriptResult
 	if n.script.Fault != "" || n.script.Program == nil {
 		return none, errors.New("script: " + n.script.Fault)
 	}

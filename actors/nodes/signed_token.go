@@ -25,7 +25,7 @@ func newChallenge(c *node.Context, size int, form *base64.Encoding) (string, err
 
 // signedAnswer reads the token that answers a challenge. That is good for one answer, whatever it is.
 func signedAnswer(c *node.Context, text string) (t signedToken, challenge string, ok bool) {
-	challenge = c.State.Text(challengeKey(c.ID))
+	challenge = c.State.GetString(challengeKey(c.ID))
 	c.State.Remove(challengeKey(c.ID))
 	t, ok = readSigned(text)
 	return t, challenge, ok

@@ -37,18 +37,18 @@ func providerHandlerType(name, title string, newer bool) node.Type {
 		Help:     describeProviderHandler(newer),
 		Refusals: node.Refusals{interrupted: {Reason: node.NoProvider}, noAccount: {Reason: node.NotLinked, Text: "no account is linked to the user's identity at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
-			id := c.Text("script", "Transformation Script")
+			id := c.String("script", "Transformation Script")
 			n := providerHandler{
-				name:   c.Text("usernameAttribute", "Username Attribute", node.Default(attributeName), node.Required),
-				native: c.Text("clientType", "Client Type", node.Default("BROWSER"), node.OneOf("BROWSER", "NATIVE")) == "NATIVE",
-				tokens: c.Flag("storeTokens", "Store Tokens"),
+				name:   c.String("usernameAttribute", "Username Attribute", node.Default(attributeName), node.Required),
+				native: c.String("clientType", "Client Type", node.Default("BROWSER"), node.OneOf("BROWSER", "NATIVE")) == "NATIVE",
+				tokens: c.Bool("storeTokens", "Store Tokens"),
 				newer:  newer,
 			}
-			c.Reads(keyProvider, keyVisit(c.ID), keyProviderData, node.KeyAttributes)
-			if c.Leaves(accountExists, noAccount); newer {
-				c.Flag("detectConnectionTimeOut", "Detect Connection Time Out")
-				n.subject = c.Text("subjectAttribute", "Subject Attribute")
-				c.Leaves(interrupted)
+			c.Inputs(keyProvider, keyVisit(c.ID), keyProviderData, node.KeyAttributes)
+			if c.Outcomes(accountExists, noAccount); newer {
+				c.Bool("detectConnectionTimeOut", "Detect Connection Time Out")
+				n.subject = c.String("subjectAttribute", "Subject Attribute")
+				c.Outcomes(interrupted)
 			}
 			var err error
 			if n.running, err = runningOf(c, id); id == "" || id == realm.Unset {
@@ -95,7 +95,7 @@ func describeLegacyProviderHandler() node.Help {
 }
 
 func (n providerHandler) Process(c *node.Context) (node.Action, error) {
-	name := c.State.Text(keyProvider)
+	name := c.State.GetString(keyProvider)
 	if name == "" {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyProvider)
 	}
@@ -128,7 +128,7 @@ func (n providerHandler) Process(c *node.Context) (node.Action, error) {
 }
 
 // attributes are what the scripts make of a profile.
-func (n providerHandler) attributes(c *node.Context, p *realm.IdentityProvider, v *node.Vouched) (map[string]any, error) {
+func (n providerHandler) attributes(c *node.Context, p *realm.IdentityProvider, v *node.FederatedIdentity) (map[string]any, error) {
 	if p.TransformScript != "" {
 		var err error
 		own := running{script: node.Do(c, node.FindScript{ID: p.TransformScript}), id: p.TransformScript}
@@ -140,7 +140,7 @@ func (n providerHandler) attributes(c *node.Context, p *realm.IdentityProvider, 
 }
 
 // transform runs a script for a profile, and returns the object that it ends with.
-func (n running) transform(c *node.Context, p *realm.IdentityProvider, v *node.Vouched) (made map[string]any, err error) {
+func (n running) transform(c *node.Context, p *realm.IdentityProvider, v *node.FederatedIdentity) (made map[string]any, err error) {
 	ran, err := n.run(c, func(w *script.World) {
 		w.Profile = &script.Profile{Provider: p.Name, Raw: v.Raw, Normalized: v.Profile}
 	})
@@ -157,7 +157,7 @@ func (n running) transform(c *node.Context, p *realm.IdentityProvider, v *node.V
 }
 
 // remember leaves what the provider has said to later nodes and scripts.
-func (n providerHandler) remember(c *node.Context, p *realm.IdentityProvider, v node.Vouched) {
+func (n providerHandler) remember(c *node.Context, p *realm.IdentityProvider, v node.FederatedIdentity) {
 	all := map[string]any{}
 	before, _ := c.State.Get(keyProviderData).(map[string]any)
 	maps.Copy(all, before)
@@ -172,7 +172,7 @@ func (n providerHandler) remember(c *node.Context, p *realm.IdentityProvider, v 
 
 // leave puts the attributes where nodes for managed objects find them. Who has an account keeps its name, and a script gives
 // nobody a link. What a provider does not tell removes nothing.
-func (n providerHandler) leave(c *node.Context, found node.Found, link string, attributes map[string]any) (node.Action, error) {
+func (n providerHandler) leave(c *node.Context, found node.UserResult, link string, attributes map[string]any) (node.Action, error) {
 	name := cmp.Or(firstText(c.State.Attribute(n.name)), firstText(attributes[n.name]))
 	known := found.OK || c.Ending.User != ""
 	for _, attribute := range slices.Sorted(maps.Keys(attributes)) {

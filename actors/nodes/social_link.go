@@ -24,7 +24,7 @@ const keyLink = "socialLink"
 const keyCopiedLinks = "copiedLinks"
 
 // linkedTo finds the account that has a link. Other than most values, that is compared to the letter.
-func linkedTo(c *node.Context, link string) (node.Found, error) {
+func linkedTo(c *node.Context, link string) (node.UserResult, error) {
 	for _, attribute := range identity.LinkAttributes() {
 		switch found := node.Do(c, node.Lookup{Attribute: attribute, Value: link}); {
 		case errors.Is(found.Refused, identity.ErrAmbiguous):
@@ -33,12 +33,12 @@ func linkedTo(c *node.Context, link string) (node.Found, error) {
 			return found, nil
 		}
 	}
-	return node.Found{}, nil
+	return node.UserResult{}, nil
 }
 
 // signedInElsewhere goes on with the account of somebody whom a provider has vouched for. That is no way for a journey to
 // become that of another user.
-func signedInElsewhere(c *node.Context, found node.Found) (node.Action, error) {
+func signedInElsewhere(c *node.Context, found node.UserResult) (node.Action, error) {
 	if c.Ending.User != "" && !identity.SameName(c.Ending.User, found.Identity.Name) {
 		return nil, node.Refusal{Reason: node.LinkedElsewhere, Text: "the account at the identity provider is linked to another user"}
 	}
@@ -52,7 +52,7 @@ func signedInElsewhere(c *node.Context, found node.Found) (node.Action, error) {
 // have put another list into the state. It is false where somebody else has got the link meanwhile. user finds no account
 // for a new one.
 func withLink(c *node.Context, o *node.Object, user node.Lookup) bool {
-	link := c.State.Text(keyLink)
+	link := c.State.GetString(keyLink)
 	if link == "" {
 		return true
 	}

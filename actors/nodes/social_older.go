@@ -46,34 +46,34 @@ func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 		Refusals: node.Refusals{noAccount: {Reason: node.NotLinked, Text: "no account is linked to the user's identity at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
 			p := realm.ProviderTemplate(typ)
-			p.ClientID, p.Secret = c.Text("clientId", "Client ID", node.Required), realm.ProviderSecret(c.Text("clientSecret", "Client Secret", node.Secret("tokenEndpoint")))
-			p.AuthorizationURL = c.Text("authorizeEndpoint", "Authentication Endpoint URL", or(preset.AuthorizationURL))
-			p.TokenURL = c.Text("tokenEndpoint", "Access Token Endpoint URL", or(preset.TokenURL))
-			p.UserInfoURL = c.Text("userInfoEndpoint", "User Profile Service URL", or(preset.UserInfoURL))
-			p.Scopes = []string{c.Text("scopeString", "OAuth Scope", or(scopes))}
-			p.RedirectURI = c.Text("redirectURI", "Redirect URL")
-			p.Name = c.Text("provider", "Social Provider", or(provider))
-			p.SubjectField = c.Text("authenticationIdKey", "Auth ID Key", node.Default(preset.SubjectField))
-			p.BasicAuth = c.Flag("basicAuth", "Use Basic Auth", node.Default(true))
+			p.ClientID, p.Secret = c.String("clientId", "Client ID", node.Required), realm.ProviderSecret(c.String("clientSecret", "Client Secret", node.Secret("tokenEndpoint")))
+			p.AuthorizationURL = c.String("authorizeEndpoint", "Authentication Endpoint URL", or(preset.AuthorizationURL))
+			p.TokenURL = c.String("tokenEndpoint", "Access Token Endpoint URL", or(preset.TokenURL))
+			p.UserInfoURL = c.String("userInfoEndpoint", "User Profile Service URL", or(preset.UserInfoURL))
+			p.Scopes = []string{c.String("scopeString", "OAuth Scope", or(scopes))}
+			p.RedirectURI = c.String("redirectURI", "Redirect URL")
+			p.Name = c.String("provider", "Social Provider", or(provider))
+			p.SubjectField = c.String("authenticationIdKey", "Auth ID Key", node.Default(preset.SubjectField))
+			p.BasicAuth = c.Bool("basicAuth", "Use Basic Auth", node.Default(true))
 			if typ == realm.TypeOAuth2 {
-				c.Text("scopeDelimiter", "Scope Delimiter")
-				p.TrustEmail = c.Flag("trustEmail", "Trust Email Addresses Without email_verified")
+				c.String("scopeDelimiter", "Scope Delimiter")
+				p.TrustEmail = c.Bool("trustEmail", "Trust Email Addresses Without email_verified")
 			}
 			n := olderProvider{provider: &p}
 			err := errors.Join(
-				ownClass("cfgAccountProviderClass", c.Text("cfgAccountProviderClass", "Account Provider"), defaultAccounts),
-				n.account.read("cfgAccountMapperClass", []string{c.Text("cfgAccountMapperClass", "Account Mapper")},
-					c.Dict("cfgAccountMapperConfiguration", "Account Mapper Configuration")),
-				n.profile.read("cfgAttributeMappingClasses", c.List("cfgAttributeMappingClasses", "Attribute Mapper"),
-					c.Dict("cfgAttributeMappingConfiguration", "Attribute Mapper Configuration")))
-			n.intoSession = c.Flag("saveUserAttributesToSession", "Save attributes in the session", node.Default(true))
-			n.iss = c.Flag("cfgMixUpMitigation", "OAuth 2.0 Mix-Up Mitigation enabled")
-			p.Issuer = c.Text("issuer", "Token Issuer")
+				ownClass("cfgAccountProviderClass", c.String("cfgAccountProviderClass", "Account Provider"), defaultAccounts),
+				n.account.read("cfgAccountMapperClass", []string{c.String("cfgAccountMapperClass", "Account Mapper")},
+					c.StringMap("cfgAccountMapperConfiguration", "Account Mapper Configuration")),
+				n.profile.read("cfgAttributeMappingClasses", c.StringList("cfgAttributeMappingClasses", "Attribute Mapper"),
+					c.StringMap("cfgAttributeMappingConfiguration", "Attribute Mapper Configuration")))
+			n.intoSession = c.Bool("saveUserAttributesToSession", "Save attributes in the session", node.Default(true))
+			n.iss = c.Bool("cfgMixUpMitigation", "OAuth 2.0 Mix-Up Mitigation enabled")
+			p.Issuer = c.String("issuer", "Token Issuer")
 			if !n.iss {
 				p.Issuer = ""
 			}
-			c.Reads(keyVisit(c.ID))
-			c.Leaves(accountExists, noAccount)
+			c.Inputs(keyVisit(c.ID))
+			c.Outcomes(accountExists, noAccount)
 			return n, err
 		},
 	}
@@ -217,7 +217,7 @@ func (n olderProvider) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(noAccount), nil
 }
 
-func accountBy(c *node.Context, attribute, value string) (node.Found, error) {
+func accountBy(c *node.Context, attribute, value string) (node.UserResult, error) {
 	switch {
 	case identity.IsLinkAttribute(attribute):
 		return linkedTo(c, value)
@@ -236,8 +236,8 @@ func provisionType() node.Type {
 		Title: "Provision Dynamic Account",
 		Help:  describeProvision(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(append(objectInputs(), keyUserInfo)...)
-			return provision{}, ownClass("accountProviderClass", c.Text("accountProviderClass", "Account Provider"), defaultAccounts)
+			c.Inputs(append(objectInputs(), keyUserInfo)...)
+			return provision{}, ownClass("accountProviderClass", c.String("accountProviderClass", "Account Provider"), defaultAccounts)
 		},
 	}
 }
@@ -273,8 +273,8 @@ func (provision) Process(c *node.Context) (node.Action, error) {
 	// AM draws a name that nobody could type.
 	who := identity.Identity{Attributes: o.Attributes}
 	o.Name = cmp.Or(o.Name, firstOf(who, "mail"), firstText(listOf(who.Links())))
-	o.Password = cmp.Or(o.Password, identity.Secret(c.State.Text(node.KeyPassword)))
-	var made node.Found
+	o.Password = cmp.Or(o.Password, identity.Secret(c.State.GetString(node.KeyPassword)))
+	var made node.UserResult
 	if withLink(c, &o, node.Lookup{}) {
 		made = createAccount(c, o)
 	}

@@ -28,24 +28,24 @@ type providerChoice struct {
 
 func providerChoiceType() node.Type {
 	return node.Type{
-		Name:      "SelectIdPNode",
-		Title:     "Select Identity Provider",
-		Help:      describeProviderChoice(),
-		Pure:      true,
-		SkipsPage: elsewhere,
+		Name:            "SelectIdPNode",
+		Title:           "Select Identity Provider",
+		Help:            describeProviderChoice(),
+		Pure:            true,
+		SkipPageOutcome: elsewhere,
 		New: func(c *node.Config) (node.Node, error) {
 			n := providerChoice{
-				local:  c.Flag("includeLocalAuthentication", "Include local authentication", node.Default(true)),
-				linked: c.Flag("offerOnlyExisting", "Offer only existing providers"),
+				local:  c.Bool("includeLocalAuthentication", "Include local authentication", node.Default(true)),
+				linked: c.Bool("offerOnlyExisting", "Offer only existing providers"),
 			}
-			c.Text("passwordAttribute", "Password attribute", node.Default("password"))
+			c.String("passwordAttribute", "Password attribute", node.Default("password"))
 			n.attribute = identityAttribute(c, "mail")
-			n.only = c.List("filteredProviders", "Filter Enabled Providers")
-			if c.Leaves(elsewhere); n.local {
-				c.Leaves(here)
+			n.only = c.StringList("filteredProviders", "Filter Enabled Providers")
+			if c.Outcomes(elsewhere); n.local {
+				c.Outcomes(here)
 			}
 			if n.linked {
-				c.Impure()
+				c.MarkImpure()
 			}
 			return n, nil
 		},

@@ -18,13 +18,13 @@ func keyVisit(id tree.NodeID) string { return string(id) + ".visit" }
 
 // visit sends somebody to a provider, and learns who they are when they come back: one of its first two results is
 // set, unless the error is a node.Refusal. A native application signs in by itself, and brings a token.
-func visit(c *node.Context, p *realm.IdentityProvider, native bool) (node.Action, node.Vouched, error) {
-	seed := c.State.Text(keyVisit(c.ID))
+func visit(c *node.Context, p *realm.IdentityProvider, native bool) (node.Action, node.FederatedIdentity, error) {
+	seed := c.State.GetString(keyVisit(c.ID))
 	if c.Answers != nil && seed != "" {
 		proof, err := brought(c, authorizing(p, seed, native), native)
 		c.State.Remove(keyVisit(c.ID))
 		if err != nil {
-			return nil, node.Vouched{}, err
+			return nil, node.FederatedIdentity{}, err
 		}
 		switch vouched := node.Do(c, proof); {
 		case vouched.Lost: // they are still signed in there
@@ -37,7 +37,7 @@ func visit(c *node.Context, p *realm.IdentityProvider, native bool) (node.Action
 	}
 	drawn, err := draw(c, 32, "the OAuth state")
 	if err != nil {
-		return nil, node.Vouched{}, err
+		return nil, node.FederatedIdentity{}, err
 	}
 	seed = base64.RawURLEncoding.EncodeToString(drawn)
 	a := authorizing(p, seed, native)
@@ -45,12 +45,12 @@ func visit(c *node.Context, p *realm.IdentityProvider, native bool) (node.Action
 	if !native {
 		to := node.Do(c, a)
 		if to.URL == "" {
-			return nil, node.Vouched{}, notVouched(p, to.Fault)
+			return nil, node.FederatedIdentity{}, notVouched(p, to.Fault)
 		}
 		ask = callback.NewRedirect(to.URL)
 	}
 	c.State.PutTransient(keyVisit(c.ID), seed)
-	return node.Ask{Callbacks: []callback.Callback{ask}}, node.Vouched{}, nil
+	return node.Ask{Callbacks: []callback.Callback{ask}}, node.FederatedIdentity{}, nil
 }
 
 func authorizing(p *realm.IdentityProvider, seed string, native bool) node.Authorize {
@@ -86,7 +86,7 @@ func brought(c *node.Context, a node.Authorize, native bool) (r node.Redeem, err
 		}
 		return ""
 	}
-	r.Kind, r.Proof, r.Issuer, r.User = node.Code, parameter("code"), parameter("iss"), parameter("user")
+	r.Kind, r.Proof, r.Issuer, r.User = node.AuthorizationCode, parameter("code"), parameter("iss"), parameter("user")
 	switch refused := parameter("error"); {
 	case refused != "":
 		err = notVouched(a.Provider, fmt.Sprintf("the authorization response has the error %.80q", refused))

@@ -37,9 +37,9 @@ func secondFactorChoiceType() node.Type {
 	return node.Type{
 		Name: secondFactorChoiceName,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(keyOffered)
-			c.Leaves(choosePasskey, chooseTOTP, choosePush, chooseRecovery)
-			return secondFactorChoice{alwaysAsk: c.Flag("alwaysAsk", "Always Ask")}, nil
+			c.Inputs(keyOffered)
+			c.Outcomes(choosePasskey, chooseTOTP, choosePush, chooseRecovery)
+			return secondFactorChoice{alwaysAsk: c.Bool("alwaysAsk", "Always Ask")}, nil
 		},
 	}
 }
@@ -69,10 +69,10 @@ func (n secondFactorChoice) Process(c *node.Context) (node.Action, error) {
 	offered = append(offered, string(chooseRecovery))
 	labels := make([]string, len(offered))
 	for i, outcome := range offered {
-		labels[i] = c.Localise(secondFactorLabels()[tree.Outcome(outcome)], outcome)
+		labels[i] = c.Localize(secondFactorLabels()[tree.Outcome(outcome)], outcome)
 	}
 	c.State.PutShared(keyOffered, listOf(offered))
-	return node.Ask{Callbacks: []callback.Callback{callback.NewChoice(c.Localise(secondFactorPrompts(), ""), labels, 0)}}, nil
+	return node.Ask{Callbacks: []callback.Callback{callback.NewChoice(c.Localize(secondFactorPrompts(), ""), labels, 0)}}, nil
 }
 
 // usableSecondFactors returns the outcomes for the kinds of which the user has a readable device.
@@ -127,7 +127,7 @@ func passwordConfirmationType() node.Type {
 	return node.Type{
 		Name: passwordConfirmationName,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Leaves(node.True, node.False)
+			c.Outcomes(node.True, node.False)
 			return passwordConfirmation{}, nil
 		},
 	}
@@ -142,7 +142,7 @@ func (passwordConfirmation) Process(c *node.Context) (node.Action, error) {
 		}
 	}
 	if password == "" {
-		return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("Password")}, Header: c.Localise(passwordHeaders(), "")}, nil
+		return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("Password")}, Header: c.Localize(passwordHeaders(), "")}, nil
 	}
 	checked := node.Do(c, node.Authenticate{User: c.User(), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
 	if checked.Verdict != identity.Match {

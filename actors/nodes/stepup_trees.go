@@ -125,7 +125,7 @@ func borrowAttributes(journey map[tree.NodeID]tree.Config, typePrefix string, na
 	borrowed := attributes{}
 	for _, id := range slices.Sorted(maps.Keys(journey)) {
 		for _, name := range names {
-			if value, set := journey[id].Attributes[name]; set && borrowed[name] == nil && strings.HasPrefix(tree.Base(journey[id].Type), typePrefix) {
+			if value, set := journey[id].Attributes[name]; set && borrowed[name] == nil && strings.HasPrefix(tree.BaseType(journey[id].Type), typePrefix) {
 				borrowed[name] = value
 			}
 		}

@@ -46,13 +46,13 @@ func thingLoginType() node.Type {
 		Help:     describeThingLogin(),
 		Refusals: node.Refusals{failed: {Text: "the thing's token is not valid"}, register: {Text: "the thing is unknown, or has a different key"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(challengeKey(c.ID))
-			c.Leaves(passed, failed, register)
+			c.Inputs(challengeKey(c.ID))
+			c.Outcomes(passed, failed, register)
 			n := thingLogin{
-				assertion: c.Text("jwtAuthenticationMethod", "JWT Authentication Method", node.Default(byPossession), node.OneOf(byPossession, byAssertion)) == byAssertion,
+				assertion: c.String("jwtAuthenticationMethod", "JWT Authentication Method", node.Default(byPossession), node.OneOf(byPossession, byAssertion)) == byAssertion,
 			}
-			c.Flag("issueRestrictedToken", "Issue Restricted Token")
-			n.others = c.List("additionalAudienceValues", "Additional Audience Values")
+			c.Bool("issueRestrictedToken", "Issue Restricted Token")
+			n.others = c.StringList("additionalAudienceValues", "Additional Audience Values")
 			return n, nil
 		},
 	}

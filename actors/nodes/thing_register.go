@@ -32,18 +32,18 @@ func thingRegistrationType() node.Type {
 		Help:     describeThingRegistration(),
 		Refusals: node.Refusals{failed: {Text: "the thing cannot be registered: its token or certificate is invalid, or its name is not allowed"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Reads(challengeKey(c.ID))
-			c.Leaves(passed, failed)
+			c.Inputs(challengeKey(c.ID))
+			c.Outcomes(passed, failed)
 			n := thingRegistration{
-				certificate: c.Text("jwtRegistrationMethod", "JWT Registration Method", node.Default(withCertificate), node.OneOf(withCertificate, withoutTrust)) == withCertificate,
-				ownName:     c.Flag("verifySubject", "Verify Certificate Subject", node.Default(true)),
-				creates:     c.Flag("createIdentity", "Create Identity"),
-				rotates:     c.Flag("allowKeyRotation", "Rotate Confirmation Key"),
-				presets:     c.Dict("defaultAttributeValues", "Default Values for Thing Attributes"),
-				claims:      c.Dict("claimToAttributeMapping", "Claim to Attribute Mapping"),
-				overwrites:  c.Flag("allowAttributeOverwrite", "Overwrite Attributes"),
+				certificate: c.String("jwtRegistrationMethod", "JWT Registration Method", node.Default(withCertificate), node.OneOf(withCertificate, withoutTrust)) == withCertificate,
+				ownName:     c.Bool("verifySubject", "Verify Certificate Subject", node.Default(true)),
+				creates:     c.Bool("createIdentity", "Create Identity"),
+				rotates:     c.Bool("allowKeyRotation", "Rotate Confirmation Key"),
+				presets:     c.StringMap("defaultAttributeValues", "Default Values for Thing Attributes"),
+				claims:      c.StringMap("claimToAttributeMapping", "Claim to Attribute Mapping"),
+				overwrites:  c.Bool("allowAttributeOverwrite", "Overwrite Attributes"),
 			}
-			pattern := c.Text("nameValidationRegex", "Name Validation Regex")
+			pattern := c.String("nameValidationRegex", "Name Validation Regex")
 			var err error
 			if pattern != "" {
 				if n.names, err = regexp.Compile("^(?:" + pattern + ")$"); err != nil {

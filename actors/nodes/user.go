@@ -18,9 +18,9 @@ import (
 func searchUser(c *node.Context, attribute string) (node.Lookup, bool) {
 	value, _ := c.State.Attribute(attribute).(string)
 	named := isName(attribute)
-	if value = cmp.Or(value, c.State.Text(attribute)); value == "" {
+	if value = cmp.Or(value, c.State.GetString(attribute)); value == "" {
 		signedIn := c.Request.Session[node.PropertyUser]
-		value = cmp.Or(c.State.Text(node.KeyUsername), signedIn)
+		value = cmp.Or(c.State.GetString(node.KeyUsername), signedIn)
 		named = named || identity.SameName(value, signedIn)
 	}
 	if value == "" {
@@ -66,8 +66,8 @@ func find(c *node.Context, user node.Lookup, ok bool) (identity.Identity, error)
 
 // identityAttribute reads the attribute by which a node finds its user with searchUser.
 func identityAttribute(c *node.Config, preset string) string {
-	attribute := c.Text("identityAttribute", "Identity Attribute", node.Default(preset))
-	c.Reads(node.KeyAttributes, attribute, node.KeyUsername)
+	attribute := c.String("identityAttribute", "Identity Attribute", node.Default(preset))
+	c.Inputs(node.KeyAttributes, attribute, node.KeyUsername)
 	return attribute
 }
 
@@ -88,7 +88,7 @@ var errTooManyAttempts = node.Refusal{ //nolint:gochecknoglobals // an error val
 
 // acceptProof reports whether a code or answer was correct, and then records the method. An account
 // that is locked or inactive passes: the end of the journey refuses it.
-func acceptProof(c *node.Context, proven node.Proven, m account.Method) (right bool, err error) {
+func acceptProof(c *node.Context, proven node.ProveResult, m account.Method) (right bool, err error) {
 	switch proven.Verdict {
 	case identity.Locked:
 		return false, errTooManyAttempts

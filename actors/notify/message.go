@@ -65,7 +65,7 @@ func (n *Notifier) composeMessage(next notification, realmLocale string, overrid
 	if template == nil {
 		template = &mail.Template{Subjects: map[string]string{tag: builtIn.Subject}, Bodies: map[string]string{tag: strings.Join(builtIn.Body, "\n") + "\n"}}
 	}
-	return template.Render("", func(texts map[string]string) string { return node.Localise(texts, languages, "") }, n.templateValues(next, builtIn))
+	return template.Render("", func(texts map[string]string) string { return node.Localize(texts, languages, "") }, n.templateValues(next, builtIn))
 }
 
 // templateValues returns what a template can use as {{object.NAME}}.
@@ -148,5 +148,5 @@ func pickLanguage[T any](available map[string]T, wanted []string) string {
 	for tag := range available {
 		tags[tag] = tag
 	}
-	return node.Localise(tags, wanted, "")
+	return node.Localize(tags, wanted, "")
 }

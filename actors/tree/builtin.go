@@ -9,20 +9,20 @@ import (
 // DerivedID returns the ID of a node in a journey that is written in YAML. It depends only on the names
 // of the journey and the node, so it is the same in every installation.
 func DerivedID(journey string, names ...string) NodeID {
-	text, err := json.Marshal(append([]string{journey}, names...)) // no two lists give the same text
+	encoded, err := json.Marshal(append([]string{journey}, names...)) // JSON makes the encoding of the names unambiguous
 	if err != nil {
-		panic(err) // strings always encode
+		panic(err) // marshaling strings cannot fail
 	}
-	return NodeID(uuid.NewSHA1(uuid.NameSpaceURL, append([]byte("sojourn:journey:"), text...)).String())
+	return NodeID(uuid.NewSHA1(uuid.NameSpaceURL, append([]byte("sojourn:journey:"), encoded...)).String())
 }
 
-// earlyLoginEntry is the entry node of the built-in Login of release 0.2.0, which was written in JSON.
-const earlyLoginEntry NodeID = "5050501e-0000-4000-8000-000000000003"
+// legacyLoginEntry is the entry node of the built-in Login of release 0.2.0, which was written in JSON.
+const legacyLoginEntry NodeID = "5050501e-0000-4000-8000-000000000003"
 
 // BuiltIn reports whether the tree is one of Sojourn's built-in journeys, of any release and edited or
 // not: it has a built-in name and was written in YAML. Journeys that AM exports have random IDs.
 func (t *Tree) BuiltIn() bool {
-	if t.Name == "Login" && t.Entry == earlyLoginEntry {
+	if t.Name == "Login" && t.Entry == legacyLoginEntry {
 		return true
 	}
 	switch t.Name {
@@ -37,6 +37,6 @@ func (t *Tree) BuiltIn() bool {
 // it and the login page does not, or it is the built-in UpdatePassword, which has no link.
 func (t *Tree) ManagesAccount() bool {
 	var ui map[string]json.RawMessage
-	_ = json.Unmarshal(t.Extra[attrUI], &ui) // most trees have none
+	_ = json.Unmarshal(t.Extra[attrUI], &ui) // most trees have no uiConfig, so ignore the error
 	return ui["accountLink"] != nil && ui["loginLink"] == nil || t.Name == "UpdatePassword" && t.BuiltIn()
 }

@@ -34,9 +34,9 @@ func TestCorpus(t *testing.T) {
 			}
 			keepsAll(t, raw, export)
 			comesBack(t, export)
-			set := (&tree.Set{}).With(export)
+			set := (&tree.Set{}).WithExport(export)
 			for _, j := range export.Journeys {
-				for _, p := range tree.Judge(set, j.Tree.Name, corpusTypes(raw)) {
+				for _, p := range tree.Validate(set, j.Tree.Name, corpusTypes(raw)) {
 					found[p.Kind]++
 					t.Log(p.Severity, p.Error())
 				}
@@ -115,7 +115,7 @@ func keepsAll(t *testing.T, raw []byte, export tree.Export) {
 // documents of the API.
 func comesBack(t *testing.T, export tree.Export) {
 	t.Helper()
-	meta := tree.Meta{Origin: "http://localhost/am", Date: time.Unix(1e9, 0), Tool: "sojourn"}
+	meta := tree.ExportMeta{Origin: "http://localhost/am", Date: time.Unix(1e9, 0), Tool: "sojourn"}
 	first, err := tree.EncodeExport(export.Journeys, meta, someTypes())
 	if err != nil {
 		t.Fatal(err)
@@ -131,7 +131,7 @@ func comesBack(t *testing.T, export tree.Export) {
 	if !bytes.Equal(first, second) {
 		t.Errorf("an export changes when it is imported and exported again:\n%s\n%s", first, second)
 	}
-	set, other := (&tree.Set{}).With(export), (&tree.Set{}).With(again)
+	set, other := (&tree.Set{}).WithExport(export), (&tree.Set{}).WithExport(again)
 	for _, j := range export.Journeys {
 		if set.Version(j.Tree.Name) != other.Version(j.Tree.Name) {
 			t.Errorf("journey %q has another version after the round trip", j.Tree.Name)
@@ -195,7 +195,7 @@ func TestOriginals(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		set := (&tree.Set{}).With(export)
+		set := (&tree.Set{}).WithExport(export)
 		for _, j := range export.Journeys {
 			common[set.Version(j.Tree.Name)] = true
 		}
@@ -212,7 +212,7 @@ func TestOriginals(t *testing.T) {
 			refused++
 			continue
 		}
-		set := (&tree.Set{}).With(export)
+		set := (&tree.Set{}).WithExport(export)
 		for _, j := range export.Journeys {
 			decoded++
 			if common[set.Version(j.Tree.Name)] {
@@ -232,7 +232,7 @@ func TestOriginals(t *testing.T) {
 
 // alone is the version of a journey without its inner trees.
 func alone(j tree.Journey) tree.Version {
-	return (&tree.Set{}).With(tree.Export{Journeys: []tree.Journey{j}}).Version(j.Tree.Name)
+	return (&tree.Set{}).WithExport(tree.Export{Journeys: []tree.Journey{j}}).Version(j.Tree.Name)
 }
 
 // The folders that others have published, with a file for each object, hold the same

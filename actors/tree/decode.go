@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// AM's names of a tree's attributes (am-contract section 7.6).
+// The names of a tree's attributes in PingAM's JSON.
 const (
 	attrDescription   = "description"
 	attrEnabled       = "enabled"
@@ -32,8 +32,8 @@ const (
 	attrUI            = "uiConfig"
 )
 
-// WritableAttributes are the attributes that a client may set on a tree,
-// sorted: AM's validAttributes.
+// WritableAttributes returns the sorted names of the tree attributes that a REST client may set.
+// PingAM calls them validAttributes.
 func WritableAttributes() []string {
 	return []string{
 		attrDescription, attrEnabled, attrEntry, attrResource, attrInnerOnly, attrMaxIdle, attrMaxSession,
@@ -41,11 +41,12 @@ func WritableAttributes() []string {
 	}
 }
 
-// DecodeTree reads a tree as files have it. What an exporter leaves out gets
-// AM's default (a tree is enabled), flags and numbers may be texts, _id, _rev
-// and the like are passed over, attributes that are not known kept in Extra.
-// The errors are a *NameError, a *ValueError, or say what is wrong with the
-// JSON. Whether the tree can be run is for Judge to say.
+// DecodeTree leniently parses a tree from an exported file. Missing attributes get PingAM's
+// defaults, so a tree is enabled. Booleans and numbers may be strings. Metadata such as _id and
+// _rev is ignored, and unknown attributes are stored in Extra.
+//
+// The error is a *NameError, a *ValueError or a JSON error. Use Validate to check that the tree can
+// run.
 func DecodeTree(name string, raw []byte) (*Tree, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
@@ -59,16 +60,16 @@ func DecodeTree(name string, raw []byte) (*Tree, error) {
 	}
 	t := &Tree{Name: name, Enabled: true, Nodes: map[NodeID]Vertex{}}
 	for _, attribute := range slices.Sorted(maps.Keys(attributes)) {
-		if err := t.set(attribute, attributes[attribute]); err != nil {
+		if err := t.setAttribute(attribute, attributes[attribute]); err != nil {
 			return nil, err
 		}
 	}
 	return t, nil
 }
 
-// DecodeTreeStrict reads a tree as the configuration API takes it: besides what
-// DecodeTree refuses, unknown attributes (*AttributeError), nodes without a
-// type (*ValueError) and an entry node that is not there (*EntryError).
+// DecodeTreeStrict parses a tree that was sent to the REST API. In addition to the checks of
+// DecodeTree, it rejects unknown attributes (*AttributeError), nodes without a type (*ValueError)
+// and a missing entry node (*EntryError).
 func DecodeTreeStrict(name string, raw []byte) (*Tree, error) {
 	t, err := DecodeTree(name, raw)
 	if err != nil {
@@ -85,19 +86,19 @@ func DecodeTreeStrict(name string, raw []byte) (*Tree, error) {
 			return nil, &ValueError{attrNodes, amjson.Pointer(string(id)), "nodeType is required"}
 		}
 	}
-	if _, ok := t.Nodes[t.Entry]; !ok && !t.Entry.Ends() {
+	if _, ok := t.Nodes[t.Entry]; !ok && !t.Entry.IsTerminal() {
 		return nil, &EntryError{t.Entry}
 	}
 	return t, nil
 }
 
-// CheckName says what keeps a text from being the name of a tree.
+// CheckName returns a *NameError if name is not a valid tree name.
 func CheckName(name string) error {
 	switch {
 	case name == "":
 		return &NameError{name, "it is empty"}
-	case len(name) > MaxName:
-		return &NameError{name, fmt.Sprintf("it is longer than %d bytes", MaxName)}
+	case len(name) > MaxNameBytes:
+		return &NameError{name, fmt.Sprintf("it is longer than %d bytes", MaxNameBytes)}
 	case !utf8.ValidString(name):
 		return &NameError{name, "it is not valid UTF-8"}
 	}
@@ -109,26 +110,28 @@ func CheckName(name string) error {
 	return nil
 }
 
-func (t *Tree) set(attribute string, raw json.RawMessage) error {
+// setAttribute decodes one JSON attribute into the matching field of the tree, or into Extra if
+// there is no such field.
+func (t *Tree) setAttribute(attribute string, raw json.RawMessage) error {
 	if strings.HasPrefix(attribute, "_") {
-		return nil // _id, _rev, _type: what the API says about a tree, not the tree
+		return nil // _id, _rev and _type are API metadata, not part of the definition
 	}
 	var err error
 	absent := amjson.IsAbsent(raw)
-	switch to := t.place(attribute).(type) {
+	switch dst := t.fieldPointer(attribute).(type) {
 	case *string:
 		if !absent {
-			*to, err = amjson.String(raw)
+			*dst, err = amjson.String(raw)
 		}
 	case *bool:
 		if !absent {
-			*to, err = amjson.Bool(raw)
+			*dst, err = amjson.Bool(raw)
 		}
 	case *time.Duration:
 		if !absent {
 			var minutes int64
 			minutes, err = amjson.DurationUnits(raw, 0)
-			*to = amjson.Duration(minutes, time.Minute)
+			*dst = amjson.Duration(minutes, time.Minute)
 		}
 	default:
 		switch attribute {
@@ -136,10 +139,10 @@ func (t *Tree) set(attribute string, raw json.RawMessage) error {
 			return t.setNodes(raw)
 		case attrUI, attrStatic:
 			if _, err = amjson.Object(raw); err == nil && !absent {
-				t.keep(attribute, raw)
+				t.setExtra(attribute, raw)
 			}
 		default:
-			t.keep(attribute, raw)
+			t.setExtra(attribute, raw)
 		}
 	}
 	if err != nil {
@@ -148,9 +151,9 @@ func (t *Tree) set(attribute string, raw json.RawMessage) error {
 	return nil
 }
 
-// place is where the tree keeps an attribute that is a text, a flag or a time; nil for
-// any other.
-func (t *Tree) place(attribute string) any {
+// fieldPointer returns a pointer to the field of t that holds a string, boolean or duration
+// attribute. It returns nil for any other attribute.
+func (t *Tree) fieldPointer(attribute string) any {
 	switch attribute {
 	case attrDescription:
 		return &t.Description
@@ -178,13 +181,15 @@ func (t *Tree) place(attribute string) any {
 	return nil
 }
 
-func (t *Tree) keep(attribute string, raw json.RawMessage) {
+// setExtra stores an attribute that this package does not interpret, so that exports preserve it.
+func (t *Tree) setExtra(attribute string, raw json.RawMessage) {
 	if t.Extra == nil {
 		t.Extra = map[string]json.RawMessage{}
 	}
 	t.Extra[attribute] = raw
 }
 
+// setNodes decodes the tree's "nodes" attribute into t.Nodes.
 func (t *Tree) setNodes(raw json.RawMessage) error {
 	nodes, err := amjson.Object(raw)
 	if err != nil {
@@ -201,27 +206,29 @@ func (t *Tree) setNodes(raw json.RawMessage) error {
 	return nil
 }
 
+// decodeVertex parses one entry of a tree's "nodes" attribute: the node's type, display name and
+// connections.
 func decodeVertex(id string, raw json.RawMessage) (Vertex, error) {
-	fault := func(err error, at ...string) error {
-		return &ValueError{attrNodes, amjson.Pointer(append([]string{id}, at...)...), err.Error()}
+	valueError := func(err error, path ...string) error {
+		return &ValueError{attrNodes, amjson.Pointer(append([]string{id}, path...)...), err.Error()}
 	}
-	members, err := amjson.Object(raw)
-	if err == nil && members == nil {
+	fields, err := amjson.Object(raw)
+	if err == nil && fields == nil {
 		err = fmt.Errorf("expected an object, not %s", amjson.DescribeType(raw))
 	}
 	if err != nil {
-		return Vertex{}, fault(err)
+		return Vertex{}, valueError(err)
 	}
 	v := Vertex{Connections: map[Outcome]NodeID{}}
-	for _, name := range slices.Sorted(maps.Keys(members)) {
-		value := members[name]
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		value := fields[name]
 		switch name {
 		case "nodeType":
-			v.Type, err = optional(value)
+			v.Type, err = optionalString(value)
 		case "version":
-			v.Version, err = optional(value)
+			v.Version, err = optionalString(value)
 		case "displayName":
-			v.DisplayName, err = optional(value)
+			v.DisplayName, err = optionalString(value)
 		case "connections":
 			var targets map[string]json.RawMessage
 			if targets, err = amjson.Object(value); err != nil {
@@ -230,7 +237,7 @@ func decodeVertex(id string, raw json.RawMessage) (Vertex, error) {
 			for _, outcome := range slices.Sorted(maps.Keys(targets)) {
 				var to *NodeID
 				if json.Unmarshal(targets[outcome], &to) != nil || to == nil {
-					return Vertex{}, fault(fmt.Errorf("expected a node ID, got %s", amjson.DescribeType(targets[outcome])), name, outcome)
+					return Vertex{}, valueError(fmt.Errorf("expected a node ID, got %s", amjson.DescribeType(targets[outcome])), name, outcome)
 				}
 				v.Connections[Outcome(outcome)] = *to
 			}
@@ -241,39 +248,40 @@ func decodeVertex(id string, raw json.RawMessage) (Vertex, error) {
 			v.Extra[name] = value
 		}
 		if err != nil {
-			return Vertex{}, fault(err, name)
+			return Vertex{}, valueError(err, name)
 		}
 	}
 	return v, nil
 }
 
-func optional(raw json.RawMessage) (string, error) {
+// optionalString decodes a JSON value as a string. It returns "" if the value is missing or null.
+func optionalString(raw json.RawMessage) (string, error) {
 	if amjson.IsAbsent(raw) {
 		return "", nil
 	}
 	return amjson.String(raw)
 }
 
-// Encode writes the tree as AM shows it: all flags, times in whole minutes and
-// only where they are set, _id but no _rev, which belongs to the store.
+// Encode returns the tree as JSON in PingAM's format. It includes _id and all booleans. Durations
+// are in whole minutes and are omitted if unset. It omits _rev, which the store manages.
 func (t *Tree) Encode() ([]byte, error) {
 	nodes := make(map[NodeID]map[string]any, len(t.Nodes))
 	for id, v := range t.Nodes {
-		nodes[id] = v.document()
+		nodes[id] = v.toDocument()
 	}
-	doc := document(t.Extra)
+	doc := newDocument(t.Extra)
 	doc["_id"] = t.Name
 	for _, attribute := range WritableAttributes() {
-		switch from := t.place(attribute).(type) {
+		switch src := t.fieldPointer(attribute).(type) {
 		case *string:
-			if *from != "" {
-				doc[attribute] = *from
+			if *src != "" {
+				doc[attribute] = *src
 			}
 		case *bool:
-			doc[attribute] = *from
+			doc[attribute] = *src
 		case *time.Duration:
-			if *from > 0 {
-				doc[attribute] = amjson.CountUnits(*from, time.Minute)
+			if *src > 0 {
+				doc[attribute] = amjson.CountUnits(*src, time.Minute)
 			}
 		}
 	}
@@ -291,8 +299,9 @@ func (t *Tree) Encode() ([]byte, error) {
 	return out, nil
 }
 
-func (v Vertex) document() map[string]any {
-	doc := document(v.Extra)
+// toDocument returns the vertex as a JSON object for the "nodes" attribute of its tree.
+func (v Vertex) toDocument() map[string]any {
+	doc := newDocument(v.Extra)
 	doc["nodeType"] = v.Type
 	doc["displayName"] = v.DisplayName
 	doc["connections"] = v.Connections
@@ -305,10 +314,10 @@ func (v Vertex) document() map[string]any {
 	return doc
 }
 
-// document is a new object that starts with what was kept from elsewhere.
-func document(kept map[string]json.RawMessage) map[string]any {
-	doc := make(map[string]any, len(kept)+8)
-	for name, raw := range kept {
+// newDocument returns a JSON object that initially holds the given raw attributes.
+func newDocument(extra map[string]json.RawMessage) map[string]any {
+	doc := make(map[string]any, len(extra)+8)
+	for name, raw := range extra {
 		doc[name] = raw
 	}
 	return doc

@@ -271,7 +271,7 @@ func TestNode(t *testing.T) {
 	}
 	for _, tt := range []struct{ name, title, shown string }{{"own title", "", "An X"}, {"the server's title", "The X", "The X"}} {
 		t.Run(tt.name, func(t *testing.T) {
-			got, err := tree.ShowNode(c, tree.Description{Title: tt.title, Outcomes: []tree.Outcome{"outcome", "NOT_REGISTERED", "localAuthentication", "true"}})
+			got, err := tree.EncodeNodeForAPI(c, tree.Description{Title: tt.title, Outcomes: []tree.Outcome{"outcome", "NOT_REGISTERED", "localAuthentication", "true"}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -286,7 +286,7 @@ func TestNode(t *testing.T) {
 	page := tree.Config{ID: n1, Type: tree.PageType, Attributes: map[string]json.RawMessage{
 		"nodes": json.RawMessage(`["` + string(n2) + `:X:Name","` + string(n2) + `:X:1.0:Name"]`),
 	}}
-	got, err := tree.ShowNode(page, tree.Description{Title: "Page Node", Named: true, Outcomes: []tree.Outcome{"true", tree.Outcome(n2) + "-mfa-route"}})
+	got, err := tree.EncodeNodeForAPI(page, tree.Description{Title: "Page Node", CustomOutcomes: true, Outcomes: []tree.Outcome{"true", tree.Outcome(n2) + "-mfa-route"}})
 	shown := `{"_id":"` + string(n1) + `","_outcomes":[{"displayName":"true","id":"true"},{"displayName":"mfa-route","id":"` + string(n2) + `-mfa-route"}],` +
 		`"_type":{"_id":"PageNode","collection":true,"name":"Page Node"},` +
 		`"nodes":[{"_id":"` + string(n2) + `","displayName":"Name","nodeType":"X"},{"_id":"` + string(n2) + `","displayName":"Name","nodeType":"X","nodeVersion":"1.0"}]}`

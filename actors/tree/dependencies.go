@@ -13,39 +13,38 @@ import (
 	"time"
 )
 
-// Version names the exact definitions that a journey runs on. Two sets that
-// run a tree alike give it the same version, whatever the order in which their
-// files were written and wherever the editor has put the boxes.
+// Version is a hash that identifies the exact definitions that a login runs on. It does not depend
+// on the order of JSON keys or on the positions of nodes in the editor.
 type Version [16]byte
 
 func (v Version) String() string { return hex.EncodeToString(v[:]) }
 
-// Reach is what a run of a tree can touch.
-type Reach struct {
-	// Trees are the tree itself and its inner trees, at any depth; sorted. Trees
-	// that are called but missing are among them.
+// Dependencies lists the trees and nodes that a login on one tree can reach.
+type Dependencies struct {
+	// Trees holds the sorted names of the tree and of its inner trees at any depth, including inner
+	// trees that do not exist.
 	Trees []string
-	// Nodes are the nodes of these trees and the children of their pages,
-	// sorted.
+	// Nodes holds the sorted IDs of all nodes in Trees, including the children of pages.
 	Nodes []NodeID
-	// Version is a hash over the definitions of all of them.
+	// Version is a hash of the definitions of all Trees and Nodes.
 	Version Version
 }
 
-// Reach tells what a run of the named tree can touch; ok is false when the set
-// has no such tree.
-func (s *Set) Reach(name string) (r Reach, ok bool) {
+// Dependencies returns the trees and nodes that a login on the named tree can reach. ok is false if
+// the set has no such tree.
+func (s *Set) Dependencies(name string) (deps Dependencies, ok bool) {
 	if _, ok := s.Trees[name]; !ok {
-		return Reach{}, false
+		return Dependencies{}, false
 	}
-	trees, nodes := s.closure(name)
-	r = Reach{Trees: slices.Sorted(maps.Keys(trees)), Nodes: slices.Sorted(maps.Keys(nodes))}
-	r.Version = s.hash(name, r)
-	return r, true
+	trees, nodes := s.transitiveClosure(name)
+	deps = Dependencies{Trees: slices.Sorted(maps.Keys(trees)), Nodes: slices.Sorted(maps.Keys(nodes))}
+	deps.Version = s.computeVersion(name, deps)
+	return deps, true
 }
 
-// closure follows inner trees and pages from the named tree.
-func (s *Set) closure(name string) (trees map[string]struct{}, nodes map[NodeID]struct{}) {
+// transitiveClosure returns all trees and nodes that the named tree includes, following inner trees
+// and pages.
+func (s *Set) transitiveClosure(name string) (trees map[string]struct{}, nodes map[NodeID]struct{}) {
 	trees, nodes = map[string]struct{}{name: {}}, map[NodeID]struct{}{}
 	for queue := []string{name}; len(queue) > 0; queue = queue[1:] {
 		t, ok := s.Trees[queue[0]]
@@ -55,11 +54,11 @@ func (s *Set) closure(name string) (trees map[string]struct{}, nodes map[NodeID]
 		for id := range t.Nodes {
 			nodes[id] = struct{}{}
 			c := s.Nodes[id]
-			children, _ := Children(c) // a page that cannot be read holds nothing
+			children, _ := Children(c) // a malformed page is treated as having no children
 			for _, child := range children {
 				nodes[child.ID] = struct{}{}
 			}
-			inner := InnerTree(c)
+			inner := InnerTreeName(c)
 			if _, seen := trees[inner]; inner != "" && !seen {
 				trees[inner] = struct{}{}
 				queue = append(queue, inner)
@@ -69,18 +68,18 @@ func (s *Set) closure(name string) (trees map[string]struct{}, nodes map[NodeID]
 	return trees, nodes
 }
 
-// Callers are those trees within reach of name that can come back to it, and
-// name itself.
-func (s *Set) Callers(name string) map[string]struct{} {
+// RecursiveCallers returns the named tree and those of its inner trees, at any depth, that call it
+// back directly or indirectly.
+func (s *Set) RecursiveCallers(name string) map[string]struct{} {
 	calledBy := map[string][]string{}
-	trees, _ := s.closure(name)
+	trees, _ := s.transitiveClosure(name)
 	for caller := range trees {
 		t, ok := s.Trees[caller]
 		if !ok {
 			continue
 		}
 		for id := range t.Nodes {
-			if inner := InnerTree(s.Nodes[id]); inner != "" {
+			if inner := InnerTreeName(s.Nodes[id]); inner != "" {
 				calledBy[inner] = append(calledBy[inner], caller)
 			}
 		}
@@ -97,98 +96,101 @@ func (s *Set) Callers(name string) map[string]struct{} {
 	return found
 }
 
-// Version is that of Reach, zero when the set has no such tree.
+// Version returns the hash of the named tree and its dependencies, or zero if the set has no such
+// tree.
 func (s *Set) Version(name string) Version {
-	r, _ := s.Reach(name)
-	return r.Version
+	deps, _ := s.Dependencies(name)
+	return deps.Version
 }
 
-// Of hashing: every part is written with its length or a marker before it, so
-// that no two definitions run together into the same bytes.
+// computeVersion hashes the definitions of the named tree and its dependencies. Each value is
+// prefixed with its length or a marker, so that different definitions cannot produce the same input
+// to the hash.
 
-func (s *Set) hash(name string, r Reach) Version {
+func (s *Set) computeVersion(name string, deps Dependencies) Version {
 	d := digest{sha256.New()}
-	d.text("sojourn tree 1")
-	d.text(name)
-	for _, name := range r.Trees {
-		d.text(name)
-		d.tree(s.Trees[name])
+	d.writeString("sojourn tree 1")
+	d.writeString(name)
+	for _, name := range deps.Trees {
+		d.writeString(name)
+		d.writeTree(s.Trees[name])
 	}
-	for _, id := range r.Nodes {
-		d.text(string(id))
+	for _, id := range deps.Nodes {
+		d.writeString(string(id))
 		c, ok := s.Nodes[id]
-		d.flags(ok)
-		d.config(c)
+		d.writeBools(ok)
+		d.writeConfig(c)
 	}
 	return Version(d.Sum(nil)[:len(Version{})])
 }
 
 type digest struct{ hash.Hash }
 
-func (d digest) number(n uint64) {
+func (d digest) writeUint64(n uint64) {
 	var b [8]byte
 	binary.BigEndian.PutUint64(b[:], n)
-	d.Write(b[:]) //nolint:errcheck // a hash takes everything
+	d.Write(b[:]) //nolint:errcheck // writing to a hash never fails
 }
 
-func (d digest) text(s string) {
-	d.number(uint64(len(s)))
-	d.Write([]byte(s)) //nolint:errcheck // a hash takes everything
+func (d digest) writeString(s string) {
+	d.writeUint64(uint64(len(s)))
+	d.Write([]byte(s)) //nolint:errcheck // writing to a hash never fails
 }
 
-func (d digest) flags(flags ...bool) {
+// writeBools adds each boolean to the hash as the number 0 or 1.
+func (d digest) writeBools(flags ...bool) {
 	for _, f := range flags {
 		if f {
-			d.number(1)
+			d.writeUint64(1)
 		} else {
-			d.number(0)
+			d.writeUint64(0)
 		}
 	}
 }
 
-func (d digest) duration(x time.Duration) { d.number(uint64(x)) } //nolint:gosec // the bits matter, not the value
+func (d digest) writeDuration(x time.Duration) { d.writeUint64(uint64(x)) } //nolint:gosec // only the bit pattern is hashed, so the sign is irrelevant
 
-// tree leaves out what is only stored: the description and Extra.
-func (d digest) tree(t *Tree) {
-	d.flags(t != nil)
+// writeTree adds a tree to the hash. It omits Description and Extra, which are only stored.
+func (d digest) writeTree(t *Tree) {
+	d.writeBools(t != nil)
 	if t == nil {
 		return
 	}
-	d.text(string(t.Entry))
-	d.flags(t.Enabled, t.InnerOnly, t.MustRun, t.NoSession, t.Transactional)
-	d.duration(t.MaxDuration)
-	d.duration(t.MaxSession)
-	d.duration(t.MaxIdle)
-	d.text(t.IdentityResource)
-	d.number(uint64(len(t.Nodes)))
+	d.writeString(string(t.Entry))
+	d.writeBools(t.Enabled, t.InnerOnly, t.MustRun, t.NoSession, t.Transactional)
+	d.writeDuration(t.MaxDuration)
+	d.writeDuration(t.MaxSession)
+	d.writeDuration(t.MaxIdle)
+	d.writeString(t.IdentityResource)
+	d.writeUint64(uint64(len(t.Nodes)))
 	for _, id := range slices.Sorted(maps.Keys(t.Nodes)) {
 		v := t.Nodes[id]
-		d.text(string(id))
-		d.text(v.Type)
-		d.text(v.Version)
-		d.text(v.DisplayName)
-		d.number(uint64(len(v.Connections)))
+		d.writeString(string(id))
+		d.writeString(v.Type)
+		d.writeString(v.Version)
+		d.writeString(v.DisplayName)
+		d.writeUint64(uint64(len(v.Connections)))
 		for _, outcome := range slices.Sorted(maps.Keys(v.Connections)) {
-			d.text(string(outcome))
-			d.text(string(v.Connections[outcome]))
+			d.writeString(string(outcome))
+			d.writeString(string(v.Connections[outcome]))
 		}
 	}
 }
 
-// config leaves out the type's title.
-func (d digest) config(c Config) {
-	d.text(c.Type)
-	d.text(c.Version)
-	d.number(uint64(len(c.Attributes)))
+// writeConfig adds a node's configuration to the hash. It omits Title, which is only displayed.
+func (d digest) writeConfig(c Config) {
+	d.writeString(c.Type)
+	d.writeString(c.Version)
+	d.writeUint64(uint64(len(c.Attributes)))
 	for _, name := range slices.Sorted(maps.Keys(c.Attributes)) {
-		d.text(name)
-		d.text(canonical(c.Attributes[name]))
+		d.writeString(name)
+		d.writeString(canonicalJSON(c.Attributes[name]))
 	}
 }
 
-// canonical writes a JSON value with sorted keys and no white space. Numbers
-// keep their digits. What is not JSON stays as it is.
-func canonical(raw json.RawMessage) string {
+// canonicalJSON re-encodes a JSON value with sorted keys and no whitespace. Numbers keep their
+// digits, and invalid JSON is returned unchanged.
+func canonicalJSON(raw json.RawMessage) string {
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.UseNumber()
 	var value any
@@ -202,20 +204,20 @@ func canonical(raw json.RawMessage) string {
 	return string(out)
 }
 
-// MarshalText writes the version as 32 hexadecimal digits.
+// MarshalText encodes the version as 32 hexadecimal digits.
 func (v Version) MarshalText() ([]byte, error) {
 	return hex.AppendEncode(nil, v[:]), nil
 }
 
-// UnmarshalText reads what MarshalText wrote.
+// UnmarshalText parses a version from 32 hexadecimal digits.
 func (v *Version) UnmarshalText(text []byte) error {
-	var read Version
-	if len(text) != hex.EncodedLen(len(read)) {
+	var parsed Version
+	if len(text) != hex.EncodedLen(len(parsed)) {
 		return fmt.Errorf("%.40q is not a journey version", text)
 	}
-	if _, err := hex.Decode(read[:], text); err != nil {
+	if _, err := hex.Decode(parsed[:], text); err != nil {
 		return fmt.Errorf("%q is not a journey version", text)
 	}
-	*v = read
+	*v = parsed
 	return nil
 }

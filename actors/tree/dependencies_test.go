@@ -15,7 +15,7 @@ import (
 func TestReach(t *testing.T) {
 	s := loginSet(t)
 	s.Trees["Other"] = &tree.Tree{Name: "Other", Enabled: true, Entry: tree.Success}
-	r, ok := s.Reach("Login")
+	r, ok := s.Dependencies("Login")
 	if !ok {
 		t.Fatal("no tree")
 	}
@@ -28,10 +28,10 @@ func TestReach(t *testing.T) {
 	if r.Version != s.Version("Login") || r.Version == (tree.Version{}) {
 		t.Errorf("version %v, %v", r.Version, s.Version("Login"))
 	}
-	if inner, _ := s.Reach("Inner"); !slices.Equal(inner.Trees, []string{"Inner"}) || len(inner.Nodes) != 1 {
+	if inner, _ := s.Dependencies("Inner"); !slices.Equal(inner.Trees, []string{"Inner"}) || len(inner.Nodes) != 1 {
 		t.Errorf("inner tree: %+v", inner)
 	}
-	if _, ok := s.Reach("None"); ok || s.Version("None") != (tree.Version{}) {
+	if _, ok := s.Dependencies("None"); ok || s.Version("None") != (tree.Version{}) {
 		t.Error("a tree that is not there has a reach")
 	}
 }

@@ -11,50 +11,52 @@ import (
 	"sojourn/internal/realm"
 )
 
-// emailTemplateID is what stands before a template's name in its _id, as IDM
-// has it and frodo exports it.
-const emailTemplateID = "emailTemplate/"
+// emailTemplateIDPrefix precedes an email template's name in its _id, both in PingIDM and in
+// frodo's exports.
+const emailTemplateIDPrefix = "emailTemplate/"
 
-// addEmailTemplates takes templates over as they are; Judge says what is wrong with
-// them.
+// addEmailTemplates adds the templates in an export's "emailTemplates" object to the journey,
+// unchanged. ValidateImport checks their content later.
 func (j *Journey) addEmailTemplates(raw json.RawMessage) error {
-	members, err := amjson.Object(raw)
+	fields, err := amjson.Object(raw)
 	if err != nil {
 		return fmt.Errorf(": %w", err)
 	}
-	for _, name := range slices.Sorted(maps.Keys(members)) {
-		if _, err = amjson.Object(members[name]); err == nil && len(members[name]) > realm.MaxDocumentBytes {
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if _, err = amjson.Object(fields[name]); err == nil && len(fields[name]) > realm.MaxDocumentBytes {
 			err = fmt.Errorf("larger than %d bytes", realm.MaxDocumentBytes)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", amjson.Pointer(name), err)
 		}
-		j.EmailTemplates[strings.TrimPrefix(name, emailTemplateID)] = members[name]
+		j.EmailTemplates[strings.TrimPrefix(name, emailTemplateIDPrefix)] = fields[name]
 	}
 	return nil
 }
 
-// encodeEmailTemplates gives them back in that form.
+// encodeEmailTemplates returns the journey's email templates by name, in the format of frodo's
+// exports.
 func (j Journey) encodeEmailTemplates() (map[string]json.RawMessage, error) {
 	out := make(map[string]json.RawMessage, len(j.EmailTemplates))
 	for name, raw := range j.EmailTemplates {
-		members, err := amjson.Object(raw)
+		fields, err := amjson.Object(raw)
 		if err != nil {
 			return nil, fmt.Errorf("email template %s: %w", name, err)
 		}
-		delete(members, "_rev")
-		delete(members, "_type")
-		if members["_id"], err = json.Marshal(emailTemplateID + name); err != nil {
+		delete(fields, "_rev")
+		delete(fields, "_type")
+		if fields["_id"], err = json.Marshal(emailTemplateIDPrefix + name); err != nil {
 			return nil, err
 		}
-		if out[name], err = amjson.Marshal(members); err != nil {
+		if out[name], err = amjson.Marshal(fields); err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
 }
 
-// EmailTemplateNames are the templates that the journey's nodes name, sorted.
+// EmailTemplateNames returns the sorted names of the email templates that the journey's nodes refer
+// to.
 func (j Journey) EmailTemplateNames() []string {
 	var names []string
 	for _, c := range j.Nodes {

@@ -25,7 +25,7 @@ func TestEmailTemplates(t *testing.T) {
 	if names := j.EmailTemplateNames(); !slices.Equal(names, []string{"welcome"}) || len(j.EmailTemplates) != 1 {
 		t.Fatalf("named %q, has %d", names, len(j.EmailTemplates))
 	}
-	out, err := tree.EncodeExport(export.Journeys, tree.Meta{}, fakeTypes{"EmailTemplateNode": nil})
+	out, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, fakeTypes{"EmailTemplateNode": nil})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,18 +11,17 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Meta says where an export comes from; each empty field is left out.
-type Meta struct {
-	Origin, OriginVersion string // the exporting server's base URL and AM version
+// ExportMeta describes the origin of an export. Empty fields are omitted from the file.
+type ExportMeta struct {
+	Origin, OriginVersion string // base URL and PingAM version of the exporting server
 	ExportedBy            string
 	Date                  time.Time
 	Tool, ToolVersion     string
 }
 
-// EncodeExport writes journeys as "frodo journey export" does for several of
-// them, the form that frodo and DecodeExport take back. Titles and outcomes of
-// the nodes come from types.
-func EncodeExport(journeys []Journey, meta Meta, types Types) ([]byte, error) {
+// EncodeExport returns journeys in the multi-journey format of "frodo journey export", which both
+// frodo and DecodeExport can import. types supplies the titles and outcomes of the nodes.
+func EncodeExport(journeys []Journey, meta ExportMeta, types Types) ([]byte, error) {
 	trees := make(map[string]json.RawMessage, len(journeys))
 	for _, j := range journeys {
 		raw, err := j.encode(types)
@@ -31,10 +30,11 @@ func EncodeExport(journeys []Journey, meta Meta, types Types) ([]byte, error) {
 		}
 		trees[j.Tree.Name] = raw
 	}
-	return amjson.Marshal(map[string]any{"meta": meta.document(), "trees": trees})
+	return amjson.Marshal(map[string]any{"meta": meta.toDocument(), "trees": trees})
 }
 
-func (m Meta) document() map[string]string {
+// toDocument returns the "meta" object of an export file, without empty fields.
+func (m ExportMeta) toDocument() map[string]string {
 	doc := map[string]string{
 		"origin":            m.Origin,
 		"originAmVersion":   m.OriginVersion,
@@ -45,10 +45,12 @@ func (m Meta) document() map[string]string {
 	if !m.Date.IsZero() {
 		doc["exportDate"] = m.Date.UTC().Format("2006-01-02T15:04:05.000Z")
 	}
-	maps.DeleteFunc(doc, func(_, text string) bool { return text == "" })
+	maps.DeleteFunc(doc, func(_, value string) bool { return value == "" })
 	return doc
 }
 
+// encode returns one journey in frodo's export format, with its nodes, scripts, email templates and
+// identity providers.
 func (j Journey) encode(types Types) (json.RawMessage, error) {
 	definition, err := j.Tree.Encode()
 	if err != nil {
@@ -58,7 +60,7 @@ func (j Journey) encode(types Types) (json.RawMessage, error) {
 	nodes, inner, designs := map[NodeID]json.RawMessage{}, map[NodeID]json.RawMessage{}, map[string]json.RawMessage{}
 	for id, c := range j.Nodes {
 		d, _ := set.Describe(c, types)
-		raw, err := ShowNode(undesigned(c, designs), d)
+		raw, err := EncodeNodeForAPI(extractTypeDefinition(c, designs), d)
 		if err != nil {
 			return nil, err
 		}
@@ -82,7 +84,7 @@ func (j Journey) encode(types Types) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	none := map[string]any{}
+	emptyObject := map[string]any{}
 	doc := map[string]any{
 		"tree":       json.RawMessage(definition),
 		"nodes":      nodes,
@@ -91,9 +93,9 @@ func (j Journey) encode(types Types) (json.RawMessage, error) {
 
 		"emailTemplates": templates,
 		providersSection: providers,
-		// frodo reads each of these without asking whether it is there.
-		"circlesOfTrust": none,
-		"saml2Entities":  none,
+		// frodo's importer expects the following sections to exist, even if they are empty.
+		"circlesOfTrust": emptyObject,
+		"saml2Entities":  emptyObject,
 		"themes":         []any{},
 	}
 	if len(designs) > 0 {
@@ -102,8 +104,8 @@ func (j Journey) encode(types Types) (json.RawMessage, error) {
 	return amjson.Marshal(doc)
 }
 
-// Journey gathers a tree with its nodes; ok is false when there is none of the
-// name. The scripts and email templates, which a Set does not hold, are for the caller to add.
+// Journey returns the named tree together with its node configurations, or false if there is no
+// such tree. A Set holds no scripts or email templates, so the caller must add those.
 func (s *Set) Journey(name string) (j Journey, ok bool) {
 	t, ok := s.Trees[name]
 	if !ok {
@@ -118,7 +120,7 @@ func (s *Set) Journey(name string) (j Journey, ok bool) {
 		return c
 	}
 	for id := range t.Nodes {
-		children, _ := Children(add(id)) // what cannot be read is exported as it is
+		children, _ := Children(add(id)) // a malformed page is exported without its children
 		for _, child := range children {
 			add(child.ID)
 		}
@@ -126,9 +128,9 @@ func (s *Set) Journey(name string) (j Journey, ok bool) {
 	return j, true
 }
 
-// With is a copy of the set with the export's trees and nodes laid over it:
-// what Judge should look at before an import.
-func (s *Set) With(e Export) *Set {
+// WithExport returns a copy of the set in which the export's trees and nodes are added or replaced.
+// Validate the copy to check an import before storing it.
+func (s *Set) WithExport(e Export) *Set {
 	out := &Set{Realm: s.Realm, Trees: map[string]*Tree{}, Nodes: map[NodeID]Config{}}
 	maps.Copy(out.Trees, s.Trees)
 	maps.Copy(out.Nodes, s.Nodes)
@@ -139,13 +141,13 @@ func (s *Set) With(e Export) *Set {
 	return out
 }
 
-// Documents are what is stored of a journey in a realm. What others need comes
-// first, the tree last. Scripts say of who wrote them what the file says.
+// Documents returns the documents that store the journey in realm r. Dependencies come first and
+// the tree last. Scripts retain the author fields of the imported file.
 func (j Journey) Documents(r realm.Name, types Types) ([]realm.Document, error) {
-	var all []realm.Document
+	var docs []realm.Document
 	add := func(kind realm.DocumentKind, id string, raw []byte, err error) error {
 		if err == nil {
-			raw, err = bare(kind, raw)
+			raw, err = stripMetadata(kind, raw)
 		}
 		if err == nil && len(raw) > realm.MaxDocumentBytes {
 			err = fmt.Errorf("larger than %d bytes", realm.MaxDocumentBytes)
@@ -153,7 +155,7 @@ func (j Journey) Documents(r realm.Name, types Types) ([]realm.Document, error) 
 		if err != nil {
 			return fmt.Errorf("%s %s: %w", kind, id, err)
 		}
-		all = append(all, realm.Document{Kind: kind, Realm: r, ID: id, Body: raw})
+		docs = append(docs, realm.Document{Kind: kind, Realm: r, ID: id, Body: raw})
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(j.Scripts)) {
@@ -175,14 +177,15 @@ func (j Journey) Documents(r realm.Name, types Types) ([]realm.Document, error) 
 		}
 	}
 	raw, err := j.Tree.Encode()
-	return all, add(realm.KindTree, j.Tree.Name, raw, err)
+	return docs, add(realm.KindTree, j.Tree.Name, raw, err)
 }
 
-// bare is a document without the members that belong to the store or the API.
-func bare(kind realm.DocumentKind, raw []byte) ([]byte, error) {
-	members, err := amjson.Object(raw)
+// stripMetadata removes the JSON fields that the store or the REST API manages, such as _rev, from
+// a document.
+func stripMetadata(kind realm.DocumentKind, raw []byte) ([]byte, error) {
+	fields, err := amjson.Object(raw)
 	if err != nil {
 		return nil, err
 	}
-	return amjson.MarshalWithoutMetadata(members, kind == realm.KindNode)
+	return amjson.MarshalWithoutMetadata(fields, kind == realm.KindNode)
 }

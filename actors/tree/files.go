@@ -14,171 +14,174 @@ import (
 	"sojourn/internal/realm"
 )
 
-// File is a file that has journeys, or parts of them.
+// File is an exported file that contains journeys or parts of journeys.
 type File struct {
-	// Name is its slash path in the folder; empty for a file that stands alone.
+	// Name is the slash-separated path within the import directory. It is empty for a standalone
+	// file.
 	Name string
-	// Realm is the one that its place in the folder means, in any way of writing it;
-	// empty when the place means none.
+	// Realm is the realm that the file's path implies, in any notation such as "/alpha" or
+	// "root-alpha". It is empty if the path implies no realm.
 	Realm string
-	Text  []byte // UTF-8
+	Text  []byte // the file's content, in UTF-8
 }
 
-// Files puts the journeys of a folder together, whose trees, nodes, scripts and
-// email templates lie in files of their own: frodo's, those of fr-config-manager and
-// of Amster, and AM's file-based configuration. A file with whole journeys is a
-// folder of one.
+// Files assembles journeys from an export directory, in which trees, nodes, scripts and email
+// templates may be separate files. It supports the layouts of frodo, fr-config-manager, Amster and
+// PingAM's file-based configuration. A standalone export file is treated as a directory with one
+// file.
 type Files struct {
-	// Read returns another file of the folder as UTF-8, by its slash path, and an
-	// fs.ErrNotExist where there is none. Nil: there are no others.
+	// Read returns the UTF-8 content of a file in the import directory, given its slash-separated
+	// path, or fs.ErrNotExist. Read is nil for a standalone file.
 	Read func(name string) ([]byte, error)
 
-	realms map[string]*files // by realmKey; what belongs to all is under the empty one
-	folder bool
+	realms      map[string]*realmFiles // keyed by realmKey; the empty key holds the parts that all realms share
+	isDirectory bool
 }
 
-// files are those of one realm.
-type files struct {
+// realmFiles holds the journeys and parts that were found for one realm.
+type realmFiles struct {
 	name     realm.Name
-	journeys []source
+	journeys []journeySource
 	parts    map[partKey]*part
 	ignored  []string
 }
 
-// source is a journey as a file has it.
-type source struct {
+// journeySource is the unparsed JSON of one journey, with its location in the export.
+type journeySource struct {
 	file, name string
-	at         string // its place in a file of several, a JSON pointer
+	pointer    string // JSON pointer to the journey in a file that has several
 	sections   map[string]json.RawMessage
-	err        error // why it has none
+	err        error // why the journey's sections could not be parsed
 }
 
-// RealmsError says that there are journeys of several realms, and none of them was
-// meant.
-type RealmsError struct{ Realms []realm.Name }
+// AmbiguousRealmError reports that an export has journeys of several realms, none of which is the
+// requested realm.
+type AmbiguousRealmError struct{ Realms []realm.Name }
 
-func (e *RealmsError) Error() string {
-	texts := make([]string, len(e.Realms))
+func (e *AmbiguousRealmError) Error() string {
+	names := make([]string, len(e.Realms))
 	for i, name := range e.Realms {
-		texts[i] = string(name)
+		names[i] = string(name)
 	}
-	return "found journeys of several realms: " + strings.Join(texts, ", ")
+	return "found journeys of several realms: " + strings.Join(names, ", ")
 }
 
-// errNothing says that there is no journey in a folder.
-var errNothing = errors.New("no journeys found")
+// errNoJourneys reports that an import directory contains no journey.
+var errNoJourneys = errors.New("no journeys found")
 
-// Add takes a file. In a folder, what is no part of a journey is passed over. An
-// error is about this file alone.
+// Add detects the format of an exported file and records the journeys and parts in it. In a
+// directory, files that are unrelated to journeys are skipped. An error concerns only this file.
 func (f *Files) Add(file File) error {
 	file.Text = bytes.TrimPrefix(file.Text, []byte("\ufeff"))
-	alone := file.Name == ""
-	f.folder = f.folder || !alone
+	standalone := file.Name == ""
+	f.isDirectory = f.isDirectory || !standalone
 	if err := amjson.Check(file.Text, MaxFileSize); err != nil {
-		if alone || hasPart(file.Text) {
+		if standalone || looksLikeJourneyData(file.Text) {
 			return err
 		}
-		return nil // such as the settings of an editor, with comments
+		return nil // skip unrelated invalid JSON, such as editor settings with comments
 	}
-	members, err := amjson.Object(file.Text)
+	fields, err := amjson.Object(file.Text)
 	if err != nil {
-		if alone {
+		if standalone {
 			return err
 		}
-		return nil // a list is no part of a journey
+		return nil // skip JSON that is not an object: it cannot be part of a journey
 	}
 	switch {
-	case !alone && members["trees"] != nil && amjson.DescribeType(members["trees"]) != "an object":
-		return nil // trees of another kind
-	case members["data"] != nil && members["metadata"] != nil:
-		if alone {
+	case !standalone && fields["trees"] != nil && amjson.DescribeType(fields["trees"]) != "an object":
+		return nil // skip an unrelated file that happens to have the key "trees"
+	case fields["data"] != nil && fields["metadata"] != nil:
+		if standalone {
 			return errors.New("this file is only one part of an Amster or file-based export: specify the export's directory instead")
 		}
-		return f.addEntity(file, members)
-	case members["tree"] != nil && members["trees"] == nil:
-		if id, _ := optional(members["_id"]); IsUUID(NodeID(id)) && !alone {
-			return f.addRecord(file, id, file.Text, members) // a node that calls a tree
+		return f.addAmsterEntity(file, fields)
+	case fields["tree"] != nil && fields["trees"] == nil:
+		if id, _ := optionalString(fields["_id"]); IsUUID(NodeID(id)) && !standalone {
+			return f.addRESTObject(file, id, file.Text, fields) // an inner tree node, whose "tree" attribute names the tree to call
 		}
-		f.of(file.Realm, true).add(source{file: file.Name, sections: members})
+		f.forRealm(file.Realm, true).addJourney(journeySource{file: file.Name, sections: fields})
 		return nil
-	case members["trees"] == nil && members["entryNodeId"] != nil, members["_id"] != nil && !alone:
-		id, err := optional(members["_id"])
+	case fields["trees"] == nil && fields["entryNodeId"] != nil, fields["_id"] != nil && !standalone:
+		id, err := optionalString(fields["_id"])
 		if err != nil {
-			return nil //nolint:nilerr // an _id of another kind belongs to something else
+			return nil //nolint:nilerr // skip the file: journey data always has a string as its _id
 		}
-		return f.addRecord(file, id, file.Text, members)
+		return f.addRESTObject(file, id, file.Text, fields)
 	}
-	taken, err := f.addSections(file, file.Realm, members)
+	handled, err := f.addSections(file, file.Realm, fields)
 	if err != nil {
 		return err
 	}
-	if members["trees"] != nil {
-		r := f.of(file.Realm, true)
-		for _, section := range sections(members, taken...) {
+	if fields["trees"] != nil {
+		r := f.forRealm(file.Realm, true)
+		for _, section := range unhandledSections(fields, handled...) {
 			r.ignored = append(r.ignored, fmt.Sprintf("section %q", section))
 		}
 		return nil
 	}
-	found, err := f.addDeployment(file, members)
-	if err == nil && !found && alone {
-		err = fmt.Errorf("expected the key trees, tree or entryNodeId, but found only %s", strings.Join(slices.Sorted(maps.Keys(members)), ", "))
+	found, err := f.addDeployment(file, fields)
+	if err == nil && !found && standalone {
+		err = fmt.Errorf("expected the key trees, tree or entryNodeId, but found only %s", strings.Join(slices.Sorted(maps.Keys(fields)), ", "))
 	}
 	return err
 }
 
-// hasPart reports whether a text that is no JSON looks like a part of a journey.
-func hasPart(text []byte) bool {
+// looksLikeJourneyData reports whether a file with invalid JSON contains keys that are typical of
+// journey exports.
+func looksLikeJourneyData(data []byte) bool {
 	for _, name := range []string{`"_id"`, `"nodes"`, `"tree`, `"script"`} {
-		if bytes.Contains(text, []byte(name)) {
+		if bytes.Contains(data, []byte(name)) {
 			return true
 		}
 	}
 	return false
 }
 
-// of are the files of a realm. Journeys whose realm nothing says are the top level's,
-// parts belong to all.
-func (f *Files) of(name string, journeys bool) *files {
-	if name == "" && journeys {
+// forRealm returns the files of the named realm, creating the entry if necessary. An empty name
+// means the root realm if forJourneys is true, and otherwise the parts that all realms share.
+func (f *Files) forRealm(name string, forJourneys bool) *realmFiles {
+	if name == "" && forJourneys {
 		name = string(realm.Root)
 	}
-	parsed := realmOf(name)
+	parsed := parseRealmName(name)
 	key := realmKey(parsed)
 	if f.realms[key] == nil {
 		if f.realms == nil {
-			f.realms = map[string]*files{}
+			f.realms = map[string]*realmFiles{}
 		}
-		f.realms[key] = &files{name: parsed, parts: map[partKey]*part{}}
+		f.realms[key] = &realmFiles{name: parsed, parts: map[partKey]*part{}}
 	}
 	return f.realms[key]
 }
 
-func (r *files) add(s source) { r.journeys = append(r.journeys, s) }
+func (r *realmFiles) addJourney(s journeySource) { r.journeys = append(r.journeys, s) }
 
-// realmOf reads a realm as exports name it: "/alpha", "alpha", or frodo's "root-alpha".
-func realmOf(text string) realm.Name {
-	if text == "" {
+// parseRealmName parses a realm name as exports write it: "/alpha", "alpha", or frodo's
+// "root-alpha".
+func parseRealmName(s string) realm.Name {
+	if s == "" {
 		return ""
 	}
-	if below, ok := strings.CutPrefix(text, "root-"); ok {
-		text = below
+	if rest, ok := strings.CutPrefix(s, "root-"); ok {
+		s = rest
 	}
-	if name, err := realm.Parse(text); err == nil {
+	if name, err := realm.Parse(s); err == nil {
 		return name
 	}
-	return realm.Name("/" + strings.Trim(text, "/"))
+	return realm.Name("/" + strings.Trim(s, "/"))
 }
 
-// realmKey is alike for all ways to write a realm: AM's realms have no case, and frodo
-// writes the slashes as dashes.
+// realmKey normalizes a realm name for comparison. PingAM's realm names are case-insensitive, and
+// frodo replaces their slashes with dashes.
 func realmKey(name realm.Name) string {
 	return strings.ToLower(strings.ReplaceAll(string(name), "/", "-"))
 }
 
-// addSections takes what frodo exports of a realm, {trees, script, emailTemplate}, and
-// returns the names of the sections that it took.
-func (f *Files) addSections(file File, of string, members map[string]json.RawMessage) (taken []string, err error) {
-	trees, err := amjson.Object(members["trees"])
+// addSections records the content of frodo's export of one realm, {trees, script, emailTemplate},
+// and returns the names of the sections that it handled.
+func (f *Files) addSections(file File, realmName string, fields map[string]json.RawMessage) (handled []string, err error) {
+	trees, err := amjson.Object(fields["trees"])
 	if err != nil {
 		return nil, fmt.Errorf("/trees: %w", err)
 	}
@@ -186,46 +189,47 @@ func (f *Files) addSections(file File, of string, members map[string]json.RawMes
 		return nil, fmt.Errorf("/trees: %d journeys exceed the limit of %d", len(trees), MaxJourneys)
 	}
 	for _, name := range slices.Sorted(maps.Keys(trees)) {
-		sections, err := amjson.Object(trees[name])
-		f.of(of, true).add(source{file.Name, name, amjson.Pointer("trees", name), sections, err})
+		journeySections, err := amjson.Object(trees[name])
+		f.forRealm(realmName, true).addJourney(journeySource{file.Name, name, amjson.Pointer("trees", name), journeySections, err})
 	}
-	taken = []string{"meta", "trees"}
+	handled = []string{"meta", "trees"}
 	for section, kind := range map[string]realm.DocumentKind{
 		"script": realm.KindScript, "emailTemplate": realm.KindEmailTemplate, "nodeTypes": kindNodeType, "nodeType": kindNodeType,
 	} {
-		all, err := amjson.Object(members[section])
-		if err != nil || !objects(all) {
+		items, err := amjson.Object(fields[section])
+		if err != nil || !allValuesAreObjects(items) {
 			continue
 		}
-		taken = append(taken, section)
-		for id, raw := range all {
+		handled = append(handled, section)
+		for id, raw := range items {
 			if kind == kindNodeType {
 				f.addNodeType(file, id, raw)
 				continue
 			}
-			f.of(of, false).addPart(kind, id, &part{file: file.Name, raw: raw})
+			f.forRealm(realmName, false).addPart(kind, id, &part{file: file.Name, raw: raw})
 		}
 	}
-	return taken, nil
+	return handled, nil
 }
 
-func objects(members map[string]json.RawMessage) bool {
-	for _, raw := range members {
+// allValuesAreObjects reports whether fields is not empty and all its values are JSON objects.
+func allValuesAreObjects(fields map[string]json.RawMessage) bool {
+	for _, raw := range fields {
 		if amjson.DescribeType(raw) != "an object" {
 			return false
 		}
 	}
-	return len(members) > 0
+	return len(fields) > 0
 }
 
-// addDeployment takes frodo's export of everything: {"global": {...}, "realm":
-// {"root-alpha": {...}}}.
-func (f *Files) addDeployment(file File, members map[string]json.RawMessage) (found bool, err error) {
-	realms, err := amjson.Object(members["realm"])
-	if err != nil || !objects(realms) {
-		return false, nil //nolint:nilerr // it is the realm of something else
+// addDeployment records the content of frodo's export of a whole deployment: {"global": {...},
+// "realm": {"root-alpha": {...}}}. It reports whether any realm had a "trees" section.
+func (f *Files) addDeployment(file File, fields map[string]json.RawMessage) (found bool, err error) {
+	realms, err := amjson.Object(fields["realm"])
+	if err != nil || !allValuesAreObjects(realms) {
+		return false, nil //nolint:nilerr // the key "realm" belongs to an unrelated kind of file
 	}
-	if global, err := amjson.Object(members["global"]); err == nil {
+	if global, err := amjson.Object(fields["global"]); err == nil {
 		delete(global, "trees")
 		if _, err := f.addSections(file, "", global); err != nil {
 			return false, fmt.Errorf("/global%w", err)
@@ -236,69 +240,70 @@ func (f *Files) addDeployment(file File, members map[string]json.RawMessage) (fo
 		if err != nil || content["trees"] == nil {
 			continue
 		}
-		taken, err := f.addSections(file, name, content)
+		handled, err := f.addSections(file, name, content)
 		if err != nil {
 			return true, fmt.Errorf("%s%w", amjson.Pointer("realm", name), err)
 		}
 		found = true
-		if others := sections(content, taken...); len(others) > 0 {
-			r := f.of(name, true)
+		if others := unhandledSections(content, handled...); len(others) > 0 {
+			r := f.forRealm(name, true)
 			r.ignored = append(r.ignored, fmt.Sprintf("of realm %s: %s", r.name, strings.Join(others, ", ")))
 		}
 	}
 	return found, nil
 }
 
-// addEntity takes a file of Amster, or of AM's file-based configuration: {"metadata":
-// {"realm", "entityType", "entityId"}, "data": {...}}.
-func (f *Files) addEntity(file File, members map[string]json.RawMessage) error {
-	metadata, err := amjson.Object(members["metadata"])
+// addAmsterEntity records a file from Amster or from PingAM's file-based configuration, which has
+// the form {"metadata": {"realm", "entityType", "entityId"}, "data": {...}}.
+func (f *Files) addAmsterEntity(file File, fields map[string]json.RawMessage) error {
+	metadata, err := amjson.Object(fields["metadata"])
 	if err != nil {
 		return fmt.Errorf("/metadata: %w", err)
 	}
-	data, err := amjson.Object(members["data"])
+	data, err := amjson.Object(fields["data"])
 	if err != nil {
 		return fmt.Errorf("/data: %w", err)
 	}
-	if name, err := optional(metadata["realm"]); err == nil && name != "" {
+	if name, err := optionalString(metadata["realm"]); err == nil && name != "" {
 		file.Realm = name
 	}
-	id, err := optional(data["_id"])
+	id, err := optionalString(data["_id"])
 	if err == nil && id == "" {
-		id, err = optional(metadata["entityId"])
+		id, err = optionalString(metadata["entityId"])
 	}
 	if err != nil {
 		return fmt.Errorf("/data/_id: %w", err)
 	}
-	return f.addRecord(file, strings.TrimPrefix(id, "default/"), members["data"], data)
+	return f.addRESTObject(file, strings.TrimPrefix(id, "default/"), fields["data"], data)
 }
 
-// addRecord takes one object of AM or IDM as their APIs show it. What it is can be
-// told by its members.
-func (f *Files) addRecord(file File, id string, raw json.RawMessage, members map[string]json.RawMessage) error {
-	last := path.Base(id) // of "scriptConfigurations/…"
-	name, isTemplate := strings.CutPrefix(id, emailTemplateID)
+// addRESTObject records a tree, node, node type, script or email template in the format of PingAM's
+// or PingIDM's REST API. It infers the kind from the object's ID and fields, and ignores other
+// objects.
+func (f *Files) addRESTObject(file File, id string, raw json.RawMessage, fields map[string]json.RawMessage) error {
+	baseID := path.Base(id) // strip a prefix such as "scriptConfigurations/"
+	name, isTemplate := strings.CutPrefix(id, emailTemplateIDPrefix)
 	switch {
-	case members["entryNodeId"] != nil:
+	case fields["entryNodeId"] != nil:
 		if id == "" && file.Name != "" {
 			id = strings.TrimSuffix(path.Base(file.Name), path.Ext(file.Name))
 		}
-		f.of(file.Realm, true).add(source{file: file.Name, name: id, sections: map[string]json.RawMessage{"tree": raw}})
-	case members["serviceName"] != nil && members["script"] != nil:
+		f.forRealm(file.Realm, true).addJourney(journeySource{file: file.Name, name: id, sections: map[string]json.RawMessage{"tree": raw}})
+	case fields["serviceName"] != nil && fields["script"] != nil:
 		f.addNodeType(file, id, raw)
 	case isTemplate:
-		f.of(file.Realm, false).addPart(realm.KindEmailTemplate, name, &part{file: file.Name, raw: raw})
-	case members["script"] != nil && members["context"] != nil && members["name"] != nil:
-		f.of(file.Realm, false).addPart(realm.KindScript, last, &part{file: file.Name, raw: raw})
-	case IsUUID(NodeID(last)):
+		f.forRealm(file.Realm, false).addPart(realm.KindEmailTemplate, name, &part{file: file.Name, raw: raw})
+	case fields["script"] != nil && fields["context"] != nil && fields["name"] != nil:
+		f.forRealm(file.Realm, false).addPart(realm.KindScript, baseID, &part{file: file.Name, raw: raw})
+	case IsUUID(NodeID(baseID)):
 		c, err := decodeConfig(raw)
-		c.ID = NodeID(last)
-		f.of(file.Realm, false).addPart(realm.KindNode, last, &part{file: file.Name, raw: raw, node: c, err: err})
+		c.ID = NodeID(baseID)
+		f.forRealm(file.Realm, false).addPart(realm.KindNode, baseID, &part{file: file.Name, raw: raw, node: c, err: err})
 	}
 	return nil
 }
 
-// Realms are those that have journeys, sorted.
+// Realms returns the sorted names of the realms for which journeys were found.
 func (f *Files) Realms() []realm.Name {
 	var names []realm.Name
 	for _, r := range f.realms {
@@ -310,42 +315,41 @@ func (f *Files) Realms() []realm.Name {
 	return names
 }
 
-// Export puts the journeys of a realm together: the only one that has some, or the one
-// that is wanted. It returns a *RealmsError when there are several and none of them is
-// wanted. With names, only these journeys are read, and the others cannot disagree
-// with them.
+// Export assembles the journeys of one realm. If several realms have journeys, it selects wanted,
+// or returns an *AmbiguousRealmError if wanted is not among them. If names are given, only those
+// journeys are read, so the other journeys cannot conflict with them.
 func (f *Files) Export(wanted realm.Name, names ...string) (Export, error) {
 	realms := f.Realms()
 	if len(realms) > 1 {
 		i := slices.IndexFunc(realms, func(name realm.Name) bool { return realmKey(name) == realmKey(wanted) })
 		if i < 0 {
-			return Export{}, &RealmsError{realms}
+			return Export{}, &AmbiguousRealmError{realms}
 		}
 		realms = realms[i : i+1]
 	}
 	if len(realms) == 0 {
-		if f.folder {
-			return Export{}, errNothing
+		if f.isDirectory {
+			return Export{}, errNoJourneys
 		}
 		realms = []realm.Name{realm.Root}
 	}
-	from := f.of(string(realms[0]), true)
-	d := importer{names: names, parts: newParts(f.Read, from.parts, f.of("", false).parts)}
-	for _, s := range from.journeys {
-		if err := d.read(s); err != nil {
+	src := f.forRealm(string(realms[0]), true)
+	imp := importer{selected: names, parts: newPartIndex(f.Read, src.parts, f.forRealm("", false).parts)}
+	for _, s := range src.journeys {
+		if err := imp.importOrReject(s); err != nil {
 			return Export{}, err
 		}
 	}
-	out := Join([]Export{{Journeys: d.journeys, Refused: d.refused, Ignored: append(d.ignored, from.ignored...)}})
+	out := MergeExports([]Export{{Journeys: imp.journeys, Rejected: imp.rejected, Ignored: append(imp.ignored, src.ignored...)}})
 	for _, name := range names {
 		if !slices.ContainsFunc(out.Journeys, func(j Journey) bool { return j.Tree.Name == name }) &&
-			!slices.ContainsFunc(out.Refused, func(r RefusedError) bool { return r.Name == name }) {
-			return Export{}, fmt.Errorf("journey %q not found; the export contains %s", name, strings.Join(d.seen, ", "))
+			!slices.ContainsFunc(out.Rejected, func(r RejectedError) bool { return r.Name == name }) {
+			return Export{}, fmt.Errorf("journey %q not found; the export contains %s", name, strings.Join(imp.seen, ", "))
 		}
 	}
 	if len(names) > 0 {
-		out.Others = slices.DeleteFunc(d.seen, func(name string) bool { return slices.Contains(names, name) })
+		out.Unselected = slices.DeleteFunc(imp.seen, func(name string) bool { return slices.Contains(names, name) })
 	}
-	slices.SortStableFunc(out.Refused, func(a, b RefusedError) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(out.Rejected, func(a, b RejectedError) int { return strings.Compare(a.Name, b.Name) })
 	return out, nil
 }

@@ -171,7 +171,7 @@ func TestFilesOfSeveralRealms(t *testing.T) {
 		"realms/root-first-second/b.json": `{"_id":"B","entryNodeId":"x"}`,
 	}
 	_, err := gather(t, folder).Export("")
-	if several, ok := errors.AsType[*tree.RealmsError](err); !ok || !slices.Equal(several.Realms, []realm.Name{"/alpha", "/first-second"}) {
+	if several, ok := errors.AsType[*tree.AmbiguousRealmError](err); !ok || !slices.Equal(several.Realms, []realm.Name{"/alpha", "/first-second"}) {
 		t.Errorf("got %v", err)
 	}
 	for wanted, want := range map[realm.Name]string{"/alpha": "A", "/Alpha": "A", "/first/second": "B"} {
@@ -248,7 +248,7 @@ func FuzzFiles(f *testing.F) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			raw, err := tree.EncodeExport(export.Journeys, tree.Meta{}, someTypes())
+			raw, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, someTypes())
 			if err != nil {
 				t.Fatal(err)
 			}

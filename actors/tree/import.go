@@ -12,60 +12,65 @@ import (
 	"sojourn/internal/realm"
 )
 
-// MaxJourneys is how many journeys one file may hold.
+// MaxJourneys is the maximum number of journeys in one export file.
 const MaxJourneys = 5000
 
-// Export is a file of journeys: what people move between servers.
+// Export is a parsed export file, with which administrators move journeys between servers.
 type Export struct {
-	// Journeys stand in the order to import them: inner trees before the trees
-	// that call them, else by name.
+	// Journeys are in import order: inner trees precede their callers, and otherwise they are
+	// sorted by name.
 	Journeys []Journey
-	// Refused are those of the file that cannot be read, by name: they keep no other
-	// journey out.
-	Refused []RefusedError
-	// Ignored names what the file holds and this server does not take.
+	// Rejected lists the journeys that could not be read, sorted by name. They do not prevent the
+	// import of the other journeys.
+	Rejected []RejectedError
+	// Ignored describes the content of the file that this server does not import.
 	Ignored []string
-	// Others are the journeys of the file that were not asked for.
-	Others []string
+	// Unselected names the journeys in the file that the caller did not request.
+	Unselected []string
 }
 
-// RefusedError is a journey of a file that cannot be taken, and why.
-type RefusedError struct {
+// RejectedError reports why one journey of an export file cannot be imported.
+type RejectedError struct {
 	Name string
 	Err  error
 }
 
-func (r RefusedError) Error() string { return fmt.Sprintf("journey %q: %v", r.Name, r.Err) }
+func (r RejectedError) Error() string { return fmt.Sprintf("journey %q: %v", r.Name, r.Err) }
 
-// Err joins the refusals; nil when every journey of the file was read.
+// Err joins the errors of all rejected journeys. It returns nil if every journey was read.
 func (e Export) Err() error {
-	errs := make([]error, len(e.Refused))
-	for i, r := range e.Refused {
+	errs := make([]error, len(e.Rejected))
+	for i, r := range e.Rejected {
 		errs[i] = r
 	}
 	return errors.Join(errs...)
 }
 
-// Journey is a tree with all that belongs to it.
+// Journey is a tree together with the nodes, scripts and other resources that are imported and
+// exported with it.
 type Journey struct {
 	Tree *Tree
-	// Nodes are the configurations of the tree's nodes and of the children of
-	// its pages. Some may be missing; Judge says so.
+	// Nodes holds the configurations of the tree's nodes, including the children of Page nodes.
+	// Validate reports any that are missing.
 	Nodes   map[NodeID]Config
 	Scripts map[string]Script
-	// EmailTemplates are those that came with the journey, by name.
+	// EmailTemplates holds the email templates that were exported with the journey, by name.
 	EmailTemplates map[string]json.RawMessage
-	// Providers are the identity providers that came with it, by name. They are the realm's, and not among its Documents.
+	// Providers holds the identity providers that were exported with the journey, by name. They
+	// belong to the realm, so Documents omits them.
 	Providers map[string]json.RawMessage
 }
 
-// DecodeExport reads a file of journeys in any of the forms that are around:
-// frodo's for several journeys ({"trees": {name: {tree, nodes, innerNodes,
-// scripts}}}), for one ({tree, nodes, innerNodes, scripts}) and for a whole
-// deployment ({"realm": {"root-alpha": {trees, script}}}), that of the older AM
-// treetool ("innernodes"), a tree with a list of nodes ({tree, nodes: [...]}), and
-// a bare tree with its _id. Errors say where in the file. With names, only these
-// journeys are read, and the others cannot disagree with them.
+// DecodeExport parses a file of exported journeys. Errors include the position in the file. If
+// names are given, only those journeys are read, so the other journeys cannot conflict with them.
+//
+// It accepts these formats:
+//   - frodo, several journeys: {"trees": {name: {tree, nodes, innerNodes, scripts}}}
+//   - frodo, one journey: {tree, nodes, innerNodes, scripts}
+//   - frodo, a whole deployment: {"realm": {"root-alpha": {trees, script}}}
+//   - the older AM treetool, which writes "innernodes"
+//   - a tree with a list of nodes: {tree, nodes: [...]}
+//   - a single tree with its _id
 func DecodeExport(raw []byte, names ...string) (Export, error) {
 	var files Files
 	err := files.Add(File{Text: raw})
@@ -79,132 +84,139 @@ func DecodeExport(raw []byte, names ...string) (Export, error) {
 	return export, nil
 }
 
-// importer reads the journeys of one realm.
+// importer collects the journeys of one realm from export files.
 type importer struct {
-	names    []string // that are wanted; empty for all
-	seen     []string // all that are there
+	selected []string // names of the journeys to import; empty for all
+	seen     []string // names of all journeys found, selected or not
 	journeys []Journey
-	refused  []RefusedError
+	rejected []RejectedError
 	ignored  []string
-	parts    parts // what lies beside the journeys
+	parts    partIndex // nodes, scripts and templates that were exported separately
 }
 
-func (d *importer) ignore(format string, args ...any) {
-	d.ignored = append(d.ignored, fmt.Sprintf(format, args...))
+func (imp *importer) ignore(format string, args ...any) {
+	imp.ignored = append(imp.ignored, fmt.Sprintf(format, args...))
 }
 
-// read takes a journey. The error is that of a file that has nothing else.
-func (d *importer) read(s source) error {
-	err := d.journey(s)
+// importOrReject imports one journey, or records it as rejected if it is invalid. It returns the
+// error instead if the journey is the only content of a standalone file.
+func (imp *importer) importOrReject(src journeySource) error {
+	err := imp.importJourney(src)
 	switch {
 	case err == nil:
 		return nil
-	case s.at != "":
-		err = fmt.Errorf("%s: %w", s.at, err)
-	case s.file == "":
+	case src.pointer != "":
+		err = fmt.Errorf("%s: %w", src.pointer, err)
+	case src.file == "":
 		return err
 	}
-	if s.file != "" {
-		err = fmt.Errorf("%s: %w", s.file, err)
+	if src.file != "" {
+		err = fmt.Errorf("%s: %w", src.file, err)
 	}
-	d.refused = append(d.refused, RefusedError{cmp.Or(s.name, s.file), err})
+	imp.rejected = append(imp.rejected, RejectedError{cmp.Or(src.name, src.file), err})
 	return nil
 }
 
-// sections are those of a file that are not taken and hold something.
-func sections(file map[string]json.RawMessage, taken ...string) []string {
+// unhandledSections returns the sorted top-level keys of an export file that have content and are
+// not listed in handled.
+func unhandledSections(file map[string]json.RawMessage, handled ...string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(file)), func(section string) bool {
-		return slices.Contains(taken, section) || amjson.IsAbsent(file[section]) || empty(file[section])
+		return slices.Contains(handled, section) || amjson.IsAbsent(file[section]) || isEmptyJSON(file[section])
 	})
 }
 
-func empty(raw json.RawMessage) bool {
+// isEmptyJSON reports whether raw is an empty JSON object or array, or null.
+func isEmptyJSON(raw json.RawMessage) bool {
 	var list []json.RawMessage
-	members, err := amjson.Object(raw)
-	return err == nil && len(members) == 0 || json.Unmarshal(raw, &list) == nil && len(list) == 0
+	fields, err := amjson.Object(raw)
+	return err == nil && len(fields) == 0 || json.Unmarshal(raw, &list) == nil && len(list) == 0
 }
 
-// journey reads one; without a name its tree says its name.
-func (d *importer) journey(s source) error {
-	if s.err != nil {
-		return s.err
+// importJourney parses one journey with its nodes, scripts and templates, and appends it to
+// imp.journeys. If src has no name, the tree's _id is used.
+func (imp *importer) importJourney(src journeySource) error {
+	if src.err != nil {
+		return src.err
 	}
-	name := s.name
-	members, err := amjson.Object(s.sections["tree"])
+	name := src.name
+	fields, err := amjson.Object(src.sections["tree"])
 	if err != nil {
 		return fmt.Errorf("/tree: %w", err)
 	}
-	if members == nil {
+	if fields == nil {
 		return errors.New("/tree is missing")
 	}
 	if name == "" {
-		if name, err = optional(members["_id"]); err != nil || name == "" {
+		if name, err = optionalString(fields["_id"]); err != nil || name == "" {
 			return errors.New("/tree/_id: the journey's name is required")
 		}
 	}
-	if d.seen = append(d.seen, name); len(d.names) > 0 && !slices.Contains(d.names, name) {
+	if imp.seen = append(imp.seen, name); len(imp.selected) > 0 && !slices.Contains(imp.selected, name) {
 		return nil
 	}
 	j := Journey{Nodes: map[NodeID]Config{}, Scripts: map[string]Script{}, EmailTemplates: map[string]json.RawMessage{}}
-	if j.Tree, err = DecodeTree(name, s.sections["tree"]); err != nil {
+	if j.Tree, err = DecodeTree(name, src.sections["tree"]); err != nil {
 		return fmt.Errorf("/tree: %w", err)
 	}
 	for _, section := range []string{"nodes", "innerNodes", "innernodes"} {
-		if err := j.addNodes(s.sections[section]); err != nil {
+		if err := j.addNodes(src.sections[section]); err != nil {
 			return fmt.Errorf("/%s%w", section, err)
 		}
 	}
-	if err := d.parts.addNodes(&j); err != nil {
+	if err := imp.parts.addNodes(&j); err != nil {
 		return err
 	}
 	if len(j.Nodes) > MaxNodes {
 		return fmt.Errorf("/nodes: %d nodes exceed the limit of %d", len(j.Nodes), MaxNodes)
 	}
-	if err := j.addNodeTypes(s.sections["nodeTypes"]); err != nil {
+	if err := j.addNodeTypes(src.sections["nodeTypes"]); err != nil {
 		return fmt.Errorf("/nodeTypes%w", err)
 	}
-	if err := d.parts.addNodeTypes(&j); err != nil {
+	if err := imp.parts.addNodeTypes(&j); err != nil {
 		return err
 	}
-	if err := d.addScripts(&j, s); err != nil {
+	if err := imp.addScripts(&j, src); err != nil {
 		return fmt.Errorf("/scripts%w", err)
 	}
-	if err := j.addEmailTemplates(s.sections["emailTemplates"]); err != nil {
+	if err := j.addEmailTemplates(src.sections["emailTemplates"]); err != nil {
 		return fmt.Errorf("/emailTemplates%w", err)
 	}
-	if j.Providers, err = amjson.Object(s.sections[providersSection]); err != nil {
+	if j.Providers, err = amjson.Object(src.sections[providersSection]); err != nil {
 		return fmt.Errorf("/%s: %w", providersSection, err)
 	}
-	for _, id := range j.dropStrangers() {
-		d.ignore("node %q, which is not part of journey %q", id, name)
+	for _, id := range j.removeOrphanNodes() {
+		imp.ignore("node %q, which is not part of journey %q", id, name)
 	}
-	if err := d.parts.addTexts(&j); err != nil {
+	if err := imp.parts.addScriptsAndTemplates(&j); err != nil {
 		return err
 	}
 	if err := j.checkIDs(); err != nil {
 		return err
 	}
-	for _, section := range sections(s.sections, "meta", "origin", "tree", "nodes", "innerNodes", "innernodes", "nodeTypes", "scripts", "emailTemplates", providersSection) {
-		d.ignore("section %q of journey %q", section, name)
+	for _, section := range unhandledSections(src.sections, "meta", "origin", "tree", "nodes", "innerNodes", "innernodes", "nodeTypes", "scripts", "emailTemplates", providersSection) {
+		imp.ignore("section %q of journey %q", section, name)
 	}
-	d.journeys = append(d.journeys, j)
+	imp.journeys = append(imp.journeys, j)
 	return nil
 }
 
-// checkIDs refuses ids that nothing can be stored under.
+// checkIDs returns an error if the ID of a node, script or email template is empty or too long to
+// be stored.
 func (j *Journey) checkIDs() error {
 	ids := append(slices.Collect(maps.Keys(j.Scripts)), slices.Collect(maps.Keys(j.EmailTemplates))...)
 	for id := range j.Nodes {
 		ids = append(ids, string(id))
 	}
 	for _, id := range ids {
-		if id == "" || len(id) > MaxName {
-			return fmt.Errorf("an ID must have 1 to %d bytes, not %d", MaxName, len(id))
+		if id == "" || len(id) > MaxNameBytes {
+			return fmt.Errorf("an ID must have 1 to %d bytes, not %d", MaxNameBytes, len(id))
 		}
 	}
 	return nil
 }
 
+// addNodes adds node configurations to the journey from a JSON array, or from a JSON object keyed
+// by node ID.
 func (j *Journey) addNodes(raw json.RawMessage) error {
 	if amjson.IsAbsent(raw) {
 		return nil
@@ -212,7 +224,7 @@ func (j *Journey) addNodes(raw json.RawMessage) error {
 	var list []json.RawMessage
 	if json.Unmarshal(raw, &list) == nil {
 		for i, item := range list {
-			c, err := decodeListed(item)
+			c, err := decodeNodeListItem(item)
 			if err == nil && c.ID == "" {
 				err = errors.New("_id is required")
 			}
@@ -225,15 +237,15 @@ func (j *Journey) addNodes(raw json.RawMessage) error {
 		}
 		return nil
 	}
-	members, err := amjson.Object(raw)
+	fields, err := amjson.Object(raw)
 	if err != nil {
 		return fmt.Errorf(": %w", err)
 	}
-	for _, id := range slices.Sorted(maps.Keys(members)) {
-		c, err := decodeConfig(members[id])
+	for _, id := range slices.Sorted(maps.Keys(fields)) {
+		c, err := decodeConfig(fields[id])
 		if err == nil {
 			c.ID = NodeID(id)
-			err = j.addNode(c, members[id])
+			err = j.addNode(c, fields[id])
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", amjson.Pointer(id), err)
@@ -242,6 +254,8 @@ func (j *Journey) addNodes(raw json.RawMessage) error {
 	return nil
 }
 
+// addNode adds the configuration c to the journey, unless its JSON form, raw, is too large. If c
+// has no type, it gets the type that the tree declares.
 func (j *Journey) addNode(c Config, raw json.RawMessage) error {
 	if len(raw) > realm.MaxDocumentBytes {
 		return fmt.Errorf("larger than %d bytes", realm.MaxDocumentBytes)
@@ -251,14 +265,14 @@ func (j *Journey) addNode(c Config, raw json.RawMessage) error {
 	return nil
 }
 
-// decodeListed reads a node of a list: a configuration, or {_id, nodeType,
-// details} with the attributes in details.
-func decodeListed(raw json.RawMessage) (Config, error) {
+// decodeNodeListItem parses one element of a JSON array of nodes. The element is either a node
+// configuration, or {_id, nodeType, details} with the attributes in details.
+func decodeNodeListItem(raw json.RawMessage) (Config, error) {
 	c, err := decodeConfig(raw)
 	if err != nil || c.Type != "" || c.Attributes["nodeType"] == nil || c.Attributes["details"] == nil {
 		return c, err
 	}
-	typeName, err := optional(c.Attributes["nodeType"])
+	typeName, err := optionalString(c.Attributes["nodeType"])
 	if err != nil {
 		return Config{}, fmt.Errorf("nodeType: %w", err)
 	}
@@ -269,21 +283,23 @@ func decodeListed(raw json.RawMessage) (Config, error) {
 	return Config{ID: c.ID, Type: typeName, Attributes: details.Attributes}, nil
 }
 
-func (d *importer) addScripts(j *Journey, from source) error {
-	members, err := amjson.Object(from.sections["scripts"])
+// addScripts adds the scripts in the "scripts" section of src to the journey. It skips scripts
+// without source code.
+func (imp *importer) addScripts(j *Journey, src journeySource) error {
+	fields, err := amjson.Object(src.sections["scripts"])
 	if err != nil {
 		return fmt.Errorf(": %w", err)
 	}
-	for _, id := range slices.Sorted(maps.Keys(members)) {
-		s, err := d.parts.decodeScript(members[id], from.file)
+	for _, id := range slices.Sorted(maps.Keys(fields)) {
+		s, err := imp.parts.decodeScript(fields[id], src.file)
 		if err != nil {
 			return fmt.Errorf("%s: %w", amjson.Pointer(id), err)
 		}
 		if s.ID = id; s.Text == "" {
-			if d.parts.find(realm.KindScript, id) != nil {
-				continue // it lies beside the journey
+			if imp.parts.find(realm.KindScript, id) != nil {
+				continue // the script was exported separately and is added later
 			}
-			d.ignore("script %q of journey %q, which has no source code", id, j.Tree.Name)
+			imp.ignore("script %q of journey %q, which has no source code", id, j.Tree.Name)
 			continue
 		}
 		j.Scripts[id] = s
@@ -291,65 +307,66 @@ func (d *importer) addScripts(j *Journey, from source) error {
 	return nil
 }
 
-// dropStrangers removes and returns the nodes that are neither in the tree nor
-// in one of its pages. Page children without a type get that of their page.
-func (j *Journey) dropStrangers() []NodeID {
-	part := map[NodeID]struct{}{}
+// removeOrphanNodes removes the node configurations that neither the tree nor one of its pages
+// refers to, and returns their IDs. It also gives untyped page children the type that their page
+// declares.
+func (j *Journey) removeOrphanNodes() []NodeID {
+	used := map[NodeID]struct{}{}
 	for id := range j.Tree.Nodes {
-		part[id] = struct{}{}
-		children, _ := Children(j.Nodes[id]) // Judge names a page that cannot be read
+		used[id] = struct{}{}
+		children, _ := Children(j.Nodes[id]) // ignore a malformed page here; Validate reports it
 		for _, child := range children {
-			part[child.ID] = struct{}{}
+			used[child.ID] = struct{}{}
 			if c, ok := j.Nodes[child.ID]; ok && c.Type == "" {
 				c.Type = child.Type
 				j.Nodes[child.ID] = c
 			}
 		}
 	}
-	var strangers []NodeID
+	var orphans []NodeID
 	for id := range j.Nodes {
-		if _, ok := part[id]; !ok {
-			strangers = append(strangers, id)
+		if _, ok := used[id]; !ok {
+			orphans = append(orphans, id)
 			delete(j.Nodes, id)
 		}
 	}
-	slices.Sort(strangers)
-	return strangers
+	slices.Sort(orphans)
+	return orphans
 }
 
 func (c Config) equal(other Config) bool {
-	same := func(a, b json.RawMessage) bool { return canonical(a) == canonical(b) }
-	return Base(c.Type) == Base(other.Type) && maps.EqualFunc(c.Attributes, other.Attributes, same)
+	same := func(a, b json.RawMessage) bool { return canonicalJSON(a) == canonicalJSON(b) }
+	return BaseType(c.Type) == BaseType(other.Type) && maps.EqualFunc(c.Attributes, other.Attributes, same)
 }
 
-// importOrder puts inner trees before those that call them. Of trees that call
-// each other in a circle the first by name comes last.
+// importOrder sorts journeys topologically, so that inner trees precede their callers. In a cycle
+// of calls, the tree whose name sorts first comes last.
 func importOrder(journeys []Journey) []Journey {
 	byName := make(map[string]Journey, len(journeys))
 	for _, j := range journeys {
 		byName[j.Tree.Name] = j
 	}
 	ordered := make([]Journey, 0, len(journeys))
-	placed := map[string]bool{}
-	var place func(name string)
-	place = func(name string) {
+	visited := map[string]bool{}
+	var visit func(name string)
+	visit = func(name string) {
 		j, ok := byName[name]
-		if !ok || placed[name] {
+		if !ok || visited[name] {
 			return
 		}
-		placed[name] = true
+		visited[name] = true
 		var inner []string
 		for id := range j.Tree.Nodes {
-			inner = append(inner, InnerTree(j.Nodes[id]))
+			inner = append(inner, InnerTreeName(j.Nodes[id]))
 		}
 		slices.Sort(inner)
 		for _, name := range inner {
-			place(name)
+			visit(name)
 		}
 		ordered = append(ordered, j)
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		place(name)
+		visit(name)
 	}
 	return ordered
 }

@@ -186,7 +186,7 @@ func TestEncodeExport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	meta := tree.Meta{Origin: "https://login.example/am", Date: time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC), Tool: "sojourn", ToolVersion: "1"}
+	meta := tree.ExportMeta{Origin: "https://login.example/am", Date: time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC), Tool: "sojourn", ToolVersion: "1"}
 	got, err := tree.EncodeExport(export.Journeys, meta, fakeTypes{tree.PageType: nil, "X": {"a", "b"}})
 	if err != nil {
 		t.Fatal(err)
@@ -221,7 +221,7 @@ func TestSetJourney(t *testing.T) {
 		t.Error("a journey that is not there")
 	}
 	inner, _ := s.Journey("Inner")
-	raw, err := tree.EncodeExport([]tree.Journey{j, inner}, tree.Meta{}, someTypes())
+	raw, err := tree.EncodeExport([]tree.Journey{j, inner}, tree.ExportMeta{}, someTypes())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -229,11 +229,11 @@ func TestSetJourney(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	back := (&tree.Set{}).With(export)
+	back := (&tree.Set{}).WithExport(export)
 	if back.Version("Login") != s.Version("Login") {
 		t.Error("the version changed on the way")
 	}
-	if report := tree.Judge(back, "Login", someTypes()); len(report) > 0 {
+	if report := tree.Validate(back, "Login", someTypes()); len(report) > 0 {
 		t.Error(report)
 	}
 }
@@ -272,13 +272,13 @@ func FuzzDecodeExport(f *testing.F) {
 		if err != nil {
 			return
 		}
-		set := (&tree.Set{}).With(export)
+		set := (&tree.Set{}).WithExport(export)
 		for _, j := range export.Journeys {
-			if report := tree.Judge(set, j.Tree.Name, someTypes()); (report.Err() == nil) != !slices.ContainsFunc(report, func(p tree.Problem) bool { return p.Severity == tree.Error }) {
+			if report := tree.Validate(set, j.Tree.Name, someTypes()); (report.Err() == nil) != !slices.ContainsFunc(report, func(p tree.Problem) bool { return p.Severity == tree.Error }) {
 				t.Fatalf("Err() of %v", report)
 			}
 		}
-		first, err := tree.EncodeExport(export.Journeys, tree.Meta{}, someTypes())
+		first, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, someTypes())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -286,12 +286,12 @@ func FuzzDecodeExport(f *testing.F) {
 		if err != nil {
 			t.Fatalf("what was written cannot be read: %v in %s", err, first)
 		}
-		second, err := tree.EncodeExport(again.Journeys, tree.Meta{}, someTypes())
+		second, err := tree.EncodeExport(again.Journeys, tree.ExportMeta{}, someTypes())
 		if err != nil || !bytes.Equal(first, second) {
 			t.Fatalf("%v\n%s\n%s", err, first, second)
 		}
 		for _, j := range export.Journeys {
-			if set.Version(j.Tree.Name) != (&tree.Set{}).With(again).Version(j.Tree.Name) {
+			if set.Version(j.Tree.Name) != (&tree.Set{}).WithExport(again).Version(j.Tree.Name) {
 				t.Fatalf("the version of %q changed", j.Tree.Name)
 			}
 		}
@@ -310,7 +310,7 @@ func TestRefusedAlone(t *testing.T) {
 		for _, j := range e.Journeys {
 			taken += j.Tree.Name + " "
 		}
-		for _, r := range e.Refused {
+		for _, r := range e.Rejected {
 			refused += r.Name + " "
 		}
 		return taken, refused
@@ -344,13 +344,13 @@ func TestJudgeImport(t *testing.T) {
 	}
 	export, err := tree.DecodeExport([]byte(fmt.Sprintf(raw, ids...)))
 	if err != nil || len(export.Journeys) != 3 {
-		t.Fatalf("%d journeys, %v, %v", len(export.Journeys), err, export.Refused)
+		t.Fatalf("%d journeys, %v, %v", len(export.Journeys), err, export.Rejected)
 	}
-	if good := tree.Good(tree.JudgeImport(&tree.Set{}, export, someTypes())); len(good) != 0 {
+	if good := tree.ValidJourneys(tree.ValidateImport(&tree.Set{}, export, someTypes())); len(good) != 0 {
 		t.Errorf("%d journeys are good that need a bad one", len(good))
 	}
 	have := &tree.Set{Trees: map[string]*tree.Tree{"Bad": {Name: "Bad", Enabled: true}}}
-	if good := tree.Good(tree.JudgeImport(have, export, someTypes())); len(good) != 2 {
+	if good := tree.ValidJourneys(tree.ValidateImport(have, export, someTypes())); len(good) != 2 {
 		t.Errorf("%d journeys are good where the realm has the inner tree, want 2", len(good))
 	}
 }

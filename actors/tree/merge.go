@@ -10,43 +10,43 @@ import (
 	"strings"
 )
 
-// Join makes one export of several files. A journey that two of them have is taken
-// when it is the same in both.
-func Join(all []Export) Export {
-	var d importer
+// MergeExports combines the exports of several files. A journey that occurs in more than one is
+// rejected unless its definitions are identical.
+func MergeExports(exports []Export) Export {
+	var imp importer
 	var ignored []string
 	first := map[string]Journey{}
 	differing := map[string]bool{}
-	for _, e := range all {
-		d.refused = append(d.refused, e.Refused...)
+	for _, e := range exports {
+		imp.rejected = append(imp.rejected, e.Rejected...)
 		ignored = append(ignored, e.Ignored...)
 		for _, j := range e.Journeys {
-			other, twice := first[j.Tree.Name]
-			if twice {
+			other, duplicate := first[j.Tree.Name]
+			if duplicate {
 				a, errA := j.Tree.Encode()
 				b, errB := other.Tree.Encode()
-				differing[j.Tree.Name] = differing[j.Tree.Name] || errA != nil || errB != nil || !bytes.Equal(a, b) || !j.agrees(other)
+				differing[j.Tree.Name] = differing[j.Tree.Name] || errA != nil || errB != nil || !bytes.Equal(a, b) || !j.isConsistentWith(other)
 			} else {
 				first[j.Tree.Name] = j
 			}
-			d.journeys = append(d.journeys, j)
+			imp.journeys = append(imp.journeys, j)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(differing)) {
 		if differing[name] {
-			d.refused = append(d.refused, RefusedError{name, errors.New("another file defines it differently")})
-			d.journeys = slices.DeleteFunc(d.journeys, func(j Journey) bool { return j.Tree.Name == name })
+			imp.rejected = append(imp.rejected, RejectedError{name, errors.New("another file defines it differently")})
+			imp.journeys = slices.DeleteFunc(imp.journeys, func(j Journey) bool { return j.Tree.Name == name })
 		}
 	}
-	d.settle()
-	return Export{Journeys: importOrder(d.journeys), Refused: d.refused, Ignored: ignored}
+	imp.rejectConflicts()
+	return Export{Journeys: importOrder(imp.journeys), Rejected: imp.rejected, Ignored: ignored}
 }
 
-// settle refuses journeys that define a node, a script or an email template
-// differently: whichever came last would change the others.
-func (d *importer) settle() {
-	owners := map[string][]int{} // journeys by what they define
-	for i, j := range d.journeys {
+// rejectConflicts rejects journeys that have different definitions of the same node, script or
+// email template. Otherwise the last journey to be imported would silently change the others.
+func (imp *importer) rejectConflicts() {
+	owners := map[string][]int{} // for each node, script and template, the indexes of the journeys that define it
+	for i, j := range imp.journeys {
 		for id := range j.Nodes {
 			owners["node "+string(id)] = append(owners["node "+string(id)], i)
 		}
@@ -57,56 +57,58 @@ func (d *importer) settle() {
 			owners["email template "+name] = append(owners["email template "+name], i)
 		}
 	}
-	faults := map[int]error{}
-	for _, what := range slices.Sorted(maps.Keys(owners)) {
-		several := owners[what]
-		other := slices.IndexFunc(several, func(i int) bool { return !d.journeys[i].sameAs(d.journeys[several[0]], what) })
+	conflicts := map[int]error{}
+	for _, key := range slices.Sorted(maps.Keys(owners)) {
+		indexes := owners[key]
+		other := slices.IndexFunc(indexes, func(i int) bool { return !imp.journeys[i].hasSameDefinition(imp.journeys[indexes[0]], key) })
 		if other < 0 {
 			continue
 		}
-		for _, i := range several {
-			with := several[other]
-			if d.journeys[i].sameAs(d.journeys[with], what) {
-				with = several[0]
+		for _, i := range indexes {
+			conflicting := indexes[other]
+			if imp.journeys[i].hasSameDefinition(imp.journeys[conflicting], key) {
+				conflicting = indexes[0]
 			}
-			faults[i] = cmp.Or(faults[i], fmt.Errorf("%s is defined differently in journey %q of the same file: import one journey at a time, by name",
-				what, d.journeys[with].Tree.Name))
+			conflicts[i] = cmp.Or(conflicts[i], fmt.Errorf("%s is defined differently in journey %q of the same file: import one journey at a time, by name",
+				key, imp.journeys[conflicting].Tree.Name))
 		}
 	}
 	var kept []Journey
-	for i, j := range d.journeys {
-		if err := faults[i]; err != nil {
-			d.refused = append(d.refused, RefusedError{j.Tree.Name, err})
+	for i, j := range imp.journeys {
+		if err := conflicts[i]; err != nil {
+			imp.rejected = append(imp.rejected, RejectedError{j.Tree.Name, err})
 		} else {
 			kept = append(kept, j)
 		}
 	}
-	d.journeys = kept
+	imp.journeys = kept
 }
 
-// agrees reports whether what both journeys define is alike.
-func (j Journey) agrees(other Journey) bool {
+// isConsistentWith reports whether the nodes, scripts and email templates that both journeys define
+// are identical.
+func (j Journey) isConsistentWith(other Journey) bool {
 	for id := range j.Nodes {
-		if _, both := other.Nodes[id]; both && !j.sameAs(other, "node "+string(id)) {
+		if _, shared := other.Nodes[id]; shared && !j.hasSameDefinition(other, "node "+string(id)) {
 			return false
 		}
 	}
 	for id := range j.Scripts {
-		if _, both := other.Scripts[id]; both && !j.sameAs(other, "script "+id) {
+		if _, shared := other.Scripts[id]; shared && !j.hasSameDefinition(other, "script "+id) {
 			return false
 		}
 	}
 	for name := range j.EmailTemplates {
-		if _, both := other.EmailTemplates[name]; both && !j.sameAs(other, "email template "+name) {
+		if _, shared := other.EmailTemplates[name]; shared && !j.hasSameDefinition(other, "email template "+name) {
 			return false
 		}
 	}
 	return true
 }
 
-// sameAs reports whether two journeys define something alike.
-func (j Journey) sameAs(other Journey, what string) bool {
-	kind, id, _ := strings.Cut(what, " ")
+// hasSameDefinition reports whether two journeys define one resource identically. key is "node ID",
+// "script ID" or "email template NAME".
+func (j Journey) hasSameDefinition(other Journey, key string) bool {
+	kind, id, _ := strings.Cut(key, " ")
 	switch kind {
 	case "node":
 		return j.Nodes[NodeID(id)].equal(other.Nodes[NodeID(id)])
@@ -114,5 +116,5 @@ func (j Journey) sameAs(other Journey, what string) bool {
 		return j.Scripts[id].Text == other.Scripts[id].Text
 	}
 	name := strings.TrimPrefix(id, "template ")
-	return canonical(j.EmailTemplates[name]) == canonical(other.EmailTemplates[name])
+	return canonicalJSON(j.EmailTemplates[name]) == canonicalJSON(other.EmailTemplates[name])
 }

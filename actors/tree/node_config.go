@@ -13,10 +13,9 @@ import (
 	"sojourn/internal/realm"
 )
 
-// DecodeNode reads a node's configuration. ID, Type, Version and Title are what
-// _id and _type say, empty where they are missing: the configuration API has ID
-// and type in its path. _rev and _outcomes are passed over. The attributes are
-// not judged here.
+// DecodeNode parses a node's JSON configuration, without validating its attributes. ID, Type,
+// Version and Title come from _id and _type, and are empty if those are missing, because the REST
+// API has the ID and the type in the URL path. _rev and _outcomes are ignored.
 func DecodeNode(raw []byte) (Config, error) {
 	if err := amjson.Check(raw, realm.MaxDocumentBytes); err != nil {
 		return Config{}, err
@@ -24,25 +23,25 @@ func DecodeNode(raw []byte) (Config, error) {
 	return decodeConfig(raw)
 }
 
-// decodeConfig is DecodeNode for a text that was checked as part of a larger
-// one.
+// decodeConfig parses a node's configuration like DecodeNode, but skips amjson.Check, which the
+// enclosing document has already passed.
 func decodeConfig(raw json.RawMessage) (Config, error) {
-	members, err := amjson.Object(raw)
+	fields, err := amjson.Object(raw)
 	if err != nil {
 		return Config{}, err
 	}
-	c := Config{Attributes: make(map[string]json.RawMessage, len(members))}
-	for name, value := range members {
+	c := Config{Attributes: make(map[string]json.RawMessage, len(fields))}
+	for name, value := range fields {
 		switch name {
 		case "_rev", "_outcomes":
 		case "_id":
 			var id string
-			if id, err = optional(value); err != nil {
+			if id, err = optionalString(value); err != nil {
 				return Config{}, fmt.Errorf("_id: %w", err)
 			}
 			c.ID = NodeID(id)
 		case "_type":
-			if err := c.setType(value); err != nil {
+			if err := c.decodeType(value); err != nil {
 				return Config{}, fmt.Errorf("_type: %w", err)
 			}
 		default:
@@ -52,54 +51,58 @@ func decodeConfig(raw json.RawMessage) (Config, error) {
 	return c, nil
 }
 
-func (c *Config) setType(raw json.RawMessage) error {
+// decodeType sets Type, Title and Version from the _type object of a node's JSON.
+func (c *Config) decodeType(raw json.RawMessage) error {
 	if amjson.IsAbsent(raw) {
 		return nil
 	}
-	members, err := amjson.Object(raw)
+	fields, err := amjson.Object(raw)
 	if err != nil {
 		return err
 	}
-	for name, to := range map[string]*string{"_id": &c.Type, "name": &c.Title, "version": &c.Version} {
-		if *to, err = optional(members[name]); err != nil {
+	for name, dst := range map[string]*string{"_id": &c.Type, "name": &c.Title, "version": &c.Version} {
+		if *dst, err = optionalString(fields[name]); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
 	return nil
 }
 
-// EncodeNode writes a configuration as it is kept: without _rev, which belongs to the store. With
-// an empty title the one that it came with is written.
+// EncodeNode returns a node's configuration as JSON for storage. It omits _rev, which the store
+// manages. If title is empty, c.Title is used.
 func EncodeNode(c Config, title string) ([]byte, error) {
 	return c.encode(title, []map[string]string{})
 }
 
-// ShowNode writes a configuration as AM shows it, without _rev. d is that of Set.Describe.
-func ShowNode(c Config, d Description) ([]byte, error) {
-	exits := make([]map[string]string, len(d.Outcomes))
+// EncodeNodeForAPI returns a node's configuration as PingAM's REST API presents it, with its
+// outcomes but without _rev. d is the result of Set.Describe for the node.
+func EncodeNodeForAPI(c Config, d Description) ([]byte, error) {
+	outcomes := make([]map[string]string, len(d.Outcomes))
 	for i, o := range d.Outcomes {
 		name := string(o)
-		if len(name) > idLength && name[idLength] == '-' && IsUUID(NodeID(name[:idLength])) {
-			name = name[idLength+1:] // of a page's last child
+		if len(name) > uuidLength && name[uuidLength] == '-' && IsUUID(NodeID(name[:uuidLength])) {
+			name = name[uuidLength+1:] // strip the child's ID, with which a page prefixes its outcomes
 		}
-		if !d.Named {
-			name = Outcome(name).title()
+		if !d.CustomOutcomes {
+			name = Outcome(name).displayName()
 		}
-		exits[i] = map[string]string{"id": string(o), "displayName": name}
+		outcomes[i] = map[string]string{"id": string(o), "displayName": name}
 	}
-	return withChildren(c).encode(d.Title, exits)
+	return normalizePageChildren(c).encode(d.Title, outcomes)
 }
 
-// idLength is that of a UUID.
-const idLength = 36
+// uuidLength is the length of a UUID in its string form.
+const uuidLength = 36
 
-func (c Config) encode(title string, exits []map[string]string) ([]byte, error) {
-	kind := map[string]any{"_id": c.Type, "name": cmp.Or(title, c.Title, c.Type), "collection": true}
+// encode returns the configuration as a JSON object with PingAM's metadata fields _id, _type and
+// _outcomes.
+func (c Config) encode(title string, outcomes []map[string]string) ([]byte, error) {
+	typeInfo := map[string]any{"_id": c.Type, "name": cmp.Or(title, c.Title, c.Type), "collection": true}
 	if c.Version != "" {
-		kind["version"] = c.Version
+		typeInfo["version"] = c.Version
 	}
-	doc := document(c.Attributes)
-	doc["_id"], doc["_type"], doc["_outcomes"] = c.ID, kind, exits
+	doc := newDocument(c.Attributes)
+	doc["_id"], doc["_type"], doc["_outcomes"] = c.ID, typeInfo, outcomes
 	out, err := amjson.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode node %s: %w", c.ID, err)
@@ -107,16 +110,16 @@ func (c Config) encode(title string, exits []map[string]string) ([]byte, error) 
 	return out, nil
 }
 
-// withChildren is a page whose nodes are objects, as AM has them everywhere but in its file-based
-// configuration.
-func withChildren(c Config) Config {
-	var texts []any
-	if json.Unmarshal(c.Attributes["nodes"], &texts) != nil || !slices.ContainsFunc(texts, func(item any) bool { _, is := item.(string); return is }) {
+// normalizePageChildren returns c with the children of a Page node converted from strings to JSON
+// objects. PingAM uses the string form only in its file-based configuration.
+func normalizePageChildren(c Config) Config {
+	var items []any
+	if json.Unmarshal(c.Attributes["nodes"], &items) != nil || !slices.ContainsFunc(items, func(item any) bool { _, is := item.(string); return is }) {
 		return c
 	}
 	children, err := Children(c)
 	if err != nil || children == nil {
-		return c // it is shown as it is, and judged elsewhere
+		return c // leave a malformed page unchanged; Validate reports the error
 	}
 	nodes := make([]map[string]string, len(children))
 	for i, child := range children {
@@ -134,19 +137,19 @@ func withChildren(c Config) Config {
 	return c
 }
 
-// title is how AM's editor shows most outcomes: "outcome" as "Outcome",
-// "NOT_REGISTERED" as "Not Registered", "localAuthentication" as "Local
-// Authentication".
-func (o Outcome) title() string {
+// displayName returns the label that PingAM's editor shows for most outcomes: "Outcome" for
+// "outcome", "Not Registered" for "NOT_REGISTERED", and "Local Authentication" for
+// "localAuthentication".
+func (o Outcome) displayName() string {
 	text := strings.ReplaceAll(string(o), "_", " ")
-	shouting := strings.ToUpper(text) == text
+	allUpper := strings.ToUpper(text) == text
 	var b strings.Builder
 	previous := ' '
 	for _, r := range text {
 		switch {
 		case previous == ' ':
 			b.WriteRune(unicode.ToUpper(r))
-		case shouting:
+		case allUpper:
 			b.WriteRune(unicode.ToLower(r))
 		case unicode.IsUpper(r) && unicode.IsLower(previous):
 			b.WriteRune(' ')
@@ -159,11 +162,11 @@ func (o Outcome) title() string {
 	return b.String()
 }
 
-// Describe is types.Describe, with the outcomes of a page filled in: they are
-// those of its last child.
+// Describe returns the description of a node from types. For a Page node it adds the outcomes,
+// which are those of the page's last child.
 func (s *Set) Describe(c Config, types Types) (Description, bool) {
 	d, ok := types.Describe(c)
-	if !ok || Base(c.Type) != PageType {
+	if !ok || BaseType(c.Type) != PageType {
 		return d, ok
 	}
 	children, err := Children(c)
@@ -171,11 +174,11 @@ func (s *Set) Describe(c Config, types Types) (Description, bool) {
 		return d, ok
 	}
 	last, known := s.Nodes[children[len(children)-1].ID]
-	if !known || Base(last.Type) == PageType {
+	if !known || BaseType(last.Type) == PageType {
 		return d, ok
 	}
 	if inner, known := types.Describe(last); known {
-		d.Outcomes, d.Named = PageOutcomes(c.Version, last.ID, inner.Outcomes), inner.Named
+		d.Outcomes, d.CustomOutcomes = PageOutcomes(c.Version, last.ID, inner.Outcomes), inner.CustomOutcomes
 	}
 	return d, ok
 }

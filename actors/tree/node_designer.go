@@ -11,31 +11,32 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Types that people have made with AM's Node Designer begin with DesignedType. What such a
-// type is comes with an export, and stays with each of its nodes under Design.
+// The names of custom node types from PingAM's Node Designer start with DesignerTypePrefix. An
+// export includes the definition of such a type, and each imported node stores a copy in its
+// attribute TypeDefinitionAttribute.
 const (
-	DesignedType = "designer-"
-	Design       = "_nodeType"
+	DesignerTypePrefix      = "designer-"
+	TypeDefinitionAttribute = "_nodeType"
 )
 
-// IsDesigned reports whether a type was made with the Node Designer.
-func IsDesigned(typeName string) bool { return strings.HasPrefix(typeName, DesignedType) }
+// IsDesignerType reports whether typeName is a custom node type from PingAM's Node Designer.
+func IsDesignerType(typeName string) bool { return strings.HasPrefix(typeName, DesignerTypePrefix) }
 
-// addNodeTypes gives nodes the definitions of their types, which an export has by
-// "<serviceName>-<version>".
+// addNodeTypes copies the definitions of Node Designer types into the nodes that use them. raw is
+// the export's "nodeTypes" object, whose keys are "<serviceName>-<version>".
 func (j *Journey) addNodeTypes(raw json.RawMessage) error {
-	members, err := amjson.Object(raw)
+	fields, err := amjson.Object(raw)
 	if err != nil {
 		return fmt.Errorf(": %w", err)
 	}
-	for _, key := range slices.Sorted(maps.Keys(members)) {
-		if len(members[key]) > realm.MaxDocumentBytes {
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		if len(fields[key]) > realm.MaxDocumentBytes {
 			return fmt.Errorf("%s: larger than %d bytes", amjson.Pointer(key), realm.MaxDocumentBytes)
 		}
-		service := serviceOf(key)
+		service := serviceNameOf(key)
 		for id, c := range j.Nodes {
-			if c.Type == DesignedType+service {
-				c.Attributes[Design] = members[key]
+			if c.Type == DesignerTypePrefix+service {
+				c.Attributes[TypeDefinitionAttribute] = fields[key]
 				j.Nodes[id] = c
 			}
 		}
@@ -43,44 +44,47 @@ func (j *Journey) addNodeTypes(raw json.RawMessage) error {
 	return nil
 }
 
-// serviceOf is the name in the id of a type, "<serviceName>-<version>".
-func serviceOf(id string) string {
+// serviceNameOf returns the service name from a Node Designer type's ID, which has the form
+// "<serviceName>-<version>".
+func serviceNameOf(id string) string {
 	service, _, _ := strings.Cut(id, "-")
 	return service
 }
 
-// kindNodeType is that of a type's definition among the parts of a folder. Types belong to all
-// realms.
+// kindNodeType is the kind of a part that holds the definition of a Node Designer type. All realms
+// share these definitions.
 const kindNodeType realm.DocumentKind = "node type"
 
 func (f *Files) addNodeType(file File, id string, raw json.RawMessage) {
-	f.of("", false).addPart(kindNodeType, serviceOf(id), &part{file: file.Name, raw: raw})
+	f.forRealm("", false).addPart(kindNodeType, serviceNameOf(id), &part{file: file.Name, raw: raw})
 }
 
-// addNodeTypes gives nodes the definitions of their types that did not come with the journey.
-func (p parts) addNodeTypes(j *Journey) error {
+// addNodeTypes adds missing Node Designer type definitions to the journey's nodes, from definitions
+// that were exported separately.
+func (p partIndex) addNodeTypes(j *Journey) error {
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
 		c := j.Nodes[id]
-		if _, there := c.Attributes[Design]; there || !IsDesigned(c.Type) {
+		if _, exists := c.Attributes[TypeDefinitionAttribute]; exists || !IsDesignerType(c.Type) {
 			continue
 		}
-		found, err := p.use(kindNodeType, strings.TrimPrefix(c.Type, DesignedType))
+		found, err := p.findValid(kindNodeType, strings.TrimPrefix(c.Type, DesignerTypePrefix))
 		if err != nil {
 			return err
 		}
 		if found == nil {
 			continue
 		}
-		if c.Attributes[Design], err = p.template(found); err != nil {
+		if c.Attributes[TypeDefinitionAttribute], err = p.inlineFileReferences(found); err != nil {
 			return fmt.Errorf("node type %q: %w", c.Type, err)
 		}
 	}
 	return nil
 }
 
-// undesigned is a node as an export has it, whose type's definition stands in all.
-func undesigned(c Config, all map[string]json.RawMessage) Config {
-	definition, ok := c.Attributes[Design]
+// extractTypeDefinition prepares a node for export. If c embeds the definition of a Node Designer
+// type, it adds that definition to definitions and returns c without it.
+func extractTypeDefinition(c Config, definitions map[string]json.RawMessage) Config {
+	definition, ok := c.Attributes[TypeDefinitionAttribute]
 	if !ok {
 		return c
 	}
@@ -88,8 +92,8 @@ func undesigned(c Config, all map[string]json.RawMessage) Config {
 	if version == "" {
 		version = "1.0"
 	}
-	all[strings.TrimPrefix(c.Type, DesignedType)+"-"+version] = definition
+	definitions[strings.TrimPrefix(c.Type, DesignerTypePrefix)+"-"+version] = definition
 	c.Attributes = maps.Clone(c.Attributes)
-	delete(c.Attributes, Design)
+	delete(c.Attributes, TypeDefinitionAttribute)
 	return c
 }

@@ -19,14 +19,14 @@ func TestNodeTypes(t *testing.T) {
 	if err != nil || export.Err() != nil {
 		t.Fatal(err, export.Err())
 	}
-	if got := string(export.Journeys[0].Nodes[id].Attributes[tree.Design]); got != `{"serviceName":"5a","script":"x"}` {
+	if got := string(export.Journeys[0].Nodes[id].Attributes[tree.TypeDefinitionAttribute]); got != `{"serviceName":"5a","script":"x"}` {
 		t.Errorf("the node has %s", got)
 	}
-	raw, err := tree.EncodeExport(export.Journeys, tree.Meta{}, someTypes())
+	raw, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, someTypes())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text := string(raw); !strings.Contains(text, `"nodeTypes":{"5a-2.0":{"serviceName":"5a","script":"x"}}`) || strings.Contains(text, tree.Design) {
+	if text := string(raw); !strings.Contains(text, `"nodeTypes":{"5a-2.0":{"serviceName":"5a","script":"x"}}`) || strings.Contains(text, tree.TypeDefinitionAttribute) {
 		t.Errorf("exported %s", text)
 	}
 }
@@ -66,7 +66,7 @@ func TestNodeTypesBeside(t *testing.T) {
 				t.Fatal(err, export.Err())
 			}
 			var design struct{ DisplayName, Script string }
-			raw := export.Journeys[0].Nodes[id].Attributes[tree.Design]
+			raw := export.Journeys[0].Nodes[id].Attributes[tree.TypeDefinitionAttribute]
 			if err := json.Unmarshal(raw, &design); (err != nil || design.DisplayName != "Greet" || design.Script != "x") != (files == nil) {
 				t.Errorf("the type is %s", raw)
 			}

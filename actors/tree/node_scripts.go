@@ -7,49 +7,49 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// Runs is what a node runs, as Journey.Runnable names it: the id of a script, or its own type if that was
-// made with the Node Designer. It is empty for most.
-func (c Config) Runs() string {
-	if IsDesigned(c.Type) {
+// ScriptKey returns the key in Journey.AllScripts of the script that the node runs: a script ID, or
+// the type name for a Node Designer type. It returns "" if the node runs no script.
+func (c Config) ScriptKey() string {
+	if IsDesignerType(c.Type) {
 		return c.Type
 	}
 	var id string
 	if json.Unmarshal(c.Attributes["script"], &id) != nil || !IsScriptID(id) {
 		return ""
 	}
-	if uses, err := amjson.String(c.Attributes["useScript"]); err == nil && uses == "false" { // Device Match names one that it need not run
+	if uses, err := amjson.String(c.Attributes["useScript"]); err == nil && uses == "false" { // a Device Match node can name a script without running it
 		return ""
 	}
 	return id
 }
 
-// Runnable are the scripts that came with a journey: its own, and those of types that were made with the
-// Node Designer.
-func (j Journey) Runnable() map[string]Script {
-	all := maps.Clone(j.Scripts)
-	if all == nil {
-		all = map[string]Script{}
+// AllScripts returns the journey's scripts by ID, plus the scripts of its Node Designer types by
+// type name.
+func (j Journey) AllScripts() map[string]Script {
+	scripts := maps.Clone(j.Scripts)
+	if scripts == nil {
+		scripts = map[string]Script{}
 	}
 	for _, c := range j.Nodes {
-		if s, ok := c.designed(); ok {
-			all[s.ID] = s
+		if s, ok := c.designerScript(); ok {
+			scripts[s.ID] = s
 		}
 	}
-	return all
+	return scripts
 }
 
-// designed is the script of a type that was made with the Node Designer. It runs as one of the newer
-// generation.
-func (c Config) designed() (Script, bool) {
-	definition, ok := c.Attributes[Design]
+// designerScript returns the script that implements the node's type, if that is a custom type from
+// PingAM's Node Designer. It runs as a next-generation script (evaluator version 2.0).
+func (c Config) designerScript() (Script, bool) {
+	definition, ok := c.Attributes[TypeDefinitionAttribute]
 	if !ok {
 		return Script{}, false
 	}
 	s, err := decodeScript(definition)
 	if err != nil {
-		return s, false // who judges the node says so
+		return s, false // validation of the node reports the error
 	}
-	if s.Name, err = optional(s.Attributes["displayName"]); err != nil || s.Name == "" {
+	if s.Name, err = optionalString(s.Attributes["displayName"]); err != nil || s.Name == "" {
 		s.Name = c.Type
 	}
 	s.ID = c.Type

@@ -19,21 +19,21 @@ func TestRunnable(t *testing.T) {
 		t.Fatal(err, export.Err())
 	}
 	j := export.Journeys[0]
-	all := j.Runnable()
+	all := j.AllScripts()
 	if keys := slices.Sorted(maps.Keys(all)); !slices.Equal(keys, []string{other, "designer-5a"}) {
 		t.Errorf("there are %q", keys)
 	}
-	if made := all[j.Nodes[id].Runs()]; made.Name != "Greeting" || made.Text != "a\nb" {
+	if made := all[j.Nodes[id].ScriptKey()]; made.Name != "Greeting" || made.Text != "a\nb" {
 		t.Errorf("the type's script is %+v", made)
 	}
-	if own := all[j.Nodes[other].Runs()]; own.Name != "Own" {
+	if own := all[j.Nodes[other].ScriptKey()]; own.Name != "Own" {
 		t.Errorf("the journey's own is %+v", own)
 	}
-	if runs := (tree.Config{Type: "PageNode"}).Runs(); runs != "" {
+	if runs := (tree.Config{Type: "PageNode"}).ScriptKey(); runs != "" {
 		t.Errorf("a page runs %q", runs)
 	}
 	match := tree.Config{Type: "DeviceMatchNode", Attributes: map[string]json.RawMessage{"script": json.RawMessage(`"` + id + `"`), "useScript": json.RawMessage(`false`)}}
-	if runs := match.Runs(); runs != "" {
+	if runs := match.ScriptKey(); runs != "" {
 		t.Errorf("a node that uses no script runs %q", runs)
 	}
 }

@@ -19,40 +19,43 @@ type partKey struct {
 	id   string
 }
 
-// part is a node, a script or an email template that lies beside the trees.
+// part is a node, node type, script or email template that was exported separately from the trees
+// that use it.
 type part struct {
-	file   string
-	raw    json.RawMessage
-	node   Config
-	err    error   // why it is no node
-	script *Script // once it is read
-	rival  string  // another file that defines it otherwise
+	file            string
+	raw             json.RawMessage
+	node            Config
+	err             error   // why raw could not be parsed as a node
+	script          *Script // the parsed script, cached on first use
+	conflictingFile string  // another file that defines the same part differently
 }
 
-// addPart keeps a part. One that two files define in two ways is refused when a
-// journey needs it.
-func (r *files) addPart(kind realm.DocumentKind, id string, p *part) {
+// addPart records a separately exported node, script or template. If two files define it
+// differently, the conflict is reported only when a journey uses the part.
+func (r *realmFiles) addPart(kind realm.DocumentKind, id string, p *part) {
 	key := partKey{kind, id}
 	if other := r.parts[key]; other != nil {
-		if canonical(other.raw) != canonical(p.raw) {
-			other.rival = p.file
+		if canonicalJSON(other.raw) != canonicalJSON(p.raw) {
+			other.conflictingFile = p.file
 		}
 		return
 	}
 	r.parts[key] = p
 }
 
-// parts are what lies beside the journeys of a realm: its own first, then what belongs
-// to all realms.
-type parts struct {
-	read        func(name string) ([]byte, error)
-	own, common map[partKey]*part
-	libraries   map[string][]string // ids of scripts by their names
+// partIndex looks up the separately exported parts that a realm's journeys can use. The realm's
+// parts take precedence over those that all realms share.
+type partIndex struct {
+	readFile                func(name string) ([]byte, error)
+	realmParts, sharedParts map[partKey]*part
+	libraries               map[string][]string // script IDs by script name, for resolving require() calls
 }
 
-func newParts(read func(name string) ([]byte, error), own, common map[partKey]*part) parts {
-	p := parts{read, own, common, map[string][]string{}}
-	for key, found := range own {
+// newPartIndex returns an index of a realm's separately exported nodes, scripts and templates, and
+// of those that all realms share.
+func newPartIndex(read func(name string) ([]byte, error), realmParts, sharedParts map[partKey]*part) partIndex {
+	p := partIndex{read, realmParts, sharedParts, map[string][]string{}}
+	for key, found := range realmParts {
 		var script struct{ Name string }
 		if key.kind == realm.KindScript && json.Unmarshal(found.raw, &script) == nil {
 			p.libraries[script.Name] = append(p.libraries[script.Name], key.id)
@@ -61,19 +64,22 @@ func newParts(read func(name string) ([]byte, error), own, common map[partKey]*p
 	return p
 }
 
-func (p parts) find(kind realm.DocumentKind, id string) *part {
+// find returns the part with the given kind and ID, preferring the realm's part to a shared one. It
+// returns nil if there is none.
+func (p partIndex) find(kind realm.DocumentKind, id string) *part {
 	key := partKey{kind, id}
-	if found := p.own[key]; found != nil {
+	if found := p.realmParts[key]; found != nil {
 		return found
 	}
-	return p.common[key]
+	return p.sharedParts[key]
 }
 
-// use is find for what a journey needs; nil when it is not there.
-func (p parts) use(kind realm.DocumentKind, id string) (*part, error) {
+// findValid returns a part that a journey refers to, or nil if it was not exported. It returns an
+// error if the part is malformed, too large or defined differently in two files.
+func (p partIndex) findValid(kind realm.DocumentKind, id string) (*part, error) {
 	found := p.find(kind, id)
-	if found != nil && found.rival != "" {
-		return nil, fmt.Errorf("%s %s is defined differently in %s and in %s", kind, id, found.file, found.rival)
+	if found != nil && found.conflictingFile != "" {
+		return nil, fmt.Errorf("%s %s is defined differently in %s and in %s", kind, id, found.file, found.conflictingFile)
 	}
 	if found != nil && found.err != nil {
 		return nil, fmt.Errorf("%s: %w", found.file, found.err)
@@ -84,14 +90,14 @@ func (p parts) use(kind realm.DocumentKind, id string) (*part, error) {
 	return found, nil
 }
 
-// addNodes adds the nodes that the journey's tree and its pages name and that did not
-// come with it.
-func (p parts) addNodes(j *Journey) error {
+// addNodes adds the node configurations that the journey's tree and pages refer to and that were
+// exported separately.
+func (p partIndex) addNodes(j *Journey) error {
 	add := func(id NodeID) error {
-		if _, there := j.Nodes[id]; there {
+		if _, exists := j.Nodes[id]; exists {
 			return nil
 		}
-		found, err := p.use(realm.KindNode, string(id))
+		found, err := p.findValid(realm.KindNode, string(id))
 		if err != nil || found == nil {
 			return err
 		}
@@ -101,7 +107,7 @@ func (p parts) addNodes(j *Journey) error {
 		if err := add(id); err != nil {
 			return err
 		}
-		children, _ := Children(j.Nodes[id]) // Validate names a page that cannot be read
+		children, _ := Children(j.Nodes[id]) // ignore a malformed page here; Validate reports it
 		for _, child := range children {
 			if err := add(child.ID); err != nil {
 				return err
@@ -111,13 +117,13 @@ func (p parts) addNodes(j *Journey) error {
 	return nil
 }
 
-// addTexts adds the scripts and email templates that the journey's nodes name and that
-// did not come with it, with the libraries that these scripts load.
-func (p parts) addTexts(j *Journey) error {
-	for wanted := j.ScriptIDs(); len(wanted) > 0; wanted = wanted[1:] {
-		id := wanted[0]
-		if _, there := j.Scripts[id]; !there {
-			found, err := p.use(realm.KindScript, id)
+// addScriptsAndTemplates adds the scripts and email templates that the journey refers to and that
+// were exported separately. It also adds the library scripts that those scripts load.
+func (p partIndex) addScriptsAndTemplates(j *Journey) error {
+	for queue := j.ScriptIDs(); len(queue) > 0; queue = queue[1:] {
+		id := queue[0]
+		if _, exists := j.Scripts[id]; !exists {
+			found, err := p.findValid(realm.KindScript, id)
 			if err != nil {
 				return err
 			}
@@ -136,32 +142,33 @@ func (p parts) addTexts(j *Journey) error {
 				continue
 			}
 			j.Scripts[id] = *found.script
-			for _, name := range required(found.script.Text) {
-				wanted = append(wanted, p.libraries[name]...)
+			for _, name := range requiredLibraries(found.script.Text) {
+				queue = append(queue, p.libraries[name]...)
 			}
 		}
 	}
 	for _, name := range j.EmailTemplateNames() {
-		if _, there := j.EmailTemplates[name]; there {
+		if _, exists := j.EmailTemplates[name]; exists {
 			continue
 		}
-		found, err := p.use(realm.KindEmailTemplate, name)
+		found, err := p.findValid(realm.KindEmailTemplate, name)
 		if err != nil {
 			return err
 		}
 		if found == nil {
 			continue
 		}
-		if j.EmailTemplates[name], err = p.template(found); err != nil {
+		if j.EmailTemplates[name], err = p.inlineFileReferences(found); err != nil {
 			return fmt.Errorf("email template %q: %w", name, err)
 		}
 	}
 	return nil
 }
 
-// required are the names of the libraries that a script loads.
-func required(text string) (names []string) {
-	for _, after := range strings.Split(text, "require(")[1:] {
+// requiredLibraries returns the sorted names of the libraries that JavaScript code loads with
+// require().
+func requiredLibraries(code string) (names []string) {
+	for _, after := range strings.Split(code, "require(")[1:] {
 		after = strings.TrimSpace(after)
 		if after == "" || !strings.Contains(`"'`, after[:1]) {
 			continue
@@ -174,19 +181,20 @@ func required(text string) (names []string) {
 	return slices.Compact(names)
 }
 
-// decodeScript reads a script whose text may lie in a file of its own.
-func (p parts) decodeScript(raw json.RawMessage, file string) (Script, error) {
-	members, err := amjson.Object(raw)
+// decodeScript parses a script whose source code may be in a separate file. file is the path of the
+// file that contains raw.
+func (p partIndex) decodeScript(raw json.RawMessage, file string) (Script, error) {
+	fields, err := amjson.Object(raw)
 	if err != nil {
 		return Script{}, err
 	}
-	text, apart, err := p.text(members["script"], file)
+	text, isReference, err := p.resolveFileReference(fields["script"], file)
 	if err != nil {
 		return Script{}, err
 	}
-	if apart {
-		delete(members, "script")
-		if raw, err = amjson.Marshal(members); err != nil {
+	if isReference {
+		delete(fields, "script")
+		if raw, err = amjson.Marshal(fields); err != nil {
 			return Script{}, err
 		}
 	}
@@ -194,60 +202,63 @@ func (p parts) decodeScript(raw json.RawMessage, file string) (Script, error) {
 		return Script{}, fmt.Errorf("larger than %d bytes", realm.MaxDocumentBytes)
 	}
 	s, err := decodeScript(raw)
-	if apart {
+	if isReference {
 		s.Text = text
 	}
-	if string(s.Attributes["evaluatorVersion"]) == `"V1_0"` { // as file-based configurations write it
+	if string(s.Attributes["evaluatorVersion"]) == `"V1_0"` { // PingAM's file-based configuration writes version 1.0 as "V1_0"
 		s.Attributes["evaluatorVersion"] = json.RawMessage(`"1.0"`)
 	}
 	return s, err
 }
 
-// template is an email template, or a type of nodes, with its texts, which may lie in files of
-// their own.
-func (p parts) template(from *part) (json.RawMessage, error) {
-	members, err := amjson.Object(from.raw)
+// inlineFileReferences returns the JSON of an email template or node type, with each reference to a
+// separate file replaced by that file's content.
+func (p partIndex) inlineFileReferences(src *part) (json.RawMessage, error) {
+	fields, err := amjson.Object(src.raw)
 	if err != nil {
 		return nil, err
 	}
 	changed := false
-	put := func(to map[string]json.RawMessage, name string) error {
-		text, apart, err := p.text(to[name], from.file)
-		if err == nil && apart {
-			to[name], err = amjson.Marshal(text)
+	inline := func(object map[string]json.RawMessage, name string) error {
+		text, isReference, err := p.resolveFileReference(object[name], src.file)
+		if err == nil && isReference {
+			object[name], err = amjson.Marshal(text)
 			changed = true
 		}
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(members)) {
-		if err := put(members, name); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if err := inline(fields, name); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		languages, err := amjson.Object(members[name])
+		languages, err := amjson.Object(fields[name])
 		if err != nil {
-			continue // a text, a flag
+			continue // the value is not an object of translations by language
 		}
 		for _, language := range slices.Sorted(maps.Keys(languages)) {
-			if err := put(languages, language); err != nil {
+			if err := inline(languages, language); err != nil {
 				return nil, fmt.Errorf("%s/%s: %w", name, language, err)
 			}
 		}
 		if changed && languages != nil {
-			if members[name], err = amjson.Marshal(languages); err != nil {
+			if fields[name], err = amjson.Marshal(languages); err != nil {
 				return nil, err
 			}
 		}
 	}
 	if !changed {
-		return from.raw, nil
+		return src.raw, nil
 	}
-	return amjson.Marshal(members)
+	return amjson.Marshal(fields)
 }
 
-// text reads a text that lies in a file of its own, as "file://NAME" beside the file
-// (frodo), {"file": NAME} there or a folder above (fr-config-manager), or
-// {"$base64:encode": {"$inline": NAME}} (AM). Apart is false for any other value.
-func (p parts) text(raw json.RawMessage, file string) (text string, apart bool, err error) {
+// resolveFileReference returns the content of the file that a JSON value refers to. isReference is
+// false if the value has none of these forms, in which NAME is relative to the directory of file:
+//   - "file://NAME" (frodo)
+//   - {"file": NAME} (fr-config-manager), which tries the parent directory first
+//   - {"$base64:encode": {"$inline": NAME}} (PingAM), where a string instead of the inner object is
+//     the content itself
+func (p partIndex) resolveFileReference(raw json.RawMessage, file string) (content string, isReference bool, err error) {
 	dir := path.Dir(file)
 	var name string
 	if json.Unmarshal(raw, &name) == nil {
@@ -255,33 +266,33 @@ func (p parts) text(raw json.RawMessage, file string) (text string, apart bool, 
 		if len(name) < len(scheme) || !strings.EqualFold(name[:len(scheme)], scheme) {
 			return "", false, nil
 		}
-		text, err = p.other(name[len(scheme):], dir)
-		return text, true, err
+		content, err = p.readReferencedFile(name[len(scheme):], dir)
+		return content, true, err
 	}
-	members, err := amjson.Object(raw)
-	if err != nil || len(members) != 1 {
-		return "", false, nil //nolint:nilerr // decodeScript says what it wants
+	fields, err := amjson.Object(raw)
+	if err != nil || len(fields) != 1 {
+		return "", false, nil //nolint:nilerr // the value is not a file reference; the caller validates it
 	}
-	if json.Unmarshal(members["file"], &name) == nil {
-		text, err = p.other(name, path.Dir(dir), dir)
-		return text, true, err
+	if json.Unmarshal(fields["file"], &name) == nil {
+		content, err = p.readReferencedFile(name, path.Dir(dir), dir)
+		return content, true, err
 	}
-	inner := members["$base64:encode"]
-	if json.Unmarshal(inner, &text) == nil {
-		return text, true, nil
+	inner := fields["$base64:encode"]
+	if json.Unmarshal(inner, &content) == nil {
+		return content, true, nil
 	}
-	if members, err = amjson.Object(inner); err == nil && json.Unmarshal(members["$inline"], &name) == nil {
-		text, err = p.other(name, dir)
-		return text, true, err
+	if fields, err = amjson.Object(inner); err == nil && json.Unmarshal(fields["$inline"], &name) == nil {
+		content, err = p.readReferencedFile(name, dir)
+		return content, true, err
 	}
 	return "", false, nil
 }
 
-// other reads a file by its path from the first of the folders that has it, with the
-// line ends that AM stores.
-func (p parts) other(name string, dirs ...string) (string, error) {
+// readReferencedFile reads the named file from the first of dirs that contains it, and converts
+// CRLF line endings to LF, as PingAM stores them. It rejects paths outside the import directory.
+func (p partIndex) readReferencedFile(name string, dirs ...string) (string, error) {
 	slashed := strings.ReplaceAll(name, `\`, "/")
-	if p.read == nil {
+	if p.readFile == nil {
 		return "", fmt.Errorf("the contents are in the file %.200q, which was not included", name)
 	}
 	for _, dir := range dirs {
@@ -289,14 +300,14 @@ func (p parts) other(name string, dirs ...string) (string, error) {
 		if path.IsAbs(slashed) || !fs.ValidPath(full) {
 			return "", fmt.Errorf("the file %.200q is outside the import directory: move it inside", name)
 		}
-		text, err := p.read(full)
+		content, err := p.readFile(full)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
 			return "", fmt.Errorf("file %.200q: %w", name, err)
 		}
-		return strings.ReplaceAll(string(text), "\r\n", "\n"), nil
+		return strings.ReplaceAll(string(content), "\r\n", "\n"), nil
 	}
 	return "", fmt.Errorf("file %.200q not found", name)
 }

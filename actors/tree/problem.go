@@ -11,48 +11,49 @@ import (
 	"sojourn/internal/mail"
 )
 
-// Judged is a journey of an import and what is wrong with it.
-type Judged struct {
+// ValidatedJourney is a journey of an import together with its validation report.
+type ValidatedJourney struct {
 	Journey
 
 	Report Report
 }
 
-// JudgeImport judges the journeys of an import as they would run in a realm that has the
-// set already, in their order. One that calls an inner tree of the same import that
-// has errors is at fault as well, unless the realm has such a tree.
-func JudgeImport(s *Set, e Export, types Types) []Judged {
-	with, bad := s.With(e), map[string]bool{}
-	all := make([]Judged, len(e.Journeys))
+// ValidateImport validates each journey of an export as it would run after being imported into s,
+// and returns the results in import order. A journey is also invalid if it calls an invalid inner
+// tree of the same export, unless s already has a tree of that name.
+func ValidateImport(s *Set, e Export, types Types) []ValidatedJourney {
+	merged, invalid := s.WithExport(e), map[string]bool{}
+	results := make([]ValidatedJourney, len(e.Journeys))
 	for i, j := range e.Journeys {
-		all[i] = Judged{j, slices.Concat(Judge(with, j.Tree.Name, types), templates(j), providers(j))}
-		bad[j.Tree.Name] = all[i].Report.Err() != nil
+		results[i] = ValidatedJourney{j, slices.Concat(Validate(merged, j.Tree.Name, types), validateEmailTemplates(j), validateProviders(j))}
+		invalid[j.Tree.Name] = results[i].Report.Err() != nil
 	}
 	for changed := true; changed; {
 		changed = false
-		for i, j := range all {
-			if bad[j.Tree.Name] {
+		for i, j := range results {
+			if invalid[j.Tree.Name] {
 				continue
 			}
 			for id, vertex := range j.Tree.Nodes {
-				inner := InnerTree(j.Nodes[id])
-				if _, there := s.Trees[inner]; there || !bad[inner] {
+				inner := InnerTreeName(j.Nodes[id])
+				if _, exists := s.Trees[inner]; exists || !invalid[inner] {
 					continue
 				}
-				all[i].Report = append(all[i].Report, Problem{
+				results[i].Report = append(results[i].Report, Problem{
 					Severity: Error, Kind: KindMissingInner, Tree: j.Tree.Name, Node: id, DisplayName: vertex.DisplayName,
 					Text: "the inner journey \"" + inner + "\" has errors, and the realm has no working version of it",
 				})
-				bad[j.Tree.Name], changed = true, true
+				invalid[j.Tree.Name], changed = true, true
 			}
-			all[i].Report.sort()
+			results[i].Report.sort()
 		}
 	}
-	return all
+	return results
 }
 
-// templates finds email templates that no mail can be made of.
-func templates(j Journey) (found Report) {
+// validateEmailTemplates reports the journey's email templates that are invalid, disabled or have
+// an unresolved placeholder as their sender.
+func validateEmailTemplates(j Journey) (report Report) {
 	for _, name := range slices.Sorted(maps.Keys(j.EmailTemplates)) {
 		err := mail.CheckTemplateName(name)
 		var t mail.Template
@@ -60,40 +61,41 @@ func templates(j Journey) (found Report) {
 			t, err = mail.DecodeTemplate(j.EmailTemplates[name])
 		}
 		if err == nil && t.HasUnresolvedSender() {
-			found = append(found, Problem{
+			report = append(report, Problem{
 				Severity: Warning, Kind: KindPlaceholder, Tree: j.Tree.Name, Text: fmt.Sprintf("email template %.80q: the sender %.80q needs a value on the server: set it in scripts.values", name, t.From),
 			})
 		}
 		if err == nil && !t.Enabled {
-			found = append(found, Problem{
+			report = append(report, Problem{
 				Severity: Warning, Kind: KindEmailTemplate, Tree: j.Tree.Name, Text: fmt.Sprintf("email template %.80q is disabled: no email will be sent", name),
 			})
 		}
 		if err != nil {
-			found = append(found, Problem{
+			report = append(report, Problem{
 				Severity: Error, Kind: KindEmailTemplate, Tree: j.Tree.Name, Text: fmt.Sprintf("email template %.80q: %v", name, err),
 			})
 		}
 	}
-	return found
+	return report
 }
 
-// Good are the journeys without errors.
-func Good(all []Judged) []Journey {
-	var good []Journey
-	for _, j := range all {
+// ValidJourneys returns the journeys whose validation reports contain no errors. Warnings are
+// allowed.
+func ValidJourneys(results []ValidatedJourney) []Journey {
+	var valid []Journey
+	for _, j := range results {
 		if !slices.ContainsFunc(j.Report, func(p Problem) bool { return p.Severity == Error }) {
-			good = append(good, j.Journey)
+			valid = append(valid, j.Journey)
 		}
 	}
-	return good
+	return valid
 }
 
-// Severity is how bad a problem is.
+// Severity distinguishes errors from warnings in a Report.
 type Severity int
 
-// With an Error the tree cannot start, or every journey that comes to the place
-// fails there. A Warning may be meant, and AM runs trees that have it.
+// An Error means that the tree cannot start, or that every login fails at the affected node. A
+// Warning may be intentional, and PingAM runs such trees.
 const (
 	Error Severity = iota
 	Warning
@@ -106,51 +108,51 @@ func (s Severity) String() string {
 	return "error"
 }
 
-// Kind tells problems apart for programs.
+// Kind is the machine-readable code of a Problem.
 type Kind string
 
 // Kinds of problems.
 const (
-	KindNoTree             Kind = "no-tree"             // the set has no tree of this name
-	KindName               Kind = "name"                // the tree's name is not allowed
-	KindTooLarge           Kind = "too-large"           // more nodes than MaxNodes
-	KindNoEntry            Kind = "no-entry"            // entry node not named, or not in the tree
-	KindNodeID             Kind = "node-id"             // a node id that is not a UUID
-	KindStaticID           Kind = "static-id"           // a node with the id of Success, Failure or the start marker
-	KindUnknownType        Kind = "unknown-type"        // a node type that the server does not have
-	KindMissingConfig      Kind = "missing-config"      // a node without configuration, which AM takes: warning; or with that of another type
-	KindConfig             Kind = "config"              // attributes that cannot be used
-	KindPlaceholder        Kind = "placeholder"         // an attribute whose value is set where the tree runs; warning
-	KindUnknownAttribute   Kind = "unknown-attribute"   // an attribute that the type does not have; warning
-	KindDangling           Kind = "dangling-connection" // a connection to a node that is not in the tree; warning, for AM takes it
-	KindUnconnectedOutcome Kind = "unconnected-outcome" // an outcome that leads nowhere; warning, for a tenth of real journeys have some
-	KindUnknownOutcome     Kind = "unknown-outcome"     // a connection for an outcome that the node does not have; warning
-	KindUnreachable        Kind = "unreachable-node"    // no path from the entry leads here; warning
-	KindNoSuccess          Kind = "no-success"          // no path leads to Success; warning
-	KindMissingInner       Kind = "missing-inner-tree"  // an inner tree that is not in the set, or not named
-	KindDisabledInner      Kind = "disabled-inner-tree" // an inner tree that is disabled
-	KindRecursion          Kind = "recursion"           // the tree calls itself through inner trees; warning
-	KindEmptyPage          Kind = "empty-page"          // a page without children; warning, for AM takes it
-	KindNested             Kind = "nested"              // a page or an inner tree in a page
-	KindEmailTemplate      Kind = "email-template"      // a template that no mail can be made of
-	KindProvider           Kind = "identity-provider"   // an identity provider that cannot be asked; warning
-	KindPageOutcomes       Kind = "page-outcomes"       // a child with several outcomes that is not the last
+	KindNoTree             Kind = "no-tree"             // the set has no tree with the requested name
+	KindName               Kind = "name"                // the tree's name is invalid
+	KindTooLarge           Kind = "too-large"           // the tree has more than MaxNodes nodes
+	KindNoEntry            Kind = "no-entry"            // the entry node is not specified or not in the tree
+	KindNodeID             Kind = "node-id"             // a node ID is not a UUID
+	KindStaticID           Kind = "static-id"           // a node uses the reserved ID of Start, Success or Failure
+	KindUnknownType        Kind = "unknown-type"        // the server does not support the node type
+	KindMissingConfig      Kind = "missing-config"      // a node's configuration is missing (a warning, since PingAM accepts that) or has another type
+	KindConfig             Kind = "config"              // a node has invalid attributes
+	KindPlaceholder        Kind = "placeholder"         // warning: a placeholder needs a value on the server
+	KindUnknownAttribute   Kind = "unknown-attribute"   // warning: the node type has no such attribute
+	KindDangling           Kind = "dangling-connection" // warning, since PingAM accepts it: a connection leads to a missing node
+	KindUnconnectedOutcome Kind = "unconnected-outcome" // warning, since a tenth of real journeys have one: an outcome is not connected
+	KindUnknownOutcome     Kind = "unknown-outcome"     // warning: a connection starts at an outcome that the node lacks
+	KindUnreachable        Kind = "unreachable-node"    // warning: no path leads from the entry node to the node
+	KindNoSuccess          Kind = "no-success"          // warning: no path leads to Success
+	KindMissingInner       Kind = "missing-inner-tree"  // an inner tree does not exist or is not specified
+	KindDisabledInner      Kind = "disabled-inner-tree" // an inner tree is disabled
+	KindRecursion          Kind = "recursion"           // warning: the tree calls itself through inner trees
+	KindEmptyPage          Kind = "empty-page"          // warning, since PingAM accepts it: a page has no children
+	KindNested             Kind = "nested"              // a page contains another page or an inner tree
+	KindEmailTemplate      Kind = "email-template"      // an email template is invalid, or disabled (a warning)
+	KindProvider           Kind = "identity-provider"   // warning: an identity provider's configuration is unusable
+	KindPageOutcomes       Kind = "page-outcomes"       // a page child other than the last has several outcomes
 )
 
-// Problem is one thing that is wrong with a tree.
-type Problem struct { //nolint:errname // a line of a report first, an error when joined
+// Problem is one error or warning that validation found in a tree.
+type Problem struct { //nolint:errname // primarily an entry of a Report, and an error only through Report.Err
 	Severity Severity
 	Kind     Kind
 	Tree     string
-	// Node and DisplayName are the node's, or the page child's; empty when the
-	// problem is the tree's.
+	// Node and DisplayName identify the affected node or page child. They are empty if the problem
+	// concerns the whole tree.
 	Node        NodeID
 	DisplayName string
 	Text        string
 }
 
-// Error is the problem on one line. Texts of foreign files are quoted in it, so
-// that it is safe for a terminal.
+// Error formats the problem as one line. Strings from imported files are quoted, so the line is
+// safe to print on a terminal.
 func (p Problem) Error() string {
 	if p.Node == "" {
 		return fmt.Sprintf("journey %q: %s", p.Tree, p.Text)
@@ -158,10 +160,11 @@ func (p Problem) Error() string {
 	return fmt.Sprintf("journey %q, node %q (%q): %s", p.Tree, p.DisplayName, p.Node, p.Text)
 }
 
-// Report is what was found: errors first, then by node.
+// Report lists the problems of a tree, errors first and then ordered by node ID.
 type Report []Problem
 
-// Err joins the problems that are errors, as Problem values; nil without any.
+// Err joins the problems of severity Error into one error. It returns nil if there are only
+// warnings.
 func (r Report) Err() error {
 	var errs []error
 	for _, p := range r {
@@ -172,7 +175,7 @@ func (r Report) Err() error {
 	return errors.Join(errs...)
 }
 
-// String has one line for each problem, and none for an empty report.
+// String formats the report with one line per problem.
 func (r Report) String() string {
 	var b strings.Builder
 	for _, p := range r {
@@ -181,6 +184,7 @@ func (r Report) String() string {
 	return b.String()
 }
 
+// sort orders the problems by severity, node, kind and text, so that reports are deterministic.
 func (r Report) sort() {
 	slices.SortStableFunc(r, func(a, b Problem) int {
 		return cmp.Or(

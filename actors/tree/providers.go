@@ -11,53 +11,58 @@ import (
 	"sojourn/internal/realm"
 )
 
-// providersSection is where a journey has the identity providers of the realm that it comes from.
+// providersSection is the key under which an exported journey lists its realm's identity providers.
 const providersSection = "socialIdentityProviders"
 
-// AsksProviders reports whether the journey has a node that offers or asks the identity providers of its realm.
-func (j Journey) AsksProviders() bool {
+// UsesIdentityProviders reports whether the journey has a node that offers the realm's identity
+// providers or signs in through one.
+func (j Journey) UsesIdentityProviders() bool {
 	for _, c := range j.Nodes {
-		if Base(c.Type) == "SelectIdPNode" || strings.HasPrefix(Base(c.Type), "SocialProviderHandlerNode") {
+		if BaseType(c.Type) == "SelectIdPNode" || strings.HasPrefix(BaseType(c.Type), "SocialProviderHandlerNode") {
 			return true
 		}
 	}
 	return false
 }
 
-// ProviderDocuments are those of the journey's providers that can be asked here. JudgeImport names the others.
-func (j Journey) ProviderDocuments(r realm.Name) (all []realm.Document) {
+// ProviderDocuments returns the documents that store the journey's identity providers in realm r.
+// It skips unusable providers, which ValidateImport reports.
+func (j Journey) ProviderDocuments(r realm.Name) (docs []realm.Document) {
 	for _, name := range slices.Sorted(maps.Keys(j.Providers)) {
 		if body, err := realm.PrepareProviderForStorage(name, j.Providers[name], nil); err == nil && len(body) <= realm.MaxDocumentBytes {
-			all = append(all, realm.Document{Kind: realm.KindIdentityProvider, Realm: r, ID: name, Body: body})
+			docs = append(docs, realm.Document{Kind: realm.KindIdentityProvider, Realm: r, ID: name, Body: body})
 		}
 	}
-	return all
+	return docs
 }
 
+// encodeProviders returns the journey's identity providers by name, in the format of frodo's
+// exports.
 func (j Journey) encodeProviders() (map[string]json.RawMessage, error) {
 	out := make(map[string]json.RawMessage, len(j.Providers))
 	for name, raw := range j.Providers {
-		members, err := amjson.Object(raw)
-		if err != nil || members == nil {
-			continue // it is no provider, as its import has said
+		fields, err := amjson.Object(raw)
+		if err != nil || fields == nil {
+			continue // skip a malformed provider, which the import has already reported
 		}
-		delete(members, "_rev")
-		if members["_id"], err = json.Marshal(name); err != nil {
+		delete(fields, "_rev")
+		if fields["_id"], err = json.Marshal(name); err != nil {
 			return nil, err
 		}
-		if out[name], err = amjson.Marshal(members); err != nil {
+		if out[name], err = amjson.Marshal(fields); err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
 }
 
-// providers finds those that cannot be asked. They keep no journey out, which offers the others.
-func providers(j Journey) (found Report) {
+// validateProviders reports the journey's identity providers whose configuration is unusable. These
+// are only warnings, because the journey can still offer the other providers.
+func validateProviders(j Journey) (report Report) {
 	for _, name := range slices.Sorted(maps.Keys(j.Providers)) {
 		if _, err := realm.DecodeIdentityProvider(name, j.Providers[name]); err != nil {
-			found = append(found, Problem{Severity: Warning, Kind: KindProvider, Tree: j.Tree.Name, Text: fmt.Sprintf("skipping an identity provider: %.400v", err)})
+			report = append(report, Problem{Severity: Warning, Kind: KindProvider, Tree: j.Tree.Name, Text: fmt.Sprintf("skipping an identity provider: %.400v", err)})
 		}
 	}
-	return found
+	return report
 }

@@ -17,12 +17,13 @@ import (
 type Script struct {
 	ID, Name, Language string
 	Text               string
-	// Attributes are all others: context, description, evaluatorVersion ...
+	// Attributes holds the script's remaining JSON fields, such as context, description and
+	// evaluatorVersion.
 	Attributes map[string]json.RawMessage
 }
 
-// DecodeScript reads a script. Its text may be a list of lines, base64 (AM's
-// API), or a text that is itself quoted as JSON (frodo without string arrays).
+// DecodeScript parses a script from JSON. The source code may be an array of lines, base64 (as in
+// PingAM's API), or a string that is JSON-quoted twice (as frodo writes it without string arrays).
 func DecodeScript(raw []byte) (Script, error) {
 	if err := amjson.Check(raw, realm.MaxDocumentBytes); err != nil {
 		return Script{}, err
@@ -30,25 +31,25 @@ func DecodeScript(raw []byte) (Script, error) {
 	return decodeScript(raw)
 }
 
-// decodeScript is DecodeScript for a text that was checked as part of a larger
-// one.
+// decodeScript parses a script like DecodeScript, but skips amjson.Check, which the enclosing
+// document has already passed.
 func decodeScript(raw json.RawMessage) (Script, error) {
-	members, err := amjson.Object(raw)
+	fields, err := amjson.Object(raw)
 	if err != nil {
 		return Script{}, err
 	}
-	s := Script{Attributes: make(map[string]json.RawMessage, len(members))}
-	for name, value := range members {
+	s := Script{Attributes: make(map[string]json.RawMessage, len(fields))}
+	for name, value := range fields {
 		switch name {
 		case "_rev":
 		case "_id":
-			s.ID, err = optional(value)
+			s.ID, err = optionalString(value)
 		case "name":
-			s.Name, err = optional(value)
+			s.Name, err = optionalString(value)
 		case "language":
-			s.Language, err = optional(value)
+			s.Language, err = optionalString(value)
 		case "script":
-			s.Text, err = scriptText(value)
+			s.Text, err = decodeScriptSource(value)
 		default:
 			s.Attributes[name] = value
 		}
@@ -59,7 +60,9 @@ func decodeScript(raw json.RawMessage) (Script, error) {
 	return s, nil
 }
 
-func scriptText(raw json.RawMessage) (string, error) {
+// decodeScriptSource returns a script's source code from an array of lines, a doubly quoted string,
+// base64 or a plain string.
+func decodeScriptSource(raw json.RawMessage) (string, error) {
 	if amjson.IsAbsent(raw) {
 		return "", nil
 	}
@@ -81,19 +84,22 @@ func scriptText(raw json.RawMessage) (string, error) {
 	return text, nil
 }
 
-// EncodeScript writes a script as AM's API has it, its text in base64.
+// EncodeScript returns a script as JSON in the format of PingAM's API, with the source code in
+// base64.
 func EncodeScript(s Script) ([]byte, error) {
 	return s.encode(base64.StdEncoding.EncodeToString([]byte(s.Text)))
 }
 
-// ExportScript writes a script as frodo exports it, its text as a list of lines.
+// ExportScript returns a script as JSON in frodo's export format, with the source code as an array
+// of lines.
 func ExportScript(s Script) ([]byte, error) {
 	return s.encode(strings.Split(s.Text, "\n"))
 }
 
-func (s Script) encode(text any) ([]byte, error) {
-	doc := document(s.Attributes)
-	doc["_id"], doc["name"], doc["language"], doc["script"] = s.ID, s.Name, s.Language, text
+// encode returns the script as JSON, with code as the value of the field "script".
+func (s Script) encode(code any) ([]byte, error) {
+	doc := newDocument(s.Attributes)
+	doc["_id"], doc["name"], doc["language"], doc["script"] = s.ID, s.Name, s.Language, code
 	out, err := amjson.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode script %s: %w", s.ID, err)
@@ -101,10 +107,12 @@ func (s Script) encode(text any) ([]byte, error) {
 	return out, nil
 }
 
-// IsScriptID reports whether a text looks like the id of a script: a UUID, though one of AM's own lacks its last digit.
-func IsScriptID(text string) bool { return IsUUID(NodeID(text)) || IsUUID(NodeID(text+"0")) }
+// IsScriptID reports whether s has the form of a script ID. That is a UUID, whose last digit may be
+// missing, as it is for one of PingAM's default scripts.
+func IsScriptID(s string) bool { return IsUUID(NodeID(s)) || IsUUID(NodeID(s+"0")) }
 
-// ScriptIDs are the scripts that the journey's nodes and identity providers name, sorted.
+// ScriptIDs returns the sorted IDs of the scripts that the journey's nodes and identity providers
+// refer to.
 func (j Journey) ScriptIDs() []string {
 	var ids []string
 	for _, c := range j.Nodes {

@@ -12,8 +12,8 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// Child is a node's place in a page: its configuration stands in the Set under
-// its ID, like that of any node.
+// Child is a Page node's reference to one of its nodes. The child's configuration is in the Set
+// under its ID, like that of any node.
 type Child struct {
 	ID          NodeID
 	Type        string
@@ -21,16 +21,16 @@ type Child struct {
 	DisplayName string
 }
 
-// Base is a type's name without the prefix that newer exports give to built-in
-// types: "product-Saml2Node" is "Saml2Node".
-func Base(typeName string) string { return strings.TrimPrefix(typeName, "product-") }
+// BaseType returns a node type's name without the prefix that newer PingAM exports add to built-in
+// types: "product-Saml2Node" becomes "Saml2Node".
+func BaseType(typeName string) string { return strings.TrimPrefix(typeName, "product-") }
 
-// Children reads the nodes of a page in their order; none for other types. A
-// child is an object, or the text "id:type:name" or "id:type:version:name" of
-// file-based configurations.
+// Children returns the child nodes of a Page node in order, or nil for other node types. Each child
+// is a JSON object or, in PingAM's file-based configuration, a string "id:type:name" or
+// "id:type:version:name".
 func Children(c Config) ([]Child, error) {
 	raw := c.Attributes["nodes"]
-	if Base(c.Type) != PageType || amjson.IsAbsent(raw) {
+	if BaseType(c.Type) != PageType || amjson.IsAbsent(raw) {
 		return nil, nil
 	}
 	var items []json.RawMessage
@@ -39,7 +39,7 @@ func Children(c Config) ([]Child, error) {
 	}
 	children := make([]Child, len(items))
 	for i, item := range items {
-		child, err := childOf(item)
+		child, err := decodeChild(item)
 		if err != nil {
 			return nil, fmt.Errorf("nodes[%d]: %w", i, err)
 		}
@@ -48,10 +48,11 @@ func Children(c Config) ([]Child, error) {
 	return children, nil
 }
 
-func childOf(raw json.RawMessage) (Child, error) {
+// decodeChild parses one child of a Page node from a JSON object or string.
+func decodeChild(raw json.RawMessage) (Child, error) {
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
-		return childOfText(text)
+		return parseChildString(text)
 	}
 	var object struct {
 		ID          NodeID `json:"_id"`
@@ -68,53 +69,54 @@ func childOf(raw json.RawMessage) (Child, error) {
 	return Child{object.ID, object.NodeType, object.NodeVersion, object.DisplayName}, nil
 }
 
-func childOfText(text string) (Child, error) {
-	parts := strings.SplitN(text, ":", 4)
+// parseChildString parses a child of a Page node in the form "id:type:name" or
+// "id:type:version:name".
+func parseChildString(s string) (Child, error) {
+	parts := strings.SplitN(s, ":", 4)
 	switch {
 	case len(parts) < 3 || parts[0] == "" || parts[1] == "":
-		return Child{}, fmt.Errorf("%q must have the form id:type:name", text)
+		return Child{}, fmt.Errorf("%q must have the form id:type:name", s)
 	case len(parts) == 4 && strings.Trim(parts[2], "0123456789.") == "":
 		return Child{NodeID(parts[0]), parts[1], parts[2], parts[3]}, nil
 	}
 	return Child{NodeID(parts[0]), parts[1], "", strings.Join(parts[2:], ":")}, nil
 }
 
-// PageOutcome is what a page calls the outcome of its last child: the same, but
-// with the child's id before it on pages of version 2.0 (seen in exports of
-// frodo against 8.x: "843dd22b-…-outcome").
-func PageOutcome(pageVersion string, last NodeID, o Outcome) Outcome {
+// PageOutcome returns a Page node's name for the outcome o of its last child. Pages of version 2.x
+// prefix the child's ID, as in "843dd22b-…-outcome" in frodo's exports from PingAM 8. Other pages
+// use the name unchanged.
+func PageOutcome(pageVersion string, lastChild NodeID, o Outcome) Outcome {
 	if strings.HasPrefix(pageVersion, "2.") {
-		return Outcome(last) + "-" + o
+		return Outcome(lastChild) + "-" + o
 	}
 	return o
 }
 
-// InnerTree is the name of the tree that a node of InnerTreeType calls, empty
-// for other types and for a node that names none.
-func InnerTree(c Config) string {
+// InnerTreeName returns the name of the tree that an inner tree node calls. It returns "" for other
+// node types, or if no tree is configured.
+func InnerTreeName(c Config) string {
 	var name string
-	if Base(c.Type) != InnerTreeType || json.Unmarshal(c.Attributes["tree"], &name) != nil {
+	if BaseType(c.Type) != InnerTreeType || json.Unmarshal(c.Attributes["tree"], &name) != nil {
 		return ""
 	}
 	return name
 }
 
-// IsUUID reports whether id has the form that AM wants of node ids: 32
-// hexadecimal digits in groups of 8-4-4-4-12. AM imports others, and then
-// fails to run the tree (am-contract section 7.1).
+// IsUUID reports whether id has the form that PingAM requires of node IDs: 32 hexadecimal digits in
+// groups of 8-4-4-4-12. PingAM imports other IDs, but then fails to run the tree.
 func IsUUID(id NodeID) bool { return len(id) == 36 && uuid.Validate(string(id)) == nil }
 
-// Static reports whether id is one of the nodes that every tree shares.
-func (id NodeID) Static() bool { return id == Success || id == Failure || id == start }
+// IsStatic reports whether id is the Start, Success or Failure node, which every tree has.
+func (id NodeID) IsStatic() bool { return id == Success || id == Failure || id == startNodeID }
 
-// PageOutcomes are a page's outcomes when its last child has those given.
-func PageOutcomes(pageVersion string, last NodeID, outcomes []Outcome) []Outcome {
+// PageOutcomes returns a Page node's names for the outcomes of its last child. See PageOutcome.
+func PageOutcomes(pageVersion string, lastChild NodeID, outcomes []Outcome) []Outcome {
 	named := slices.Clone(outcomes)
 	for i, o := range named {
-		named[i] = PageOutcome(pageVersion, last, o)
+		named[i] = PageOutcome(pageVersion, lastChild, o)
 	}
 	return named
 }
 
-// Ends reports whether a tree that comes to id is at its end.
-func (id NodeID) Ends() bool { return id == Success || id == Failure }
+// IsTerminal reports whether id is the Success or Failure node, at which a tree ends.
+func (id NodeID) IsTerminal() bool { return id == Success || id == Failure }

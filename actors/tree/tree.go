@@ -1,16 +1,18 @@
-// Package tree holds the definitions of authentication trees: what AM and
-// frodo export, decoded leniently, and judged strictly by Judge.
+// Package tree parses, validates, imports and exports authentication trees, the definitions of
+// journeys. It decodes the exports of PingAM and frodo leniently, and Validate checks them
+// strictly.
 //
-//   - tree.go and structure.go say what a definition is, reach.go what a run of it can touch;
-//   - decode.go reads a tree, config.go a node, script.go, emailtemplate.go and designed.go
-//     what nodes refer to;
-//   - files.go finds journeys in what people export, parts.go those that are spread over
-//     many files, export.go and join.go make one Export of it, encode.go writes one;
-//   - judge.go finds what is wrong with a tree, problem.go tells it.
+//   - tree.go and structure.go define trees, and dependencies.go computes their dependencies and
+//     versions.
+//   - decode.go parses a tree and node_config.go a node. script.go, email_template.go and
+//     node_designer.go parse the resources that nodes refer to.
+//   - files.go finds journeys in exported files, and parts.go resolves references between the
+//     files. import.go and merge.go build an Export, and encode.go writes one.
+//   - validate.go finds the problems of a tree, and problem.go formats them.
 //
-// A definition is data. What its nodes do belongs to actors/node, and running
-// it to actors/journey. Everything that a file says and this package does not
-// interpret is kept, so that an export gives back what an import brought.
+// A tree is only data. Package actors/node defines the behavior of nodes, and actors/journey runs
+// trees. Attributes that this package does not interpret are preserved, so that an export returns
+// what was imported.
 package tree
 
 import (
@@ -22,115 +24,119 @@ import (
 	"sojourn/internal/realm"
 )
 
-// NodeID names a node instance, or one of the two ends of every tree.
+// NodeID identifies a node in a tree, or one of the terminal nodes Success and Failure.
 type NodeID string
 
-// The static nodes that every tree shares (am-contract section 7.1), and the
-// key under which an export keeps the position of the start marker.
+// PingAM's fixed IDs of the terminal nodes of every tree, and the key under which an export stores
+// the position of the Start marker.
 const (
-	Success NodeID = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
-	Failure NodeID = "e301438c-0bd0-429c-ab0c-66126501069a"
-	start   NodeID = "startNode"
+	Success     NodeID = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
+	Failure     NodeID = "e301438c-0bd0-429c-ab0c-66126501069a"
+	startNodeID NodeID = "startNode"
 )
 
-// Outcome is a node's named exit. AM compares outcomes with case.
+// Outcome is the named result of a node, which selects the next node. As in PingAM, outcomes are
+// case-sensitive.
 type Outcome string
 
-// Limits on a definition; a larger one is refused by Validate and by the API.
+// Size limits for tree definitions, which Validate and the REST API enforce.
 const (
-	MaxNodes    = 2000
-	MaxName     = 255
-	MaxFileSize = 8 << 20 // bytes of one import file
+	MaxNodes     = 2000
+	MaxNameBytes = 255
+	MaxFileSize  = 8 << 20 // maximum size of one import file, in bytes
 )
 
-// Tree is one tree of a realm.
+// Tree is the definition of a journey: a graph of nodes that their outcomes connect.
 type Tree struct {
 	Name        string
 	Entry       NodeID
 	Nodes       map[NodeID]Vertex
 	Description string
 
-	// Enabled trees can be run, InnerOnly ones only from another tree. MustRun
-	// never takes the existing-session short-cut, NoSession ends in success
-	// without a session, Transactional runs only inside a transaction.
+	// Only an Enabled tree can run, and an InnerOnly tree runs only when another tree calls it. A
+	// MustRun tree runs even if the user already has a session. A NoSession tree succeeds without
+	// creating a session. A Transactional tree runs only for transactional authorization.
 	Enabled, InnerOnly, MustRun, NoSession, Transactional bool
 
-	// MaxDuration, MaxSession and MaxIdle override the realm's; zero leaves
-	// them. AM ignores all three on inner trees.
+	// MaxDuration, MaxSession and MaxIdle override the realm's login timeout, session lifetime and
+	// session idle timeout, unless they are zero. As in PingAM, they are ignored on inner trees.
 	MaxDuration, MaxSession, MaxIdle time.Duration
 
 	IdentityResource string
-	// Extra keeps attributes that are only stored: uiConfig, staticNodes and
-	// whatever a newer AM adds.
+	// Extra preserves the attributes that have no field: uiConfig, staticNodes and any that a newer
+	// PingAM adds.
 	Extra map[string]json.RawMessage
 }
 
-// Vertex is a node's place in a tree.
+// Vertex is a node's entry in a tree: its type, and the next node for each outcome. The node's
+// attributes are in a separate Config.
 type Vertex struct {
-	Type        string // "PageNode"; a "product-" prefix is kept
+	Type        string // the node type, such as "PageNode", including any "product-" prefix
 	Version     string
 	DisplayName string
 	Connections map[Outcome]NodeID
-	// Extra keeps the coordinates and whatever else stands there.
+	// Extra preserves the node's coordinates in the editor and any unknown attributes.
 	Extra map[string]json.RawMessage
 }
 
-// Config is the configuration of one node instance, or of a page's child:
-// attributes by AM's names. _id, _type, _rev and _outcomes are not among them.
+// Config is the configuration of one node or page child. Attributes uses PingAM's attribute names,
+// and excludes the metadata _id, _type, _rev and _outcomes.
 type Config struct {
 	ID   NodeID
 	Type string
-	// Version and Title are what the source said of the type beside its name.
-	// Title is shown again where the server does not know the type itself.
+	// Version and Title are the node type's version and display name from the imported JSON. Title
+	// is displayed if the server does not know the type.
 	Version, Title string
 	Attributes     map[string]json.RawMessage
 }
 
-// Set is what a realm has: its trees by name, and node configurations.
+// Set holds a realm's trees by name and its node configurations by ID.
 type Set struct {
 	Realm realm.Name
 	Trees map[string]*Tree
 	Nodes map[NodeID]Config
 }
 
-// Types is what this package must be told about node types, to judge a tree
-// and to show its nodes as AM does. actors/node has it for the types that this
-// server runs.
+// Types supplies the information about node types that is needed to validate a tree and to present
+// its nodes as PingAM does. Package actors/node implements it.
 type Types interface {
-	// Describe tells about one configured node. It finds the type as a tree
-	// names it ("product-X" is X); ok is false for a type that the server does
-	// not have, and d is then the zero value. Describe must be a function of c
-	// alone.
+	// Describe returns the title, outcomes and configuration errors of one node, or the zero value
+	// and false if its type is unknown. It ignores a "product-" prefix of the type name. The result
+	// must depend only on c.
 	Describe(c Config) (d Description, ok bool)
 }
 
-// Description is what a type says about one of its nodes.
+// Description holds the title, outcomes and configuration errors of one node, as its type
+// determines them.
 type Description struct {
-	// Title is the type's name for people ("Data Store Decision").
+	// Title is the node type's display name, such as "Data Store Decision".
 	Title string
-	// Outcomes are the node's exits. Nil means that they are not known: Faults
-	// hide them, or the node is a page, whose exits are those of its last child.
+	// Outcomes lists the node's outcomes. It is nil if the configuration is invalid, or if the node
+	// is a page, which has the outcomes of its last child.
 	Outcomes []Outcome
-	// Named says that the node's author has named the outcomes, which are shown so.
-	Named bool
-	// Faults says what is wrong with the attributes, one text for each fault,
-	// with the attribute's name in it.
-	Faults []string
-	// Needs are the placeholders that must be given a value where the tree runs.
-	Needs []string
-	// Unknown names the attributes that the type does not have, sorted.
-	Unknown []string
+	// CustomOutcomes is true if the journey's author named the outcomes, which are then displayed
+	// verbatim.
+	CustomOutcomes bool
+	// Errors has one message for each invalid attribute. Each message includes the attribute's
+	// name.
+	Errors []string
+	// MissingPlaceholders names the placeholders without a default, which need a value on the
+	// server that runs the tree.
+	MissingPlaceholders []string
+	// UnknownAttributes holds the sorted names of the attributes that the node type does not
+	// declare.
+	UnknownAttributes []string
 }
 
-// The structural types. What they contain or call is read by this package
-// (Children, InnerTree), all else about them comes from Types.
+// The structural node types, which contain or call other nodes. This package reads those references
+// (Children, InnerTreeName), and gets all other information from Types.
 const (
 	PageType      = "PageNode"
 	InnerTreeType = "InnerTreeEvaluatorNode"
 )
 
-// AttributeError says that a tree has an attribute that trees do not have. AM
-// answers "Invalid attribute specified." with validAttributes.
+// AttributeError reports an unknown attribute of a tree. In this case PingAM responds with "Invalid
+// attribute specified." and a list of validAttributes.
 type AttributeError struct {
 	Name  string
 	Valid []string
@@ -140,18 +146,18 @@ func (e *AttributeError) Error() string {
 	return fmt.Sprintf("unknown journey attribute %q; valid attributes are %s", e.Name, strings.Join(e.Valid, ", "))
 }
 
-// ValueError says that an attribute of a tree holds what it cannot hold. AM
-// answers "Data validation failed for the attribute, Nodes".
+// ValueError reports an invalid value in an attribute of a tree. In this case PingAM responds with
+// "Data validation failed for the attribute, Nodes".
 type ValueError struct {
-	// Attribute is the attribute of the tree; At is a JSON pointer to the place
-	// within it, empty for the attribute itself.
+	// Attribute is the name of the tree's attribute. At is a JSON pointer to the invalid value
+	// within the attribute, or empty if the whole attribute is invalid.
 	Attribute, At string
 	Detail        string
 }
 
 func (e *ValueError) Error() string { return e.Attribute + e.At + ": " + e.Detail }
 
-// EntryError says that a tree's entry node is not in the tree. AM answers "Node
+// EntryError reports that a tree's entry node is missing. In this case PingAM responds with "Node
 // with ID <entry> must exist in the tree."
 type EntryError struct{ Entry NodeID }
 
@@ -162,7 +168,7 @@ func (e *EntryError) Error() string {
 	return fmt.Sprintf("the entry node %q is not in the journey", e.Entry)
 }
 
-// NameError says that a text cannot name a tree.
+// NameError reports an invalid tree name.
 type NameError struct{ Name, Detail string }
 
 func (e *NameError) Error() string { return fmt.Sprintf("journey name %.80q: %s", e.Name, e.Detail) }

@@ -23,16 +23,16 @@ const (
 type fakeTypes map[string][]tree.Outcome
 
 func (f fakeTypes) Describe(c tree.Config) (tree.Description, bool) {
-	outcomes, ok := f[tree.Base(c.Type)]
+	outcomes, ok := f[tree.BaseType(c.Type)]
 	if !ok {
 		return tree.Description{}, false
 	}
-	d := tree.Description{Title: strings.TrimSuffix(tree.Base(c.Type), "Node"), Outcomes: outcomes}
+	d := tree.Description{Title: strings.TrimSuffix(tree.BaseType(c.Type), "Node"), Outcomes: outcomes}
 	if c.Attributes["fault"] != nil {
-		d.Faults, d.Outcomes = []string{"fault: it stands there"}, nil
+		d.Errors, d.Outcomes = []string{"fault: it stands there"}, nil
 	}
 	if c.Attributes["stranger"] != nil {
-		d.Unknown = []string{"stranger"}
+		d.UnknownAttributes = []string{"stranger"}
 	}
 	return d, true
 }

@@ -7,22 +7,22 @@ import (
 	"slices"
 )
 
-// Judge judges the named tree of a realm: whether AM would start it, and what a journey
-// could stumble over. Inner trees are looked for, not judged. The report is the
-// same for the same definitions, whatever the order of maps.
-func Judge(s *Set, name string, types Types) Report {
+// Validate checks the named tree and reports the problems that would prevent it from starting or
+// make logins fail. It checks that inner trees exist, but does not validate them. The order of the
+// report is deterministic.
+func Validate(s *Set, name string, types Types) Report {
 	t, ok := s.Trees[name]
 	v := validator{set: s, types: types, tree: t}
 	if !ok {
-		v.problem(Error, KindNoTree, place{}, "the journey does not exist")
+		v.addProblem(Error, KindNoTree, location{}, "the journey does not exist")
 		v.report[0].Tree = name
 		return v.report
 	}
-	v.definition()
+	v.checkDefinition()
 	for id, vertex := range t.Nodes {
-		v.vertex(id, vertex)
+		v.checkVertex(id, vertex)
 	}
-	v.paths()
+	v.checkReachability()
 	v.report.sort()
 	return v.report
 }
@@ -32,164 +32,175 @@ type validator struct {
 	types  Types
 	tree   *Tree
 	report Report
-	// callers are the trees that come back to this one; made when first needed.
+	// callers is the set of trees that this tree calls and that call it back, directly or
+	// indirectly. It is computed on first use.
 	callers map[string]struct{}
 }
 
-// place is where a problem is: a node, a page's child, or the tree itself.
-type place struct {
+// location identifies the node or page child that has a problem. The zero value means the tree
+// itself.
+type location struct {
 	id   NodeID
 	name string
 }
 
-func (v *validator) problem(s Severity, k Kind, at place, format string, args ...any) {
-	p := Problem{Severity: s, Kind: k, Node: at.id, DisplayName: at.name, Text: fmt.Sprintf(format, args...)}
+func (v *validator) addProblem(severity Severity, kind Kind, loc location, format string, args ...any) {
+	p := Problem{Severity: severity, Kind: kind, Node: loc.id, DisplayName: loc.name, Text: fmt.Sprintf(format, args...)}
 	if v.tree != nil {
 		p.Tree = v.tree.Name
 	}
 	v.report = append(v.report, p)
 }
 
-func (v *validator) definition() {
+// checkDefinition checks the tree's name, its size and its entry node.
+func (v *validator) checkDefinition() {
 	if err := CheckName(v.tree.Name); err != nil {
-		v.problem(Error, KindName, place{}, "%v", err)
+		v.addProblem(Error, KindName, location{}, "%v", err)
 	}
 	if n := len(v.tree.Nodes); n > MaxNodes {
-		v.problem(Error, KindTooLarge, place{}, "%d nodes exceed the limit of %d", n, MaxNodes)
+		v.addProblem(Error, KindTooLarge, location{}, "%d nodes exceed the limit of %d", n, MaxNodes)
 	}
-	if _, ok := v.tree.Nodes[v.tree.Entry]; !ok && !v.tree.Entry.Ends() {
-		v.problem(Error, KindNoEntry, place{}, "%v", &EntryError{Entry: v.tree.Entry})
+	if _, ok := v.tree.Nodes[v.tree.Entry]; !ok && !v.tree.Entry.IsTerminal() {
+		v.addProblem(Error, KindNoEntry, location{}, "%v", &EntryError{Entry: v.tree.Entry})
 	}
 }
 
-func (v *validator) vertex(id NodeID, vertex Vertex) {
-	at := place{id, vertex.DisplayName}
-	v.id(at)
+// checkVertex checks the ID, connections, configuration and outcomes of one node in the tree.
+func (v *validator) checkVertex(id NodeID, vertex Vertex) {
+	loc := location{id, vertex.DisplayName}
+	v.checkNodeID(loc)
 	for _, outcome := range slices.Sorted(maps.Keys(vertex.Connections)) {
 		to := vertex.Connections[outcome]
-		if _, ok := v.tree.Nodes[to]; !ok && !to.Ends() {
-			v.problem(Warning, KindDangling, at, "outcome %q leads to node %q, which is not in the journey: logins will fail there", outcome, to)
+		if _, ok := v.tree.Nodes[to]; !ok && !to.IsTerminal() {
+			v.addProblem(Warning, KindDangling, loc, "outcome %q leads to node %q, which is not in the journey: logins will fail there", outcome, to)
 		}
 	}
-	c, outcomes, ok := v.config(at, vertex.Type)
+	c, outcomes, ok := v.checkConfig(loc, vertex.Type)
 	if !ok {
 		return
 	}
-	switch Base(vertex.Type) {
+	switch BaseType(vertex.Type) {
 	case PageType:
-		outcomes = v.page(at, c, cmp.Or(vertex.Version, c.Version))
+		outcomes = v.checkPage(loc, c, cmp.Or(vertex.Version, c.Version))
 	case InnerTreeType:
-		v.inner(at, c)
+		v.checkInnerTree(loc, c)
 	}
-	v.outcomes(at, vertex, outcomes)
+	v.checkOutcomes(loc, vertex, outcomes)
 }
 
-func (v *validator) id(at place) {
+// checkNodeID reports a node ID that is reserved or is not a UUID.
+func (v *validator) checkNodeID(loc location) {
 	switch {
-	case at.id.Static():
-		v.problem(Error, KindStaticID, at, "the node ID is reserved for the Start, Success and Failure nodes")
-	case !IsUUID(at.id):
-		v.problem(Error, KindNodeID, at, "the node ID must be a UUID: otherwise logins fail with \"No Configuration found\", as in PingAM")
+	case loc.id.IsStatic():
+		v.addProblem(Error, KindStaticID, loc, "the node ID is reserved for the Start, Success and Failure nodes")
+	case !IsUUID(loc.id):
+		v.addProblem(Error, KindNodeID, loc, "the node ID must be a UUID: otherwise logins fail with \"No Configuration found\", as in PingAM")
 	}
 }
 
-// config judges the configuration of the node at a place. outcomes is nil when
-// they are not known, ok false when there is nothing to look into.
-func (v *validator) config(at place, typeName string) (c Config, outcomes []Outcome, ok bool) {
-	c, ok = v.set.Nodes[at.id]
+// checkConfig validates the configuration of the node at loc and returns it with the node's
+// outcomes, which are nil if they are unknown. ok is false if the type is unknown or the
+// configuration is missing or of another type.
+func (v *validator) checkConfig(loc location, typeName string) (c Config, outcomes []Outcome, ok bool) {
+	c, ok = v.set.Nodes[loc.id]
 	if typeName == "" {
-		v.problem(Error, KindUnknownType, at, "the node has no type")
+		v.addProblem(Error, KindUnknownType, loc, "the node has no type")
 		return c, nil, false
 	}
-	d, known := v.types.Describe(Config{ID: at.id, Type: typeName, Attributes: c.Attributes})
+	d, known := v.types.Describe(Config{ID: loc.id, Type: typeName, Attributes: c.Attributes})
 	if !known {
-		v.problem(Error, KindUnknownType, at, "the node type %q is not supported", typeName)
+		v.addProblem(Error, KindUnknownType, loc, "the node type %q is not supported", typeName)
 	}
 	switch {
 	case !ok:
-		v.problem(Warning, KindMissingConfig, at, "the node has no configuration: logins that reach it will fail")
+		v.addProblem(Warning, KindMissingConfig, loc, "the node has no configuration: logins that reach it will fail")
 		return c, nil, false
-	case Base(c.Type) != Base(typeName):
-		v.problem(Error, KindMissingConfig, at, "the node's configuration has the type %q, but the journey expects %q", c.Type, typeName)
+	case BaseType(c.Type) != BaseType(typeName):
+		v.addProblem(Error, KindMissingConfig, loc, "the node's configuration has the type %q, but the journey expects %q", c.Type, typeName)
 		return c, nil, false
 	}
-	for _, fault := range d.Faults {
-		v.problem(Error, KindConfig, at, "%s", fault)
+	for _, msg := range d.Errors {
+		v.addProblem(Error, KindConfig, loc, "%s", msg)
 	}
-	for _, name := range d.Needs {
-		v.problem(Warning, KindPlaceholder, at, "the placeholder &{%.80s} needs a value on the server: set it in scripts.values", name)
+	for _, name := range d.MissingPlaceholders {
+		v.addProblem(Warning, KindPlaceholder, loc, "the placeholder &{%.80s} needs a value on the server: set it in scripts.values", name)
 	}
-	for _, name := range d.Unknown {
-		v.problem(Warning, KindUnknownAttribute, at, "%s has no attribute %q", typeName, name)
+	for _, name := range d.UnknownAttributes {
+		v.addProblem(Warning, KindUnknownAttribute, loc, "%s has no attribute %q", typeName, name)
 	}
 	return c, d.Outcomes, known
 }
 
-// page judges a page's children and returns the page's outcomes, which are
-// those of the last.
-func (v *validator) page(page place, c Config, version string) []Outcome {
+// checkPage validates the children of a Page node and returns the page's outcomes, which are those
+// of its last child.
+func (v *validator) checkPage(page location, c Config, version string) []Outcome {
 	children, err := Children(c)
 	if err != nil {
-		v.problem(Error, KindConfig, page, "%v", err)
+		v.addProblem(Error, KindConfig, page, "%v", err)
 		return nil
 	}
 	if len(children) == 0 {
-		v.problem(Warning, KindEmptyPage, page, "the page has no nodes: logins that reach it will fail")
+		v.addProblem(Warning, KindEmptyPage, page, "the page has no nodes: logins that reach it will fail")
 		return nil
 	}
 	var outcomes []Outcome
 	for i, child := range children {
-		at := place{child.ID, child.DisplayName}
-		v.id(at)
-		if base := Base(child.Type); base == PageType || base == InnerTreeType {
-			v.problem(Error, KindNested, at, "the page %q cannot contain a %s", page.id, base)
+		loc := location{child.ID, child.DisplayName}
+		v.checkNodeID(loc)
+		if base := BaseType(child.Type); base == PageType || base == InnerTreeType {
+			v.addProblem(Error, KindNested, loc, "the page %q cannot contain a %s", page.id, base)
 			outcomes = nil
 			continue
 		}
-		_, outcomes, _ = v.config(at, child.Type)
+		_, outcomes, _ = v.checkConfig(loc, child.Type)
 		if i < len(children)-1 && len(outcomes) > 1 {
-			v.problem(Error, KindPageOutcomes, at, "a node with %d outcomes must be the last node of the page %q", len(outcomes), page.id)
+			v.addProblem(Error, KindPageOutcomes, loc, "a node with %d outcomes must be the last node of the page %q", len(outcomes), page.id)
 		}
 	}
 	return PageOutcomes(version, children[len(children)-1].ID, outcomes)
 }
 
-func (v *validator) inner(at place, c Config) {
-	name := InnerTree(c)
+// checkInnerTree checks that the tree that an inner tree node calls exists and is enabled, and
+// warns of recursion.
+func (v *validator) checkInnerTree(loc location, c Config) {
+	name := InnerTreeName(c)
 	called, ok := v.set.Trees[name]
 	switch {
 	case name == "":
-		v.problem(Error, KindMissingInner, at, "no inner journey is specified: set the attribute \"tree\"")
+		v.addProblem(Error, KindMissingInner, loc, "no inner journey is specified: set the attribute \"tree\"")
 	case !ok:
-		v.problem(Error, KindMissingInner, at, "the inner journey %q does not exist", name)
+		v.addProblem(Error, KindMissingInner, loc, "the inner journey %q does not exist", name)
 	case !called.Enabled:
-		v.problem(Error, KindDisabledInner, at, "the inner journey %q is disabled", name)
+		v.addProblem(Error, KindDisabledInner, loc, "the inner journey %q is disabled", name)
 	}
 	if v.callers == nil {
-		v.callers = v.set.Callers(v.tree.Name)
+		v.callers = v.set.RecursiveCallers(v.tree.Name)
 	}
-	if _, again := v.callers[name]; again && ok {
-		v.problem(Warning, KindRecursion, at, "the inner journey %q calls this journey recursively", name)
+	if _, recursive := v.callers[name]; recursive && ok {
+		v.addProblem(Warning, KindRecursion, loc, "the inner journey %q calls this journey recursively", name)
 	}
 }
 
-func (v *validator) outcomes(at place, vertex Vertex, outcomes []Outcome) {
+// checkOutcomes warns of outcomes without a connection, and of connections for outcomes that the
+// node does not have.
+func (v *validator) checkOutcomes(loc location, vertex Vertex, outcomes []Outcome) {
 	if outcomes == nil {
 		return
 	}
 	for _, outcome := range outcomes {
 		if _, ok := vertex.Connections[outcome]; !ok {
-			v.problem(Warning, KindUnconnectedOutcome, at, "outcome %q is not connected", outcome)
+			v.addProblem(Warning, KindUnconnectedOutcome, loc, "outcome %q is not connected", outcome)
 		}
 	}
 	for _, outcome := range slices.Sorted(maps.Keys(vertex.Connections)) {
 		if !slices.Contains(outcomes, outcome) {
-			v.problem(Warning, KindUnknownOutcome, at, "the node has no outcome %q", outcome)
+			v.addProblem(Warning, KindUnknownOutcome, loc, "the node has no outcome %q", outcome)
 		}
 	}
 }
 
-func (v *validator) paths() {
+// checkReachability warns if a node, or Success, cannot be reached from the entry node.
+func (v *validator) checkReachability() {
 	seen := map[NodeID]struct{}{v.tree.Entry: {}}
 	for queue := []NodeID{v.tree.Entry}; len(queue) > 0; queue = queue[1:] {
 		for _, to := range v.tree.Nodes[queue[0]].Connections {
@@ -201,10 +212,10 @@ func (v *validator) paths() {
 	}
 	for id, vertex := range v.tree.Nodes {
 		if _, ok := seen[id]; !ok {
-			v.problem(Warning, KindUnreachable, place{id, vertex.DisplayName}, "the node cannot be reached from the entry node")
+			v.addProblem(Warning, KindUnreachable, location{id, vertex.DisplayName}, "the node cannot be reached from the entry node")
 		}
 	}
 	if _, ok := seen[Success]; !ok {
-		v.problem(Warning, KindNoSuccess, place{}, "no path leads to Success")
+		v.addProblem(Warning, KindNoSuccess, location{}, "no path leads to Success")
 	}
 }

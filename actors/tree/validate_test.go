@@ -177,7 +177,7 @@ func TestJudge(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			s := loginSet(t)
 			tt.change(s)
-			report := tree.Judge(s, "Login", someTypes())
+			report := tree.Validate(s, "Login", someTypes())
 			var got []string
 			for _, p := range report {
 				// The many copies of the large tree are of no interest here.
@@ -192,7 +192,7 @@ func TestJudge(t *testing.T) {
 			if fails := strings.HasPrefix(strings.Join(tt.want, "\n"), "error"); (report.Err() != nil) != fails {
 				t.Errorf("Err() = %v", report.Err())
 			}
-			if again := tree.Judge(s, "Login", someTypes()); again.String() != report.String() {
+			if again := tree.Validate(s, "Login", someTypes()); again.String() != report.String() {
 				t.Errorf("a second look says otherwise:\n%s\n%s", report, again)
 			}
 		})
@@ -207,7 +207,7 @@ func TestReport(t *testing.T) {
 	delete(s.Nodes, n2)
 	delete(v.Connections, "true")
 	delete(s.Trees, "Inner")
-	report := tree.Judge(s, "Login", someTypes())
+	report := tree.Validate(s, "Login", someTypes())
 	want := `error   journey "Login", node "My InnerTreeEvaluatorNode" ("00000000-0000-4000-8000-0000000000aa"): the inner journey "Inner" does not exist
 warning journey "Login": no path leads to Success
 warning journey "Login", node "Check\x1b[2J" ("00000000-0000-4000-8000-000000000002"): the node has no configuration: logins that reach it will fail

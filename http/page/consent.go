@@ -138,7 +138,7 @@ func (v *view) scope(name string) string {
 
 // localised is one of texts by locale, in the language of the page where there is one.
 func (v *view) localised(texts map[string]string, otherwise string) string {
-	return cmp.Or(node.Localise(texts, []string{v.Say.Tag}, ""), otherwise)
+	return cmp.Or(node.Localize(texts, []string{v.Say.Tag}, ""), otherwise)
 }
 
 // asked are the parameters that ask the same again, without those of an answer to Consent.

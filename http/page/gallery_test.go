@@ -178,7 +178,7 @@ func (g *gallery) ResumeSuspended(ctx context.Context, r journey.ResumeSuspended
 	g.gone[journey.ID{0xff}] = true
 	g.mu.Unlock()
 	if r.ID != "mailed" || used {
-		return journey.Reply{}, journey.ErrSuspended
+		return journey.Reply{}, journey.ErrCannotResume
 	}
 	return g.Start(ctx, journey.StartRequest{Realm: r.Realm, Tree: "Login"})
 }
@@ -222,7 +222,7 @@ func nexts() map[string]next {
 		"digits":  {"Code", node.WrongCode},
 		"same":    {"Login", node.Repeated},
 		"taken":   {"Login", node.NameTaken},
-		"unfit":   {"Secret", node.UnfitPassword},
+		"unfit":   {"Secret", node.PasswordRejected},
 		"told":    {"Notes", node.WrongPassword},
 		"unasked": {"Choice", node.Repeated},
 		"renew":   {"Renew", node.PasswordExpired},
@@ -244,7 +244,7 @@ func failures() map[string]failure {
 		"passkey": {done: journey.Done{Because: node.NoPasskey}},
 		"expired": {done: journey.Done{Because: node.PasswordExpired}},
 		"cancel":  {done: journey.Done{Because: node.Denied}},
-		"fault":   {done: journey.Done{Because: node.Fault}},
+		"fault":   {done: journey.Done{Because: node.InternalError}},
 		"nobody":  {done: journey.Done{Message: "User Requires Profile to Login", Because: node.Denied}},
 		"barred":  {done: journey.Done{Message: "User Locked Out.", Lockout: true, Because: node.AccountInactive}},
 		"last":    {done: journey.Done{Message: "Warning: You will be locked out after 2 more failure(s).", Lockout: true}},

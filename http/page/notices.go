@@ -101,7 +101,7 @@ func (v *view) failed(message string) *alert {
 	switch {
 	case message == "User Requires Profile to Login":
 		return bad(v.Say.NoAccess)
-	case message == "The session is too large.", v.why == node.Fault && slices.Contains(usual, message):
+	case message == "The session is too large.", v.why == node.InternalError && slices.Contains(usual, message):
 		return &alert{Notice: v.Say.Broken, Bad: true, ID: v.r.TransactionID()}
 	case slices.Contains(usual, message), strings.Contains(message, "org.forgerock."), strings.Contains(message, "Exception"):
 		return bad(v.because())
@@ -130,7 +130,7 @@ func (v *view) because() language.Notice {
 		return v.Say.Expired
 	case node.NameTaken:
 		return v.Say.NameTaken
-	case node.UnfitPassword:
+	case node.PasswordRejected:
 		return v.Say.UnfitPassword
 	case node.AccountLocked, node.AccountInactive:
 		return v.locked()
@@ -144,7 +144,7 @@ func (v *view) because() language.Notice {
 		return v.Say.MFARequired
 	case node.Denied, node.LoginRequired:
 		return v.Say.NotSignedIn
-	case node.WrongPassword, node.Fault:
+	case node.WrongPassword, node.InternalError:
 	}
 	return v.Say.Mismatch
 }

@@ -26,7 +26,7 @@ type End struct {
 
 // Reply is the last reply again.
 func (e *End) Reply(r realm.Name) journey.Reply {
-	because, cookies := node.Apart(e.Cookies)
+	because, cookies := node.ExtractReason(e.Cookies)
 	return journey.Reply{Realm: r, Token: e.Token, Done: &journey.Done{
 		Success: e.Success, NoSession: e.NoSession, Lockout: e.Lockout, Transaction: e.Transaction,
 		URL: e.URL, Message: e.Message, Details: e.Details, Cookies: cookies, Because: because,

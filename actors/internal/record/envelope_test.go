@@ -428,7 +428,7 @@ func TestGolden(t *testing.T) {
 		"advance of a journey that its client carries": {
 			encoded(&Advance{Digest: [16]byte{1}, Asker: "b", Request: journey.ResumeRequest{Ref: journey.Ref{
 				Journey: id, Step: 2, Realm: "/", Started: at, Expires: at,
-				Store: realm.JWT, Index: 3, State: journey.Carried("s"), Allowlist: [16]byte{15: 9},
+				Store: realm.JWT, Index: 3, State: journey.ClientState("s"), Allowlist: [16]byte{15: 9},
 			}}}),
 			"0305 01000000000000000000000000000000 0162 aa0000000000000000000000000000bb 02 012f 00 00 80c49fd50c05 80c49fd50c05 00" +
 				" 02 03 0273 00000000000000000000000000000009 00 00 00 00 00 00 00",

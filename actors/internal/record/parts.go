@@ -67,9 +67,9 @@ func passCookies(f *octets.Codec, own *[]node.Cookie, because *node.Reason) {
 	if f.Version != Version3 {
 		return
 	}
-	all := because.Among(*own)
-	if octets.SerializeList(f, &all, node.PassCookie); !f.IsEncoding() {
-		*because, *own = node.Apart(all)
+	all := because.AppendToCookies(*own)
+	if octets.SerializeList(f, &all, node.SerializeCookie); !f.IsEncoding() {
+		*because, *own = node.ExtractReason(all)
 	}
 }
 

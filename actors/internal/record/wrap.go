@@ -20,14 +20,14 @@ const carriedVersion = 1
 
 var errCarried = errors.New("not what a client carries of a journey")
 
-func (c Carried) Encode() journey.Carried {
+func (c Carried) Encode() journey.ClientState {
 	f := octets.NewEncoder(append(make([]byte, 0, 2+17*len(c.Set)+len(c.State)), carriedVersion), errCarried)
 	c.Set.Pass(&f, nil)
 	raw := f.Bytes()
 	return append(raw, c.State...)
 }
 
-func DecodeCarried(raw journey.Carried, names register.Names) (*Carried, error) {
+func DecodeCarried(raw journey.ClientState, names register.Names) (*Carried, error) {
 	f, c := octets.NewDecoder(raw, errCarried), &Carried{}
 	var version byte
 	if f.Serialize(&version); version != carriedVersion {

@@ -20,7 +20,7 @@ func TestDecodeCarried(t *testing.T) {
 	if err != nil || !got.Set.Same(want.Set) || string(got.State) != "state" {
 		t.Errorf("%+v, %v", got, err)
 	}
-	for name, raw := range map[string]journey.Carried{
+	for name, raw := range map[string]journey.ClientState{
 		"nothing":         nil,
 		"another version": append([]byte{2}, raw[1:]...),
 		"no set":          Carried{nil, []byte("x")}.Encode(),

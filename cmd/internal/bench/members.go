@@ -228,7 +228,7 @@ func storeJourneys(ctx context.Context, c *client.Client, realm string, from []b
 		return fmt.Errorf("build benchmark journey: %w", err)
 	}
 	for _, j := range export.Journeys {
-		text, err := tree.EncodeExport([]tree.Journey{j}, tree.Meta{}, nodes.Builtin())
+		text, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 		if err == nil {
 			_, err = c.PutJourney(ctx, realm, j.Tree.Name, text, false)
 		}

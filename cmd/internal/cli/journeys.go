@@ -67,7 +67,7 @@ func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...str
 		wanted.Realm = realm.Name(name)
 	}
 	export, err := readFrom(env, path, wanted)
-	if _, several := errors.AsType[*tree.RealmsError](err); several {
+	if _, several := errors.AsType[*tree.AmbiguousRealmError](err); several {
 		return tree.Export{}, fmt.Errorf("%w; select one with --realm", err)
 	}
 	return export, err
@@ -119,9 +119,9 @@ func reportJourneys(ctx context.Context, env command.Env, have *tree.Set, export
 	if err != nil {
 		return nil, nil, err
 	}
-	reports := tree.JudgeImport(have, export, nodes.Builtin())
+	reports := tree.ValidateImport(have, export, nodes.Builtin())
 	for _, j := range reports {
-		j.Report = append(advised(j.Journey, j.Report, export.Others), judgeNamed(j.Journey, faults, has)...)
+		j.Report = append(advised(j.Journey, j.Report, export.Unselected), judgeNamed(j.Journey, faults, has)...)
 		one := judgedJourney{Journey: j.Tree.Name, Nodes: len(j.Tree.Nodes), Problems: []journeyProblem{}, Support: supportOf(j, all)}
 		for _, p := range j.Report {
 			one.Problems = append(one.Problems, journeyProblem{
@@ -137,7 +137,7 @@ func reportJourneys(ctx context.Context, env command.Env, have *tree.Set, export
 		}
 		fmt.Fprint(env.Stdout, j.Report.String())
 	}
-	for _, r := range export.Refused {
+	for _, r := range export.Rejected {
 		all = append(all, judgedJourney{
 			Journey: r.Name, Problems: []journeyProblem{{Severity: tree.Error.String(), Kind: "unreadable", Text: r.Err.Error()}},
 			Support: support{Reasons: []string{r.Err.Error()}},
@@ -149,7 +149,7 @@ func reportJourneys(ctx context.Context, env command.Env, have *tree.Set, export
 	for _, ignored := range export.Ignored {
 		fmt.Fprintf(env.Stderr, "not checked: %s\n", command.Printable(ignored))
 	}
-	good = tree.Good(reports)
+	good = tree.ValidJourneys(reports)
 	if len(good) < len(all) {
 		err = errJudged
 	}

@@ -77,7 +77,7 @@ func fetchInner(ctx context.Context, c *client.Client, name string, export tree.
 			called = append(called, j.Tree.Name)
 		}
 		for _, n := range j.Nodes {
-			called = append(called, tree.InnerTree(n))
+			called = append(called, tree.InnerTreeName(n))
 		}
 	}
 	for _, inner := range called {
@@ -102,7 +102,7 @@ func fetchInner(ctx context.Context, c *client.Client, name string, export tree.
 // storeJourneys stores the good journeys of an export, with force all that can be read, and
 // says which are not stored.
 func storeJourneys(ctx context.Context, env command.Env, c *client.Client, name string, export tree.Export, good []tree.Journey, force bool) error {
-	total, advice := len(export.Journeys)+len(export.Refused), "fix them, or pass --force"
+	total, advice := len(export.Journeys)+len(export.Rejected), "fix them, or pass --force"
 	if force {
 		good, advice = export.Journeys, "fix them"
 	}
@@ -153,7 +153,7 @@ func isRefusal(err error) bool {
 // storeJourney stores a journey in one step. A member of the first release, which
 // cannot, gets one thing after the other.
 func storeJourney(ctx context.Context, c *client.Client, name string, j tree.Journey, force bool) error {
-	text, err := tree.EncodeExport([]tree.Journey{j}, tree.Meta{}, nodes.Builtin())
+	text, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 	if err != nil {
 		return fmt.Errorf("encode the journey: %w", err)
 	}
@@ -184,7 +184,7 @@ func storeParts(ctx context.Context, c *client.Client, name string, j tree.Journ
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
 		n := j.Nodes[id]
 		d, _ := types.Describe(n) // a type that only --force lets pass has no title
-		body, err := tree.ShowNode(n, d)
+		body, err := tree.EncodeNodeForAPI(n, d)
 		if err == nil {
 			_, err = c.PutNode(ctx, name, n.Type, string(id), body)
 		}

@@ -89,7 +89,7 @@ pass --include-secrets.`,
 					reportOmittedSecrets(env, omitted)
 				}
 			}
-			text, err := tree.EncodeExport(journeys, tree.Meta{}, nodes.Builtin())
+			text, err := tree.EncodeExport(journeys, tree.ExportMeta{}, nodes.Builtin())
 			if err != nil {
 				return fmt.Errorf("write journeys: %w", err)
 			}
@@ -143,7 +143,7 @@ func reachedJourneys(have realmdir.Content, names []string) ([]tree.Journey, err
 	}
 	wanted := map[string]bool{}
 	for _, name := range names {
-		reach, ok := have.Set.Reach(name)
+		reach, ok := have.Set.Dependencies(name)
 		if !ok {
 			return nil, fmt.Errorf("there is no journey %q; \"sojourn journeys list\" shows them", name)
 		}

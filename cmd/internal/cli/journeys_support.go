@@ -31,7 +31,7 @@ func (s support) String() string {
 
 // supportOf sums up what is known of a journey from its files alone. others are the journeys
 // that were judged before, which are all that it calls.
-func supportOf(j tree.Judged, others []judgedJourney) support {
+func supportOf(j tree.ValidatedJourney, others []judgedJourney) support {
 	var limits, faults unsupportedNodes
 	if !j.Tree.Enabled {
 		limits.add("", "the journey is disabled, so no login can start it")
@@ -50,12 +50,12 @@ func supportOf(j tree.Judged, others []judgedJourney) support {
 	}
 	names := namesOf(j.Journey)
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
-		if called := tree.InnerTree(j.Nodes[id]); slices.ContainsFunc(others, func(o judgedJourney) bool { return o.Journey == called && len(o.Support.Reasons) > 0 }) {
+		if called := tree.InnerTreeName(j.Nodes[id]); slices.ContainsFunc(others, func(o judgedJourney) bool { return o.Journey == called && len(o.Support.Reasons) > 0 }) {
 			limits.add(nodeName(names[id], id), fmt.Sprintf("the inner journey %q also has limits", called))
 		}
-		runs := j.Nodes[id].Runs()
+		runs := j.Nodes[id].ScriptKey()
 		_, there := j.Scripts[runs]
-		if _, stock := script.Stock(runs); runs != "" && !there && !stock && !tree.IsDesigned(runs) {
+		if _, stock := script.Stock(runs); runs != "" && !there && !stock && !tree.IsDesignerType(runs) {
 			limits.add(nodeName(names[id], id), fmt.Sprintf("its script %s is not in the file, and must be in the realm", runs))
 		}
 	}
@@ -113,10 +113,10 @@ func nodeName(displayName string, id tree.NodeID) string {
 func advised(j tree.Journey, report tree.Report, others []string) tree.Report {
 	report = slices.Clone(report)
 	for i, p := range report {
-		inner := tree.InnerTree(j.Nodes[p.Node])
+		inner := tree.InnerTreeName(j.Nodes[p.Node])
 		switch {
 		case p.Kind == tree.KindUnknownType:
-			report[i].Text += shortform.Instead(cmp.Or(tree.Base(j.Tree.Nodes[p.Node].Type), tree.Base(j.Nodes[p.Node].Type)))
+			report[i].Text += shortform.Instead(cmp.Or(tree.BaseType(j.Tree.Nodes[p.Node].Type), tree.BaseType(j.Nodes[p.Node].Type)))
 		case p.Kind != tree.KindMissingInner:
 		case slices.Contains(others, inner):
 			report[i].Text += " among those that were named, but the file has it: name it too"

@@ -68,7 +68,7 @@ func fetchBeside(ctx context.Context, c *client.Client, name string) (*beside, e
 func scriptFaults(ctx context.Context, export tree.Export, has *beside) (map[string][]*script.Error, error) {
 	own := map[string]tree.Script{}
 	for _, j := range export.Journeys {
-		maps.Copy(own, j.Runnable())
+		maps.Copy(own, j.AllScripts())
 	}
 	all := maps.Clone(own)
 	if has != nil {
@@ -96,9 +96,9 @@ func judgeNamed(j tree.Journey, faults map[string][]*script.Error, has *beside) 
 			Severity: tree.Warning, Kind: kind, Tree: j.Tree.Name, Node: id, DisplayName: names[id], Text: fmt.Sprintf(format, args...),
 		})
 	}
-	came := j.Runnable()
+	came := j.AllScripts()
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
-		name := j.Nodes[id].Runs()
+		name := j.Nodes[id].ScriptKey()
 		if name == "" {
 			continue
 		}
@@ -108,7 +108,7 @@ func judgeNamed(j tree.Journey, faults map[string][]*script.Error, has *beside) 
 			problem(id, kindScript, "logins fail at this node, because its script %q is in Groovy: rewrite it in JavaScript", s.Name)
 		case there && len(faults[name]) > 0:
 			problem(id, kindScript, "its script %q cannot run as written: %s", s.Name, strings.Join(faultsOf(s, faults[name]), "; "))
-		case there, stock, has == nil, tree.IsDesigned(name): // without its definition such a node is refused
+		case there, stock, has == nil, tree.IsDesignerType(name): // without its definition such a node is refused
 		default:
 			if _, there := has.scripts[name]; !there {
 				problem(id, kindMissing, "logins fail at this node, because its script %s is neither in the file nor in the realm: import the script", name)

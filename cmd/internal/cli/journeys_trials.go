@@ -152,8 +152,8 @@ func (t *trials) open() error {
 	for _, err := range unread { // its cases fail, and the others run
 		fmt.Fprintf(t.env.Stderr, "not read: %s\n", command.Printable(err.Error()))
 	}
-	export := tree.Join(all)
-	for _, refused := range export.Refused {
+	export := tree.MergeExports(all)
+	for _, refused := range export.Rejected {
 		fmt.Fprintf(t.env.Stderr, "not read: %s\n", command.Printable(refused.Error()))
 	}
 	t.suite, err = journeytest.New(t.file, export)

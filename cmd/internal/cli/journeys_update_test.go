@@ -20,7 +20,7 @@ import (
 
 func encodeJourneys(t *testing.T, export tree.Export) string {
 	t.Helper()
-	text, err := tree.EncodeExport(export.Journeys, tree.Meta{}, nodes.Builtin())
+	text, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, nodes.Builtin())
 	if err != nil {
 		t.Fatal(err)
 	}

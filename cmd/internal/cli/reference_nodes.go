@@ -64,7 +64,7 @@ func nodesReference() string {
 // headingOf returns the heading of a type's section. The title of the open type is not a name, and cannot
 // change because stored nodes contain it.
 func headingOf(t *node.Type) string {
-	if t.Open {
+	if t.AllowsExtraAttributes {
 		return "Node Designer types"
 	}
 	return t.Title
@@ -93,7 +93,7 @@ func linkHeading(heading string) string {
 
 func writeNodeType(b *strings.Builder, t *node.Type, schema []node.Property) {
 	fmt.Fprintf(b, "\n### %s\n\n%s\n", headingOf(t), t.Help.Purpose)
-	if t.Open { // its name, attributes and outcomes come from an imported definition
+	if t.AllowsExtraAttributes { // its name, attributes and outcomes come from an imported definition
 		return
 	}
 	fmt.Fprintf(b, "\nType name: `%s`.\n\n```yaml\n%s```\n", t.Name, formatNodeExample(t))
@@ -146,7 +146,7 @@ func formatAllowedValues(p node.Property) string {
 
 // writeOutcomes writes a table of the described outcomes, or else only their names.
 func writeOutcomes(b *strings.Builder, t *node.Type) {
-	_, outcomes := t.Preset("")
+	_, outcomes := t.DefaultInputsAndOutcomes("")
 	var names []string
 	for _, outcome := range outcomes {
 		names = append(names, string(outcome))
@@ -173,7 +173,7 @@ func writeOutcomes(b *strings.Builder, t *node.Type) {
 func formatNodeExample(t *node.Type) string {
 	lines := append([]string{"type: " + t.Name}, t.Help.Example...)
 	if !strings.HasPrefix(lines[len(lines)-1], "then:") {
-		_, outcomes := t.Preset("")
+		_, outcomes := t.DefaultInputsAndOutcomes("")
 		switch {
 		case len(outcomes) == 1:
 			lines = append(lines, "then: Next")

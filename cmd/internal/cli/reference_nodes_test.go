@@ -14,7 +14,7 @@ func TestNodeExamplesAreValid(t *testing.T) {
 	placeholder := regexp.MustCompile(`&\{[^}]*\}`)
 	target := regexp.MustCompile(`: ([A-Z][a-z ]+)`)
 	for _, typ := range nodes.Builtin().Types() {
-		if typ.Open {
+		if typ.AllowsExtraAttributes {
 			continue
 		}
 		example := placeholder.ReplaceAllString(formatNodeExample(typ), "value")

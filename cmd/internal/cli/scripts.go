@@ -46,15 +46,15 @@ func scriptsOf(cmd *cobra.Command, env command.Env, member *command.Member, args
 		if err != nil {
 			return nil, 0, err
 		}
-		refused = len(export.Refused)
-		for _, r := range export.Refused {
+		refused = len(export.Rejected)
+		for _, r := range export.Rejected {
 			fmt.Fprintf(env.Stderr, "not checked: %s\n", command.Printable(r.Error()))
 		}
 		for _, ignored := range export.Ignored {
 			fmt.Fprintf(env.Stderr, "not checked: %s\n", command.Printable(ignored))
 		}
 		for _, j := range export.Journeys {
-			maps.Copy(byID, j.Runnable())
+			maps.Copy(byID, j.AllScripts())
 		}
 	} else if err := member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
 		byID, err = scriptsAt(ctx, c, name)
@@ -92,7 +92,7 @@ func scriptsAt(ctx context.Context, c *client.Client, name string) (map[string]t
 		}
 		all.Nodes[n.ID] = n
 	}
-	return all.Runnable(), nil
+	return all.AllScripts(), nil
 }
 
 // scriptAlone reads a script that is a file of its own.

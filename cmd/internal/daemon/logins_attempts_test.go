@@ -49,7 +49,7 @@ func TestGuessesInUnfinishedLoginsAreListed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	body, err := tree.EncodeExport(export.Journeys, tree.Meta{}, nodes.Builtin())
+	body, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, nodes.Builtin())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -63,8 +63,8 @@ func (d *Daemon) mixedCluster() bool {
 // newEditor returns the editor through which journeys and the REST API change accounts.
 func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 	return &account.Editor{
-		Users: users, Hash: users.Default.HashPassword, Directory: users, MoveDirectoryMarker: users.MoveDirectoryMarker, Sessions: d.sessions, Now: time.Now,
-		Changed: func(_ context.Context, e account.Event) {
+		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Sessions: d.sessions, Now: time.Now,
+		OnChange: func(_ context.Context, e account.Event) {
 			auditAccountChange(d.audit, d.config.UserSuffix, e)
 			if d.notifier != nil {
 				d.notifier.Notify(e)

@@ -29,7 +29,7 @@ type Coverage struct {
 func (s *Suite) Coverage() Coverage {
 	reached := map[string]bool{}
 	for i := range s.file.Cases {
-		if reach, ok := s.set.Reach(s.file.Cases[i].journey); ok {
+		if reach, ok := s.set.Dependencies(s.file.Cases[i].journey); ok {
 			for _, name := range reach.Trees {
 				reached[name] = s.set.Trees[name] != nil
 			}

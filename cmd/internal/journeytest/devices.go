@@ -78,7 +78,7 @@ func (l *local) use(device string, asked []callback.Callback) (string, error) {
 	if device == theApp {
 		return l.code()
 	}
-	data := map[string]any{"challenge": l.now.Values.Text("web-authn-challenge"), "userId": passkey.UserHandle(l.user())}
+	data := map[string]any{"challenge": l.now.Values.GetString("web-authn-challenge"), "userId": passkey.UserHandle(l.user())}
 	if slices.ContainsFunc(asked, makesPasskey) {
 		return l.world.passkey.Register(data), nil
 	}
@@ -101,7 +101,7 @@ func (l *local) user() string {
 func (l *local) code() (string, error) {
 	l.world.now = l.world.now.Add(period)
 	var app factor.Device
-	text, err := base64.StdEncoding.DecodeString(l.now.Values.Text("oathDeviceProfile"))
+	text, err := base64.StdEncoding.DecodeString(l.now.Values.GetString("oathDeviceProfile"))
 	if err == nil && len(text) > 0 {
 		err = json.Unmarshal(text, &app)
 	} else if who, unknown := l.world.users.Lookup(context.Background(), "", l.user()); unknown == nil {

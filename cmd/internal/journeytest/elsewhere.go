@@ -49,10 +49,10 @@ func (providers) Authorize(_ context.Context, a node.Authorize) (string, error) 
 	return "https://provider.example.com/?state=" + a.State, nil
 }
 
-func (providers) Redeem(_ context.Context, r node.Redeem) (node.Vouched, error) {
+func (providers) Redeem(_ context.Context, r node.Redeem) (node.FederatedIdentity, error) {
 	var claims map[string]any
 	if err := json.Unmarshal([]byte(r.Proof), &claims); err != nil {
-		return node.Vouched{}, err
+		return node.FederatedIdentity{}, err
 	}
 	return idp.Vouch(r, claims)
 }
@@ -93,7 +93,7 @@ func (w *world) gateway(_ context.Context, _ realm.Name, _ string, values map[st
 func (l *local) phone(ctx context.Context, what string, asked []callback.Callback) (text string, err error) {
 	w := l.world
 	var post phonetest.Request
-	switch number := l.now.Values.Text("pushNumberChallengeKey"); what {
+	switch number := l.now.Values.GetString("pushNumberChallengeKey"); what {
 	case ignored:
 		w.now = w.now.Add(2*time.Minute + time.Second) // what messages last unless their nodes say more
 		return "", nil

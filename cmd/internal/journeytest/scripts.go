@@ -83,7 +83,7 @@ func (s Script) Run(ctx context.Context, in Visit) (Visited, error) {
 		if err != nil {
 			return Visited{}, err
 		}
-		ran, _ := result.(node.Scripted)
+		ran, _ := result.(node.ScriptResult)
 		out := Visited{Result: ran.Result, Log: w.said()}
 		if ran.Fault != nil {
 			out.Fault = ran.Fault.Error()

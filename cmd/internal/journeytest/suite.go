@@ -23,12 +23,12 @@ type Suite struct {
 	catalog   *catalog.Catalog
 	set       *tree.Set
 	taken     map[exit]bool // by all cases that were run
-	refused   []tree.RefusedError
+	refused   []tree.RejectedError
 }
 
 // New makes a suite of a file and the journeys that it names.
 func New(f File, journeys tree.Export) (*Suite, error) {
-	s := &Suite{file: f, taken: map[exit]bool{}, refused: journeys.Refused, set: (&tree.Set{Realm: f.Realm}).With(journeys)}
+	s := &Suite{file: f, taken: map[exit]bool{}, refused: journeys.Rejected, set: (&tree.Set{Realm: f.Realm}).WithExport(journeys)}
 	var err error
 	if s.documents, err = newDocuments(f.Realm, journeys, nodes.Builtin()); err != nil {
 		return nil, err

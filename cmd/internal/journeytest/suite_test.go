@@ -40,7 +40,7 @@ func suiteOf(t testing.TB, text string) (*Suite, File) {
 		}
 		all = append(all, e)
 	}
-	s, err := New(f, tree.Join(all))
+	s, err := New(f, tree.MergeExports(all))
 	if err != nil {
 		t.Fatal(err)
 	}

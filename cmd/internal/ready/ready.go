@@ -106,7 +106,7 @@ func With(names ...string) ([]File, error) {
 		}
 		for _, j := range export.Journeys {
 			for _, id := range slices.Sorted(maps.Keys(j.Nodes)) { // the same order each time
-				if inner := owners[tree.InnerTree(j.Nodes[id])]; inner != "" {
+				if inner := owners[tree.InnerTreeName(j.Nodes[id])]; inner != "" {
 					wanted = append(wanted, inner)
 				}
 			}
@@ -127,7 +127,7 @@ func Journeys(names ...string) (tree.Export, error) {
 			return tree.Export{}, fmt.Errorf("%s: %w", f.Name, err)
 		}
 	}
-	return tree.Join(all), nil
+	return tree.MergeExports(all), nil
 }
 
 // Dev returns the journeys that "serve --dev" stores in addition to the built-in ones, and instead

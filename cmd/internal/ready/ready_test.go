@@ -42,7 +42,7 @@ func TestNothingIsWrong(t *testing.T) {
 				t.Errorf("%s: journey %s stands in the wrong folder", f.Name, j.Tree.Name)
 			}
 		}
-		for _, j := range tree.JudgeImport(&tree.Set{}, export, nodes.Builtin()) {
+		for _, j := range tree.ValidateImport(&tree.Set{}, export, nodes.Builtin()) {
 			for _, p := range j.Report {
 				t.Errorf("%s: %v", f.Name, p)
 			}
@@ -98,7 +98,7 @@ func TestAllLanguages(t *testing.T) {
 	}
 	for _, f := range Files() {
 		for _, j := range journeys(t, f) {
-			raw, err := tree.EncodeExport([]tree.Journey{j}, tree.Meta{}, nodes.Builtin())
+			raw, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -162,7 +162,7 @@ func TestCases(t *testing.T) {
 				}
 				parts = append(parts, part)
 			}
-			export := tree.Join(parts)
+			export := tree.MergeExports(parts)
 			suite, err := journeytest.New(cases, export)
 			if err != nil {
 				t.Fatal(err)

@@ -65,7 +65,7 @@ func LoadCatalog() (Catalog, error) {
 			c.files[j.Tree.Name] = f.Name
 		}
 	}
-	c.builtIn = tree.Join(all)
+	c.builtIn = tree.MergeExports(all)
 	return c, nil
 }
 
@@ -74,7 +74,7 @@ func LoadCatalog() (Catalog, error) {
 // inner journeys, then their callers. An interrupted update therefore leaves nothing missing.
 func (c Catalog) PlanUpdate(journeys []tree.Journey, templates map[string]json.RawMessage) []Item {
 	p := planner{
-		builtIn: new(tree.Set).With(c.builtIn), stored: new(tree.Set).With(tree.Export{Journeys: journeys}),
+		builtIn: new(tree.Set).WithExport(c.builtIn), stored: new(tree.Set).WithExport(tree.Export{Journeys: journeys}),
 		storedJourneys: journeys, items: c.classifyJourneys(journeys),
 	}
 	needed := map[string]bool{}
@@ -139,7 +139,7 @@ func (c Catalog) classify(item Item, fingerprint string, current bool) Status {
 
 // listReachable returns a journey's name and the names of its inner journeys at any depth.
 func listReachable(set *tree.Set, name string) []string {
-	reach, _ := set.Reach(name)
+	reach, _ := set.Dependencies(name)
 	return reach.Trees
 }
 

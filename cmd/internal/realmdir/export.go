@@ -104,7 +104,7 @@ func realmFiles(ctx context.Context, c *client.Client, name string, includeSecre
 		if !includeSecrets {
 			j, omitted = public, append(omitted, secrets...)
 		}
-		text, err := tree.EncodeExport([]tree.Journey{j}, tree.Meta{}, nodes.Builtin())
+		text, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 		if err != nil {
 			return nil, nil, fmt.Errorf("write journey %q: %w", name, err)
 		}
@@ -369,7 +369,7 @@ func (c Content) Journey(name string) (tree.Journey, bool) {
 	if !ok {
 		return j, false
 	}
-	if j.AsksProviders() {
+	if j.UsesIdentityProviders() {
 		j.Providers = c.Providers
 	}
 	for _, id := range j.ScriptIDs() {

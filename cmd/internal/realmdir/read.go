@@ -204,7 +204,7 @@ func (r *reader) journeys(file string, text []byte, at place) {
 	for _, j := range export.Journeys {
 		r.from[at.realm][j.Tree.Name] = file
 	}
-	for _, refused := range export.Refused {
+	for _, refused := range export.Rejected {
 		r.from[at.realm][refused.Name] = file
 	}
 }
@@ -275,12 +275,12 @@ func (r *reader) group(all []realm.Document) {
 
 // addJourneys adds those of a realm that have no errors. The others stay as they are.
 func (r *reader) addJourneys(name realm.Name) {
-	joined, from := tree.Join(r.exports[name]), r.from[name]
-	for _, refused := range joined.Refused {
+	joined, from := tree.MergeExports(r.exports[name]), r.from[name]
+	for _, refused := range joined.Rejected {
 		r.fault(from[refused.Name], lineOf(r.texts[from[refused.Name]], refused.Name), refused)
 		r.state.kept[documentKey{realm.KindTree, name, refused.Name}] = true
 	}
-	for _, j := range tree.JudgeImport(&tree.Set{Realm: name}, joined, r.types) {
+	for _, j := range tree.ValidateImport(&tree.Set{Realm: name}, joined, r.types) {
 		file := from[j.Tree.Name]
 		bad := false
 		for _, p := range j.Report {

@@ -60,7 +60,7 @@ func read(t *testing.T, text string) tree.Export {
 
 func TestExpand(t *testing.T) {
 	export := read(t, gate)
-	for _, j := range tree.JudgeImport(&tree.Set{}, export, nodes.Builtin()) {
+	for _, j := range tree.ValidateImport(&tree.Set{}, export, nodes.Builtin()) {
 		if len(j.Report) > 0 {
 			t.Errorf("%v", j.Report)
 		}

@@ -149,10 +149,10 @@ func (j *journey) judge(c *configured, kind *yaml.Node, attributes []textfile.Pa
 		}
 		return attributes[i]
 	}
-	for _, name := range d.Unknown {
+	for _, name := range d.UnknownAttributes {
 		j.fault(textfile.Fault(at(name).Key, "%s has no attribute %q%s", c.Type, name, textfile.Nearest(name, known)))
 	}
-	for _, fault := range d.Faults {
+	for _, fault := range d.Errors {
 		name, _, _ := strings.Cut(fault, ": ")
 		j.fault(textfile.Fault(at(name).Value, "%s", fault))
 	}

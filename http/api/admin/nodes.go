@@ -53,7 +53,7 @@ func (c Config) showNode(r *api.Request, d realm.Document) (json.RawMessage, err
 	if !includesSecrets(r) {
 		n, _ = c.NodeTypes.OmitSecrets(n)
 	}
-	raw, err := tree.ShowNode(n, description)
+	raw, err := tree.EncodeNodeForAPI(n, description)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (c Config) showNode(r *api.Request, d realm.Document) (json.RawMessage, err
 
 func (c Config) describeNode(r *api.Request, n tree.Config) (tree.Description, error) {
 	set := tree.Set{Realm: r.Realm, Nodes: map[tree.NodeID]tree.Config{}}
-	if tree.Base(n.Type) == tree.PageType {
+	if tree.BaseType(n.Type) == tree.PageType {
 		if children, err := tree.Children(n); err == nil && len(children) > 0 {
 			last := children[len(children)-1].ID
 			child, err := c.storedNode(r, string(last))
@@ -91,7 +91,7 @@ func (c Config) storedNode(r *api.Request, id string) (tree.Config, error) {
 // nodeDocument finds the node that the path names, of the type that it names.
 func (c Config) nodeDocument(r *api.Request) (realm.Document, error) {
 	d, err := c.Documents.Document(r.Context(), realm.KindNode, r.Realm, api.ResourceName(r))
-	if err == nil && typeOfNode(d) != tree.Base(typeOf(r)) {
+	if err == nil && typeOfNode(d) != tree.BaseType(typeOf(r)) {
 		err = realm.ErrNoDocument
 	}
 	if errors.Is(err, realm.ErrNoDocument) {
@@ -109,14 +109,14 @@ func typeOfNode(d realm.Document) string {
 	if err != nil {
 		return ""
 	}
-	return tree.Base(n.Type)
+	return tree.BaseType(n.Type)
 }
 
 func (c Config) nodesOfType(r *api.Request) error {
 	if _, known := c.NodeTypes.Type(typeOf(r)); !known {
 		return noNodeType(r)
 	}
-	return c.listNodes(r, tree.Base(typeOf(r)))
+	return c.listNodes(r, tree.BaseType(typeOf(r)))
 }
 
 func (c Config) allNodes(r *api.Request) error { return c.listNodes(r, "") }
@@ -173,8 +173,8 @@ func (c Config) newNode(r *api.Request, id string) (realm.Document, error) {
 		n.Version = r.Path[4]
 	}
 	n.ID, n.Type = tree.NodeID(id), kind
-	if d, _ := c.NodeTypes.Describe(n); len(d.Faults) > 0 {
-		attribute, detail, _ := strings.Cut(d.Faults[0], ": ")
+	if d, _ := c.NodeTypes.Describe(n); len(d.Errors) > 0 {
+		attribute, detail, _ := strings.Cut(d.Errors[0], ": ")
 		return realm.Document{}, api.InvalidAttribute(attribute, detail)
 	}
 	raw, err := tree.EncodeNode(n, known.Title)
@@ -205,7 +205,7 @@ func (c Config) nodeOutcomes(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	raw, err := tree.ShowNode(n, description)
+	raw, err := tree.EncodeNodeForAPI(n, description)
 	if err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ func showNodeType(t *node.Type) shownNodeType {
 func (c Config) nodeTypes(r *api.Request) error {
 	shown := []shownNodeType{}
 	for _, t := range c.NodeTypes.Types() {
-		if !t.Open { // which stands for the types of others
+		if !t.AllowsExtraAttributes { // which stands for the types of others
 			shown = append(shown, showNodeType(t))
 		}
 	}
@@ -67,7 +67,7 @@ func (c Config) nodeSchema(r *api.Request) error {
 	for i, f := range fields {
 		p := property{
 			Title: f.Title, Description: t.Help.Attributes[f.Name], Order: 100 * (i + 1),
-			Type: f.Type, Default: f.Shown, Required: f.Required, Enum: f.Options,
+			Type: f.Type, Default: f.TemplateValue, Required: f.Required, Enum: f.Options,
 		}
 		switch f.Type {
 		case "array":

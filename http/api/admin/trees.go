@@ -76,11 +76,11 @@ func (c Config) putJourney(r *api.Request) error {
 	}
 	types := c.NodeTypes
 	if r.Query.Get("force") != "true" {
-		if err := sound(tree.JudgeImport(&tree.Set{Realm: r.Realm}, export, types)[0].Report); err != nil {
+		if err := sound(tree.ValidateImport(&tree.Set{Realm: r.Realm}, export, types)[0].Report); err != nil {
 			return err
 		}
 	}
-	warnings, err := c.warn(r, slices.Collect(maps.Values(export.Journeys[0].Runnable()))...)
+	warnings, err := c.warn(r, slices.Collect(maps.Values(export.Journeys[0].AllScripts()))...)
 	if err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func success(r *api.Request, reply journey.Reply, presented session.TokenID) err
 
 // details are the configured members of an answer, by name.
 func details(done *journey.Done) []callback.Entry {
-	all := done.Shown()
+	all := done.ResponseDetails()
 	if len(all) == 0 {
 		return nil
 	}

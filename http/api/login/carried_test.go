@@ -38,7 +38,7 @@ func newSealer(tb testing.TB, generation uint32) *clientside.Codec {
 // carriedRef is a step of a journey that its client carries.
 func carriedRef(state string) journey.Ref {
 	r := ref()
-	r.Step, r.Store, r.State = 2, realm.JWT, journey.Carried(state)
+	r.Step, r.Store, r.State = 2, realm.JWT, journey.ClientState(state)
 	return r
 }
 

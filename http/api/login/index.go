@@ -16,7 +16,7 @@ type index struct {
 	// tree is empty for the realm's default; wanted, when not nil, stands in its
 	// place. realm is set when an advice names one.
 	tree   string
-	wanted *journey.Wanted
+	wanted *journey.Goal
 	realm  realm.Name
 	// transaction is the id of the one to authorise, empty for none.
 	transaction string
@@ -59,7 +59,7 @@ func readIndex(r *api.Request) (index, error) {
 		if err != nil {
 			return index{}, err
 		}
-		return index{kind: lower, value: value, wanted: &journey.Wanted{Level: level, ByLevel: true}}, nil
+		return index{kind: lower, value: value, wanted: &journey.Goal{Level: level, ByLevel: true}}, nil
 	case "transaction":
 		return index{kind: lower, value: value, transaction: value, force: true}, nil
 	case "resource", "user", "role":
@@ -79,9 +79,9 @@ func parseLevel(text string) (int, error) {
 }
 
 // want is what the advice wants of a tree.
-func (i *index) want() *journey.Wanted {
+func (i *index) want() *journey.Goal {
 	if i.wanted == nil {
-		i.wanted = &journey.Wanted{}
+		i.wanted = &journey.Goal{}
 	}
 	return i.wanted
 }

@@ -115,7 +115,7 @@ func explain(err error) (api.Error, bool) {
 		timedOut := api.Error{Status: http.StatusUnauthorized, Message: journey.ErrGone.Error()}
 		timedOut.Detail = []callback.Entry{{Name: "errorCode", Value: "110"}}
 		return timedOut, true
-	case errors.Is(err, journey.ErrSuspended):
+	case errors.Is(err, journey.ErrCannotResume):
 		return api.Error{Status: http.StatusUnauthorized, Message: suspendedGone}, true
 	case errors.Is(err, callback.ErrInput):
 		return api.Error{Status: http.StatusInternalServerError, Message: callback.ErrInput.Error()}, true

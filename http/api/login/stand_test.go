@@ -43,7 +43,7 @@ func (j *journeys) Resume(ctx context.Context, r journey.ResumeRequest) (journey
 
 func (j *journeys) ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error) {
 	if j.back == nil {
-		return journey.Reply{}, journey.ErrSuspended
+		return journey.Reply{}, journey.ErrCannotResume
 	}
 	return j.back(ctx, r)
 }

@@ -27,7 +27,7 @@ func TestSuspendedID(t *testing.T) {
 	}{
 		"goes on": {reply: step(), code: http.StatusOK, want: `"NameCallback"`},
 		"opens nothing": {
-			err: journey.ErrSuspended, code: http.StatusUnauthorized,
+			err: journey.ErrCannotResume, code: http.StatusUnauthorized,
 			want: "SuspendedAuthSessionException: Token not found. It may have expired.",
 		},
 		"store away": {

@@ -148,7 +148,7 @@ func TestQueryOfSessionsUnavailable(t *testing.T) {
 func TestOwnSessionsWithoutTheDirectory(t *testing.T) {
 	var revoked []string
 	r := apitest.New(t, func(c *apitest.Config) {
-		c.Users.Editor.(*account.Editor).MoveDirectoryMarker = func(_ context.Context, _ realm.Name, name string, _ identity.Revocation) error {
+		c.Users.Editor.(*account.Editor).SetDirectoryMarker = func(_ context.Context, _ realm.Name, name string, _ identity.Revocation) error {
 			revoked = append(revoked, name)
 			return nil
 		}

@@ -58,7 +58,7 @@ func (c Config) applications(r *api.Request) ([]*application, error) {
 		case !g.IssuedTo(client):
 			continue
 		default:
-			title = cmp.Or(node.Localise(client.Name, r.Locales(), ""), title)
+			title = cmp.Or(node.Localize(client.Name, r.Locales(), ""), title)
 		}
 		at := slices.IndexFunc(all, func(a *application) bool { return a.ID == g.Client })
 		if at < 0 {
@@ -78,7 +78,7 @@ func described(r *api.Request, scope string) string {
 	if r.Settings.Provider == nil {
 		return scope
 	}
-	return cmp.Or(node.Localise(r.Settings.Provider.Scopes[scope], r.Locales(), ""), scope)
+	return cmp.Or(node.Localize(r.Settings.Provider.Scopes[scope], r.Locales(), ""), scope)
 }
 
 // show is an application as a resource.

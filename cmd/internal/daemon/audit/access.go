@@ -23,7 +23,7 @@ func (t *Trail) Answered(r *api.Request, status int) {
 	e := accessOf(r)
 	e.Name, e.User = "AM-ACCESS-OUTCOME", r.By
 	if r.Journey != (journey.ID{}) {
-		e.Tracking = []string{r.Journey.Tracking()}
+		e.Tracking = []string{r.Journey.AuditID()}
 	}
 	e.Response = &Response{Status: successful, Code: strconv.Itoa(status), Elapsed: t.now().Sub(r.Now).Milliseconds(), Units: "MILLISECONDS"}
 	if status >= http.StatusBadRequest {

@@ -15,14 +15,14 @@ const (
 
 // Begun tells of a journey that somebody begins.
 func (t *Trail) Begun(id journey.ID, r *journey.StartRequest) {
-	e := loginOf(id, r.Realm, r.Request.Transaction())
+	e := loginOf(id, r.Realm, r.Request.TransactionID())
 	e.Name, e.Entries = started, []Entry{{Info{Tree: r.Tree, Level: "0", Address: r.Request.ClientIP}}}
 	t.tell(e)
 }
 
 func loginOf(id journey.ID, in realm.Name, transaction string) Event {
 	return Event{
-		Transaction: transaction, Tracking: []string{id.Tracking()},
+		Transaction: transaction, Tracking: []string{id.AuditID()},
 		Component: authentication, Realm: string(in), Topic: Authentication,
 	}
 }
@@ -33,7 +33,7 @@ func (t *Trail) Moved(r actors.Report) {
 	if !t.Wanted() {
 		return
 	}
-	e, level := loginOf(r.Journey, r.Realm, r.Request.Transaction()), strconv.Itoa(r.Level)
+	e, level := loginOf(r.Journey, r.Realm, r.Request.TransactionID()), strconv.Itoa(r.Level)
 	whole := Info{Tree: r.Tree, Level: level, Address: r.Request.ClientIP}
 	if r.Resumed {
 		e.Name, e.Result, e.Entries = started, "continue", []Entry{{whole}}

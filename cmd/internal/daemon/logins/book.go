@@ -115,7 +115,7 @@ func (b *Book) Moved(r actors.Report) {
 
 // from notes where a request came from, and returns with what.
 func from(s *logbook.Step, r *node.Request) (device string) {
-	s.Request, s.Client = strings.Clone(r.Transaction()), strings.Clone(r.ClientIP)
+	s.Request, s.Client = strings.Clone(r.TransactionID()), strings.Clone(r.ClientIP)
 	if agents := r.Headers["User-Agent"]; len(agents) > 0 {
 		device = session.DescribeDevice(agents[0])
 	}

@@ -66,7 +66,7 @@ func plain(err error) string {
 	switch {
 	case errors.Is(err, journey.ErrGone):
 		return "the step expired or was already submitted"
-	case errors.Is(err, journey.ErrSuspended):
+	case errors.Is(err, journey.ErrCannotResume):
 		return "the link was already used, has expired, or was opened in another browser"
 	case errors.Is(err, journey.ErrOtherUser):
 		return "a different user is already logged in"

@@ -76,9 +76,9 @@ func reasonOf(cause node.Reason) Reason {
 		return Credentials
 	case node.AccountLocked, node.AccountInactive, node.TooManyAttempts:
 		return Locked
-	case node.Fault:
+	case node.InternalError:
 		return Fault
-	case node.PasswordExpired, node.NameTaken, node.UnfitPassword, node.Repeated, node.Denied, node.NoProvider, node.NotLinked, node.LinkedElsewhere,
+	case node.PasswordExpired, node.NameTaken, node.PasswordRejected, node.Repeated, node.Denied, node.NoProvider, node.NotLinked, node.LinkedElsewhere,
 		node.Revoked, node.LoginRequired, node.MFARequired:
 	}
 	return Other

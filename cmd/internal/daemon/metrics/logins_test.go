@@ -21,7 +21,7 @@ func TestLogins(t *testing.T) {
 	c.Reported(actors.Report{}) // a question
 	c.Reported(actors.Report{Done: &journey.Done{Success: true}})
 	for _, cause := range []node.Reason{
-		node.WrongPassword, node.WrongCode, node.NoSuchUser, node.NoPasskey, node.AccountLocked, node.AccountInactive, node.Fault, node.NameTaken, "",
+		node.WrongPassword, node.WrongCode, node.NoSuchUser, node.NoPasskey, node.AccountLocked, node.AccountInactive, node.InternalError, node.NameTaken, "",
 	} {
 		c.Reported(actors.Report{Done: &journey.Done{}, Cause: cause})
 	}

@@ -101,7 +101,7 @@ func (s *server) createRealm(t *testing.T, c realmConfig) *realm {
 	must(t, err)
 	s.createClients(t, c.name)
 	for _, j := range loadJourneys(t, c.release) {
-		text, err := tree.EncodeExport([]tree.Journey{j}, tree.Meta{}, nodes.Builtin())
+		text, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 		must(t, err)
 		_, err = s.operator.PutJourney(ctx, c.name, j.Tree.Name, text, false)
 		must(t, err)

@@ -28,7 +28,7 @@ func LoadJourneys(t testing.TB, release string) tree.Export {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return tree.Join(all)
+	return tree.MergeExports(all)
 }
 
 // LoadDevJourneys returns the journeys that "serve --dev" of release 0.3.0 stored in addition to
