@@ -6,9 +6,10 @@ import (
 	"sojourn/actors/node"
 )
 
-// attributePresentDecision asks whether the user has an attribute, hidden or
-// not. A password counts as present when the store shows its hash.
-type attributePresentDecision struct{ name, attribute string }
+// attributePresentDecision is the node that checks whether the user's profile has a value for an
+// attribute, including hidden attributes. The password counts as present if the user store returns
+// its hash.
+type attributePresentDecision struct{ attributeName, identityAttribute string }
 
 func attributePresentDecisionType() node.Type {
 	return node.Type{
@@ -18,8 +19,8 @@ func attributePresentDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return attributePresentDecision{
-				name:      c.String("presentAttribute", "Present Attribute", node.Default(node.KeyPassword)),
-				attribute: identityAttribute(c, "userName"),
+				attributeName:     c.String("presentAttribute", "Present Attribute", node.Default(node.KeyPassword)),
+				identityAttribute: readIdentityAttribute(c, "userName"),
 			}, nil
 		},
 	}
@@ -38,22 +39,21 @@ func describeAttributePresentDecision() node.Help {
 }
 
 func (n attributePresentDecision) Process(c *node.Context) (node.Action, error) {
-	who, err := findIdentified(c, n.attribute)
+	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
 		return nil, err
 	}
-	if n.name == node.KeyPassword {
-		return node.BoolOutcome(who.HasPassword()), nil
+	if n.attributeName == node.KeyPassword {
+		return node.BoolOutcome(user.HasPassword()), nil
 	}
-	return node.BoolOutcome(len(valuesOf(who, n.name)) > 0), nil
+	return node.BoolOutcome(len(userAttributeValues(user, n.attributeName)) > 0), nil
 }
 
-// attributeValueDecision compares an attribute of the user with a value, as
-// texts and with case: one of its values must be the same. Without a value to
-// compare with, as AM takes it, none is.
+// attributeValueDecision is the node that checks whether one value of a user's attribute equals a
+// configured string, case-sensitively. As in PingAM, an empty comparison value never matches.
 type attributeValueDecision struct {
-	name, value, attribute string
-	present                bool
+	attributeName, value, identityAttribute string
+	checkPresence                           bool
 }
 
 func attributeValueDecisionType() node.Type {
@@ -64,10 +64,10 @@ func attributeValueDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return attributeValueDecision{
-				present:   c.String("comparisonOperation", "Comparison Operation", node.Default("EQUALS"), node.OneOf("PRESENT", "EQUALS")) == "PRESENT",
-				name:      c.String("comparisonAttribute", "Comparison Attribute", node.Required),
-				value:     c.String("comparisonValue", "Comparison Value"),
-				attribute: identityAttribute(c, "userName"),
+				checkPresence:     c.String("comparisonOperation", "Comparison Operation", node.Default("EQUALS"), node.OneOf("PRESENT", "EQUALS")) == "PRESENT",
+				attributeName:     c.String("comparisonAttribute", "Comparison Attribute", node.Required),
+				value:             c.String("comparisonValue", "Comparison Value"),
+				identityAttribute: readIdentityAttribute(c, "userName"),
 			}, nil
 		},
 	}
@@ -90,12 +90,12 @@ func describeAttributeValueDecision() node.Help {
 }
 
 func (n attributeValueDecision) Process(c *node.Context) (node.Action, error) {
-	who, err := findIdentified(c, n.attribute)
+	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
 		return nil, err
 	}
-	values := valuesOf(who, n.name)
-	if n.present {
+	values := userAttributeValues(user, n.attributeName)
+	if n.checkPresence {
 		return node.BoolOutcome(len(values) > 0), nil
 	}
 	return node.BoolOutcome(n.value != "" && slices.Contains(values, n.value)), nil

@@ -7,11 +7,14 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// dataStoreDecision checks username and password against the realm's repository and, when they
-// match, identifies the user, or an agent alone. Who is signed in need not give a name. Where the
-// realm locks out, the check waits for its permit, and a locked account is False, without a check:
-// the Failure node tells that it is locked.
-type dataStoreDecision struct{ agents bool }
+// dataStoreDecision is the node that verifies the username and password against the realm's user
+// store and, on a match, identifies the user. A user who already has a session need not enter a
+// username. With agentsOnly, only agent accounts are accepted.
+//
+// If the realm has account lockout enabled, the check first reserves a password attempt. A locked
+// account gives the outcome false without a password check, and the Failure node then reports the
+// lock.
+type dataStoreDecision struct{ agentsOnly bool }
 
 func dataStoreDecisionType() node.Type {
 	return node.Type{
@@ -35,7 +38,8 @@ func describeDataStoreDecision() node.Help {
 	}
 }
 
-// agentDataStoreDecisionType is the same for agents alone. Their sessions say that they are some.
+// agentDataStoreDecisionType returns a variant of the Data Store Decision node that accepts only
+// agent accounts, such as gateways. The node marks the resulting session as an agent session.
 func agentDataStoreDecisionType() node.Type {
 	t := dataStoreDecisionType()
 	t.Name, t.Title = "AgentDataStoreDecisionNode", "Agent Data Store Decision"
@@ -43,7 +47,7 @@ func agentDataStoreDecisionType() node.Type {
 	t.New = func(c *node.Config) (node.Node, error) {
 		c.Inputs(node.KeyUsername, node.KeyPassword)
 		c.Outcomes(node.True, node.False)
-		return dataStoreDecision{agents: true}, nil
+		return dataStoreDecision{agentsOnly: true}, nil
 	}
 	return t
 }
@@ -66,25 +70,25 @@ func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if password == "" {
 		return node.Goto(node.False), nil
 	}
-	if !n.agents {
+	if !n.agentsOnly {
 		c.DefaultToSessionUser()
 	}
-	checked := node.Do(c, node.Authenticate{User: c.State.GetString(node.KeyUsername), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
-	// Without a lockout, an account that may not log in goes on as AM lets it:
-	// the end of the tree refuses it, and says why to whoever knew the
-	// password.
-	if checked.Verdict != identity.Match && checked.Verdict != identity.MatchButLocked {
+	result := node.Do(c, node.Authenticate{User: c.State.GetString(node.KeyUsername), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
+	// Without account lockout, an account that may not log in (Barred) passes this node, as in
+	// PingAM. The login is rejected at the end of the journey, so only a user who knows the
+	// password learns the reason.
+	if result.Verdict != identity.Match && result.Verdict != identity.MatchButLocked {
 		return node.Goto(node.False), nil
 	}
-	if n.agents {
-		kind := firstOf(checked.Identity, identity.AttributeAgent)
-		if kind == "" {
+	if n.agentsOnly {
+		agentType := firstAttributeValue(result.Identity, identity.AttributeAgent)
+		if agentType == "" {
 			c.Reason = "the user is not an agent: agents must have the attribute " + identity.AttributeAgent
 			return node.Goto(node.False), nil
 		}
-		c.Ending.SetProperty(session.PropertyAgent, kind)
+		c.Ending.SetProperty(session.PropertyAgent, agentType)
 	}
-	identify(c, checked.Identity, checked.UniversalID)
-	c.Verified(checked.Identity.Name, account.Password)
+	setIdentifiedUser(c, result.Identity, result.UniversalID)
+	c.Verified(result.Identity.Name, account.Password)
 	return node.Goto(node.True), nil
 }

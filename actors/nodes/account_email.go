@@ -11,20 +11,22 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// resumeURI is what templates call the link that resumes a journey.
-const resumeURI = "resumeURI"
+// resumeURIVariable is the email template variable that holds the link to resume a suspended login.
+const resumeURIVariable = "resumeURI"
 
-// keyLinkRecipient names the user to whose stored address the link was sent.
+// keyLinkRecipient is the state key for the name of the user to whose stored email address the link
+// was sent.
 const keyLinkRecipient = "emailLinkRecipient"
 
-// defaultSuspendMessage is what a client is shown when the node does not say.
+// defaultSuspendMessage is shown to the user if the node has no message configured.
 const defaultSuspendMessage = "An email has been sent to the address you entered. Click the link in that email to proceed."
 
-// emailSuspend mails a link and stops the journey until it is opened. What it
-// shows does not tell whether there was anybody to write to.
+// emailSuspend is the node that emails a magic link and suspends the login until the link is
+// opened. To prevent account enumeration, it shows the same message whether or not the recipient
+// exists.
 type emailSuspend struct {
 	template, addressAttribute, identityAttribute string
-	fromStore                                     bool
+	useStoredAddress                              bool
 	message                                       map[string]string
 	duration                                      time.Duration
 }
@@ -40,8 +42,8 @@ func emailSuspendType() node.Type {
 				template:          c.String("emailTemplateName", "Email Template Name", node.Default("registration"), node.Required),
 				addressAttribute:  c.String("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
 				message:           c.StringMap("emailSuspendMessage", "Email Suspend Message", node.Default(map[string]string{"en": defaultSuspendMessage})),
-				fromStore:         c.Bool("objectLookup", "Object Lookup"),
-				identityAttribute: identityAttribute(c, "userName"),
+				useStoredAddress:  c.Bool("objectLookup", "Object Lookup"),
+				identityAttribute: readIdentityAttribute(c, "userName"),
 				duration:          c.Minutes("suspendDuration", "Suspend Duration (minutes)"),
 			}
 			c.Inputs(keyLinkRecipient)
@@ -76,90 +78,93 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 	recipient := c.State.GetString(keyLinkRecipient)
 	c.State.Remove(keyLinkRecipient)
 	if c.Resumed {
-		if recipient == "" && n.fromStore {
+		if recipient == "" && n.useStoredAddress {
 			recipient = n.findUnrecordedRecipient(c)
 		}
 		if recipient != "" {
 			c.Verified(recipient, account.EmailLink)
 		}
-		if !n.fromStore {
-			c.VerifiedEmail, _ = n.collected(c)
+		if !n.useStoredAddress {
+			c.VerifiedEmail, _ = n.collectedRecipient(c)
 		}
 		return node.Goto(node.Next), nil
 	}
-	wait := node.Suspend{Message: c.Localize(n.message, defaultSuspendMessage), Duration: n.duration}
-	address, values := n.collected(c)
-	if n.fromStore {
-		who, err := findUser(c, n.identityAttribute)
+	suspend := node.Suspend{Message: c.Localize(n.message, defaultSuspendMessage), Duration: n.duration}
+	address, values := n.collectedRecipient(c)
+	if n.useStoredAddress {
+		user, err := findUser(c, n.identityAttribute)
 		if err != nil {
-			return wait, nil //nolint:nilerr // nobody is told that there is none
+			return suspend, nil //nolint:nilerr // prevents account enumeration
 		}
-		address, values = addressee(who, n.addressAttribute)
-		c.State.PutTransient(keyLinkRecipient, who.Name)
+		address, values = emailRecipient(user, n.addressAttribute)
+		c.State.PutTransient(keyLinkRecipient, user.Name)
 	}
 	if address == "" {
-		return wait, nil
+		return suspend, nil
 	}
 	link, err := c.ResumeURI()
 	if err != nil {
 		return nil, err
 	}
-	values[resumeURI] = mail.Secret(link)
+	values[resumeURIVariable] = mail.Secret(link)
 	sent := node.Do(c, node.SendMail{To: address, Template: n.template, Locales: c.Request.Locales, Values: values})
-	return wait, fault(sent)
+	return suspend, mailError(sent)
 }
 
-// findUnrecordedRecipient returns the recipient of a link that release 0.3.0 sent, which did not record
-// one. It returns no name if the search now finds another user than the journey's.
+// findUnrecordedRecipient returns the username to which a magic link was emailed, for logins
+// suspended by release 0.3.0, which did not record the recipient. It returns "" if the lookup now
+// finds no user, or a user other than the login's.
 func (n emailSuspend) findUnrecordedRecipient(c *node.Context) string {
-	who, err := findUser(c, n.identityAttribute)
-	if err != nil || !identity.SameName(who.Name, c.User()) {
+	user, err := findUser(c, n.identityAttribute)
+	if err != nil || !identity.SameName(user.Name, c.User()) {
 		return ""
 	}
-	return who.Name
+	return user.Name
 }
 
-// collected is what the journey knows of somebody who may not have an account
-// yet.
-func (n emailSuspend) collected(c *node.Context) (address string, values map[string]any) {
+// collectedRecipient returns the email address and the email template values from the attributes
+// collected during the login, omitting secrets. The recipient need not have an account yet.
+func (n emailSuspend) collectedRecipient(c *node.Context) (address string, templateValues map[string]any) {
 	address, _ = c.State.Attribute(n.addressAttribute).(string)
-	known, _ := c.State.Get(node.KeyAttributes).(map[string]any)
-	values = map[string]any{}
-	for name, value := range known {
-		if !isSecret(name) {
-			values[name] = value
+	attributes, _ := c.State.Get(node.KeyAttributes).(map[string]any)
+	templateValues = map[string]any{}
+	for name, value := range attributes {
+		if !isSecretAttribute(name) {
+			templateValues[name] = value
 		}
 	}
-	return address, values
+	return address, templateValues
 }
 
-// addressee is where to write to a user, and what a template may say of it.
-func addressee(who identity.Identity, attribute string) (address string, values map[string]any) {
-	values = map[string]any{"userName": who.Name, node.KeyObjectID: who.Name}
-	for name, all := range who.Attributes {
+// emailRecipient returns the email address stored in the given attribute of user, and the profile
+// values that an email template may use. Secret attributes are omitted.
+func emailRecipient(user identity.Identity, attribute string) (address string, templateValues map[string]any) {
+	templateValues = map[string]any{"userName": user.Name, node.KeyObjectID: user.Name}
+	for name, attributeValues := range user.Attributes {
 		switch {
-		case isSecret(name):
-		case len(all) == 1:
-			values[name] = all[0]
+		case isSecretAttribute(name):
+		case len(attributeValues) == 1:
+			templateValues[name] = attributeValues[0]
 		default:
-			values[name] = listOf(all)
+			templateValues[name] = toAnySlice(attributeValues)
 		}
 	}
-	if found := valuesOf(who, attribute); len(found) > 0 {
-		address = found[0]
+	if addresses := userAttributeValues(user, attribute); len(addresses) > 0 {
+		address = addresses[0]
 	}
-	return address, values
+	return address, templateValues
 }
 
-// fault is the error of a mail that could not be sent at all.
-func fault(m node.MailSent) error {
-	if m.Fault == "" {
+// mailError returns an error if result reports that the email could not be sent, and nil otherwise.
+func mailError(result node.MailSent) error {
+	if result.Fault == "" {
 		return nil
 	}
-	return errors.New("cannot send email: " + m.Fault)
+	return errors.New("cannot send email: " + result.Fault)
 }
 
-// emailTemplate mails a text and goes on. The text may have the journey's one-time password.
+// emailTemplate is the node that sends a templated email to the user and continues without waiting.
+// The template may include the login's one-time password.
 type emailTemplate struct{ template, addressAttribute, identityAttribute string }
 
 // Outcomes of EmailTemplateNode.
@@ -179,7 +184,7 @@ func emailTemplateType() node.Type {
 			return emailTemplate{
 				template:          c.String("emailTemplateName", "Email Template Name", node.Default("welcome"), node.Required),
 				addressAttribute:  c.String("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
-				identityAttribute: identityAttribute(c, "userName"),
+				identityAttribute: readIdentityAttribute(c, "userName"),
 			}, nil
 		},
 	}
@@ -203,11 +208,11 @@ func describeEmailTemplate() node.Help {
 }
 
 func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
-	who, err := findIdentified(c, n.identityAttribute)
+	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
-		return node.Goto(emailNotSent), nil //nolint:nilerr // as to nobody
+		return node.Goto(emailNotSent), nil //nolint:nilerr // an unknown user is treated like a user without an email address
 	}
-	address, values := addressee(who, n.addressAttribute)
+	address, values := emailRecipient(user, n.addressAttribute)
 	if address == "" {
 		return node.Goto(emailNotSent), nil
 	}
@@ -215,7 +220,7 @@ func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
 		values[node.KeyOTP] = mail.Secret(code)
 	}
 	sent := node.Do(c, node.SendMail{To: address, Template: n.template, Locales: c.Request.Locales, Values: values})
-	if err := fault(sent); err != nil || !sent.OK {
+	if err := mailError(sent); err != nil || !sent.OK {
 		return node.Goto(emailNotSent), err
 	}
 	return node.Goto(emailSent), nil

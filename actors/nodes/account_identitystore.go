@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Outcomes of an Identity Store Decision.
+// Outcomes of the Identity Store Decision and LDAP Decision nodes.
 const (
 	storeTrue      tree.Outcome = "TRUE"
 	storeFalse     tree.Outcome = "FALSE"
@@ -21,41 +21,47 @@ const (
 	storeExpired   tree.Outcome = "EXPIRED"
 )
 
-// identityStoreDecision checks username and password, tells locked and expired
-// accounts apart, and lets a user whose password must be renewed do so.
+// identityStoreDecision is the node that verifies the username and password, with separate outcomes
+// for locked accounts and expired passwords. If the password must be changed, the node prompts for
+// a new one.
 type identityStoreDecision struct {
-	passwords
+	passwordVerifier
 
-	minLength                int
-	universalName, mixedCase bool
+	minLength                 int
+	useUniversalID, mixedCase bool
 }
 
-// passwords are where an Identity Store Decision, or one like it, has them checked.
-type passwords interface {
-	// check has a password checked, and replaced where there is a next one.
-	check(c *node.Context, user, password, next string) (checked, error)
+// passwordVerifier checks passwords for an identityStoreDecision, against either the realm's user
+// store or an LDAP directory.
+type passwordVerifier interface {
+	// verifyPassword checks the user's password. If newPassword is not empty, it also changes the
+	// password to newPassword.
+	verifyPassword(c *node.Context, username, password, newPassword string) (passwordResult, error)
 }
 
-// checked is what came of it. The rest comes with a Match alone; refused is a right password whose
-// successor is not accepted.
-type checked struct {
-	verdict           identity.Verdict
-	refused           bool
-	name, universalID string
+// passwordResult is the result of a password check or change. The name and universalID fields are
+// reliable only if verdict is identity.Match. newPasswordRejected means that the old password was
+// correct but the new one was not accepted.
+type passwordResult struct {
+	verdict             identity.Verdict
+	newPasswordRejected bool
+	name, universalID   string
 }
 
-// ofRealm are the passwords of the realm's users.
-type ofRealm struct{}
+// realmPasswordVerifier verifies passwords against the realm's user store.
+type realmPasswordVerifier struct{}
 
-func (ofRealm) check(c *node.Context, user, password, next string) (checked, error) {
-	if next == "" {
-		said := node.Do(c, node.Authenticate{User: user, Password: identity.Secret(password), Lockout: c.Settings.Lockout})
-		return checked{verdict: said.Verdict, name: said.Identity.Name, universalID: said.UniversalID}, nil
+// verifyPassword checks the password against the realm's user store, applying account lockout. If
+// newPassword is not empty, it also changes the password.
+func (realmPasswordVerifier) verifyPassword(c *node.Context, username, password, newPassword string) (passwordResult, error) {
+	if newPassword == "" {
+		result := node.Do(c, node.Authenticate{User: username, Password: identity.Secret(password), Lockout: c.Settings.Lockout})
+		return passwordResult{verdict: result.Verdict, name: result.Identity.Name, universalID: result.UniversalID}, nil
 	}
-	said := node.Do(c, node.ChangePassword{
-		User: user, Old: identity.Secret(password), New: identity.Secret(next), Lockout: c.Settings.Lockout,
+	result := node.Do(c, node.ChangePassword{
+		User: username, Old: identity.Secret(password), New: identity.Secret(newPassword), Lockout: c.Settings.Lockout,
 	})
-	return checked{said.Verdict, said.Refused, said.Identity.Name, said.UniversalID}, nil
+	return passwordResult{result.Verdict, result.Refused, result.Identity.Name, result.UniversalID}, nil
 }
 
 func identityStoreDecisionType() node.Type {
@@ -67,10 +73,10 @@ func identityStoreDecisionType() node.Type {
 			c.Inputs(node.KeyUsername, node.KeyPassword)
 			c.Outcomes(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
 			return identityStoreDecision{
-				passwords:     ofRealm{},
-				minLength:     c.Int("minimumPasswordLength", "Minimum Password Length", node.Default(8)),
-				universalName: c.Bool("useUniversalIdForUsername", "Username as Universal Identifier"),
-				mixedCase:     c.Bool("mixedCaseForPasswordChangeMessages", "Use mixed case for password change messages"),
+				passwordVerifier: realmPasswordVerifier{},
+				minLength:        c.Int("minimumPasswordLength", "Minimum Password Length", node.Default(8)),
+				useUniversalID:   c.Bool("useUniversalIdForUsername", "Username as Universal Identifier"),
+				mixedCase:        c.Bool("mixedCaseForPasswordChangeMessages", "Use mixed case for password change messages"),
 			}, nil
 		},
 	}
@@ -92,7 +98,7 @@ func describeIdentityStoreDecision() node.Help {
 
 func (n identityStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
-		return n.change(c)
+		return n.changePassword(c)
 	}
 	if !c.State.Has(node.KeyPassword) {
 		return nil, node.ErrMissingInput
@@ -101,37 +107,40 @@ func (n identityStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if strings.TrimSpace(user) == "" || strings.TrimSpace(password) == "" {
 		return node.Goto(storeFalse), nil
 	}
-	said, err := n.check(c, user, password, "")
+	result, err := n.verifyPassword(c, user, password, "")
 	if err != nil {
 		return nil, err
 	}
-	switch said.verdict {
+	switch result.verdict {
 	case identity.Match:
-		return n.identified(c, said), nil
+		return n.acceptUser(c, result), nil
 	case identity.Locked, identity.MatchButLocked:
 		return node.Goto(storeLocked), nil
 	case identity.Expired:
-		name := cmp.Or(said.name, user)
+		name := cmp.Or(result.name, user)
 		c.Verified(name, account.Password)
 		node.Do(c, node.Lookup{User: name, BeforeChange: true})
-		return n.ask(callback.Information, "Password must be reset."), nil
+		return n.promptPasswordChange(callback.Information, "Password must be reset."), nil
 	case identity.Mismatch, identity.Passwordless, identity.Unknown:
 	}
 	return node.Goto(storeFalse), nil
 }
 
-func (n identityStoreDecision) identified(c *node.Context, who checked) node.Action {
-	identify(c, identity.Identity{Name: who.name}, who.universalID)
-	c.Verified(who.name, account.Password)
-	if n.universalName {
-		c.State.PutShared(node.KeyUsername, who.universalID)
+// acceptUser records that the user in result has authenticated with a password, and returns the
+// outcome TRUE.
+func (n identityStoreDecision) acceptUser(c *node.Context, result passwordResult) node.Action {
+	setIdentifiedUser(c, identity.Identity{Name: result.name}, result.universalID)
+	c.Verified(result.name, account.Password)
+	if n.useUniversalID {
+		c.State.PutShared(node.KeyUsername, result.universalID)
 	}
 	return node.Goto(storeTrue)
 }
 
-// ask shows the password change dialogue. Its confirmation is of AM's kind: 2,
-// an error, whatever the text's kind is.
-func (n identityStoreDecision) ask(kind callback.MessageKind, message string) node.Action {
+// promptPasswordChange returns the form for a forced password change, with message displayed above
+// it. As in PingAM, the form's confirmation callback always has message type 2 (error), regardless
+// of kind.
+func (n identityStoreDecision) promptPasswordChange(kind callback.MessageKind, message string) node.Action {
 	if !n.mixedCase {
 		message = strings.ToUpper(message)
 	}
@@ -144,7 +153,9 @@ func (n identityStoreDecision) ask(kind callback.MessageKind, message string) no
 	}}
 }
 
-func (n identityStoreDecision) change(c *node.Context) (node.Action, error) {
+// changePassword handles the submitted form of a forced password change. It prompts again if the
+// old password is wrong or the new one is not acceptable.
+func (n identityStoreDecision) changePassword(c *node.Context) (node.Action, error) {
 	pressed, err := c.Answer(4).Index(0, 2)
 	if err != nil {
 		return nil, err
@@ -152,36 +163,36 @@ func (n identityStoreDecision) change(c *node.Context) (node.Action, error) {
 	if pressed == 1 {
 		return node.Goto(storeCancelled), nil
 	}
-	var old, renewed, confirmed string
-	for i, into := range []*string{&old, &renewed, &confirmed} {
-		if *into, err = c.Answer(i + 1).Text(0); err != nil {
+	var oldPassword, newPassword, confirmed string
+	for i, field := range []*string{&oldPassword, &newPassword, &confirmed} {
+		if *field, err = c.Answer(i + 1).Text(0); err != nil {
 			return nil, err
 		}
 	}
 	user := c.State.GetString(node.KeyUsername)
 	switch {
-	case renewed == "" || utf8.RuneCountInString(renewed) < n.minLength:
-		return n.ask(callback.ErrorText, "New password is too short."), nil
-	case renewed != confirmed:
-		return n.ask(callback.ErrorText, "The password and the confirm password do not match."), nil
-	case renewed == old:
-		return n.ask(callback.ErrorText, "The password must be different. Try again."), nil
-	case strings.EqualFold(renewed, user):
-		return n.ask(callback.ErrorText, "Username and password must be different. Try again."), nil
+	case newPassword == "" || utf8.RuneCountInString(newPassword) < n.minLength:
+		return n.promptPasswordChange(callback.ErrorText, "New password is too short."), nil
+	case newPassword != confirmed:
+		return n.promptPasswordChange(callback.ErrorText, "The password and the confirm password do not match."), nil
+	case newPassword == oldPassword:
+		return n.promptPasswordChange(callback.ErrorText, "The password must be different. Try again."), nil
+	case strings.EqualFold(newPassword, user):
+		return n.promptPasswordChange(callback.ErrorText, "Username and password must be different. Try again."), nil
 	}
-	changed, err := n.check(c, user, old, renewed)
+	result, err := n.verifyPassword(c, user, oldPassword, newPassword)
 	switch {
 	case err != nil:
 		return nil, err
-	case changed.refused:
-		return n.ask(callback.ErrorText, "New password does not meet the password policy requirements."), nil
-	case changed.verdict == identity.Match:
-		c.State.PutTransient(node.KeyPassword, renewed)
-		return n.identified(c, changed), nil
-	case changed.verdict == identity.Locked, changed.verdict == identity.MatchButLocked:
+	case result.newPasswordRejected:
+		return n.promptPasswordChange(callback.ErrorText, "New password does not meet the password policy requirements."), nil
+	case result.verdict == identity.Match:
+		c.State.PutTransient(node.KeyPassword, newPassword)
+		return n.acceptUser(c, result), nil
+	case result.verdict == identity.Locked, result.verdict == identity.MatchButLocked:
 		return node.Goto(storeLocked), nil
-	case changed.verdict == identity.Expired:
+	case result.verdict == identity.Expired:
 		return node.Goto(storeExpired), nil
 	}
-	return n.ask(callback.ErrorText, "The password you entered is invalid."), nil
+	return n.promptPasswordChange(callback.ErrorText, "The password you entered is invalid."), nil
 }

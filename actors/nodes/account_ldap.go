@@ -9,8 +9,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// ldapDecisionType is Identity Store Decision for a directory that the tree names. The user is the
-// realm's of the name that the directory has.
+// ldapDecisionType returns the LDAP Decision node type, which works like Identity Store Decision
+// but verifies the password against an LDAP directory configured in the node. The login continues
+// as the realm user whose name the LDAP entry specifies.
 func ldapDecisionType() node.Type {
 	return node.Type{
 		Name:  "LdapDecisionNode",
@@ -24,22 +25,22 @@ func ldapDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername, node.KeyPassword)
 			c.Outcomes(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
-			first := c.StringList("primaryServers", "Primary LDAP Server", node.Required)
-			then := c.StringList("secondaryServers", "Secondary LDAP Server")
-			to := identity.Directory{
+			primary := c.StringList("primaryServers", "Primary LDAP Server", node.Required)
+			secondary := c.StringList("secondaryServers", "Secondary LDAP Server")
+			directory := identity.Directory{
 				BaseDN:          strings.Join(c.StringList("accountSearchBaseDn", "DN to Start User Search", node.Required), ","),
 				BindDN:          c.String("adminDn", "Bind User DN"),
 				BindPassword:    identity.Secret(c.String("adminPassword", "Bind User Password", node.Secret("primaryServers", "secondaryServers", "ldapConnectionMode"))),
 				NameAttribute:   c.String("userProfileAttribute", "Attribute Used to Retrieve User Profile", node.Default("uid"), node.Required),
 				LoginAttributes: strings.Join(c.StringList("searchFilterAttributes", "Attributes Used to Search for a User to be Authenticated", node.Default([]string{"uid"}), node.Required), " "),
-				Filter:          filterOf(c.String("userSearchFilter", "User Search Filter")),
+				Filter:          parenthesizeFilter(c.String("userSearchFilter", "User Search Filter")),
 				Scope: map[string]identity.Scope{"OBJECT": identity.Base, "ONE_LEVEL": identity.OneLevel}[c.String("searchScope", "Search Scope",
 					node.Default("SUBTREE"), node.OneOf("OBJECT", "ONE_LEVEL", "SUBTREE"))],
 			}
 			mode := c.String("ldapConnectionMode", "LDAP Connection Mode", node.Default("LDAP"), node.OneOf("LDAP", "LDAPS", "START_TLS"))
-			to.StartTLS = mode == "START_TLS"
-			to.Servers = serversOf(append(first, then...), mode == "LDAPS")
-			byCertificate := c.Bool("mtlsEnabled", "mTLS Enabled")
+			directory.StartTLS = mode == "START_TLS"
+			directory.Servers = ldapServerURLs(append(primary, secondary...), mode == "LDAPS")
+			mtlsEnabled := c.Bool("mtlsEnabled", "mTLS Enabled")
 			c.String("mtlsSecretLabel", "mTLS Secret Label Identifier")
 			c.Bool("returnUserDn", "Return User DN to DataStore", node.Default(true))
 			c.StringList("userCreationAttrs", "User Creation Attributes")
@@ -48,11 +49,11 @@ func ldapDecisionType() node.Type {
 			c.Bool("trustAllServerCertificates", "Trust All Server Certificates")
 			c.Int("heartbeatInterval", "LDAP Connection Heartbeat Interval", node.Default(10))
 			c.String("heartbeatTimeUnit", "LDAP Connection Heartbeat Time Unit", node.Default("SECONDS"))
-			to.Timeout = time.Duration(min(max(c.Int("ldapOperationsTimeout", "LDAP Operations Timeout"), 0), 60)) * time.Second
+			directory.Timeout = time.Duration(min(max(c.Int("ldapOperationsTimeout", "LDAP Operations Timeout"), 0), 60)) * time.Second
 			n.mixedCase = c.Bool("mixedCaseForPasswordChangeMessages", "Use mixed case for password change messages")
 			c.String("affinityLevel", "LDAP Affinity Level", node.Default("NONE"))
-			n.passwords = ofDirectory{to}
-			if byCertificate {
+			n.passwordVerifier = ldapPasswordVerifier{directory}
+			if mtlsEnabled {
 				return nil, errors.New("mtlsEnabled: LDAP client certificates are not supported: set it to false, and use adminDn and adminPassword")
 			}
 			return n, nil
@@ -104,45 +105,48 @@ func describeLdapDecision() node.Help {
 	}
 }
 
-// serversOf are the URLs of servers as AM writes them: host and port, behind the name of the AM server that
-// is to ask them, if any.
-func serversOf(all []string, encrypted bool) string {
-	urls := make([]string, len(all))
-	for i, server := range all {
-		_, server, asker := strings.Cut(server, "|")
-		if !asker {
-			server = all[i]
+// ldapServerURLs converts PingAM's LDAP server entries to space-separated ldap:// or ldaps:// URLs.
+// An entry has the form "host:port", with an optional "amServer|" prefix that is ignored.
+func ldapServerURLs(servers []string, useLDAPS bool) string {
+	urls := make([]string, len(servers))
+	for i, server := range servers {
+		_, server, hasPrefix := strings.Cut(server, "|")
+		if !hasPrefix {
+			server = servers[i]
 		}
 		server = strings.TrimSpace(server)
-		if strings.Count(server, ":") > 1 && !strings.HasPrefix(server, "[") { // an address of IPv6 alone
+		if strings.Count(server, ":") > 1 && !strings.HasPrefix(server, "[") { // an IPv6 address needs brackets in a URL
 			server = "[" + server + "]"
 		}
 		urls[i] = "ldap://" + server
-		if encrypted {
+		if useLDAPS {
 			urls[i] = "ldaps://" + server
 		}
 	}
 	return strings.Join(urls, " ")
 }
 
-// filterOf is a filter with the brackets that people leave out.
-func filterOf(text string) string {
-	if text = strings.TrimSpace(text); text == "" || strings.HasPrefix(text, "(") {
-		return text
+// parenthesizeFilter adds the outer parentheses to an LDAP search filter if they are missing.
+func parenthesizeFilter(filter string) string {
+	if filter = strings.TrimSpace(filter); filter == "" || strings.HasPrefix(filter, "(") {
+		return filter
 	}
-	return "(" + text + ")"
+	return "(" + filter + ")"
 }
 
-// ofDirectory are the passwords of a directory that the tree names.
-type ofDirectory struct{ to identity.Directory }
+// ldapPasswordVerifier verifies passwords against the LDAP directory that is configured in an LDAP
+// Decision node.
+type ldapPasswordVerifier struct{ directory identity.Directory }
 
-func (d ofDirectory) check(c *node.Context, user, password, next string) (checked, error) {
-	said := node.Do(c, node.Bind{To: d.to, User: user, Password: identity.Secret(password), New: identity.Secret(next)})
-	if said.Fault != "" {
-		return checked{}, errors.New("cannot query the LDAP directory: " + said.Fault)
+// verifyPassword checks the password with an LDAP bind, and changes it if newPassword is not empty.
+// On success, it replaces the username in shared state with the name from the LDAP entry.
+func (v ldapPasswordVerifier) verifyPassword(c *node.Context, username, password, newPassword string) (passwordResult, error) {
+	result := node.Do(c, node.Bind{To: v.directory, User: username, Password: identity.Secret(password), New: identity.Secret(newPassword)})
+	if result.Fault != "" {
+		return passwordResult{}, errors.New("cannot query the LDAP directory: " + result.Fault)
 	}
-	if said.Verdict == identity.Match {
-		c.State.PutShared(node.KeyUsername, said.Name)
+	if result.Verdict == identity.Match {
+		c.State.PutShared(node.KeyUsername, result.Name)
 	}
-	return checked{said.Verdict, said.Refused, said.Name, said.UniversalID}, nil
+	return passwordResult{result.Verdict, result.Refused, result.Name, result.UniversalID}, nil
 }

@@ -5,11 +5,12 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// incrementLoginCount adds one to the user's login count, once, however often
-// its step is run. It never fails: no user in the state, one that does not
-// exist, or a store that does not take the change leave the count as it is; so
-// may a store whose answer was lost, which then has counted or not.
-type incrementLoginCount struct{ attribute string }
+// incrementLoginCount is the node that adds one to the user's login count. A retried step is
+// counted only once.
+//
+// The node never fails the login. The count stays unchanged if the user is unknown or the store
+// rejects the update. If the store's response is lost, the login may or may not have been counted.
+type incrementLoginCount struct{ identityAttribute string }
 
 func incrementLoginCountType() node.Type {
 	return node.Type{
@@ -17,7 +18,7 @@ func incrementLoginCountType() node.Type {
 		Title: "Increment Login Count",
 		Help:  describeIncrementLoginCount(),
 		New: func(c *node.Config) (node.Node, error) {
-			return incrementLoginCount{identityAttribute(c, "userName")}, nil
+			return incrementLoginCount{readIdentityAttribute(c, "userName")}, nil
 		},
 	}
 }
@@ -34,22 +35,23 @@ func describeIncrementLoginCount() node.Help {
 }
 
 func (n incrementLoginCount) Process(c *node.Context) (node.Action, error) {
-	user, ok := searchIdentified(c, n.attribute)
-	if user.Attribute != "" {
-		found := node.Do(c, user)
-		user.User, ok = found.Identity.Name, found.OK
+	lookup, ok := buildIdentifiedUserLookup(c, n.identityAttribute)
+	if lookup.Attribute != "" {
+		found := node.Do(c, lookup)
+		lookup.User, ok = found.Identity.Name, found.OK
 	}
 	if ok {
-		node.Do(c, node.Update{User: user.User, Change: identity.CountLogin{}, Optional: true})
+		node.Do(c, node.Update{User: lookup.User, Change: identity.CountLogin{}, Optional: true})
 	}
 	return node.Goto(node.Next), nil
 }
 
-// loginCountDecision is true at, or at every, n-th counted login.
+// loginCountDecision is the node that checks whether the user's login count equals amount or, if
+// every is set, is a multiple of amount.
 type loginCountDecision struct {
-	every     bool
-	amount    int
-	attribute string
+	every             bool
+	amount            int
+	identityAttribute string
 }
 
 func loginCountDecisionType() node.Type {
@@ -60,9 +62,9 @@ func loginCountDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return loginCountDecision{
-				every:     c.String("interval", "Interval", node.Default("AT"), node.OneOf("AT", "EVERY")) == "EVERY",
-				amount:    c.Int("amount", "Amount", node.Default(25), node.AtLeast(1)),
-				attribute: identityAttribute(c, "userName"),
+				every:             c.String("interval", "Interval", node.Default("AT"), node.OneOf("AT", "EVERY")) == "EVERY",
+				amount:            c.Int("amount", "Amount", node.Default(25), node.AtLeast(1)),
+				identityAttribute: readIdentityAttribute(c, "userName"),
 			}, nil
 		},
 	}
@@ -82,11 +84,11 @@ func describeLoginCountDecision() node.Help {
 }
 
 func (n loginCountDecision) Process(c *node.Context) (node.Action, error) {
-	who, err := findIdentified(c, n.attribute)
+	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
 		return nil, err
 	}
-	count := who.LoginCount
+	count := user.LoginCount
 	if n.every {
 		return node.BoolOutcome(count > 0 && count%n.amount == 0), nil
 	}

@@ -6,23 +6,25 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Outcomes of a Retry Limit Decision.
+// Outcomes of the Retry Limit Decision node.
 const (
-	retry  tree.Outcome = "Retry"
-	reject tree.Outcome = "Reject"
+	outcomeRetry  tree.Outcome = "Retry"
+	outcomeReject tree.Outcome = "Reject"
 )
 
-// retryLimitDecision counts its passes and sends the user away after the
-// limit. The count is kept in the state, and on the user as well when it is to
-// outlive the journey: then the user's count decides, unless there is no such
-// user or the store does not take it. The store counts and decides in one
-// change, so that passes at the same time are never more than the limit; a
-// store that is away lets nobody pass. A reject resets the user's count. So
-// does a success of the tree: for that the node leaves its id in
-// Ending.ClearRetries, and the engine clears the counters named there.
+// retryLimitDecision is the node that counts how often a login passes through it, and returns
+// Reject once the limit is exceeded. The count is stored in the login state.
+//
+// With saveToUser, the count is also stored in the user's profile, so that it outlives the login.
+// The profile's count then decides, unless the user does not exist or the store rejects the update.
+// The store increments and checks the count atomically, so concurrent logins cannot exceed the
+// limit. While the store is unavailable, no login passes.
+//
+// Reject resets the profile's count, and so does a successful login: the node adds its ID to
+// Ending.ClearRetries, and the engine clears the counters listed there.
 type retryLimitDecision struct {
-	limit  int
-	onUser bool
+	limit      int
+	saveToUser bool
 }
 
 func retryLimitDecisionType() node.Type {
@@ -32,11 +34,11 @@ func retryLimitDecisionType() node.Type {
 		Help:          describeRetryLimitDecision(),
 		CountsRetries: true,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(string(c.ID)+retryCount, node.KeyUsername)
-			c.Outcomes(retry, reject)
+			c.Inputs(string(c.ID)+retryCountSuffix, node.KeyUsername)
+			c.Outcomes(outcomeRetry, outcomeReject)
 			return retryLimitDecision{
-				limit:  c.Int("retryLimit", "Retry Limit", node.Default(3), node.AtLeast(1)),
-				onUser: c.Bool("incrementUserAttributeOnFailure", "Save Retry Limit to User", node.Default(true)),
+				limit:      c.Int("retryLimit", "Retry Limit", node.Default(3), node.AtLeast(1)),
+				saveToUser: c.Bool("incrementUserAttributeOnFailure", "Save Retry Limit to User", node.Default(true)),
 			}, nil
 		},
 	}
@@ -61,25 +63,25 @@ func describeRetryLimitDecision() node.Help {
 	}
 }
 
-// retryCount is the suffix to the node's id under which the state has the count
-// of earlier passes.
-const retryCount = ".retryCount"
+// retryCountSuffix is appended to the node ID to form the state key for the number of retries so
+// far.
+const retryCountSuffix = ".retryCount"
 
 func (n retryLimitDecision) Process(c *node.Context) (node.Action, error) {
-	id, key := string(c.ID), string(c.ID)+retryCount
+	id, key := string(c.ID), string(c.ID)+retryCountSuffix
 	count := int(c.State.GetNumber(key))
-	if n.onUser && c.User() != "" {
-		counted := node.Do(c, node.Update{User: c.User(), Change: identity.CountRetry{Node: id, Limit: n.limit}})
-		if counted.OK {
+	if n.saveToUser && c.User() != "" {
+		updated := node.Do(c, node.Update{User: c.User(), Change: identity.CountRetry{Node: id, Limit: n.limit}})
+		if updated.OK {
 			c.Ending.ResetRetriesOnSuccess(id)
-			if count = counted.Identity.Retries[id] - 1; count < 0 {
-				return node.Goto(reject), nil
+			if count = updated.Identity.Retries[id] - 1; count < 0 {
+				return node.Goto(outcomeReject), nil
 			}
 		}
 	}
 	if count >= n.limit {
-		return node.Goto(reject), nil
+		return node.Goto(outcomeReject), nil
 	}
 	c.State.PutShared(key, count+1)
-	return node.Goto(retry), nil
+	return node.Goto(outcomeRetry), nil
 }

@@ -5,8 +5,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// accountActiveDecision asks whether the journey's user may log in: neither
-// inactive nor under a running lock.
+// accountActiveDecision is the node that checks whether the user may log in: the account must be
+// neither disabled nor currently locked out.
 type accountActiveDecision struct{}
 
 func accountActiveDecisionType() node.Type {
@@ -33,18 +33,18 @@ func describeAccountActiveDecision() node.Help {
 
 func (accountActiveDecision) Process(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
-		return nil, errNobody
+		return nil, errNoUser
 	}
 	found := node.Do(c, node.Lookup{User: c.User()})
 	if !found.OK {
-		return nil, errNobody
+		return nil, errNoUser
 	}
 	return node.BoolOutcome(!found.Identity.Locked(c.Now)), nil
 }
 
-// accountLockout makes the journey's user inactive, or active again. A step
-// that is run again does so again, which changes nothing more, but for what an
-// administrator did in between.
+// accountLockout is the node that disables or re-enables the user's account. A retried step repeats
+// the update, which is idempotent but overwrites a status change that an administrator made in
+// between.
 type accountLockout struct{ status identity.Status }
 
 func accountLockoutType() node.Type {
@@ -72,15 +72,16 @@ func describeAccountLockout() node.Help {
 	}
 }
 
-// Unlocks implements node.Unlocker.
+// Unlocks reports whether the node is configured to unlock the account rather than lock it. It
+// implements node.Unlocker.
 func (n accountLockout) Unlocks() bool { return n.status == identity.Active }
 
 func (n accountLockout) Process(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
-		return nil, errNobody
+		return nil, errNoUser
 	}
 	if changed := node.Do(c, node.Update{User: c.User(), Change: identity.SetStatus{Status: n.status}}); !changed.OK {
-		return nil, errNobody
+		return nil, errNoUser
 	}
 	return node.Goto(node.Next), nil
 }

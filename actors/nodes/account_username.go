@@ -8,9 +8,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// anonymousUser makes the session that of a fixed account. The engine finds
-// the account's profile when the tree succeeds.
-func anonymousUser() node.Type {
+// anonymousUserType returns the node type that continues the login as a fixed account, for guest
+// access. The engine looks up that account's profile when the journey succeeds.
+func anonymousUserType() node.Type {
 	return node.Type{
 		Name:  "AnonymousUserNode",
 		Title: "Anonymous User Mapping",
@@ -38,9 +38,9 @@ func describeAnonymousUser() node.Help {
 	}
 }
 
-// displayUserName shows the user's name: the one collected, else that of the
-// user found by the identity attribute.
-type displayUserName struct{ name, attribute string }
+// displayUserName is the node that shows the username. If no username has been collected, it finds
+// the user by the identity attribute.
+type displayUserName struct{ nameAttribute, identityAttribute string }
 
 func displayUserNameType() node.Type {
 	return node.Type{
@@ -49,10 +49,10 @@ func displayUserNameType() node.Type {
 		Help:  describeDisplayUserName(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := displayUserName{
-				name:      c.String("userName", "Username", node.Default("userName"), node.Required),
-				attribute: identityAttribute(c, "mail"),
+				nameAttribute:     c.String("userName", "Username", node.Default("userName"), node.Required),
+				identityAttribute: readIdentityAttribute(c, "mail"),
 			}
-			c.Inputs(n.name)
+			c.Inputs(n.nameAttribute)
 			return n, nil
 		},
 	}
@@ -74,16 +74,16 @@ func (n displayUserName) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return node.Goto(node.Next), nil
 	}
-	name, _ := c.State.Attribute(n.name).(string)
+	name, _ := c.State.Attribute(n.nameAttribute).(string)
 	if name == "" {
-		name = c.State.GetString(n.name)
+		name = c.State.GetString(n.nameAttribute)
 	}
 	if name == "" {
-		who, err := findUser(c, n.attribute)
+		user, err := findUser(c, n.identityAttribute)
 		if err != nil {
 			return nil, err
 		}
-		values := valuesOf(who, n.name)
+		values := userAttributeValues(user, n.nameAttribute)
 		if len(values) == 0 {
 			return nil, errors.New("the user has no name to show")
 		}
@@ -92,9 +92,9 @@ func (n displayUserName) Process(c *node.Context) (node.Action, error) {
 	return node.Ask{Callbacks: []callback.Callback{callback.NewTextOutput(callback.Information, name)}}, nil
 }
 
-// identifyExistingUser looks a user up by a collected attribute and makes them
-// the user of the journey.
-type identifyExistingUser struct{ identifier, attribute string }
+// identifyExistingUser is the node that looks up a user by a collected attribute, such as an email
+// address, and continues the login as that user.
+type identifyExistingUser struct{ identifier, identityAttribute string }
 
 func identifyExistingUserType() node.Type {
 	return node.Type{
@@ -104,8 +104,8 @@ func identifyExistingUserType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return identifyExistingUser{
-				identifier: c.String("identifier", "Identifier", node.Default("userName")),
-				attribute:  identityAttribute(c, "mail"),
+				identifier:        c.String("identifier", "Identifier", node.Default("userName")),
+				identityAttribute: readIdentityAttribute(c, "mail"),
 			}, nil
 		},
 	}
@@ -125,23 +125,23 @@ func describeIdentifyExistingUser() node.Help {
 }
 
 func (n identifyExistingUser) Process(c *node.Context) (node.Action, error) {
-	user, ok := searchUser(c, n.attribute)
+	lookup, ok := buildUserLookup(c, n.identityAttribute)
 	if !ok {
 		return node.Goto(node.False), nil
 	}
-	found := node.Do(c, user)
+	found := node.Do(c, lookup)
 	if !found.OK {
 		return node.Goto(node.False), nil
 	}
-	identify(c, found.Identity, found.UniversalID)
+	setIdentifiedUser(c, found.Identity, found.UniversalID)
 	c.State.PutShared(node.KeyObjectID, found.Identity.Name)
-	if values := valuesOf(found.Identity, n.identifier); len(values) > 0 {
+	if values := userAttributeValues(found.Identity, n.identifier); len(values) > 0 {
 		c.State.PutShared(node.KeyUsername, values[0])
 		c.State.PutSharedAttribute(n.identifier, values[0])
 	}
 	if aliases := found.Identity.Attributes[identity.AttributeLinks]; len(aliases) > 0 {
-		c.State.PutTransientAttribute(identity.AttributeLinks, listOf(aliases))
-		c.State.PutTransient(keyCopiedLinks, listOf(aliases))
+		c.State.PutTransientAttribute(identity.AttributeLinks, toAnySlice(aliases))
+		c.State.PutTransient(keyCopiedLinks, toAnySlice(aliases))
 	}
 	return node.Goto(node.True), nil
 }

@@ -9,12 +9,12 @@ import (
 	"sojourn/actors/tree"
 )
 
-// choiceCollector lets the user pick one of its outcomes. A single choice is
-// taken without asking.
+// choiceCollector is the node that asks the user to choose one of its outcomes. If there is only
+// one choice, the node selects it without prompting.
 type choiceCollector struct {
-	prompt  string
-	choices []string
-	preset  int
+	prompt       string
+	choices      []string
+	defaultIndex int
 }
 
 func choiceCollectorType() node.Type {
@@ -26,9 +26,9 @@ func choiceCollectorType() node.Type {
 		CustomOutcomes: true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := choiceCollector{choices: c.StringList("choices", "Choices")}
-			n.preset = max(slices.Index(n.choices, c.String("defaultChoice", "Default Choice")), 0)
+			n.defaultIndex = max(slices.Index(n.choices, c.String("defaultChoice", "Default Choice")), 0)
 			n.prompt = c.String("prompt", "Prompt")
-			c.Outcomes(outcomesOf(n.choices)...)
+			c.Outcomes(toOutcomes(n.choices)...)
 			return n, nil
 		},
 	}
@@ -54,13 +54,13 @@ func describeChoiceCollector() node.Help {
 
 func (n choiceCollector) Process(c *node.Context) (node.Action, error) {
 	switch len(n.choices) {
-	case 0: // AM takes such a node, and ends the login here
+	case 0: // like PingAM, accept a node without choices in the configuration, but fail the login
 		return nil, errors.New("the attribute choices is empty")
 	case 1:
 		return node.Goto(tree.Outcome(n.choices[0])), nil
 	}
 	if len(c.Answers) == 0 {
-		return node.Ask{Callbacks: []callback.Callback{callback.NewChoice(n.prompt, n.choices, n.preset)}}, nil
+		return node.Ask{Callbacks: []callback.Callback{callback.NewChoice(n.prompt, n.choices, n.defaultIndex)}}, nil
 	}
 	i, err := c.Answer(0).Index(0, len(n.choices))
 	if err != nil {
@@ -69,9 +69,10 @@ func (n choiceCollector) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(tree.Outcome(n.choices[i])), nil
 }
 
-type message struct {
+// messageNode is the node that shows a message with a yes and a no button.
+type messageNode struct {
 	text, yes, no map[string]string
-	field         string
+	stateKey      string
 }
 
 func messageType() node.Type {
@@ -82,11 +83,11 @@ func messageType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
-			return message{
-				text:  c.StringMap("message", "Message"),
-				yes:   c.StringMap("messageYes", "Positive Answer"),
-				no:    c.StringMap("messageNo", "Negative Answer"),
-				field: c.String("stateField", "Shared State Property Name"),
+			return messageNode{
+				text:     c.StringMap("message", "Message"),
+				yes:      c.StringMap("messageYes", "Positive Answer"),
+				no:       c.StringMap("messageNo", "Negative Answer"),
+				stateKey: c.String("stateField", "Shared State Property Name"),
 			}, nil
 		},
 	}
@@ -110,7 +111,7 @@ func describeMessage() node.Help {
 	}
 }
 
-func (n message) Process(c *node.Context) (node.Action, error) {
+func (n messageNode) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		options := []string{c.Localize(n.yes, "Yes"), c.Localize(n.no, "No")}
 		return node.Ask{Callbacks: []callback.Callback{
@@ -122,8 +123,8 @@ func (n message) Process(c *node.Context) (node.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n.field != "" {
-		c.State.PutShared(n.field, pressed)
+	if n.stateKey != "" {
+		c.State.PutShared(n.stateKey, pressed)
 	}
 	return node.BoolOutcome(pressed == 0), nil
 }

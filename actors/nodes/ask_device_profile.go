@@ -8,8 +8,8 @@ import (
 	"sojourn/actors/node"
 )
 
-// deviceProfileCollector asks the client's script or application what it knows of its
-// device. A profile that is too long, or names no device, is malformed.
+// deviceProfileCollector is the node that asks the browser or app for a device profile (device
+// fingerprint). A profile that is too large or has no identifier is rejected as malformed input.
 type deviceProfileCollector struct {
 	maxBytes           int
 	metadata, location bool
@@ -24,7 +24,7 @@ func deviceProfileCollectorType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return deviceProfileCollector{
-				maxBytes: min(c.Int("maximumSize", "Maximum Profile Size (KB)", node.Default(3), node.AtLeast(1)), maxProfile) << 10,
+				maxBytes: min(c.Int("maximumSize", "Maximum Profile Size (KB)", node.Default(3), node.AtLeast(1)), maxProfileKB) << 10,
 				metadata: c.Bool("deviceMetadata", "Collect Device Metadata", node.Default(true)),
 				location: c.Bool("deviceLocation", "Collect Device Location"),
 				message:  c.StringMap("message", "Message"),
@@ -48,10 +48,12 @@ func describeDeviceProfileCollector() node.Help {
 }
 
 const (
-	// keyDeviceProfile is where later nodes and scripts look for the profile.
+	// keyDeviceProfile is the state key under which later nodes and scripts find the collected
+	// device profile.
 	keyDeviceProfile = "forgeRock.device.profile"
-	// maxProfile bounds what a node may allow, in KB: the journey keeps the profile.
-	maxProfile = 64
+	// maxProfileKB caps the configurable size of a device profile, in KiB, because the profile is
+	// stored in the login state.
+	maxProfileKB = 64
 )
 
 func (n deviceProfileCollector) Process(c *node.Context) (node.Action, error) {
@@ -59,22 +61,22 @@ func (n deviceProfileCollector) Process(c *node.Context) (node.Action, error) {
 		message := c.Localize(n.message, "Collecting information about your device")
 		return node.Ask{Callbacks: []callback.Callback{callback.NewDeviceProfile(n.metadata, n.location, message)}}, nil
 	}
-	text, err := c.Answer(0).Text(0)
+	profileJSON, err := c.Answer(0).Text(0)
 	if err != nil {
 		return nil, err
 	}
-	refused := func(why string) (node.Action, error) {
-		return nil, &callback.ValueError{Type: callback.DeviceProfile, Detail: why}
+	invalidProfile := func(reason string) (node.Action, error) {
+		return nil, &callback.ValueError{Type: callback.DeviceProfile, Detail: reason}
 	}
-	if len(text) > n.maxBytes {
-		return refused(fmt.Sprintf("the profile is longer than %d KB", n.maxBytes>>10))
+	if len(profileJSON) > n.maxBytes {
+		return invalidProfile(fmt.Sprintf("the profile is longer than %d KB", n.maxBytes>>10))
 	}
 	var profile map[string]any
-	if json.Unmarshal([]byte(text), &profile) != nil {
-		return refused("the profile is not a JSON object")
+	if json.Unmarshal([]byte(profileJSON), &profile) != nil {
+		return invalidProfile("the profile is not a JSON object")
 	}
 	if id, _ := profile["identifier"].(string); id == "" {
-		return refused("the profile has no identifier")
+		return invalidProfile("the profile has no identifier")
 	}
 	c.State.PutShared(keyDeviceProfile, profile)
 	return node.Goto(node.Next), nil

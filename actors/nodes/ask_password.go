@@ -71,7 +71,7 @@ func describeCreatePassword() node.Help {
 
 func (n createPassword) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
-		return n.ask(""), nil
+		return n.buildPrompt(""), nil
 	}
 	password, err := c.Answer(0).Text(0)
 	if err != nil {
@@ -82,33 +82,36 @@ func (n createPassword) Process(c *node.Context) (node.Action, error) {
 		return nil, err
 	}
 	rules := c.Settings.Passwords
-	least := max(n.minLength, rules.MinLength)
+	minLength := max(n.minLength, rules.MinLength)
 	switch {
-	case strings.TrimSpace(password) == "", utf8.RuneCountInString(password) < least:
-		return n.ask(fmt.Sprintf("The password needs at least %d characters.", least)), nil
+	case strings.TrimSpace(password) == "", utf8.RuneCountInString(password) < minLength:
+		return n.buildPrompt(fmt.Sprintf("The password needs at least %d characters.", minLength)), nil
 	case rules.RejectCommon && identity.IsCommonPassword(identity.Secret(password), c.State.GetString(node.KeyUsername)):
-		return n.ask("This password is one of those that are guessed first. Choose another one."), nil
+		return n.buildPrompt("This password is one of those that are guessed first. Choose another one."), nil
 	case password != confirmed:
-		return n.ask("The passwords do not match."), nil
+		return n.buildPrompt("The passwords do not match."), nil
 	}
-	c.State.PutTransientAttribute(node.KeyPassword, password) // for the nodes that store users
+	c.State.PutTransientAttribute(node.KeyPassword, password) // Create Object and Patch Object read the password from this attribute
 	c.State.PutTransient(node.KeyPassword, password)
 	return node.Goto(node.Next), nil
 }
 
-func (n createPassword) ask(failure string) node.Ask {
+// buildPrompt returns the form that asks for a new password twice. It includes errorMessage if that
+// is not empty.
+func (n createPassword) buildPrompt(errorMessage string) node.Ask {
 	callbacks := []callback.Callback{
 		callback.NewPassword("Create a password"),
 		callback.NewPassword("Confirm password"),
 	}
-	if failure != "" {
-		callbacks = append(callbacks, callback.NewTextOutput(callback.ErrorText, failure))
+	if errorMessage != "" {
+		callbacks = append(callbacks, callback.NewTextOutput(callback.ErrorText, errorMessage))
 	}
 	return node.Ask{Callbacks: callbacks}
 }
 
-// validatedPassword asks for a password as a managed object's attribute. With
-// validation it takes only one that meets the policies for a new password.
+// validatedPassword is the Platform Password node, which prompts for a password and collects it as
+// a profile attribute. If validate is set, it accepts only a password that meets the password
+// policy.
 type validatedPassword struct {
 	attribute string
 	validate  bool
@@ -144,7 +147,7 @@ func describeValidatedPassword() node.Help {
 func (n validatedPassword) Process(c *node.Context) (node.Action, error) {
 	policies := passwordPolicies(n.attribute, c.State.GetString(node.KeyUsername), c.Settings.Passwords)
 	if len(c.Answers) == 0 {
-		return n.ask(policies, nil), nil
+		return n.buildPrompt(policies, nil), nil
 	}
 	password, err := c.Answer(0).Text(0)
 	if err != nil {
@@ -155,8 +158,8 @@ func (n validatedPassword) Process(c *node.Context) (node.Action, error) {
 		if err != nil {
 			return nil, err
 		}
-		if failed := policies.Failed(password); len(failed) > 0 || validateOnly {
-			return n.ask(policies, failed), nil
+		if violations := policies.Violations(password); len(violations) > 0 || validateOnly {
+			return n.buildPrompt(policies, violations), nil
 		}
 	}
 	c.State.PutTransientAttribute(n.attribute, password)
@@ -164,10 +167,12 @@ func (n validatedPassword) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), nil
 }
 
-func (n validatedPassword) ask(policies policySet, failed []string) node.Ask {
+// buildPrompt returns the password prompt. If validation is enabled, the prompt includes the
+// password policies and the violations of the previous attempt.
+func (n validatedPassword) buildPrompt(policies policySet, violations []string) node.Ask {
 	if n.validate {
 		return node.Ask{Callbacks: []callback.Callback{
-			callback.NewCreatePassword("Password", policies.Description, failed),
+			callback.NewCreatePassword("Password", policies.Description, violations),
 		}}
 	}
 	return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("Password")}}

@@ -9,24 +9,24 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Outcomes of a Polling Wait.
+// Outcomes of the Polling Wait node.
 const (
 	waitDone   tree.Outcome = "DONE"
 	waitExited tree.Outcome = "EXITED"
 	waitSpam   tree.Outcome = "SPAM"
 )
 
-// notPressed is the index that a client leaves when nobody pressed the exit
-// button.
-const notPressed = 100
+// exitNotPressed is the default answer of the exit button's callback. A client returns it unchanged
+// if the user did not press the button.
+const exitNotPressed = 100
 
-// pollingWait makes the client wait and submit again. Submitting too early
-// repeats the wait; more often than tolerated, it counts as spam.
+// pollingWait is the node that makes the client wait and then submit again. A client that submits
+// too early must wait again, and too many early submissions count as spam.
 type pollingWait struct {
-	seconds            int
-	spam, exitable     bool
-	tolerance          int
-	waitText, exitText map[string]string
+	seconds                int
+	detectSpam, exitable   bool
+	spamTolerance          int
+	waitMessage, exitLabel map[string]string
 }
 
 func pollingWaitType() node.Type {
@@ -35,20 +35,20 @@ func pollingWaitType() node.Type {
 		Title: "Polling Wait Node",
 		Help:  describePollingWait(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(string(c.ID)+waitEnd, string(c.ID)+waitEarly)
+			c.Inputs(string(c.ID)+waitEndSuffix, string(c.ID)+earlyCountSuffix)
 			n := pollingWait{
-				seconds:   c.Int("secondsToWait", "Seconds To Wait", node.Default(8)),
-				spam:      c.Bool("spamDetectionEnabled", "Enable Spam Detection"),
-				tolerance: c.Int("spamDetectionTolerance", "Spam Tolerance", node.Default(3)),
-				waitText:  c.StringMap("waitingMessage", "Waiting Message"),
-				exitable:  c.Bool("exitable", "Exitable"),
-				exitText:  c.StringMap("exitMessage", "Exit Message"),
+				seconds:       c.Int("secondsToWait", "Seconds To Wait", node.Default(8)),
+				detectSpam:    c.Bool("spamDetectionEnabled", "Enable Spam Detection"),
+				spamTolerance: c.Int("spamDetectionTolerance", "Spam Tolerance", node.Default(3)),
+				waitMessage:   c.StringMap("waitingMessage", "Waiting Message"),
+				exitable:      c.Bool("exitable", "Exitable"),
+				exitLabel:     c.StringMap("exitMessage", "Exit Message"),
 			}
 			c.Outcomes(waitDone)
 			if n.exitable {
 				c.Outcomes(waitExited)
 			}
-			if n.spam {
+			if n.detectSpam {
 				c.Outcomes(waitSpam)
 			}
 			return n, nil
@@ -76,56 +76,60 @@ func describePollingWait() node.Help {
 	}
 }
 
-// Suffixes to the node's id: when the wait is over, in milliseconds since
-// 1970, and how often the client came too early.
+// Suffixes that are appended to the node ID to form state keys: for the end of the wait in Unix
+// milliseconds, and for the number of early submissions.
 const (
-	waitEnd   = ".end_time"
-	waitEarly = ".spam_count"
+	waitEndSuffix    = ".end_time"
+	earlyCountSuffix = ".spam_count"
 )
 
 func (n pollingWait) Process(c *node.Context) (node.Action, error) {
-	end, early := string(c.ID)+waitEnd, string(c.ID)+waitEarly
+	endKey, earlyCountKey := string(c.ID)+waitEndSuffix, string(c.ID)+earlyCountSuffix
 	if n.exitable && len(c.Answers) > 0 {
 		pressed, err := c.Answer(len(c.Asked) - 1).Int(0)
 		if err != nil {
 			return nil, err
 		}
 		if pressed == 0 {
-			return n.leave(c, waitExited), nil
+			return n.finishWait(c, waitExited), nil
 		}
 	}
 	now := float64(c.Now.UnixMilli())
-	switch waiting := c.State.Has(end); {
+	switch waiting := c.State.Has(endKey); {
 	case !waiting:
-		c.State.PutShared(end, now+1000*float64(n.seconds))
-		c.State.PutShared(early, 0)
-	case n.spam && int(c.State.GetNumber(early)) > n.tolerance:
-		return n.leave(c, waitSpam), nil
-	case now > c.State.GetNumber(end):
-		return n.leave(c, waitDone), nil
+		c.State.PutShared(endKey, now+1000*float64(n.seconds))
+		c.State.PutShared(earlyCountKey, 0)
+	case n.detectSpam && int(c.State.GetNumber(earlyCountKey)) > n.spamTolerance:
+		return n.finishWait(c, waitSpam), nil
+	case now > c.State.GetNumber(endKey):
+		return n.finishWait(c, waitDone), nil
 	default:
-		c.State.PutShared(early, int(c.State.GetNumber(early))+1)
+		c.State.PutShared(earlyCountKey, int(c.State.GetNumber(earlyCountKey))+1)
 	}
-	return n.ask(c), nil
+	return n.buildPrompt(c), nil
 }
 
-func (n pollingWait) leave(c *node.Context, outcome tree.Outcome) node.Action {
-	c.State.Remove(string(c.ID) + waitEnd)
-	c.State.Remove(string(c.ID) + waitEarly)
+// finishWait removes the node's deadline and early-submission count from the login state, and
+// returns outcome.
+func (n pollingWait) finishWait(c *node.Context, outcome tree.Outcome) node.Action {
+	c.State.Remove(string(c.ID) + waitEndSuffix)
+	c.State.Remove(string(c.ID) + earlyCountSuffix)
 	return node.Goto(outcome)
 }
 
-const waitingText = "Waiting for response..."
+const defaultWaitMessage = "Waiting for response..."
 
-func (n pollingWait) waiting(text string) callback.Callback {
-	return callback.NewPollingWait(int64(n.seconds)*1000, strings.ReplaceAll(text, "{{time}}", strconv.Itoa(n.seconds)))
+func (n pollingWait) newWaitCallback(message string) callback.Callback {
+	return callback.NewPollingWait(int64(n.seconds)*1000, strings.ReplaceAll(message, "{{time}}", strconv.Itoa(n.seconds)))
 }
 
-func (n pollingWait) ask(c *node.Context) node.Action {
-	callbacks := []callback.Callback{n.waiting(c.Localize(n.waitText, waitingText))}
+// buildPrompt returns the callback that makes the client wait, followed by a cancel button if the
+// node is exitable.
+func (n pollingWait) buildPrompt(c *node.Context) node.Action {
+	callbacks := []callback.Callback{n.newWaitCallback(c.Localize(n.waitMessage, defaultWaitMessage))}
 	if n.exitable {
-		options := []string{c.Localize(n.exitText, "Cancel")}
-		callbacks = append(callbacks, callback.NewConfirmation(callback.Information, options, 0, notPressed))
+		options := []string{c.Localize(n.exitLabel, "Cancel")}
+		callbacks = append(callbacks, callback.NewConfirmation(callback.Information, options, 0, exitNotPressed))
 	}
 	return node.Ask{Callbacks: callbacks}
 }

@@ -10,25 +10,26 @@ import (
 	"sojourn/internal/redact"
 )
 
-// metadata shows named values of shared state to the client. It never ends by
-// itself: it belongs on a page, which it does not hold.
-type metadata struct{ attributes []string }
+// stateMetadata is the node that returns selected shared state values to the client. It never
+// returns an outcome, so it must be placed inside a Page node, where it does not block the page
+// from completing.
+type stateMetadata struct{ attributes []string }
 
-func metadataType() node.Type {
+func stateMetadataType() node.Type {
 	return node.Type{
 		Name:  "MetadataNode",
 		Title: "State Metadata",
-		Help:  describeMetadata(),
+		Help:  describeStateMetadata(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			n := metadata{c.StringList("attributes", "Attributes")}
+			n := stateMetadata{c.StringList("attributes", "Attributes")}
 			c.Inputs(n.attributes...)
 			return n, nil
 		},
 	}
 }
 
-func describeMetadata() node.Help {
+func describeStateMetadata() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
 		Purpose: "Returns values from shared state to the client in a `MetadataCallback`. " +
@@ -40,7 +41,7 @@ func describeMetadata() node.Help {
 	}
 }
 
-func (n metadata) Process(c *node.Context) (node.Action, error) {
+func (n stateMetadata) Process(c *node.Context) (node.Action, error) {
 	data := map[string]any{}
 	for _, key := range n.attributes {
 		if value, ok := c.State.Shared[key]; ok {
@@ -50,10 +51,10 @@ func (n metadata) Process(c *node.Context) (node.Action, error) {
 	return node.Ask{Callbacks: []callback.Callback{callback.NewMetadata(data)}}, nil
 }
 
-// debug shows the journey's state to whoever develops the tree, in a window of
-// the browser, and goes on by itself. Transient and secure values, which hold
-// passwords and one-time codes, are shown by name only.
-type debug struct{ popup bool }
+// debugNode is the node that shows the login state to the journey's developer in a browser popup,
+// and then continues automatically. Transient and secure values, which include passwords and
+// one-time codes, are redacted.
+type debugNode struct{ popup bool }
 
 func debugType() node.Type {
 	return node.Type{
@@ -63,7 +64,7 @@ func debugType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs("*")
-			return debug{c.Bool("popupEnabled", "Popup Enabled", node.Default(true))}, nil
+			return debugNode{c.Bool("popupEnabled", "Popup Enabled", node.Default(true))}, nil
 		},
 	}
 }
@@ -80,7 +81,7 @@ func describeDebug() node.Help {
 	}
 }
 
-// debugScript defines what the node's second script calls.
+// debugScript defines the JavaScript functions that the Debug node's second script callback calls.
 const debugScript = `window.debugNode = {
   show: function (state) {
     var popup = window.open("", "debugNode", "width=640,height=640,scrollbars=yes");
@@ -95,17 +96,17 @@ const debugScript = `window.debugNode = {
   }
 };`
 
-func (n debug) Process(c *node.Context) (node.Action, error) {
+func (n debugNode) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return node.Goto(node.Next), nil
 	}
 	script := "window.debugNode.next();"
 	if n.popup {
-		shown, err := visible(c)
+		stateLiteral, err := stateAsJSString(c)
 		if err != nil {
 			return nil, err
 		}
-		script = "window.debugNode.show(" + shown + ");\n" + script
+		script = "window.debugNode.show(" + stateLiteral + ");\n" + script
 	}
 	return node.Ask{Callbacks: []callback.Callback{
 		callback.NewTextOutput(callback.Script, debugScript),
@@ -114,9 +115,10 @@ func (n debug) Process(c *node.Context) (node.Action, error) {
 	}}, nil
 }
 
-// visible is the state as a JavaScript string: JSON within JSON, which leaves
-// no character that could end the string or a script element.
-func visible(c *node.Context) (string, error) {
+// stateAsJSString returns the login state, with secret values redacted, as a JavaScript string
+// literal. The state is JSON-encoded twice, so no character in it can terminate the string or the
+// script element.
+func stateAsJSString(c *node.Context) (string, error) {
 	state := make(node.Values, len(c.State.Shared)+len(c.State.Transient)+len(c.State.Secure)+1)
 	maps.Copy(state, c.State.Shared)
 	for _, scope := range []node.Values{c.State.Secure, c.State.Transient} {
@@ -127,11 +129,11 @@ func visible(c *node.Context) (string, error) {
 	if c.Ending.UniversalID != "" {
 		state[node.KeyUniversalID] = c.Ending.UniversalID
 	}
-	text, err := json.MarshalIndent(state, "", "  ")
+	stateJSON, err := json.MarshalIndent(state, "", "  ")
 	if err != nil {
 		return "", fmt.Errorf("show the state: %w", err)
 	}
-	quoted, err := json.Marshal(string(text))
+	quoted, err := json.Marshal(string(stateJSON))
 	if err != nil {
 		return "", fmt.Errorf("show the state: %w", err)
 	}

@@ -38,8 +38,8 @@ func (usernameCollector) Process(c *node.Context) (node.Action, error) {
 		}
 		if name != "" {
 			c.State.PutShared(node.KeyUsername, name)
-			if c.State.Attribute(attributeName) != nil { // of who was named before, and who else would be found by it
-				c.State.PutSharedAttribute(attributeName, name)
+			if c.State.Attribute(attributeUserName) != nil { // overwrite an earlier userName attribute, or lookups would find the previous user
+				c.State.PutSharedAttribute(attributeUserName, name)
 			}
 			return node.Goto(node.Next), nil
 		}
@@ -47,8 +47,9 @@ func (usernameCollector) Process(c *node.Context) (node.Action, error) {
 	return node.Ask{Callbacks: []callback.Callback{callback.NewName("User Name", "")}}, nil
 }
 
-// validatedUsername asks for a user name as a managed object's attribute. With
-// validation it takes only a name that meets the policies and that nobody has.
+// validatedUsername is the Platform Username node, which prompts for a username and collects it as
+// a profile attribute. If validate is set, it accepts only an unused name that meets the username
+// policies.
 type validatedUsername struct {
 	attribute         string
 	validate, prefill bool
@@ -96,42 +97,45 @@ func (n validatedUsername) Process(c *node.Context) (node.Action, error) {
 		if n.prefill {
 			name = c.State.GetString(node.KeyUsername)
 		}
-		return n.ask(name, nil), nil
+		return n.buildPrompt(name, nil), nil
 	}
 	name, err := c.Answer(0).Text(0)
 	if err != nil {
 		return nil, err
 	}
 	if !n.validate {
-		return n.accept(c, name), nil
+		return n.acceptUsername(c, name), nil
 	}
 	validateOnly, err := c.Answer(0).Bool(1)
 	if err != nil {
 		return nil, err
 	}
-	if failed := n.policies.Failed(name); len(failed) > 0 {
-		return n.ask(name, failed), nil
+	if violations := n.policies.Violations(name); len(violations) > 0 {
+		return n.buildPrompt(name, violations), nil
 	}
-	switch taken := node.Do(c, node.Lookup{User: name}); {
-	case taken.OK:
-		return n.ask(name, []string{nameTaken()}), nil
+	switch existing := node.Do(c, node.Lookup{User: name}); {
+	case existing.OK:
+		return n.buildPrompt(name, []string{usernameTakenViolation()}), nil
 	case validateOnly:
-		return n.ask(name, nil), nil
+		return n.buildPrompt(name, nil), nil
 	}
-	return n.accept(c, name), nil
+	return n.acceptUsername(c, name), nil
 }
 
-func (n validatedUsername) ask(name string, failed []string) node.Ask {
+// buildPrompt returns the username prompt, prefilled with name. If validation is enabled, the
+// prompt includes the username policies and the violations of the previous attempt.
+func (n validatedUsername) buildPrompt(name string, violations []string) node.Ask {
 	if n.validate {
 		return node.Ask{Callbacks: []callback.Callback{
-			callback.NewCreateUsername("Username", name, n.policies.Description, failed),
+			callback.NewCreateUsername("Username", name, n.policies.Description, violations),
 		}}
 	}
 	return node.Ask{Callbacks: []callback.Callback{callback.NewName("User Name", name)}}
 }
 
-// accept goes on with a name. Without validation an empty one changes nothing.
-func (n validatedUsername) accept(c *node.Context, name string) node.Action {
+// acceptUsername stores name in the login state and continues to the next node. An empty name,
+// which is possible only without validation, leaves the state unchanged.
+func (n validatedUsername) acceptUsername(c *node.Context, name string) node.Action {
 	if name != "" {
 		c.State.PutSharedAttribute(n.attribute, name)
 		c.State.PutShared(node.KeyUsername, name)

@@ -9,13 +9,13 @@ import (
 	"sojourn/actors/node"
 )
 
-// zeroPageLogin takes user name and password from request headers. Their
-// values may hold words encoded by RFC 2047 in UTF-8, ISO-8859-1 or US-ASCII;
-// what cannot be decoded is taken as it stands.
+// zeroPageLogin is the node that reads the username and password from request headers. The values
+// may contain RFC 2047 encoded words in UTF-8, ISO-8859-1 or US-ASCII. A value that cannot be
+// decoded is used unchanged.
 type zeroPageLogin struct {
 	usernameHeader, passwordHeader string
-	anyReferer                     bool
-	referers                       []string
+	allowAnyReferer                bool
+	allowedReferers                []string
 }
 
 func zeroPageLoginType() node.Type {
@@ -26,10 +26,10 @@ func zeroPageLoginType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return zeroPageLogin{
-				usernameHeader: textproto.CanonicalMIMEHeaderKey(c.String("usernameHeader", "Username Header name", node.Default("X-OpenAM-Username"))),
-				passwordHeader: textproto.CanonicalMIMEHeaderKey(c.String("passwordHeader", "Password Header name", node.Default("X-OpenAM-Password"))),
-				anyReferer:     c.Bool("allowWithoutReferer", "Allow without referer", node.Default(true)),
-				referers:       c.StringList("referrerWhiteList", "Referer Whitelist"),
+				usernameHeader:  textproto.CanonicalMIMEHeaderKey(c.String("usernameHeader", "Username Header name", node.Default("X-OpenAM-Username"))),
+				passwordHeader:  textproto.CanonicalMIMEHeaderKey(c.String("passwordHeader", "Password Header name", node.Default("X-OpenAM-Password"))),
+				allowAnyReferer: c.Bool("allowWithoutReferer", "Allow without referer", node.Default(true)),
+				allowedReferers: c.StringList("referrerWhiteList", "Referer Whitelist"),
 			}, nil
 		},
 	}
@@ -55,7 +55,7 @@ func describeZeroPageLogin() node.Help {
 
 func (n zeroPageLogin) Process(c *node.Context) (node.Action, error) {
 	names, passwords := c.Request.Headers[n.usernameHeader], c.Request.Headers[n.passwordHeader]
-	if len(names)+len(passwords) == 0 || !n.allowed(c.Request.Headers["Referer"]) {
+	if len(names)+len(passwords) == 0 || !n.isRefererAllowed(c.Request.Headers["Referer"]) {
 		return node.Goto(node.False), nil
 	}
 	if len(names) > 1 || len(passwords) > 1 {
@@ -63,23 +63,25 @@ func (n zeroPageLogin) Process(c *node.Context) (node.Action, error) {
 			len(names), n.usernameHeader, len(passwords), n.passwordHeader)
 	}
 	for _, name := range names {
-		c.State.PutShared(node.KeyUsername, decodeWords(name))
+		c.State.PutShared(node.KeyUsername, decodeRFC2047(name))
 	}
 	for _, password := range passwords {
-		c.State.PutTransient(node.KeyPassword, decodeWords(password))
+		c.State.PutTransient(node.KeyPassword, decodeRFC2047(password))
 	}
 	return node.Goto(node.True), nil
 }
 
-// allowed judges the Referer header. AM looks at the list only when a request
-// without referer is refused too.
-func (n zeroPageLogin) allowed(referers []string) bool {
-	return n.anyReferer || slices.ContainsFunc(referers, func(r string) bool {
-		return slices.Contains(n.referers, r)
+// isRefererAllowed reports whether the request's Referer header is acceptable. As in PingAM, the
+// allowlist applies only if the node also rejects requests without a Referer.
+func (n zeroPageLogin) isRefererAllowed(referers []string) bool {
+	return n.allowAnyReferer || slices.ContainsFunc(referers, func(r string) bool {
+		return slices.Contains(n.allowedReferers, r)
 	})
 }
 
-func decodeWords(value string) string {
+// decodeRFC2047 decodes the MIME encoded words (RFC 2047) in a header value. It returns value
+// unchanged if decoding fails.
+func decodeRFC2047(value string) string {
 	var decoder mime.WordDecoder
 	decoded, err := decoder.DecodeHeader(value)
 	if err != nil {

@@ -14,29 +14,33 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// appKey is what both nodes for keys of applications are told.
-type appKey struct {
-	applications                 []string
+// deviceKeyConfig holds the settings that the Device Binding and Device Signing Verifier nodes
+// share.
+type deviceKeyConfig struct {
+	applicationIDs               []string
 	title, subtitle, description map[string]string
-	timeout                      int
-	skew                         time.Duration
-	errors                       []string // outcomes that an application may name
+	timeoutSeconds               int
+	clockSkew                    time.Duration
+	errorOutcomes                []string // errors reported by the mobile app that become node outcomes of the same name
 }
 
-func appKeyOf(c *node.Config, faults ...string) appKey {
-	return appKey{
-		applications: c.StringList("applicationIds", "Application Ids"),
-		title:        c.StringMap("title", "Title"),
-		subtitle:     c.StringMap("subtitle", "Subtitle"),
-		description:  c.StringMap("description", "Description"),
-		timeout:      c.Int("timeout", "Timeout", node.Default(60)),
-		skew:         time.Duration(min(max(c.Int("skewAllowance", "Skew Allowance", node.Default(60)), 0), 3600)) * time.Second,
-		errors:       c.StringList("clientErrorOutcomes", "Client Error Outcomes", node.Default(faults)),
+// readDeviceKeyConfig reads the attributes that the Device Binding and Device Signing Verifier
+// nodes share. defaultErrorOutcomes is the default for the attribute clientErrorOutcomes.
+func readDeviceKeyConfig(c *node.Config, defaultErrorOutcomes ...string) deviceKeyConfig {
+	return deviceKeyConfig{
+		applicationIDs: c.StringList("applicationIds", "Application Ids"),
+		title:          c.StringMap("title", "Title"),
+		subtitle:       c.StringMap("subtitle", "Subtitle"),
+		description:    c.StringMap("description", "Description"),
+		timeoutSeconds: c.Int("timeout", "Timeout", node.Default(60)),
+		clockSkew:      time.Duration(min(max(c.Int("skewAllowance", "Skew Allowance", node.Default(60)), 0), 3600)) * time.Second,
+		errorOutcomes:  c.StringList("clientErrorOutcomes", "Client Error Outcomes", node.Default(defaultErrorOutcomes)),
 	}
 }
 
-// describeAppKeyAttributes describes the attributes that appKeyOf reads.
-func describeAppKeyAttributes() map[string]string {
+// describeDeviceKeyAttributes returns the help text for each attribute that readDeviceKeyConfig
+// reads.
+func describeDeviceKeyAttributes() map[string]string {
 	return map[string]string{
 		"applicationIds":      "The Android package names and iOS bundle IDs of the apps that may sign. If empty, every signature is rejected.",
 		"title":               "The title of the app's authentication prompt, by locale.",
@@ -48,37 +52,43 @@ func describeAppKeyAttributes() map[string]string {
 	}
 }
 
-func (k appKey) prompt(c *node.Context) callback.Prompt {
+// localizedPrompt returns the labels and timeout of the dialog in which the mobile app asks the
+// user to unlock the device key.
+func (cfg deviceKeyConfig) localizedPrompt(c *node.Context) callback.Prompt {
 	return callback.Prompt{
-		Title: c.Localize(k.title, "Confirm that it is you"), Subtitle: c.Localize(k.subtitle, "This device is to be known"),
-		Description: c.Localize(k.description, "Unlock your key to go on"), Timeout: k.timeout,
+		Title: c.Localize(cfg.title, "Confirm that it is you"), Subtitle: c.Localize(cfg.subtitle, "This device is to be known"),
+		Description: c.Localize(cfg.description, "Unlock your key to go on"), Timeout: cfg.timeoutSeconds,
 	}
 }
 
-// signs reports whether an application that may do so has signed a challenge lately.
-func (k appKey) signs(c *node.Context, t signedToken, challenge string) bool {
-	return challenge != "" && t.said.Challenge == challenge && t.isCurrent(c.Now, k.skew) && slices.Contains(k.applications, t.said.Issuer)
+// hasValidClaims reports whether token contains the expected challenge, is within its validity
+// period, and names an allowed app as its issuer. It does not verify the signature.
+func (cfg deviceKeyConfig) hasValidClaims(c *node.Context, token signedToken, challenge string) bool {
+	return challenge != "" && token.claims.Challenge == challenge && token.isWithinValidity(c.Now, cfg.clockSkew) && slices.Contains(cfg.applicationIDs, token.claims.Issuer)
 }
 
-// fault is the way for what an application could not do.
-func (k appKey) fault(c *node.Context, text string) node.Action {
-	c.Reason = fmt.Sprintf("the app reported the error %.100q", text)
-	if slices.Contains(k.errors, text) {
-		return node.Goto(text)
+// handleClientError maps an error reported by the mobile app to an outcome: the error's own name if
+// it is configured as an outcome, otherwise "failure".
+func (cfg deviceKeyConfig) handleClientError(c *node.Context, clientError string) node.Action {
+	c.Reason = fmt.Sprintf("the app reported the error %.100q", clientError)
+	if slices.Contains(cfg.errorOutcomes, clientError) {
+		return node.Goto(clientError)
 	}
-	return node.Goto(failed)
+	return node.Goto(outcomeFailure)
 }
 
-// keyBound is where a device waits for Device Binding Storage.
-const keyBound = "DeviceBinding.DEVICE"
+// keyPendingBinding is the state key for a newly bound device that a later Device Binding Storage
+// node will store.
+const keyPendingBinding = "DeviceBinding.DEVICE"
 
-// deviceBinding keeps the key that an application makes for a user.
+// deviceBinding is the node that registers a public key, generated by a mobile app, in the user's
+// account.
 type deviceBinding struct {
-	appKey
+	deviceKeyConfig
 
-	unlocks   string
-	most      int
-	postponed bool
+	authenticationType string
+	maxDevices         int
+	postponeStorage    bool
 }
 
 func deviceBindingType() node.Type {
@@ -86,23 +96,23 @@ func deviceBindingType() node.Type {
 		Name:     "DeviceBindingNode",
 		Title:    "Device Binding",
 		Help:     describeDeviceBinding(),
-		Refusals: node.Refusals{failed: {Text: "the app's key was rejected"}},
+		Refusals: node.Refusals{outcomeFailure: {Text: "the app's key was rejected"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername, challengeKey(c.ID))
 			n := deviceBinding{
-				unlocks: c.String("authenticationType", "Authentication Type", node.Default("BIOMETRIC_ALLOW_FALLBACK"),
+				authenticationType: c.String("authenticationType", "Authentication Type", node.Default("BIOMETRIC_ALLOW_FALLBACK"),
 					node.OneOf("BIOMETRIC_ONLY", "BIOMETRIC_ALLOW_FALLBACK", "APPLICATION_PIN", "NONE")),
-				most:      c.Int("maxSavedDevices", "Maximum Saved Devices"),
-				postponed: c.Bool("postponeDeviceProfileStorage", "Store device data in transient state"),
-				appKey:    appKeyOf(c, "Unsupported", "Abort", "Timeout"),
+				maxDevices:      c.Int("maxSavedDevices", "Maximum Saved Devices"),
+				postponeStorage: c.Bool("postponeDeviceProfileStorage", "Store device data in transient state"),
+				deviceKeyConfig: readDeviceKeyConfig(c, "Unsupported", "Abort", "Timeout"),
 			}
-			attests := c.Bool("attestation", "Android Key Attestation")
-			c.Outcomes(passed, failed)
-			if n.most > 0 {
-				c.Outcomes(exceeded)
+			wantsAttestation := c.Bool("attestation", "Android Key Attestation")
+			c.Outcomes(outcomeSuccess, outcomeFailure)
+			if n.maxDevices > 0 {
+				c.Outcomes(outcomeDeviceLimit)
 			}
-			c.Outcomes(outcomesOf(n.errors)...)
-			if attests {
+			c.Outcomes(toOutcomes(n.errorOutcomes)...)
+			if wantsAttestation {
 				return nil, errors.New("attestation: key attestation is not supported: set it to false")
 			}
 			return n, nil
@@ -115,7 +125,7 @@ func describeDeviceBinding() node.Help {
 		Category: node.CategoryDevices,
 		Purpose: "Binds a mobile device to the user's account. " +
 			"The app creates a key pair and signs a challenge, and Sojourn stores the public key for the Device Signing Verifier node. " + deviceStorageHelp,
-		Attributes: node.MergeMaps(describeAppKeyAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeDeviceKeyAttributes(), map[string]string{
 			"authenticationType":           "How the user unlocks the private key on the device.",
 			"maxSavedDevices":              "The maximum number of bound devices per user. 0 means no limit.",
 			"postponeDeviceProfileStorage": "Leaves the device in transient state, for a later Device Binding Storage node to store.",
@@ -134,63 +144,66 @@ func describeDeviceBinding() node.Help {
 }
 
 func (n deviceBinding) Process(c *node.Context) (node.Action, error) {
-	var said [4]string
-	for i := range said {
+	var inputs [4]string
+	for i := range inputs {
 		if len(c.Answers) == 0 {
 			break
 		}
 		var err error
-		if said[i], err = c.Answer(0).Text(i); err != nil {
+		if inputs[i], err = c.Answer(0).Text(i); err != nil {
 			return nil, err
 		}
 	}
 	found := node.Do(c, node.Lookup{User: c.User(), BeforeChange: len(c.Answers) == 0})
-	signed, name, id, fault := said[0], said[1], said[2], said[3]
+	jws, deviceName, deviceID, clientError := inputs[0], inputs[1], inputs[2], inputs[3]
 	switch {
 	case !found.OK:
-		return nil, errNobody
-	case signed != "" && id != "":
-		return n.bind(c, found, signed, name, id)
-	case n.full(found.Identity):
-		return node.Goto(exceeded), nil
-	case fault != "":
-		return n.fault(c, fault), nil
+		return nil, errNoUser
+	case jws != "" && deviceID != "":
+		return n.bindDevice(c, found, jws, deviceName, deviceID)
+	case n.isAtDeviceLimit(found.Identity):
+		return node.Goto(outcomeDeviceLimit), nil
+	case clientError != "":
+		return n.handleClientError(c, clientError), nil
 	}
 	challenge, err := newChallenge(c, 32, base64.StdEncoding)
 	if err != nil {
 		return nil, err
 	}
 	return node.Ask{Callbacks: []callback.Callback{
-		callback.NewDeviceBinding(found.UniversalID, found.Identity.Name, n.unlocks, challenge, n.prompt(c)),
+		callback.NewDeviceBinding(found.UniversalID, found.Identity.Name, n.authenticationType, challenge, n.localizedPrompt(c)),
 	}}, nil
 }
 
-func (n deviceBinding) full(who identity.Identity) bool {
-	return n.most > 0 && len(factor.Devices(who, factor.Bound)) >= n.most
+func (n deviceBinding) isAtDeviceLimit(user identity.Identity) bool {
+	return n.maxDevices > 0 && len(factor.Devices(user, factor.Bound)) >= n.maxDevices
 }
 
-func (n deviceBinding) bind(c *node.Context, found node.UserResult, signed, name, id string) (node.Action, error) {
-	token, challenge, read := signedAnswer(c, signed)
-	if !read || !n.signs(c, token, challenge) {
-		return node.Goto(failed), nil
+// bindDevice verifies the app's signed response to the challenge, and registers the public key from
+// the JWS header as a device of user. With postponeStorage, it leaves the device in transient state
+// instead.
+func (n deviceBinding) bindDevice(c *node.Context, user node.UserResult, jws, deviceName, deviceID string) (node.Action, error) {
+	token, challenge, ok := parseChallengeResponse(c, jws)
+	if !ok || !n.hasValidClaims(c, token, challenge) {
+		return node.Goto(outcomeFailure), nil
 	}
-	key := token.signed.Signatures[0].Header.JSONWebKey
-	if key == nil || key.KeyID == "" || !token.isBy(*key) {
-		return node.Goto(failed), nil
+	key := token.jws.Signatures[0].Header.JSONWebKey
+	if key == nil || key.KeyID == "" || !token.isSignedBy(*key) {
+		return node.Goto(outcomeFailure), nil
 	}
 	device, err := newDevice(c, "New Device")
 	if err != nil {
 		return nil, err
 	}
-	if at := boundAt(factor.Devices(found.Identity, factor.Bound), key.KeyID); at != "" { // as when the step is run again
-		device.UUID = at
-	} else if n.full(found.Identity) {
-		return node.Goto(exceeded), nil
+	if existingUUID := findDeviceByKeyID(factor.Devices(user.Identity, factor.Bound), key.KeyID); existingUUID != "" { // the key is already bound, for example because this step is being retried
+		device.UUID = existingUUID
+	} else if n.isAtDeviceLimit(user.Identity) {
+		return node.Goto(outcomeDeviceLimit), nil
 	}
-	if name != "" {
-		device.Name = factor.NormalizeName(name)
+	if deviceName != "" {
+		device.Name = factor.NormalizeName(deviceName)
 	}
-	device = device.WithExtraField("deviceId", id)
+	device = device.WithExtraField("deviceId", deviceID)
 	raw, err := key.MarshalJSON()
 	if err == nil {
 		err = json.Unmarshal(raw, &device.Key)
@@ -198,18 +211,19 @@ func (n deviceBinding) bind(c *node.Context, found node.UserResult, signed, name
 	if err != nil {
 		return nil, err
 	}
-	if n.postponed {
-		c.State.PutTransient(keyBound, literal(device))
-		return node.Goto(passed), nil
+	if n.postponeStorage {
+		c.State.PutTransient(keyPendingBinding, jsonLiteral(device))
+		return node.Goto(outcomeSuccess), nil
 	}
-	outcome, err := storeDevice(c, found, device, factor.Bound, n.most)
+	outcome, err := storeDevice(c, user, device, factor.Bound, n.maxDevices)
 	return node.Goto(outcome), err
 }
 
-// boundAt is the id of the device with a key, empty for none.
-func boundAt(all []factor.Device, key string) string {
-	for _, d := range all {
-		if d.Key != nil && d.Key.ID == key && key != "" {
+// findDeviceByKeyID returns the UUID of the device whose public key has the given key ID, or "" if
+// there is none.
+func findDeviceByKeyID(devices []factor.Device, keyID string) string {
+	for _, d := range devices {
+		if d.Key != nil && d.Key.ID == keyID && keyID != "" {
 			return d.UUID
 		}
 	}

@@ -12,23 +12,25 @@ import (
 	"sojourn/internal/users/factor"
 )
 
-// Nodes that judge what a device says of where and what it is. Nothing proves that. What a device does not say counts
-// against it: people may keep their location from a browser.
+// The nodes in this file evaluate the location and integrity that a device reports about itself,
+// which the server cannot verify. A value that the device does not report counts against it, for
+// example if the user denies the browser access to the location.
 
-// decimal reads an attribute that AM keeps as a text, and that lies between 0 and most.
-func decimal(c *node.Config, name, title, preset string, most float64) (float64, error) {
-	text := c.String(name, title, node.Default(preset))
-	n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-	if err != nil || !(n >= 0 && n <= most) {
-		return 0, fmt.Errorf("%s: %.40q is not a number in the allowed range, such as %s", name, text, preset)
+// readDecimalAttribute reads a node attribute that PingAM stores as a string, and parses it as a
+// number. It returns an error unless the number is between 0 and limit.
+func readDecimalAttribute(c *node.Config, name, title, defaultValue string, limit float64) (float64, error) {
+	value := c.String(name, title, node.Default(defaultValue))
+	n, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
+	if err != nil || !(n >= 0 && n <= limit) {
+		return 0, fmt.Errorf("%s: %.40q is not a number in the allowed range, such as %s", name, value, defaultValue)
 	}
 	return n, nil
 }
 
-// geofence asks whether a device is near one of some places.
+// geofence is the node that checks whether the device is within a radius of a trusted location.
 type geofence struct {
-	places []factor.Location
-	radius float64 // in kilometres
+	locations []factor.Location
+	radiusKm  float64
 }
 
 func geofenceType() node.Type {
@@ -41,12 +43,12 @@ func geofenceType() node.Type {
 			c.Inputs(keyDeviceProfile)
 			c.Outcomes(node.True, node.False)
 			var n geofence
-			texts := c.StringList("locations", "Trusted Locations", node.Required)
-			n.radius, err = decimal(c, "distance", "Geofence Radius (km)", "10", math.MaxFloat64)
-			for _, text := range texts {
-				at, ok := factor.ParseLocation(text)
-				if n.places = append(n.places, at); !ok {
-					err = errors.Join(err, fmt.Errorf("locations: %.80q must be a latitude and longitude, such as 52.52,13.405", text))
+			locations := c.StringList("locations", "Trusted Locations", node.Required)
+			n.radiusKm, err = readDecimalAttribute(c, "distance", "Geofence Radius (km)", "10", math.MaxFloat64)
+			for _, value := range locations {
+				location, ok := factor.ParseLocation(value)
+				if n.locations = append(n.locations, location); !ok {
+					err = errors.Join(err, fmt.Errorf("locations: %.80q must be a latitude and longitude, such as 52.52,13.405", value))
 				}
 			}
 			return n, err
@@ -70,13 +72,14 @@ func describeGeofence() node.Help {
 }
 
 func (n geofence) Process(c *node.Context) (node.Action, error) {
-	told, err := collectedProfile(c)
-	at, known := told.Location()
-	return node.BoolOutcome(known && slices.ContainsFunc(n.places, func(p factor.Location) bool { return p.DistanceKm(at) < n.radius })), err
+	profile, err := collectedDeviceProfile(c)
+	location, hasLocation := profile.Location()
+	return node.BoolOutcome(hasLocation && slices.ContainsFunc(n.locations, func(p factor.Location) bool { return p.DistanceKm(location) < n.radiusKm })), err
 }
 
-// locationMatch asks whether a device is near where it was when its profile was saved.
-type locationMatch struct{ radius float64 }
+// locationMatch is the node that checks whether the device is near the location in its saved
+// profile.
+type locationMatch struct{ radiusKm float64 }
 
 func locationMatchType() node.Type {
 	return node.Type{
@@ -87,7 +90,7 @@ func locationMatchType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(keyDeviceProfile, node.KeyUsername)
 			c.Outcomes(node.True, node.False, unknownDevice)
-			radius, err := decimal(c, "distance", "Maximum Radius (km)", "10", math.MaxFloat64)
+			radius, err := readDecimalAttribute(c, "distance", "Maximum Radius (km)", "10", math.MaxFloat64)
 			return locationMatch{radius}, err
 		},
 	}
@@ -111,38 +114,39 @@ func describeLocationMatch() node.Help {
 }
 
 func (n locationMatch) Process(c *node.Context) (node.Action, error) {
-	told, _ := collectedProfile(c) // without one the device is not known
-	at, known := told.Location()
-	if !known || c.User() == "" {
+	profile, _ := collectedDeviceProfile(c) // a missing device profile gives the outcome unknownDevice below
+	location, hasLocation := profile.Location()
+	if !hasLocation || c.User() == "" {
 		return node.Goto(unknownDevice), nil
 	}
 	for _, saved := range factor.ProfilesOf(node.Do(c, node.Lookup{User: c.User()}).Identity) {
-		if was, known := saved.Location(); known && saved.ID() == told.ID() {
-			return node.BoolOutcome(was.DistanceKm(at) < n.radius), nil
+		if savedLocation, hasLocation := saved.Location(); hasLocation && saved.ID() == profile.ID() {
+			return node.BoolOutcome(savedLocation.DistanceKm(location) < n.radiusKm), nil
 		}
 	}
 	return node.Goto(unknownDevice), nil
 }
 
-// tampering asks how sure an application is that nobody has taken its phone's guards away.
-type tampering struct{ most float64 }
+// tamperingCheck is the node that compares the jailbreak (root detection) score reported by a
+// mobile app with a threshold.
+type tamperingCheck struct{ maxScore float64 }
 
-func tamperingType() node.Type {
+func tamperingCheckType() node.Type {
 	return node.Type{
 		Name:     "DeviceTamperingVerificationNode",
 		Title:    "Device Tampering Verification",
-		Help:     describeTampering(),
+		Help:     describeTamperingCheck(),
 		Refusals: node.Refusals{node.False: {Text: "the device may be rooted, or did not report a tampering score"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(keyDeviceProfile)
 			c.Outcomes(node.True, node.False)
-			most, err := decimal(c, "score", "Score Threshold", "0", 1)
-			return tampering{most}, err
+			limit, err := readDecimalAttribute(c, "score", "Score Threshold", "0", 1)
+			return tamperingCheck{limit}, err
 		},
 	}
 }
 
-func describeTampering() node.Help {
+func describeTamperingCheck() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Checks the device's jailbreak or root detection score. Requires an earlier Device Profile Collector. " +
@@ -157,10 +161,10 @@ func describeTampering() node.Help {
 	}
 }
 
-func (n tampering) Process(c *node.Context) (node.Action, error) {
-	told, err := collectedProfile(c)
-	metadata, _ := told[factor.ProfileMetadata].(map[string]any)
+func (n tamperingCheck) Process(c *node.Context) (node.Action, error) {
+	profile, err := collectedDeviceProfile(c)
+	metadata, _ := profile[factor.ProfileMetadata].(map[string]any)
 	platform, _ := metadata["platform"].(map[string]any)
-	score, said := platform["jailBreakScore"].(float64)
-	return node.BoolOutcome(said && score <= n.most), err
+	score, hasScore := platform["jailBreakScore"].(float64)
+	return node.BoolOutcome(hasScore && score <= n.maxScore), err
 }

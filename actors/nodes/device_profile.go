@@ -11,50 +11,53 @@ import (
 	"sojourn/internal/users/factor"
 )
 
-// errNoProfile ends a journey that comes to a node for a device before the device was asked.
-var errNoProfile = errors.New("the device profile is missing or incomplete: add a Device Profile Collector before this node")
+// errNoDeviceProfile ends a login that reaches a device node before a device profile has been
+// collected.
+var errNoDeviceProfile = errors.New("the device profile is missing or incomplete: add a Device Profile Collector before this node")
 
-// collectedProfile is what the device has told in this journey.
-func collectedProfile(c *node.Context) (factor.Profile, error) {
-	told, _ := c.State.Get(keyDeviceProfile).(map[string]any)
-	if factor.Profile(told).ID() == "" {
-		return nil, errNoProfile
+// collectedDeviceProfile returns the device profile that the client submitted earlier in this
+// login, or errNoDeviceProfile.
+func collectedDeviceProfile(c *node.Context) (factor.Profile, error) {
+	collected, _ := c.State.Get(keyDeviceProfile).(map[string]any)
+	if factor.Profile(collected).ID() == "" {
+		return nil, errNoDeviceProfile
 	}
-	return told, nil
+	return collected, nil
 }
 
-// changeProfiles has a user's profiles changed, and again where somebody else was faster. It is false
-// where the store does not take them.
-func changeProfiles(c *node.Context, found node.UserResult, change func([]factor.Profile) []factor.Profile) (bool, error) {
+// updateDeviceProfiles applies modify to the user's saved device profiles and stores the result
+// with compare-and-set, retrying after a concurrent update. It returns false if the user store
+// rejects the change.
+func updateDeviceProfiles(c *node.Context, user node.UserResult, modify func([]factor.Profile) []factor.Profile) (bool, error) {
 	for {
-		wanted := change(factor.ProfilesOf(found.Identity))
-		put, err := factor.ReplaceProfiles(found.Identity, wanted, c.Now)
+		wanted := modify(factor.ProfilesOf(user.Identity))
+		change, err := factor.ReplaceProfiles(user.Identity, wanted, c.Now)
 		if err != nil {
 			return false, err
 		}
-		now := node.Do(c, node.Update{User: found.Identity.Name, Change: put})
-		stored := factor.ProfilesOf(now.Identity)
+		updated := node.Do(c, node.Update{User: user.Identity.Name, Change: change})
+		stored := factor.ProfilesOf(updated.Identity)
 		missing := slices.ContainsFunc(wanted, func(p factor.Profile) bool {
 			return !slices.ContainsFunc(stored, func(other factor.Profile) bool { return reflect.DeepEqual(p, other) })
 		})
-		if !now.OK || !missing || now.Identity.Fingerprint(c.Now) == found.Identity.Fingerprint(c.Now) {
-			return now.OK && !missing, nil
+		if !updated.OK || !missing || updated.Identity.Fingerprint(c.Now) == user.Identity.Fingerprint(c.Now) {
+			return updated.OK && !missing, nil
 		}
-		found = now
+		user = updated
 	}
 }
 
-// unknownDevice is the outcome for a device that the user has no profile of.
+// unknownDevice is the outcome for a device for which the user has no saved profile.
 const unknownDevice tree.Outcome = "unknownDevice"
 
-// maxDays bounds how long a node may take a profile.
-const maxDays = 100 * 365
+// maxProfileAgeDays caps the configurable expiration of a saved device profile.
+const maxProfileAgeDays = 100 * 365
 
-// deviceMatch compares what a device tells of itself with what it told when its profile was saved. A
-// profile that was not used for a time is no match.
+// deviceMatch is the node that compares the collected device profile with the profile saved for
+// that device. A saved profile that has been unused for longer than maxAge does not match.
 type deviceMatch struct {
-	variance int
-	keeps    time.Duration
+	maxDifferences int
+	maxAge         time.Duration
 }
 
 func deviceMatchType() node.Type {
@@ -62,22 +65,22 @@ func deviceMatchType() node.Type {
 		Name:     "DeviceMatchNode",
 		Title:    "Device Match",
 		Help:     describeDeviceMatch(),
-		Suspends: true, // as its script may
+		Suspends: true, // a custom matching script may suspend the login
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceMatch{
-				variance: c.Int("acceptableVariance", "Acceptable Variance"),
-				keeps:    time.Duration(min(c.Int("expiration", "Expiration", node.Default(30), node.AtLeast(1)), maxDays)) * 24 * time.Hour,
+				maxDifferences: c.Int("acceptableVariance", "Acceptable Variance"),
+				maxAge:         time.Duration(min(c.Int("expiration", "Expiration", node.Default(30), node.AtLeast(1)), maxProfileAgeDays)) * 24 * time.Hour,
 			}
-			byScript := c.Bool("useScript", "Use Custom Matching Script")
+			useScript := c.Bool("useScript", "Use Custom Matching Script")
 			id := c.String("script", "Custom Matching Script")
 			c.Inputs(keyDeviceProfile, node.KeyUsername)
 			c.Outcomes(node.True, node.False, unknownDevice)
-			r, err := runningOf(c, id)
-			if !byScript {
+			r, err := newScriptRunner(c, id)
+			if !useScript {
 				return n, nil
 			}
-			r.device = true
-			return &decision{running: r, outcomes: []string{string(node.True), string(node.False), string(unknownDevice)}}, err
+			r.isDeviceMatch = true
+			return &scriptedDecision{scriptRunner: r, outcomes: []string{string(node.True), string(node.False), string(unknownDevice)}}, err
 		},
 	}
 }
@@ -102,74 +105,76 @@ func describeDeviceMatch() node.Help {
 }
 
 func (n deviceMatch) Process(c *node.Context) (node.Action, error) {
-	told, err := collectedProfile(c)
+	collected, err := collectedDeviceProfile(c)
 	if err != nil {
 		return nil, err
 	}
-	metadata, ok := told[factor.ProfileMetadata]
+	metadata, ok := collected[factor.ProfileMetadata]
 	if !ok {
-		return nil, errNoProfile
+		return nil, errNoDeviceProfile
 	}
 	found := node.Do(c, node.Lookup{User: c.User()})
 	if !found.OK {
-		return nil, errNobody
+		return nil, errNoUser
 	}
-	known := func(p factor.Profile) bool { return p.ID() == told.ID() && p[factor.ProfileMetadata] != nil }
-	all := factor.ProfilesOf(found.Identity)
-	at := slices.IndexFunc(all, known)
+	isSameDevice := func(p factor.Profile) bool { return p.ID() == collected.ID() && p[factor.ProfileMetadata] != nil }
+	profiles := factor.ProfilesOf(found.Identity)
+	i := slices.IndexFunc(profiles, isSameDevice)
 	switch {
-	case at < 0:
+	case i < 0:
 		return node.Goto(unknownDevice), nil
-	case all[at].LastUsed().Add(n.keeps).Before(c.Now):
+	case profiles[i].LastUsed().Add(n.maxAge).Before(c.Now):
 		return node.Goto(node.False), nil
 	}
-	// A store that does not take the date has the profile all the same.
-	_, err = changeProfiles(c, found, func(all []factor.Profile) []factor.Profile {
-		if at := slices.IndexFunc(all, known); at >= 0 {
-			all[at][factor.ProfileLastUsed] = float64(c.Now.UnixMilli())
+	// Update the device profile's last-used time. The profile can still match if the user store
+	// rejects this update.
+	_, err = updateDeviceProfiles(c, found, func(profiles []factor.Profile) []factor.Profile {
+		if i := slices.IndexFunc(profiles, isSameDevice); i >= 0 {
+			profiles[i][factor.ProfileLastUsed] = float64(c.Now.UnixMilli())
 		}
-		return all
+		return profiles
 	})
-	return node.BoolOutcome(differences(all[at][factor.ProfileMetadata], metadata) <= n.variance), err
+	return node.BoolOutcome(countDifferences(profiles[i][factor.ProfileMetadata], metadata) <= n.maxDifferences), err
 }
 
-// differences counts what differs between two values, as AM does: members of objects one by one, and
-// a list or a missing object once.
-func differences(a, b any) int {
-	was, object := a.(map[string]any)
-	is, both := b.(map[string]any)
-	if !object || !both {
+// countDifferences returns the number of differences between two decoded JSON values, counted as
+// PingAM does. Objects are compared recursively, field by field. A differing list or a missing
+// object counts as one difference.
+func countDifferences(a, b any) int {
+	objectA, aIsObject := a.(map[string]any)
+	objectB, bIsObject := b.(map[string]any)
+	if !aIsObject || !bIsObject {
 		if reflect.DeepEqual(a, b) {
 			return 0
 		}
 		return 1
 	}
 	n := 0
-	for name, value := range was {
-		if other, there := is[name]; there {
-			n += differences(value, other)
+	for name, value := range objectA {
+		if other, ok := objectB[name]; ok {
+			n += countDifferences(value, other)
 		} else {
 			n++
 		}
 	}
-	for name := range is {
-		if _, there := was[name]; !there {
+	for name := range objectB {
+		if _, ok := objectA[name]; !ok {
 			n++
 		}
 	}
 	return n
 }
 
-// deviceSave keeps what a device has told with the user. Those go first that were not used for the
-// longest time.
+// deviceSave is the node that saves the collected device profile in the user's account. If the user
+// has too many profiles, the least recently used (LRU) ones are removed.
 type deviceSave struct {
 	nameKey            string
-	most               int
+	maxProfiles        int
 	metadata, location bool
 }
 
-// maxProfiles bounds how many profiles of a user any node may keep.
-const maxProfiles = 20
+// maxSavedProfiles caps the configurable number of device profiles per user.
+const maxSavedProfiles = 20
 
 func deviceSaveType() node.Type {
 	return node.Type{
@@ -178,10 +183,10 @@ func deviceSaveType() node.Type {
 		Help:  describeDeviceSave(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceSave{
-				nameKey:  c.String("variableName", "Device Name Variable"),
-				most:     min(c.Int("maxSavedProfiles", "Maximum Saved Profiles", node.Default(5), node.AtLeast(1)), maxProfiles),
-				metadata: c.Bool("saveDeviceMetadata", "Save Device Metadata", node.Default(true)),
-				location: c.Bool("saveDeviceLocation", "Save Device Location", node.Default(true)),
+				nameKey:     c.String("variableName", "Device Name Variable"),
+				maxProfiles: min(c.Int("maxSavedProfiles", "Maximum Saved Profiles", node.Default(5), node.AtLeast(1)), maxSavedProfiles),
+				metadata:    c.Bool("saveDeviceMetadata", "Save Device Metadata", node.Default(true)),
+				location:    c.Bool("saveDeviceLocation", "Save Device Location", node.Default(true)),
 			}
 			c.Inputs(keyDeviceProfile, node.KeyUsername)
 			if n.nameKey != "" {
@@ -207,24 +212,24 @@ func describeDeviceSave() node.Help {
 }
 
 func (n deviceSave) Process(c *node.Context) (node.Action, error) {
-	told, err := collectedProfile(c)
+	collected, err := collectedDeviceProfile(c)
 	if err != nil {
 		return nil, err
 	}
 	found := node.Do(c, node.Lookup{User: c.User()})
 	if !found.OK {
-		return nil, errNobody
+		return nil, errNoUser
 	}
-	stored, err := changeProfiles(c, found, func(all []factor.Profile) []factor.Profile {
+	stored, err := updateDeviceProfiles(c, found, func(profiles []factor.Profile) []factor.Profile {
 		device := factor.Profile{}
-		same := func(p factor.Profile) bool { return p.ID() == told.ID() }
-		if at := slices.IndexFunc(all, same); at >= 0 {
-			device = all[at]
-			all = slices.DeleteFunc(all, same)
+		same := func(p factor.Profile) bool { return p.ID() == collected.ID() }
+		if i := slices.IndexFunc(profiles, same); i >= 0 {
+			device = profiles[i]
+			profiles = slices.DeleteFunc(profiles, same)
 		}
-		all = append(all, n.renew(c, device, told))
-		slices.SortStableFunc(all, func(a, b factor.Profile) int { return a.LastUsed().Compare(b.LastUsed()) })
-		return all[max(0, len(all)-n.most):]
+		profiles = append(profiles, n.mergeProfile(c, device, collected))
+		slices.SortStableFunc(profiles, func(a, b factor.Profile) int { return a.LastUsed().Compare(b.LastUsed()) })
+		return profiles[max(0, len(profiles)-n.maxProfiles):]
 	})
 	if err == nil && !stored {
 		err = errors.New("the user store rejected the device profile: for an LDAP directory, add " + string(factor.Profiles) + " to the writable attributes")
@@ -232,25 +237,26 @@ func (n deviceSave) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), err
 }
 
-// renew is a device's profile with what the device tells now.
-func (n deviceSave) renew(c *node.Context, device, told factor.Profile) factor.Profile {
-	device[factor.ProfileID], device[factor.ProfileLastUsed] = told.ID(), float64(c.Now.UnixMilli())
-	for name, wanted := range map[string]bool{factor.ProfileMetadata: n.metadata, factor.ProfileLocation: n.location} {
-		if value, there := told[name]; there && wanted {
-			device[name] = value
+// mergeProfile updates the saved device profile in place with the newly collected metadata and
+// location, sets its name and last-used time, and returns it.
+func (n deviceSave) mergeProfile(c *node.Context, saved, collected factor.Profile) factor.Profile {
+	saved[factor.ProfileID], saved[factor.ProfileLastUsed] = collected.ID(), float64(c.Now.UnixMilli())
+	for name, enabled := range map[string]bool{factor.ProfileMetadata: n.metadata, factor.ProfileLocation: n.location} {
+		if value, ok := collected[name]; ok && enabled {
+			saved[name] = value
 		}
 	}
-	metadata, _ := device[factor.ProfileMetadata].(map[string]any)
+	metadata, _ := saved[factor.ProfileMetadata].(map[string]any)
 	platform, _ := metadata["platform"].(map[string]any)
 	name := ""
 	if n.nameKey != "" {
 		name = c.State.GetString(n.nameKey)
 	}
-	if _, named := device[factor.ProfileName]; name == "" && !named {
+	if _, hasName := saved[factor.ProfileName]; name == "" && !hasName {
 		name, _ = platform["deviceName"].(string)
 	}
 	if name != "" {
-		device[factor.ProfileName] = factor.NormalizeName(name)
+		saved[factor.ProfileName] = factor.NormalizeName(name)
 	}
-	return device
+	return saved
 }

@@ -17,21 +17,22 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Outcomes and keys of a Device Signing Verifier.
+// Outcomes and state keys of the Device Signing Verifier node.
 const (
-	noBound     tree.Outcome = "noDeviceRegistered"
-	keyNotFound tree.Outcome = "keyNotFound"
+	outcomeNoBoundDevice tree.Outcome = "noDeviceRegistered"
+	outcomeKeyNotFound   tree.Outcome = "keyNotFound"
 
-	keySigned  = "DeviceSigningVerifierNode.JWT"
-	keyFailure = "DeviceSigningVerifierNode.FAILURE"
+	keySignedJWT      = "DeviceSigningVerifierNode.JWT"
+	keySigningFailure = "DeviceSigningVerifierNode.FAILURE"
 )
 
-// deviceSigning lets in who signs with a key that Device Binding has kept. Without a name the token says
-// whose it is.
+// deviceSigning is the node that authenticates a user by a signature from a key that the Device
+// Binding node registered. If no username has been collected, the signed token's subject identifies
+// the user.
 type deviceSigning struct {
-	appKey
+	deviceKeyConfig
 
-	data string // the state key of what is signed, empty for a challenge
+	dataKey string // state key of the value that the device must sign; if empty, it signs a random challenge
 }
 
 func deviceSigningType() node.Type {
@@ -39,21 +40,21 @@ func deviceSigningType() node.Type {
 		Name:     "DeviceSigningVerifierNode",
 		Title:    "Device Signing Verifier",
 		Help:     describeDeviceSigning(),
-		Refusals: node.Refusals{failed: {Text: "the app's signature is not valid"}, noBound: {Text: "the user has no bound device"}, keyNotFound: {Text: "the user has not bound this device"}},
+		Refusals: node.Refusals{outcomeFailure: {Text: "the app's signature is not valid"}, outcomeNoBoundDevice: {Text: "the user has no bound device"}, outcomeKeyNotFound: {Text: "the user has not bound this device"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := deviceSigning{}
-			drawn := c.Bool("challenge", "Challenge", node.Default(true))
-			data := c.String("sharedStateAttribute", "Shared State Attribute")
+			useChallenge := c.Bool("challenge", "Challenge", node.Default(true))
+			dataKey := c.String("sharedStateAttribute", "Shared State Attribute")
 			c.Inputs(node.KeyUsername, challengeKey(c.ID))
-			if !drawn {
-				n.data = data
-				c.Inputs(data)
+			if !useChallenge {
+				n.dataKey = dataKey
+				c.Inputs(dataKey)
 			}
-			n.appKey = appKeyOf(c, "Unsupported", "Abort", "Timeout", "ClientNotRegistered")
+			n.deviceKeyConfig = readDeviceKeyConfig(c, "Unsupported", "Abort", "Timeout", "ClientNotRegistered")
 			c.Bool("captureFailure", "Capture Failure")
-			c.Outcomes(passed, failed, noBound, keyNotFound)
-			c.Outcomes(outcomesOf(n.errors)...)
-			if !drawn && data == "" {
+			c.Outcomes(outcomeSuccess, outcomeFailure, outcomeNoBoundDevice, outcomeKeyNotFound)
+			c.Outcomes(toOutcomes(n.errorOutcomes)...)
+			if !useChallenge && dataKey == "" {
 				return nil, errors.New("sharedStateAttribute: a value is required if challenge is false")
 			}
 			return n, nil
@@ -66,7 +67,7 @@ func describeDeviceSigning() node.Help {
 		Category: node.CategoryDevices,
 		Purpose: "Authenticates the user with a signature from a device that was registered by the Device Binding node. " +
 			"If no username has been collected, the token that the device has signed identifies the user.",
-		Attributes: node.MergeMaps(describeAppKeyAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeDeviceKeyAttributes(), map[string]string{
 			"challenge":            "Has the app sign a random, single-use challenge. If false, the app signs the value of `sharedStateAttribute`.",
 			"sharedStateAttribute": "The state key of the value to sign. Required if `challenge` is false.",
 			"captureFailure":       node.NoEffect + " The reason for an invalid signature is always stored in shared state as `DeviceSigningVerifierNode.FAILURE`.",
@@ -86,88 +87,90 @@ func describeDeviceSigning() node.Help {
 }
 
 func (n deviceSigning) Process(c *node.Context) (node.Action, error) {
-	var signed, fault string
+	var jws, clientError string
 	if len(c.Answers) > 0 {
 		var err error
-		if signed, err = c.Answer(0).Text(0); err != nil {
+		if jws, err = c.Answer(0).Text(0); err != nil {
 			return nil, err
 		}
-		if fault, err = c.Answer(0).Text(1); err != nil {
+		if clientError, err = c.Answer(0).Text(1); err != nil {
 			return nil, err
 		}
 	}
 	switch {
-	case signed != "":
-		return n.verify(c, signed)
-	case fault != "":
-		return n.fault(c, fault), nil
+	case jws != "":
+		return n.verifySignature(c, jws)
+	case clientError != "":
+		return n.handleClientError(c, clientError), nil
 	}
 	user := ""
 	if c.User() != "" {
 		found := node.Do(c, node.Lookup{User: c.User()})
 		switch {
 		case !found.OK:
-			return n.refuse(c, "INVALID_USER"), nil
+			return n.failWithReason(c, "INVALID_USER"), nil
 		case len(factor.Devices(found.Identity, factor.Bound)) == 0:
-			return node.Goto(noBound), nil
+			return node.Goto(outcomeNoBoundDevice), nil
 		}
 		user = found.UniversalID
 	}
-	challenge, err := c.State.GetString(n.data), error(nil)
-	if n.data == "" {
+	challenge, err := c.State.GetString(n.dataKey), error(nil)
+	if n.dataKey == "" {
 		challenge, err = newChallenge(c, 32, base64.StdEncoding)
 	}
 	if err != nil || challenge == "" {
 		return nil, errors.Join(err, node.ErrMissingInput)
 	}
-	return node.Ask{Callbacks: []callback.Callback{callback.NewDeviceSigning(user, challenge, n.prompt(c))}}, nil
+	return node.Ask{Callbacks: []callback.Callback{callback.NewDeviceSigning(user, challenge, n.localizedPrompt(c))}}, nil
 }
 
-func (n deviceSigning) verify(c *node.Context, signed string) (node.Action, error) {
-	token, challenge, read := signedAnswer(c, signed)
-	if n.data != "" {
-		challenge = c.State.GetString(n.data)
+// verifySignature checks the claims of the token that the mobile app submitted, and its signature
+// against the user's bound device keys. On success, it records the user as authenticated.
+func (n deviceSigning) verifySignature(c *node.Context, jws string) (node.Action, error) {
+	token, challenge, ok := parseChallengeResponse(c, jws)
+	if n.dataKey != "" {
+		challenge = c.State.GetString(n.dataKey)
 	}
-	if !read {
-		return n.refuse(c, "INVALID_SUBJECT"), nil
+	if !ok {
+		return n.failWithReason(c, "INVALID_SUBJECT"), nil
 	}
 	name := c.User()
 	if name == "" {
-		name, _, _ = realm.ParseUniversalID(token.said.Subject)
+		name, _, _ = realm.ParseUniversalID(token.claims.Subject)
 	}
 	found := node.Do(c, node.Lookup{User: name})
 	devices := factor.Devices(found.Identity, factor.Bound)
-	own := boundAt(devices, token.signed.Signatures[0].Header.KeyID)
-	at := slices.IndexFunc(devices, func(d factor.Device) bool { return own != "" && d.UUID == own })
+	deviceUUID := findDeviceByKeyID(devices, token.jws.Signatures[0].Header.KeyID)
+	i := slices.IndexFunc(devices, func(d factor.Device) bool { return deviceUUID != "" && d.UUID == deviceUUID })
 	switch {
 	case !found.OK:
-		return n.refuse(c, "INVALID_USER"), nil
+		return n.failWithReason(c, "INVALID_USER"), nil
 	case found.Identity.Status == identity.Inactive:
-		return n.refuse(c, "NOT_ACTIVE_USER"), nil
-	case !realm.IsSameUser(found.UniversalID, token.said.Subject):
-		return n.refuse(c, "INVALID_SUBJECT"), nil
+		return n.failWithReason(c, "NOT_ACTIVE_USER"), nil
+	case !realm.IsSameUser(found.UniversalID, token.claims.Subject):
+		return n.failWithReason(c, "INVALID_SUBJECT"), nil
 	case len(devices) == 0:
-		return node.Goto(noBound), nil
-	case at < 0:
-		return node.Goto(keyNotFound), nil
-	case !n.signs(c, token, challenge):
-		return n.refuse(c, "INVALID_CLAIM"), nil
+		return node.Goto(outcomeNoBoundDevice), nil
+	case i < 0:
+		return node.Goto(outcomeKeyNotFound), nil
+	case !n.hasValidClaims(c, token, challenge):
+		return n.failWithReason(c, "INVALID_CLAIM"), nil
 	}
 	var key jose.JSONWebKey
-	if json.Unmarshal([]byte(literal(devices[at].Key)), &key) != nil || !token.isBy(key) {
-		return n.refuse(c, "INVALID_SIGNATURE"), nil
+	if json.Unmarshal([]byte(jsonLiteral(devices[i].Key)), &key) != nil || !token.isSignedBy(key) {
+		return n.failWithReason(c, "INVALID_SIGNATURE"), nil
 	}
-	if err := noteUse(c, found.Identity, factor.Bound, devices[at]); err != nil {
+	if err := recordDeviceUse(c, found.Identity, factor.Bound, devices[i]); err != nil {
 		return nil, err
 	}
-	identify(c, found.Identity, found.UniversalID)
+	setIdentifiedUser(c, found.Identity, found.UniversalID)
 	c.Verified(found.Identity.Name, account.DeviceKey)
 	c.State.PutShared(node.KeyUsername, found.Identity.Name)
-	c.State.PutTransient(keySigned, signed)
-	return node.Goto(passed), nil
+	c.State.PutTransient(keySignedJWT, jws)
+	return node.Goto(outcomeSuccess), nil
 }
 
-func (deviceSigning) refuse(c *node.Context, why string) node.Action {
-	c.State.PutShared(keyFailure, why)
-	return node.Goto(failed)
+func (deviceSigning) failWithReason(c *node.Context, reason string) node.Action {
+	c.State.PutShared(keySigningFailure, reason)
+	return node.Goto(outcomeFailure)
 }

@@ -1,22 +1,26 @@
-// Package nodes has the node types that trees can be made of. nodes.go lists them; each is a
-// struct of what a configuration says, a function that returns its node.Type, and Process.
+// Package nodes implements the built-in node types from which journeys are built. nodes.go lists
+// them. Each type consists of a struct that holds its configuration, a function that returns its
+// node.Type, and a Process method. File names start with the category:
 //
-//	ask_*      questions to the user, or to the client
-//	account_*  an account is looked at or changed, or its owner is written to
-//	object_*   what AM calls a managed object: the user's entry with all that a journey has collected
-//	mfa_*      a second factor
-//	device_*   what devices tell of themselves, and the keys that applications have on them
-//	thing_*    things that log in by a key of their own
-//	outside_*  other servers
-//	flow_*     the way of a journey, and its measurement
-//	ending_*   what the end of a journey carries
-//	script_*   scripts of a realm
+//	ask_*       prompts for the user or the client
+//	account_*   checking and changing accounts, and emailing their owners
+//	object_*    registration and profile updates (PingAM's managed objects)
+//	mfa_*       second factors: TOTP, HOTP, passkeys, one-time and recovery codes
+//	push_*      push notifications
+//	stepup_*    the built-in step-up authentication journeys
+//	social_*    login through external identity providers
+//	device_*    device profiles, and keys that mobile apps bind to devices
+//	thing_*     IoT devices that authenticate with a private key
+//	external_*  calls to external HTTP services
+//	flow_*      control flow and metrics
+//	result_*    the session, cookies and response that a login produces
+//	script_*    nodes that run scripts
 //
 // Each type has a describe function next to it, which returns its node.Help. help.go has the
 // descriptions that several types share.
 //
-// Three things are shared. user.go finds the user of whom a node speaks. signed_token.go reads what
-// things and applications have signed. managed_* says what a managed object is here: a user, with
-// the attributes that IDM's managed/user has. Its nested attributes stand in an identity under their
-// path, such as "preferences/updates".
+// The other files hold shared code. user.go finds the user that a node acts on. signed_token.go
+// parses JWTs signed by IoT devices and mobile apps. managed_* defines the managed object, which in
+// Sojourn is a user with the attributes of PingIDM's managed/user. A nested attribute is stored
+// under its path, such as "preferences/updates".
 package nodes

@@ -20,36 +20,36 @@ import (
 	"sojourn/actors/tree"
 )
 
-// restTime is how long a journey waits for another server at most. It is less than a request may
-// take, so that the journey can go on.
-const restTime = 8 * time.Second
+// maxHTTPTimeout caps how long the HTTP Client node waits for a response. It is shorter than the
+// timeout of the login request, so the journey can still handle the failure.
+const maxHTTPTimeout = 8 * time.Second
 
-// Outcomes of RESTNode besides those that it is told of.
+// Outcomes that the HTTP Client node has in addition to the configured ones.
 const (
-	anyResponse tree.Outcome = "NOMATCHRESPONSE"
-	noResponse  tree.Outcome = "ERROR"
+	outcomeNoMatch    tree.Outcome = "NOMATCHRESPONSE"
+	outcomeNoResponse tree.Outcome = "ERROR"
 )
 
-// rest calls another server with values of the state, keeps parts of the answer there, and goes
-// on by it.
-type rest struct {
+// httpClientNode is the node that sends an HTTP request built from login state values, saves parts
+// of the response in shared state, and chooses an outcome from the response.
+type httpClientNode struct {
 	method, url, body  string
-	kind               bodyKind
+	format             bodyFormat
 	query, headers     map[string]string
-	login              string // "user:password" for Basic, empty for none
-	certificate        string // with its key, to show; empty for none
-	time               time.Duration
-	codes              []string // outcomes by the status, such as 200 and 4xx
-	statusKey, bodyKey string   // of the state
-	parts              map[string]jp.Expr
-	outcomes           map[string]jp.Expr
+	basicAuth          string // "user:password" for HTTP Basic authentication, or empty
+	clientCertPEM      string // certificate and private key for mutual TLS, or empty
+	timeout            time.Duration
+	statusOutcomes     []string // HTTP status codes or classes that are outcomes, such as "200" and "4xx"
+	statusKey, bodyKey string   // shared state keys that receive the response's status code and body
+	statePaths         map[string]jp.Expr
+	outcomePaths       map[string]jp.Expr
 }
 
-func restType() node.Type {
-	return node.Type{Name: "RESTNode", Title: "HTTP Client", Help: describeRest(), CustomOutcomes: true, New: newREST}
+func httpClientType() node.Type {
+	return node.Type{Name: "RESTNode", Title: "HTTP Client", Help: describeHTTPClient(), CustomOutcomes: true, New: newHTTPClientNode}
 }
 
-func describeRest() node.Help {
+func describeHTTPClient() node.Help {
 	return node.Help{
 		Category: node.CategoryExternal,
 		Purpose: "Sends an HTTP request to an external REST API, and chooses an outcome from the response. " +
@@ -95,51 +95,54 @@ func describeRest() node.Help {
 	}
 }
 
-func newREST(c *node.Config) (node.Node, error) {
-	n := rest{
-		url:       c.String("restURL", "Rest URL", node.Required),
-		method:    c.String("requestMode", "Request Method", node.Default("GET"), node.OneOf("GET", "POST", "PUT", "DELETE", "PATCH", "HEAD")),
-		query:     c.StringMap("queryParamsMap", "Query Parameters", node.Secret("restURL")),
-		headers:   c.StringMap("headersMap", "Headers", node.Secret("restURL")),
-		login:     basicLogin(c),
-		body:      c.String("payload", "Body Content"),
-		kind:      bodyKind(c.String("bodyType", "Body Content Encoding", node.Default("JSON"), node.OneOf("XWWWFORMURLENCODED", "JSON", "XML", "PLAIN", "CUSTOM"))),
-		time:      min(time.Duration(c.Int("timeout", "Timeout (seconds)", node.Default(30), node.AtLeast(1)))*time.Second, restTime),
-		codes:     c.StringList("responseCodes", "Response Codes"),
-		statusKey: c.String("statusCodeReturn", "Status Code Shared State Variable"),
-		bodyKey:   c.String("bodyReturn", "Returned Body Shared State Variable"),
+// newHTTPClientNode builds an HTTP Client node from its configuration. It rejects invalid JSONPath
+// expressions and configurations that disable certificate verification.
+func newHTTPClientNode(c *node.Config) (node.Node, error) {
+	n := httpClientNode{
+		url:            c.String("restURL", "Rest URL", node.Required),
+		method:         c.String("requestMode", "Request Method", node.Default("GET"), node.OneOf("GET", "POST", "PUT", "DELETE", "PATCH", "HEAD")),
+		query:          c.StringMap("queryParamsMap", "Query Parameters", node.Secret("restURL")),
+		headers:        c.StringMap("headersMap", "Headers", node.Secret("restURL")),
+		basicAuth:      readBasicAuth(c),
+		body:           c.String("payload", "Body Content"),
+		format:         bodyFormat(c.String("bodyType", "Body Content Encoding", node.Default("JSON"), node.OneOf("XWWWFORMURLENCODED", "JSON", "XML", "PLAIN", "CUSTOM"))),
+		timeout:        min(time.Duration(c.Int("timeout", "Timeout (seconds)", node.Default(30), node.AtLeast(1)))*time.Second, maxHTTPTimeout),
+		statusOutcomes: c.StringList("responseCodes", "Response Codes"),
+		statusKey:      c.String("statusCodeReturn", "Status Code Shared State Variable"),
+		bodyKey:        c.String("bodyReturn", "Returned Body Shared State Variable"),
 	}
-	parts, outcomes := c.StringMap("jpToSSMapper", "JSON Response Handler"), c.StringMap("jpToOutcomeMapper", "JSON Response Outcome Handler")
+	statePaths, outcomes := c.StringMap("jpToSSMapper", "JSON Response Handler"), c.StringMap("jpToOutcomeMapper", "JSON Response Outcome Handler")
 	bodyless := n.method == "GET" || n.method == "HEAD" || n.method == "DELETE"
 	if sent := c.Bool("deleteRequestBody", "Send Body with DELETE") && n.method == "DELETE"; bodyless && !sent {
 		n.body = ""
 	}
 	certificate, key := c.String("publicCert", "mTLS Public Certificate"), c.String("privateKey", "mTLS Private Key", node.Secret("restURL"))
-	if c.Bool("usemTLS", "Use mTLS") { // exports have both also where they are not used
-		n.certificate = certificate + "\n" + key
+	if c.Bool("usemTLS", "Use mTLS") { // exported journeys contain a certificate and key even if mutual TLS is off
+		n.clientCertPEM = certificate + "\n" + key
 	}
-	anyCertificate := c.Bool("disableCertChecks", "Disable Certificate Checks")
-	c.Outcomes(outcomesOf(slices.Concat(n.codes, slices.Sorted(maps.Keys(outcomes))))...)
-	c.Outcomes(anyResponse, noResponse)
-	for _, text := range slices.Concat([]string{n.url, n.body, n.login, n.certificate}, slices.Collect(maps.Values(n.query)), slices.Collect(maps.Values(n.headers))) {
-		c.Inputs(variablesOf(text)...)
+	skipCertChecks := c.Bool("disableCertChecks", "Disable Certificate Checks")
+	c.Outcomes(toOutcomes(slices.Concat(n.statusOutcomes, slices.Sorted(maps.Keys(outcomes))))...)
+	c.Outcomes(outcomeNoMatch, outcomeNoResponse)
+	for _, template := range slices.Concat([]string{n.url, n.body, n.basicAuth, n.clientCertPEM}, slices.Collect(maps.Values(n.query)), slices.Collect(maps.Values(n.headers))) {
+		c.Inputs(referencedStateKeys(template)...)
 	}
 
-	if anyCertificate {
+	if skipCertChecks {
 		return nil, errors.New("disableCertChecks: certificates are always checked: set it to false")
 	}
 	var err error
-	if n.parts, err = pathsOf(parts); err != nil {
+	if n.statePaths, err = parseJSONPaths(statePaths); err != nil {
 		return nil, fmt.Errorf("jpToSSMapper: %w", err)
 	}
-	if n.outcomes, err = pathsOf(outcomes); err != nil {
+	if n.outcomePaths, err = parseJSONPaths(outcomes); err != nil {
 		return nil, fmt.Errorf("jpToOutcomeMapper: %w", err)
 	}
 	return n, nil
 }
 
-// inLines puts PEM back into lines that came as one, as variables often do.
-func inLines(pem string) string {
+// restorePEMLineBreaks replaces the whitespace outside the BEGIN and END markers of pem with line
+// breaks. PEM data that is stored in a variable often arrives as a single line.
+func restorePEMLineBreaks(pem string) string {
 	return regexp.MustCompile(`(-----(BEGIN|END) [A-Z ]+-----)|\s+`).ReplaceAllStringFunc(pem, func(part string) string {
 		if strings.TrimSpace(part) == "" {
 			return "\n"
@@ -148,7 +151,9 @@ func inLines(pem string) string {
 	})
 }
 
-func basicLogin(c *node.Config) string {
+// readBasicAuth returns the node's HTTP Basic credentials as "user:password", or "" if Basic
+// authentication is disabled.
+func readBasicAuth(c *node.Config) string {
 	user, password := c.String("basicAuthnUsername", `HTTP "Basic" Username`), c.String("basicAuthnPassword", `HTTP "Basic" Password`, node.Secret("restURL"))
 	if !c.Bool("basicAuthn", `Use HTTP "Basic" Authentication`) {
 		return ""
@@ -156,11 +161,12 @@ func basicLogin(c *node.Config) string {
 	return user + ":" + password
 }
 
-// pathsOf reads JSONPaths. Those of AM's nodes often have a dot before a bracket.
-func pathsOf(texts map[string]string) (map[string]jp.Expr, error) {
+// parseJSONPaths compiles a map of JSONPath expressions. It accepts a dot before a bracket, as in
+// "$.[0]", which is common in PingAM configurations.
+func parseJSONPaths(expressions map[string]string) (map[string]jp.Expr, error) {
 	paths := map[string]jp.Expr{}
-	for _, name := range slices.Sorted(maps.Keys(texts)) {
-		path, err := jp.ParseString(strings.ReplaceAll(texts[name], ".[", "["))
+	for _, name := range slices.Sorted(maps.Keys(expressions)) {
+		path, err := jp.ParseString(strings.ReplaceAll(expressions[name], ".[", "["))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
@@ -169,75 +175,78 @@ func pathsOf(texts map[string]string) (map[string]jp.Expr, error) {
 	return paths, nil
 }
 
-func (n rest) Process(c *node.Context) (node.Action, error) {
-	request := script.Request{Method: n.method, URL: n.address(c.State), Body: n.kind.fill(n.body, c.State), Headers: map[string][]string{}, Certificate: inLines(fill(n.certificate, c.State, asItStands))}
+func (n httpClientNode) Process(c *node.Context) (node.Action, error) {
+	request := script.Request{Method: n.method, URL: n.buildURL(c.State), Body: n.format.expandBody(n.body, c.State), Headers: map[string][]string{}, Certificate: restorePEMLineBreaks(expandTemplate(n.clientCertPEM, c.State, noEscape))}
 	if n.body != "" {
-		request.Headers["Content-Type"] = []string{n.kind.contentType()}
+		request.Headers["Content-Type"] = []string{n.format.contentType()}
 	}
-	if n.login != "" {
-		request.Headers["Authorization"] = []string{"Basic " + base64.StdEncoding.EncodeToString([]byte(fill(n.login, c.State, asItStands)))}
+	if n.basicAuth != "" {
+		request.Headers["Authorization"] = []string{"Basic " + base64.StdEncoding.EncodeToString([]byte(expandTemplate(n.basicAuth, c.State, noEscape)))}
 	}
 	for name, value := range n.headers {
-		request.Headers[textproto.CanonicalMIMEHeaderKey(name)] = []string{fill(value, c.State, inLine)}
+		request.Headers[textproto.CanonicalMIMEHeaderKey(name)] = []string{expandTemplate(value, c.State, escapeHeaderValue)}
 	}
-	got := node.Do(c, node.CallServer{Request: request, Time: n.time, Once: true})
-	if got.Fault != "" {
-		return node.Goto(noResponse), nil
+	result := node.Do(c, node.CallServer{Request: request, Time: n.timeout, Once: true})
+	if result.Fault != "" {
+		return node.Goto(outcomeNoResponse), nil
 	}
 	if n.statusKey != "" {
-		c.State.PutShared(n.statusKey, float64(got.Answer.Status))
+		c.State.PutShared(n.statusKey, float64(result.Answer.Status))
 	}
 	if n.bodyKey != "" {
-		c.State.PutShared(n.bodyKey, got.Answer.Body)
+		c.State.PutShared(n.bodyKey, result.Answer.Body)
 	}
-	return node.Goto(n.judge(c.State, got.Answer)), nil
+	return node.Goto(n.handleResponse(c.State, result.Answer)), nil
 }
 
-// address is the URL with its query. A value that stands for its beginning may be a whole one.
-func (n rest) address(s *node.State) string {
+// buildURL returns the request URL and query, with variables replaced by URL-escaped state values.
+// A variable at the very start is not escaped, because it may hold a complete URL.
+func (n httpClientNode) buildURL(state *node.State) string {
 	url := n.url
-	var whole string
-	if at := variable.FindStringIndex(url); at != nil && at[0] == 0 {
-		whole, url = fill(url[:at[1]], s, asItStands), url[at[1]:]
+	var result string
+	if loc := variablePattern.FindStringIndex(url); loc != nil && loc[0] == 0 {
+		result, url = expandTemplate(url[:loc[1]], state, noEscape), url[loc[1]:]
 	}
-	whole += fillURL(url, s)
-	sign := "?"
-	if strings.Contains(whole, "?") {
-		sign = "&"
+	result += expandURLTemplate(url, state)
+	separator := "?"
+	if strings.Contains(result, "?") {
+		separator = "&"
 	}
 	for _, name := range slices.Sorted(maps.Keys(n.query)) {
-		whole += sign + fillURL(name, s) + "=" + fillURL(n.query[name], s)
-		sign = "&"
+		result += separator + expandURLTemplate(name, state) + "=" + expandURLTemplate(n.query[name], state)
+		separator = "&"
 	}
-	return strings.ReplaceAll(whole, " ", "%20")
+	return strings.ReplaceAll(result, " ", "%20")
 }
 
-// judge keeps what is wanted of an answer, and says how to go on: by what is in it, else by its
-// status, the whole of it before its first digit.
-func (n rest) judge(s *node.State, answer script.Response) tree.Outcome {
+// handleResponse copies the configured parts of the JSON response into shared state, and returns
+// the node's outcome. A JSONPath match takes precedence, then the exact status code, then the
+// status class, such as "4xx".
+func (n httpClientNode) handleResponse(state *node.State, resp script.Response) tree.Outcome {
 	var body any
-	isJSON := json.Unmarshal([]byte(answer.Body), &body) == nil // else it has no parts
-	for name, path := range n.parts {
-		if found := partOf(body, path); found != nil && isJSON {
-			s.PutShared(name, found)
+	isJSON := json.Unmarshal([]byte(resp.Body), &body) == nil // values are extracted only from a JSON response
+	for name, path := range n.statePaths {
+		if found := evalJSONPath(body, path); found != nil && isJSON {
+			state.PutShared(name, found)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(n.outcomes)) {
-		if matches(body, n.outcomes[name]) {
+	for _, name := range slices.Sorted(maps.Keys(n.outcomePaths)) {
+		if matchesJSONPath(body, n.outcomePaths[name]) {
 			return tree.Outcome(name)
 		}
 	}
-	status := fmt.Sprint(answer.Status)
+	status := fmt.Sprint(resp.Status)
 	for _, code := range []string{status, status[:1] + "xx"} {
-		if slices.Contains(n.codes, code) {
+		if slices.Contains(n.statusOutcomes, code) {
 			return tree.Outcome(code)
 		}
 	}
-	return anyResponse
+	return outcomeNoMatch
 }
 
-// partOf is what a path leads to: one value, or the list of all where it may be several.
-func partOf(body any, path jp.Expr) any {
+// evalJSONPath returns the value that path selects in body, or nil if there is none. If path can
+// select several values, as with a wildcard, it returns a list of all matches.
+func evalJSONPath(body any, path jp.Expr) any {
 	found := path.Get(body)
 	switch {
 	case !path.Normal():
@@ -248,29 +257,30 @@ func partOf(body any, path jp.Expr) any {
 	return found[0]
 }
 
-// matches reports whether a path leads to anything. A filter at its beginning judges the items of
-// a list, and of an object itself.
-func matches(body any, path jp.Expr) bool {
+// matchesJSONPath reports whether path selects anything in body. If path starts with a filter, the
+// filter applies to the items of a list, or to an object as a whole.
+func matchesJSONPath(body any, path jp.Expr) bool {
 	if _, isObject := body.(map[string]any); isObject && len(path) > 1 {
-		if _, filters := path[1].(*jp.Filter); filters {
+		if _, isFilter := path[1].(*jp.Filter); isFilter {
 			body = []any{body}
 		}
 	}
 	return len(path.Get(body)) > 0
 }
 
-// bodyKind is the language of a body.
-type bodyKind string
+// bodyFormat is the format of a request body. It determines the Content-Type and how inserted
+// values are escaped.
+type bodyFormat string
 
 const (
-	bodyForm   bodyKind = "XWWWFORMURLENCODED"
-	bodyJSON   bodyKind = "JSON"
-	bodyXML    bodyKind = "XML"
-	bodyPlain  bodyKind = "PLAIN"
-	bodyCustom bodyKind = "CUSTOM" // as a header says
+	bodyForm   bodyFormat = "XWWWFORMURLENCODED"
+	bodyJSON   bodyFormat = "JSON"
+	bodyXML    bodyFormat = "XML"
+	bodyPlain  bodyFormat = "PLAIN"
+	bodyCustom bodyFormat = "CUSTOM" // the node's configured headers specify the Content-Type
 )
 
-func (k bodyKind) contentType() string {
-	kinds := map[bodyKind]string{bodyForm: "application/x-www-form-urlencoded", bodyJSON: "application/json", bodyXML: "application/xml"}
-	return cmp.Or(kinds[k], "text/plain")
+func (f bodyFormat) contentType() string {
+	contentTypes := map[bodyFormat]string{bodyForm: "application/x-www-form-urlencoded", bodyJSON: "application/json", bodyXML: "application/xml"}
+	return cmp.Or(contentTypes[f], "text/plain")
 }

@@ -11,15 +11,16 @@ import (
 	"sojourn/actors/script"
 )
 
-// pwnedTime is how long a journey waits for the service.
-const pwnedTime = 3 * time.Second
+// pwnedTimeout is the timeout for a request to the Have I Been Pwned service.
+const pwnedTimeout = 3 * time.Second
 
-// pwnedPassword asks in how many data breaches a password was seen. The service learns the first
-// five of the forty digits of its hash. Where it does not answer, no breach is known.
+// pwnedPassword is the node that asks Have I Been Pwned how often a password appears in data
+// breaches. The service receives only the first 5 of the 40 hex digits of the password's SHA-1 hash
+// (k-anonymity). If the service does not respond, the password is accepted (fail open).
 type pwnedPassword struct {
-	url, agent, apiKey string
-	password, breaches string // keys of the state
-	threshold          int
+	url, userAgent, apiKey      string
+	passwordKey, breachCountKey string // login state keys for the password to check and for the resulting breach count
+	threshold                   int
 }
 
 func pwnedPasswordType() node.Type {
@@ -30,14 +31,14 @@ func pwnedPasswordType() node.Type {
 		Refusals: node.Refusals{node.True: {Reason: node.PasswordRejected, Text: "the password appears in known data breaches"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pwnedPassword{
-				url:       c.String("url", "Range API", node.Default("https://api.pwnedpasswords.com/range/"), node.Required),
-				agent:     c.String("userAgent", "User Agent", node.Default("ForgeRock")),
-				apiKey:    c.String("apiKey", "API Key", node.Default("apiKey"), node.Secret("url")),
-				password:  c.String("password", "Password", node.Default(node.KeyPassword), node.Required),
-				threshold: c.Int("threshold", "Threshold"),
-				breaches:  c.String("breaches", "Breaches", node.Default("breaches")),
+				url:            c.String("url", "Range API", node.Default("https://api.pwnedpasswords.com/range/"), node.Required),
+				userAgent:      c.String("userAgent", "User Agent", node.Default("ForgeRock")),
+				apiKey:         c.String("apiKey", "API Key", node.Default("apiKey"), node.Secret("url")),
+				passwordKey:    c.String("password", "Password", node.Default(node.KeyPassword), node.Required),
+				threshold:      c.Int("threshold", "Threshold"),
+				breachCountKey: c.String("breaches", "Breaches", node.Default("breaches")),
 			}
-			c.Inputs(n.password)
+			c.Inputs(n.passwordKey)
 			c.Outcomes(node.True, node.False)
 			return n, nil
 		},
@@ -68,35 +69,37 @@ func describePwnedPassword() node.Help {
 }
 
 func (n pwnedPassword) Process(c *node.Context) (node.Action, error) {
-	password := c.State.GetString(n.password)
+	password := c.State.GetString(n.passwordKey)
 	if password == "" {
-		return node.Goto(node.True), nil // as the published node has it
+		return node.Goto(node.True), nil // treat a missing password as breached, like the published PingAM node
 	}
-	hash := fmt.Sprintf("%X", sha1.Sum([]byte(password))) //nolint:gosec // see its import
-	got := node.Do(c, node.CallServer{Time: pwnedTime, Request: script.Request{
+	hash := fmt.Sprintf("%X", sha1.Sum([]byte(password))) //nolint:gosec // the Have I Been Pwned API identifies passwords by SHA-1 hash
+	result := node.Do(c, node.CallServer{Time: pwnedTimeout, Request: script.Request{
 		Method: "GET", URL: strings.TrimSuffix(n.url, "/") + "/" + hash[:5],
-		// With padding the size of the answer does not tell what was asked.
-		Headers: map[string][]string{"User-Agent": {n.agent}, "Hibp-Api-Key": {n.apiKey}, "Add-Padding": {"true"}},
+		// Request a padded response, so that its size does not reveal which hash prefix was
+		// queried.
+		Headers: map[string][]string{"User-Agent": {n.userAgent}, "Hibp-Api-Key": {n.apiKey}, "Add-Padding": {"true"}},
 	}})
 	count := 0
-	if got.Answer.Status == 200 {
-		count = breachesOf(got.Answer.Body, hash[5:])
+	if result.Answer.Status == 200 {
+		count = parseBreachCount(result.Answer.Body, hash[5:])
 	} else {
 		c.Reason = "the password was not checked for data breaches: the request to the service failed"
 	}
 	if count <= n.threshold {
 		count = 0
 	}
-	if n.breaches != "" {
-		c.State.PutShared(n.breaches, float64(count))
+	if n.breachCountKey != "" {
+		c.State.PutShared(n.breachCountKey, float64(count))
 	}
 	return node.BoolOutcome(count > n.threshold), nil
 }
 
-// breachesOf reads lines of "the rest of a hash:how often it was seen".
-func breachesOf(lines, rest string) int {
-	for line := range strings.Lines(lines) {
-		if hash, count, _ := strings.Cut(strings.TrimSpace(line), ":"); strings.EqualFold(hash, rest) {
+// parseBreachCount returns the count for hashSuffix in a Have I Been Pwned range response, which
+// consists of "SUFFIX:COUNT" lines. It returns 0 if the suffix is not listed.
+func parseBreachCount(body, hashSuffix string) int {
+	for line := range strings.Lines(body) {
+		if hash, count, _ := strings.Cut(strings.TrimSpace(line), ":"); strings.EqualFold(hash, hashSuffix) {
 			n, _ := strconv.Atoi(count)
 			return n
 		}

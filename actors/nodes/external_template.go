@@ -12,65 +12,69 @@ import (
 	"sojourn/actors/node"
 )
 
-// variable stands for a value of the state, as "${name}", or for a part of one by a JSONPath, as
-// "${name.$.items[0]}". Older nodes have two braces.
-var variable = regexp.MustCompile(`\$\{([^{}]+)\}|\{\{([^{}]+)\}\}`)
+// variablePattern matches a reference to a login state value: "${name}", or "${name.$.items[0]}" to
+// select a part by JSONPath. It also matches "{{name}}", which older nodes use.
+var variablePattern = regexp.MustCompile(`\$\{([^{}]+)\}|\{\{([^{}]+)\}\}`)
 
-// variablesOf are the keys of the state that a text names.
-func variablesOf(text string) (keys []string) {
-	for _, match := range variable.FindAllStringSubmatch(text, -1) {
+// referencedStateKeys returns the login state keys that the ${...} variables in template refer to.
+func referencedStateKeys(template string) (keys []string) {
+	for _, match := range variablePattern.FindAllStringSubmatch(template, -1) {
 		key, _, _ := strings.Cut(match[1]+match[2], ".$")
 		keys = append(keys, key)
 	}
 	return keys
 }
 
-// valueOf is what a variable stands for, nil for nothing.
-func valueOf(s *node.State, name string) any {
-	key, path, part := strings.Cut(name, ".$")
-	value := s.Get(key)
-	if !part {
+// resolveVariable returns the login state value for a template variable, or nil if there is none.
+// name is a state key, optionally followed by a JSONPath, as in "user.$.emails[0]".
+func resolveVariable(state *node.State, name string) any {
+	key, path, hasPath := strings.Cut(name, ".$")
+	value := state.Get(key)
+	if !hasPath {
 		return value
 	}
 	if text, ok := value.(string); ok && json.Unmarshal([]byte(text), &value) != nil {
 		return nil
 	}
-	way, err := jp.ParseString("$" + strings.ReplaceAll(path, ".[", "["))
+	expr, err := jp.ParseString("$" + strings.ReplaceAll(path, ".[", "["))
 	if err != nil {
 		return nil
 	}
-	return partOf(value, way)
+	return evalJSONPath(value, expr)
 }
 
-// fill puts values into a text, each escaped for its place.
-func fill(text string, s *node.State, escape func(string) string) string {
-	return variable.ReplaceAllStringFunc(text, func(name string) string {
-		return escape(written(valueOf(s, nameIn(name))))
+// expandTemplate replaces each ${...} variable in template with its value from the login state,
+// passed through escape.
+func expandTemplate(template string, state *node.State, escape func(string) string) string {
+	return variablePattern.ReplaceAllStringFunc(template, func(name string) string {
+		return escape(formatValue(resolveVariable(state, variableName(name))))
 	})
 }
 
-// typed reports whether people type what a variable stands for. That is never taken for something
-// that a script has made ready for its place: else "ann%40example.com" could pass for somebody else.
-func typed(name string) bool {
-	key, _, _ := strings.Cut(name, ".$")
-	return slices.Contains([]string{node.KeyUsername, attributeName, node.KeyPassword, node.KeyEmail, node.KeyAttributes}, key)
+// isUserInput reports whether a template variable refers to a value that the user typed, such as
+// the username. Such a value is never assumed to be escaped already. Otherwise the input
+// "ann%40example.com" could impersonate ann@example.com.
+func isUserInput(variable string) bool {
+	key, _, _ := strings.Cut(variable, ".$")
+	return slices.Contains([]string{node.KeyUsername, attributeUserName, node.KeyPassword, node.KeyEmail, node.KeyAttributes}, key)
 }
 
-// nameIn is the name inside of a variable.
-func nameIn(text string) string { return strings.Trim(text, "${}") }
+// variableName returns the name inside a "${name}" or "{{name}}" reference.
+func variableName(reference string) string { return strings.Trim(reference, "${}") }
 
-// written is a value as a text. What is not there is "null", as in AM.
-func written(value any) string {
+// formatValue returns a string unchanged, and any other value as JSON. As in PingAM, a missing
+// value becomes "null".
+func formatValue(value any) string {
 	if text, ok := value.(string); ok {
 		return text
 	}
-	return literal(value)
+	return jsonLiteral(value)
 }
 
-func asItStands(value string) string { return value }
+func noEscape(value string) string { return value }
 
-// inLine makes one line of a value, for a header.
-func inLine(value string) string {
+// escapeHeaderValue replaces control characters with spaces, to prevent HTTP header injection.
+func escapeHeaderValue(value string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return ' '
@@ -79,62 +83,67 @@ func inLine(value string) string {
 	}, value)
 }
 
-// forURL is a value that needs no escaping for a URL, or that its script has escaped.
-var forURL = regexp.MustCompile(`^([\w.~!*'()-]|%[0-9A-Fa-f]{2})*$`)
+// urlSafePattern matches a value that needs no URL escaping, or that a script has already
+// percent-encoded.
+var urlSafePattern = regexp.MustCompile(`^([\w.~!*'()-]|%[0-9A-Fa-f]{2})*$`)
 
-// fillURL puts values into a part of a URL, or into a form.
-func fillURL(text string, s *node.State) string {
-	return variable.ReplaceAllStringFunc(text, func(name string) string {
-		name = nameIn(name)
-		value := written(valueOf(s, name))
-		if forURL.MatchString(value) && !typed(name) {
+// expandURLTemplate replaces the ${...} variables in a URL or form body with percent-encoded state
+// values. Values that are already encoded are inserted unchanged, unless they are user input.
+func expandURLTemplate(template string, state *node.State) string {
+	return variablePattern.ReplaceAllStringFunc(template, func(name string) string {
+		name = variableName(name)
+		value := formatValue(resolveVariable(state, name))
+		if urlSafePattern.MatchString(value) && !isUserInput(name) {
 			return value
 		}
-		return escaped(value)
+		return percentEncode(value)
 	})
 }
 
-func inXML(value string) string {
+func escapeXML(value string) string {
 	var b strings.Builder
-	_ = xml.EscapeText(&b, []byte(value)) // a Builder takes all
+	_ = xml.EscapeText(&b, []byte(value)) // writing to a strings.Builder never fails
 	return b.String()
 }
 
-// fill puts values into a body, so that each stays one. A body that is nothing but a variable is
-// its value.
-func (k bodyKind) fill(body string, s *node.State) string {
-	if at := variable.FindStringIndex(body); at != nil && at[0] == 0 && at[1] == len(body) {
-		return fill(body, s, asItStands)
+// expandBody replaces the ${...} variables in a request body with state values, escaped for format
+// f to prevent injection. If template consists of only one variable, its value is returned
+// unescaped.
+func (f bodyFormat) expandBody(template string, state *node.State) string {
+	if loc := variablePattern.FindStringIndex(template); loc != nil && loc[0] == 0 && loc[1] == len(template) {
+		return expandTemplate(template, state, noEscape)
 	}
-	switch k {
+	switch f {
 	case bodyForm:
-		return fillURL(body, s)
+		return expandURLTemplate(template, state)
 	case bodyXML:
-		return fill(body, s, inXML)
+		return expandTemplate(template, state, escapeXML)
 	case bodyJSON:
-		return fillJSON(body, s)
+		return expandJSONTemplate(template, state)
 	case bodyPlain, bodyCustom:
 	}
-	return fill(body, s, asItStands)
+	return expandTemplate(template, state, noEscape)
 }
 
-// fillJSON puts values into JSON: a text in quotes stays in them, and any other value is JSON.
-func fillJSON(body string, s *node.State) string {
+// expandJSONTemplate replaces the ${...} variables in a JSON template with state values. A variable
+// inside quotes is escaped as string content, and a variable outside quotes is inserted as a JSON
+// value.
+func expandJSONTemplate(template string, state *node.State) string {
 	var b strings.Builder
 	quoted, last := false, 0
-	for _, at := range variable.FindAllStringIndex(body, -1) {
-		before := body[last:at[0]]
-		quoted, last = quoted != (strings.Count(strings.NewReplacer(`\\`, "", `\"`, "").Replace(before), `"`)%2 == 1), at[1]
-		name := nameIn(body[at[0]:at[1]])
-		value := valueOf(s, name)
-		text := written(value)
-		ready := json.Valid([]byte(text)) && (!typed(name) || !strings.ContainsAny(text, `{["`))
-		if _, isText := value.(string); quoted || isText && !ready {
-			if text = literal(text); quoted {
+	for _, loc := range variablePattern.FindAllStringIndex(template, -1) {
+		before := template[last:loc[0]]
+		quoted, last = quoted != (strings.Count(strings.NewReplacer(`\\`, "", `\"`, "").Replace(before), `"`)%2 == 1), loc[1]
+		name := variableName(template[loc[0]:loc[1]])
+		value := resolveVariable(state, name)
+		text := formatValue(value)
+		insertRaw := json.Valid([]byte(text)) && (!isUserInput(name) || !strings.ContainsAny(text, `{["`))
+		if _, isString := value.(string); quoted || isString && !insertRaw {
+			if text = jsonLiteral(text); quoted {
 				text = text[1 : len(text)-1]
 			}
 		}
 		b.WriteString(before + text)
 	}
-	return b.String() + body[last:]
+	return b.String() + template[last:]
 }

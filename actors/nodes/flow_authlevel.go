@@ -2,9 +2,9 @@ package nodes
 
 import "sojourn/actors/node"
 
-// authLevelDecision asks whether the journey has reached a level. A journey
-// without a level has reached none, not even a negative one.
-type authLevelDecision struct{ wanted int }
+// authLevelDecision is the node that checks whether the login's authentication level is at least
+// minLevel. A login without a level fails the check even if minLevel is negative.
+type authLevelDecision struct{ minLevel int }
 
 func authLevelDecisionType() node.Type {
 	return node.Type{
@@ -33,7 +33,7 @@ func describeAuthLevelDecision() node.Help {
 }
 
 func (n authLevelDecision) Process(c *node.Context) (node.Action, error) {
-	return node.BoolOutcome(c.State.Has(node.KeyAuthLevel) && int(c.State.GetNumber(node.KeyAuthLevel)) >= n.wanted), nil
+	return node.BoolOutcome(c.State.Has(node.KeyAuthLevel) && int(c.State.GetNumber(node.KeyAuthLevel)) >= n.minLevel), nil
 }
 
 type modifyAuthLevel struct{ increment int }
@@ -67,5 +67,6 @@ func (n modifyAuthLevel) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), nil
 }
 
-// LevelGain makes it a node.LevelGainer.
+// LevelGain returns the amount that the node adds to the login's authentication level. It
+// implements node.LevelGainer.
 func (n modifyAuthLevel) LevelGain() int { return n.increment }

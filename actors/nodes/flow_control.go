@@ -8,14 +8,14 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Outcomes of a Flow Control.
+// Outcomes of the Flow Control node.
 const (
 	flowA tree.Outcome = "A"
 	flowB tree.Outcome = "B"
 )
 
-// flowControl sends a share of journeys, drawn at random, one way and the rest
-// the other.
+// flowControl is the node that randomly sends a percentage of logins to outcome A and the rest to
+// outcome B.
 type flowControl struct{ percentageA int }
 
 func flowControlType() node.Type {
@@ -54,11 +54,11 @@ func describeFlowControl() node.Help {
 }
 
 func (n flowControl) Process(c *node.Context) (node.Action, error) {
-	drawn, err := digits(c.Rand, 2)
+	digits, err := randomDigits(c.Rand, 2)
 	if err != nil {
 		return nil, fmt.Errorf("choose a random outcome: %w", err)
 	}
-	if int(drawn[0]-'0')*10+int(drawn[1]-'0') < n.percentageA {
+	if int(digits[0]-'0')*10+int(digits[1]-'0') < n.percentageA {
 		return node.Goto(flowA), nil
 	}
 	return node.Goto(flowB), nil

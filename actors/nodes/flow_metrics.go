@@ -6,10 +6,9 @@ import (
 	"sojourn/actors/node"
 )
 
-// meter counts an event under an operator's key, in the memory of the member
-// where the step runs. A step that is run again, since its member was lost or
-// its answer was, counts again, and what a lost member counted is gone with it:
-// a meter shows load, and nothing may be decided by it.
+// meter is the node that increments a counter, under a configured metric key, in the memory of the
+// member that runs the step. The count is approximate: a retried step is counted again, and a
+// member's counts are lost when it stops. Use it to observe load, never to make decisions.
 type meter struct{ metric string }
 
 func meterType() node.Type {
@@ -40,20 +39,21 @@ func (n meter) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), nil
 }
 
-// startTime names the state key that the two timer nodes share: a time
-// in milliseconds since 1970.
-func startTime(c *node.Config) string {
+// readStartTimeKey reads the attribute that names the state key shared by the Timer Start and Timer
+// Stop nodes. That key holds the start time in Unix milliseconds.
+func readStartTimeKey(c *node.Config) string {
 	return c.String("startTimeProperty", "Start Time Property", node.Default("TimerNodeStartTime"), node.Required)
 }
 
-// timerStart notes the time, for a Timer Stop.
-func timerStart() node.Type {
+// timerStartType returns the node type that records the current time in shared state, for a later
+// Timer Stop node.
+func timerStartType() node.Type {
 	return node.Type{
 		Name:  "TimerStartNode",
 		Title: "Timer Start",
 		Help:  describeTimerStart(),
 		New: func(c *node.Config) (node.Node, error) {
-			key := startTime(c)
+			key := readStartTimeKey(c)
 			return node.Func(func(c *node.Context) { c.State.PutShared(key, float64(c.Now.UnixMilli())) }), nil
 		},
 	}
@@ -69,9 +69,9 @@ func describeTimerStart() node.Help {
 	}
 }
 
-// timerStop records how long it is since the Timer Start. Without one it
-// records nothing. A step that is run again records again, as with a Meter.
-type timerStop struct{ key, metric string }
+// timerStop is the node that records the time elapsed since the Timer Start node as a metric. It
+// records nothing if no timer was started. A retried step is recorded again.
+type timerStop struct{ startTimeKey, metric string }
 
 func timerStopType() node.Type {
 	return node.Type{
@@ -79,8 +79,8 @@ func timerStopType() node.Type {
 		Title: "Timer Stop",
 		Help:  describeTimerStop(),
 		New: func(c *node.Config) (node.Node, error) {
-			n := timerStop{key: startTime(c), metric: c.String("metricKey", "Metric Key", node.Required)}
-			c.Inputs(n.key)
+			n := timerStop{startTimeKey: readStartTimeKey(c), metric: c.String("metricKey", "Metric Key", node.Required)}
+			c.Inputs(n.startTimeKey)
 			return n, nil
 		},
 	}
@@ -100,7 +100,7 @@ func describeTimerStop() node.Help {
 }
 
 func (n timerStop) Process(c *node.Context) (node.Action, error) {
-	if started := int64(c.State.GetNumber(n.key)); started != 0 {
+	if started := int64(c.State.GetNumber(n.startTimeKey)); started != 0 {
 		node.Do(c, node.Measure{Kind: node.Timer, Key: n.metric, Value: max(c.Now.Sub(time.UnixMilli(started)), 0)})
 	}
 	return node.Goto(node.Next), nil

@@ -2,8 +2,8 @@ package nodes
 
 import "sojourn/actors/node"
 
-// setState puts fixed texts into shared state.
-func setState() node.Type {
+// setStateType returns the node type that stores configured strings in shared state.
+func setStateType() node.Type {
 	return node.Type{
 		Name:  "SetStateNode",
 		Title: "Set State",
@@ -31,10 +31,10 @@ func describeSetState() node.Help {
 	}
 }
 
-// sessionData copies a property of the session that the request carries into
-// the state. Without session or property nothing is set. The nodes behind it speak of
-// who is signed in.
-func sessionData() node.Type {
+// sessionDataType returns the node type that copies a property of the request's existing session
+// into shared state, if both exist. Unless a username has been collected, later nodes then act on
+// the session's user.
+func sessionDataType() node.Type {
 	return node.Type{
 		Name:  "SessionDataNode",
 		Title: "Get Session Data",

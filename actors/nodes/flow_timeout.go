@@ -56,5 +56,6 @@ func (n updateJourneyTimeout) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), nil
 }
 
-// TimeLimit makes it a node.TimeLimiter.
+// TimeLimit returns the configured duration, and whether the node adds it to the login timeout
+// instead of replacing the timeout. It implements node.TimeLimiter.
 func (n updateJourneyTimeout) TimeLimit() (d time.Duration, adds bool) { return n.value, n.add }

@@ -2,7 +2,7 @@ package nodes
 
 import "sojourn/actors/node"
 
-// Descriptions of attributes that several node types have.
+// Help text for attributes that several node types share.
 const (
 	identifiedAttributeHelp = "The attribute used to find the user if no earlier node has identified one. " +
 		"The node searches for the value collected for this attribute, or else for the collected username."
@@ -21,7 +21,7 @@ const (
 		"If empty, the key is `userIdentifier`, and the node has no `error` outcome: an error ends the login."
 )
 
-// Sentences that several descriptions end with.
+// Sentences that are appended to the help text of several node types.
 const (
 	templateSyntaxHelp = "In an email template, `{{object.mail}}` inserts the user's `mail` attribute and `{{object.site}}` inserts the server's name. " +
 		"For conditional text in an email template, write `{{#if object.mail}}...{{else}}...{{/if}}`."
@@ -29,7 +29,8 @@ const (
 	scriptReferenceHelp = "The value is a script ID. In YAML, it can also be the source code, or a file such as `file://check.js`."
 )
 
-// describePasswordOutcomes describes the outcomes of Identity Store Decision and LDAP Decision.
+// describePasswordOutcomes returns the help text for each outcome of the Identity Store Decision
+// and LDAP Decision nodes.
 func describePasswordOutcomes() map[string]string {
 	return map[string]string{
 		string(storeTrue):      "The password is correct, or the user has completed a forced password change.",

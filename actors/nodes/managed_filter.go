@@ -6,27 +6,29 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// filteredUser is a user as query filters see one. Nothing can be learned of its secrets but that
-// they are there.
+// filteredUser adapts a user to query filters. A filter can test whether a secret attribute is
+// present, but cannot read its value.
 type filteredUser struct{ identity.Identity }
 
-// valuesOf implements filter.Record.
-func (o filteredUser) Values(attribute string) []string {
-	if isSecret(attribute) {
+// Values returns the values of a user attribute for a query filter to compare, or nil if the
+// attribute is secret. It implements filter.Record.
+func (u filteredUser) Values(attribute string) []string {
+	if isSecretAttribute(attribute) {
 		return nil
 	}
-	return valuesOf(o.Identity, attribute)
+	return userAttributeValues(u.Identity, attribute)
 }
 
-// Has takes an object for present when one of its attributes is.
-func (o filteredUser) Has(attribute string) bool {
-	if isPassword(attribute) {
-		return o.HasPassword()
+// Has reports whether the user has a value for attribute. A nested object such as "preferences" is
+// present if any of its attributes has a value.
+func (u filteredUser) Has(attribute string) bool {
+	if isPasswordAttribute(attribute) {
+		return u.HasPassword()
 	}
-	if len(valuesOf(o.Identity, attribute)) > 0 {
+	if len(userAttributeValues(u.Identity, attribute)) > 0 {
 		return true
 	}
-	for name, values := range o.Attributes {
+	for name, values := range u.Attributes {
 		if strings.HasPrefix(name, attribute+"/") && len(values) > 0 {
 			return true
 		}

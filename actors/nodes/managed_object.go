@@ -12,136 +12,143 @@ import (
 )
 
 const (
-	attributeName   = "userName"
-	attributeStatus = "accountStatus"
+	attributeUserName = "userName"
+	attributeStatus   = "accountStatus"
 )
 
-// valuesOf returns an identity's attribute under the name that trees use.
-func valuesOf(who identity.Identity, attribute string) []string {
+// userAttributeValues returns the values of a user attribute by the name that journeys use for it.
+// The username and accountStatus are derived from the identity's own fields.
+func userAttributeValues(user identity.Identity, attribute string) []string {
 	switch {
-	case isName(attribute):
-		return []string{who.Name}
-	case attribute == attributeStatus && who.Status == identity.Inactive:
+	case isUsernameAttribute(attribute):
+		return []string{user.Name}
+	case attribute == attributeStatus && user.Status == identity.Inactive:
 		return []string{"inactive"}
 	case attribute == attributeStatus:
 		return []string{"active"}
 	}
-	return who.Attributes[attribute]
+	return user.Attributes[attribute]
 }
 
-// firstOf is the first value of a user's attribute, empty for none.
-func firstOf(who identity.Identity, attribute string) string {
-	if all := valuesOf(who, attribute); len(all) > 0 {
-		return all[0]
+// firstAttributeValue returns the first value of a user attribute, or "" if it has none.
+func firstAttributeValue(user identity.Identity, attribute string) string {
+	if values := userAttributeValues(user, attribute); len(values) > 0 {
+		return values[0]
 	}
 	return ""
 }
 
-// isName reports whether a managed object's attribute is the identity's own
-// name here.
-func isName(attribute string) bool {
+// isUsernameAttribute reports whether attribute is one of the names that journeys use for the
+// username, such as "userName", "uid" or "_id".
+func isUsernameAttribute(attribute string) bool {
 	switch attribute {
-	case attributeName, node.KeyUsername, "uid", node.KeyObjectID:
+	case attributeUserName, node.KeyUsername, "uid", node.KeyObjectID:
 		return true
 	}
 	return false
 }
 
-// What a user has accepted is stored as attributes below node.KeyTerms, as IDM names them.
+// Fields that record which terms and conditions a user accepted. They are stored as nested
+// attributes of node.KeyTerms, with PingIDM's names.
 const (
-	termsVersion = "termsVersion"
-	termsDate    = "acceptDate"
+	termsVersionField = "termsVersion"
+	termsDateField    = "acceptDate"
 )
 
-// objectInputs are the state keys that Collected reads.
-func objectInputs() []string {
-	return []string{node.KeyAttributes, node.KeyPassword, node.KeyTerms, keyLink}
+// objectStateKeys returns the login state keys that a node must declare as inputs in order to
+// create or update a user from the collected data.
+func objectStateKeys() []string {
+	return []string{node.KeyAttributes, node.KeyPassword, node.KeyTerms, keyPendingLink}
 }
 
-// collectedObject is what a journey has collected for a managed object, and the terms that were
-// accepted in it, but for the ignored attributes. A password is never one of its attributes, whatever a tree calls it.
-func collectedObject(s *node.State, ignored []string) node.Object {
+// buildCollectedObject returns the user data collected in the login state, including accepted terms
+// and omitting ignoredAttributes. A password is never returned as an ordinary attribute, whatever
+// the journey names it.
+func buildCollectedObject(state *node.State, ignoredAttributes []string) node.Object {
 	o := node.Object{Attributes: map[string][]string{}}
-	all, _ := s.Get(node.KeyAttributes).(map[string]any)
-	shared, _ := s.Shared[node.KeyAttributes].(map[string]any)
-	password := s.GetString(node.KeyPassword)
-	for name, value := range all {
-		text, _ := value.(string)
-		_, open := shared[name]
+	attributes, _ := state.Get(node.KeyAttributes).(map[string]any)
+	shared, _ := state.Shared[node.KeyAttributes].(map[string]any)
+	password := state.GetString(node.KeyPassword)
+	for name, value := range attributes {
+		str, _ := value.(string)
+		_, inShared := shared[name]
 		switch {
-		case slices.Contains(ignored, name):
-		case name == attributeName:
-			o.Name = text
+		case slices.Contains(ignoredAttributes, name):
+		case name == attributeUserName:
+			o.Name = str
 		case name == attributeStatus:
-			o.Status = status(text)
-		case isAnswers(name):
-			o.Answers = append(o.Answers, secretAnswers(value)...)
-		case isPassword(name), !open && text != "" && text == password:
-			o.Password = identity.Secret(text)
+			o.Status = parseAccountStatus(str)
+		case isSecurityAnswersAttribute(name):
+			o.Answers = append(o.Answers, parseSecurityAnswers(value)...)
+		case isPasswordAttribute(name), !inShared && str != "" && str == password:
+			o.Password = identity.Secret(str)
 		default:
-			collect(o.Attributes, name, value, ignored)
+			flattenAttribute(o.Attributes, name, value, ignoredAttributes)
 		}
 	}
-	if accepted, ok := s.Get(node.KeyTerms).(map[string]any); ok {
-		collect(o.Attributes, node.KeyTerms, accepted, ignored)
+	if accepted, ok := state.Get(node.KeyTerms).(map[string]any); ok {
+		flattenAttribute(o.Attributes, node.KeyTerms, accepted, ignoredAttributes)
 	}
 	return o
 }
 
-// isPassword names the attributes that hold the password by which a user logs in.
-func isPassword(attribute string) bool {
+// isPasswordAttribute reports whether attribute holds the user's login password.
+func isPasswordAttribute(attribute string) bool {
 	return strings.EqualFold(attribute, node.KeyPassword) || strings.EqualFold(attribute, "userPassword")
 }
 
-// isAnswers names the attribute that holds answers to security questions.
-func isAnswers(attribute string) bool {
+// isSecurityAnswersAttribute reports whether attribute holds the answers to security questions.
+func isSecurityAnswersAttribute(attribute string) bool {
 	return strings.EqualFold(attribute, identity.AttributeQuestions)
 }
 
-// isSecret reports whether an attribute by its name holds passwords, answers to security
-// questions or secrets of devices: it is never shown, nor stored as it was collected.
-func isSecret(attribute string) bool {
-	return strings.Contains(strings.ToLower(attribute), "password") || isAnswers(attribute) || factor.HoldsSharedSecrets(attribute)
+// isSecretAttribute reports whether an attribute, going by its name, holds passwords, answers to
+// security questions or device secrets. Such attributes are never displayed, and never stored as
+// entered.
+func isSecretAttribute(attribute string) bool {
+	return strings.Contains(strings.ToLower(attribute), "password") || isSecurityAnswersAttribute(attribute) || factor.HoldsSharedSecrets(attribute)
 }
 
-// status is that of an accountStatus: whatever is not active may not log in.
-func status(text string) identity.Status {
+// parseAccountStatus converts the value of the accountStatus attribute. Any non-empty value other
+// than "active" disables the account.
+func parseAccountStatus(value string) identity.Status {
 	switch {
-	case text == "":
+	case value == "":
 		return ""
-	case strings.EqualFold(text, "active"):
+	case strings.EqualFold(value, "active"):
 		return identity.Active
 	}
 	return identity.Inactive
 }
 
-// collect adds an attribute, and those of an object under their paths. Which account it
-// is, that it is an agent, what role it has, and any other password, is not for a journey to store.
-func collect(into map[string][]string, name string, value any, ignored []string) {
-	if slices.Contains(ignored, name) || isName(name) || name == "_rev" || identity.IsSystemAttribute(name) ||
-		isSecret(name) || strings.EqualFold(name, identity.AttributeAgent) || strings.EqualFold(name, identity.AttributeRole) {
+// flattenAttribute adds an attribute to dst, storing the fields of a nested object under paths such
+// as "preferences/updates". It skips ignored attributes and those that a journey must not set: the
+// username, system attributes, secrets, the agent type and the role.
+func flattenAttribute(dst map[string][]string, name string, value any, ignored []string) {
+	if slices.Contains(ignored, name) || isUsernameAttribute(name) || name == "_rev" || identity.IsSystemAttribute(name) ||
+		isSecretAttribute(name) || strings.EqualFold(name, identity.AttributeAgent) || strings.EqualFold(name, identity.AttributeRole) {
 		return
 	}
 	if object, ok := value.(map[string]any); ok {
 		for part, inner := range object {
-			collect(into, name+"/"+part, inner, ignored)
+			flattenAttribute(dst, name+"/"+part, inner, ignored)
 		}
 		return
 	}
-	into[name] = texts(value)
+	dst[name] = toStrings(value)
 }
 
-// firstText is the first value of an attribute as a text, empty for none.
-func firstText(value any) string {
-	if all := texts(value); len(all) > 0 {
-		return all[0]
+// firstString returns the first element of toStrings(value), or "" if there is none.
+func firstString(value any) string {
+	if values := toStrings(value); len(values) > 0 {
+		return values[0]
 	}
 	return ""
 }
 
-// texts are the values of an attribute as an identity has them. Nothing, and an empty
-// text, is no value.
-func texts(value any) []string {
+// toStrings converts a decoded JSON value to the list of strings in which user attributes are
+// stored. Lists are flattened, objects are encoded as JSON, and nil and "" produce no element.
+func toStrings(value any) []string {
 	switch value := value.(type) {
 	case nil:
 		return nil
@@ -155,15 +162,15 @@ func texts(value any) []string {
 	case float64:
 		return []string{strconv.FormatFloat(value, 'f', -1, 64)}
 	case []any:
-		var all []string
-		for _, one := range value {
-			all = append(all, texts(one)...)
+		var values []string
+		for _, item := range value {
+			values = append(values, toStrings(item)...)
 		}
-		return all
+		return values
 	}
-	text, err := json.Marshal(value)
+	encoded, err := json.Marshal(value)
 	if err != nil {
 		return nil
 	}
-	return []string{string(text)}
+	return []string{string(encoded)}
 }

@@ -11,173 +11,184 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Bounds of the default policies, in characters. The user name's are those of
-// a stock managed user.
+// Length limits of the default validation policies, in characters. The username limit is that of
+// PingIDM's default managed user.
 const (
-	minPassword = 8
-	maxPassword = 1024
-	maxUsername = 255
-	// maxAddress and maxText are what the store takes of any attribute.
-	maxAddress = 255
-	maxText    = 4000
+	minPasswordLength = 8
+	maxPasswordLength = 1024
+	maxUsernameLength = 255
+	// maxEmailLength and maxAttributeLength keep collected values within the size that the user
+	// store accepts for an attribute.
+	maxEmailLength     = 255
+	maxAttributeLength = 4000
 )
 
-// policy is one rule for a collected value, by the names that clients know
-// (am-contract section 3.2).
+// policy is a validation rule for a collected value. Its id and requirement are the names that
+// PingAM's clients expect, such as "minimum-length" and "MIN_LENGTH".
 type policy struct {
 	id, requirement string
 	params          map[string]any
-	// holds judges a value; nil for a rule that only the store can judge.
-	holds func(string) bool
+	// isSatisfiedBy reports whether a value meets the policy. It is nil for a policy that needs a
+	// user store lookup, such as uniqueness.
+	isSatisfiedBy func(string) bool
 }
 
-// policySet has the rules for one attribute.
+// policySet holds the validation policies for one attribute.
 type policySet struct {
 	rules []policy
-	// Description is what clients are told of them.
+	// Description lists the validation policies in the JSON form that is sent to clients.
 	Description map[string]any
 }
 
-// usernamePolicies are those for the name of a new user.
+// usernamePolicies returns the validation policies for a new username.
 func usernamePolicies(attribute string) policySet {
-	return newPolicies(attribute, mustBe(), newName(), excludes("/"), atMost(maxUsername))
+	return newPolicySet(attribute, requiredPolicy(), uniqueUsernamePolicy(), forbiddenCharsPolicy("/"), maxLengthPolicy(maxUsernameLength))
 }
 
-// passwordPolicies are those for a new password of a user, who may have no name yet.
+// passwordPolicies returns the validation policies for a new password. username may be empty if the
+// user has not chosen one yet.
 func passwordPolicies(attribute, username string, rules realm.PasswordPolicy) policySet {
-	all := []policy{mustBe(), atLeast(max(minPassword, rules.MinLength)), atMost(maxPassword)}
+	policies := []policy{requiredPolicy(), minLengthPolicy(max(minPasswordLength, rules.MinLength)), maxLengthPolicy(maxPasswordLength)}
 	if rules.RejectCommon {
-		all = append(all, uncommon(username))
+		policies = append(policies, uncommonPasswordPolicy(username))
 	}
-	return newPolicies(attribute, all...)
+	return newPolicySet(attribute, policies...)
 }
 
-// policies are those for the attribute. Required says that there must be a value; without
-// validate they are no more than what keeps the store from refusing it, and nothing that
-// clients are told of.
-func (a schemaAttribute) policies(required, validate bool) policySet {
+// validationPolicies returns the policies for values of the attribute; required adds the rule that
+// a value must be present. If validate is false, the only other rules are the length limits of the
+// user store, and no rules are described to the client.
+func (a schemaAttribute) validationPolicies(required, validate bool) policySet {
 	var rules []policy
 	if required {
-		rules = append(rules, mustBe())
+		rules = append(rules, requiredPolicy())
 	}
 	switch {
-	case a.Flag:
+	case a.IsBool:
 	case a.Name != "mail":
-		rules = append(rules, atMost(maxText))
+		rules = append(rules, maxLengthPolicy(maxAttributeLength))
 	case validate:
-		rules = append(rules, isAddress(), atMost(maxAddress))
+		rules = append(rules, emailFormatPolicy(), maxLengthPolicy(maxEmailLength))
 	default:
-		rules = append(rules, atMost(maxAddress))
+		rules = append(rules, maxLengthPolicy(maxEmailLength))
 	}
-	p := newPolicies(a.Name, rules...)
+	p := newPolicySet(a.Name, rules...)
 	if !validate {
 		p.Description = map[string]any{}
 	}
 	return p
 }
 
-func newPolicies(attribute string, rules ...policy) policySet {
+// newPolicySet returns a policySet with the given rules and their description in PingAM's JSON
+// format.
+func newPolicySet(attribute string, rules ...policy) policySet {
 	names := make([]string, len(rules))
-	listed := make([]any, len(rules))
+	descriptions := make([]any, len(rules))
 	for i, p := range rules {
 		names[i] = p.requirement
 		entry := map[string]any{"policyId": p.id, "policyRequirements": []string{p.requirement}}
 		if p.params != nil {
 			entry["params"] = p.params
 		}
-		listed[i] = entry
+		descriptions[i] = entry
 	}
 	return policySet{rules, map[string]any{
 		"name":                attribute,
 		"policyRequirements":  names,
 		"fallbackPolicies":    nil,
-		"policies":            listed,
+		"policies":            descriptions,
 		"conditionalPolicies": nil,
 	}}
 }
 
-// Failed lists what value breaks, as entries of failedPolicies. An empty value
-// only breaks the rule that there be one.
-func (p policySet) Failed(value string) []string {
-	var failures []string
+// Violations returns the policies that value violates, as entries for a callback's failedPolicies
+// list. For an empty value, it reports only the first violation, normally that a value is required.
+func (p policySet) Violations(value string) []string {
+	var violations []string
 	for _, rule := range p.rules {
-		if rule.holds == nil || rule.holds(value) {
+		if rule.isSatisfiedBy == nil || rule.isSatisfiedBy(value) {
 			continue
 		}
-		failures = append(failures, rule.failure())
+		violations = append(violations, rule.violationJSON())
 		if value == "" {
 			break
 		}
 	}
-	return failures
+	return violations
 }
 
-// failure is the policy as an entry of failedPolicies: a text that is JSON.
-func (p policy) failure() string {
+// violationJSON returns the JSON string that reports a violation of p in a callback's
+// failedPolicies list.
+func (p policy) violationJSON() string {
 	entry := map[string]any{"policyRequirement": p.requirement}
 	if p.params != nil {
 		entry["params"] = p.params
 	}
-	text, err := json.Marshal(entry)
+	encoded, err := json.Marshal(entry)
 	if err != nil {
 		panic(fmt.Sprintf("policy %s cannot be written: %v", p.id, err))
 	}
-	return string(text)
+	return string(encoded)
 }
 
-func mustBe() policy {
-	return policy{id: "required", requirement: "REQUIRED", holds: func(s string) bool { return s != "" }}
+func requiredPolicy() policy {
+	return policy{id: "required", requirement: "REQUIRED", isSatisfiedBy: func(s string) bool { return s != "" }}
 }
 
-// nameTaken is the entry of failedPolicies for a user name that somebody has.
-func nameTaken() string { return newName().failure() }
+// usernameTakenViolation returns the entry for a callback's failedPolicies list that reports a
+// username as already in use.
+func usernameTakenViolation() string { return uniqueUsernamePolicy().violationJSON() }
 
-// newName is the rule that nobody has the user name yet.
-func newName() policy { return policy{id: "valid-username", requirement: "VALID_USERNAME"} }
+// uniqueUsernamePolicy returns the policy that a username must not be in use. The policy has no
+// check function, because the node must query the user store.
+func uniqueUsernamePolicy() policy {
+	return policy{id: "valid-username", requirement: "VALID_USERNAME"}
+}
 
-// isAddress takes an empty text too: whether there must be one is another rule.
-func isAddress() policy {
+// emailFormatPolicy returns the policy that a value must be a valid email address. An empty value
+// passes, because requiredPolicy covers that case.
+func emailFormatPolicy() policy {
 	return policy{
 		id:          "valid-email-address-format",
 		requirement: "VALID_EMAIL_ADDRESS_FORMAT",
-		holds: func(s string) bool {
+		isSatisfiedBy: func(s string) bool {
 			_, err := mail.NormalizeAddress(s)
 			return s == "" || err == nil
 		},
 	}
 }
 
-func uncommon(username string) policy {
+func uncommonPasswordPolicy(username string) policy {
 	return policy{
-		id:          "common-password",
-		requirement: "COMMON_PASSWORD",
-		holds:       func(s string) bool { return !identity.IsCommonPassword(identity.Secret(s), username) },
+		id:            "common-password",
+		requirement:   "COMMON_PASSWORD",
+		isSatisfiedBy: func(s string) bool { return !identity.IsCommonPassword(identity.Secret(s), username) },
 	}
 }
 
-func excludes(characters string) policy {
+func forbiddenCharsPolicy(characters string) policy {
 	return policy{
-		id:          "cannot-contain-characters",
-		requirement: "CANNOT_CONTAIN_CHARACTERS",
-		params:      map[string]any{"forbiddenChars": strings.Split(characters, "")},
-		holds:       func(s string) bool { return !strings.ContainsAny(s, characters) },
+		id:            "cannot-contain-characters",
+		requirement:   "CANNOT_CONTAIN_CHARACTERS",
+		params:        map[string]any{"forbiddenChars": strings.Split(characters, "")},
+		isSatisfiedBy: func(s string) bool { return !strings.ContainsAny(s, characters) },
 	}
 }
 
-func atLeast(n int) policy {
+func minLengthPolicy(n int) policy {
 	return policy{
-		id:          "minimum-length",
-		requirement: "MIN_LENGTH",
-		params:      map[string]any{"minLength": n},
-		holds:       func(s string) bool { return utf8.RuneCountInString(s) >= n },
+		id:            "minimum-length",
+		requirement:   "MIN_LENGTH",
+		params:        map[string]any{"minLength": n},
+		isSatisfiedBy: func(s string) bool { return utf8.RuneCountInString(s) >= n },
 	}
 }
 
-func atMost(n int) policy {
+func maxLengthPolicy(n int) policy {
 	return policy{
-		id:          "maximum-length",
-		requirement: "MAX_LENGTH",
-		params:      map[string]any{"maxLength": n},
-		holds:       func(s string) bool { return utf8.RuneCountInString(s) <= n },
+		id:            "maximum-length",
+		requirement:   "MAX_LENGTH",
+		params:        map[string]any{"maxLength": n},
+		isSatisfiedBy: func(s string) bool { return utf8.RuneCountInString(s) <= n },
 	}
 }

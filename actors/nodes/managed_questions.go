@@ -11,43 +11,46 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// plainAnswer is what counts of an answer to a security question: no space, no letter case.
-func plainAnswer(text string) identity.Secret {
+// normalizeSecurityAnswer prepares the answer to a security question for hashing and comparison: it
+// applies Unicode NFKC, removes whitespace and converts to lower case.
+func normalizeSecurityAnswer(answer string) identity.Secret {
 	return identity.Secret(strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) {
 			return -1
 		}
 		return unicode.ToLower(r)
-	}, norm.NFKC.String(text)))
+	}, norm.NFKC.String(answer)))
 }
 
-// secretAnswers are those that a journey has collected, as AM has them in its state:
-// objects with an answer, and a questionId or a customQuestion.
-func secretAnswers(value any) []node.SecretAnswer {
+// parseSecurityAnswers extracts the answers to security questions from a login state value,
+// skipping invalid entries. The value has PingAM's format: a list of objects with "answer" and
+// either "questionId" or "customQuestion".
+func parseSecurityAnswers(value any) []node.SecretAnswer {
 	list, _ := value.([]any)
-	var all []node.SecretAnswer
-	for _, one := range list {
-		entry, _ := one.(map[string]any)
+	var answers []node.SecretAnswer
+	for _, item := range list {
+		entry, _ := item.(map[string]any)
 		text, _ := entry["answer"].(string)
 		var a node.SecretAnswer
 		a.ID, _ = entry["questionId"].(string)
 		a.Own, _ = entry["customQuestion"].(string)
-		a.Answer = plainAnswer(text)
+		a.Answer = normalizeSecurityAnswer(text)
 		if identity.CheckPassword(a.Answer) == nil && (a.ID != "" || a.Own != "") {
-			all = append(all, a)
+			answers = append(answers, a)
 		}
 	}
-	return all
+	return answers
 }
 
-// keptAnswers are a user's answers to security questions. What has no hash is none.
-func keptAnswers(who identity.Identity, attribute string) []node.KeptAnswer {
-	var all []node.KeptAnswer
-	for _, text := range valuesOf(who, attribute) {
+// storedSecurityAnswers returns the hashed answers to security questions that are stored in the
+// given attribute of user. Entries without a hash are skipped.
+func storedSecurityAnswers(user identity.Identity, attribute string) []node.KeptAnswer {
+	var answers []node.KeptAnswer
+	for _, value := range userAttributeValues(user, attribute) {
 		var a node.KeptAnswer
-		if json.Unmarshal([]byte(text), &a) == nil && a.Hash != "" {
-			all = append(all, a)
+		if json.Unmarshal([]byte(value), &a) == nil && a.Hash != "" {
+			answers = append(answers, a)
 		}
 	}
-	return all
+	return answers
 }

@@ -7,16 +7,16 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// schemaAttribute says how an attribute of a managed user is asked for.
+// schemaAttribute describes a user profile attribute, for prompting and validation.
 type schemaAttribute struct {
 	Name, Title string
-	// Flag is one that is true or false; all others are texts.
-	Flag     bool
+	// IsBool marks a boolean attribute. All other attributes are strings.
+	IsBool   bool
 	Required bool
 }
 
-// schema are the attributes that a managed user has before anybody adds some.
-func schema() []schemaAttribute {
+// userSchema returns the predefined attributes of a user profile.
+func userSchema() []schemaAttribute {
 	return []schemaAttribute{
 		{Name: "userName", Title: "Username", Required: true},
 		{Name: "givenName", Title: "First Name", Required: true},
@@ -32,15 +32,15 @@ func schema() []schemaAttribute {
 		{Name: "country", Title: "Country"},
 		{Name: "stateProvince", Title: "State/Province"},
 		{Name: "accountStatus", Title: "Status"},
-		{Name: "preferences/updates", Title: "Send me news and updates", Flag: true},
-		{Name: "preferences/marketing", Title: "Send me special offers and services", Flag: true},
+		{Name: "preferences/updates", Title: "Send me news and updates", IsBool: true},
+		{Name: "preferences/marketing", Title: "Send me special offers and services", IsBool: true},
 	}
 }
 
-// attributeOf finds an attribute by its name, with a slash for one in an object. One
-// that nobody has described is a text with its name as title.
-func attributeOf(name string) schemaAttribute {
-	for _, a := range schema() {
+// lookupSchemaAttribute returns the schema of a user attribute. A nested attribute is named by its
+// slash-separated path. An unknown attribute is treated as a string whose title is its name.
+func lookupSchemaAttribute(name string) schemaAttribute {
+	for _, a := range userSchema() {
 		if a.Name == name {
 			return a
 		}
@@ -48,23 +48,24 @@ func attributeOf(name string) schemaAttribute {
 	return schemaAttribute{Name: name, Title: name}
 }
 
-// isShown reports whether people see an attribute, and may give it: none that a managed user's
-// schema hides, and none by which this server knows an account, its role, its links or its devices.
-func isShown(attribute string) bool {
+// isUserEditable reports whether users may see and enter an attribute. It excludes secrets,
+// attributes that PingIDM's user schema hides, and attributes that hold the account's identity,
+// role, identity provider links or devices.
+func isUserEditable(attribute string) bool {
 	top, _, _ := strings.Cut(attribute, "/")
 	hidden := []string{
 		"_id", "_rev", "_meta", "consentedMappings", "effectiveApplications", "effectiveAssignments",
 		"effectiveGroups", "effectiveRoles", "lastSync", "memberOfOrgIDs", identity.AttributeAgent,
 	}
-	return !isSecret(attribute) && !slices.Contains(hidden, top) && !identity.IsSystemAttribute(top) && !identity.GrantsRole(top) && !identity.IsLinkAttribute(top) &&
+	return !isSecretAttribute(attribute) && !slices.Contains(hidden, top) && !identity.IsSystemAttribute(top) && !identity.GrantsRole(top) && !identity.IsLinkAttribute(top) &&
 		!strings.HasSuffix(strings.ToLower(top), "deviceprofiles")
 }
 
-// isComplete reports whether every attribute that a managed user must have is among
-// those that were collected.
-func isComplete(collected func(name string) any) bool {
-	for _, a := range schema() {
-		if a.Required && len(texts(collected(a.Name))) == 0 {
+// hasRequiredAttributes reports whether getAttribute returns a value for every attribute that the
+// user schema requires.
+func hasRequiredAttributes(getAttribute func(name string) any) bool {
+	for _, a := range userSchema() {
+		if a.Required && len(toStrings(getAttribute(a.Name))) == 0 {
 			return false
 		}
 	}

@@ -17,38 +17,44 @@ import (
 	"sojourn/internal/users/factor"
 )
 
-// appField is the hidden value by which clients know the secret that an app is to have.
-const appField = "mfaDeviceRegistration"
+// registrationURIField is the ID of the hidden-value callback in which clients receive the
+// authenticator app's registration URI, including its secret.
+const registrationURIField = "mfaDeviceRegistration"
 
-// The length of a secret, in hexadecimal digits: RFC 4226 demands 128 bits.
+// Limits on the length of a TOTP or HOTP secret, in hexadecimal digits. RFC 4226 requires at least
+// 128 bits.
 const (
-	minSecret = 32
-	maxSecret = 256
+	minSecretHexDigits = 32
+	maxSecretHexDigits = 256
 )
 
-// appLook is what the nodes that register an app are told alike.
-type appLook struct {
-	issuer, attribute, color, image string
-	message                         map[string]string
-	codes                           bool
+// appRegistrationConfig holds the settings that the OATH Registration and Push Registration nodes
+// share, mainly how the account appears in the authenticator app.
+type appRegistrationConfig struct {
+	issuer, accountNameAttribute, color, imageURL string
+	message                                       map[string]string
+	generateRecoveryCodes                         bool
 }
 
-func appLookOf(c *node.Config) appLook {
-	return appLook{
-		issuer:  c.String("issuer", "Issuer", node.Default("ForgeRock"), node.Required),
-		color:   strings.TrimPrefix(c.String("bgColor", "Background Color", node.Default("032b75")), "#"),
-		image:   c.String("imgUrl", "Logo Image URL"),
-		codes:   c.Bool("generateRecoveryCodes", "Generate Recovery Codes", node.Default(true)),
-		message: c.StringMap("scanQRCodeMessage", "QR code message"),
-		attribute: map[string]string{
+// readAppRegistrationConfig reads the attributes that the OATH Registration and Push Registration
+// nodes share.
+func readAppRegistrationConfig(c *node.Config) appRegistrationConfig {
+	return appRegistrationConfig{
+		issuer:                c.String("issuer", "Issuer", node.Default("ForgeRock"), node.Required),
+		color:                 strings.TrimPrefix(c.String("bgColor", "Background Color", node.Default("032b75")), "#"),
+		imageURL:              c.String("imgUrl", "Logo Image URL"),
+		generateRecoveryCodes: c.Bool("generateRecoveryCodes", "Generate Recovery Codes", node.Default(true)),
+		message:               c.StringMap("scanQRCodeMessage", "QR code message"),
+		accountNameAttribute: map[string]string{
 			"COMMON_NAME": "cn", "EMAIL_ADDRESS": "mail", "EMPLOYEE_NUMBER": "employeeNumber", "GIVEN_NAME": "givenName", "LAST_NAME": "sn",
 		}[c.String("accountName", "Account Name", node.Default("USERNAME"),
 			node.OneOf("USERNAME", "COMMON_NAME", "EMAIL_ADDRESS", "EMPLOYEE_NUMBER", "GIVEN_NAME", "LAST_NAME"))],
 	}
 }
 
-// describeAppLookAttributes describes the attributes that appLookOf reads.
-func describeAppLookAttributes() map[string]string {
+// describeAppRegistrationAttributes returns the help text for each attribute that
+// readAppRegistrationConfig reads.
+func describeAppRegistrationAttributes() map[string]string {
 	return map[string]string{
 		"issuer":                "The service name that the authenticator app shows.",
 		"bgColor":               "The background color of the account in the app, as a hex RGB value. Not all apps use it.",
@@ -59,69 +65,70 @@ func describeAppLookAttributes() map[string]string {
 	}
 }
 
-// show shows an address as a code to scan, and then the way on.
-func (l appLook) show(c *node.Context, address string, then callback.Callback) (node.Action, error) {
-	script, err := drawingScript(address)
+// promptWithQRCode returns a prompt that shows uri as a QR code for an authenticator app to scan.
+// The last callback, next, is a button or polling wait that continues the login.
+func (cfg appRegistrationConfig) promptWithQRCode(c *node.Context, uri string, next callback.Callback) (node.Action, error) {
+	script, err := qrCodeScript(uri)
 	if err != nil {
 		return nil, err
 	}
 	return node.Ask{Callbacks: []callback.Callback{
-		callback.NewTextOutput(callback.Information, c.Localize(l.message, "Scan this code with your authenticator app")),
+		callback.NewTextOutput(callback.Information, c.Localize(cfg.message, "Scan this code with your authenticator app")),
 		callback.NewTextOutput(callback.Script, script),
-		callback.NewHiddenValue(appField, address),
-		then,
+		callback.NewHiddenValue(registrationURIField, uri),
+		next,
 	}}, nil
 }
 
-// appRegistration shows a secret to an authenticator app, and keeps it with the user, or leaves
-// that to a later node.
-type appRegistration struct {
-	appLook
+// oathRegistration is the node that enrolls an authenticator app (TOTP or HOTP) by showing a new
+// secret as a QR code. It stores the device in the user's account, or leaves that to a later node.
+type oathRegistration struct {
+	appRegistrationConfig
 
-	digits    string
-	secret    int // hexadecimal digits
-	counted   bool
-	period    int
-	hash      factor.Hash
-	checksum  bool
-	offset    int
-	postponed bool
+	digits           string
+	secretLength     int // length of the TOTP or HOTP secret, in hexadecimal digits
+	useHOTP          bool
+	periodSeconds    int
+	hash             factor.Hash
+	checksum         bool
+	truncationOffset int
+	postponeStorage  bool
 }
 
-func appRegistrationType() node.Type {
+func oathRegistrationType() node.Type {
 	return node.Type{
 		Name:  "OathRegistrationNode",
 		Title: "OATH Registration",
-		Help:  describeAppRegistration(),
+		Help:  describeOATHRegistration(),
 		New: func(c *node.Config) (node.Node, error) {
-			n := appRegistration{
-				appLook: appLookOf(c),
-				secret:  min(max(c.Int("minSharedSecretLength", "Minimum Secret Key Length", node.Default(minSecret)), minSecret), maxSecret),
-				counted: c.String("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
-				period:  c.Int("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1)),
-				hash:    hashOf(c),
+			n := oathRegistration{
+				appRegistrationConfig: readAppRegistrationConfig(c),
+				secretLength:          min(max(c.Int("minSharedSecretLength", "Minimum Secret Key Length", node.Default(minSecretHexDigits)), minSecretHexDigits), maxSecretHexDigits),
+				useHOTP:               c.String("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
+				periodSeconds:         c.Int("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1)),
+				hash:                  readTOTPHash(c),
 			}
 			n.digits = "6"
 			if c.String("passwordLength", "One Time Password Length", node.Default("SIX_DIGITS"), node.OneOf("SIX_DIGITS", "EIGHT_DIGITS")) == "EIGHT_DIGITS" {
 				n.digits = "8"
 			}
 			n.checksum = c.Bool("addChecksum", "HOTP Checksum Digit")
-			n.offset = c.Int("truncationOffset", "HOTP Truncation Offset", node.Default(-1))
-			n.postponed = c.Bool("postponeDeviceProfileStorage", "Store device data in shared state")
-			c.Inputs(node.KeyUsername, keyApp)
-			c.Outcomes(succeeded, unsuccessful)
+			n.truncationOffset = c.Int("truncationOffset", "HOTP Truncation Offset", node.Default(-1))
+			n.postponeStorage = c.Bool("postponeDeviceProfileStorage", "Store device data in shared state")
+			c.Inputs(node.KeyUsername, keyPendingOATHDevice)
+			c.Outcomes(mfaSuccess, mfaFailure)
 			return n, nil
 		},
 	}
 }
 
-func describeAppRegistration() node.Help {
+func describeOATHRegistration() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Enrolls an authenticator app (TOTP or HOTP) by showing a QR code. " +
 			"OATH Registration does not check that the user has scanned the QR code. " +
 			"To save the app only after a valid code, set `postponeDeviceProfileStorage` and add two nodes: OATH Token Verifier, then OATH Device Storage Node. " + deviceStorageHelp,
-		Attributes: node.MergeMaps(describeAppLookAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeAppRegistrationAttributes(), map[string]string{
 			"minSharedSecretLength":        "The length of the shared secret, in hexadecimal digits. Values outside 32 to 256 are adjusted to that range.",
 			"algorithm":                    oathAlgorithmHelp,
 			"totpTimeInterval":             totpIntervalHelp,
@@ -139,93 +146,98 @@ func describeAppRegistration() node.Help {
 	}
 }
 
-func (n appRegistration) Process(c *node.Context) (node.Action, error) {
+func (n oathRegistration) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
-		return n.offer(c)
+		return n.startRegistration(c)
 	}
 	if _, err := c.Answer(len(c.Asked) - 1).Int(0); err != nil {
 		return nil, err
 	}
-	app, ok := appOf(c)
+	device, ok := pendingOATHDevice(c)
 	switch {
 	case !ok:
-		return node.Goto(unsuccessful), nil
-	case n.postponed:
-		c.State.PutTransient(keyApp, c.State.GetString(keyApp))
-		c.State.PutTransient(keyAppCodes, n.codes)
-		return node.Goto(succeeded), nil
+		return node.Goto(mfaFailure), nil
+	case n.postponeStorage:
+		c.State.PutTransient(keyPendingOATHDevice, c.State.GetString(keyPendingOATHDevice))
+		c.State.PutTransient(keyOATHRecoveryEnabled, n.generateRecoveryCodes)
+		return node.Goto(mfaSuccess), nil
 	}
-	return storeApp(c, app, n.codes)
+	return storeOATHDevice(c, device, n.generateRecoveryCodes)
 }
 
-// offer makes a secret and shows it.
-func (n appRegistration) offer(c *node.Context) (node.Action, error) {
+// startRegistration generates a TOTP or HOTP secret, saves the pending device in transient state,
+// and shows the secret as a QR code.
+func (n oathRegistration) startRegistration(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
-		return nil, errNobody
+		return nil, errNoUser
 	}
 	found := node.Do(c, node.Lookup{User: c.User(), BeforeChange: true})
-	if !found.OK && !n.postponed {
-		return nil, errNobody
+	if !found.OK && !n.postponeStorage {
+		return nil, errNoUser
 	}
-	drawn, err := draw(c, (n.secret+1)/2, "a secret")
+	secret, err := randomBytes(c, (n.secretLength+1)/2, "a secret")
 	if err != nil {
 		return nil, err
 	}
-	app, err := newDevice(c, "Authenticator app")
+	device, err := newDevice(c, "Authenticator app")
 	if err != nil {
 		return nil, err
 	}
-	app.Secret, app.Checksum, app.Offset = factor.Secret(hex.EncodeToString(drawn)), n.checksum, n.offset
-	if err := putApp(c, app); err != nil {
+	device.Secret, device.Checksum, device.Offset = factor.Secret(hex.EncodeToString(secret)), n.checksum, n.truncationOffset
+	if err := putPendingOATHDevice(c, device); err != nil {
 		return nil, err
 	}
-	address := n.address(drawn, cmp.Or(firstOf(found.Identity, n.attribute), found.Identity.Name, c.User()))
-	return n.show(c, address, callback.NewConfirmation(callback.Information, []string{"Next"}, 0, 0))
+	uri := n.otpauthURI(secret, cmp.Or(firstAttributeValue(found.Identity, n.accountNameAttribute), found.Identity.Name, c.User()))
+	return n.promptWithQRCode(c, uri, callback.NewConfirmation(callback.Information, []string{"Next"}, 0, 0))
 }
 
-// address is what an app is told, as Google's and AM's apps read it.
-func (n appRegistration) address(secret []byte, account string) string {
-	kind, about := "totp", [][2]string{
+// otpauthURI returns the otpauth:// URI that enrolls secret in an authenticator app, in the format
+// that Google's and PingAM's apps read.
+func (n oathRegistration) otpauthURI(secret []byte, accountName string) string {
+	kind, params := "totp", [][2]string{
 		{"secret", base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(secret)}, {"issuer", n.issuer}, {"digits", n.digits},
 	}
-	if n.counted {
-		kind, about = "hotp", append(about, [2]string{"counter", "0"})
+	if n.useHOTP {
+		kind, params = "hotp", append(params, [2]string{"counter", "0"})
 	} else {
-		about = append(about, [2]string{"period", strconv.Itoa(n.period)})
+		params = append(params, [2]string{"period", strconv.Itoa(n.periodSeconds)})
 		if n.hash != factor.SHA1 {
-			about = append(about, [2]string{"algorithm", strings.TrimPrefix(string(n.hash), "HMAC_")})
+			params = append(params, [2]string{"algorithm", strings.TrimPrefix(string(n.hash), "HMAC_")})
 		}
 	}
-	return appAddress("otpauth://"+kind, n.issuer, account, append(about, [2]string{"b", n.color}, [2]string{"image", n.image}))
+	return buildRegistrationURI("otpauth://"+kind, n.issuer, accountName, append(params, [2]string{"b", n.color}, [2]string{"image", n.imageURL}))
 }
 
-// appAddress is an address that tells an app of an account, with those parameters that have a value.
-func appAddress(begins, issuer, account string, about [][2]string) string {
+// buildRegistrationURI returns "prefix/issuer:accountName?params", the URI that registers an
+// account in an authenticator app. Parameters with an empty value are omitted.
+func buildRegistrationURI(prefix, issuer, accountName string, params [][2]string) string {
 	var b strings.Builder
-	b.WriteString(begins + "/" + escaped(issuer) + ":" + escaped(account))
-	mark := "?"
-	for _, one := range about {
-		if one[1] != "" {
-			b.WriteString(mark + one[0] + "=" + escaped(one[1]))
-			mark = "&"
+	b.WriteString(prefix + "/" + percentEncode(issuer) + ":" + percentEncode(accountName))
+	separator := "?"
+	for _, param := range params {
+		if param[1] != "" {
+			b.WriteString(separator + param[0] + "=" + percentEncode(param[1]))
+			separator = "&"
 		}
 	}
 	return b.String()
 }
 
-// escaped is a text without what ends a part of an address. Apps take a "+" for what it is.
-func escaped(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
+// percentEncode escapes s for a URL path segment or query. It encodes spaces as "%20", because
+// authenticator apps read "+" literally.
+func percentEncode(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
-// drawingScript draws a QR code, for clients that run scripts: one bit for each square.
-func drawingScript(text string) (string, error) {
-	code, err := qr.Encode(text, qr.L)
+// qrCodeScript returns JavaScript that draws content as a QR code on the login page. The script
+// embeds the code as a bitmap with one bit per square.
+func qrCodeScript(content string) (string, error) {
+	code, err := qr.Encode(content, qr.L)
 	if err != nil {
 		return "", fmt.Errorf("create a QR code: %w", err)
 	}
 	bits := make([]byte, (code.Size*code.Size+7)/8)
-	for at := range code.Size * code.Size {
-		if code.Black(at%code.Size, at/code.Size) {
-			bits[at/8] |= 1 << (at % 8)
+	for i := range code.Size * code.Size {
+		if code.Black(i%code.Size, i/code.Size) {
+			bits[i/8] |= 1 << (i % 8)
 		}
 	}
 	return `(function () {

@@ -13,62 +13,66 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Keys of the state that nodes for authenticator apps share with others: a device that is not
-// stored yet, as JSON in base64, whether it is to have recovery codes, and of which sort
-// somebody has no device.
+// State keys that the authenticator app nodes share with other nodes. keyPendingOATHDevice holds a
+// device that is not stored yet, as base64-encoded JSON. keyOATHRecoveryEnabled records whether
+// that device gets recovery codes. keyMFAMethod names the kind of second factor that the user
+// lacks.
 const (
-	keyApp      = "oathDeviceProfile"
-	keyAppCodes = "oathEnableRecoveryCode"
-	keyMethod   = "mfaMethod"
+	keyPendingOATHDevice   = "oathDeviceProfile"
+	keyOATHRecoveryEnabled = "oathEnableRecoveryCode"
+	keyMFAMethod           = "mfaMethod"
 )
 
-// Outcomes of nodes for authenticator apps.
+// Outcomes of the OATH nodes. The Push Registration node also uses the first two.
 const (
-	succeeded    tree.Outcome = "successOutcome"
-	unsuccessful tree.Outcome = "failureOutcome"
-	unregistered tree.Outcome = "notRegisteredOutcome"
-	byRecovery   tree.Outcome = "recoveryCodeOutcome"
+	mfaSuccess        tree.Outcome = "successOutcome"
+	mfaFailure        tree.Outcome = "failureOutcome"
+	oathNotRegistered tree.Outcome = "notRegisteredOutcome"
+	oathRecoveryCode  tree.Outcome = "recoveryCodeOutcome"
 )
 
-// mostSteps bounds how many codes are tried for one that was typed.
-const mostSteps = 1000
+// maxOTPWindow caps the configurable HOTP look-ahead window and TOTP time-step window, which
+// determine how many codes are compared with the one entered.
+const maxOTPWindow = 1000
 
-// tokenVerifier asks for a code of the user's authenticator app, which is good once. A user
-// without an app and an unknown one have the same outcome.
-type tokenVerifier struct {
-	rule     factor.OTPPolicy
-	recovers bool
-	// storedOnly ignores an app that the journey has not stored yet.
+// oathVerifier is the node that prompts for a TOTP or HOTP code from the user's authenticator app
+// and verifies it. Each code can be used once. An unknown user gets the same outcome as a user
+// without an app.
+type oathVerifier struct {
+	policy            factor.OTPPolicy
+	allowRecoveryCode bool
+	// storedOnly makes the node ignore an authenticator app that this login is enrolling but has
+	// not stored yet.
 	storedOnly bool
 }
 
-func tokenVerifierType() node.Type {
+func oathVerifierType() node.Type {
 	return node.Type{
 		Name:     "OathTokenVerifierNode",
 		Title:    "OATH Token Verifier",
-		Help:     describeTokenVerifier(),
-		Refusals: node.Refusals{unsuccessful: {Reason: node.WrongCode, Text: "wrong authenticator app code"}},
+		Help:     describeOATHVerifier(),
+		Refusals: node.Refusals{mfaFailure: {Reason: node.WrongCode, Text: "wrong authenticator app code"}},
 		New: func(c *node.Config) (node.Node, error) {
-			n := tokenVerifier{rule: factor.OTPPolicy{
+			n := oathVerifier{policy: factor.OTPPolicy{
 				HOTP:        c.String("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
-				LookAhead:   min(c.Int("hotpWindowSize", "HOTP Window Size", node.Default(100), node.AtLeast(1)), mostSteps),
+				LookAhead:   min(c.Int("hotpWindowSize", "HOTP Window Size", node.Default(100), node.AtLeast(1)), maxOTPWindow),
 				Period:      int64(c.Int("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1))),
-				WindowSteps: int64(min(c.Int("totpTimeSteps", "TOTP Time Steps", node.Default(2), node.AtLeast(1)), mostSteps)),
-				Hash:        hashOf(c),
+				WindowSteps: int64(min(c.Int("totpTimeSteps", "TOTP Time Steps", node.Default(2), node.AtLeast(1)), maxOTPWindow)),
+				Hash:        readTOTPHash(c),
 				MaxDrift:    int64(c.Int("maximumAllowedClockDrift", "TOTP Maximum Allowed Clock Drift", node.Default(5), node.AtLeast(1))),
 			}}
-			n.recovers = c.Bool("isRecoveryCodeAllowed", "Allow recovery codes")
-			c.Inputs(node.KeyUsername, keyApp)
-			c.Outcomes(succeeded, unsuccessful, unregistered)
-			if n.recovers {
-				c.Outcomes(byRecovery)
+			n.allowRecoveryCode = c.Bool("isRecoveryCodeAllowed", "Allow recovery codes")
+			c.Inputs(node.KeyUsername, keyPendingOATHDevice)
+			c.Outcomes(mfaSuccess, mfaFailure, oathNotRegistered)
+			if n.allowRecoveryCode {
+				c.Outcomes(oathRecoveryCode)
 			}
 			return n, nil
 		},
 	}
 }
 
-func describeTokenVerifier() node.Help {
+func describeOATHVerifier() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Prompts for a code from the user's authenticator app (TOTP or HOTP) and verifies it. " +
@@ -91,34 +95,36 @@ func describeTokenVerifier() node.Help {
 	}
 }
 
-func hashOf(c *node.Config) factor.Hash {
+func readTOTPHash(c *node.Config) factor.Hash {
 	return factor.Hash(c.String("totpHashAlgorithm", "TOTP Hash Algorithm", node.Default(string(factor.SHA1)),
 		node.OneOf(string(factor.SHA1), string(factor.SHA256), string(factor.SHA512))))
 }
 
-func (n tokenVerifier) Process(c *node.Context) (node.Action, error) {
+func (n oathVerifier) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
-		return n.judge(c)
+		return n.verifyCode(c)
 	}
 	if c.User() == "" {
-		return nil, errNobody
+		return nil, errNoUser
 	}
-	if _, unstored := appOf(c); unstored && !n.storedOnly {
-		return n.ask(), nil
+	if _, isPending := pendingOATHDevice(c); isPending && !n.storedOnly {
+		return n.buildPrompt(), nil
 	}
-	switch apps, err := devicesOf(node.Do(c, node.Lookup{User: c.User()}).Identity, factor.OATH); {
+	switch devices, err := readDevices(node.Do(c, node.Lookup{User: c.User()}).Identity, factor.OATH); {
 	case err != nil:
 		return nil, err
-	case len(apps) > 0:
-		return n.ask(), nil
+	case len(devices) > 0:
+		return n.buildPrompt(), nil
 	}
-	c.State.PutShared(keyMethod, "oath")
-	return node.Goto(unregistered), nil
+	c.State.PutShared(keyMFAMethod, "oath")
+	return node.Goto(oathNotRegistered), nil
 }
 
-func (n tokenVerifier) ask() node.Ask {
+// buildPrompt returns the prompt for an authenticator app code, with a button for using a recovery
+// code if the node allows that.
+func (n oathVerifier) buildPrompt() node.Ask {
 	options := []string{"Submit"}
-	if n.recovers {
+	if n.allowRecoveryCode {
 		options = append(options, "Use Recovery Code")
 	}
 	return node.Ask{Callbacks: []callback.Callback{
@@ -126,7 +132,10 @@ func (n tokenVerifier) ask() node.Ask {
 	}}
 }
 
-func (n tokenVerifier) judge(c *node.Context) (node.Action, error) {
+// verifyCode checks the submitted TOTP or HOTP code against the device being enrolled, if any, and
+// otherwise against the user's stored devices. Attempts against stored devices count toward the
+// limit on wrong codes.
+func (n oathVerifier) verifyCode(c *node.Context) (node.Action, error) {
 	code, err := c.Answer(0).Text(0)
 	if err != nil {
 		return nil, err
@@ -135,68 +144,73 @@ func (n tokenVerifier) judge(c *node.Context) (node.Action, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case chosen == 1 && n.recovers:
-		return node.Goto(byRecovery), nil
+	case chosen == 1 && n.allowRecoveryCode:
+		return node.Goto(oathRecoveryCode), nil
 	case code == "":
-		return n.ask(), nil
+		return n.buildPrompt(), nil
 	}
-	if app, unstored := appOf(c); unstored && !n.storedOnly { // by whoever has just been shown its secret
-		right, _ := app.UseCode(code, "", n.rule, c.Now)
-		return n.leave(right), putApp(c, app)
+	if device, isPending := pendingOATHDevice(c); isPending && !n.storedOnly { // during enrollment, check the code against the secret that the user was just shown
+		valid, _ := device.UseCode(code, "", n.policy, c.Now)
+		return n.outcomeFor(valid), putPendingOATHDevice(c, device)
 	}
-	proven := node.Do(c, node.Prove{
-		User: c.User(), Authenticator: identity.TOTPAuthenticator, Proof: appCode{identity.Secret(code), n.rule, c.Now}, Lockout: c.Settings.Lockout,
+	result := node.Do(c, node.Prove{
+		User: c.User(), Authenticator: identity.TOTPAuthenticator, Proof: appCode{identity.Secret(code), n.policy, c.Now}, Lockout: c.Settings.Lockout,
 	})
-	right, err := acceptProof(c, proven, account.TOTP)
-	if right {
-		identify(c, proven.Identity, proven.UniversalID)
+	valid, err := applyProofResult(c, result, account.TOTP)
+	if valid {
+		setIdentifiedUser(c, result.Identity, result.UniversalID)
 	}
-	return n.leave(right), err
+	return n.outcomeFor(valid), err
 }
 
-func (tokenVerifier) leave(right bool) node.Goto {
-	if right {
-		return node.Goto(succeeded)
+// outcomeFor returns the node's success outcome for a valid code, and its failure outcome
+// otherwise.
+func (oathVerifier) outcomeFor(valid bool) node.Goto {
+	if valid {
+		return node.Goto(mfaSuccess)
 	}
-	return node.Goto(unsuccessful)
+	return node.Goto(mfaFailure)
 }
 
-// appCode is a code that somebody has read off an authenticator app.
+// appCode is a node.Proof that holds a TOTP or HOTP code entered by the user.
 type appCode struct {
 	Code identity.Secret
 	Rule factor.OTPPolicy
 	At   time.Time
 }
 
-// Judge looks for the device that shows the code.
-func (p appCode) Verify(who identity.Identity, attempt string) (right bool, change identity.Change, err error) {
-	for _, device := range factor.Devices(who, factor.OATH) {
-		right, changed := device.UseCode(string(p.Code), attempt, p.Rule, p.At)
+// Verify reports whether the entered code is valid for one of the user's authenticator apps. It
+// also returns the account change that marks the code as used. It implements node.Proof.
+func (p appCode) Verify(user identity.Identity, attemptID string) (valid bool, change identity.Change, err error) {
+	for _, device := range factor.Devices(user, factor.OATH) {
+		valid, changed := device.UseCode(string(p.Code), attemptID, p.Rule, p.At)
 		if changed {
-			change, err = device.StoreChange(who, factor.OATH, p.At)
+			change, err = device.StoreChange(user, factor.OATH, p.At)
 		}
-		if right {
+		if valid {
 			return true, change, err
 		}
 	}
 	return false, nil, nil
 }
 
-// appOf is the device that an earlier node has made and not stored.
-func appOf(c *node.Context) (app factor.Device, ok bool) {
-	text, err := base64.StdEncoding.DecodeString(c.State.GetString(keyApp))
-	if err != nil || json.Unmarshal(text, &app) != nil {
-		return app, false
+// pendingOATHDevice returns the authenticator app that an earlier node of this login has enrolled
+// but not stored yet. ok is false if there is none.
+func pendingOATHDevice(c *node.Context) (device factor.Device, ok bool) {
+	encoded, err := base64.StdEncoding.DecodeString(c.State.GetString(keyPendingOATHDevice))
+	if err != nil || json.Unmarshal(encoded, &device) != nil {
+		return device, false
 	}
-	return app, app.UUID != ""
+	return device, device.UUID != ""
 }
 
-// putApp keeps such a device where no script of a page and no log sees it.
-func putApp(c *node.Context, app factor.Device) error {
-	text, err := json.Marshal(app)
+// putPendingOATHDevice saves a newly enrolled authenticator app in transient state, which keeps its
+// secret out of page scripts and logs.
+func putPendingOATHDevice(c *node.Context, device factor.Device) error {
+	encoded, err := json.Marshal(device)
 	if err != nil {
 		return err
 	}
-	c.State.PutTransient(keyApp, base64.StdEncoding.EncodeToString(text))
+	c.State.PutTransient(keyPendingOATHDevice, base64.StdEncoding.EncodeToString(encoded))
 	return nil
 }

@@ -12,25 +12,27 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// factorOf is the sort of device that an earlier node has missed.
-func factorOf(c *node.Context) (factor.Kind, error) {
-	kind, ok := map[string]factor.Kind{"oath": factor.OATH, "push": factor.Push, "webauthn": factor.WebAuthn}[c.State.GetString(keyMethod)]
+// missingFactorKind returns the kind of second factor that an earlier node found the user to lack.
+// It returns an error if no node has recorded one.
+func missingFactorKind(c *node.Context) (factor.Kind, error) {
+	kind, ok := map[string]factor.Kind{"oath": factor.OATH, "push": factor.Push, "webauthn": factor.WebAuthn}[c.State.GetString(keyMFAMethod)]
 	if !ok {
-		return "", fmt.Errorf("%s: %w", keyMethod, node.ErrMissingInput)
+		return "", fmt.Errorf("%s: %w", keyMFAMethod, node.ErrMissingInput)
 	}
 	return kind, nil
 }
 
-// registrationOptions lets somebody without a device choose what to do about it.
+// registrationOptions is the node that asks a user without a second factor whether to register a
+// device, get the app, skip or opt out.
 type registrationOptions struct {
 	message map[string]string
 	options []registrationOption
 }
 
 type registrationOption struct {
-	labels map[string]string
-	label  string
-	leads  tree.Outcome
+	labels       map[string]string
+	defaultLabel string
+	outcome      tree.Outcome
 }
 
 func registrationOptionsType() node.Type {
@@ -40,25 +42,25 @@ func registrationOptionsType() node.Type {
 		Help:  describeRegistrationOptions(),
 		New: func(c *node.Config) (node.Node, error) {
 			mandatory := c.Bool("mandatory", "Remove 'skip' option")
-			app := c.Bool("getApp", "Display Get Authenticator App", node.Default(true))
+			offerApp := c.Bool("getApp", "Display Get Authenticator App", node.Default(true))
 			n := registrationOptions{message: c.StringMap("message", "Message")}
-			for _, one := range []struct {
+			for _, option := range []struct {
 				offered           bool
 				name, title, text string
 				leads             tree.Outcome
 			}{
 				{true, "registerDeviceLabel", "Register Device", "Register device", "registerOutcome"},
-				{app, "getAppLabel", "Get Authenticator App", "Get the app", "getAppOutcome"},
+				{offerApp, "getAppLabel", "Get Authenticator App", "Get the app", "getAppOutcome"},
 				{!mandatory, "skipStepLabel", "Skip this Step", "Not now", "skipOutcome"},
 				{!mandatory, "optOutLabel", "Opt-out", "Go without it", "optOutOutcome"},
 			} {
-				labels := c.StringMap(one.name, one.title)
-				if one.offered {
-					n.options = append(n.options, registrationOption{labels, one.text, one.leads})
-					c.Outcomes(one.leads)
+				labels := c.StringMap(option.name, option.title)
+				if option.offered {
+					n.options = append(n.options, registrationOption{labels, option.text, option.leads})
+					c.Outcomes(option.leads)
 				}
 			}
-			c.Inputs(node.KeyUsername, keyMethod)
+			c.Inputs(node.KeyUsername, keyMFAMethod)
 			return n, nil
 		},
 	}
@@ -96,17 +98,17 @@ func (n registrationOptions) Process(c *node.Context) (node.Action, error) {
 		if err != nil {
 			return nil, err
 		}
-		return node.Goto(n.options[chosen].leads), nil
+		return node.Goto(n.options[chosen].outcome), nil
 	}
 	if c.User() == "" {
-		return nil, errNobody
+		return nil, errNoUser
 	}
-	if _, err := factorOf(c); err != nil {
+	if _, err := missingFactorKind(c); err != nil {
 		return nil, err
 	}
 	labels := make([]string, len(n.options))
 	for i, option := range n.options {
-		labels[i] = c.Localize(option.labels, option.label)
+		labels[i] = c.Localize(option.labels, option.defaultLabel)
 	}
 	return node.Ask{Callbacks: []callback.Callback{
 		callback.NewTextOutput(callback.Information, c.Localize(n.message, "Protect your account by a second step when you sign in")),
@@ -114,7 +116,8 @@ func (n registrationOptions) Process(c *node.Context) (node.Action, error) {
 	}}, nil
 }
 
-// optOut notes that somebody wants no device. As with AM, who had one and has lost it cannot.
+// optOut is the node that records that the user declines a second factor. As in PingAM, it records
+// nothing for a user whose registered devices have all been removed.
 type optOut struct{}
 
 func optOutType() node.Type {
@@ -123,7 +126,7 @@ func optOutType() node.Type {
 		Title: "Opt-out Multi-Factor Authentication",
 		Help:  describeOptOut(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyUsername, keyMethod)
+			c.Inputs(node.KeyUsername, keyMFAMethod)
 			return optOut{}, nil
 		},
 	}
@@ -139,27 +142,27 @@ func describeOptOut() node.Help {
 }
 
 func (optOut) Process(c *node.Context) (node.Action, error) {
-	kind, err := factorOf(c)
+	kind, err := missingFactorKind(c)
 	if err != nil {
 		return nil, err
 	}
 	if c.User() == "" {
-		return nil, errNobody
+		return nil, errNoUser
 	}
 	found := node.Do(c, node.Lookup{User: c.User()})
 	if !found.OK {
-		return nil, errNobody
+		return nil, errNoUser
 	}
-	if chosen := firstOf(found.Identity, kind.ChoiceAttribute()); chosen != factor.Declined && (chosen != factor.Chosen || len(factor.Devices(found.Identity, kind)) > 0) {
+	if chosen := firstAttributeValue(found.Identity, kind.ChoiceAttribute()); chosen != factor.Declined && (chosen != factor.Chosen || len(factor.Devices(found.Identity, kind)) > 0) {
 		node.Do(c, node.Update{User: found.Identity.Name, Change: identity.SetAttributes{Attributes: map[string][]string{kind.ChoiceAttribute(): {factor.Declined}}}})
 	}
 	return node.Goto(node.Next), nil
 }
 
-// appLinks says where to get an authenticator app.
+// appLinks is the node that shows links to download an authenticator app.
 type appLinks struct {
-	message, button map[string]string
-	apple, google   string
+	message, continueLabel map[string]string
+	appleURL, googleURL    string
 }
 
 func appLinksType() node.Type {
@@ -170,10 +173,10 @@ func appLinksType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return appLinks{
-				message: c.StringMap("message", "Get App Authenticator Message"),
-				button:  c.StringMap("continueLabel", "Continue Label"),
-				apple:   c.String("appleLink", "Apple App Store URL", node.Default("https://itunes.apple.com/app/forgerock-authenticator/id1038442926")),
-				google:  c.String("googleLink", "Google Play URL", node.Default("https://play.google.com/store/apps/details?id=com.forgerock.authenticator")),
+				message:       c.StringMap("message", "Get App Authenticator Message"),
+				continueLabel: c.StringMap("continueLabel", "Continue Label"),
+				appleURL:      c.String("appleLink", "Apple App Store URL", node.Default("https://itunes.apple.com/app/forgerock-authenticator/id1038442926")),
+				googleURL:     c.String("googleLink", "Google Play URL", node.Default("https://play.google.com/store/apps/details?id=com.forgerock.authenticator")),
 			}, nil
 		},
 	}
@@ -197,27 +200,30 @@ func (n appLinks) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(node.Next), nil
 	}
 	return node.Ask{Callbacks: []callback.Callback{
-		callback.NewTextOutput(callback.Script, showingScript(n.text(c))),
-		callback.NewConfirmation(callback.Information, []string{c.Localize(n.button, "Continue")}, 0, 0),
+		callback.NewTextOutput(callback.Script, showHTMLScript(n.messageHTML(c))),
+		callback.NewConfirmation(callback.Information, []string{c.Localize(n.continueLabel, "Continue")}, 0, 0),
 	}}, nil
 }
 
-// text is the message with its links. One that names the stores itself has links of its own.
-func (n appLinks) text(c *node.Context) string {
+// messageHTML returns the localized message with the app store links filled in. A message that uses
+// {{appleLabel}} or {{googleLabel}} supplies its own anchor tags, so it gets plain URLs instead of
+// HTML links.
+func (n appLinks) messageHTML(c *node.Context) string {
 	const apple, google = "App Store", "Google Play"
 	message := c.Localize(n.message, "Get an authenticator app: {{appleLink}} {{googleLink}}")
 	if strings.Contains(message, "{{appleLabel}}") || strings.Contains(message, "{{googleLabel}}") {
 		return strings.NewReplacer("{{appleLabel}}", apple, "{{googleLabel}}", google,
-			"{{appleLink}}", html.EscapeString(n.apple), "{{googleLink}}", html.EscapeString(n.google)).Replace(message)
+			"{{appleLink}}", html.EscapeString(n.appleURL), "{{googleLink}}", html.EscapeString(n.googleURL)).Replace(message)
 	}
-	return strings.NewReplacer("{{appleLink}}", link(n.apple, apple), "{{googleLink}}", link(n.google, google)).Replace(message)
+	return strings.NewReplacer("{{appleLink}}", htmlLink(n.appleURL, apple), "{{googleLink}}", htmlLink(n.googleURL, google)).Replace(message)
 }
 
-func link(to, text string) string {
-	return `<a target="_blank" href="` + html.EscapeString(to) + `">` + text + `</a>`
+func htmlLink(url, label string) string {
+	return `<a target="_blank" href="` + html.EscapeString(url) + `">` + label + `</a>`
 }
 
-// showingScript puts HTML into a page. Pages of this server read it without running it.
-func showingScript(text string) string {
-	return `document.getElementById("callback_0").innerHTML = ` + literal(text) + ";\n"
+// showHTMLScript returns JavaScript that inserts markup into the login page. Sojourn's own login
+// pages extract the markup without running the script.
+func showHTMLScript(markup string) string {
+	return `document.getElementById("callback_0").innerHTML = ` + jsonLiteral(markup) + ";\n"
 }

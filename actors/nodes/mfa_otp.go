@@ -16,14 +16,14 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Bounds of a one-time password's length, in digits.
+// Limits on the length of a one-time password.
 const (
-	minOTP = 6
-	maxOTP = 64
+	minOTPDigits = 6
+	maxOTPDigits = 64
 )
 
-// oneTimePasswordGenerator draws a random code of decimal digits. A step that
-// is run again draws another one; the one in the state that is committed counts.
+// oneTimePasswordGenerator is the node that generates a random numeric one-time password. A retried
+// step generates a different code, and only the code in the committed login state is valid.
 type oneTimePasswordGenerator struct{ length int }
 
 func oneTimePasswordGeneratorType() node.Type {
@@ -32,9 +32,9 @@ func oneTimePasswordGeneratorType() node.Type {
 		Title: "HOTP Generator",
 		Help:  describeOneTimePasswordGenerator(),
 		New: func(c *node.Config) (node.Node, error) {
-			n := oneTimePasswordGenerator{c.Int("length", "One Time Password Length", node.Default(8), node.AtLeast(minOTP))}
-			if n.length > maxOTP {
-				return nil, fmt.Errorf("length: %d is more than %d", n.length, maxOTP)
+			n := oneTimePasswordGenerator{c.Int("length", "One Time Password Length", node.Default(8), node.AtLeast(minOTPDigits))}
+			if n.length > maxOTPDigits {
+				return nil, fmt.Errorf("length: %d is more than %d", n.length, maxOTPDigits)
 			}
 			return n, nil
 		},
@@ -53,7 +53,7 @@ func describeOneTimePasswordGenerator() node.Help {
 }
 
 func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) {
-	code, err := digits(c.Rand, n.length)
+	code, err := randomDigits(c.Rand, n.length)
 	if err != nil {
 		return nil, fmt.Errorf("generate a one-time password: %w", err)
 	}
@@ -64,11 +64,12 @@ func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) 
 	return node.Goto(node.Next), nil
 }
 
-// oneTimePasswordCollector asks for the code that was generated and compares.
-// A code counts until its age reaches the limit; a right one is used up. An
-// attempt is an answer to a step, of which one is ever committed and answered;
-// a Retry Limit Decision after this node counts it once. A code authenticates the user only if it was
-// sent to the account's stored address or number.
+// oneTimePasswordCollector is the node that prompts for the generated one-time password and
+// verifies it. A code is valid for lifetime and can be used once. It authenticates the user only if
+// it was sent to the account's stored email address or phone number.
+//
+// Only one submission per step is ever committed and gets a response, so a Retry Limit Decision
+// after this node counts each attempt exactly once.
 type oneTimePasswordCollector struct{ lifetime time.Duration }
 
 func oneTimePasswordCollectorType() node.Type {
@@ -109,10 +110,10 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 	if code == "" {
 		return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("One Time Password")}}, nil
 	}
-	right, err := n.verify(c, code)
-	if right {
+	valid, err := n.verifyCode(c, code)
+	if valid {
 		collected, _ := c.State.Attribute(identity.AttributeEmail).(string)
-		if to := cmp.Or(c.State.GetString(node.KeyEmail), collected); c.State.GetString(keyOTPDelivery) == deliveryOf(addressRecipient(to), account.EmailCode) {
+		if to := cmp.Or(c.State.GetString(node.KeyEmail), collected); c.State.GetString(keyOTPDelivery) == otpDeliveryTag(pseudoUsernameForAddress(to), account.EmailCode) {
 			c.VerifiedEmail = to
 		}
 		c.State.Remove(keyOTPDelivery)
@@ -120,91 +121,99 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 		c.State.Remove(node.KeyOTP)
 		c.State.Remove(node.KeyOTPTime)
 	}
-	return node.BoolOutcome(right), err
+	return node.BoolOutcome(valid), err
 }
 
-// Keys of the state for a one-time password. keyOTPDelivery holds deliveryOf the user and the method,
-// if it was sent to the user's stored address or number. keyOTPFailures counts wrong entries.
+// State keys for a one-time password. keyOTPDelivery holds the otpDeliveryTag of the recipient and
+// the delivery method. keyOTPFailures counts wrong entries.
 const (
 	keyOTPDelivery = "oneTimePasswordDelivery"
 	keyOTPFailures = "oneTimePasswordFailures"
 )
 
-// deliveryOf has the same length for every user and method, so that the size of a client-side journey
-// reveals nothing about the account.
-func deliveryOf(user string, m account.Method) string {
-	sum := sha256.Sum256([]byte(m.String() + " " + identity.Key(user)))
+// otpDeliveryTag returns a hash that records to which user and by which method a one-time password
+// was sent. The hash has a fixed length, so the size of a login state stored on the client reveals
+// nothing about the account.
+func otpDeliveryTag(username string, method account.Method) string {
+	sum := sha256.Sum256([]byte(method.String() + " " + identity.Key(username)))
 	return hex.EncodeToString(sum[:8])
 }
 
-// addressRecipient stands for the user in deliveryOf, if a code was sent to an address that is not stored.
-// No user has such a name.
-func addressRecipient(address string) string { return "\x00" + hex.EncodeToString([]byte(address)) }
+// pseudoUsernameForAddress returns the name to pass to otpDeliveryTag if a code was sent to an
+// address that is not stored in an account. The name cannot collide with a real username.
+func pseudoUsernameForAddress(address string) string {
+	return "\x00" + hex.EncodeToString([]byte(address))
+}
 
-// verify checks a code within two limits: that of the user's account, and the same number for this one
-// code, which also holds if there is no account yet.
-func (n oneTimePasswordCollector) verify(c *node.Context, code string) (right bool, err error) {
+// verifyCode checks an entered one-time password, with brute-force protection. Wrong attempts are
+// limited per account and, with the same threshold, per generated code. The second limit also
+// applies if there is no account yet.
+func (n oneTimePasswordCollector) verifyCode(c *node.Context, code string) (valid bool, err error) {
 	failures := int(c.State.GetNumber(keyOTPFailures))
 	if failures >= identity.CodePolicy(c.Settings.Lockout).Failures {
 		return false, errTooManyAttempts
 	}
-	if right = n.matches(c, code); !right {
+	if valid = n.matchesGeneratedCode(c, code); !valid {
 		c.State.PutShared(keyOTPFailures, failures+1)
 	}
 	if c.User() == "" {
-		return right, nil
+		return valid, nil
 	}
-	prove := node.Prove{User: c.User(), Authenticator: identity.OtherCodeAuthenticator, Proof: comparedCode{right}, Lockout: c.Settings.Lockout}
+	prove := node.Prove{User: c.User(), Authenticator: identity.OtherCodeAuthenticator, Proof: comparedCode{valid}, Lockout: c.Settings.Lockout}
 	method := account.EmailCode
 	switch c.State.GetString(keyOTPDelivery) {
-	case deliveryOf(c.User(), account.EmailCode):
+	case otpDeliveryTag(c.User(), account.EmailCode):
 		prove.Authenticator = identity.EmailAuthenticator
-	case deliveryOf(c.User(), account.SMSCode):
+	case otpDeliveryTag(c.User(), account.SMSCode):
 		prove.Authenticator, method = identity.SMSAuthenticator, account.SMSCode
 	}
-	proven := node.Do(c, prove)
+	result := node.Do(c, prove)
 	switch {
-	case proven.Identity.Name == "" && right: // a registration
+	case result.Identity.Name == "" && valid: // the account does not exist yet, as during self-registration
 		return true, nil
-	case proven.Verdict == identity.Locked:
+	case result.Verdict == identity.Locked:
 		return false, errTooManyAttempts
 	case prove.Authenticator == identity.OtherCodeAuthenticator:
-		return right, nil
+		return valid, nil
 	}
-	return acceptProof(c, proven, method)
+	return applyProofResult(c, result, method)
 }
 
-// comparedCode is a code that the node has compared already. The result is used only within the limit.
+// comparedCode is a node.Proof for a one-time password that the node has already compared. The
+// result counts only if the account's limit on wrong attempts has not been reached.
 type comparedCode struct{ Right bool }
 
-// Judge implements node.Proof.
+// Verify returns the stored result of the one-time password comparison, and no account change. It
+// implements node.Proof.
 func (p comparedCode) Verify(identity.Identity, string) (bool, identity.Change, error) {
 	return p.Right, nil, nil
 }
 
-func (n oneTimePasswordCollector) matches(c *node.Context, code string) bool {
+// matchesGeneratedCode reports whether code equals the login's one-time password and that password
+// has not expired. It uses a constant-time comparison.
+func (n oneTimePasswordCollector) matchesGeneratedCode(c *node.Context, code string) bool {
 	want := c.State.GetString(node.KeyOTP)
 	same := subtle.ConstantTimeCompare([]byte(factor.NormalizeCode(code)), []byte(factor.NormalizeCode(want))) == 1
 	if want == "" || !c.State.Has(node.KeyOTPTime) {
 		return false
 	}
-	made := time.Unix(int64(c.State.GetNumber(node.KeyOTPTime)), 0)
-	return same && c.Now.Before(made.Add(n.lifetime))
+	generatedAt := time.Unix(int64(c.State.GetNumber(node.KeyOTPTime)), 0)
+	return same && c.Now.Before(generatedAt.Add(n.lifetime))
 }
 
-// digits draws n decimal digits, each as likely as any other: the bytes that
-// would favour some digits are thrown away.
-func digits(random io.Reader, n int) (string, error) {
-	const fair = 256 / 10 * 10
+// randomDigits returns n uniformly distributed decimal digits. It uses rejection sampling to avoid
+// modulo bias.
+func randomDigits(random io.Reader, n int) (string, error) {
+	const unbiasedLimit = 256 / 10 * 10
 	code := make([]byte, 0, n)
-	var drawn [64]byte
+	var buf [64]byte
 	for len(code) < n {
-		batch := drawn[:min(n-len(code), len(drawn))]
+		batch := buf[:min(n-len(code), len(buf))]
 		if _, err := io.ReadFull(random, batch); err != nil {
 			return "", err
 		}
 		for _, b := range batch {
-			if b < fair {
+			if b < unbiasedLimit {
 				code = append(code, '0'+b%10)
 			}
 		}

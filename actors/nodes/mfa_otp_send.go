@@ -11,39 +11,41 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// otpSender sends the journey's one-time password to an address that is found in one way or
-// another. It goes on as if it had sent it, where there is none.
+// otpSender is the node that sends the login's one-time password by email or SMS. If there is no
+// recipient, it continues as if the code had been sent, which prevents account enumeration.
 type otpSender struct {
-	// address returns where to send the code, and whether that is the stored address of the journey's user.
-	address       func(c *node.Context) (to string, stored bool)
+	// findRecipient returns the email address or phone number to send the code to, and whether it
+	// is the one stored in the user's profile.
+	findRecipient func(c *node.Context) (to string, stored bool)
 	method        account.Method
-	subject, text map[string]string
-	defaultText   func(locales []string) string
+	subject, body map[string]string
+	defaultBody   func(locales []string) string
 	server        mail.Server
-	password      string // what operators call that of the server
-	webhook       string // that sends in the place of a mail server
+	passwordLabel string // name of the operator-configured secret that holds the SMTP password
+	webhook       string // name of the webhook that delivers the message instead of an SMTP server
 }
 
 const (
-	// unsetServer is the mail server of nodes that nobody has given one.
-	unsetServer = "mail.example.com"
-	// mailGateway is AM's own class for sending by mail. Any other name is that of a webhook.
-	mailGateway = "com.sun.identity.authentication.modules.hotp.DefaultSMSGatewayImpl"
+	// placeholderSMTPHost is the host name in nodes whose SMTP server was never configured.
+	placeholderSMTPHost = "mail.example.com"
+	// defaultGatewayClass is PingAM's Java class for sending codes by email. Any other value of the
+	// gateway attribute is treated as the name of a webhook.
+	defaultGatewayClass = "com.sun.identity.authentication.modules.hotp.DefaultSMSGatewayImpl"
 )
 
-func oneTimePasswordMailType() node.Type {
+func otpEmailSenderType() node.Type {
 	return node.Type{
 		Name:  "OneTimePasswordSmtpSenderNode",
 		Title: "OTP Email Sender",
-		Help:  describeOneTimePasswordMail(),
+		Help:  describeOTPEmailSender(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := newOTPSender(c, "mail")
 			attribute := cmp.Or(c.String("emailAttribute", "Email Attribute Name", node.Default("mail")), "mail")
 			n.subject = c.StringMap("emailSubject", "The subject of the email")
-			n.text = c.StringMap("emailContent", "The content of the email")
-			n.method, n.address = account.EmailCode, func(c *node.Context) (string, bool) { return mailAddress(c, attribute) }
-			n.defaultText = func(locales []string) string {
-				return node.Localize(otpTexts(), locales, "") + "\n\n" + node.Localize(otpWarnings(), locales, "")
+			n.body = c.StringMap("emailContent", "The content of the email")
+			n.method, n.findRecipient = account.EmailCode, func(c *node.Context) (string, bool) { return findEmailRecipient(c, attribute) }
+			n.defaultBody = func(locales []string) string {
+				return node.Localize(otpBodies(), locales, "") + "\n\n" + node.Localize(otpWarnings(), locales, "")
 			}
 			c.Inputs(node.KeyEmail)
 			return n, nil
@@ -51,7 +53,7 @@ func oneTimePasswordMailType() node.Type {
 	}
 }
 
-func describeOneTimePasswordMail() node.Help {
+func describeOTPEmailSender() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Sends the one-time password from the HOTP Generator node by email. " +
@@ -68,28 +70,28 @@ func describeOneTimePasswordMail() node.Help {
 	}
 }
 
-// oneTimePasswordTextType sends by a gateway that makes a text message of a mail to
-// number@carrier, or by one that a webhook calls.
-func oneTimePasswordTextType() node.Type {
+// otpSMSSenderType returns the node type that sends a one-time password by SMS, through either an
+// email-to-SMS gateway (number@carrier) or a webhook.
+func otpSMSSenderType() node.Type {
 	return node.Type{
 		Name:  "OneTimePasswordSmsSenderNode",
 		Title: "OTP SMS Sender",
-		Help:  describeOneTimePasswordText(),
+		Help:  describeOTPSMSSender(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := newOTPSender(c, "sms")
 			number := c.String("mobilePhoneAttributeName", "Mobile Phone Number Attribute Name", node.Default("telephoneNumber"), node.Required)
 			carrier := c.String("mobileCarrierAttributeName", "Mobile Carrier Attribute Name")
 			n.subject = c.StringMap("smsSubject", "The subject of the message")
-			n.text = c.StringMap("smsContent", "The content of the message")
-			byMail := n.webhook == ""
-			n.method, n.address = account.SMSCode, func(c *node.Context) (string, bool) { return phoneAddress(c, number, carrier, byMail) }
-			n.defaultText = func(locales []string) string { return node.Localize(otpTexts(), locales, "") }
+			n.body = c.StringMap("smsContent", "The content of the message")
+			viaEmailGateway := n.webhook == ""
+			n.method, n.findRecipient = account.SMSCode, func(c *node.Context) (string, bool) { return findSMSRecipient(c, number, carrier, viaEmailGateway) }
+			n.defaultBody = func(locales []string) string { return node.Localize(otpBodies(), locales, "") }
 			return n, nil
 		},
 	}
 }
 
-func describeOneTimePasswordText() node.Help {
+func describeOTPSMSSender() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Sends the one-time password from the HOTP Generator node by SMS, through a webhook or as an email to `number@carrier`. " +
@@ -107,7 +109,8 @@ func describeOneTimePasswordText() node.Help {
 	}
 }
 
-// newOTPSender reads what both have.
+// newOTPSender reads the attributes that the OTP Email Sender and OTP SMS Sender nodes share. kind
+// is "mail" or "sms", and is part of the name of the SMTP password secret.
 func newOTPSender(c *node.Config, kind string) otpSender {
 	c.Inputs(node.KeyOTP, node.KeyUsername, node.KeyAttributes, "userName")
 	n := otpSender{server: mail.Server{
@@ -120,21 +123,21 @@ func newOTPSender(c *node.Config, kind string) otpSender {
 			node.Default("SSL"), node.OneOf("SSL", "START_TLS", "NON_SSL"))],
 	}}
 	if label := c.String("passwordPurpose", "Mail Server Secret Label Identifier"); label != "" {
-		n.password = "am.authentication.nodes.otp." + kind + "." + label + ".password"
+		n.passwordLabel = "am.authentication.nodes.otp." + kind + "." + label + ".password"
 	}
-	if gateway := c.String("smsGatewayImplementationClass", "Gateway Implementation Class", node.Default(mailGateway)); gateway != mailGateway {
+	if gateway := c.String("smsGatewayImplementationClass", "Gateway Implementation Class", node.Default(defaultGatewayClass)); gateway != defaultGatewayClass {
 		n.webhook = gateway
 	}
 	switch {
-	case n.webhook != "", n.server.Host == "", n.server.Host == unsetServer:
-		n.server, n.password = mail.Server{}, ""
+	case n.webhook != "", n.server.Host == "", n.server.Host == placeholderSMTPHost:
+		n.server, n.passwordLabel = mail.Server{}, ""
 	case n.server.TLS == "none" && n.server.User != "":
-		n.server.TLS = "starttls" // no password is sent in the clear
+		n.server.TLS = "starttls" // never send the SMTP password unencrypted
 	}
 	return n
 }
 
-// describeOTPSenderAttributes describes the attributes that newOTPSender reads.
+// describeOTPSenderAttributes returns the help text for each attribute that newOTPSender reads.
 func describeOTPSenderAttributes() map[string]string {
 	return map[string]string{
 		"hostName": "The SMTP server for this node. It is used only if the server setting `scripts.hosts` lists it. " +
@@ -154,51 +157,55 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 	if code == "" {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, node.KeyOTP)
 	}
-	to, stored := n.address(c)
-	recipient := addressRecipient(to)
+	to, stored := n.findRecipient(c)
+	recipient := pseudoUsernameForAddress(to)
 	if stored {
 		recipient = c.User()
 	}
-	c.State.PutTransient(keyOTPDelivery, deliveryOf(recipient, n.method))
+	c.State.PutTransient(keyOTPDelivery, otpDeliveryTag(recipient, n.method))
 	sent := node.Do(c, node.SendText{
 		To:      to,
 		Subject: c.Localize(n.subject, node.Localize(otpSubjects(), c.Request.Locales, "")),
-		Text:    withCode(c.Localize(n.text, n.defaultText(c.Request.Locales)), code),
-		Server:  n.server, PasswordLabel: n.password, Webhook: n.webhook,
+		Text:    insertOTP(c.Localize(n.body, n.defaultBody(c.Request.Locales)), code),
+		Server:  n.server, PasswordLabel: n.passwordLabel, Webhook: n.webhook,
 	})
-	return node.Goto(node.Next), fault(sent)
+	return node.Goto(node.Next), mailError(sent)
 }
 
-// mailAddress is where to write to: what the journey knows, else what is stored of its user.
-func mailAddress(c *node.Context, attribute string) (to string, stored bool) {
-	who, _ := findIdentified(c, "userName") // nobody has no address
-	own := firstOf(who, attribute)
+// findEmailRecipient returns the email address collected during the login, or else the one in the
+// user's profile. stored reports whether the address is the one in the profile of the login's user.
+func findEmailRecipient(c *node.Context, attribute string) (to string, stored bool) {
+	user, _ := findIdentifiedUser(c, "userName") // an unknown user is treated like a user without an email address
+	storedAddress := firstAttributeValue(user, attribute)
 	collected, _ := c.State.Attribute(attribute).(string)
-	if to = cmp.Or(c.State.GetString(node.KeyEmail), collected); to == "" && own != "" {
-		// Not shared, as with AM: the size of a state that clients keep would tell that there is one.
-		c.State.PutTransient(node.KeyEmail, own)
-		to = own
+	if to = cmp.Or(c.State.GetString(node.KeyEmail), collected); to == "" && storedAddress != "" {
+		// Use transient state here, where PingAM uses shared state. Otherwise the size of a login
+		// state stored on the client would reveal that the user has an email address.
+		c.State.PutTransient(node.KeyEmail, storedAddress)
+		to = storedAddress
 	}
-	return to, own != "" && strings.EqualFold(to, own) && identity.SameName(who.Name, c.User())
+	return to, storedAddress != "" && strings.EqualFold(to, storedAddress) && identity.SameName(user.Name, c.User())
 }
 
-// phoneAddress is the number of the journey's user, and for a mail the carrier behind it, which
-// the number may have itself. Without one there is nobody to write to.
-func phoneAddress(c *node.Context, attribute, carrierAttribute string, byMail bool) (to string, stored bool) {
-	who, _ := findIdentified(c, "userName")
-	stored = identity.SameName(who.Name, c.User())
-	number, carrier, _ := strings.Cut(firstOf(who, attribute), "@")
+// findSMSRecipient returns the phone number in the user's profile, or "number@carrier" if
+// viaEmailGateway is set. The carrier comes from carrierAttribute, or else from the stored number
+// itself. It returns "" if the number or a needed carrier is missing. stored reports whether the
+// number belongs to the login's user.
+func findSMSRecipient(c *node.Context, numberAttribute, carrierAttribute string, viaEmailGateway bool) (to string, stored bool) {
+	user, _ := findIdentifiedUser(c, "userName")
+	stored = identity.SameName(user.Name, c.User())
+	number, carrier, _ := strings.Cut(firstAttributeValue(user, numberAttribute), "@")
 	number = strings.Map(func(r rune) rune {
 		if r >= '0' && r <= '9' || r == '+' {
 			return r
 		}
-		return -1 // people write spaces, hyphens and brackets
+		return -1 // drop formatting such as spaces, hyphens and parentheses from the phone number
 	}, number)
-	if !byMail || number == "" {
+	if !viaEmailGateway || number == "" {
 		return number, stored && number != ""
 	}
 	if carrierAttribute != "" {
-		carrier = cmp.Or(strings.TrimPrefix(firstOf(who, carrierAttribute), "@"), carrier)
+		carrier = cmp.Or(strings.TrimPrefix(firstAttributeValue(user, carrierAttribute), "@"), carrier)
 	}
 	if carrier == "" {
 		return "", false
@@ -206,16 +213,17 @@ func phoneAddress(c *node.Context, attribute, carrierAttribute string, byMail bo
 	return number + "@" + carrier, stored
 }
 
-// withCode puts a code into a text where that says so, else behind it.
-func withCode(text, code string) mail.Secret {
-	const here = "{{OTP}}"
-	if !strings.Contains(text, here) {
-		text += here
+// insertOTP replaces "{{OTP}}" in template with code. If template has no such placeholder, the code
+// is appended.
+func insertOTP(template, code string) mail.Secret {
+	const placeholder = "{{OTP}}"
+	if !strings.Contains(template, placeholder) {
+		template += placeholder
 	}
-	return mail.Secret(strings.ReplaceAll(text, here, code))
+	return mail.Secret(strings.ReplaceAll(template, placeholder, code))
 }
 
-// otpSubjects, otpTexts and otpWarnings are for nodes that have none, in the languages of the
+// otpSubjects returns the default subject of a one-time password message, for each language of the
 // login pages.
 func otpSubjects() map[string]string {
 	return map[string]string{
@@ -223,13 +231,16 @@ func otpSubjects() map[string]string {
 	}
 }
 
-func otpTexts() map[string]string {
+// otpBodies returns the default body of a one-time password message, by language.
+func otpBodies() map[string]string {
 	return map[string]string{
 		"en": "Your one-time code: {{OTP}}", "de": "Ihr Einmalcode: {{OTP}}", "fr": "Votre code à usage unique : {{OTP}}",
 		"es": "Su código de un solo uso: {{OTP}}", "ar": "رمزك لمرة واحدة: {{OTP}}",
 	}
 }
 
+// otpWarnings returns the security warning that is appended to the default one-time password email,
+// by language.
 func otpWarnings() map[string]string {
 	return map[string]string{
 		"en": "If you are not signing in, ignore this message. Do not share this code with anyone.",

@@ -14,14 +14,15 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// keyPasskey is the key of a passkey that is not stored yet, as JSON.
-const keyPasskey = "webauthnDeviceData"
+// keyPendingPasskey is the state key for a newly registered passkey that is not stored yet, encoded
+// as JSON.
+const keyPendingPasskey = "webauthnDeviceData"
 
-// passkeyStorage stores the passkey that a registration has left to it, such as once its user
-// has an account.
+// passkeyStorage is the node that stores a passkey whose storage the registration node postponed,
+// for example until the user's account exists.
 type passkeyStorage struct {
-	codes bool
-	most  int
+	generateRecoveryCodes bool
+	maxDevices            int
 }
 
 func passkeyStorageType() node.Type {
@@ -31,13 +32,13 @@ func passkeyStorageType() node.Type {
 		Help:  describePasskeyStorage(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := passkeyStorage{
-				codes: c.Bool("generateRecoveryCodes", "Generate recovery codes", node.Default(true)),
-				most:  c.Int("maxSavedDevices", "Maximum saved devices"),
+				generateRecoveryCodes: c.Bool("generateRecoveryCodes", "Generate recovery codes", node.Default(true)),
+				maxDevices:            c.Int("maxSavedDevices", "Maximum saved devices"),
 			}
-			c.Inputs(node.KeyUsername, keyPasskey)
-			c.Outcomes(passed, failed)
-			if n.most > 0 {
-				c.Outcomes(exceeded)
+			c.Inputs(node.KeyUsername, keyPendingPasskey)
+			c.Outcomes(outcomeSuccess, outcomeFailure)
+			if n.maxDevices > 0 {
+				c.Outcomes(outcomeDeviceLimit)
 			}
 			return n, nil
 		},
@@ -63,41 +64,42 @@ func describePasskeyStorage() node.Help {
 
 func (n passkeyStorage) Process(c *node.Context) (node.Action, error) {
 	var device factor.Device
-	if json.Unmarshal([]byte(c.State.GetString(keyPasskey)), &device) != nil || device.CredentialID == "" {
-		return node.Goto(failed), nil
+	if json.Unmarshal([]byte(c.State.GetString(keyPendingPasskey)), &device) != nil || device.CredentialID == "" {
+		return node.Goto(outcomeFailure), nil
 	}
-	c.State.Remove(keyPasskey)
-	outcome, err := storeNew(c, device, factor.WebAuthn, n.codes, n.most)
+	c.State.Remove(keyPendingPasskey)
+	outcome, err := enrollDevice(c, device, factor.WebAuthn, n.generateRecoveryCodes, n.maxDevices)
 	return node.Goto(outcome), err
 }
 
-// storeApp keeps a new app with the user, who then does not go without one any more.
-func storeApp(c *node.Context, app factor.Device, codes bool) (node.Action, error) {
-	c.State.Remove(keyApp)
-	c.State.Remove(keyAppCodes)
-	outcome, err := storeNew(c, app, factor.OATH, codes, 0)
-	if outcome == passed {
-		return node.Goto(succeeded), err
+// storeOATHDevice stores a newly enrolled authenticator app in the user's account, which also
+// cancels an earlier opt-out. It removes the pending device from the login state.
+func storeOATHDevice(c *node.Context, device factor.Device, withRecoveryCodes bool) (node.Action, error) {
+	c.State.Remove(keyPendingOATHDevice)
+	c.State.Remove(keyOATHRecoveryEnabled)
+	outcome, err := enrollDevice(c, device, factor.OATH, withRecoveryCodes, 0)
+	if outcome == outcomeSuccess {
+		return node.Goto(mfaSuccess), err
 	}
-	return node.Goto(unsuccessful), err
+	return node.Goto(mfaFailure), err
 }
 
-// appStorageType is a node that stores the device that an earlier one has left to it, such as
-// once a code of it was right.
-func appStorageType() node.Type {
+// oathStorageType returns the node type that stores an authenticator app whose storage the
+// registration node postponed, for example until the user has entered a valid code.
+func oathStorageType() node.Type {
 	return node.Type{
 		Name:  "OathDeviceStorageNode",
 		Title: "OATH Device Storage Node",
-		Help:  describeAppStorage(),
+		Help:  describeOATHStorage(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyUsername, keyApp, keyAppCodes)
-			c.Outcomes(succeeded, unsuccessful)
-			return appStorage{}, nil
+			c.Inputs(node.KeyUsername, keyPendingOATHDevice, keyOATHRecoveryEnabled)
+			c.Outcomes(mfaSuccess, mfaFailure)
+			return oathStorage{}, nil
 		},
 	}
 }
 
-func describeAppStorage() node.Help {
+func describeOATHStorage() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Saves a newly enrolled authenticator app in the user's profile. " +
@@ -109,25 +111,26 @@ func describeAppStorage() node.Help {
 	}
 }
 
-type appStorage struct{}
+type oathStorage struct{}
 
-func (appStorage) Process(c *node.Context) (node.Action, error) {
-	app, ok := appOf(c)
+func (oathStorage) Process(c *node.Context) (node.Action, error) {
+	device, ok := pendingOATHDevice(c)
 	if !ok {
-		return node.Goto(unsuccessful), nil
+		return node.Goto(mfaFailure), nil
 	}
-	codes, _ := c.State.Get(keyAppCodes).(bool)
-	return storeApp(c, app, codes)
+	withRecoveryCodes, _ := c.State.Get(keyOATHRecoveryEnabled).(bool)
+	return storeOATHDevice(c, device, withRecoveryCodes)
 }
 
-// deviceBindingStorageType stores what a Device Binding has postponed.
+// deviceBindingStorageType returns the node type that stores a device whose storage the Device
+// Binding node postponed.
 func deviceBindingStorageType() node.Type {
 	return node.Type{
 		Name:  "DeviceBindingStorageNode",
 		Title: "Device Binding Storage",
 		Help:  describeDeviceBindingStorage(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyUsername, keyBound)
+			c.Inputs(node.KeyUsername, keyPendingBinding)
 			c.Outcomes(node.True, node.False)
 			return deviceBindingStorage{}, nil
 		},
@@ -147,41 +150,44 @@ type deviceBindingStorage struct{}
 
 func (deviceBindingStorage) Process(c *node.Context) (node.Action, error) {
 	var device factor.Device
-	if json.Unmarshal([]byte(c.State.GetString(keyBound)), &device) != nil || device.UUID == "" {
+	if json.Unmarshal([]byte(c.State.GetString(keyPendingBinding)), &device) != nil || device.UUID == "" {
 		return node.Goto(node.False), nil
 	}
 	outcome, err := storeDevice(c, node.Do(c, node.Lookup{User: c.User()}), device, factor.Bound, 0)
-	return node.BoolOutcome(outcome == passed), err
+	return node.BoolOutcome(outcome == outcomeSuccess), err
 }
 
-// devicesOf are somebody's devices of a kind. Those from an AM that encrypts them end the journey: who has one must not get
-// another by a password alone.
-func devicesOf(who identity.Identity, kind factor.Kind) ([]factor.Device, error) {
-	all := factor.Devices(who, kind)
-	if len(all) == 0 && len(who.Values(string(kind))) > 0 {
+// readDevices returns the user's devices of the given kind. It returns an error if the user has
+// devices but none is readable, as after an encrypted import from PingAM. Treating that as "no
+// devices" would let an attacker enroll a new device with only the password.
+func readDevices(user identity.Identity, kind factor.Kind) ([]factor.Device, error) {
+	all := factor.Devices(user, kind)
+	if len(all) == 0 && len(user.Values(string(kind))) > 0 {
 		return nil, fmt.Errorf("the user's %s cannot be read: check the LDAP directory's access rules, import them unencrypted, or remove them", kind)
 	}
 	return all, nil
 }
 
-// noteUse notes that a device has let somebody in. A store need not take the date, and nothing is tried again where somebody
-// has changed the user meanwhile: they may have removed the device.
-func noteUse(c *node.Context, who identity.Identity, kind factor.Kind, used factor.Device) error {
-	for _, device := range factor.Devices(who, kind) {
+// recordDeviceUse updates the last-access time of a device that has authenticated the user. The
+// update is best effort. It is not retried after a concurrent change to the account, because that
+// change may have removed the device.
+func recordDeviceUse(c *node.Context, user identity.Identity, kind factor.Kind, used factor.Device) error {
+	for _, device := range factor.Devices(user, kind) {
 		if device.UUID != used.UUID {
 			continue
 		}
 		device.LastAccess = c.Now.UnixMilli()
-		change, err := device.StoreChange(who, kind, c.Now)
+		change, err := device.StoreChange(user, kind, c.Now)
 		if err != nil {
 			return err
 		}
-		node.Do(c, node.Update{User: who.Name, Change: change, Optional: true})
+		node.Do(c, node.Update{User: user.Name, Change: change, Optional: true})
 	}
 	return nil
 }
 
-// newDevice is one of this moment.
+// newDevice returns a device with a random UUID and the current time as its creation and
+// last-access time.
 func newDevice(c *node.Context, name string) (factor.Device, error) {
 	id, err := uuid.NewRandomFromReader(c.Rand)
 	if err != nil {
@@ -190,57 +196,61 @@ func newDevice(c *node.Context, name string) (factor.Device, error) {
 	return factor.Device{UUID: id.String(), Name: name, Created: c.Now.UnixMilli(), LastAccess: c.Now.UnixMilli()}, nil
 }
 
-// storeNew is storeDevice for the journey's user, with new recovery codes if the device is to have some.
-func storeNew(c *node.Context, device factor.Device, kind factor.Kind, codes bool, most int) (tree.Outcome, error) {
-	if codes {
-		if err := drawCodes(c, &device); err != nil {
-			return failed, err
+// enrollDevice stores device in the account of the login's user, after generating recovery codes if
+// requested. A maxDevices of 0 means no limit.
+func enrollDevice(c *node.Context, device factor.Device, kind factor.Kind, withRecoveryCodes bool, maxDevices int) (tree.Outcome, error) {
+	if withRecoveryCodes {
+		if err := issueRecoveryCodes(c, &device); err != nil {
+			return outcomeFailure, err
 		}
 	}
-	return storeDevice(c, node.Do(c, node.Lookup{User: c.User()}), device, kind, most)
+	return storeDevice(c, node.Do(c, node.Lookup{User: c.User()}), device, kind, maxDevices)
 }
 
-// drawCodes gives a device new recovery codes, and leaves them to a node that shows them.
-func drawCodes(c *node.Context, device *factor.Device) error {
+// issueRecoveryCodes generates new recovery codes for device, and puts them into transient state
+// for the Recovery Code Display node.
+func issueRecoveryCodes(c *node.Context, device *factor.Device) error {
 	codes, err := device.NewRecoveryCodes(c.Rand)
-	c.State.PutTransient(keyRecovery, listOf(codes))
-	c.State.PutTransient(keyRecoveryFor, device.Name)
+	c.State.PutTransient(keyRecoveryCodes, toAnySlice(codes))
+	c.State.PutTransient(keyRecoveryDeviceName, device.Name)
 	return err
 }
 
-// storeDevice keeps a device with its user, if there are fewer than most others of its kind; zero is
-// no limit. Where somebody else has changed the user meanwhile it judges again. The recovery codes of a
-// device that is not kept are shown to nobody.
-func storeDevice(c *node.Context, found node.UserResult, device factor.Device, kind factor.Kind, most int) (tree.Outcome, error) {
-	outcome := failed
-	for found.OK {
-		others := factor.Devices(found.Identity, kind)
+// storeDevice adds device to the user's account with compare-and-set, retrying after a concurrent
+// update. It returns outcomeDeviceLimit if the user already has maxDevices other devices of that
+// kind; 0 means no limit. If the device is not stored, its recovery codes are discarded so that
+// they are never shown.
+func storeDevice(c *node.Context, user node.UserResult, device factor.Device, kind factor.Kind, maxDevices int) (tree.Outcome, error) {
+	outcome := outcomeFailure
+	for user.OK {
+		others := factor.Devices(user.Identity, kind)
 		if slices.ContainsFunc(others, device.SameVersion) {
-			c.Verified(found.Identity.Name, enrollmentMethod(kind))
-			return passed, nil
+			c.Verified(user.Identity.Name, enrollmentMethod(kind))
+			return outcomeSuccess, nil
 		}
 		others = slices.DeleteFunc(others, device.Replaces)
-		if most > 0 && len(others) >= most {
-			outcome = exceeded
+		if maxDevices > 0 && len(others) >= maxDevices {
+			outcome = outcomeDeviceLimit
 			break
 		}
-		change, err := device.StoreChange(found.Identity, kind, c.Now)
+		change, err := device.StoreChange(user.Identity, kind, c.Now)
 		if err != nil {
-			return failed, err
+			return outcomeFailure, err
 		}
 		if kind == factor.OATH || kind == factor.Push {
 			change.Attributes[kind.ChoiceAttribute()] = []string{factor.Chosen}
 		}
-		found = node.Do(c, node.Update{User: found.Identity.Name, Change: change})
+		user = node.Do(c, node.Update{User: user.Identity.Name, Change: change})
 	}
 	if kind.HasRecoveryCodes() {
-		c.State.Remove(keyRecovery)
-		c.State.Remove(keyRecoveryFor)
+		c.State.Remove(keyRecoveryCodes)
+		c.State.Remove(keyRecoveryDeviceName)
 	}
 	return outcome, nil
 }
 
-// enrollmentMethod returns the method that a user has shown by enrolling a device of a kind.
+// enrollmentMethod returns the authentication method that a user is credited with for enrolling a
+// device of the given kind.
 func enrollmentMethod(kind factor.Kind) account.Method {
 	switch kind {
 	case factor.OATH:

@@ -15,68 +15,73 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Twilio's nodes for its service Verify, which makes a code, sends it and judges it. Their first generation has no
-// identifierSharedState, and no outcome for errors.
+// Constants for the nodes that use Twilio Verify, a service that generates, sends and verifies
+// one-time codes. The first version of these nodes has no identifierSharedState attribute and no
+// error outcome.
 
 const (
-	// keyVerification has where a code that was sent is judged, and the login for that: the node that asks for it is
-	// told neither.
-	keyVerification = "twilioVerification"
-	// keyRecipient is where the number or address stands unless a node says otherwise.
-	keyRecipient = "userIdentifier"
+	// keyTwilioVerification is the state key in which the sender node passes the Twilio credentials
+	// and service URL to the collector node, whose configuration has neither.
+	keyTwilioVerification = "twilioVerification"
+	// defaultRecipientKey is the default state key for the phone number or email address to which
+	// Twilio sends the code.
+	defaultRecipientKey = "userIdentifier"
 
-	twilioTime               = 8 * time.Second
-	twilioError tree.Outcome = "error"
+	twilioTimeout              = 8 * time.Second
+	twilioError   tree.Outcome = "error"
 )
 
-// twilio is what its nodes have in common.
-type twilio struct {
-	key   string
-	newer bool
+// twilioConfig holds the settings that all Twilio Verify nodes share.
+type twilioConfig struct {
+	recipientKey    string
+	hasErrorOutcome bool
 }
 
-func twilioOf(c *node.Config) twilio {
+func readTwilioConfig(c *node.Config) twilioConfig {
 	key := c.String("identifierSharedState", "Identifier Shared State")
-	return twilio{cmp.Or(key, keyRecipient), key != ""}
+	return twilioConfig{cmp.Or(key, defaultRecipientKey), key != ""}
 }
 
-// post returns the status of a verification, which is empty for one that is not there any more.
-func (twilio) post(c *node.Context, address, login string, form url.Values) (status string, err error) {
-	got := node.Do(c, node.CallServer{Time: twilioTime, Once: true, Request: script.Request{
-		Method: "POST", URL: address, Body: form.Encode(),
-		Headers: map[string][]string{"Authorization": {"Basic " + login}, "Content-Type": {"application/x-www-form-urlencoded"}},
+// postToTwilio sends form to a Twilio Verify endpoint with HTTP Basic credentials, and returns the
+// verification's status, such as "approved". The status is "" if the verification no longer exists.
+func (twilioConfig) postToTwilio(c *node.Context, endpoint, credentials string, form url.Values) (status string, err error) {
+	result := node.Do(c, node.CallServer{Time: twilioTimeout, Once: true, Request: script.Request{
+		Method: "POST", URL: endpoint, Body: form.Encode(),
+		Headers: map[string][]string{"Authorization": {"Basic " + credentials}, "Content-Type": {"application/x-www-form-urlencoded"}},
 	}})
-	var said struct {
+	var body struct {
 		Status any `json:"status"`
 		Code   int `json:"code"`
 	}
-	unread := json.Unmarshal([]byte(got.Answer.Body), &said)
-	status, _ = said.Status.(string)
+	decodeErr := json.Unmarshal([]byte(result.Answer.Body), &body)
+	status, _ = body.Status.(string)
 	switch {
-	case got.Fault != "":
-		return "", fmt.Errorf("call Twilio: %s", got.Fault)
-	case form.Has("Code") && (got.Answer.Status == 404 || got.Answer.Status == 429): // used, old, or tried too often
+	case result.Fault != "":
+		return "", fmt.Errorf("call Twilio: %s", result.Fault)
+	case form.Has("Code") && (result.Answer.Status == 404 || result.Answer.Status == 429): // the code was already used, has expired or had too many attempts
 		return "", nil
-	case got.Answer.Status/100 != 2 || unread != nil:
-		return "", fmt.Errorf("call Twilio: HTTP status %d, Twilio error %d", got.Answer.Status, said.Code)
+	case result.Answer.Status/100 != 2 || decodeErr != nil:
+		return "", fmt.Errorf("call Twilio: HTTP status %d, Twilio error %d", result.Answer.Status, body.Code)
 	}
 	return status, nil
 }
 
-func (n twilio) fail(c *node.Context, err error) (node.Action, error) {
-	if !n.newer {
+// handleError takes the "error" outcome if the node has one. Otherwise it returns err, which ends
+// the login.
+func (n twilioConfig) handleError(c *node.Context, err error) (node.Action, error) {
+	if !n.hasErrorOutcome {
 		return nil, err
 	}
 	c.Reason = err.Error()
 	return node.Goto(twilioError), nil
 }
 
-// twilioSender has a code sent.
+// twilioSender is the node that asks Twilio Verify to send a one-time code.
 type twilioSender struct {
-	twilio
+	twilioConfig
 
-	service, login, channel string
-	asks                    bool
+	serviceURL, credentials, channel string
+	promptForRecipient               bool
 }
 
 func twilioSenderType() node.Type {
@@ -85,16 +90,16 @@ func twilioSenderType() node.Type {
 		Title: "Twilio Verify Sender",
 		Help:  describeTwilioSender(),
 		New: func(c *node.Config) (node.Node, error) {
-			login := c.String("accountSID", "Account SID", node.Required) + ":" + c.String("authToken", "Authentication Token", node.Secret("url"))
+			credentials := c.String("accountSID", "Account SID", node.Required) + ":" + c.String("authToken", "Authentication Token", node.Secret("url"))
 			n := twilioSender{
-				service: strings.TrimSuffix(c.String("url", "Services", node.Default("https://verify.twilio.com/v2/Services")), "/") + "/" +
+				serviceURL: strings.TrimSuffix(c.String("url", "Services", node.Default("https://verify.twilio.com/v2/Services")), "/") + "/" +
 					url.PathEscape(c.String("serviceSID", "Service SID", node.Required)),
-				login:   base64.StdEncoding.EncodeToString([]byte(login)),
-				channel: strings.ToLower(c.String("channel", "Channel", node.Default("SMS"), node.OneOf("SMS", "CALL", "EMAIL", "WHATSAPP"))),
-				asks:    c.Bool("requestIdentifier", "Request Identifier"),
-				twilio:  twilioOf(c),
+				credentials:        base64.StdEncoding.EncodeToString([]byte(credentials)),
+				channel:            strings.ToLower(c.String("channel", "Channel", node.Default("SMS"), node.OneOf("SMS", "CALL", "EMAIL", "WHATSAPP"))),
+				promptForRecipient: c.Bool("requestIdentifier", "Request Identifier"),
+				twilioConfig:       readTwilioConfig(c),
 			}
-			if c.Inputs(n.key); n.newer {
+			if c.Inputs(n.recipientKey); n.hasErrorOutcome {
 				c.Outcomes(node.True, twilioError)
 			}
 			return n, nil
@@ -131,7 +136,7 @@ func describeTwilioSender() node.Help {
 }
 
 func (n twilioSender) Process(c *node.Context) (node.Action, error) {
-	to, prompt := c.State.GetString(n.key), "Telephone Number"
+	to, prompt := c.State.GetString(n.recipientKey), "Telephone Number"
 	if to == "" && len(c.Answers) > 0 {
 		var err error
 		if to, err = c.Answer(0).Text(0); err != nil {
@@ -140,38 +145,39 @@ func (n twilioSender) Process(c *node.Context) (node.Action, error) {
 	}
 	if n.channel == "email" {
 		to, prompt = strings.TrimSpace(to), "Email Address"
-	} else if to = strings.Map(digit, to); to != "" {
+	} else if to = strings.Map(keepDigit, to); to != "" {
 		to = "+" + to
 	}
 	switch {
-	case to == "" && n.asks:
+	case to == "" && n.promptForRecipient:
 		return node.Ask{Callbacks: []callback.Callback{callback.NewName(prompt, "")}}, nil
 	case to == "":
-		return n.fail(c, fmt.Errorf("%w: %s", node.ErrMissingInput, n.key))
+		return n.handleError(c, fmt.Errorf("%w: %s", node.ErrMissingInput, n.recipientKey))
 	}
-	if _, err := n.post(c, n.service+"/Verifications", n.login, url.Values{"To": {to}, "Channel": {n.channel}}); err != nil {
-		return n.fail(c, err)
+	if _, err := n.postToTwilio(c, n.serviceURL+"/Verifications", n.credentials, url.Values{"To": {to}, "Channel": {n.channel}}); err != nil {
+		return n.handleError(c, err)
 	}
-	c.State.PutShared(n.key, to)
-	c.State.PutTransient(keyVerification, n.login+" "+n.service)
-	if n.newer {
+	c.State.PutShared(n.recipientKey, to)
+	c.State.PutTransient(keyTwilioVerification, n.credentials+" "+n.serviceURL)
+	if n.hasErrorOutcome {
 		return node.Goto(node.True), nil
 	}
 	return node.Goto(node.Next), nil
 }
 
-func digit(r rune) rune {
+// keepDigit is a mapping function for strings.Map that drops all characters except ASCII digits.
+func keepDigit(r rune) rune {
 	if r < '0' || r > '9' {
 		return -1
 	}
 	return r
 }
 
-// twilioCollector asks for the code.
+// twilioCollector is the node that prompts for the one-time code and has Twilio verify it.
 type twilioCollector struct {
-	twilio
+	twilioConfig
 
-	hidden bool
+	hideCode bool
 }
 
 func twilioCollectorType() node.Type {
@@ -181,9 +187,9 @@ func twilioCollectorType() node.Type {
 		Help:     describeTwilioCollector(),
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "Twilio rejected the code"}},
 		New: func(c *node.Config) (node.Node, error) {
-			n := twilioCollector{hidden: c.Bool("hideCode", "Hide Code", node.Default(true)), twilio: twilioOf(c)}
-			c.Inputs(n.key, keyVerification)
-			if c.Outcomes(node.True, node.False); n.newer {
+			n := twilioCollector{hideCode: c.Bool("hideCode", "Hide Code", node.Default(true)), twilioConfig: readTwilioConfig(c)}
+			c.Inputs(n.recipientKey, keyTwilioVerification)
+			if c.Outcomes(node.True, node.False); n.hasErrorOutcome {
 				c.Outcomes(twilioError)
 			}
 			return n, nil
@@ -208,9 +214,9 @@ func describeTwilioCollector() node.Help {
 }
 
 func (n twilioCollector) Process(c *node.Context) (node.Action, error) {
-	login, service, sent := strings.Cut(c.State.GetString(keyVerification), " ")
+	credentials, serviceURL, sent := strings.Cut(c.State.GetString(keyTwilioVerification), " ")
 	if !sent {
-		return n.fail(c, fmt.Errorf("%w: %s", node.ErrMissingInput, keyVerification))
+		return n.handleError(c, fmt.Errorf("%w: %s", node.ErrMissingInput, keyTwilioVerification))
 	}
 	code := ""
 	if len(c.Answers) > 0 {
@@ -220,22 +226,23 @@ func (n twilioCollector) Process(c *node.Context) (node.Action, error) {
 		}
 	}
 	switch code = strings.Join(strings.Fields(code), ""); {
-	case code == "" && n.hidden:
+	case code == "" && n.hideCode:
 		return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("One Time Password")}}, nil
 	case code == "":
 		return node.Ask{Callbacks: []callback.Callback{callback.NewName("One Time Password", "")}}, nil
-	case len(code) < 4 || len(code) > 10: // which Twilio would call an error
+	case len(code) < 4 || len(code) > 10: // Twilio would report a code of this length as an API error, not as a wrong code
 		return node.Goto(node.False), nil
 	}
-	status, err := n.post(c, service+"/VerificationCheck", login, url.Values{"To": {c.State.GetString(n.key)}, "Code": {code}})
+	status, err := n.postToTwilio(c, serviceURL+"/VerificationCheck", credentials, url.Values{"To": {c.State.GetString(n.recipientKey)}, "Code": {code}})
 	if err != nil {
-		return n.fail(c, err)
+		return n.handleError(c, err)
 	}
 	return node.BoolOutcome(status == "approved"), nil
 }
 
-// twilioRecipient takes the number or address from the user's account.
-type twilioRecipient struct{ attribute, key string }
+// twilioRecipient is the node that copies the user's phone number or email address from the profile
+// into shared state.
+type twilioRecipient struct{ attribute, recipientKey string }
 
 func twilioRecipientType() node.Type {
 	return node.Type{
@@ -245,7 +252,7 @@ func twilioRecipientType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername)
 			c.Outcomes(node.True, node.False, twilioError)
-			return twilioRecipient{c.String("identifierAttribute", "Identifier Attribute", node.Default("telephoneNumber")), twilioOf(c).key}, nil
+			return twilioRecipient{c.String("identifierAttribute", "Identifier Attribute", node.Default("telephoneNumber")), readTwilioConfig(c).recipientKey}, nil
 		},
 	}
 }
@@ -268,10 +275,10 @@ func describeTwilioRecipient() node.Help {
 
 func (n twilioRecipient) Process(c *node.Context) (node.Action, error) {
 	found := node.Do(c, node.Lookup{User: c.User()})
-	to := firstOf(found.Identity, n.attribute)
+	to := firstAttributeValue(found.Identity, n.attribute)
 	if !found.OK {
 		return node.Goto(twilioError), nil
 	}
-	c.State.PutShared(n.key, to)
+	c.State.PutShared(n.recipientKey, to)
 	return node.BoolOutcome(to != ""), nil
 }

@@ -13,57 +13,60 @@ import (
 	"sojourn/internal/users/passkey"
 )
 
-// Keys of the state that nodes for passkeys share with others.
+// State keys that the WebAuthn (passkey) nodes share with other nodes and scripts.
 const (
-	keyChallenge   = "web-authn-challenge"
-	keyExtensions  = "webAuthnExtensions"
-	keyException   = "WebAuthenticationDOMException"
-	keyDeviceUUID  = "webauthnDeviceUuid"
-	keyDeviceName  = "webauthnDeviceName"
-	keyRecovery    = "recoveryCodes"
-	keyRecoveryFor = "recoveryCodeDeviceName"
+	keyWebAuthnChallenge  = "web-authn-challenge"
+	keyWebAuthnExtensions = "webAuthnExtensions"
+	keyWebAuthnException  = "WebAuthenticationDOMException"
+	keyDeviceUUID         = "webauthnDeviceUuid"
+	keyDeviceName         = "webauthnDeviceName"
+	keyRecoveryCodes      = "recoveryCodes"
+	keyRecoveryDeviceName = "recoveryCodeDeviceName"
 )
 
-// Outcomes of nodes for passkeys.
+// Outcomes of the WebAuthn nodes. The device binding and IoT nodes also use the first two.
 const (
-	passed      tree.Outcome = "success"
-	failed      tree.Outcome = "failure"
-	unsupported tree.Outcome = "unsupported"
-	faulty      tree.Outcome = "error"
+	outcomeSuccess     tree.Outcome = "success"
+	outcomeFailure     tree.Outcome = "failure"
+	outcomeUnsupported tree.Outcome = "unsupported"
+	outcomeClientError tree.Outcome = "error"
 )
 
-// outcomeField is the hidden value in which a browser posts what came of it.
-const outcomeField = "webAuthnOutcome"
+// webAuthnOutcomeField is the ID of the hidden-value callback in which the browser submits the
+// result of a WebAuthn ceremony.
+const webAuthnOutcomeField = "webAuthnOutcome"
 
-// ceremony is what both nodes for passkeys are told.
-type ceremony struct {
-	domain       string
-	origins      []string
-	verification string
-	timeout      int // seconds
-	asScript     bool
-	resident     bool
+// webAuthnConfig holds the settings that the WebAuthn Registration and WebAuthn Authentication
+// nodes share.
+type webAuthnConfig struct {
+	relyingPartyID     string
+	origins            []string
+	userVerification   string
+	timeoutSeconds     int
+	asScript           bool
+	requireResidentKey bool
 }
 
-func ceremonyOf(c *node.Config) ceremony {
-	n := ceremony{
-		domain:  c.String("relyingPartyDomain", "Relying party identifier"),
-		origins: c.StringList("origins", "Origin domains"),
-		verification: strings.ToLower(c.String(
+func readWebAuthnConfig(c *node.Config) webAuthnConfig {
+	n := webAuthnConfig{
+		relyingPartyID: c.String("relyingPartyDomain", "Relying party identifier"),
+		origins:        c.StringList("origins", "Origin domains"),
+		userVerification: strings.ToLower(c.String(
 			"userVerificationRequirement", "User verification requirement", node.Default("PREFERRED"), node.OneOf("REQUIRED", "PREFERRED", "DISCOURAGED"),
 		)),
-		timeout:  min(c.Int("timeout", "Timeout", node.Default(60), node.AtLeast(1)), 24*60*60),
-		resident: c.Bool("requiresResidentKey", "Username to device"),
+		timeoutSeconds:     min(c.Int("timeout", "Timeout", node.Default(60), node.AtLeast(1)), 24*60*60),
+		requireResidentKey: c.Bool("requiresResidentKey", "Username to device"),
 	}
 	if c.String("residentKeyRequirement", "Resident key requirement") == "REQUIRED" {
-		n.resident = true
+		n.requireResidentKey = true
 	}
 	n.asScript = c.Bool("asScript", "Return challenge as JavaScript", node.Default(true))
 	return n
 }
 
-// describeCeremonyAttributes describes the attributes that ceremonyOf reads.
-func describeCeremonyAttributes() map[string]string {
+// describeWebAuthnAttributes returns the help text for each attribute that readWebAuthnConfig
+// reads.
+func describeWebAuthnAttributes() map[string]string {
 	return map[string]string{
 		"relyingPartyDomain": "The relying party ID: the domain that passkeys are bound to. If empty, the host of the login page is used. " +
 			"Set it for native apps and for login pages on other hosts.",
@@ -80,11 +83,12 @@ func describeCeremonyAttributes() map[string]string {
 	}
 }
 
-// party is who asks for signatures. Where no origins are configured it is the server's own site,
-// the realm's login page and who may call the API with credentials. If the site is not known it is the page that sent the request: one
-// of this server's names itself in the Referer alone.
-func (n ceremony) party(c *node.Context) passkey.RelyingParty {
-	p := passkey.RelyingParty{ID: n.domain, Origins: n.origins, RequireUserVerification: n.verification == "required"}
+// relyingParty returns the WebAuthn relying party for this request. If the node configures no
+// origins, it accepts the server's public URL, the allowed CORS origins and the realm's login page.
+// Without a public URL, it accepts the request's Origin header, or else the Referer, because the
+// built-in login pages name their origin only there.
+func (n webAuthnConfig) relyingParty(c *node.Context) passkey.RelyingParty {
+	p := passkey.RelyingParty{ID: n.relyingPartyID, Origins: n.origins, RequireUserVerification: n.userVerification == "required"}
 	if len(p.Origins) > 0 {
 		return p
 	}
@@ -95,68 +99,74 @@ func (n ceremony) party(c *node.Context) passkey.RelyingParty {
 		}
 		return p
 	}
-	from := strings.Join(c.Request.Headers["Origin"], " ")
-	page, err := url.Parse(cmp.Or(from, strings.Join(c.Request.Headers["Referer"], " ")))
+	origin := strings.Join(c.Request.Headers["Origin"], " ")
+	page, err := url.Parse(cmp.Or(origin, strings.Join(c.Request.Headers["Referer"], " ")))
 	if err == nil && page.Host != "" {
 		p.Origins = []string{page.Scheme + "://" + page.Host}
 	}
 	return p
 }
 
-// explain tells the operator why what a browser has posted is not taken.
-func explain(c *node.Context, posted passkey.Response, p passkey.RelyingParty) {
+// setWebAuthnFailureReason records for the operator why a WebAuthn response was rejected: either
+// its origin is not allowed, or its signature is invalid.
+func setWebAuthnFailureReason(c *node.Context, response passkey.Response, relyingParty passkey.RelyingParty) {
 	c.Reason = "the passkey's signature is not valid"
-	if at := posted.Origin(); !slices.ContainsFunc(p.Origins, func(o string) bool { return strings.EqualFold(o, at) }) {
-		c.Reason = fmt.Sprintf("the passkey was used at the origin %.200q, but the node accepts only %s: check the node's origins", at, strings.Join(p.Origins, ", "))
+	if origin := response.Origin(); !slices.ContainsFunc(relyingParty.Origins, func(o string) bool { return strings.EqualFold(o, origin) }) {
+		c.Reason = fmt.Sprintf("the passkey was used at the origin %.200q, but the node accepts only %s: check the node's origins", origin, strings.Join(relyingParty.Origins, ", "))
 	}
 }
 
-// ask puts the data of a ceremony to a browser.
-func (n ceremony) ask(data map[string]any, script string, more ...callback.Callback) node.Ask {
-	var all []callback.Callback
+// buildPrompt returns the callbacks that start a WebAuthn ceremony in the browser. Depending on the
+// node's configuration, they carry either script or the options as JSON.
+func (n webAuthnConfig) buildPrompt(options map[string]any, script string, extraCallbacks ...callback.Callback) node.Ask {
+	var callbacks []callback.Callback
 	if n.asScript {
-		all = append(all, callback.NewTextOutput(callback.Script, script), callback.NewTextOutput(callback.Script, waitingScript))
+		callbacks = append(callbacks, callback.NewTextOutput(callback.Script, script), callback.NewTextOutput(callback.Script, hideSubmitButtonScript))
 	} else {
-		all = append(all, callback.NewMetadata(data))
+		callbacks = append(callbacks, callback.NewMetadata(options))
 	}
-	all = append(all, callback.NewHiddenValue(outcomeField, "false"))
-	return node.Ask{Callbacks: append(all, more...)}
+	callbacks = append(callbacks, callback.NewHiddenValue(webAuthnOutcomeField, "false"))
+	return node.Ask{Callbacks: append(callbacks, extraCallbacks...)}
 }
 
-// posted is what a browser has answered.
-func posted(c *node.Context) (passkey.Response, error) {
-	at := 0
+// parseWebAuthnResponse parses the result of a WebAuthn ceremony, which the browser submitted in
+// the hidden-value callback.
+func parseWebAuthnResponse(c *node.Context) (passkey.Response, error) {
+	index := 0
 	for i, asked := range c.Asked {
 		if asked.Type == callback.HiddenValue {
-			at = i
+			index = i
 		}
 	}
-	text, err := c.Answer(at).Text(0)
+	value, err := c.Answer(index).Text(0)
 	if err != nil {
 		return passkey.Response{}, err
 	}
-	out, err := passkey.ParseResponse(text)
+	response, err := passkey.ParseResponse(value)
 	if err != nil {
-		return out, &callback.ValueError{Type: callback.HiddenValue, Detail: err.Error()}
+		return response, &callback.ValueError{Type: callback.HiddenValue, Detail: err.Error()}
 	}
-	return out, nil
+	return response, nil
 }
 
-// refused is the outcome for a browser that has no signature, and empty for one that has.
-func refused(c *node.Context, p passkey.Response) tree.Outcome {
+// browserErrorOutcome returns the outcome for a browser that reported an error or does not support
+// WebAuthn, and records the error in shared state. It returns "" if the browser completed the
+// ceremony.
+func browserErrorOutcome(c *node.Context, response passkey.Response) tree.Outcome {
 	switch {
-	case p.Unsupported:
-		return unsupported
-	case p.ClientError != "":
-		c.State.PutShared(keyException, p.ClientError)
-		c.Reason = fmt.Sprintf("the browser reported a WebAuthn error: %.200q", p.ClientError)
-		return faulty
+	case response.Unsupported:
+		return outcomeUnsupported
+	case response.ClientError != "":
+		c.State.PutShared(keyWebAuthnException, response.ClientError)
+		c.Reason = fmt.Sprintf("the browser reported a WebAuthn error: %.200q", response.ClientError)
+		return outcomeClientError
 	}
 	return ""
 }
 
-// leave ends a ceremony: its challenge is good for one answer.
-func leave(c *node.Context, by tree.Outcome) node.Goto {
-	c.State.Remove(keyChallenge)
-	return node.Goto(by)
+// finishCeremony discards the WebAuthn challenge, so that it cannot be replayed, and returns
+// outcome.
+func finishCeremony(c *node.Context, outcome tree.Outcome) node.Goto {
+	c.State.Remove(keyWebAuthnChallenge)
+	return node.Goto(outcome)
 }

@@ -10,54 +10,55 @@ import (
 	"sojourn/internal/users/passkey"
 )
 
-// Further outcomes of an authentication.
+// Outcomes that only the WebAuthn Authentication node has.
 const (
-	noDevice   tree.Outcome = "noDevice"
-	recovery   tree.Outcome = "recoveryCode"
-	miscounted tree.Outcome = "successSignCountMismatch"
+	outcomeNoDevice          tree.Outcome = "noDevice"
+	outcomeRecoveryCode      tree.Outcome = "recoveryCode"
+	outcomeSignCountMismatch tree.Outcome = "successSignCountMismatch"
 )
 
-// authentication has a registered device sign. Where the user's name is on the device it says
-// who logs in. A user without devices and an unknown one have the same outcome.
-type authentication struct {
-	ceremony
-	recovers, counts bool
+// webAuthnAuthentication is the node that authenticates a user with a passkey or security key. With
+// discoverable credentials, the credential identifies the user. An unknown user gets the same
+// outcome as a user without a passkey.
+type webAuthnAuthentication struct {
+	webAuthnConfig
+	allowRecoveryCode, detectSignCountMismatch bool
 }
 
-func authenticationType() node.Type {
+func webAuthnAuthenticationType() node.Type {
 	return node.Type{
 		Name:  "WebAuthnAuthenticationNode",
 		Title: "WebAuthn Authentication Node",
-		Help:  describeAuthentication(),
+		Help:  describeWebAuthnAuthentication(),
 		Refusals: node.Refusals{
-			failed: {Reason: node.NoPasskey, Text: "the passkey was not accepted"},
-			faulty: {Reason: node.NoPasskey},
+			outcomeFailure:     {Reason: node.NoPasskey, Text: "the passkey was not accepted"},
+			outcomeClientError: {Reason: node.NoPasskey},
 		},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyUsername, keyChallenge, keyExtensions)
-			n := authentication{
-				ceremony: ceremonyOf(c),
-				recovers: c.Bool("isRecoveryCodeAllowed", "Allow recovery code"),
-				counts:   c.Bool("detectSignCountMismatch", "Detect sign count mismatch"),
+			c.Inputs(node.KeyUsername, keyWebAuthnChallenge, keyWebAuthnExtensions)
+			n := webAuthnAuthentication{
+				webAuthnConfig:          readWebAuthnConfig(c),
+				allowRecoveryCode:       c.Bool("isRecoveryCodeAllowed", "Allow recovery code"),
+				detectSignCountMismatch: c.Bool("detectSignCountMismatch", "Detect sign count mismatch"),
 			}
-			c.Outcomes(unsupported, noDevice, passed, failed, faulty)
-			if n.recovers {
-				c.Outcomes(recovery)
+			c.Outcomes(outcomeUnsupported, outcomeNoDevice, outcomeSuccess, outcomeFailure, outcomeClientError)
+			if n.allowRecoveryCode {
+				c.Outcomes(outcomeRecoveryCode)
 			}
-			if n.counts {
-				c.Outcomes(miscounted)
+			if n.detectSignCountMismatch {
+				c.Outcomes(outcomeSignCountMismatch)
 			}
 			return n, nil
 		},
 	}
 }
 
-func describeAuthentication() node.Help {
+func describeWebAuthnAuthentication() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Authenticates the user with a passkey or security key (WebAuthn, FIDO2). " +
 			"An earlier node must collect the username, unless `requiresResidentKey` is true.",
-		Attributes: node.MergeMaps(describeCeremonyAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeWebAuthnAttributes(), map[string]string{
 			"isRecoveryCodeAllowed":   "Offers to use a recovery code instead, and adds the outcome `recoveryCode`.",
 			"detectSignCountMismatch": "Adds the outcome `successSignCountMismatch`, to detect cloned authenticators.",
 		}),
@@ -75,108 +76,113 @@ func describeAuthentication() node.Help {
 	}
 }
 
-func (n authentication) Process(c *node.Context) (node.Action, error) {
+func (n webAuthnAuthentication) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
-		return n.judge(c)
+		return n.verifyAssertion(c)
 	}
-	if n.resident {
-		return n.challenge(c, nil)
+	if n.requireResidentKey {
+		return n.requestAssertion(c, nil)
 	}
 	if c.User() == "" {
-		return nil, errNobody
+		return nil, errNoUser
 	}
-	devices, err := devicesOf(node.Do(c, node.Lookup{User: c.User()}).Identity, factor.WebAuthn)
+	devices, err := readDevices(node.Do(c, node.Lookup{User: c.User()}).Identity, factor.WebAuthn)
 	if err != nil {
 		return nil, err
 	}
 	if len(devices) == 0 {
-		return node.Goto(noDevice), nil
+		return node.Goto(outcomeNoDevice), nil
 	}
-	return n.challenge(c, devices)
+	return n.requestAssertion(c, devices)
 }
 
-// challenge asks for a signature by one of the devices, or by any.
-func (n authentication) challenge(c *node.Context, devices []factor.Device) (node.Action, error) {
-	data, err := n.data(c, "webauthn_authentication")
+// requestAssertion prompts the browser to sign a new WebAuthn challenge with one of devices. If
+// devices is empty, the browser may use any discoverable credential.
+func (n webAuthnAuthentication) requestAssertion(c *node.Context, devices []factor.Device) (node.Action, error) {
+	options, err := n.newCeremonyOptions(c, "webauthn_authentication")
 	if err != nil {
 		return nil, err
 	}
-	if n.domain != "" {
-		data["relyingPartyId"] = "rpId: " + literal(n.domain) + ","
+	if n.relyingPartyID != "" {
+		options["relyingPartyId"] = "rpId: " + jsonLiteral(n.relyingPartyID) + ","
 	}
-	values, pieces := credentials(devices)
-	if pieces != "" {
-		pieces = "allowCredentials: [" + pieces + "]"
+	descriptors, jsSource := credentialDescriptors(devices)
+	if jsSource != "" {
+		jsSource = "allowCredentials: [" + jsSource + "]"
 	}
-	data["userVerification"], data["_allowCredentials"], data["allowCredentials"] = n.verification, values, pieces
-	var more []callback.Callback
-	if n.recovers {
-		more = append(more, callback.NewConfirmation(callback.Information, []string{"Use Recovery Code"}, 0, nothingChosen))
+	options["userVerification"], options["_allowCredentials"], options["allowCredentials"] = n.userVerification, descriptors, jsSource
+	var extraCallbacks []callback.Callback
+	if n.allowRecoveryCode {
+		extraCallbacks = append(extraCallbacks, callback.NewConfirmation(callback.Information, []string{"Use Recovery Code"}, 0, noOptionChosen))
 	}
-	return n.ask(data, n.authenticationScript(data), more...), nil
+	return n.buildPrompt(options, n.authenticationScript(options), extraCallbacks...), nil
 }
 
-// nothingChosen is the answer to a confirmation of which no option was taken.
-const nothingChosen = 100
+// noOptionChosen is the default answer of a confirmation callback. A client returns it unchanged if
+// the user pressed no button.
+const noOptionChosen = 100
 
-// judge looks at what was signed.
-func (n authentication) judge(c *node.Context) (node.Action, error) {
-	if n.recovers {
+// verifyAssertion verifies the WebAuthn assertion that the browser submitted, and returns the
+// node's outcome. It also handles browser errors and the user's choice to enter a recovery code
+// instead.
+func (n webAuthnAuthentication) verifyAssertion(c *node.Context) (node.Action, error) {
+	if n.allowRecoveryCode {
 		chosen, err := c.Answer(len(c.Asked) - 1).Int(0)
 		if err != nil {
 			return nil, err
 		}
 		if chosen == 0 {
-			return leave(c, recovery), nil
+			return finishCeremony(c, outcomeRecoveryCode), nil
 		}
 	}
-	answer, err := posted(c)
+	response, err := parseWebAuthnResponse(c)
 	if err != nil {
 		return nil, err
 	}
-	if outcome := refused(c, answer); outcome != "" {
-		return leave(c, outcome), nil
+	if outcome := browserErrorOutcome(c, response); outcome != "" {
+		return finishCeremony(c, outcome), nil
 	}
-	credential, handle := answer.ClaimedCredential()
+	credential, handle := response.ClaimedCredential()
 	user := c.User()
-	if n.resident && handle != "" {
+	if n.requireResidentKey && handle != "" {
 		user = passkey.UsernameFromHandle(handle)
 	}
 	if user == "" || c.Ending.User != "" && !identity.SameName(user, c.Ending.User) {
-		return leave(c, failed), nil
+		return finishCeremony(c, outcomeFailure), nil
 	}
 	found := node.Do(c, node.Lookup{User: user})
 	device, _ := factor.FindByCredential(factor.Devices(found.Identity, factor.WebAuthn), credential)
-	party := n.party(c)
-	count, err := party.Authenticate(answer, c.State.GetString(keyChallenge), device)
+	relyingParty := n.relyingParty(c)
+	signCount, err := relyingParty.Authenticate(response, c.State.GetString(keyWebAuthnChallenge), device)
 	if err != nil {
-		explain(c, answer, party)
-		return leave(c, failed), nil
+		setWebAuthnFailureReason(c, response, relyingParty)
+		return finishCeremony(c, outcomeFailure), nil
 	}
-	if answer.UserVerified() {
+	if response.UserVerified() {
 		c.Verified(found.Identity.Name, account.Passkey)
 	} else {
 		c.Verified(found.Identity.Name, account.SecurityKey)
 	}
-	return n.accept(c, found, device, count)
+	return n.acceptAssertion(c, found, device, signCount)
 }
 
-// accept notes who has signed, and how often the device has: a login does not fail because
-// that cannot be noted.
-func (n authentication) accept(c *node.Context, found node.UserResult, device factor.Device, count uint32) (node.Action, error) {
-	outcome := passed
-	if n.counts && count <= device.SignCount && device.SignCount > 0 {
-		outcome = miscounted
+// acceptAssertion identifies the user after a valid WebAuthn assertion, checks the signature
+// counter for a cloned authenticator, and stores the new counter. The login continues even if the
+// user store rejects that update.
+func (n webAuthnAuthentication) acceptAssertion(c *node.Context, user node.UserResult, device factor.Device, signCount uint32) (node.Action, error) {
+	outcome := outcomeSuccess
+	if n.detectSignCountMismatch && signCount <= device.SignCount && device.SignCount > 0 {
+		outcome = outcomeSignCountMismatch
 	}
-	identify(c, found.Identity, found.UniversalID)
-	c.State.PutShared(node.KeyUsername, found.Identity.Name)
+	setIdentifiedUser(c, user.Identity, user.UniversalID)
+	c.State.PutShared(node.KeyUsername, user.Identity.Name)
 	c.State.PutShared(keyDeviceUUID, device.UUID)
 	c.State.PutShared(keyDeviceName, device.Name)
-	device.SignCount, device.LastAccess = max(count, device.SignCount), c.Now.UnixMilli()
-	change, err := device.StoreChange(found.Identity, factor.WebAuthn, c.Now)
+	device.SignCount, device.LastAccess = max(signCount, device.SignCount), c.Now.UnixMilli()
+	change, err := device.StoreChange(user.Identity, factor.WebAuthn, c.Now)
 	if err != nil {
 		return nil, err
 	}
-	node.Do(c, node.Update{User: found.Identity.Name, Change: change, Optional: true})
-	return leave(c, outcome), nil
+	node.Do(c, node.Update{User: user.Identity.Name, Change: change, Optional: true})
+	return finishCeremony(c, outcome), nil
 }

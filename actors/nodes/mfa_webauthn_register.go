@@ -12,35 +12,35 @@ import (
 	"sojourn/internal/users/passkey"
 )
 
-// exceeded is the outcome for a user who has as many devices as are allowed.
-const exceeded tree.Outcome = "exceedDeviceLimit"
+// outcomeDeviceLimit is the outcome for a user who already has the maximum number of devices.
+const outcomeDeviceLimit tree.Outcome = "exceedDeviceLimit"
 
-// registration has an authenticator make a credential and keeps it with the user.
-type registration struct {
-	ceremony
-	site, attachment string
-	algorithms       []int
-	exclude, codes   bool
-	tell, postponed  bool
-	displayName      string
-	most             int
+// webAuthnRegistration is the node that registers a passkey or security key in the user's account.
+type webAuthnRegistration struct {
+	webAuthnConfig
+	relyingPartyName, attachment              string
+	algorithms                                []int
+	excludeCredentials, generateRecoveryCodes bool
+	exposeAttestation, postponeStorage        bool
+	displayNameKey                            string
+	maxDevices                                int
 }
 
-func registrationType() node.Type {
+func webAuthnRegistrationType() node.Type {
 	return node.Type{
 		Name:     "WebAuthnRegistrationNode",
 		Title:    "WebAuthn Registration Node",
-		Help:     describeRegistration(),
-		Refusals: node.Refusals{failed: {Reason: node.NoPasskey}, faulty: {Reason: node.NoPasskey}},
-		New:      newRegistration,
+		Help:     describeWebAuthnRegistration(),
+		Refusals: node.Refusals{outcomeFailure: {Reason: node.NoPasskey}, outcomeClientError: {Reason: node.NoPasskey}},
+		New:      newWebAuthnRegistration,
 	}
 }
 
-func describeRegistration() node.Help {
+func describeWebAuthnRegistration() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose:  "Registers a passkey or security key (WebAuthn, FIDO2) for the user. Attestation certificates are not verified. " + deviceStorageHelp,
-		Attributes: node.MergeMaps(describeCeremonyAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeWebAuthnAttributes(), map[string]string{
 			"relyingPartyName":      "The service name that the browser shows.",
 			"attestationPreference": "Must be `NONE`. PingAM's values `INDIRECT` and `DIRECT` are rejected, because attestation is not verified.",
 			"acceptedSigningAlgorithms": "The accepted signature algorithms, in order of preference. " +
@@ -69,8 +69,10 @@ func describeRegistration() node.Help {
 	}
 }
 
-func newRegistration(c *node.Config) (node.Node, error) {
-	n := registration{site: c.String("relyingPartyName", "Relying party", node.Default("ForgeRock"))}
+// newWebAuthnRegistration builds a WebAuthn Registration node from its configuration. It rejects
+// configurations that require attestation, FIDO certification or an unsupported algorithm.
+func newWebAuthnRegistration(c *node.Config) (node.Node, error) {
+	n := webAuthnRegistration{relyingPartyName: c.String("relyingPartyName", "Relying party", node.Default("ForgeRock"))}
 	attestation := c.String("attestationPreference", "Preferred mode of attestation", node.Default("NONE"), node.OneOf("NONE", "INDIRECT", "DIRECT"))
 	algorithms := c.StringList("acceptedSigningAlgorithms", "Accepted signing algorithms", node.Default([]string{"ES256", "RS256"}), node.Required)
 	attachment := c.String(
@@ -80,23 +82,23 @@ func newRegistration(c *node.Config) (node.Node, error) {
 	c.String("trustStoreAlias", "Trust store alias", node.Default("trustalias"))
 	c.Bool("enforceRevocationCheck", "Enforce revocation check")
 	c.Bool("validateFidoU2fAaguid", "FIDO U2F AAGUID validation", node.Default(true))
-	certified := c.String("fidoCertificationLevel", "FIDO certification level", node.Default("OFF"))
-	n.exclude = c.Bool("excludeCredentials", "Limit registrations")
-	n.codes = c.Bool("generateRecoveryCodes", "Generate recovery codes", node.Default(true))
-	n.tell = c.Bool("storeAttestationDataInTransientState", "Store data in transient state")
-	n.postponed = c.Bool("postponeDeviceProfileStorage", "Store device data in transient state")
-	n.displayName = c.String("displayNameSharedState", "Shared state attribute for display name")
-	n.most = c.Int("maxSavedDevices", "Maximum saved devices")
-	n.ceremony = ceremonyOf(c)
-	c.Inputs(node.KeyUsername, keyChallenge, keyExtensions, n.displayName)
-	c.Outcomes(unsupported, passed, failed, faulty)
-	if n.most > 0 && !n.postponed {
-		c.Outcomes(exceeded)
+	certificationLevel := c.String("fidoCertificationLevel", "FIDO certification level", node.Default("OFF"))
+	n.excludeCredentials = c.Bool("excludeCredentials", "Limit registrations")
+	n.generateRecoveryCodes = c.Bool("generateRecoveryCodes", "Generate recovery codes", node.Default(true))
+	n.exposeAttestation = c.Bool("storeAttestationDataInTransientState", "Store data in transient state")
+	n.postponeStorage = c.Bool("postponeDeviceProfileStorage", "Store device data in transient state")
+	n.displayNameKey = c.String("displayNameSharedState", "Shared state attribute for display name")
+	n.maxDevices = c.Int("maxSavedDevices", "Maximum saved devices")
+	n.webAuthnConfig = readWebAuthnConfig(c)
+	c.Inputs(node.KeyUsername, keyWebAuthnChallenge, keyWebAuthnExtensions, n.displayNameKey)
+	c.Outcomes(outcomeUnsupported, outcomeSuccess, outcomeFailure, outcomeClientError)
+	if n.maxDevices > 0 && !n.postponeStorage {
+		c.Outcomes(outcomeDeviceLimit)
 	}
 	if attestation != "NONE" {
 		return nil, fmt.Errorf("attestationPreference: %s is not supported, because attestation is not verified: use NONE", attestation)
 	}
-	if certified != "OFF" {
+	if certificationLevel != "OFF" {
 		return nil, errors.New("fidoCertificationLevel: authenticator certificates are not checked: use OFF")
 	}
 	for _, name := range algorithms {
@@ -109,101 +111,103 @@ func newRegistration(c *node.Config) (node.Node, error) {
 	return n, nil
 }
 
-func (n registration) Process(c *node.Context) (node.Action, error) {
+func (n webAuthnRegistration) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
-		return n.register(c)
+		return n.registerCredential(c)
 	}
 	if c.User() == "" {
-		return nil, errNobody
+		return nil, errNoUser
 	}
 	found := node.Do(c, node.Lookup{User: c.User(), BeforeChange: true})
-	if !found.OK && !n.postponed {
-		return nil, errNobody
+	if !found.OK && !n.postponeStorage {
+		return nil, errNoUser
 	}
 	devices := factor.Devices(found.Identity, factor.WebAuthn)
-	if n.full(devices) {
-		return node.Goto(exceeded), nil
+	if n.isAtDeviceLimit(devices) {
+		return node.Goto(outcomeDeviceLimit), nil
 	}
-	return n.offer(c, devices)
+	return n.requestCredential(c, devices)
 }
 
-func (n registration) full(devices []factor.Device) bool {
-	return n.most > 0 && !n.postponed && len(devices) >= n.most
+func (n webAuthnRegistration) isAtDeviceLimit(devices []factor.Device) bool {
+	return n.maxDevices > 0 && !n.postponeStorage && len(devices) >= n.maxDevices
 }
 
-// offer asks for a new credential.
-func (n registration) offer(c *node.Context, devices []factor.Device) (node.Action, error) {
-	data, err := n.data(c, "webauthn_registration")
+// requestCredential prompts the browser to create a new WebAuthn credential. devices are the user's
+// existing passkeys, which the node can exclude from being registered again.
+func (n webAuthnRegistration) requestCredential(c *node.Context, devices []factor.Device) (node.Action, error) {
+	options, err := n.newCeremonyOptions(c, "webauthn_registration")
 	if err != nil {
 		return nil, err
 	}
-	selection := map[string]any{"userVerification": n.verification}
+	selection := map[string]any{"userVerification": n.userVerification}
 	if n.attachment != "" {
 		selection["authenticatorAttachment"] = n.attachment
 	}
-	if n.resident {
+	if n.requireResidentKey {
 		selection["requireResidentKey"], selection["residentKey"] = true, "required"
 	}
-	algorithms, pieces := make([]any, len(n.algorithms)), make([]string, len(n.algorithms))
+	algorithms, jsSources := make([]any, len(n.algorithms)), make([]string, len(n.algorithms))
 	for i, algorithm := range n.algorithms {
 		algorithms[i] = map[string]any{"type": "public-key", "alg": algorithm}
-		pieces[i] = fmt.Sprintf(`{ "type": "public-key", "alg": %d }`, algorithm)
+		jsSources[i] = fmt.Sprintf(`{ "type": "public-key", "alg": %d }`, algorithm)
 	}
-	if n.domain != "" {
-		data["relyingPartyId"] = "id: " + literal(n.domain) + ","
+	if n.relyingPartyID != "" {
+		options["relyingPartyId"] = "id: " + jsonLiteral(n.relyingPartyID) + ","
 	}
-	if !n.exclude {
+	if !n.excludeCredentials {
 		devices = nil
 	}
 	user := c.User()
-	data["userName"], data["displayName"], data["userId"] = user, cmp.Or(c.State.GetString(n.displayName), user), passkey.UserHandle(user)
-	data["relyingPartyName"], data["attestationPreference"] = n.site, "none"
-	data["_authenticatorSelection"], data["authenticatorSelection"] = selection, literal(selection)
-	data["_pubKeyCredParams"], data["pubKeyCredParams"] = algorithms, "[ "+strings.Join(pieces, ", ")+" ]"
-	data["_excludeCredentials"], data["excludeCredentials"] = credentials(devices)
-	return n.ask(data, n.registrationScript(data)), nil
+	options["userName"], options["displayName"], options["userId"] = user, cmp.Or(c.State.GetString(n.displayNameKey), user), passkey.UserHandle(user)
+	options["relyingPartyName"], options["attestationPreference"] = n.relyingPartyName, "none"
+	options["_authenticatorSelection"], options["authenticatorSelection"] = selection, jsonLiteral(selection)
+	options["_pubKeyCredParams"], options["pubKeyCredParams"] = algorithms, "[ "+strings.Join(jsSources, ", ")+" ]"
+	options["_excludeCredentials"], options["excludeCredentials"] = credentialDescriptors(devices)
+	return n.buildPrompt(options, n.registrationScript(options)), nil
 }
 
-// register takes the credential that was made, and makes a device of it that it stores, or leaves
-// to a later node.
-func (n registration) register(c *node.Context) (node.Action, error) {
-	answer, err := posted(c)
+// registerCredential verifies the new WebAuthn credential that the browser submitted, and stores it
+// as a device of the user. With postponeStorage, it leaves the device in transient state for a
+// later node.
+func (n webAuthnRegistration) registerCredential(c *node.Context) (node.Action, error) {
+	response, err := parseWebAuthnResponse(c)
 	if err != nil {
 		return nil, err
 	}
-	if outcome := refused(c, answer); outcome != "" {
-		return leave(c, outcome), nil
+	if outcome := browserErrorOutcome(c, response); outcome != "" {
+		return finishCeremony(c, outcome), nil
 	}
 	var found node.UserResult
-	if !n.postponed {
+	if !n.postponeStorage {
 		found = node.Do(c, node.Lookup{User: c.User()})
 	}
-	party := n.party(c)
-	made, err := party.Register(answer, c.State.GetString(keyChallenge), n.algorithms)
+	relyingParty := n.relyingParty(c)
+	credential, err := relyingParty.Register(response, c.State.GetString(keyWebAuthnChallenge), n.algorithms)
 	if err != nil {
-		explain(c, answer, party)
-		return leave(c, failed), nil
+		setWebAuthnFailureReason(c, response, relyingParty)
+		return finishCeremony(c, outcomeFailure), nil
 	}
-	device, err := newDevice(c, made.Name)
+	device, err := newDevice(c, credential.Name)
 	if err != nil {
 		return nil, err
 	}
-	device.CredentialID, device.Key, device.SignCount = made.ID, made.Key, made.SignCount
-	if n.codes {
-		if err := drawCodes(c, &device); err != nil {
+	device.CredentialID, device.Key, device.SignCount = credential.ID, credential.Key, credential.SignCount
+	if n.generateRecoveryCodes {
+		if err := issueRecoveryCodes(c, &device); err != nil {
 			return nil, err
 		}
 	}
-	outcome := passed
-	if n.postponed {
-		c.State.PutTransient(keyPasskey, literal(device))
-	} else if outcome, err = storeDevice(c, found, device, factor.WebAuthn, n.most); err != nil {
+	outcome := outcomeSuccess
+	if n.postponeStorage {
+		c.State.PutTransient(keyPendingPasskey, jsonLiteral(device))
+	} else if outcome, err = storeDevice(c, found, device, factor.WebAuthn, n.maxDevices); err != nil {
 		return nil, err
 	}
-	if n.tell && outcome == passed { // for later nodes that want to know
-		c.State.PutTransient("webauthnData", answer.RawData())
-		c.State.PutTransient("webauthnAttestationType", made.Attestation)
-		c.State.PutTransient("webauthnDeviceAaguid", made.AAGUID)
+	if n.exposeAttestation && outcome == outcomeSuccess { // make the attestation data available to later nodes and scripts
+		c.State.PutTransient("webauthnData", response.RawData())
+		c.State.PutTransient("webauthnAttestationType", credential.Attestation)
+		c.State.PutTransient("webauthnDeviceAaguid", credential.AAGUID)
 	}
-	return leave(c, outcome), nil
+	return finishCeremony(c, outcome), nil
 }

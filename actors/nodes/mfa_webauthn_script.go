@@ -12,132 +12,140 @@ import (
 	"sojourn/internal/users/passkey"
 )
 
-// What browsers are told has two forms: values, whose names begin with "_", and the pieces of
-// a script that clients of older releases look for. See "WebAuthn" in AM's SDKs.
+// WebAuthn options are sent to clients in two forms: JSON values under keys that start with "_",
+// and fragments of JavaScript source that older versions of PingAM's SDKs look for.
 
-// data is what both ceremonies tell a browser, with a new challenge.
-func (n ceremony) data(c *node.Context, action string) (map[string]any, error) {
-	drawn, err := draw(c, 32, "a challenge")
+// newCeremonyOptions returns the WebAuthn options that registration and authentication both send to
+// the browser. It generates a new challenge and saves it in shared state.
+func (n webAuthnConfig) newCeremonyOptions(c *node.Context, action string) (map[string]any, error) {
+	random, err := randomBytes(c, 32, "a challenge")
 	if err != nil {
 		return nil, err
 	}
-	challenge := base64.StdEncoding.EncodeToString(drawn)
-	c.State.PutShared(keyChallenge, challenge)
-	data := map[string]any{
-		"_type": "WebAuthn", "_action": action, "challenge": challenge, "timeout": strconv.Itoa(n.timeout * 1000),
-		"_relyingPartyId": n.domain, "relyingPartyId": "", "supportsJsonResponse": true, "extensions": map[string]any{},
+	challenge := base64.StdEncoding.EncodeToString(random)
+	c.State.PutShared(keyWebAuthnChallenge, challenge)
+	options := map[string]any{
+		"_type": "WebAuthn", "_action": action, "challenge": challenge, "timeout": strconv.Itoa(n.timeoutSeconds * 1000),
+		"_relyingPartyId": n.relyingPartyID, "relyingPartyId": "", "supportsJsonResponse": true, "extensions": map[string]any{},
 	}
-	if wanted, ok := c.State.Get(keyExtensions).(map[string]any); ok {
-		data["extensions"] = wanted
+	if extensions, ok := c.State.Get(keyWebAuthnExtensions).(map[string]any); ok {
+		options["extensions"] = extensions
 	}
-	return data, nil
+	return options, nil
 }
 
-// credentials are the devices that a browser may use, or may not register again.
-func credentials(all []factor.Device) (values []any, pieces string) {
-	values = []any{}
-	var texts []string
-	for _, d := range all {
+// credentialDescriptors returns the devices' credential IDs for WebAuthn's allowCredentials or
+// excludeCredentials option, both as JSON values and as JavaScript source.
+func credentialDescriptors(devices []factor.Device) (descriptors []any, jsSource string) {
+	descriptors = []any{}
+	var sources []string
+	for _, d := range devices {
 		id, err := base64.RawURLEncoding.DecodeString(d.CredentialID)
 		if err != nil || len(id) == 0 {
 			continue
 		}
 		signed := make([]any, len(id))
 		for i, b := range id {
-			signed[i] = int(int8(b)) //nolint:gosec // as AM writes bytes
+			signed[i] = int(int8(b)) //nolint:gosec // PingAM sends bytes as signed integers
 		}
-		values = append(values, map[string]any{"type": "public-key", "id": signed})
-		texts = append(texts, `{ "type": "public-key", "id": new Int8Array([`+passkey.FormatByteList(id)+`]).buffer }`)
+		descriptors = append(descriptors, map[string]any{"type": "public-key", "id": signed})
+		sources = append(sources, `{ "type": "public-key", "id": new Int8Array([`+passkey.FormatByteList(id)+`]).buffer }`)
 	}
-	return values, strings.Join(texts, ",")
+	return descriptors, strings.Join(sources, ",")
 }
 
-// literal is a value as it stands in a script.
-func literal(value any) string {
-	text, err := json.Marshal(value)
+// jsonLiteral returns value encoded as JSON, which is also a valid JavaScript literal. It returns
+// "null" if value cannot be encoded.
+func jsonLiteral(value any) string {
+	encoded, err := json.Marshal(value)
 	if err != nil {
 		return "null"
 	}
-	return string(text)
+	return string(encoded)
 }
 
-// context is the line of a script by which newer clients and this server's own page know it:
-// the pieces alone, without a bracket that older clients could take for the script's. It has no
-// semicolon, which would be read as part of it.
-func context(data map[string]any) string {
-	texts := map[string]string{}
-	for name, value := range data {
-		if text, ok := value.(string); ok {
-			texts[name] = text
+// scriptContextLine returns the JavaScript line "var scriptContext = {...}", from which newer SDKs
+// and Sojourn's login page read the string-valued WebAuthn options. Brackets in the values are
+// escaped, so that older SDKs do not mistake them for part of the script. The line has no trailing
+// semicolon, because clients would parse it as part of the object.
+func scriptContextLine(options map[string]any) string {
+	stringOptions := map[string]string{}
+	for name, value := range options {
+		if s, ok := value.(string); ok {
+			stringOptions[name] = s
 		}
 	}
-	line := strings.NewReplacer("[", `\u005b`, "]", `\u005d`).Replace(literal(texts))
+	line := strings.NewReplacer("[", `\u005b`, "]", `\u005d`).Replace(jsonLiteral(stringOptions))
 	inner := strings.NewReplacer("{", `\u007b`, "}", `\u007d`).Replace(line[1 : len(line)-1])
 	return "var scriptContext = {" + inner + "}\n"
 }
 
-// challengeBytes is the challenge as a script has it.
-func challengeBytes(data map[string]any) string {
-	text, _ := data["challenge"].(string)
-	raw, _ := base64.StdEncoding.DecodeString(text)
+// challengeBufferJS returns a JavaScript expression that evaluates to the WebAuthn challenge in
+// options, as an ArrayBuffer.
+func challengeBufferJS(options map[string]any) string {
+	encoded, _ := options["challenge"].(string)
+	raw, _ := base64.StdEncoding.DecodeString(encoded)
 	return "new Int8Array([" + passkey.FormatByteList(raw) + "]).buffer"
 }
 
-// Clients of AM read the scripts without running them, by the names of their fields. So the
-// list of credentials has the last square bracket of each.
+// PingAM's SDKs do not run the scripts below, but extract values from the source by field name. The
+// list of credentials must therefore contain the last square bracket of each script.
 
-// registrationScript makes a credential.
-func (n ceremony) registrationScript(data map[string]any) string {
-	site := ""
-	if n.domain != "" {
-		site = "id: " + literal(n.domain) + ", "
+// registrationScript returns JavaScript that creates a WebAuthn credential with
+// navigator.credentials.create and submits the result.
+func (n webAuthnConfig) registrationScript(options map[string]any) string {
+	rpID := ""
+	if n.relyingPartyID != "" {
+		rpID = "id: " + jsonLiteral(n.relyingPartyID) + ", "
 	}
-	return context(data) + `void function () {
+	return scriptContextLine(options) + `void function () {
 var options = {
-  challenge: ` + challengeBytes(data) + `,
-  rp: { ` + site + `name: ` + literal(data["relyingPartyName"]) + ` },
+  challenge: ` + challengeBufferJS(options) + `,
+  rp: { ` + rpID + `name: ` + jsonLiteral(options["relyingPartyName"]) + ` },
   user: {
-    id: Uint8Array.from(` + literal(data["userId"]) + `, function (c) { return c.charCodeAt(0); }),
-    name: ` + literal(data["userName"]) + `,
-    displayName: ` + literal(data["displayName"]) + `
+    id: Uint8Array.from(` + jsonLiteral(options["userId"]) + `, function (c) { return c.charCodeAt(0); }),
+    name: ` + jsonLiteral(options["userName"]) + `,
+    displayName: ` + jsonLiteral(options["displayName"]) + `
   },
-  attestation: ` + literal(data["attestationPreference"]) + `,
-  timeout: ` + strconv.Itoa(n.timeout*1000) + `,
-  authenticatorSelection: ` + literal(data["_authenticatorSelection"]) + `,
-  pubKeyCredParams: ` + fmt.Sprint(data["pubKeyCredParams"]) + `,
-  excludeCredentials: [` + fmt.Sprint(data["excludeCredentials"]) + `]
+  attestation: ` + jsonLiteral(options["attestationPreference"]) + `,
+  timeout: ` + strconv.Itoa(n.timeoutSeconds*1000) + `,
+  authenticatorSelection: ` + jsonLiteral(options["_authenticatorSelection"]) + `,
+  pubKeyCredParams: ` + fmt.Sprint(options["pubKeyCredParams"]) + `,
+  excludeCredentials: [` + fmt.Sprint(options["excludeCredentials"]) + `]
 };
 var made = navigator.credentials && navigator.credentials.create({ publicKey: options }).then(function (made) {
   return text(made.response.clientDataJSON) + "::" + bytes(made.response.attestationObject) + "::" + made.id;
 });
-` + postingScript
+` + submitOutcomeScript
 }
 
-// authenticationScript has a credential sign.
-func (n ceremony) authenticationScript(data map[string]any) string {
-	site, allowed := "", ""
-	if n.domain != "" {
-		site = ",\n  rpId: " + literal(n.domain)
+// authenticationScript returns JavaScript that requests a WebAuthn assertion with
+// navigator.credentials.get and submits the result.
+func (n webAuthnConfig) authenticationScript(options map[string]any) string {
+	rpID, allowed := "", ""
+	if n.relyingPartyID != "" {
+		rpID = ",\n  rpId: " + jsonLiteral(n.relyingPartyID)
 	}
-	if list := fmt.Sprint(data["allowCredentials"]); list != "" {
+	if list := fmt.Sprint(options["allowCredentials"]); list != "" {
 		allowed = ",\n  " + list
 	}
-	return context(data) + `void function () {
+	return scriptContextLine(options) + `void function () {
 var options = {
-  challenge: ` + challengeBytes(data) + `,
-  timeout: ` + strconv.Itoa(n.timeout*1000) + `,
-  userVerification: ` + literal(n.verification) + site + allowed + `
+  challenge: ` + challengeBufferJS(options) + `,
+  timeout: ` + strconv.Itoa(n.timeoutSeconds*1000) + `,
+  userVerification: ` + jsonLiteral(n.userVerification) + rpID + allowed + `
 };
 var made = navigator.credentials && navigator.credentials.get({ publicKey: options }).then(function (used) {
   var signed = used.response;
   return text(signed.clientDataJSON) + "::" + bytes(signed.authenticatorData) + "::" + bytes(signed.signature) + "::" + used.id +
     (signed.userHandle ? "::" + text(signed.userHandle) : "");
 });
-` + postingScript
+` + submitOutcomeScript
 }
 
-// postingScript ends a script that has made a promise of an outcome.
-const postingScript = `function text(buffer) { return new TextDecoder().decode(buffer); }
+// submitOutcomeScript is the common end of both WebAuthn scripts. It waits for the promise in the
+// variable "made" and submits its result or error.
+const submitOutcomeScript = `function text(buffer) { return new TextDecoder().decode(buffer); }
 function bytes(buffer) { return new Int8Array(buffer).toString(); }
 function post(outcome) {
   document.getElementById("webAuthnOutcome").value = outcome;
@@ -149,9 +157,9 @@ Promise.resolve(made || "unsupported").then(post, function (error) {
 }();
 `
 
-// waitingScript hides the button that the outcome is posted with, and makes one where the
-// page has none.
-const waitingScript = `(function () {
+// hideSubmitButtonScript hides the button that submits the WebAuthn result. It first creates the
+// button if the page has none.
+const hideSubmitButtonScript = `(function () {
 var button = document.getElementById("loginButton_0");
 if (!button) {
   button = document.createElement("input");

@@ -5,18 +5,18 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Builtin is the registry of every node type that this server has.
+// Builtin returns a registry of all node types that the server supports.
 func Builtin() *node.Registry {
 	var all *node.Registry
 	find := func(name string) (*node.Type, bool) { return all.Type(name) }
 	all = node.NewRegistry(append(node.StructuralTypes(),
-		// Questions to the user, or to the client.
+		// Nodes that prompt the user or the client for input.
 		choiceCollectorType(),
 		createPasswordType(),
 		debugType(),
 		deviceProfileCollectorType(),
 		messageType(),
-		metadataType(),
+		stateMetadataType(),
 		passwordCollectorType(),
 		pollingWaitType(),
 		usernameCollectorType(),
@@ -24,11 +24,11 @@ func Builtin() *node.Registry {
 		validatedUsernameType(),
 		zeroPageLoginType(),
 
-		// Accounts: they look at one, change it, or write to its owner.
+		// Nodes that check or change an account, or email its owner.
 		accountActiveDecisionType(),
 		accountLockoutType(),
 		agentDataStoreDecisionType(),
-		anonymousUser(),
+		anonymousUserType(),
 		attributePresentDecisionType(),
 		attributeValueDecisionType(),
 		dataStoreDecisionType(),
@@ -42,7 +42,7 @@ func Builtin() *node.Registry {
 		loginCountDecisionType(),
 		retryLimitDecisionType(),
 
-		// What AM calls a managed object: the user's entry with all that a journey has collected.
+		// Nodes for registration and profile updates, which PingAM calls managed object nodes.
 		acceptTermsType(),
 		attributeCollectorType(),
 		consentCollectorType(),
@@ -55,7 +55,7 @@ func Builtin() *node.Registry {
 		termsDecisionType(),
 		verifyQuestionsType(),
 
-		// What devices tell of themselves, and the keys that applications have on them.
+		// Nodes for device profiles, and for keys that mobile apps bind to devices.
 		deviceBindingType(),
 		deviceBindingStorageType(),
 		deviceMatchType(),
@@ -63,21 +63,21 @@ func Builtin() *node.Registry {
 		deviceSigningType(),
 		geofenceType(),
 		locationMatchType(),
-		tamperingType(),
+		tamperingCheckType(),
 
-		// Things that log in by a key of their own.
+		// Nodes that authenticate and register IoT devices ("things").
 		thingLoginType(),
 		thingRegistrationType(),
 
-		// A second factor.
+		// Nodes for multi-factor authentication.
 		appLinksType(),
-		appRegistrationType(),
-		appStorageType(),
-		authenticationType(),
+		oathRegistrationType(),
+		oathStorageType(),
+		webAuthnAuthenticationType(),
 		oneTimePasswordCollectorType(),
 		oneTimePasswordGeneratorType(),
-		oneTimePasswordMailType(),
-		oneTimePasswordTextType(),
+		otpEmailSenderType(),
+		otpSMSSenderType(),
 		optOutType(),
 		passkeyStorageType(),
 		pushRegistrationType(),
@@ -87,53 +87,54 @@ func Builtin() *node.Registry {
 		recoveryCollectorType(),
 		recoveryDisplayType(),
 		registrationOptionsType(),
-		registrationType(),
-		tokenVerifierType(),
+		webAuthnRegistrationType(),
+		oathVerifierType(),
 
-		// Identity providers.
-		olderProviderType("SocialFacebookNode", "Social Facebook", realm.TypeFacebook, "facebook", "public_profile,email"),
-		olderProviderType("SocialGoogleNode", "Social Google", realm.TypeGoogle, "google", "profile email"),
-		olderProviderType("SocialNode", "OAuth 2.0", realm.TypeOAuth2, "", ""),
+		// Nodes for social login through external identity providers.
+		legacySocialType("SocialFacebookNode", "Social Facebook", realm.TypeFacebook, "facebook", "public_profile,email"),
+		legacySocialType("SocialGoogleNode", "Social Google", realm.TypeGoogle, "google", "profile email"),
+		legacySocialType("SocialNode", "OAuth 2.0", realm.TypeOAuth2, "", ""),
 		providerChoiceType(),
 		providerHandlerType("SocialProviderHandlerNode", "Legacy Social Provider Handler Node", false),
 		providerHandlerType("SocialProviderHandlerNodeV2", "Social Provider Handler Node", true),
-		provisionType(),
+		provisionAccountType(),
 
-		// Other servers.
+		// Nodes that call external HTTP services.
 		pwnedPasswordType(),
-		restType(),
+		httpClientType(),
 		twilioCollectorType(),
 		twilioRecipientType(),
 		twilioSenderType(),
 
-		// The way of a journey, and its measurement.
+		// Nodes for control flow and metrics.
 		authLevelDecisionType(),
 		flowControlType(),
 		meterType(),
 		modifyAuthLevelType(),
-		sessionData(),
-		setState(),
-		timerStart(),
+		sessionDataType(),
+		setStateType(),
+		timerStartType(),
 		timerStopType(),
 		updateJourneyTimeoutType(),
 
-		// What the end of a journey carries.
+		// Nodes for cookies, session properties and the final response of a login.
 		persistentCookieDecisionType(),
-		registerLogoutWebhook(),
-		removeSessionProperties(),
-		setCustomCookie(),
-		setErrorDetails(),
-		setFailureDetails(),
-		setFailureURL(),
-		setPersistentCookie(),
-		setSessionProperties(),
-		setSuccessDetails(),
-		setSuccessURL(),
+		registerLogoutWebhookType(),
+		removeSessionPropertiesType(),
+		setCustomCookieType(),
+		setErrorDetailsType(),
+		setFailureDetailsType(),
+		setFailureURLType(),
+		setPersistentCookieType(),
+		setSessionPropertiesType(),
+		setSuccessDetailsType(),
+		setSuccessURLType(),
 
-		// Scripts of a realm. One of the types stands for others, which it finds when it is configured.
+		// Nodes that run scripts. The Configuration Provider node wraps another node type, which it
+		// looks up in this registry when it is configured.
 		configProviderType(find),
-		decisionType(),
-		designedType(),
+		scriptedDecisionType(),
+		designerNodeType(),
 	)...)
-	return all.WithStepUps(stepUpTrees(all))
+	return all.WithStepUps(newStepUpBuilder(all))
 }

@@ -5,10 +5,12 @@ import (
 	"sojourn/actors/node"
 )
 
-// attributeCollector asks for attributes of a managed object, all at once. What was
-// collected before stands in the fields, else what is stored: but only of a user whom a
-// node has identified, as a name alone must not tell whose it is. What is not shown is left out, as
-// by AM: other nodes ask for secrets, such as Platform Password.
+// attributeCollector is the node that prompts for several profile attributes in one form. Fields
+// are prefilled with values collected earlier, or else from the stored profile. The profile is used
+// only if a node has identified the user, so that entering a username does not reveal profile data.
+//
+// As in PingAM, hidden and secret attributes are skipped. Other nodes, such as Platform Password,
+// prompt for secrets.
 type attributeCollector struct {
 	attributes         []schemaAttribute
 	policies           []policySet
@@ -29,12 +31,12 @@ func attributeCollectorType() node.Type {
 			}
 			c.String("identityAttribute", "Identity Attribute", node.Default("userName"))
 			for _, name := range names {
-				if !isShown(name) {
+				if !isUserEditable(name) {
 					continue
 				}
-				a := attributeOf(name)
+				a := lookupSchemaAttribute(name)
 				n.attributes = append(n.attributes, a)
-				n.policies = append(n.policies, a.policies(n.required, n.validate))
+				n.policies = append(n.policies, a.validationPolicies(n.required, n.validate))
 			}
 			return n, nil
 		},
@@ -63,7 +65,7 @@ func (n attributeCollector) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(node.Next), nil
 	}
 	if len(c.Answers) > 0 {
-		return n.read(c)
+		return n.collectAnswers(c)
 	}
 	var found node.UserResult
 	if c.Ending.User != "" {
@@ -72,39 +74,40 @@ func (n attributeCollector) Process(c *node.Context) (node.Action, error) {
 	values := make([]any, len(n.attributes))
 	for i, a := range n.attributes {
 		values[i] = c.State.Attribute(a.Name)
-		if stored := valuesOf(found.Identity, a.Name); values[i] == nil && found.OK && len(stored) > 0 {
+		if stored := userAttributeValues(found.Identity, a.Name); values[i] == nil && found.OK && len(stored) > 0 {
 			values[i] = stored[0]
 		}
 	}
-	return n.ask(values, nil), nil
+	return n.buildPrompt(values, nil), nil
 }
 
-// read takes the answers if all of them are as they must be, and asks again if not.
-func (n attributeCollector) read(c *node.Context) (node.Action, error) {
-	values, failed := make([]any, len(n.attributes)), make([][]string, len(n.attributes))
-	again := false
+// collectAnswers validates the submitted attribute values and saves them in shared state. It
+// prompts again if a value violates a policy, or if the client requested validation only.
+func (n attributeCollector) collectAnswers(c *node.Context) (node.Action, error) {
+	values, violations := make([]any, len(n.attributes)), make([][]string, len(n.attributes))
+	promptAgain := false
 	for i, a := range n.attributes {
-		if a.Flag {
-			flag, err := c.Answer(i).Bool(0)
+		if a.IsBool {
+			checked, err := c.Answer(i).Bool(0)
 			if err != nil {
 				return nil, err
 			}
-			values[i] = flag
+			values[i] = checked
 		} else {
-			text, err := c.Answer(i).Text(0)
+			value, err := c.Answer(i).Text(0)
 			if err != nil {
 				return nil, err
 			}
-			values[i], failed[i] = text, n.policies[i].Failed(text)
+			values[i], violations[i] = value, n.policies[i].Violations(value)
 		}
 		validateOnly, err := c.Answer(i).Bool(1)
 		if err != nil {
 			return nil, err
 		}
-		again = again || validateOnly || len(failed[i]) > 0
+		promptAgain = promptAgain || validateOnly || len(violations[i]) > 0
 	}
-	if again {
-		return n.ask(values, failed), nil
+	if promptAgain {
+		return n.buildPrompt(values, violations), nil
 	}
 	for i, a := range n.attributes {
 		c.State.PutSharedAttribute(a.Name, values[i])
@@ -112,18 +115,20 @@ func (n attributeCollector) read(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), nil
 }
 
-func (n attributeCollector) ask(values []any, failed [][]string) node.Ask {
+// buildPrompt returns a form with one field per attribute, prefilled with values. violations lists
+// the failed policies of each attribute, and may be nil.
+func (n attributeCollector) buildPrompt(values []any, violations [][]string) node.Ask {
 	callbacks := make([]callback.Callback, len(n.attributes))
 	for i, a := range n.attributes {
-		var faults []string
-		if failed != nil {
-			faults = failed[i]
+		var attributeViolations []string
+		if violations != nil {
+			attributeViolations = violations[i]
 		}
-		told := n.policies[i].Description
-		if a.Flag {
-			callbacks[i] = callback.NewBooleanAttribute(a.Name, a.Title, firstText(values[i]) == "true", n.required, told, faults)
+		description := n.policies[i].Description
+		if a.IsBool {
+			callbacks[i] = callback.NewBooleanAttribute(a.Name, a.Title, firstString(values[i]) == "true", n.required, description, attributeViolations)
 		} else {
-			callbacks[i] = callback.NewStringAttribute(a.Name, a.Title, firstText(values[i]), n.required, told, faults)
+			callbacks[i] = callback.NewStringAttribute(a.Name, a.Title, firstString(values[i]), n.required, description, attributeViolations)
 		}
 	}
 	return node.Ask{Callbacks: callbacks}

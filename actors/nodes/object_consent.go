@@ -8,8 +8,8 @@ import (
 	"sojourn/actors/node"
 )
 
-// consentCollector asks with whom of the realm's list a user's data may be shared. What was agreed to
-// is stored with the user by the nodes that store a managed object.
+// consentCollector is the node that asks for consent to share the user's data with each party
+// configured in the realm. A later Create Object or Patch Object node stores the consents.
 type consentCollector struct {
 	required bool
 	message  map[string]string
@@ -55,11 +55,11 @@ func (n consentCollector) Process(c *node.Context) (node.Action, error) {
 	}
 	if ids := slices.Sorted(maps.Keys(c.Settings.Consents)); len(ids) > 0 && (len(c.Asked) == 0 || n.required && len(agreed) < len(c.Asked)) {
 		message := c.Localize(n.message, "May we share your data with them?")
-		ask := node.Ask{}
+		prompt := node.Ask{}
 		for _, id := range ids {
-			ask.Callbacks = append(ask.Callbacks, callback.NewConsent(id, c.Localize(c.Settings.Consents[id], id), message, n.required))
+			prompt.Callbacks = append(prompt.Callbacks, callback.NewConsent(id, c.Localize(c.Settings.Consents[id], id), message, n.required))
 		}
-		return ask, nil
+		return prompt, nil
 	}
 	if len(agreed) > 0 {
 		c.State.PutSharedAttribute("consentedMappings", agreed)

@@ -7,10 +7,11 @@ import (
 	"sojourn/internal/filter"
 )
 
-// queryFilterDecision asks whether a filter fits the user as stored.
+// queryFilterDecision is the node that checks whether the user's stored profile matches a query
+// filter.
 type queryFilterDecision struct {
-	filter    filter.Filter
-	attribute string
+	filter            filter.Filter
+	identityAttribute string
 }
 
 func queryFilterDecisionType() node.Type {
@@ -20,10 +21,10 @@ func queryFilterDecisionType() node.Type {
 		Help:  describeQueryFilterDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
-			text := c.String("queryFilter", "Query Filter", node.Required)
-			n := queryFilterDecision{attribute: identityAttribute(c, "userName")}
+			query := c.String("queryFilter", "Query Filter", node.Required)
+			n := queryFilterDecision{identityAttribute: readIdentityAttribute(c, "userName")}
 			var err error
-			if n.filter, err = filter.Parse(text); err != nil {
+			if n.filter, err = filter.Parse(query); err != nil {
 				return nil, fmt.Errorf("queryFilter: %w", err)
 			}
 			return n, nil
@@ -45,14 +46,15 @@ func describeQueryFilterDecision() node.Help {
 }
 
 func (n queryFilterDecision) Process(c *node.Context) (node.Action, error) {
-	who, err := findIdentified(c, n.attribute)
+	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
 		return nil, err
 	}
-	return node.BoolOutcome(n.filter.Matches(filteredUser{Identity: who})), nil
+	return node.BoolOutcome(n.filter.Matches(filteredUser{Identity: user})), nil
 }
 
-// requiredAttributesDecision asks whether all is collected that a managed user must have.
+// requiredAttributesDecision is the node that checks whether the login has collected all attributes
+// that a new account requires.
 type requiredAttributesDecision struct{}
 
 func requiredAttributesDecisionType() node.Type {
@@ -64,7 +66,7 @@ func requiredAttributesDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyAttributes)
 			c.Outcomes(node.True, node.False)
-			identityResource(c)
+			declareIdentityResource(c)
 			return requiredAttributesDecision{}, nil
 		},
 	}
@@ -81,5 +83,5 @@ func describeRequiredAttributesDecision() node.Help {
 }
 
 func (requiredAttributesDecision) Process(c *node.Context) (node.Action, error) {
-	return node.BoolOutcome(isComplete(c.State.Attribute)), nil
+	return node.BoolOutcome(hasRequiredAttributes(c.State.Attribute)), nil
 }

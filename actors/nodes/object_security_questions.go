@@ -14,14 +14,16 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// defineQuestions has a user choose security questions and answer them. The answers are
-// stored, as hashes, by the nodes that store a managed object.
+// defineQuestions is the node that asks the user to choose and answer security questions. A later
+// Create Object or Patch Object node stores hashes of the answers.
 type defineQuestions struct {
-	message map[string]string
-	own     bool
+	message              map[string]string
+	allowCustomQuestions bool
 }
 
-// The type is not Pure, for the same reason as that of acceptTerms.
+// defineQuestionsType returns the KBA Definition node type, which asks the user to set up security
+// questions. The type is not marked Pure, because a pure node's first page is recomputed on
+// submission, when the realm's questions may have changed.
 func defineQuestionsType() node.Type {
 	return node.Type{
 		Name:  "KbaCreateNode",
@@ -29,8 +31,8 @@ func defineQuestionsType() node.Type {
 		Help:  describeDefineQuestions(),
 		New: func(c *node.Config) (node.Node, error) {
 			return defineQuestions{
-				message: c.StringMap("message", "Purpose Message"),
-				own:     c.Bool("allowUserDefinedQuestions", "Allow User-Defined Questions", node.Default(true)),
+				message:              c.StringMap("message", "Purpose Message"),
+				allowCustomQuestions: c.Bool("allowUserDefinedQuestions", "Allow User-Defined Questions", node.Default(true)),
 			}, nil
 		},
 	}
@@ -51,38 +53,38 @@ func describeDefineQuestions() node.Help {
 
 func (n defineQuestions) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
-		info, err := n.read(c)
+		entries, err := n.collectAnswers(c)
 		if err != nil {
 			return nil, err
 		}
-		if info != nil {
-			c.State.PutTransientAttribute(identity.AttributeQuestions, info)
+		if entries != nil {
+			c.State.PutTransientAttribute(identity.AttributeQuestions, entries)
 			return node.Goto(node.Next), nil
 		}
 	}
 	needed, texts := c.Settings.Questions.RequiredAnswers(), c.Settings.Questions.Texts
-	if !n.own && len(texts) < needed {
+	if !n.allowCustomQuestions && len(texts) < needed {
 		return nil, errors.New("the realm setting questions.texts has too few questions: add some, or lower questions.minimum and questions.asked")
 	}
-	ids := slices.SortedFunc(maps.Keys(texts), func(a, b string) int { // "2" before "10"
+	ids := slices.SortedFunc(maps.Keys(texts), func(a, b string) int { // sort the question IDs numerically, so that "2" comes before "10"
 		return cmp.Or(len(a)-len(b), strings.Compare(a, b))
 	})
 	questions := make([]string, len(ids))
 	for i, id := range ids {
 		questions[i] = c.Localize(texts[id], "")
 	}
-	one := callback.NewQuestion(c.Localize(n.message, "Select a security question"), questions, n.own)
-	return node.Ask{Callbacks: slices.Repeat([]callback.Callback{one}, needed)}, nil
+	questionCallback := callback.NewQuestion(c.Localize(n.message, "Select a security question"), questions, n.allowCustomQuestions)
+	return node.Ask{Callbacks: slices.Repeat([]callback.Callback{questionCallback}, needed)}, nil
 }
 
-// maxQuestion bounds a user's own question, in bytes.
-const maxQuestion = 500
+// maxQuestionBytes limits the length of a security question that a user writes.
+const maxQuestionBytes = 500
 
-// read returns the questions and their answers, nil when they cannot be taken: one is
-// missing, or there twice.
-func (n defineQuestions) read(c *node.Context) ([]any, error) {
-	info, seen := make([]any, len(c.Asked)), map[string]bool{"": true}
-	taken := true
+// collectAnswers returns the submitted security questions and answers in PingAM's state format. It
+// returns nil if a question or answer is missing or not allowed, or if a question was chosen twice.
+func (n defineQuestions) collectAnswers(c *node.Context) ([]any, error) {
+	entries, seen := make([]any, len(c.Asked)), map[string]bool{"": true}
+	valid := true
 	for i := range c.Asked {
 		question, err := c.Answer(i).Text(0)
 		if err != nil {
@@ -92,39 +94,40 @@ func (n defineQuestions) read(c *node.Context) ([]any, error) {
 		if err != nil {
 			return nil, err
 		}
-		key := plainQuestion(question)
+		key := normalizeQuestion(question)
 		entry := map[string]any{"answer": answer}
-		if id, ok := questionID(c.Settings.Questions.Texts, key); ok {
+		if id, ok := findQuestionID(c.Settings.Questions.Texts, key); ok {
 			entry["questionId"], key = id, "id "+id
 		} else {
 			entry["customQuestion"] = question
-			taken = taken && n.own && len(question) <= maxQuestion
+			valid = valid && n.allowCustomQuestions && len(question) <= maxQuestionBytes
 		}
-		taken = taken && !seen[key] && identity.CheckPassword(plainAnswer(answer)) == nil
-		seen[key], info[i] = true, entry
+		valid = valid && !seen[key] && identity.CheckPassword(normalizeSecurityAnswer(answer)) == nil
+		seen[key], entries[i] = true, entry
 	}
-	if !taken {
+	if !valid {
 		return nil, nil
 	}
-	return info, nil
+	return entries, nil
 }
 
-// plainQuestion is what two questions have in common that are the same: no letter case and
-// no punctuation.
-func plainQuestion(text string) string {
+// normalizeQuestion reduces a security question to lower-case letters and digits, so that
+// comparisons ignore case, spacing and punctuation.
+func normalizeQuestion(question string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return unicode.ToLower(r)
 		}
 		return -1
-	}, text)
+	}, question)
 }
 
-// questionID finds a question of the realm by its text in any language.
-func questionID(texts map[string]map[string]string, plain string) (string, bool) {
-	for _, id := range slices.Sorted(maps.Keys(texts)) {
-		for _, text := range texts[id] {
-			if plainQuestion(text) == plain {
+// findQuestionID returns the ID of the security question whose normalized wording, in any language,
+// equals normalized. questions maps each ID to its wording by locale.
+func findQuestionID(questions map[string]map[string]string, normalized string) (string, bool) {
+	for _, id := range slices.Sorted(maps.Keys(questions)) {
+		for _, text := range questions[id] {
+			if normalizeQuestion(text) == normalized {
 				return id, true
 			}
 		}
@@ -132,19 +135,20 @@ func questionID(texts map[string]map[string]string, plain string) (string, bool)
 	return "", false
 }
 
-// askable are the answers that a user has, with their questions as the client reads them. An
-// answer to a question that the realm has no more cannot be asked for.
-func askable(c *node.Context, who identity.Identity, attribute string) (kept []node.KeptAnswer, questions []string) {
-	for _, a := range keptAnswers(who, attribute) {
+// usableSecurityQuestions returns the user's stored security answers and the corresponding
+// localized questions. It skips answers to questions that have been removed from the realm.
+func usableSecurityQuestions(c *node.Context, user identity.Identity, attribute string) (storedAnswers []node.KeptAnswer, questions []string) {
+	for _, a := range storedSecurityAnswers(user, attribute) {
 		if text := cmp.Or(a.Own, c.Localize(c.Settings.Questions.Texts[a.ID], "")); text != "" {
-			kept, questions = append(kept, a), append(questions, text)
+			storedAnswers, questions = append(storedAnswers, a), append(questions, text)
 		}
 	}
-	return kept, questions
+	return storedAnswers, questions
 }
 
-// questionsDecision asks whether a user has answered enough security questions.
-type questionsDecision struct{ attribute string }
+// questionsDecision is the node that checks whether the user has stored answers to enough security
+// questions.
+type questionsDecision struct{ identityAttribute string }
 
 func questionsDecisionType() node.Type {
 	return node.Type{
@@ -153,7 +157,7 @@ func questionsDecisionType() node.Type {
 		Help:  describeQuestionsDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
-			return questionsDecision{identityAttribute(c, "userName")}, nil
+			return questionsDecision{readIdentityAttribute(c, "userName")}, nil
 		},
 	}
 }
@@ -170,17 +174,18 @@ func describeQuestionsDecision() node.Help {
 }
 
 func (n questionsDecision) Process(c *node.Context) (node.Action, error) {
-	who, err := findIdentified(c, n.attribute)
+	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
 		return nil, err
 	}
-	kept, _ := askable(c, who, identity.AttributeQuestions)
-	return node.BoolOutcome(len(kept) >= c.Settings.Questions.RequiredAnswers()), nil
+	storedAnswers, _ := usableSecurityQuestions(c, user, identity.AttributeQuestions)
+	return node.BoolOutcome(len(storedAnswers) >= c.Settings.Questions.RequiredAnswers()), nil
 }
 
-// verifyQuestions asks a user's security questions: always the same ones, so that nobody
-// waits for one to which the answer is known.
-type verifyQuestions struct{ answers, attribute string }
+// verifyQuestions is the node that asks the user's security questions and verifies the answers. It
+// always asks the same questions, so an attacker cannot retry until a question with a known answer
+// appears.
+type verifyQuestions struct{ answersAttribute, identityAttribute string }
 
 func verifyQuestionsType() node.Type {
 	return node.Type{
@@ -190,8 +195,8 @@ func verifyQuestionsType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return verifyQuestions{
-				answers:   c.String("kbaInfoAttribute", "KBA Attribute", node.Default(identity.AttributeQuestions)),
-				attribute: identityAttribute(c, "userName"),
+				answersAttribute:  c.String("kbaInfoAttribute", "KBA Attribute", node.Default(identity.AttributeQuestions)),
+				identityAttribute: readIdentityAttribute(c, "userName"),
 			}, nil
 		},
 	}
@@ -221,23 +226,23 @@ func (n verifyQuestions) Process(c *node.Context) (node.Action, error) {
 				return nil, err
 			}
 			prompt, _ := question.Out("prompt").(string)
-			given, asked = append(given, plainAnswer(answer)), append(asked, prompt)
+			given, asked = append(given, normalizeSecurityAnswer(answer)), append(asked, prompt)
 		}
 	}
-	who, err := findIdentified(c, n.attribute)
+	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
 		return nil, err
 	}
-	kept, questions := askable(c, who, n.answers)
-	wanted := c.Settings.Questions.Asked
-	if len(kept) < wanted {
+	storedAnswers, questions := usableSecurityQuestions(c, user, n.answersAttribute)
+	required := c.Settings.Questions.Asked
+	if len(storedAnswers) < required {
 		return node.Goto(node.False), nil
 	}
-	if kept, questions = kept[:wanted], questions[:wanted]; slices.Equal(questions, asked) {
-		right, err := acceptProof(c, node.Do(c, node.CheckAnswers{User: who.Name, Kept: kept, Given: given, Lockout: c.Settings.Lockout}), account.SecurityQuestions)
-		return node.BoolOutcome(right), err
+	if storedAnswers, questions = storedAnswers[:required], questions[:required]; slices.Equal(questions, asked) {
+		valid, err := applyProofResult(c, node.Do(c, node.CheckAnswers{User: user.Name, Kept: storedAnswers, Given: given, Lockout: c.Settings.Lockout}), account.SecurityQuestions)
+		return node.BoolOutcome(valid), err
 	}
-	callbacks := make([]callback.Callback, wanted)
+	callbacks := make([]callback.Callback, required)
 	for i, question := range questions {
 		callbacks[i] = callback.NewPassword(question)
 	}

@@ -9,25 +9,26 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Outcomes of the nodes that store a managed object.
+// Outcomes of the Create Object and Patch Object nodes. outcomeFailureUpper, which Push Sender also
+// uses, differs from outcomeFailure only in case.
 const (
-	patched tree.Outcome = "PATCHED"
-	created tree.Outcome = "CREATED"
-	failure tree.Outcome = "FAILURE"
+	outcomePatched      tree.Outcome = "PATCHED"
+	outcomeCreated      tree.Outcome = "CREATED"
+	outcomeFailureUpper tree.Outcome = "FAILURE"
 )
 
-// identityResource is what IDM calls the kind of object. There is one kind here, so that
-// it may say anything.
-func identityResource(c *node.Config) {
+// declareIdentityResource declares the node attribute declareIdentityResource, which selects the
+// kind of object in PingIDM. Sojourn has only users, so any value is accepted and ignored.
+func declareIdentityResource(c *node.Config) {
 	c.String("identityResource", "Identity Resource", node.Default("managed/user"))
 }
 
-// patchObject stores at the user what the journey has collected. That is the user whom a
-// node has identified, if one has: who collects the mail address of somebody else must
-// not come to that account.
+// patchObject is the node that saves the collected data in the user's profile. If an earlier node
+// has identified the user, that user is always the target, so entering another person's email
+// address cannot modify that person's account.
 type patchObject struct {
-	ignored   []string
-	attribute string
+	ignored           []string
+	identityAttribute string
 }
 
 func patchObjectType() node.Type {
@@ -36,12 +37,12 @@ func patchObjectType() node.Type {
 		Title: "Patch Object",
 		Help:  describePatchObject(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(append(objectInputs(), keyCopiedLinks)...)
-			c.Outcomes(patched, failure)
+			c.Inputs(append(objectStateKeys(), keyCopiedLinks)...)
+			c.Outcomes(outcomePatched, outcomeFailureUpper)
 			c.Bool("patchAsObject", "Patch as Object")
 			n := patchObject{ignored: c.StringList("ignoredFields", "Ignored Fields")}
-			identityResource(c)
-			n.attribute = identityAttribute(c, "userName")
+			declareIdentityResource(c)
+			n.identityAttribute = readIdentityAttribute(c, "userName")
 			return n, nil
 		},
 	}
@@ -66,26 +67,27 @@ func describePatchObject() node.Help {
 }
 
 func (n patchObject) Process(c *node.Context) (node.Action, error) {
-	user, ok := searchIdentified(c, n.attribute)
+	lookup, ok := buildIdentifiedUserLookup(c, n.identityAttribute)
 	if !ok {
-		return nil, errNobody
+		return nil, errNoUser
 	}
-	o := collectedObject(c.State, n.ignored)
-	if o.Name == user.User || o.Name == c.State.GetString(node.KeyUsername) {
-		o.Name = "" // by which the user was found, and maybe one of several
+	object := buildCollectedObject(c.State, n.ignored)
+	if object.Name == lookup.User || object.Name == c.State.GetString(node.KeyUsername) {
+		object.Name = "" // the name only identified the user and may be an alias, so do not treat it as a rename
 	}
-	// Writing an unchanged copy back would restore links that were removed while the login waited.
-	if copied := texts(c.State.Get(keyCopiedLinks)); len(copied) > 0 && slices.Equal(o.Attributes[identity.AttributeLinks], copied) {
-		delete(o.Attributes, identity.AttributeLinks)
+	// Do not write back an unchanged copy of the account's identity provider links. That would
+	// restore links that were removed during this login.
+	if copied := toStrings(c.State.Get(keyCopiedLinks)); len(copied) > 0 && slices.Equal(object.Attributes[identity.AttributeLinks], copied) {
+		delete(object.Attributes, identity.AttributeLinks)
 	}
-	if !slices.Contains(n.ignored, identity.AttributeLinks) && !withLink(c, &o, user) {
-		return node.Goto(failure), nil
+	if !slices.Contains(n.ignored, identity.AttributeLinks) && !addPendingLink(c, &object, lookup) {
+		return node.Goto(outcomeFailureUpper), nil
 	}
-	return outcome(node.Do(c, node.PatchObject{User: user, Object: o}), patched), nil
+	return storeOutcome(node.Do(c, node.PatchObject{User: lookup, Object: object}), outcomePatched), nil
 }
 
-// createObject makes an account of what the journey has collected, if that is all that a
-// managed user must have.
+// createObject is the node that creates an account from the collected data, provided that all
+// required attributes are present.
 type createObject struct{}
 
 func createObjectType() node.Type {
@@ -94,9 +96,9 @@ func createObjectType() node.Type {
 		Title: "Create Object",
 		Help:  describeCreateObject(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(objectInputs()...)
-			c.Outcomes(created, failure)
-			identityResource(c)
+			c.Inputs(objectStateKeys()...)
+			c.Outcomes(outcomeCreated, outcomeFailureUpper)
+			declareIdentityResource(c)
 			return createObject{}, nil
 		},
 	}
@@ -118,29 +120,31 @@ func describeCreateObject() node.Help {
 }
 
 func (createObject) Process(c *node.Context) (node.Action, error) {
-	o := collectedObject(c.State, nil)
-	if !isComplete(c.State.Attribute) || !withLink(c, &o, node.Lookup{}) {
-		return node.Goto(failure), nil
+	object := buildCollectedObject(c.State, nil)
+	if !hasRequiredAttributes(c.State.Attribute) || !addPendingLink(c, &object, node.Lookup{}) {
+		return node.Goto(outcomeFailureUpper), nil
 	}
-	return outcome(createAccount(c, o), created), nil
+	return storeOutcome(createAccount(c, object), outcomeCreated), nil
 }
 
-// createAccount stores a new account. Its user has just chosen its password, or signed in at the
-// identity provider that it is linked to, which counts as authenticating with it.
-func createAccount(c *node.Context, o node.Object) node.UserResult {
-	made := node.Do(c, node.CreateObject{Object: o, At: c.Now})
+// createAccount stores a new account and records its user as authenticated, either by the password
+// that they just chose or by the identity provider that the account is linked to.
+func createAccount(c *node.Context, object node.Object) node.UserResult {
+	created := node.Do(c, node.CreateObject{Object: object, At: c.Now})
 	switch {
-	case made.OK && o.Password != "":
-		c.Verified(made.Identity.Name, account.Password)
-	case made.OK && c.State.GetString(keyLink) != "":
-		c.Verified(made.Identity.Name, account.IdentityProvider)
+	case created.OK && object.Password != "":
+		c.Verified(created.Identity.Name, account.Password)
+	case created.OK && c.State.GetString(keyPendingLink) != "":
+		c.Verified(created.Identity.Name, account.IdentityProvider)
 	}
-	return made
+	return created
 }
 
-func outcome(stored node.UserResult, done tree.Outcome) node.Goto {
-	if stored.OK {
-		return node.Goto(done)
+// storeOutcome returns success if the user store accepted the write, and the outcome FAILURE
+// otherwise.
+func storeOutcome(result node.UserResult, success tree.Outcome) node.Goto {
+	if result.OK {
+		return node.Goto(success)
 	}
-	return node.Goto(failure)
+	return node.Goto(outcomeFailureUpper)
 }

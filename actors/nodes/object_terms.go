@@ -8,22 +8,23 @@ import (
 	"sojourn/actors/node"
 )
 
-// acceptTerms shows the realm's terms and conditions until they are accepted. What was
-// accepted is stored with the user by the nodes that store a managed object.
+// acceptTerms is the node that shows the realm's terms and conditions until the user accepts them.
+// A later Create Object or Patch Object node stores the acceptance.
 type acceptTerms struct{}
 
-// keyVersion is the state key of the terms that the client was shown.
-const keyVersion = "termsVersion"
+// keyTermsVersion is the state key for the version of the terms that the user was shown.
+const keyTermsVersion = "termsVersion"
 
-// The type is not Pure: a start that is made anew could be one with other terms than those
-// that were shown.
+// acceptTermsType returns the Accept Terms and Conditions node type. The type is not marked Pure,
+// because a pure node's first page is recomputed on submission, which could record newer terms than
+// the user saw.
 func acceptTermsType() node.Type {
 	return node.Type{
 		Name:  "AcceptTermsAndConditionsNode",
 		Title: "Accept Terms and Conditions",
 		Help:  describeAcceptTerms(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(keyVersion)
+			c.Inputs(keyTermsVersion)
 			return acceptTerms{}, nil
 		},
 	}
@@ -46,8 +47,8 @@ func (acceptTerms) Process(c *node.Context) (node.Action, error) {
 		}
 		if accepted {
 			c.State.PutShared(node.KeyTerms, map[string]any{
-				termsVersion: c.State.GetString(keyVersion),
-				termsDate:    c.Now.UTC().Format("2006-01-02T15:04:05.000Z"),
+				termsVersionField: c.State.GetString(keyTermsVersion),
+				termsDateField:    c.Now.UTC().Format("2006-01-02T15:04:05.000Z"),
 			})
 			return node.Goto(node.Next), nil
 		}
@@ -59,14 +60,15 @@ func (acceptTerms) Process(c *node.Context) (node.Action, error) {
 	case len(terms.Texts) == 0:
 		return nil, errors.New("there are no terms to accept: set the realm setting terms.texts")
 	}
-	c.State.PutShared(keyVersion, terms.Version)
+	c.State.PutShared(keyTermsVersion, terms.Version)
 	return node.Ask{Callbacks: []callback.Callback{
 		callback.NewTerms(terms.Version, c.Localize(terms.Texts, ""), terms.Date),
 	}}, nil
 }
 
-// termsDecision asks whether the user has accepted the terms that are in force.
-type termsDecision struct{ attribute string }
+// termsDecision is the node that checks whether the user has accepted the current terms and
+// conditions.
+type termsDecision struct{ identityAttribute string }
 
 func termsDecisionType() node.Type {
 	return node.Type{
@@ -75,7 +77,7 @@ func termsDecisionType() node.Type {
 		Help:  describeTermsDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
-			return termsDecision{identityAttribute(c, "userName")}, nil
+			return termsDecision{readIdentityAttribute(c, "userName")}, nil
 		},
 	}
 }
@@ -96,9 +98,9 @@ func (n termsDecision) Process(c *node.Context) (node.Action, error) {
 	if version == "" {
 		return node.Goto(node.True), nil
 	}
-	who, err := findIdentified(c, n.attribute)
+	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
 		return nil, err
 	}
-	return node.BoolOutcome(slices.Contains(valuesOf(who, node.KeyTerms+"/"+termsVersion), version)), nil
+	return node.BoolOutcome(slices.Contains(userAttributeValues(user, node.KeyTerms+"/"+termsVersionField), version)), nil
 }

@@ -12,18 +12,20 @@ import (
 	"sojourn/internal/users/factor"
 )
 
-const timedOut tree.Outcome = "timeoutOutcome"
+const pushRegistrationTimedOut tree.Outcome = "timeoutOutcome"
 
-// registrationPoll is how often a client asks whether the phone has answered.
-const registrationPoll = 2 * time.Second
+// registrationPollInterval is how often the client polls to learn whether the phone has completed
+// registration.
+const registrationPollInterval = 2 * time.Second
 
-// maxPushTime bounds how long a phone has to answer.
-const maxPushTime = time.Hour
+// maxPushTimeout caps the configurable time that a phone has to respond.
+const maxPushTimeout = time.Hour
 
-// pushRegistration shows a secret to a phone, and keeps that with the user once it has answered. A user has one
-// such phone: who has got past the first factor must not add another.
+// pushRegistration is the node that shows a secret as a QR code, and stores the phone in the user's
+// account once it responds. A user can have only one phone, so that an attacker who knows the
+// password cannot add another.
 type pushRegistration struct {
-	appLook
+	appRegistrationConfig
 
 	timeout time.Duration
 }
@@ -34,13 +36,13 @@ func pushRegistrationType() node.Type {
 		Title: "Push Registration",
 		Help:  describePushRegistration(),
 		Refusals: node.Refusals{
-			timedOut: {Reason: node.NoApproval, Text: "the QR code was not scanned in time"}, unsuccessful: {Text: "the phone could not be registered"},
+			pushRegistrationTimedOut: {Reason: node.NoApproval, Text: "the QR code was not scanned in time"}, mfaFailure: {Text: "the phone could not be registered"},
 		},
 		New: func(c *node.Config) (node.Node, error) {
-			n := pushRegistration{appLook: appLookOf(c)}
-			n.timeout = time.Duration(min(c.Int("timeout", "Registration Response Timeout", node.Default(60), node.AtLeast(1)), int(maxPushTime/time.Second))) * time.Second
+			n := pushRegistration{appRegistrationConfig: readAppRegistrationConfig(c)}
+			n.timeout = time.Duration(min(c.Int("timeout", "Registration Response Timeout", node.Default(60), node.AtLeast(1)), int(maxPushTimeout/time.Second))) * time.Second
 			c.Inputs(node.KeyUsername, challengeKey(c.ID))
-			c.Outcomes(succeeded, unsuccessful, timedOut)
+			c.Outcomes(mfaSuccess, mfaFailure, pushRegistrationTimedOut)
 			return n, nil
 		},
 	}
@@ -51,7 +53,7 @@ func describePushRegistration() node.Help {
 		Category: node.CategoryMFA,
 		Purpose: "Registers the user's phone for push notifications by showing a QR code, and waits for the app to respond. " +
 			"Each user can have one phone. " + deviceStorageHelp,
-		Attributes: node.MergeMaps(describeAppLookAttributes(), map[string]string{
+		Attributes: node.MergeMaps(describeAppRegistrationAttributes(), map[string]string{
 			"timeout": "How long the user has to scan the QR code, in seconds, capped at 3600.",
 		}),
 		Outcomes: map[string]string{
@@ -64,52 +66,55 @@ func describePushRegistration() node.Help {
 }
 
 func (n pushRegistration) Process(c *node.Context) (node.Action, error) {
-	id := c.State.GetString(challengeKey(c.ID))
-	if c.Answers == nil || id == "" {
-		return n.offer(c)
+	messageID := c.State.GetString(challengeKey(c.ID))
+	if c.Answers == nil || messageID == "" {
+		return n.startRegistration(c)
 	}
-	m, waits := answerTo(c, id)
-	if waits {
+	msg, pending := pollPushResponse(c, messageID)
+	if pending {
 		return node.Ask{Callbacks: c.Asked}, nil
 	}
 	c.State.Remove(challengeKey(c.ID))
 	switch {
-	case m.ResponseHash == "":
-		return node.Goto(timedOut), nil
-	case !m.Approved:
-		return node.Goto(unsuccessful), nil
+	case msg.ResponseHash == "":
+		return node.Goto(pushRegistrationTimedOut), nil
+	case !msg.Approved:
+		return node.Goto(mfaFailure), nil
 	}
-	outcome, err := storeNew(c, m.Device, factor.Push, n.codes, 1)
-	if outcome != passed {
-		return node.Goto(unsuccessful), err
+	outcome, err := enrollDevice(c, msg.Device, factor.Push, n.generateRecoveryCodes, 1)
+	if outcome != outcomeSuccess {
+		return node.Goto(mfaFailure), err
 	}
-	return node.Goto(succeeded), err
+	return node.Goto(mfaSuccess), err
 }
 
-// answerTo reads a message. waits says that the phone has not answered, and still may.
-func answerTo(c *node.Context, id string) (m factor.PushMessage, waits bool) {
-	m = node.Do(c, node.FindPush{ID: id}).Message
+// pollPushResponse returns a push message together with the phone's response, if any. pending
+// reports that the phone has not responded and the message has not expired.
+func pollPushResponse(c *node.Context, messageID string) (msg factor.PushMessage, pending bool) {
+	msg = node.Do(c, node.FindPush{ID: messageID}).Message
 	switch {
-	case m.ID == "" || m.ResponseHash != "":
-		return m, false
-	case c.Now.After(m.Until):
-		return node.Do(c, node.FindPush{ID: id, Last: true}).Message, false
+	case msg.ID == "" || msg.ResponseHash != "":
+		return msg, false
+	case c.Now.After(msg.Until):
+		return node.Do(c, node.FindPush{ID: messageID, Last: true}).Message, false
 	}
-	return m, true
+	return msg, true
 }
 
-func (n pushRegistration) offer(c *node.Context) (node.Action, error) {
+// startRegistration generates a secret and a challenge for a new phone, and shows them as a QR
+// code. If the user already has a phone, the node succeeds without prompting.
+func (n pushRegistration) startRegistration(c *node.Context) (node.Action, error) {
 	found := node.Do(c, node.Lookup{User: c.User(), BeforeChange: true})
-	phones, err := devicesOf(found.Identity, factor.Push)
+	phones, err := readDevices(found.Identity, factor.Push)
 	switch {
 	case !found.OK:
-		return nil, errNobody
+		return nil, errNoUser
 	case err != nil:
 		return nil, err
 	case len(phones) > 0:
-		return node.Goto(succeeded), nil
+		return node.Goto(mfaSuccess), nil
 	}
-	drawn, err := draw(c, 64, "a secret and a challenge")
+	random, err := randomBytes(c, 64, "a secret and a challenge")
 	if err != nil {
 		return nil, err
 	}
@@ -117,44 +122,46 @@ func (n pushRegistration) offer(c *node.Context) (node.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	phone.Secret = factor.Secret(base64.StdEncoding.EncodeToString(drawn[:32]))
+	phone.Secret = factor.Secret(base64.StdEncoding.EncodeToString(random[:32]))
 	pushed := node.Do(c, node.Push{Message: factor.PushMessage{
-		IsRegistration: true, User: found.Identity.Name, Device: phone.WithExtraField(factor.FieldIssuer, n.issuer), Challenge: drawn[32:], Until: c.Now.Add(n.timeout),
+		IsRegistration: true, User: found.Identity.Name, Device: phone.WithExtraField(factor.FieldIssuer, n.issuer), Challenge: random[32:], Until: c.Now.Add(n.timeout),
 	}})
 	if pushed.Message.ID == "" {
 		return nil, errors.New("push: " + pushed.Fault)
 	}
-	address, err := n.address(c, pushed, cmp.Or(firstOf(found.Identity, n.attribute), found.Identity.Name))
+	uri, err := n.pushauthURI(c, pushed, cmp.Or(firstAttributeValue(found.Identity, n.accountNameAttribute), found.Identity.Name))
 	if err != nil {
 		return nil, err
 	}
 	c.State.PutShared(challengeKey(c.ID), pushed.Message.ID)
-	return n.show(c, address, callback.NewPollingWait(registrationPoll.Milliseconds(), waitingText))
+	return n.promptWithQRCode(c, uri, callback.NewPollingWait(registrationPollInterval.Milliseconds(), defaultWaitMessage))
 }
 
-// address is what the phone is told.
-func (n pushRegistration) address(c *node.Context, pushed node.PushResult, account string) (string, error) {
-	m := pushed.Message
-	secret, err := base64.StdEncoding.DecodeString(string(m.Device.Secret))
-	coded := func(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }
-	return appAddress("pushauth://push", n.issuer, account, [][2]string{
-		{"l", coded(balancerCookie(c))},
-		{"issuer", coded(n.issuer)},
-		{"m", m.ID},
-		{"s", coded(string(secret))},
-		{"c", coded(string(m.Challenge))},
-		{"r", coded(pushed.Endpoint + "?_action=register")},
-		{"a", coded(pushed.Endpoint + "?_action=authenticate")},
-		{"uid", coded(m.User)}, // as SDKs have called it
-		{"d", coded(m.User)},
-		{"pid", coded(m.Device.UUID)},
+// pushauthURI returns the pushauth:// URI for the registration QR code. It gives the phone its
+// secret, the challenge and the server's endpoints.
+func (n pushRegistration) pushauthURI(c *node.Context, pushed node.PushResult, accountName string) (string, error) {
+	msg := pushed.Message
+	secret, err := base64.StdEncoding.DecodeString(string(msg.Device.Secret))
+	encode := func(s string) string { return base64.RawURLEncoding.EncodeToString([]byte(s)) }
+	return buildRegistrationURI("pushauth://push", n.issuer, accountName, [][2]string{
+		{"l", encode(loadBalancerCookie(c))},
+		{"issuer", encode(n.issuer)},
+		{"m", msg.ID},
+		{"s", encode(string(secret))},
+		{"c", encode(string(msg.Challenge))},
+		{"r", encode(pushed.Endpoint + "?_action=register")},
+		{"a", encode(pushed.Endpoint + "?_action=authenticate")},
+		{"uid", encode(msg.User)}, // the username, under the parameter name that some SDK versions expect
+		{"d", encode(msg.User)},
+		{"pid", encode(msg.Device.UUID)},
 		{"b", n.color},
-		{"image", coded(n.image)},
+		{"image", encode(n.imageURL)},
 	}), err
 }
 
-// balancerCookie is what phones send back for a load balancer. None is needed, but apps expect one.
-func balancerCookie(c *node.Context) string {
+// loadBalancerCookie returns the sticky-session cookie, as "name=value", that phones send with
+// their responses. Sojourn does not need the cookie, but the apps expect one.
+func loadBalancerCookie(c *node.Context) string {
 	cookies := c.Settings.Deployment.Cookies
 	return cookies.LBName + "=" + cookies.LBValue
 }

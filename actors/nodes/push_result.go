@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Outcomes of a Push Result Verifier.
+// Outcomes of the Push Result Verifier node.
 const (
 	pushApproved tree.Outcome = "TRUE"
 	pushDenied   tree.Outcome = "FALSE"
@@ -21,7 +21,8 @@ const (
 	pushWaiting  tree.Outcome = "WAITING"
 )
 
-// pushResult looks whether the phone has answered. An answer is good for the journey that has asked, once.
+// pushResult is the node that checks whether the phone has responded to the push notification. A
+// response can be used once, and only by the login that sent the notification.
 type pushResult struct{}
 
 func pushResultType() node.Type {
@@ -34,7 +35,7 @@ func pushResultType() node.Type {
 			pushExpired: {Reason: node.NoApproval, Text: "the push notification was not answered in time"},
 		},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyUsername, keyPush)
+			c.Inputs(node.KeyUsername, keyPushMessageID)
 			c.Outcomes(pushApproved, pushDenied, pushExpired, pushWaiting)
 			return pushResult{}, nil
 		},
@@ -56,40 +57,40 @@ func describePushResult() node.Help {
 }
 
 func (pushResult) Process(c *node.Context) (node.Action, error) {
-	id := c.State.GetString(keyPush)
+	id := c.State.GetString(keyPushMessageID)
 	if id == "" {
-		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyPush)
+		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyPushMessageID)
 	}
-	m, waits := answerTo(c, id)
-	if waits {
+	msg, pending := pollPushResponse(c, id)
+	if pending {
 		return node.Goto(pushWaiting), nil
 	}
-	c.State.Remove(keyPush)
+	c.State.Remove(keyPushMessageID)
 	c.State.Remove(keyPushNumber)
 	switch {
-	case m.ResponseHash == "":
+	case msg.ResponseHash == "":
 		return node.Goto(pushExpired), nil
-	case !m.Approved || m.IsRegistration:
+	case !msg.Approved || msg.IsRegistration:
 		return node.Goto(pushDenied), nil
 	}
 	found := node.Do(c, node.Lookup{User: c.User()})
-	if !identity.SameName(found.Identity.Name, m.User) || !slices.ContainsFunc(factor.Devices(found.Identity, factor.Push), m.Device.Replaces) {
+	if !identity.SameName(found.Identity.Name, msg.User) || !slices.ContainsFunc(factor.Devices(found.Identity, factor.Push), msg.Device.Replaces) {
 		c.Reason = "the approving phone is not registered to the user"
 		return node.Goto(pushDenied), nil
 	}
-	identify(c, found.Identity, found.UniversalID)
+	setIdentifiedUser(c, found.Identity, found.UniversalID)
 	c.Verified(found.Identity.Name, account.Push)
-	c.State.PutShared(keyPushContent, m.ResponseClaims)
+	c.State.PutShared(keyPushContent, msg.ResponseClaims)
 	c.Ending.AddNodeType("AuthenticatorPush")
-	return node.Goto(pushApproved), noteUse(c, found.Identity, factor.Push, m.Device)
+	return node.Goto(pushApproved), recordDeviceUse(c, found.Identity, factor.Push, msg.Device)
 }
 
-// pushWait is a Polling Wait that shows the number to choose at the phone. Who comes early after the phone has
-// answered need not wait on.
+// pushWait is a Polling Wait node that also shows the number to select on the phone (number
+// matching). A client that polls early continues at once if the phone has already responded.
 type pushWait struct {
 	pollingWait
 
-	numberText map[string]string
+	challengeMessage map[string]string
 }
 
 func pushWaitType() node.Type {
@@ -100,10 +101,10 @@ func pushWaitType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushWait{pollingWait: pollingWait{exitable: true}}
 			n.seconds = c.Int("secondsToWait", "Seconds To Wait", node.Default(5))
-			n.waitText = c.StringMap("waitingMessage", "Waiting Message")
-			n.numberText = c.StringMap("challengeMessage", "Push Challenge Message")
-			n.exitText = c.StringMap("exitMessage", "Exit Message")
-			c.Inputs(string(c.ID)+waitEnd, string(c.ID)+waitEarly, keyPush, keyPushNumber)
+			n.waitMessage = c.StringMap("waitingMessage", "Waiting Message")
+			n.challengeMessage = c.StringMap("challengeMessage", "Push Challenge Message")
+			n.exitLabel = c.StringMap("exitMessage", "Exit Message")
+			c.Inputs(string(c.ID)+waitEndSuffix, string(c.ID)+earlyCountSuffix, keyPushMessageID, keyPushNumber)
 			c.Outcomes(waitDone, waitExited)
 			return n, nil
 		},
@@ -130,16 +131,16 @@ func describePushWait() node.Help {
 
 func (n pushWait) Process(c *node.Context) (node.Action, error) {
 	action, err := n.pollingWait.Process(c)
-	ask, asks := action.(node.Ask)
-	if !asks {
+	prompt, isPrompt := action.(node.Ask)
+	if !isPrompt {
 		return action, err
 	}
-	if id := c.State.GetString(keyPush); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Last: true}).Message.ResponseHash != "" {
-		return n.leave(c, waitDone), nil
+	if id := c.State.GetString(keyPushMessageID); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Last: true}).Message.ResponseHash != "" {
+		return n.finishWait(c, waitDone), nil
 	}
 	if number := c.State.GetString(keyPushNumber); number != "" {
-		text := strings.ReplaceAll(c.Localize(n.numberText, "Choose this number in the app on your phone"), "{{challenge}}", number)
-		ask.Callbacks = []callback.Callback{n.waiting(text), callback.NewHiddenValue("pushChallengeNumber", number), ask.Callbacks[1]}
+		message := strings.ReplaceAll(c.Localize(n.challengeMessage, "Choose this number in the app on your phone"), "{{challenge}}", number)
+		prompt.Callbacks = []callback.Callback{n.newWaitCallback(message), callback.NewHiddenValue("pushChallengeNumber", number), prompt.Callbacks[1]}
 	}
-	return ask, nil
+	return prompt, nil
 }

@@ -14,32 +14,34 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Keys of the state that the nodes for push share with each other, and with scripts.
+// State keys that the push nodes share with each other and with scripts.
 const (
-	keyPush        = "pushMessageId"
-	keyPushNumber  = "pushNumberChallengeKey"
-	keyPushPhone   = "pushMechanismUid"
-	keyPushContent = "pushContent"
-	keyPushFailure = "PushAuthFailureReason"
+	keyPushMessageID   = "pushMessageId"
+	keyPushNumber      = "pushNumberChallengeKey"
+	keyPushMechanismID = "pushMechanismUid"
+	keyPushContent     = "pushContent"
+	keyPushFailure     = "PushAuthFailureReason"
 )
 
-// Outcomes of a Push Sender.
+// Outcomes of the Push Sender node.
 const (
-	pushSent    tree.Outcome = "SENT"
-	noPhone     tree.Outcome = "NOT_REGISTERED"
-	pushSkipped tree.Outcome = "SKIPPED"
+	pushSent          tree.Outcome = "SENT"
+	pushNotRegistered tree.Outcome = "NOT_REGISTERED"
+	pushSkipped       tree.Outcome = "SKIPPED"
 )
 
-// maxPayload bounds what a message has of the state, in bytes: the services of Apple and Google take 4 KiB in all.
-const maxPayload = 3 << 10
+// maxPushPayloadBytes limits the login state values included in a push notification. Apple's and
+// Google's push services accept 4 KiB per message in total.
+const maxPushPayloadBytes = 3 << 10
 
-// pushSender asks the user's phone to approve the login. A user without a phone and an unknown one have the same outcome.
+// pushSender is the node that sends a push notification asking the user to approve the login. An
+// unknown user gets the same outcome as a user without a phone.
 type pushSender struct {
-	timeout                      time.Duration
-	text                         map[string]string
-	mandatory, context, captures bool
-	payload                      []string
-	kind                         string
+	timeout                                   time.Duration
+	userMessage                               map[string]string
+	mandatory, includeContext, captureFailure bool
+	payloadKeys                               []string
+	pushType                                  string
 }
 
 func pushSenderType() node.Type {
@@ -47,23 +49,23 @@ func pushSenderType() node.Type {
 		Name:     "PushAuthenticationSenderNode",
 		Title:    "Push Sender",
 		Help:     describePushSender(),
-		Refusals: node.Refusals{noPhone: {Text: "the user has no phone registered for push notifications"}},
+		Refusals: node.Refusals{pushNotRegistered: {Text: "the user has no phone registered for push notifications"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushSender{
-				timeout:   time.Duration(min(c.Int("messageTimeout", "Message Timeout", node.Default(120_000), node.AtLeast(1)), int(maxPushTime/time.Millisecond))) * time.Millisecond,
-				text:      c.StringMap("userMessage", "User Message"),
-				mandatory: c.Bool("mandatory", "Remove 'skip' option"),
-				context:   c.Bool("contextInfo", "Share Context info"),
-				payload:   c.StringList("customPayload", "Custom Payload Attributes"),
-				kind:      strings.ToLower(c.String("pushType", "Push Type", node.Default("DEFAULT"), node.OneOf("DEFAULT", "CHALLENGE", "BIOMETRIC"))),
-				captures:  c.Bool("captureFailure", "Capture failure"),
+				timeout:        time.Duration(min(c.Int("messageTimeout", "Message Timeout", node.Default(120_000), node.AtLeast(1)), int(maxPushTimeout/time.Millisecond))) * time.Millisecond,
+				userMessage:    c.StringMap("userMessage", "User Message"),
+				mandatory:      c.Bool("mandatory", "Remove 'skip' option"),
+				includeContext: c.Bool("contextInfo", "Share Context info"),
+				payloadKeys:    c.StringList("customPayload", "Custom Payload Attributes"),
+				pushType:       strings.ToLower(c.String("pushType", "Push Type", node.Default("DEFAULT"), node.OneOf("DEFAULT", "CHALLENGE", "BIOMETRIC"))),
+				captureFailure: c.Bool("captureFailure", "Capture failure"),
 			}
-			c.Inputs(append([]string{node.KeyUsername, keyPush, keyDeviceProfile}, n.payload...)...)
-			if c.Outcomes(pushSent, noPhone); !n.mandatory {
+			c.Inputs(append([]string{node.KeyUsername, keyPushMessageID, keyDeviceProfile}, n.payloadKeys...)...)
+			if c.Outcomes(pushSent, pushNotRegistered); !n.mandatory {
 				c.Outcomes(pushSkipped)
 			}
-			if n.captures {
-				c.Outcomes(failure)
+			if n.captureFailure {
+				c.Outcomes(outcomeFailureUpper)
 			}
 			return n, nil
 		},
@@ -98,104 +100,109 @@ func describePushSender() node.Help {
 func (n pushSender) Process(c *node.Context) (node.Action, error) {
 	switch {
 	case c.User() == "":
-		return n.fail(c, "MISSING_USERNAME", errNobody)
-	case c.State.Has(keyPush):
-		return n.fail(c, "SENDER_ALREADY_USED", errors.New("an earlier push notification is still pending: add a Push Result Verifier Node before sending another"))
+		return n.handleError(c, "MISSING_USERNAME", errNoUser)
+	case c.State.Has(keyPushMessageID):
+		return n.handleError(c, "SENDER_ALREADY_USED", errors.New("an earlier push notification is still pending: add a Push Result Verifier Node before sending another"))
 	}
-	who := node.Do(c, node.Lookup{User: c.User()}).Identity
-	phones, err := devicesOf(who, factor.Push)
+	user := node.Do(c, node.Lookup{User: c.User()}).Identity
+	phones, err := readDevices(user, factor.Push)
 	switch {
 	case err != nil:
 		return nil, err
-	case !n.mandatory && firstOf(who, factor.Push.ChoiceAttribute()) == factor.Declined:
+	case !n.mandatory && firstAttributeValue(user, factor.Push.ChoiceAttribute()) == factor.Declined:
 		return node.Goto(pushSkipped), nil
 	case len(phones) == 0:
-		c.State.PutShared(keyMethod, "push")
-		return node.Goto(noPhone), nil
+		c.State.PutShared(keyMFAMethod, "push")
+		return node.Goto(pushNotRegistered), nil
 	}
-	m, err := n.message(c, who, phones[0])
+	msg, err := n.buildMessage(c, user, phones[0])
 	if err != nil {
-		return n.fail(c, "TRANSMISSION_FAILURE", err)
+		return n.handleError(c, "TRANSMISSION_FAILURE", err)
 	}
-	pushed := node.Do(c, node.Push{Message: m})
-	if m = pushed.Message; pushed.Fault != "" || m.ID == "" {
-		return n.fail(c, "TRANSMISSION_FAILURE", errors.New("cannot send the push notification: "+pushed.Fault))
+	pushed := node.Do(c, node.Push{Message: msg})
+	if msg = pushed.Message; pushed.Fault != "" || msg.ID == "" {
+		return n.handleError(c, "TRANSMISSION_FAILURE", errors.New("cannot send the push notification: "+pushed.Fault))
 	}
-	c.State.PutShared(keyPush, m.ID)
-	c.State.PutShared(keyPushPhone, m.Device.ExtraField(factor.FieldMechanismID))
-	if c.State.Remove(keyPushNumber); m.Number != "" {
-		c.State.PutShared(keyPushNumber, m.Number)
+	c.State.PutShared(keyPushMessageID, msg.ID)
+	c.State.PutShared(keyPushMechanismID, msg.Device.ExtraField(factor.FieldMechanismID))
+	if c.State.Remove(keyPushNumber); msg.Number != "" {
+		c.State.PutShared(keyPushNumber, msg.Number)
 	}
 	return node.Goto(pushSent), nil
 }
 
-func (n pushSender) fail(c *node.Context, word string, err error) (node.Action, error) {
-	if !n.captures {
+// handleError returns err, which ends the login, unless captureFailure is set. In that case it
+// saves reasonCode in shared state and takes the outcome FAILURE.
+func (n pushSender) handleError(c *node.Context, reasonCode string, err error) (node.Action, error) {
+	if !n.captureFailure {
 		return nil, err
 	}
 	c.Reason = err.Error()
-	c.State.PutShared(keyPushFailure, word)
-	return node.Goto(failure), nil
+	c.State.PutShared(keyPushFailure, reasonCode)
+	return node.Goto(outcomeFailureUpper), nil
 }
 
-// message is what a phone is asked. Its claims have AM's letters, and are all texts.
-func (n pushSender) message(c *node.Context, who identity.Identity, phone factor.Device) (m factor.PushMessage, err error) {
+// buildMessage returns the signed push message that asks the user to approve the login on phone.
+// Its claims use PingAM's one-letter names, and all their values are strings.
+func (n pushSender) buildMessage(c *node.Context, user identity.Identity, phone factor.Device) (msg factor.PushMessage, err error) {
 	phone.RecoveryCodes = nil
-	m = factor.PushMessage{User: who.Name, Device: phone, Until: c.Now.Add(n.timeout)}
-	m.Text = strings.NewReplacer("{{user}}", who.Name, "{{issuer}}", phone.ExtraField(factor.FieldIssuer)).
-		Replace(c.Localize(n.text, "Login attempt from {{user}} at {{issuer}}"))
-	if m.Challenge, err = draw(c, 32, "a challenge"); err != nil {
-		return m, err
+	msg = factor.PushMessage{User: user.Name, Device: phone, Until: c.Now.Add(n.timeout)}
+	msg.Text = strings.NewReplacer("{{user}}", user.Name, "{{issuer}}", phone.ExtraField(factor.FieldIssuer)).
+		Replace(c.Localize(n.userMessage, "Login attempt from {{user}} at {{issuer}}"))
+	if msg.Challenge, err = randomBytes(c, 32, "a challenge"); err != nil {
+		return msg, err
 	}
 	payload := map[string]any{}
-	for _, key := range n.payload {
+	for _, key := range n.payloadKeys {
 		if c.State.Has(key) {
 			payload[key] = c.State.Get(key)
 		}
 	}
 	claims := map[string]string{
-		"u": phone.ExtraField(factor.FieldMechanismID), "d": who.Name, "m": m.Text, "k": n.kind, "p": literal(payload),
-		"c": base64.StdEncoding.EncodeToString(m.Challenge), "l": base64.StdEncoding.EncodeToString([]byte(balancerCookie(c))),
+		"u": phone.ExtraField(factor.FieldMechanismID), "d": user.Name, "m": msg.Text, "k": n.pushType, "p": jsonLiteral(payload),
+		"c": base64.StdEncoding.EncodeToString(msg.Challenge), "l": base64.StdEncoding.EncodeToString([]byte(loadBalancerCookie(c))),
 		"i": strconv.FormatInt(c.Now.UnixMilli(), 10), "t": strconv.Itoa(int(n.timeout / time.Second)),
 	}
-	if len(claims["p"]) > maxPayload {
-		return m, errors.New("customPayload: the values exceed 3 KiB")
+	if len(claims["p"]) > maxPushPayloadBytes {
+		return msg, errors.New("customPayload: the values exceed 3 KiB")
 	}
-	if n.context {
-		claims["x"] = literal(contextOf(c))
+	if n.includeContext {
+		claims["x"] = jsonLiteral(pushContextInfo(c))
 	}
-	if n.kind == "challenge" {
-		numbers, err := drawNumbers(c)
+	if n.pushType == "challenge" {
+		numbers, err := randomChallengeNumbers(c)
 		if err != nil {
-			return m, err
+			return msg, err
 		}
-		m.Number = numbers[0]
-		slices.Sort(numbers) // so its place tells nothing
+		msg.Number = numbers[0]
+		slices.Sort(numbers) // sort the numbers so that the position does not reveal the correct one
 		claims["n"] = strings.Join(numbers, ",")
 	}
-	m.SignedToken, err = phone.SignPushToken(claims)
-	return m, err
+	msg.SignedToken, err = phone.SignPushToken(claims)
+	return msg, err
 }
 
-// contextOf tells a phone's owner who is asking.
-func contextOf(c *node.Context) map[string]any {
-	agent := strings.Join(c.Request.Headers["User-Agent"], " ")
-	told := map[string]any{"remoteIp": c.Request.ClientIP, "userAgent": strings.ToValidUTF8(agent[:min(len(agent), 256)], "")}
-	profile, _ := collectedProfile(c) // there need be none
-	if at, known := profile.Location(); known {
-		told["location"] = map[string]any{"latitude": at.Latitude, "longitude": at.Longitude}
+// pushContextInfo returns the client IP, user agent and any collected location, so that the phone
+// can show where the login attempt comes from.
+func pushContextInfo(c *node.Context) map[string]any {
+	userAgent := strings.Join(c.Request.Headers["User-Agent"], " ")
+	info := map[string]any{"remoteIp": c.Request.ClientIP, "userAgent": strings.ToValidUTF8(userAgent[:min(len(userAgent), 256)], "")}
+	profile, _ := collectedDeviceProfile(c) // the device profile is optional here
+	if location, ok := profile.Location(); ok {
+		info["location"] = map[string]any{"latitude": location.Latitude, "longitude": location.Longitude}
 	}
-	return told
+	return info
 }
 
-// drawNumbers are three different ones of two digits.
-func drawNumbers(c *node.Context) (numbers []string, err error) {
+// randomChallengeNumbers returns three distinct random two-digit numbers, for number matching in a
+// push notification.
+func randomChallengeNumbers(c *node.Context) (numbers []string, err error) {
 	for len(numbers) < 3 {
-		drawn, err := draw(c, 1, "a number")
+		random, err := randomBytes(c, 1, "a number")
 		if err != nil {
 			return nil, err
 		}
-		if number := strconv.Itoa(10 + int(drawn[0])%90); drawn[0] < 180 && !slices.Contains(numbers, number) {
+		if number := strconv.Itoa(10 + int(random[0])%90); random[0] < 180 && !slices.Contains(numbers, number) {
 			numbers = append(numbers, number)
 		}
 	}

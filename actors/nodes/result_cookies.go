@@ -11,8 +11,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// setCustomCookie has the next reply set a cookie of the tree's own.
-func setCustomCookie() node.Type {
+// setCustomCookieType returns the node type that sets a cookie with a configured name and value in
+// the next response.
+func setCustomCookieType() node.Type {
 	return node.Type{
 		Name:  "SetCustomCookieNode",
 		Title: "Set Custom Cookie",
@@ -53,20 +54,20 @@ func describeSetCustomCookie() node.Help {
 	}
 }
 
-// persistentCookieName is AM's name for the cookie.
-const persistentCookieName = "session-jwt"
+// defaultPersistentCookieName is PingAM's default name for the remember-me cookie.
+const defaultPersistentCookieName = "session-jwt"
 
-// setPersistentCookie has a successful journey leave a cookie that lets its
-// user in again.
-func setPersistentCookie() node.Type {
+// setPersistentCookieType returns the node type that issues a remember-me cookie if the login
+// succeeds.
+func setPersistentCookieType() node.Type {
 	return node.Type{
 		Name:  "SetPersistentCookieNode",
 		Title: "Set Persistent Cookie",
 		Help:  describeSetPersistentCookie(),
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			p := node.PersistentCookieSpec{Idle: idleTimeout(c), Max: c.Hours("maxLife", "Max Life (hours)", node.Default(5), node.AtLeast(1))}
-			err := describeCookie(c, &p)
+			p := node.PersistentCookieSpec{Idle: readIdleTimeout(c), Max: c.Hours("maxLife", "Max Life (hours)", node.Default(5), node.AtLeast(1))}
+			err := readPersistentCookieConfig(c, &p)
 			return node.Func(func(c *node.Context) { c.Ending.SetPersistentCookie(p) }), err
 		},
 	}
@@ -83,20 +84,22 @@ func describeSetPersistentCookie() node.Help {
 	}
 }
 
-func idleTimeout(c *node.Config) time.Duration {
+func readIdleTimeout(c *node.Config) time.Duration {
 	return c.Hours("idleTimeout", "Idle Timeout (hours)", node.Default(5), node.AtLeast(1))
 }
 
-// describeCookie reads what both nodes say of their cookie.
-func describeCookie(c *node.Config, p *node.PersistentCookieSpec) error {
-	p.Secure = c.Bool("useSecureCookie", "Use Secure Cookie", node.Default(true))
-	p.HTTPOnly = c.Bool("useHttpOnlyCookie", "Use HTTP Only Cookie", node.Default(true))
-	p.Key = keyName(c.String("hmacSigningKey", "HMAC Signing Key", node.Secret()), c.String("signingKeyPurpose", "Signing Key Secret Label Identifier"))
-	p.Name = c.String("persistentCookieName", "Persistent Cookie Name", node.Default(persistentCookieName), node.Required)
-	return node.Cookie{Name: p.Name}.Check()
+// readPersistentCookieConfig reads into cookie the attributes that the Set Persistent Cookie and
+// Persistent Cookie Decision nodes share. It returns an error if the cookie name is invalid.
+func readPersistentCookieConfig(c *node.Config, cookie *node.PersistentCookieSpec) error {
+	cookie.Secure = c.Bool("useSecureCookie", "Use Secure Cookie", node.Default(true))
+	cookie.HTTPOnly = c.Bool("useHttpOnlyCookie", "Use HTTP Only Cookie", node.Default(true))
+	cookie.Key = signingKeyID(c.String("hmacSigningKey", "HMAC Signing Key", node.Secret()), c.String("signingKeyPurpose", "Signing Key Secret Label Identifier"))
+	cookie.Name = c.String("persistentCookieName", "Persistent Cookie Name", node.Default(defaultPersistentCookieName), node.Required)
+	return node.Cookie{Name: cookie.Name}.Check()
 }
 
-// describePersistentCookieAttributes describes the attributes that describeCookie reads.
+// describePersistentCookieAttributes returns the help text for each attribute that the two
+// remember-me cookie nodes share.
 func describePersistentCookieAttributes() map[string]string {
 	return map[string]string{
 		"idleTimeout":       "How long the cookie stays valid without being used, in hours.",
@@ -109,10 +112,11 @@ func describePersistentCookieAttributes() map[string]string {
 	}
 }
 
-// keyName tells keys apart. Cookies are sealed with keys of the cluster's; what
-// a tree calls its key says which trees take each other's cookies, as with AM.
-// An old secret in a tree is hashed, for the name travels.
-func keyName(hmacKey, purpose string) string {
+// signingKeyID returns an identifier for the signing key configured in a remember-me cookie node.
+// As in PingAM, journeys accept each other's cookies only if they specify the same key, although
+// Sojourn encrypts all cookies with the cluster's keys. hmacKey is hashed because the identifier is
+// included in the cookie.
+func signingKeyID(hmacKey, purpose string) string {
 	switch {
 	case purpose != "":
 		return "label " + purpose
@@ -123,8 +127,8 @@ func keyName(hmacKey, purpose string) string {
 	return ""
 }
 
-// persistentCookieDecision lets in whom a persistent cookie of the realm names,
-// and has a success renew the cookie.
+// persistentCookieDecision is the node that authenticates the user named in a remember-me cookie of
+// this realm. A successful login renews the cookie.
 type persistentCookieDecision struct {
 	cookie    node.PersistentCookieSpec
 	enforceIP bool
@@ -138,10 +142,10 @@ func persistentCookieDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			n := persistentCookieDecision{
-				cookie:    node.PersistentCookieSpec{Idle: idleTimeout(c)},
+				cookie:    node.PersistentCookieSpec{Idle: readIdleTimeout(c)},
 				enforceIP: c.Bool("enforceClientIp", "Enforce Client IP"),
 			}
-			err := describeCookie(c, &n.cookie)
+			err := readPersistentCookieConfig(c, &n.cookie)
 			return n, err
 		},
 	}
@@ -159,10 +163,10 @@ func describePersistentCookieDecision() node.Help {
 }
 
 func (n persistentCookieDecision) Process(c *node.Context) (node.Action, error) {
-	// A browser may hold several of one name: the first that is good counts.
-	for _, text := range c.Request.Cookies(n.cookie.Name) {
-		opened := node.Do(c, node.OpenCookie{Text: node.SealedText(text)})
-		if opened.OK && n.good(opened.Cookie, c) {
+	// A browser may send several cookies with the same name. Use the first valid one.
+	for _, value := range c.Request.Cookies(n.cookie.Name) {
+		opened := node.Do(c, node.OpenCookie{Text: node.SealedText(value)})
+		if opened.OK && n.isValidCookie(opened.Cookie, c) {
 			c.State.PutShared(node.KeyUsername, opened.Cookie.User)
 			c.Verification = node.Verification{User: opened.Cookie.User, Methods: opened.Cookie.Methods.With(account.RememberMe, time.Time{})}
 			renewed := n.cookie
@@ -174,12 +178,14 @@ func (n persistentCookieDecision) Process(c *node.Context) (node.Action, error) 
 	return node.Goto(node.False), nil
 }
 
-// good judges a cookie of this cluster's making.
-func (n persistentCookieDecision) good(p node.PersistentCookie, c *node.Context) bool {
-	// The clock of the member that made it may be ahead of this one's.
-	early := c.Now.Add(time.Minute).Before(p.Issued)
-	return p.Realm == c.Realm && p.Key == n.cookie.Key && p.User != "" &&
-		!early && c.Now.Before(p.Expires) && c.Now.Before(p.Ends) &&
-		(!n.enforceIP || p.ClientIP == c.Request.ClientIP) &&
-		(c.Ending.User == "" || identity.SameName(p.User, c.Ending.User)) // else it would let in whom a node has found
+// isValidCookie reports whether a decrypted remember-me cookie is valid for this login. It checks
+// the realm, signing key ID, validity period, user and, if configured, client IP.
+func (n persistentCookieDecision) isValidCookie(cookie node.PersistentCookie, c *node.Context) bool {
+	// Allow one minute of clock skew between this server and the cluster member that issued the
+	// cookie.
+	issuedInFuture := c.Now.Add(time.Minute).Before(cookie.Issued)
+	return cookie.Realm == c.Realm && cookie.Key == n.cookie.Key && cookie.User != "" &&
+		!issuedInFuture && c.Now.Before(cookie.Expires) && c.Now.Before(cookie.Ends) &&
+		(!n.enforceIP || cookie.ClientIP == c.Request.ClientIP) &&
+		(c.Ending.User == "" || identity.SameName(cookie.User, c.Ending.User)) // the cookie must not authenticate a different user whom an earlier node identified
 }

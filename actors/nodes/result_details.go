@@ -7,9 +7,10 @@ import (
 	"sojourn/actors/node"
 )
 
-// setErrorDetails gives the answer after an error a message and details.
-func setErrorDetails() node.Type {
-	return details("Error", describeSetErrorDetails(), func(e *node.Ending) (*string, *map[string]string) { return &e.ErrorMessage, &e.ErrorDetails })
+// setErrorDetailsType returns the node type that sets the message and details of the response to a
+// login that ends with an error.
+func setErrorDetailsType() node.Type {
+	return newDetailsType("Error", describeSetErrorDetails(), func(e *node.Ending) (*string, *map[string]string) { return &e.ErrorMessage, &e.ErrorDetails })
 }
 
 func describeSetErrorDetails() node.Help {
@@ -24,9 +25,10 @@ func describeSetErrorDetails() node.Help {
 	}
 }
 
-// setFailureDetails does the same for the answer after failure.
-func setFailureDetails() node.Type {
-	return details("Failure", describeSetFailureDetails(), func(e *node.Ending) (*string, *map[string]string) { return &e.FailureMessage, &e.FailureDetails })
+// setFailureDetailsType returns the node type that sets the message and details of the response to
+// a failed login.
+func setFailureDetailsType() node.Type {
+	return newDetailsType("Failure", describeSetFailureDetails(), func(e *node.Ending) (*string, *map[string]string) { return &e.FailureMessage, &e.FailureDetails })
 }
 
 func describeSetFailureDetails() node.Help {
@@ -41,17 +43,20 @@ func describeSetFailureDetails() node.Help {
 	}
 }
 
-func details(of string, help node.Help, in func(*node.Ending) (message *string, details *map[string]string)) node.Type {
+// newDetailsType builds the Set Error Details or Set Failure Details node type; kind is "Error" or
+// "Failure". selectFields returns the fields of the login result in which the node stores its
+// message and details.
+func newDetailsType(kind string, help node.Help, selectFields func(*node.Ending) (message *string, details *map[string]string)) node.Type {
 	return node.Type{
-		Name:  "Set" + of + "DetailsNode",
-		Title: "Set " + of + " Details",
+		Name:  "Set" + kind + "DetailsNode",
+		Title: "Set " + kind + " Details",
 		Help:  help,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			message := c.StringMap(strings.ToLower(of)+"Message", of+" Message")
-			details := c.StringMap(strings.ToLower(of)+"Details", of+" Details")
+			message := c.StringMap(strings.ToLower(kind)+"Message", kind+" Message")
+			details := c.StringMap(strings.ToLower(kind)+"Details", kind+" Details")
 			return node.Func(func(c *node.Context) {
-				toMessage, toDetails := in(c.Ending)
+				toMessage, toDetails := selectFields(c.Ending)
 				*toMessage = c.Localize(message, *toMessage)
 				*toDetails = node.MergeMaps(*toDetails, details)
 			}), nil
@@ -59,9 +64,9 @@ func details(of string, help node.Help, in func(*node.Ending) (message *string, 
 	}
 }
 
-// setSuccessDetails adds fields, and session properties by other names, to the
-// answer after success.
-func setSuccessDetails() node.Type {
+// setSuccessDetailsType returns the node type that adds fields to the response to a successful
+// login. A field holds either a fixed value or a session property.
+func setSuccessDetailsType() node.Type {
 	return node.Type{
 		Name:  "SetSuccessDetailsNode",
 		Title: "Set Success Details",
@@ -70,12 +75,12 @@ func setSuccessDetails() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			details, properties := c.StringMap("successDetails", "Success Details"), c.StringMap("sessionProperties", "Session Properties")
 			for _, key := range []string{"tokenId", "successUrl", "realm"} {
-				const fault = "%s: %s is a reserved response field"
-				if _, there := details[key]; there {
-					return nil, fmt.Errorf(fault, "successDetails", key)
+				const errFormat = "%s: %s is a reserved response field"
+				if _, ok := details[key]; ok {
+					return nil, fmt.Errorf(errFormat, "successDetails", key)
 				}
-				if _, there := properties[key]; there {
-					return nil, fmt.Errorf(fault, "sessionProperties", key)
+				if _, ok := properties[key]; ok {
+					return nil, fmt.Errorf(errFormat, "sessionProperties", key)
 				}
 			}
 			return node.Func(func(c *node.Context) {
@@ -98,9 +103,9 @@ func describeSetSuccessDetails() node.Help {
 	}
 }
 
-// setSuccessURL notes where to go after a journey that succeeds.
-func setSuccessURL() node.Type {
-	return setURL("SetSuccessUrlNode", "Success URL", "successUrl", node.KeySuccessURL, describeSetSuccessURL())
+// setSuccessURLType returns the node type that sets the redirect URL for a successful login.
+func setSuccessURLType() node.Type {
+	return newRedirectURLType("SetSuccessUrlNode", "Success URL", "successUrl", node.KeySuccessURL, describeSetSuccessURL())
 }
 
 func describeSetSuccessURL() node.Help {
@@ -114,9 +119,9 @@ func describeSetSuccessURL() node.Help {
 	}
 }
 
-// setFailureURL notes where to go after one that fails.
-func setFailureURL() node.Type {
-	return setURL("SetFailureUrlNode", "Failure URL", "failureUrl", node.KeyFailureURL, describeSetFailureURL())
+// setFailureURLType returns the node type that sets the redirect URL for a failed login.
+func setFailureURLType() node.Type {
+	return newRedirectURLType("SetFailureUrlNode", "Failure URL", "failureUrl", node.KeyFailureURL, describeSetFailureURL())
 }
 
 func describeSetFailureURL() node.Help {
@@ -130,15 +135,17 @@ func describeSetFailureURL() node.Help {
 	}
 }
 
-func setURL(name, title, property, key string, help node.Help) node.Type {
+// newRedirectURLType builds a node type that copies the URL from its configuration attribute into
+// shared state under stateKey.
+func newRedirectURLType(name, title, attribute, stateKey string, help node.Help) node.Type {
 	return node.Type{
 		Name:  name,
 		Title: title,
 		Help:  help,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
-			url := c.String(property, title, node.Required)
-			return node.Func(func(c *node.Context) { c.State.PutShared(key, url) }), nil
+			url := c.String(attribute, title, node.Required)
+			return node.Func(func(c *node.Context) { c.State.PutShared(stateKey, url) }), nil
 		},
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"sojourn/cts/session"
 )
 
-// setSessionProperties adds properties to the session that success makes, and
-// bounds its life.
-func setSessionProperties() node.Type {
+// setSessionPropertiesType returns the node type that sets properties and timeouts for the session
+// that a successful login creates.
+func setSessionPropertiesType() node.Type {
 	return node.Type{
 		Name:  "SetSessionPropertiesNode",
 		Title: "Set Session Properties",
@@ -48,8 +48,9 @@ func describeSetSessionProperties() node.Help {
 	}
 }
 
-// removeSessionProperties takes back what nodes before it gave to the session.
-func removeSessionProperties() node.Type {
+// removeSessionPropertiesType returns the node type that removes session properties set by earlier
+// nodes.
+func removeSessionPropertiesType() node.Type {
 	return node.Type{
 		Name:  "RemoveSessionPropertiesNode",
 		Title: "Remove Session Properties",
@@ -79,9 +80,9 @@ func describeRemoveSessionProperties() node.Help {
 	}
 }
 
-// registerLogoutWebhook has the session that a success makes name a webhook to
-// call when it ends. Whether there is such a webhook is seen then, as with AM.
-func registerLogoutWebhook() node.Type {
+// registerLogoutWebhookType returns the node type that registers a webhook to be called when the
+// login's session ends. As in PingAM, the webhook is not looked up until then.
+func registerLogoutWebhookType() node.Type {
 	return node.Type{
 		Name:  "RegisterLogoutWebhookNode",
 		Title: "Register Logout Webhook",

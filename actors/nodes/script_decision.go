@@ -12,39 +12,41 @@ import (
 	"sojourn/internal/realm"
 )
 
-// decision runs a script, which asks, suspends or says where to go on. The script runs from
-// its top each time: what it must remember it puts into the state.
-type decision struct {
-	running
+// scriptedDecision is the node that runs a script, which prompts the user, suspends the login or
+// chooses an outcome. The script restarts from the beginning on each call, so it must save in the
+// login state whatever it needs later.
+type scriptedDecision struct {
+	scriptRunner
 
-	outcomes []string
-	outputs  []string // nil for all
+	outcomes   []string
+	outputKeys []string // state keys that the script must set; nil keeps all of its changes
 }
 
-func decisionType() node.Type {
+func scriptedDecisionType() node.Type {
 	return node.Type{
 		Name:           "ScriptedDecisionNode",
 		Title:          "Scripted Decision",
-		Help:           describeDecision(),
+		Help:           describeScriptedDecision(),
 		Suspends:       true,
 		CustomOutcomes: true,
 		New: func(c *node.Config) (node.Node, error) {
 			id := c.String("script", "Script")
-			n := decision{outcomes: c.StringList("outcomes", "Outcomes")}
-			// A script that may read all keeps no value of the transient scope alive by that.
-			inputs := named(c.StringList("inputs", "Script Inputs", node.Default([]string{all})))
-			n.outputs = named(c.StringList("outputs", "Script Outputs", node.Default([]string{all})))
+			n := scriptedDecision{outcomes: c.StringList("outcomes", "Outcomes")}
+			// The wildcard input "*" declares no keys, so it does not cause transient state values
+			// to be retained between requests.
+			inputs := explicitKeys(c.StringList("inputs", "Script Inputs", node.Default([]string{allKeys})))
+			n.outputKeys = explicitKeys(c.StringList("outputs", "Script Outputs", node.Default([]string{allKeys})))
 			c.Inputs(inputs...)
-			c.Outcomes(outcomesOf(n.outcomes)...)
+			c.Outcomes(toOutcomes(n.outcomes)...)
 			var err error
-			n.running, err = runningOf(c, id)
-			n.inputs = inputs
+			n.scriptRunner, err = newScriptRunner(c, id)
+			n.inputKeys = inputs
 			return &n, err
 		},
 	}
 }
 
-func describeDecision() node.Help {
+func describeScriptedDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryScripts,
 		Purpose: "Runs a JavaScript script that chooses an outcome. The script can also prompt the user for input (with callbacks) or suspend the login. " +
@@ -60,90 +62,94 @@ func describeDecision() node.Help {
 	}
 }
 
-// Process is described at node.Node.
-func (n *decision) Process(c *node.Context) (node.Action, error) {
-	ran, err := n.run(c, func(*script.World) {})
+// Process runs the node's script and applies its result. A script error ends the login.
+func (n *scriptedDecision) Process(c *node.Context) (node.Action, error) {
+	run, err := n.runScript(c, func(*script.World) {})
 	switch {
 	case err != nil:
 		return nil, err
-	case ran.Fault != nil:
-		return nil, ran.Fault
+	case run.Fault != nil:
+		return nil, run.Fault
 	}
-	return n.follow(c, ran.Result)
+	return n.applyResult(c, run.Result)
 }
 
-// follow does what the script has decided.
-func (n *decision) follow(c *node.Context, r script.Result) (node.Action, error) {
-	if r.Suspend == nil && len(r.Callbacks) == 0 && !slices.Contains(n.outcomes, r.Outcome) {
-		return nil, n.fault(fmt.Sprintf("Invalid outcome from script, '%.80s'", r.Outcome))
+// applyResult applies a script's result to the login state and the future session, and returns the
+// action that the script chose. It rejects undeclared outcomes and changes to protected session
+// properties.
+func (n *scriptedDecision) applyResult(c *node.Context, result script.Result) (node.Action, error) {
+	if result.Suspend == nil && len(result.Callbacks) == 0 && !slices.Contains(n.outcomes, result.Outcome) {
+		return nil, n.newScriptError(fmt.Sprintf("Invalid outcome from script, '%.80s'", result.Outcome))
 	}
-	for name := range r.Properties {
+	for name := range result.Properties {
 		if session.IsProtectedProperty(name) {
-			return nil, n.fault(fmt.Sprintf("the session property %.80s can be set only by the server", name))
+			return nil, n.newScriptError(fmt.Sprintf("the session property %.80s can be set only by the server", name))
 		}
 	}
-	e := c.Ending
-	// What a script leaves under this name is told to the client of a failure.
-	if text, ok := r.Shared[node.KeyErrorMessage].(string); ok && text != c.State.Shared[node.KeyErrorMessage] {
-		e.FailureMessage = text
+	ending := c.Ending
+	// An error message that the script puts into shared state is returned to the client if the
+	// login fails.
+	if message, ok := result.Shared[node.KeyErrorMessage].(string); ok && message != c.State.Shared[node.KeyErrorMessage] {
+		ending.FailureMessage = message
 	}
-	if err := n.keep(c.State, r); err != nil {
+	if err := n.saveScriptState(c.State, result); err != nil {
 		return nil, err
 	}
-	e.Properties = node.MergeMaps(e.Properties, r.Properties)
-	e.MaxSession, e.MaxIdle = cmp.Or(r.MaxSession, e.MaxSession), cmp.Or(r.MaxIdle, e.MaxIdle)
-	if r.ErrorMessage != "" {
-		e.FailureMessage, e.ErrorMessage = r.ErrorMessage, r.ErrorMessage
+	ending.Properties = node.MergeMaps(ending.Properties, result.Properties)
+	ending.MaxSession, ending.MaxIdle = cmp.Or(result.MaxSession, ending.MaxSession), cmp.Or(result.MaxIdle, ending.MaxIdle)
+	if result.ErrorMessage != "" {
+		ending.FailureMessage, ending.ErrorMessage = result.ErrorMessage, result.ErrorMessage
 	}
-	if user, _, ok := realm.ParseUniversalID(r.UniversalID); ok {
-		e.User, e.UniversalID = user, r.UniversalID
+	if user, _, ok := realm.ParseUniversalID(result.UniversalID); ok {
+		ending.User, ending.UniversalID = user, result.UniversalID
 	}
-	if r.User != "" {
-		e.User, e.UniversalID = r.User, ""
+	if result.User != "" {
+		ending.User, ending.UniversalID = result.User, ""
 	}
 	switch {
-	case r.Suspend != nil:
-		return node.Suspend{Message: r.Suspend.Message, Duration: r.Suspend.For}, nil
-	case len(r.Callbacks) > 0:
-		return node.Ask{Callbacks: r.Callbacks, Header: r.Header, Description: r.Description, Stage: r.Stage}, nil
+	case result.Suspend != nil:
+		return node.Suspend{Message: result.Suspend.Message, Duration: result.Suspend.For}, nil
+	case len(result.Callbacks) > 0:
+		return node.Ask{Callbacks: result.Callbacks, Header: result.Header, Description: result.Description, Stage: result.Stage}, nil
 	}
-	return node.Goto(r.Outcome), nil
+	return node.Goto(result.Outcome), nil
 }
 
-// keep writes what the script has left back into the state. Of an older script with outputs
-// these alone count, and each must be there.
-func (n *decision) keep(s *node.State, r script.Result) error {
-	if n.script.Next || n.inputs == nil && n.outputs == nil {
-		s.Shared, s.Transient, s.Secure = r.Shared, r.Transient, r.Secure
+// saveScriptState copies the script's state changes into the login state. For a legacy (version
+// 1.0) script that declares outputs, only those keys are copied, and a missing one is an error.
+func (n *scriptedDecision) saveScriptState(state *node.State, result script.Result) error {
+	if n.script.Next || n.inputKeys == nil && n.outputKeys == nil {
+		state.Shared, state.Transient, state.Secure = result.Shared, result.Transient, result.Secure
 		return nil
 	}
-	if n.outputs == nil {
-		s.Shared, s.Transient = n.over(s.Shared, r.Shared), n.over(s.Transient, r.Transient)
+	if n.outputKeys == nil {
+		state.Shared, state.Transient = n.mergeScope(state.Shared, result.Shared), n.mergeScope(state.Transient, result.Transient)
 		return nil
 	}
-	for _, key := range n.outputs {
-		shared, inShared := r.Shared[key]
-		transient, inTransient := r.Transient[key]
+	for _, key := range n.outputKeys {
+		shared, inShared := result.Shared[key]
+		transient, inTransient := result.Transient[key]
 		switch {
 		case inTransient:
-			s.PutTransient(key, transient)
+			state.PutTransient(key, transient)
 		case inShared:
-			s.PutShared(key, shared)
+			state.PutShared(key, shared)
 		default:
-			return n.fault("Script did not provide all declared outputs")
+			return n.newScriptError("Script did not provide all declared outputs")
 		}
 	}
 	return nil
 }
 
-// over is a scope with the values that the script was shown replaced by those it has left.
-func (n *decision) over(scope, left node.Values) node.Values {
+// mergeScope returns a copy of the state scope in which the script's declared inputs are replaced
+// by scriptValues, the values as the script left them.
+func (n *scriptedDecision) mergeScope(scope, scriptValues node.Values) node.Values {
 	merged := node.Values{}
 	for key, value := range scope {
-		if !slices.Contains(n.inputs, key) {
+		if !slices.Contains(n.inputKeys, key) {
 			merged[key] = value
 		}
 	}
-	maps.Copy(merged, left)
+	maps.Copy(merged, scriptValues)
 	return merged
 }

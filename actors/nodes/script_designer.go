@@ -11,19 +11,20 @@ import (
 	"sojourn/actors/tree"
 )
 
-// designed is a node of a type that somebody has made with AM's Node Designer: a script with
-// settings. Its definition came with the journey.
-type designed struct {
-	decision
+// designerNode is a node of a custom type created with PingAM's Node Designer, which consists of a
+// script and its settings. The type's definition is imported with the journey.
+type designerNode struct {
+	scriptedDecision
 
-	// survives says that a fault of the script is an outcome.
-	survives bool
+	// hasErrorOutcome makes a script error take the outcome "Script Error" instead of ending the
+	// login.
+	hasErrorOutcome bool
 }
 
-const scriptError tree.Outcome = "Script Error"
+const outcomeScriptError tree.Outcome = "Script Error"
 
-// design is what defines such a type.
-type design struct {
+// designerDefinition is the JSON definition of a Node Designer type.
+type designerDefinition struct {
 	DisplayName      string
 	Script           json.RawMessage
 	Outcomes, Inputs []string
@@ -31,41 +32,43 @@ type design struct {
 	Properties       map[string]struct{ DefaultValue any }
 }
 
-func designOf(c *node.Config) (design, error) {
+func readDesignerDefinition(c *node.Config) (designerDefinition, error) {
 	raw := c.Raw(tree.TypeDefinitionAttribute, "Definition")
 	if len(raw) == 0 {
-		return design{}, errors.New("the node type's definition is missing: add a file with nodeTypes to the journey's directory")
+		return designerDefinition{}, errors.New("the node type's definition is missing: add a file with nodeTypes to the journey's directory")
 	}
-	var d design
+	var d designerDefinition
 	if err := json.Unmarshal(raw, &d); err != nil {
 		return d, fmt.Errorf("cannot read the node type's definition: %w", err)
 	}
 	return d, nil
 }
 
-func designedType() node.Type {
+// designerNodeType returns the node type that runs all custom nodes created with PingAM's Node
+// Designer.
+func designerNodeType() node.Type {
 	return node.Type{
 		Name:                  tree.DesignerTypePrefix,
 		Title:                 "types of the Node Designer",
-		Help:                  describeDesigned(),
+		Help:                  describeDesignerNode(),
 		AllowsExtraAttributes: true,
 		Suspends:              true,
 		CustomOutcomes:        true,
 		New: func(c *node.Config) (node.Node, error) {
-			d, err := designOf(c)
-			c.Inputs(named(d.Inputs)...)
-			c.Outcomes(outcomesOf(d.Outcomes)...)
+			d, err := readDesignerDefinition(c)
+			c.Inputs(explicitKeys(d.Inputs)...)
+			c.Outcomes(toOutcomes(d.Outcomes)...)
 			if d.ErrorOutcome {
-				c.Outcomes(scriptError)
+				c.Outcomes(outcomeScriptError)
 			}
 			if err != nil {
 				return nil, err
 			}
-			text, err := textOf(d.Script)
+			source, err := parseScriptSource(d.Script)
 			if err != nil {
 				return nil, err
 			}
-			p, err := script.NewProgram(script.Stored{Name: d.DisplayName, Text: text, Evaluator: "2.0"}, nil)
+			p, err := script.NewProgram(script.Stored{Name: d.DisplayName, Text: source, Evaluator: "2.0"}, nil)
 			if err != nil {
 				return nil, err
 			}
@@ -80,13 +83,13 @@ func designedType() node.Type {
 				}
 				settings[name] = value
 			}
-			r := running{script: script.Resolved{Program: p}, inputs: named(d.Inputs), settings: settings}
-			return &designed{decision{r, d.Outcomes, nil}, d.ErrorOutcome}, nil
+			r := scriptRunner{script: script.Resolved{Program: p}, inputKeys: explicitKeys(d.Inputs), settings: settings}
+			return &designerNode{scriptedDecision{r, d.Outcomes, nil}, d.ErrorOutcome}, nil
 		},
 	}
 }
 
-func describeDesigned() node.Help {
+func describeDesignerNode() node.Help {
 	return node.Help{
 		Category: node.CategoryScripts,
 		Purpose: "Runs a custom node type that was created with PingAM's Node Designer. The type's name starts with `designer-`. " +
@@ -96,12 +99,13 @@ func describeDesigned() node.Help {
 	}
 }
 
-// textOf is a script that stands in a definition as a text, or as its lines.
-func textOf(raw json.RawMessage) (string, error) {
-	var text string
+// parseScriptSource returns the script of a Node Designer definition, which is either a JSON string
+// or an array of lines.
+func parseScriptSource(raw json.RawMessage) (string, error) {
+	var source string
 	var lines []string
-	if json.Unmarshal(raw, &text) == nil {
-		return text, nil
+	if json.Unmarshal(raw, &source) == nil {
+		return source, nil
 	}
 	if json.Unmarshal(raw, &lines) != nil {
 		return "", errors.New("the node type's definition has no script")
@@ -109,17 +113,18 @@ func textOf(raw json.RawMessage) (string, error) {
 	return strings.Join(lines, "\n"), nil
 }
 
-// Process is described at node.Node.
-func (n *designed) Process(c *node.Context) (node.Action, error) {
-	ran, err := n.run(c, func(*script.World) {})
+// Process runs the custom node's script and applies its result. A script error ends the login,
+// unless the type has an error outcome.
+func (n *designerNode) Process(c *node.Context) (node.Action, error) {
+	run, err := n.runScript(c, func(*script.World) {})
 	switch {
 	case err != nil:
 		return nil, err
-	case ran.Fault != nil && n.survives:
-		c.State.PutShared(node.KeyErrorMessage, ran.Fault.Error())
-		return node.Goto(scriptError), nil
-	case ran.Fault != nil:
-		return nil, ran.Fault
+	case run.Fault != nil && n.hasErrorOutcome:
+		c.State.PutShared(node.KeyErrorMessage, run.Fault.Error())
+		return node.Goto(outcomeScriptError), nil
+	case run.Fault != nil:
+		return nil, run.Fault
 	}
-	return n.follow(c, ran.Result)
+	return n.applyResult(c, run.Result)
 }

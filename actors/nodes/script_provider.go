@@ -10,17 +10,19 @@ import (
 	"sojourn/actors/tree"
 )
 
-// configProvider is a node of another type, whose configuration a script computes each time
-// that a journey comes here.
+// configProvider is the node that runs a node of another type, whose configuration a script
+// computes each time a login reaches it.
 type configProvider struct {
-	running
+	scriptRunner
 
-	typ *node.Type
+	wrappedType *node.Type
 }
 
 const configurationFailed tree.Outcome = "CONFIGURATION_FAILED"
 
-func configProviderType(find func(name string) (*node.Type, bool)) node.Type {
+// configProviderType returns the Configuration Provider node type, which runs another node with
+// attributes computed by a script. lookupType finds that node's type by name.
+func configProviderType(lookupType func(name string) (*node.Type, bool)) node.Type {
 	return node.Type{
 		Name:     "ConfigProviderNode",
 		Title:    "Configuration Provider",
@@ -30,11 +32,11 @@ func configProviderType(find func(name string) (*node.Type, bool)) node.Type {
 			id := c.String("script", "Script")
 			name := c.String("nodeType", "Node Type", node.Required)
 			c.String("nodeVersion", "Node Version")
-			inputs := named(c.StringList("scriptInputs", "Script Inputs", node.Default([]string{all})))
-			r, err := runningOf(c, id)
-			r.inputs = inputs
+			inputs := explicitKeys(c.StringList("scriptInputs", "Script Inputs", node.Default([]string{allKeys})))
+			r, err := newScriptRunner(c, id)
+			r.inputKeys = inputs
 			c.Inputs(append([]string{configKey(c.ID)}, inputs...)...)
-			t, ok := find(name)
+			t, ok := lookupType(name)
 			if !ok {
 				c.Outcomes(configurationFailed)
 				return nil, fmt.Errorf("nodeType: the type %.80q is not supported", name)
@@ -42,7 +44,8 @@ func configProviderType(find func(name string) (*node.Type, bool)) node.Type {
 			reads, outcomes := t.DefaultInputsAndOutcomes(c.ID)
 			c.Inputs(reads...)
 			c.Outcomes(append(outcomes, configurationFailed)...)
-			// What such types run, or lead to, is known before a journey begins.
+			// Reject node types whose scripts, child nodes or outcomes must be known before a login
+			// starts.
 			if t.IsStructural() || slices.ContainsFunc(t.Properties(), node.Property.IsInternal) || len(outcomes) == 0 {
 				return nil, fmt.Errorf("nodeType: the type %s cannot be configured by a script", t.Name)
 			}
@@ -74,46 +77,50 @@ func describeConfigProvider() node.Help {
 	}
 }
 
-// configKey is the state key of the configuration, while a journey is at the node.
+// configKey returns the state key that holds the script-computed configuration while a login is at
+// the Configuration Provider node with the given ID.
 func configKey(id tree.NodeID) string { return string(id) + ".config" }
 
-// Process is described at node.Node.
+// Process runs the configuration script when a login arrives at the node, and then delegates to the
+// node built from that configuration. The configuration is reused until that node returns an
+// outcome.
 func (n *configProvider) Process(c *node.Context) (node.Action, error) {
 	key := configKey(c.ID)
-	if arrives := c.Answers == nil && !c.Resumed; arrives || !c.State.Has(key) {
-		ran, err := n.run(c, func(w *script.World) { w.Configures = true })
+	if firstCall := c.Answers == nil && !c.Resumed; firstCall || !c.State.Has(key) {
+		run, err := n.runScript(c, func(w *script.World) { w.Configures = true })
 		switch {
 		case err != nil:
 			return nil, err
-		case ran.Fault != nil:
-			return n.failed(c, ran.Fault), nil
+		case run.Fault != nil:
+			return n.failConfiguration(c, run.Fault), nil
 		}
-		c.State.PutTransient(key, string(ran.Result.Config))
+		c.State.PutTransient(key, string(run.Result.Config))
 	}
-	made, err := n.configured(c.ID, c.State.GetString(key))
+	built, err := n.buildNode(c.ID, c.State.GetString(key))
 	if err != nil {
-		return n.failed(c, err), nil
+		return n.failConfiguration(c, err), nil
 	}
-	action, err := made.Process(c)
-	if _, leaves := action.(node.Goto); leaves {
+	action, err := built.Process(c)
+	if _, finished := action.(node.Goto); finished {
 		c.State.Remove(key)
 	}
 	return action, err
 }
 
-// configured is the node that a configuration makes.
-func (n *configProvider) configured(id tree.NodeID, config string) (node.Node, error) {
-	raw := tree.Config{ID: id, Type: n.typ.Name}
-	if err := json.Unmarshal([]byte(config), &raw.Attributes); err != nil {
-		return nil, n.fault("config must be an object")
+// buildNode creates a node of the wrapped type from the attributes in configJSON.
+func (n *configProvider) buildNode(id tree.NodeID, configJSON string) (node.Node, error) {
+	raw := tree.Config{ID: id, Type: n.wrappedType.Name}
+	if err := json.Unmarshal([]byte(configJSON), &raw.Attributes); err != nil {
+		return nil, n.newScriptError("config must be an object")
 	}
-	made, err := n.typ.Build(raw)
-	return made.Node, err
+	built, err := n.wrappedType.Build(raw)
+	return built.Node, err
 }
 
-// failed leaves the reason in the state, as an inner tree does that fails.
-func (n *configProvider) failed(c *node.Context, why error) node.Action {
+// failConfiguration takes the outcome CONFIGURATION_FAILED and saves cause in shared state as the
+// error message, as a failing inner journey does.
+func (n *configProvider) failConfiguration(c *node.Context, cause error) node.Action {
 	c.State.Remove(configKey(c.ID))
-	c.State.PutShared(node.KeyErrorMessage, why.Error())
+	c.State.PutShared(node.KeyErrorMessage, cause.Error())
 	return node.Goto(configurationFailed)
 }

@@ -11,82 +11,91 @@ import (
 	"sojourn/actors/script"
 )
 
-// running is the part of a node that has a script run.
-type running struct {
-	script script.Resolved
-	id     string   // of the script
-	inputs []string // nil for all
-	// settings are those of a node that was made with the Node Designer.
-	settings map[string]any
-	device   bool // it judges one
+// scriptRunner runs a node's script. It is embedded in each node type that has a script.
+type scriptRunner struct {
+	script    script.Resolved
+	scriptID  string
+	inputKeys []string // state keys that the script may read; nil allows all keys
+	// settings holds the attribute values of a custom node created with PingAM's Node Designer.
+	settings      map[string]any
+	isDeviceMatch bool // the script belongs to a Device Match node, and gets that node's bindings
 }
 
-// runningOf reads the program that the id of a node's script stands for.
-func runningOf(c *node.Config, id string) (running, error) {
+// newScriptRunner returns a runner for the node's script. It reads the program from the node's
+// configuration, in which scriptID has already been resolved.
+func newScriptRunner(c *node.Config, scriptID string) (scriptRunner, error) {
 	resolved, err := script.DecodeResolved(c.Raw(script.Attribute, "Program"))
 	if err != nil {
-		return running{}, fmt.Errorf("script: %w", err)
+		return scriptRunner{}, fmt.Errorf("script: %w", err)
 	}
-	return running{script: resolved, id: id}, nil
+	return scriptRunner{script: resolved, scriptID: scriptID}, nil
 }
 
-// all, among the inputs or outputs of a script, means every key.
-const all = "*"
+// allKeys is the wildcard that selects every state key in a script's list of inputs or outputs.
+const allKeys = "*"
 
-func named(keys []string) []string {
-	if len(keys) == 0 || slices.Contains(keys, all) {
+// explicitKeys returns a script's list of input or output keys, or nil, meaning all keys, if the
+// list is empty or contains the wildcard "*".
+func explicitKeys(keys []string) []string {
+	if len(keys) == 0 || slices.Contains(keys, allKeys) {
 		return nil
 	}
 	return keys
 }
 
-// run runs the script in the journey's world. with adds what is there for this kind of script alone.
-func (n running) run(c *node.Context, with func(*script.World)) (node.ScriptResult, error) {
-	var none node.ScriptResult
+// runScript runs the script with the login's state and request as its inputs. customize adds the
+// inputs that are specific to the kind of script. An error raised by the script itself is reported
+// in the result, not as the returned error.
+func (n scriptRunner) runScript(c *node.Context, customize func(*script.World)) (node.ScriptResult, error) {
+	var zero node.ScriptResult
 	if n.script.Fault != "" || n.script.Program == nil {
-		return none, errors.New("script: " + n.script.Fault)
+		return zero, errors.New("script: " + n.script.Fault)
 	}
-	for _, key := range n.inputs {
+	for _, key := range n.inputKeys {
 		if !c.State.Has(key) {
-			return none, fmt.Errorf("%w: %s", node.ErrMissingInput, key)
+			return zero, fmt.Errorf("%w: %s", node.ErrMissingInput, key)
 		}
 	}
 	w := script.World{
-		Realm: string(c.Realm), Script: n.id,
-		Shared: n.shown(c.State.Shared), Transient: n.shown(c.State.Transient), Secure: n.shown(c.State.Secure),
-		Inputs: n.inputs, Asked: c.Asked, Answers: c.Answers,
+		Realm: string(c.Realm), Script: n.scriptID,
+		Shared: n.visibleValues(c.State.Shared), Transient: n.visibleValues(c.State.Transient), Secure: n.visibleValues(c.State.Secure),
+		Inputs: n.inputKeys, Asked: c.Asked, Answers: c.Answers,
 		Headers: c.Request.Headers, Parameters: c.Request.Parameters, Cookies: c.Request.AllCookies(), Session: c.Request.Session,
-		Resumed: c.Resumed, Now: c.Now, Settings: n.settings, Device: n.device,
+		Resumed: c.Resumed, Now: c.Now, Settings: n.settings, Device: n.isDeviceMatch,
 		Locales: c.Request.Locales,
 	}
-	with(&w)
+	customize(&w)
 	if t := c.Tree; t != nil {
 		w.Journey = script.Journey{Name: t.Name, Resource: t.IdentityResource, Inner: t.InnerOnly, MustRun: t.MustRun}
 	}
 	if _, err := io.ReadFull(c.Rand, w.Seed[:]); err != nil {
-		return none, fmt.Errorf("generate the script's random seed: %w", err)
+		return zero, fmt.Errorf("generate the script's random seed: %w", err)
 	}
 	if w.Profile == nil && strings.Contains(n.script.Text, "suspend") {
 		var err error
 		if w.ResumeURI, err = c.ResumeURI(); err != nil {
-			return none, err
+			return zero, err
 		}
 	}
 	return node.Do(c, node.RunScript{Program: n.script.Program, World: w}), nil
 }
 
-// shown are the values that an older script is given; newer ones hide the others themselves.
-func (n running) shown(scope node.Values) node.Values {
-	if n.inputs == nil || n.script.Next {
+// visibleValues returns the values in scope that a legacy (version 1.0) script may read, which are
+// its declared inputs. Next-generation scripts get the whole scope, because their bindings do the
+// filtering.
+func (n scriptRunner) visibleValues(scope node.Values) node.Values {
+	if n.inputKeys == nil || n.script.Next {
 		return scope
 	}
-	some := node.Values{}
-	for _, key := range n.inputs {
+	visible := node.Values{}
+	for _, key := range n.inputKeys {
 		if value, ok := scope[key]; ok {
-			some[key] = value
+			visible[key] = value
 		}
 	}
-	return some
+	return visible
 }
 
-func (n running) fault(text string) error { return &script.Error{Script: n.script.Name, Text: text} }
+func (n scriptRunner) newScriptError(message string) error {
+	return &script.Error{Script: n.script.Name, Text: message}
+}

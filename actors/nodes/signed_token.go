@@ -12,96 +12,105 @@ import (
 	"sojourn/actors/tree"
 )
 
-// challengeKey is where a node remembers what it has asked somebody to sign.
+// challengeKey returns the state key under which the node with the given ID saves its outstanding
+// challenge.
 func challengeKey(id tree.NodeID) string { return string(id) + ".challenge" }
 
-// newChallenge is something new to sign, of some random bytes.
-func newChallenge(c *node.Context, size int, form *base64.Encoding) (string, error) {
-	drawn, err := draw(c, size, "a challenge")
-	text := form.EncodeToString(drawn)
-	c.State.PutShared(challengeKey(c.ID), text)
-	return text, err
+// newChallenge generates a challenge of size random bytes for the client to sign, and saves it in
+// shared state.
+func newChallenge(c *node.Context, size int, encoding *base64.Encoding) (string, error) {
+	random, err := randomBytes(c, size, "a challenge")
+	challenge := encoding.EncodeToString(random)
+	c.State.PutShared(challengeKey(c.ID), challenge)
+	return challenge, err
 }
 
-// signedAnswer reads the token that answers a challenge. That is good for one answer, whatever it is.
-func signedAnswer(c *node.Context, text string) (t signedToken, challenge string, ok bool) {
+// parseChallengeResponse parses the JWT that a client submitted, without verifying it, and returns
+// the challenge that the node had issued. It removes the challenge from the state, so each
+// challenge allows one response, even an invalid one.
+func parseChallengeResponse(c *node.Context, jws string) (t signedToken, challenge string, ok bool) {
 	challenge = c.State.GetString(challengeKey(c.ID))
 	c.State.Remove(challengeKey(c.ID))
-	t, ok = readSigned(text)
+	t, ok = parseSignedToken(jws)
 	return t, challenge, ok
 }
 
-// signedToken is a token (RFC 7519) that a thing or an application has signed.
+// signedToken is a JWT (RFC 7519) signed by an IoT device or a mobile app.
 type signedToken struct {
-	signed *jose.JSONWebSignature
-	said   signedClaims
-	all    map[string]any
+	jws       *jose.JSONWebSignature
+	claims    signedClaims
+	rawClaims map[string]any
 }
 
 type signedClaims struct {
 	Subject  string   `json:"sub"`
 	Issuer   string   `json:"iss"`
 	Audience audience `json:"aud"`
-	Issued   float64  `json:"iat"`
+	IssuedAt float64  `json:"iat"`
 	Expires  float64  `json:"exp"`
 	Nonce    string   `json:"nonce"`
-	// Challenge is what applications call Nonce.
-	Challenge string `json:"challenge"`
-	Confirms  struct {
+	// Challenge is the claim in which mobile apps return the server's challenge. IoT devices use
+	// Nonce instead.
+	Challenge    string `json:"challenge"`
+	Confirmation struct {
 		ID  string           `json:"kid"`
 		Key *jose.JSONWebKey `json:"jwk"`
 	} `json:"cnf"`
 }
 
-// audience is one text or several.
+// audience is the JWT "aud" claim, which is either a string or an array of strings.
 type audience []string
 
 func (a *audience) UnmarshalJSON(raw []byte) error {
-	var one string
-	if json.Unmarshal(raw, &one) == nil {
-		*a = audience{one}
+	var single string
+	if json.Unmarshal(raw, &single) == nil {
+		*a = audience{single}
 		return nil
 	}
 	return json.Unmarshal(raw, (*[]string)(a))
 }
 
-// maxSignedToken bounds a token, in bytes.
-const maxSignedToken = 16 << 10
+// maxSignedTokenBytes limits the size of a JWT submitted by a device.
+const maxSignedTokenBytes = 16 << 10
 
-// readSigned reads a token without judging its signature; false for what is none.
-func readSigned(text string) (t signedToken, ok bool) {
-	if len(text) > maxSignedToken {
+// parseSignedToken parses a compact JWT without verifying its signature. ok is false if the token
+// is too large, is malformed or has no subject.
+func parseSignedToken(jws string) (t signedToken, ok bool) {
+	if len(jws) > maxSignedTokenBytes {
 		return t, false
 	}
 	var err error
-	t.signed, err = jose.ParseSignedCompact(text, []jose.SignatureAlgorithm{
+	t.jws, err = jose.ParseSignedCompact(jws, []jose.SignatureAlgorithm{
 		jose.ES256, jose.ES384, jose.ES512, jose.EdDSA, jose.PS256, jose.PS384, jose.PS512, jose.RS256, jose.RS384, jose.RS512,
 	})
 	if err != nil {
 		return t, false
 	}
-	payload := t.signed.UnsafePayloadWithoutVerification()
-	return t, json.Unmarshal(payload, &t.said) == nil && json.Unmarshal(payload, &t.all) == nil && t.said.Subject != ""
+	payload := t.jws.UnsafePayloadWithoutVerification()
+	return t, json.Unmarshal(payload, &t.claims) == nil && json.Unmarshal(payload, &t.rawClaims) == nil && t.claims.Subject != ""
 }
 
-// skew is how much a thing's clock may be wrong.
-const skew = time.Minute
+// thingClockSkew is the tolerated difference between an IoT device's clock and the server's.
+const thingClockSkew = time.Minute
 
-// holds reports whether a token is valid now and meant for one of these.
-func (t signedToken) holds(now time.Time, means func(audience string) bool) bool {
-	return t.isCurrent(now, skew) && slices.ContainsFunc(t.said.Audience, means)
+// isValidFor reports whether the token is within its validity period and has an audience that
+// acceptsAudience approves. It does not verify the signature.
+func (t signedToken) isValidFor(now time.Time, acceptsAudience func(audience string) bool) bool {
+	return t.isWithinValidity(now, thingClockSkew) && slices.ContainsFunc(t.claims.Audience, acceptsAudience)
 }
 
-func (t signedToken) isCurrent(now time.Time, skew time.Duration) bool {
-	at := func(seconds float64) time.Time { return time.Unix(int64(min(max(seconds, 0), 1<<40)), 0) }
-	return now.Before(at(t.said.Expires).Add(skew)) && now.After(at(t.said.Issued).Add(-skew))
+// isWithinValidity reports whether now is between the token's "iat" and "exp" claims, allowing for
+// clock skew.
+func (t signedToken) isWithinValidity(now time.Time, skew time.Duration) bool {
+	toTime := func(seconds float64) time.Time { return time.Unix(int64(min(max(seconds, 0), 1<<40)), 0) }
+	return now.Before(toTime(t.claims.Expires).Add(skew)) && now.After(toTime(t.claims.IssuedAt).Add(-skew))
 }
 
-// isBy reports whether a public key has signed it.
-func (t signedToken) isBy(key jose.JSONWebKey) bool {
+// isSignedBy reports whether key is a valid public key that verifies the token's signature.
+func (t signedToken) isSignedBy(key jose.JSONWebKey) bool {
 	if !key.IsPublic() || !key.Valid() {
 		return false
 	}
-	_, err := t.signed.Verify(key)
+	_, err := t.jws.Verify(key)
 	return err == nil
 }

@@ -15,59 +15,64 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// interrupted is the outcome of the second generation for a provider that vouches for nobody. The first ends its journey.
-const interrupted tree.Outcome = "SOCIAL_AUTH_INTERRUPTED"
+// outcomeInterrupted is the outcome of the V2 Social Provider Handler node if authentication at the
+// identity provider fails. The legacy node ends the login instead.
+const outcomeInterrupted tree.Outcome = "SOCIAL_AUTH_INTERRUPTED"
 
-// keyProviderData has what each provider has said, by its name.
+// keyProviderData is the state key for the profiles that identity providers have returned, by
+// provider name.
 const keyProviderData = "socialOAuthData"
 
-// providerHandler has somebody sign in at the provider that was chosen, and finds the account that is linked to who they
-// are there. What the provider says becomes attributes by two scripts: its own, and the node's.
+// providerHandler is the node that authenticates the user at the chosen identity provider and finds
+// the linked account. Two scripts map the provider's claims to user attributes: first the
+// provider's, then the node's.
 type providerHandler struct {
-	running
+	scriptRunner
 
-	name, subject         string // attributes
-	native, tokens, newer bool
+	usernameAttribute, subjectClaim string // the mapped attribute that becomes the username, and the claim that identifies the user
+	nativeClient, storeTokens, isV2 bool
 }
 
-func providerHandlerType(name, title string, newer bool) node.Type {
+// providerHandlerType returns a Social Provider Handler node type. isV2 selects the current
+// version, which has an outcome for a failed login at the identity provider.
+func providerHandlerType(name, title string, isV2 bool) node.Type {
 	return node.Type{
 		Name:     name,
 		Title:    title,
-		Help:     describeProviderHandler(newer),
-		Refusals: node.Refusals{interrupted: {Reason: node.NoProvider}, noAccount: {Reason: node.NotLinked, Text: "no account is linked to the user's identity at the identity provider"}},
+		Help:     describeProviderHandler(isV2),
+		Refusals: node.Refusals{outcomeInterrupted: {Reason: node.NoProvider}, noAccount: {Reason: node.NotLinked, Text: "no account is linked to the user's identity at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
 			id := c.String("script", "Transformation Script")
 			n := providerHandler{
-				name:   c.String("usernameAttribute", "Username Attribute", node.Default(attributeName), node.Required),
-				native: c.String("clientType", "Client Type", node.Default("BROWSER"), node.OneOf("BROWSER", "NATIVE")) == "NATIVE",
-				tokens: c.Bool("storeTokens", "Store Tokens"),
-				newer:  newer,
+				usernameAttribute: c.String("usernameAttribute", "Username Attribute", node.Default(attributeUserName), node.Required),
+				nativeClient:      c.String("clientType", "Client Type", node.Default("BROWSER"), node.OneOf("BROWSER", "NATIVE")) == "NATIVE",
+				storeTokens:       c.Bool("storeTokens", "Store Tokens"),
+				isV2:              isV2,
 			}
-			c.Inputs(keyProvider, keyVisit(c.ID), keyProviderData, node.KeyAttributes)
-			if c.Outcomes(accountExists, noAccount); newer {
+			c.Inputs(keySelectedProvider, oauthSeedKey(c.ID), keyProviderData, node.KeyAttributes)
+			if c.Outcomes(accountExists, noAccount); isV2 {
 				c.Bool("detectConnectionTimeOut", "Detect Connection Time Out")
-				n.subject = c.String("subjectAttribute", "Subject Attribute")
-				c.Outcomes(interrupted)
+				n.subjectClaim = c.String("subjectAttribute", "Subject Attribute")
+				c.Outcomes(outcomeInterrupted)
 			}
 			var err error
-			if n.running, err = runningOf(c, id); id == "" || id == realm.Unset {
-				stock, _ := script.Stock(script.StockAccount)
-				n.script.Program, err = script.NewProgram(stock, nil)
-				n.id, n.script.Fault = script.StockAccount, ""
+			if n.scriptRunner, err = newScriptRunner(c, id); id == "" || id == realm.Unset {
+				defaultScript, _ := script.Stock(script.StockAccount)
+				n.script.Program, err = script.NewProgram(defaultScript, nil)
+				n.scriptID, n.script.Fault = script.StockAccount, ""
 			}
 			return n, err
 		},
 	}
 }
 
-func describeProviderHandler(newer bool) node.Help {
+func describeProviderHandler(isV2 bool) node.Help {
 	help := describeLegacyProviderHandler()
-	if newer {
+	if isV2 {
 		help.Purpose = "Logs the user in at the identity provider chosen in a Select Identity Provider node (social login), and finds the linked Sojourn account."
 		help.Attributes["detectConnectionTimeOut"] = node.NoEffect
 		help.Attributes["subjectAttribute"] = "The claim that identifies the user in account links. If empty, the identity provider's `authenticationIdKey` is used."
-		help.Outcomes[string(interrupted)] = "The login at the identity provider failed or was cancelled."
+		help.Outcomes[string(outcomeInterrupted)] = "The login at the identity provider failed or was cancelled."
 	}
 	return help
 }
@@ -95,103 +100,108 @@ func describeLegacyProviderHandler() node.Help {
 }
 
 func (n providerHandler) Process(c *node.Context) (node.Action, error) {
-	name := c.State.GetString(keyProvider)
+	name := c.State.GetString(keySelectedProvider)
 	if name == "" {
-		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyProvider)
+		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keySelectedProvider)
 	}
-	p := c.Settings.IdentityProviders.FindEnabled(name)
-	if p == nil {
+	provider := c.Settings.IdentityProviders.FindEnabled(name)
+	if provider == nil {
 		return nil, fmt.Errorf("the identity provider %.130q does not exist in the realm, or is disabled", name)
 	}
-	ask, vouched, err := visit(c, p, n.native)
-	if refusal, is := errors.AsType[node.Refusal](err); is && n.newer {
+	prompt, federated, err := authenticateAtProvider(c, provider, n.nativeClient)
+	if refusal, ok := errors.AsType[node.Refusal](err); ok && n.isV2 {
 		c.Reason = refusal.Text
-		return node.Goto(interrupted), nil
+		return node.Goto(outcomeInterrupted), nil
 	}
-	if ask != nil || err != nil {
-		return ask, err
+	if prompt != nil || err != nil {
+		return prompt, err
 	}
-	attributes, err := n.attributes(c, p, &vouched)
+	attributes, err := n.mapProfile(c, provider, &federated)
 	if err != nil {
 		return nil, err
 	}
-	link := p.LinkID(cmp.Or(firstText(vouched.Raw[n.subject]), vouched.Subject))
-	if other := c.Settings.IdentityProviders.FindByLink(link); other != p {
-		return nil, fmt.Errorf("account links of identity provider %q conflict with those of %q: rename one of them", p.Name, other.Name)
+	link := provider.LinkID(cmp.Or(firstString(federated.Raw[n.subjectClaim]), federated.Subject))
+	if other := c.Settings.IdentityProviders.FindByLink(link); other != provider {
+		return nil, fmt.Errorf("account links of identity provider %q conflict with those of %q: rename one of them", provider.Name, other.Name)
 	}
-	found, err := linkedTo(c, link)
+	found, err := findLinkedAccount(c, link)
 	if err != nil {
 		return nil, err
 	}
-	n.remember(c, p, vouched)
-	return n.leave(c, found, link, attributes)
+	n.saveProviderData(c, provider, federated)
+	return n.finishSocialLogin(c, found, link, attributes)
 }
 
-// attributes are what the scripts make of a profile.
-func (n providerHandler) attributes(c *node.Context, p *realm.IdentityProvider, v *node.FederatedIdentity) (map[string]any, error) {
-	if p.TransformScript != "" {
+// mapProfile converts the identity provider's claims to user attributes. It runs the provider's
+// normalization script, if there is one, and then the node's script.
+func (n providerHandler) mapProfile(c *node.Context, provider *realm.IdentityProvider, federated *node.FederatedIdentity) (map[string]any, error) {
+	if provider.TransformScript != "" {
 		var err error
-		own := running{script: node.Do(c, node.FindScript{ID: p.TransformScript}), id: p.TransformScript}
-		if v.Profile, err = own.transform(c, p, v); err != nil {
-			return nil, fmt.Errorf("identity provider %q: %w", p.Name, err)
+		providerScript := scriptRunner{script: node.Do(c, node.FindScript{ID: provider.TransformScript}), scriptID: provider.TransformScript}
+		if federated.Profile, err = providerScript.runProfileScript(c, provider, federated); err != nil {
+			return nil, fmt.Errorf("identity provider %q: %w", provider.Name, err)
 		}
 	}
-	return n.transform(c, p, v)
+	return n.runProfileScript(c, provider, federated)
 }
 
-// transform runs a script for a profile, and returns the object that it ends with.
-func (n running) transform(c *node.Context, p *realm.IdentityProvider, v *node.FederatedIdentity) (made map[string]any, err error) {
-	ran, err := n.run(c, func(w *script.World) {
-		w.Profile = &script.Profile{Provider: p.Name, Raw: v.Raw, Normalized: v.Profile}
+// runProfileScript runs a script that transforms the user profile returned by an identity provider,
+// and returns the object that the script evaluates to. The script's changes to the login state are
+// kept.
+func (n scriptRunner) runProfileScript(c *node.Context, provider *realm.IdentityProvider, federated *node.FederatedIdentity) (object map[string]any, err error) {
+	run, err := n.runScript(c, func(w *script.World) {
+		w.Profile = &script.Profile{Provider: provider.Name, Raw: federated.Raw, Normalized: federated.Profile}
 	})
 	switch {
 	case err != nil:
 		return nil, err
-	case ran.Fault != nil:
-		return nil, ran.Fault
-	case json.Unmarshal(ran.Result.Config, &made) != nil:
-		return nil, n.fault("the script must end with an object")
+	case run.Fault != nil:
+		return nil, run.Fault
+	case json.Unmarshal(run.Result.Config, &object) != nil:
+		return nil, n.newScriptError("the script must end with an object")
 	}
-	c.State.Shared, c.State.Transient, c.State.Secure = ran.Result.Shared, ran.Result.Transient, ran.Result.Secure
-	return made, nil
+	c.State.Shared, c.State.Transient, c.State.Secure = run.Result.Shared, run.Result.Transient, run.Result.Secure
+	return object, nil
 }
 
-// remember leaves what the provider has said to later nodes and scripts.
-func (n providerHandler) remember(c *node.Context, p *realm.IdentityProvider, v node.FederatedIdentity) {
-	all := map[string]any{}
+// saveProviderData puts the identity provider's raw and normalized profile into transient state,
+// for later nodes and scripts. With storeTokens, it also saves the provider's tokens.
+func (n providerHandler) saveProviderData(c *node.Context, provider *realm.IdentityProvider, federated node.FederatedIdentity) {
+	byProvider := map[string]any{}
 	before, _ := c.State.Get(keyProviderData).(map[string]any)
-	maps.Copy(all, before)
-	all[p.Name] = map[string]any{"rawProfile": v.Raw, "normalizedProfile": v.Profile}
-	c.State.PutTransient(keyProviderData, all)
-	for _, name := range slices.Sorted(maps.Keys(v.Tokens)) {
-		if n.tokens {
-			c.State.PutTransient(name, v.Tokens[name])
+	maps.Copy(byProvider, before)
+	byProvider[provider.Name] = map[string]any{"rawProfile": federated.Raw, "normalizedProfile": federated.Profile}
+	c.State.PutTransient(keyProviderData, byProvider)
+	for _, name := range slices.Sorted(maps.Keys(federated.Tokens)) {
+		if n.storeTokens {
+			c.State.PutTransient(name, federated.Tokens[name])
 		}
 	}
 }
 
-// leave puts the attributes where nodes for managed objects find them. Who has an account keeps its name, and a script gives
-// nobody a link. What a provider does not tell removes nothing.
-func (n providerHandler) leave(c *node.Context, found node.UserResult, link string, attributes map[string]any) (node.Action, error) {
-	name := cmp.Or(firstText(c.State.Attribute(n.name)), firstText(attributes[n.name]))
-	known := found.OK || c.Ending.User != ""
+// finishSocialLogin saves the mapped attributes in the login state for Create Object or Patch
+// Object, and returns ACCOUNT_EXISTS or NO_ACCOUNT. The attributes cannot rename an existing user
+// or add account links, and empty values do not remove anything.
+func (n providerHandler) finishSocialLogin(c *node.Context, linked node.UserResult, link string, attributes map[string]any) (node.Action, error) {
+	name := cmp.Or(firstString(c.State.Attribute(n.usernameAttribute)), firstString(attributes[n.usernameAttribute]))
+	isExistingUser := linked.OK || c.Ending.User != ""
 	for _, attribute := range slices.Sorted(maps.Keys(attributes)) {
 		value := attributes[attribute]
-		if attribute != n.name && !identity.IsLinkAttribute(attribute) && (!known || !isName(attribute)) && len(texts(value)) > 0 {
+		if attribute != n.usernameAttribute && !identity.IsLinkAttribute(attribute) && (!isExistingUser || !isUsernameAttribute(attribute)) && len(toStrings(value)) > 0 {
 			c.State.PutTransientAttribute(attribute, value)
 		}
 	}
-	if found.OK {
-		if own := firstOf(found.Identity, n.name); own != "" {
-			c.State.PutSharedAttribute(n.name, own)
+	if linked.OK {
+		if storedName := firstAttributeValue(linked.Identity, n.usernameAttribute); storedName != "" {
+			c.State.PutSharedAttribute(n.usernameAttribute, storedName)
 		}
-		return signedInElsewhere(c, found)
+		return acceptLinkedAccount(c, linked)
 	}
-	if !known && name != "" {
-		c.State.PutSharedAttribute(n.name, name)
+	if !isExistingUser && name != "" {
+		c.State.PutSharedAttribute(n.usernameAttribute, name)
 		c.State.PutShared(node.KeyUsername, name)
 	}
-	c.State.PutTransient(keyLink, link)
+	c.State.PutTransient(keyPendingLink, link)
 	c.State.PutTransientAttribute(identity.AttributeLinks, []any{link})
 	return node.Goto(noAccount), nil
 }

@@ -14,26 +14,27 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// keyUserInfo has the attributes of somebody whom one of the older nodes has found no account for, and those among
-// them by which it has searched.
+// keyUserInfo is the state key in which a legacy social login node leaves the mapped attributes of
+// a user without an account, and the attributes by which it searched.
 const keyUserInfo = "userInfo"
 
-// olderProvider is a node from before realms had identity providers: it is told of one itself, and maps what that says
-// by tables.
-type olderProvider struct {
-	provider         *realm.IdentityProvider
-	account, profile mapping
-	intoSession, iss bool
+// legacySocialNode is a social login node that predates realm-level identity providers. The
+// provider's settings are node attributes, and claims are mapped by tables instead of scripts.
+type legacySocialNode struct {
+	provider                       *realm.IdentityProvider
+	accountMapping, profileMapping claimMapping
+	saveToSession, requireIssuer   bool
 }
 
-// olderProviderType is such a type, whose attributes are those of a template by default.
-func olderProviderType(name, title, typ, provider, scopes string) node.Type {
-	preset := realm.ProviderTemplate(typ)
-	if typ == realm.TypeGoogle { // by OAuth 2.0 alone
-		preset.AuthorizationURL, preset.TokenURL = "https://accounts.google.com/o/oauth2/v2/auth", "https://oauth2.googleapis.com/token"
-		preset.UserInfoURL = "https://www.googleapis.com/oauth2/v3/userinfo"
+// legacySocialType returns a legacy social login node type, which has the identity provider's
+// settings as node attributes. Their defaults come from the provider template for providerType.
+func legacySocialType(name, title, providerType, defaultProvider, defaultScopes string) node.Type {
+	defaults := realm.ProviderTemplate(providerType)
+	if providerType == realm.TypeGoogle { // the legacy Google node uses plain OAuth 2.0, not OpenID Connect
+		defaults.AuthorizationURL, defaults.TokenURL = "https://accounts.google.com/o/oauth2/v2/auth", "https://oauth2.googleapis.com/token"
+		defaults.UserInfoURL = "https://www.googleapis.com/oauth2/v3/userinfo"
 	}
-	or := func(value string) node.Rule {
+	defaultOrRequired := func(value string) node.Rule {
 		if value == "" {
 			return node.Required
 		}
@@ -42,45 +43,45 @@ func olderProviderType(name, title, typ, provider, scopes string) node.Type {
 	return node.Type{
 		Name:     name,
 		Title:    title,
-		Help:     describeOlderProvider(typ),
+		Help:     describeLegacySocial(providerType),
 		Refusals: node.Refusals{noAccount: {Reason: node.NotLinked, Text: "no account is linked to the user's identity at the identity provider"}},
 		New: func(c *node.Config) (node.Node, error) {
-			p := realm.ProviderTemplate(typ)
+			p := realm.ProviderTemplate(providerType)
 			p.ClientID, p.Secret = c.String("clientId", "Client ID", node.Required), realm.ProviderSecret(c.String("clientSecret", "Client Secret", node.Secret("tokenEndpoint")))
-			p.AuthorizationURL = c.String("authorizeEndpoint", "Authentication Endpoint URL", or(preset.AuthorizationURL))
-			p.TokenURL = c.String("tokenEndpoint", "Access Token Endpoint URL", or(preset.TokenURL))
-			p.UserInfoURL = c.String("userInfoEndpoint", "User Profile Service URL", or(preset.UserInfoURL))
-			p.Scopes = []string{c.String("scopeString", "OAuth Scope", or(scopes))}
+			p.AuthorizationURL = c.String("authorizeEndpoint", "Authentication Endpoint URL", defaultOrRequired(defaults.AuthorizationURL))
+			p.TokenURL = c.String("tokenEndpoint", "Access Token Endpoint URL", defaultOrRequired(defaults.TokenURL))
+			p.UserInfoURL = c.String("userInfoEndpoint", "User Profile Service URL", defaultOrRequired(defaults.UserInfoURL))
+			p.Scopes = []string{c.String("scopeString", "OAuth Scope", defaultOrRequired(defaultScopes))}
 			p.RedirectURI = c.String("redirectURI", "Redirect URL")
-			p.Name = c.String("provider", "Social Provider", or(provider))
-			p.SubjectField = c.String("authenticationIdKey", "Auth ID Key", node.Default(preset.SubjectField))
+			p.Name = c.String("provider", "Social Provider", defaultOrRequired(defaultProvider))
+			p.SubjectField = c.String("authenticationIdKey", "Auth ID Key", node.Default(defaults.SubjectField))
 			p.BasicAuth = c.Bool("basicAuth", "Use Basic Auth", node.Default(true))
-			if typ == realm.TypeOAuth2 {
+			if providerType == realm.TypeOAuth2 {
 				c.String("scopeDelimiter", "Scope Delimiter")
 				p.TrustEmail = c.Bool("trustEmail", "Trust Email Addresses Without email_verified")
 			}
-			n := olderProvider{provider: &p}
+			n := legacySocialNode{provider: &p}
 			err := errors.Join(
-				ownClass("cfgAccountProviderClass", c.String("cfgAccountProviderClass", "Account Provider"), defaultAccounts),
-				n.account.read("cfgAccountMapperClass", []string{c.String("cfgAccountMapperClass", "Account Mapper")},
+				checkJavaClass("cfgAccountProviderClass", c.String("cfgAccountProviderClass", "Account Provider"), defaultAccountProviderClass),
+				n.accountMapping.parse("cfgAccountMapperClass", []string{c.String("cfgAccountMapperClass", "Account Mapper")},
 					c.StringMap("cfgAccountMapperConfiguration", "Account Mapper Configuration")),
-				n.profile.read("cfgAttributeMappingClasses", c.StringList("cfgAttributeMappingClasses", "Attribute Mapper"),
+				n.profileMapping.parse("cfgAttributeMappingClasses", c.StringList("cfgAttributeMappingClasses", "Attribute Mapper"),
 					c.StringMap("cfgAttributeMappingConfiguration", "Attribute Mapper Configuration")))
-			n.intoSession = c.Bool("saveUserAttributesToSession", "Save attributes in the session", node.Default(true))
-			n.iss = c.Bool("cfgMixUpMitigation", "OAuth 2.0 Mix-Up Mitigation enabled")
+			n.saveToSession = c.Bool("saveUserAttributesToSession", "Save attributes in the session", node.Default(true))
+			n.requireIssuer = c.Bool("cfgMixUpMitigation", "OAuth 2.0 Mix-Up Mitigation enabled")
 			p.Issuer = c.String("issuer", "Token Issuer")
-			if !n.iss {
+			if !n.requireIssuer {
 				p.Issuer = ""
 			}
-			c.Inputs(keyVisit(c.ID))
+			c.Inputs(oauthSeedKey(c.ID))
 			c.Outcomes(accountExists, noAccount)
 			return n, err
 		},
 	}
 }
 
-func describeOlderProvider(typ string) node.Help {
-	provider := map[string]string{realm.TypeFacebook: "Facebook", realm.TypeGoogle: "Google", realm.TypeOAuth2: "an OAuth 2.0 identity provider"}[typ]
+func describeLegacySocial(providerType string) node.Help {
+	provider := map[string]string{realm.TypeFacebook: "Facebook", realm.TypeGoogle: "Google", realm.TypeOAuth2: "an OAuth 2.0 identity provider"}[providerType]
 	help := node.Help{
 		Category: node.CategoryProviders,
 		Purpose: "Logs the user in with " + provider + ", using settings in the node instead of the realm's identity providers. " +
@@ -115,7 +116,7 @@ func describeOlderProvider(typ string) node.Help {
 		},
 		Example: []string{"clientId: my-client", `clientSecret: "&{esv.social.secret}"`},
 	}
-	if typ == realm.TypeOAuth2 {
+	if providerType == realm.TypeOAuth2 {
 		help.Attributes["scopeDelimiter"] = node.NoEffect
 		help.Attributes["trustEmail"] = "Treats the identity provider's email addresses as verified even without the claim `email_verified`."
 		help.Example = append(help.Example,
@@ -129,31 +130,35 @@ func describeOlderProvider(typ string) node.Help {
 	return help
 }
 
-// AM's own classes, whose work these nodes do.
+// The PingAM Java classes whose behavior the legacy social login nodes implement.
 const (
-	defaultAccounts = "DefaultAccountProvider"
-	jsonMapper      = "JsonAttributeMapper"
+	defaultAccountProviderClass = "DefaultAccountProvider"
+	jsonMapperClass             = "JsonAttributeMapper"
 )
 
-func ownClass(attribute, class, own string) error {
-	if class != "" && !strings.HasSuffix("."+class, "."+own) {
+// checkJavaClass returns an error unless class, the value of a node attribute, is empty or names
+// the supported PingAM class. The package prefix is ignored.
+func checkJavaClass(attribute, class, supported string) error {
+	if class != "" && !strings.HasSuffix("."+class, "."+supported) {
 		return fmt.Errorf("%s: the Java class %.200q is not supported: use a Social Provider Handler with a script", attribute, class)
 	}
 	return nil
 }
 
-// mapping makes attributes of what a provider says.
-type mapping struct {
-	attributes map[string]string // by claim
-	prefixes   map[string]string // of values, by attribute or "*"
+// claimMapping maps an identity provider's claims to user attributes.
+type claimMapping struct {
+	attributes map[string]string // user attribute name, keyed by claim name
+	prefixes   map[string]string // prefix to add to each value, keyed by attribute name or "*" for all
 }
 
-// read takes AM's mappers, "class|attribute,attribute|prefix", and their table.
-func (m *mapping) read(attribute string, mappers []string, table map[string]string) error {
-	m.attributes, m.prefixes = table, map[string]string{}
+// parse initializes m from PingAM's mapper settings: strings of the form
+// "class|attribute,attribute|prefix", and a table from claims to attributes. attribute names the
+// setting in error messages.
+func (m *claimMapping) parse(attribute string, mappers []string, claimToAttribute map[string]string) error {
+	m.attributes, m.prefixes = claimToAttribute, map[string]string{}
 	for _, mapper := range mappers {
 		parts := strings.SplitN(mapper, "|", 3)
-		if err := ownClass(attribute, parts[0], jsonMapper); err != nil {
+		if err := checkJavaClass(attribute, parts[0], jsonMapperClass); err != nil {
 			return err
 		}
 		if len(parts) == 3 {
@@ -165,84 +170,89 @@ func (m *mapping) read(attribute string, mappers []string, table map[string]stri
 	return nil
 }
 
-func (m mapping) of(raw map[string]any) map[string]any {
-	made := map[string]any{}
+// apply returns the user attributes for claims, with the configured prefixes added. A claim name
+// with dots selects a nested claim.
+func (m claimMapping) apply(claims map[string]any) map[string]any {
+	mapped := map[string]any{}
 	for _, claim := range slices.Sorted(maps.Keys(m.attributes)) {
-		var at any = raw
+		var current any = claims
 		for name := range strings.SplitSeq(claim, ".") {
-			object, _ := at.(map[string]any)
-			at = object[name]
+			object, _ := current.(map[string]any)
+			current = object[name]
 		}
 		attribute := m.attributes[claim]
-		for _, value := range texts(at) {
-			had, _ := made[attribute].([]any)
-			made[attribute] = append(had, cmp.Or(m.prefixes[attribute], m.prefixes["*"])+value)
+		for _, value := range toStrings(current) {
+			values, _ := mapped[attribute].([]any)
+			mapped[attribute] = append(values, cmp.Or(m.prefixes[attribute], m.prefixes["*"])+value)
 		}
 	}
-	return made
+	return mapped
 }
 
-func (n olderProvider) Process(c *node.Context) (node.Action, error) {
-	if sent := c.Request.Parameters; n.iss && c.Answers != nil && len(sent["code"]) > 0 && len(sent["iss"]) == 0 {
-		return nil, notVouched(n.provider, "the authorization response has no iss parameter, which cfgMixUpMitigation requires")
+func (n legacySocialNode) Process(c *node.Context) (node.Action, error) {
+	if params := c.Request.Parameters; n.requireIssuer && c.Answers != nil && len(params["code"]) > 0 && len(params["iss"]) == 0 {
+		return nil, providerAuthError(n.provider, "the authorization response has no iss parameter, which cfgMixUpMitigation requires")
 	}
-	ask, vouched, err := visit(c, n.provider, false)
-	if ask != nil || err != nil {
-		return ask, err
+	prompt, federated, err := authenticateAtProvider(c, n.provider, false)
+	if prompt != nil || err != nil {
+		return prompt, err
 	}
-	vouched.Raw = maps.Clone(vouched.Raw)
-	vouched.Raw[n.provider.SubjectField] = vouched.Subject // with all its digits
-	names, attributes := n.account.of(vouched.Raw), n.profile.of(vouched.Raw)
-	if len(n.account.attributes) == 0 {
-		names[identity.AttributeLinks] = []any{n.provider.LinkID(vouched.Subject)}
+	federated.Raw = maps.Clone(federated.Raw)
+	federated.Raw[n.provider.SubjectField] = federated.Subject // use the subject's string form, because a numeric ID decoded as a float can lose digits
+	searchAttributes, attributes := n.accountMapping.apply(federated.Raw), n.profileMapping.apply(federated.Raw)
+	if len(n.accountMapping.attributes) == 0 {
+		searchAttributes[identity.AttributeLinks] = []any{n.provider.LinkID(federated.Subject)}
 	}
 	for name, value := range attributes {
-		if n.intoSession && !session.IsProtectedProperty(name) {
-			c.Ending.SetProperty(name, firstText(value))
+		if n.saveToSession && !session.IsProtectedProperty(name) {
+			c.Ending.SetProperty(name, firstString(value))
 		}
 	}
-	for _, attribute := range slices.Sorted(maps.Keys(names)) {
-		found, err := accountBy(c, attribute, firstText(names[attribute]))
+	for _, attribute := range slices.Sorted(maps.Keys(searchAttributes)) {
+		found, err := findAccountByAttribute(c, attribute, firstString(searchAttributes[attribute]))
 		if err != nil {
 			return nil, err
 		}
 		if found.OK {
-			return signedInElsewhere(c, found)
+			return acceptLinkedAccount(c, found)
 		}
 	}
-	c.State.PutShared(keyUserInfo, map[string]any{"attributes": attributes, "userNames": names})
-	if address := firstText(attributes["mail"]); address != "" {
+	c.State.PutShared(keyUserInfo, map[string]any{"attributes": attributes, "userNames": searchAttributes})
+	if address := firstString(attributes["mail"]); address != "" {
 		c.State.PutShared(node.KeyEmail, address)
 	}
 	return node.Goto(noAccount), nil
 }
 
-func accountBy(c *node.Context, attribute, value string) (node.UserResult, error) {
+// findAccountByAttribute looks up the account whose attribute has the given value. The attribute
+// may also be the username or the list of identity provider links.
+func findAccountByAttribute(c *node.Context, attribute, value string) (node.UserResult, error) {
 	switch {
 	case identity.IsLinkAttribute(attribute):
-		return linkedTo(c, value)
-	case isName(attribute):
+		return findLinkedAccount(c, value)
+	case isUsernameAttribute(attribute):
 		return node.Do(c, node.Lookup{User: value}), nil
 	}
 	return node.Do(c, node.Lookup{Attribute: attribute, Value: value}), nil
 }
 
-// provision makes an account for somebody whom a provider has vouched for, with whatever that has told.
-type provision struct{}
+// provisionAccount is the node that creates an account from the profile returned by an identity
+// provider (just-in-time provisioning).
+type provisionAccount struct{}
 
-func provisionType() node.Type {
+func provisionAccountType() node.Type {
 	return node.Type{
 		Name:  "ProvisionDynamicAccountNode",
 		Title: "Provision Dynamic Account",
-		Help:  describeProvision(),
+		Help:  describeProvisionAccount(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(append(objectInputs(), keyUserInfo)...)
-			return provision{}, ownClass("accountProviderClass", c.String("accountProviderClass", "Account Provider"), defaultAccounts)
+			c.Inputs(append(objectStateKeys(), keyUserInfo)...)
+			return provisionAccount{}, checkJavaClass("accountProviderClass", c.String("accountProviderClass", "Account Provider"), defaultAccountProviderClass)
 		},
 	}
 }
 
-func describeProvision() node.Help {
+func describeProvisionAccount() node.Help {
 	return node.Help{
 		Category: node.CategoryProviders,
 		Purpose: "Creates an account from the profile that an identity provider has returned, and links it to that identity provider. " +
@@ -256,36 +266,37 @@ func describeProvision() node.Help {
 	}
 }
 
-func (provision) Process(c *node.Context) (node.Action, error) {
-	o := collectedObject(c.State, nil)
-	told, _ := c.State.Get(keyUserInfo).(map[string]any)
-	if told == nil && !c.State.Has(keyLink) {
+func (provisionAccount) Process(c *node.Context) (node.Action, error) {
+	o := buildCollectedObject(c.State, nil)
+	userInfo, _ := c.State.Get(keyUserInfo).(map[string]any)
+	if userInfo == nil && !c.State.Has(keyPendingLink) {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyUserInfo)
 	}
 	for _, part := range []string{"attributes", "userNames"} {
-		attributes, _ := told[part].(map[string]any)
+		attributes, _ := userInfo[part].(map[string]any)
 		for _, name := range slices.Sorted(maps.Keys(attributes)) {
-			if collect(o.Attributes, name, attributes[name], nil); isName(name) {
-				o.Name = firstText(attributes[name])
+			if flattenAttribute(o.Attributes, name, attributes[name], nil); isUsernameAttribute(name) {
+				o.Name = firstString(attributes[name])
 			}
 		}
 	}
-	// AM draws a name that nobody could type.
-	who := identity.Identity{Attributes: o.Attributes}
-	o.Name = cmp.Or(o.Name, firstOf(who, "mail"), firstText(listOf(who.Links())))
+	// If the provider supplied no username, use the email address or else the account link. PingAM
+	// instead generates a random name, which users could not type.
+	user := identity.Identity{Attributes: o.Attributes}
+	o.Name = cmp.Or(o.Name, firstAttributeValue(user, "mail"), firstString(toAnySlice(user.Links())))
 	o.Password = cmp.Or(o.Password, identity.Secret(c.State.GetString(node.KeyPassword)))
-	var made node.UserResult
-	if withLink(c, &o, node.Lookup{}) {
-		made = createAccount(c, o)
+	var created node.UserResult
+	if addPendingLink(c, &o, node.Lookup{}) {
+		created = createAccount(c, o)
 	}
 	switch {
-	case errors.Is(made.Refused, identity.ErrNameTaken):
+	case errors.Is(created.Refused, identity.ErrNameTaken):
 		return nil, node.Refusal{Reason: node.NotLinked, Text: "cannot create the account: the username is in use"}
-	case !made.OK:
-		return nil, fmt.Errorf("cannot create the account: %w", cmp.Or(made.Refused, errors.New(cmp.Or(c.Reason, "the user store rejected the change"))))
+	case !created.OK:
+		return nil, fmt.Errorf("cannot create the account: %w", cmp.Or(created.Refused, errors.New(cmp.Or(c.Reason, "the user store rejected the change"))))
 	}
-	identify(c, made.Identity, made.UniversalID)
-	c.State.PutShared(node.KeyUsername, made.Identity.Name)
-	c.State.Remove(keyLink)
+	setIdentifiedUser(c, created.Identity, created.UniversalID)
+	c.State.PutShared(node.KeyUsername, created.Identity.Name)
+	c.State.Remove(keyPendingLink)
 	return node.Goto(node.Next), nil
 }

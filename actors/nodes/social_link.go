@@ -11,20 +11,23 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Outcomes of the nodes that have somebody sign in at a provider.
+// Outcomes of the social login nodes.
 const (
 	accountExists tree.Outcome = "ACCOUNT_EXISTS"
 	noAccount     tree.Outcome = "NO_ACCOUNT"
 )
 
-// keyLink has the link of somebody whom a provider has vouched for and no account knows, until one is given it.
-const keyLink = "socialLink"
+// keyPendingLink is the state key for the link to an external identity that has been authenticated
+// but has no account yet. A later node adds the link to an account.
+const keyPendingLink = "socialLink"
 
-// keyCopiedLinks holds the links that Identify Existing User has copied from the account into the state.
+// keyCopiedLinks is the state key for the identity provider links that the Identify Existing User
+// node copied from the account.
 const keyCopiedLinks = "copiedLinks"
 
-// linkedTo finds the account that has a link. Other than most values, that is compared to the letter.
-func linkedTo(c *node.Context, link string) (node.UserResult, error) {
+// findLinkedAccount returns the account that is linked to an external identity, or an error if
+// several are. Unlike most attribute values, link must match exactly.
+func findLinkedAccount(c *node.Context, link string) (node.UserResult, error) {
 	for _, attribute := range identity.LinkAttributes() {
 		switch found := node.Do(c, node.Lookup{Attribute: attribute, Value: link}); {
 		case errors.Is(found.Refused, identity.ErrAmbiguous):
@@ -36,38 +39,40 @@ func linkedTo(c *node.Context, link string) (node.UserResult, error) {
 	return node.UserResult{}, nil
 }
 
-// signedInElsewhere goes on with the account of somebody whom a provider has vouched for. That is no way for a journey to
-// become that of another user.
-func signedInElsewhere(c *node.Context, found node.UserResult) (node.Action, error) {
-	if c.Ending.User != "" && !identity.SameName(c.Ending.User, found.Identity.Name) {
+// acceptLinkedAccount records that the linked account's user has authenticated at an identity
+// provider, and returns ACCOUNT_EXISTS. It fails if an earlier node has identified a different
+// user.
+func acceptLinkedAccount(c *node.Context, linked node.UserResult) (node.Action, error) {
+	if c.Ending.User != "" && !identity.SameName(c.Ending.User, linked.Identity.Name) {
 		return nil, node.Refusal{Reason: node.LinkedElsewhere, Text: "the account at the identity provider is linked to another user"}
 	}
-	identify(c, found.Identity, found.UniversalID)
-	c.Verified(found.Identity.Name, account.IdentityProvider)
-	c.State.PutShared(node.KeyUsername, found.Identity.Name)
+	setIdentifiedUser(c, linked.Identity, linked.UniversalID)
+	c.Verified(linked.Identity.Name, account.IdentityProvider)
+	c.State.PutShared(node.KeyUsername, linked.Identity.Name)
 	return node.Goto(accountExists), nil
 }
 
-// withLink gives an object the link that waits for an account, beside those that the account has: nodes on the way may
-// have put another list into the state. It is false where somebody else has got the link meanwhile. user finds no account
-// for a new one.
-func withLink(c *node.Context, o *node.Object, user node.Lookup) bool {
-	link := c.State.GetString(keyLink)
+// addPendingLink adds the login's pending identity provider link, if any, to object. It starts from
+// the stored links of the account that lookup finds, because other nodes may have changed the list
+// in the login state. Pass a zero lookup for a new account. It returns false if another account has
+// acquired the link in the meantime.
+func addPendingLink(c *node.Context, object *node.Object, lookup node.Lookup) bool {
+	link := c.State.GetString(keyPendingLink)
 	if link == "" {
 		return true
 	}
-	var who identity.Identity
-	if user != (node.Lookup{}) {
-		who = node.Do(c, user).Identity
-		o.Attributes[identity.AttributeLinks] = slices.Clone(who.Attributes[identity.AttributeLinks])
+	var user identity.Identity
+	if lookup != (node.Lookup{}) {
+		user = node.Do(c, lookup).Identity
+		object.Attributes[identity.AttributeLinks] = slices.Clone(user.Attributes[identity.AttributeLinks])
 	} else {
-		who.Name = o.Name // as it is found when the step is run again
+		user.Name = object.Name // a retried step finds the account that its first attempt created, which is not a conflict
 	}
-	if links := o.Attributes[identity.AttributeLinks]; !slices.Contains(links, link) {
-		o.Attributes[identity.AttributeLinks] = append(links, link)
+	if links := object.Attributes[identity.AttributeLinks]; !slices.Contains(links, link) {
+		object.Attributes[identity.AttributeLinks] = append(links, link)
 	}
-	other, err := linkedTo(c, link)
-	if err != nil || other.OK && !identity.SameName(other.Identity.Name, who.Name) {
+	other, err := findLinkedAccount(c, link)
+	if err != nil || other.OK && !identity.SameName(other.Identity.Name, user.Name) {
 		c.Reason = "the account at the identity provider is linked to another user"
 		return false
 	}

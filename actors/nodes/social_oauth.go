@@ -12,73 +12,80 @@ import (
 	"sojourn/internal/realm"
 )
 
-// keyVisit is where a node keeps what the state, the nonce and the verifier of a visit to a provider are made of, until
-// somebody comes back. Whatever they bring uses it up.
-func keyVisit(id tree.NodeID) string { return string(id) + ".visit" }
+// oauthSeedKey returns the state key for the random seed from which a node derives the OAuth state,
+// nonce and PKCE verifier. The first response from the identity provider consumes the seed, even if
+// it is invalid.
+func oauthSeedKey(id tree.NodeID) string { return string(id) + ".visit" }
 
-// visit sends somebody to a provider, and learns who they are when they come back: one of its first two results is
-// set, unless the error is a node.Refusal. A native application signs in by itself, and brings a token.
-func visit(c *node.Context, p *realm.IdentityProvider, native bool) (node.Action, node.FederatedIdentity, error) {
-	seed := c.State.GetString(keyVisit(c.ID))
+// authenticateAtProvider runs the OAuth authorization code flow with an identity provider. The
+// first call returns an action that redirects the user. The call after the user's return redeems
+// the code and returns the authenticated identity, or a node.Refusal error. A native client instead
+// logs in with the provider's SDK and submits a token.
+func authenticateAtProvider(c *node.Context, provider *realm.IdentityProvider, nativeClient bool) (node.Action, node.FederatedIdentity, error) {
+	seed := c.State.GetString(oauthSeedKey(c.ID))
 	if c.Answers != nil && seed != "" {
-		proof, err := brought(c, authorizing(p, seed, native), native)
-		c.State.Remove(keyVisit(c.ID))
+		redeem, err := parseAuthorizationResponse(c, newAuthorizationRequest(provider, seed, nativeClient), nativeClient)
+		c.State.Remove(oauthSeedKey(c.ID))
 		if err != nil {
 			return nil, node.FederatedIdentity{}, err
 		}
-		switch vouched := node.Do(c, proof); {
-		case vouched.Lost: // they are still signed in there
-		case vouched.Subject == "":
-			return nil, vouched, notVouched(p, vouched.Fault)
+		switch federated := node.Do(c, redeem); {
+		case federated.Lost: // a failed cluster member may have redeemed the code, so redirect to the identity provider again
+		case federated.Subject == "":
+			return nil, federated, providerAuthError(provider, federated.Fault)
 		default:
-			c.VerifiedEmail, _ = vouched.Profile["email"].(string) // present only if the identity provider has verified it
-			return nil, vouched, nil
+			c.VerifiedEmail, _ = federated.Profile["email"].(string) // the profile has an email address only if the identity provider has verified it
+			return nil, federated, nil
 		}
 	}
-	drawn, err := draw(c, 32, "the OAuth state")
+	random, err := randomBytes(c, 32, "the OAuth state")
 	if err != nil {
 		return nil, node.FederatedIdentity{}, err
 	}
-	seed = base64.RawURLEncoding.EncodeToString(drawn)
-	a := authorizing(p, seed, native)
-	ask := callback.NewProvider(p.Name, p.ClientID, p.RedirectURI, a.Nonce, p.Scopes, p.ACRValues)
-	if !native {
-		to := node.Do(c, a)
-		if to.URL == "" {
-			return nil, node.FederatedIdentity{}, notVouched(p, to.Fault)
+	seed = base64.RawURLEncoding.EncodeToString(random)
+	authRequest := newAuthorizationRequest(provider, seed, nativeClient)
+	prompt := callback.NewProvider(provider.Name, provider.ClientID, provider.RedirectURI, authRequest.Nonce, provider.Scopes, provider.ACRValues)
+	if !nativeClient {
+		redirect := node.Do(c, authRequest)
+		if redirect.URL == "" {
+			return nil, node.FederatedIdentity{}, providerAuthError(provider, redirect.Fault)
 		}
-		ask = callback.NewRedirect(to.URL)
+		prompt = callback.NewRedirect(redirect.URL)
 	}
-	c.State.PutTransient(keyVisit(c.ID), seed)
-	return node.Ask{Callbacks: []callback.Callback{ask}}, node.FederatedIdentity{}, nil
+	c.State.PutTransient(oauthSeedKey(c.ID), seed)
+	return node.Ask{Callbacks: []callback.Callback{prompt}}, node.FederatedIdentity{}, nil
 }
 
-func authorizing(p *realm.IdentityProvider, seed string, native bool) node.Authorize {
-	derived := func(purpose string) string {
-		sum := sha256.Sum256([]byte(purpose + "\x00" + p.Name + "\x00" + seed))
+// newAuthorizationRequest derives the OAuth state and, where the provider uses them, the nonce and
+// PKCE verifier from seed. The same seed always gives the same request.
+func newAuthorizationRequest(provider *realm.IdentityProvider, seed string, nativeClient bool) node.Authorize {
+	derive := func(purpose string) string {
+		sum := sha256.Sum256([]byte(purpose + "\x00" + provider.Name + "\x00" + seed))
 		return base64.RawURLEncoding.EncodeToString(sum[:])
 	}
-	a := node.Authorize{Provider: p, State: derived("state")}
-	if p.UsesOpenID() && (!native || p.NativeNonce) {
-		a.Nonce = derived("nonce")
+	authRequest := node.Authorize{Provider: provider, State: derive("state")}
+	if provider.UsesOpenID() && (!nativeClient || provider.NativeNonce) {
+		authRequest.Nonce = derive("nonce")
 	}
-	if p.PKCE && !native {
-		a.Verifier = derived("verifier")
+	if provider.PKCE && !nativeClient {
+		authRequest.Verifier = derive("verifier")
 	}
-	return a
+	return authRequest
 }
 
-// brought is the proof that somebody has come back with.
-func brought(c *node.Context, a node.Authorize, native bool) (r node.Redeem, err error) {
-	r.Authorize = a
-	if native {
-		if r.Proof, err = c.Answer(0).Text(0); err != nil {
-			return r, err
+// parseAuthorizationResponse extracts the authorization code from the identity provider's redirect,
+// and checks the state parameter with a constant-time comparison. For a native client, it reads the
+// submitted token instead.
+func parseAuthorizationResponse(c *node.Context, authRequest node.Authorize, nativeClient bool) (redeem node.Redeem, err error) {
+	redeem.Authorize = authRequest
+	if nativeClient {
+		if redeem.Proof, err = c.Answer(0).Text(0); err != nil {
+			return redeem, err
 		}
-		if r.Kind, err = c.Answer(0).Text(1); err == nil && r.Proof == "" {
-			err = notVouched(a.Provider, "the app submitted no token")
+		if redeem.Kind, err = c.Answer(0).Text(1); err == nil && redeem.Proof == "" {
+			err = providerAuthError(authRequest.Provider, "the app submitted no token")
 		}
-		return r, err
+		return redeem, err
 	}
 	parameter := func(name string) string {
 		if values := c.Request.Parameters[name]; len(values) == 1 {
@@ -86,18 +93,18 @@ func brought(c *node.Context, a node.Authorize, native bool) (r node.Redeem, err
 		}
 		return ""
 	}
-	r.Kind, r.Proof, r.Issuer, r.User = node.AuthorizationCode, parameter("code"), parameter("iss"), parameter("user")
-	switch refused := parameter("error"); {
-	case refused != "":
-		err = notVouched(a.Provider, fmt.Sprintf("the authorization response has the error %.80q", refused))
-	case r.Proof == "":
-		err = notVouched(a.Provider, "the authorization response has no code")
-	case subtle.ConstantTimeCompare([]byte(parameter("state")), []byte(a.State)) != 1:
-		err = notVouched(a.Provider, "the state in the authorization response does not match this login")
+	redeem.Kind, redeem.Proof, redeem.Issuer, redeem.User = node.AuthorizationCode, parameter("code"), parameter("iss"), parameter("user")
+	switch errorCode := parameter("error"); {
+	case errorCode != "":
+		err = providerAuthError(authRequest.Provider, fmt.Sprintf("the authorization response has the error %.80q", errorCode))
+	case redeem.Proof == "":
+		err = providerAuthError(authRequest.Provider, "the authorization response has no code")
+	case subtle.ConstantTimeCompare([]byte(parameter("state")), []byte(authRequest.State)) != 1:
+		err = providerAuthError(authRequest.Provider, "the state in the authorization response does not match this login")
 	}
-	return r, err
+	return redeem, err
 }
 
-func notVouched(p *realm.IdentityProvider, why string) node.Refusal {
-	return node.Refusal{Reason: node.NoProvider, Text: fmt.Sprintf("identity provider %q: %s", p.Name, why)}
+func providerAuthError(provider *realm.IdentityProvider, reason string) node.Refusal {
+	return node.Refusal{Reason: node.NoProvider, Text: fmt.Sprintf("identity provider %q: %s", provider.Name, reason)}
 }

@@ -10,20 +10,21 @@ import (
 	"sojourn/internal/realm"
 )
 
-// keyProvider names the identity provider that somebody has chosen.
-const keyProvider = "selectedIdp"
+// keySelectedProvider is the state key for the name of the identity provider that the user chose.
+const keySelectedProvider = "selectedIdp"
 
-// Outcomes of a Select Identity Provider.
+// Outcomes of the Select Identity Provider node.
 const (
-	elsewhere tree.Outcome = "socialAuthentication"
-	here      tree.Outcome = realm.LocalLogin
+	outcomeSocialLogin tree.Outcome = "socialAuthentication"
+	outcomeLocalLogin  tree.Outcome = realm.LocalLogin
 )
 
-// providerChoice asks where somebody signs in. With one way alone it does not ask.
+// providerChoice is the node that lets the user choose an identity provider or a local login. If
+// there is only one option, it does not prompt.
 type providerChoice struct {
-	local, linked bool
-	attribute     string
-	only          []string
+	offerLocal, linkedOnly bool
+	identityAttribute      string
+	allowedProviders       []string
 }
 
 func providerChoiceType() node.Type {
@@ -32,19 +33,19 @@ func providerChoiceType() node.Type {
 		Title:           "Select Identity Provider",
 		Help:            describeProviderChoice(),
 		Pure:            true,
-		SkipPageOutcome: elsewhere,
+		SkipPageOutcome: outcomeSocialLogin,
 		New: func(c *node.Config) (node.Node, error) {
 			n := providerChoice{
-				local:  c.Bool("includeLocalAuthentication", "Include local authentication", node.Default(true)),
-				linked: c.Bool("offerOnlyExisting", "Offer only existing providers"),
+				offerLocal: c.Bool("includeLocalAuthentication", "Include local authentication", node.Default(true)),
+				linkedOnly: c.Bool("offerOnlyExisting", "Offer only existing providers"),
 			}
 			c.String("passwordAttribute", "Password attribute", node.Default("password"))
-			n.attribute = identityAttribute(c, "mail")
-			n.only = c.StringList("filteredProviders", "Filter Enabled Providers")
-			if c.Outcomes(elsewhere); n.local {
-				c.Outcomes(here)
+			n.identityAttribute = readIdentityAttribute(c, "mail")
+			n.allowedProviders = c.StringList("filteredProviders", "Filter Enabled Providers")
+			if c.Outcomes(outcomeSocialLogin); n.offerLocal {
+				c.Outcomes(outcomeLocalLogin)
 			}
-			if n.linked {
+			if n.linkedOnly {
 				c.MarkImpure()
 			}
 			return n, nil
@@ -80,53 +81,54 @@ func (n providerChoice) Process(c *node.Context) (node.Action, error) {
 		if chosen, err = c.Answer(0).Text(0); err != nil {
 			return nil, err
 		}
-		if n.local && (chosen == "" || chosen == realm.LocalLogin) { // SDKs leave it empty where nobody has pressed a button
-			return node.Goto(here), nil
+		if n.offerLocal && (chosen == "" || chosen == realm.LocalLogin) { // SDKs submit an empty choice if the user pressed no provider button
+			return node.Goto(outcomeLocalLogin), nil
 		}
 	}
-	offered, local := n.offered(c)
+	offered, offerLocal := n.offeredProviders(c)
 	switch {
 	case offered.FindEnabled(chosen) != nil:
-	case len(offered) == 1 && !local:
+	case len(offered) == 1 && !offerLocal:
 		chosen = offered[0].Name
 	case len(offered) > 0:
-		return node.Ask{Callbacks: []callback.Callback{choiceOf(offered, local)}}, nil
-	case n.local:
-		return node.Goto(here), nil
+		return node.Ask{Callbacks: []callback.Callback{newProviderChoiceCallback(offered, offerLocal)}}, nil
+	case n.offerLocal:
+		return node.Goto(outcomeLocalLogin), nil
 	default:
 		return nil, errors.New(`there is no identity provider to offer: check the realm's with "sojourn providers list"`)
 	}
-	c.State.PutShared(keyProvider, chosen)
-	return node.Goto(elsewhere), nil
+	c.State.PutShared(keySelectedProvider, chosen)
+	return node.Goto(outcomeSocialLogin), nil
 }
 
-// offered are the providers that somebody may choose, and whether a login here is among the ways.
-func (n providerChoice) offered(c *node.Context) (offered realm.IdentityProviders, local bool) {
+// offeredProviders returns the identity providers that the user may choose, and whether to offer a
+// local login as well.
+func (n providerChoice) offeredProviders(c *node.Context) (offered realm.IdentityProviders, offerLocal bool) {
 	all := c.Settings.IdentityProviders
 	offered = slices.DeleteFunc(slices.Clone(all), func(p *realm.IdentityProvider) bool {
-		return p.Disabled || len(n.only) > 0 && !slices.Contains(n.only, p.Name)
+		return p.Disabled || len(n.allowedProviders) > 0 && !slices.Contains(n.allowedProviders, p.Name)
 	})
-	if !n.linked || len(offered) == 0 {
-		return offered, n.local
+	if !n.linkedOnly || len(offered) == 0 {
+		return offered, n.offerLocal
 	}
-	who, _ := findIdentified(c, n.attribute) // nobody has no links
+	user, _ := findIdentifiedUser(c, n.identityAttribute) // an unknown user is treated like a user with no linked providers
 	offered = slices.DeleteFunc(offered, func(p *realm.IdentityProvider) bool {
-		return !slices.ContainsFunc(who.Links(), func(link string) bool { return all.FindByLink(link) == p })
+		return !slices.ContainsFunc(user.Links(), func(link string) bool { return all.FindByLink(link) == p })
 	})
-	return offered, n.local && who.HasPassword()
+	return offered, n.offerLocal && user.HasPassword()
 }
 
-func choiceOf(offered realm.IdentityProviders, local bool) callback.Callback {
-	var all []any
+func newProviderChoiceCallback(offered realm.IdentityProviders, offerLocal bool) callback.Callback {
+	var choices []any
 	for _, p := range offered {
-		look := map[string]any{"buttonDisplayName": p.DisplayName()}
+		uiConfig := map[string]any{"buttonDisplayName": p.DisplayName()}
 		for name, value := range p.UIConfig {
-			look[name] = value
+			uiConfig[name] = value
 		}
-		all = append(all, map[string]any{"provider": p.Name, "uiConfig": look})
+		choices = append(choices, map[string]any{"provider": p.Name, "uiConfig": uiConfig})
 	}
-	if local {
-		all = append(all, map[string]any{"provider": realm.LocalLogin})
+	if offerLocal {
+		choices = append(choices, map[string]any{"provider": realm.LocalLogin})
 	}
-	return callback.NewProviderChoice(all)
+	return callback.NewProviderChoice(choices)
 }

@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Node types that only the step-up trees use.
+// Names of the node types that only the built-in step-up journeys use.
 const (
 	secondFactorChoiceName   = "SecondFactorChoiceNode"
 	storedTokenVerifierName  = "StoredTokenVerifierNode"
@@ -29,36 +29,37 @@ const (
 	chooseRecovery tree.Outcome = "recovery"
 )
 
-// secondFactorChoice lets the user choose among the account's second factors and a recovery code. If the
-// account has only one kind, it takes that without asking, unless alwaysAsk is set.
+// secondFactorChoice is the node that lets the user choose among the account's second factors and a
+// recovery code. If the account has only one kind of second factor, the node selects it without
+// prompting, unless alwaysAsk is set.
 type secondFactorChoice struct{ alwaysAsk bool }
 
 func secondFactorChoiceType() node.Type {
 	return node.Type{
 		Name: secondFactorChoiceName,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(keyOffered)
+			c.Inputs(keyOfferedFactors)
 			c.Outcomes(choosePasskey, chooseTOTP, choosePush, chooseRecovery)
 			return secondFactorChoice{alwaysAsk: c.Bool("alwaysAsk", "Always Ask")}, nil
 		},
 	}
 }
 
-// keyOffered holds the outcomes that the user was offered, in their order.
-const keyOffered = "offeredSecondFactors"
+// keyOfferedFactors is the state key for the outcomes that the user was offered, in display order.
+const keyOfferedFactors = "offeredSecondFactors"
 
 func (n secondFactorChoice) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
-		offered, _ := c.State.Get(keyOffered).([]any)
+		offered, _ := c.State.Get(keyOfferedFactors).([]any)
 		i, err := c.Answer(0).Index(0, len(offered))
 		if err != nil {
 			return nil, err
 		}
-		c.State.Remove(keyOffered)
+		c.State.Remove(keyOfferedFactors)
 		chosen, _ := offered[i].(string)
 		return node.Goto(chosen), nil
 	}
-	c.State.Remove(keyPush) // of a notification that the user has stopped waiting for
+	c.State.Remove(keyPushMessageID) // forget any earlier push notification that the user stopped waiting for
 	offered := usableSecondFactors(node.Do(c, node.Lookup{User: c.User()}).Identity)
 	switch {
 	case len(offered) == 0:
@@ -71,42 +72,44 @@ func (n secondFactorChoice) Process(c *node.Context) (node.Action, error) {
 	for i, outcome := range offered {
 		labels[i] = c.Localize(secondFactorLabels()[tree.Outcome(outcome)], outcome)
 	}
-	c.State.PutShared(keyOffered, listOf(offered))
+	c.State.PutShared(keyOfferedFactors, toAnySlice(offered))
 	return node.Ask{Callbacks: []callback.Callback{callback.NewChoice(c.Localize(secondFactorPrompts(), ""), labels, 0)}}, nil
 }
 
-// usableSecondFactors returns the outcomes for the kinds of which the user has a readable device.
-func usableSecondFactors(who identity.Identity) []string {
+// usableSecondFactors returns the outcome ("passkey", "totp" or "push") for each kind of second
+// factor of which the user has a readable device.
+func usableSecondFactors(user identity.Identity) []string {
 	kinds := map[string]factor.Kind{string(choosePasskey): factor.WebAuthn, string(chooseTOTP): factor.OATH, string(choosePush): factor.Push}
 	return slices.DeleteFunc([]string{string(choosePasskey), string(chooseTOTP), string(choosePush)}, func(outcome string) bool {
-		return len(factor.Devices(who, kinds[outcome])) == 0
+		return len(factor.Devices(user, kinds[outcome])) == 0
 	})
 }
 
-// storedTokenVerifierType is an OATH Token Verifier that ignores an app which the journey is registering.
-func storedTokenVerifierType() node.Type {
-	t := tokenVerifierType()
+// storedOATHVerifierType returns a variant of the OATH Token Verifier node that accepts codes only
+// from stored authenticator apps, and not from one that the login is enrolling.
+func storedOATHVerifierType() node.Type {
+	t := oathVerifierType()
 	newVerifier := t.New
 	t.Name = storedTokenVerifierName
 	t.New = func(c *node.Config) (node.Node, error) {
 		n, err := newVerifier(c)
-		verifier, _ := n.(tokenVerifier)
+		verifier, _ := n.(oathVerifier)
 		verifier.storedOnly = true
 		return verifier, err
 	}
 	return t
 }
 
-// appEnrollment is an OATH Registration whose issuer is the server's host name.
-type appEnrollment struct{ appRegistration }
+// appEnrollment is an OATH Registration node that uses the server's host name as the issuer.
+type appEnrollment struct{ oathRegistration }
 
 func appEnrollmentType() node.Type {
-	t := appRegistrationType()
+	t := oathRegistrationType()
 	newRegistration := t.New
 	t.Name = appEnrollmentName
 	t.New = func(c *node.Config) (node.Node, error) {
 		n, err := newRegistration(c)
-		registration, _ := n.(appRegistration)
+		registration, _ := n.(oathRegistration)
 		return appEnrollment{registration}, err
 	}
 	return t
@@ -116,11 +119,12 @@ func (n appEnrollment) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		n.issuer = cmp.Or(node.Do(c, node.ReadValue{Name: "am.server.fqdn"}), "Account")
 	}
-	return n.appRegistration.Process(c)
+	return n.oathRegistration.Process(c)
 }
 
-// passwordConfirmation asks for the user's password and verifies it. It does not put the password into
-// the state, which may hold a new one that the journey is about to store.
+// passwordConfirmation is the node that prompts for the user's current password and verifies it. It
+// does not put the password into the login state, which may hold a new password that the journey is
+// about to store.
 type passwordConfirmation struct{}
 
 func passwordConfirmationType() node.Type {
@@ -144,14 +148,15 @@ func (passwordConfirmation) Process(c *node.Context) (node.Action, error) {
 	if password == "" {
 		return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("Password")}, Header: c.Localize(passwordHeaders(), "")}, nil
 	}
-	checked := node.Do(c, node.Authenticate{User: c.User(), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
-	if checked.Verdict != identity.Match {
+	result := node.Do(c, node.Authenticate{User: c.User(), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
+	if result.Verdict != identity.Match {
 		return node.Goto(node.False), nil
 	}
-	c.Verified(checked.Identity.Name, account.Password)
+	c.Verified(result.Identity.Name, account.Password)
 	return node.Goto(node.True), nil
 }
 
+// secondFactorPrompts returns the prompt for choosing a second factor, by language.
 func secondFactorPrompts() map[string]string {
 	return map[string]string{
 		"en": "Choose how to confirm your identity", "de": "Wählen Sie, wie Sie Ihre Identität bestätigen", "fr": "Choisissez comment confirmer votre identité",
@@ -182,6 +187,7 @@ func recoveryCodeLabels() map[string]string {
 	}
 }
 
+// passwordHeaders returns the heading of the password confirmation page, by language.
 func passwordHeaders() map[string]string {
 	return map[string]string{
 		"en": "Enter your current password", "de": "Geben Sie Ihr aktuelles Passwort ein", "fr": "Saisissez votre mot de passe actuel",

@@ -11,8 +11,9 @@ import (
 	"sojourn/actors/tree"
 )
 
-// The names of the step-up trees and of their nodes are stored in waiting journeys, and must stay the
-// same in later releases. No realm's tree can have a name with a slash.
+// Names of the built-in step-up journeys. These names and the IDs of their nodes are stored in
+// logins in progress, so they must not change in later releases. They cannot collide with a realm's
+// journeys, whose names cannot contain a slash.
 const (
 	stepUpSecondFactor = "sojourn/SecondFactor"
 	stepUpEnrollment   = "sojourn/Enrollment"
@@ -24,7 +25,7 @@ type (
 	connections = map[tree.Outcome]tree.NodeID
 )
 
-// stepUpNode is a node of a step-up tree. Its ID is also the name that operators see.
+// stepUpNode defines a node of a step-up journey. Its ID is also the name that operators see.
 type stepUpNode struct {
 	id         tree.NodeID
 	typeName   string
@@ -32,10 +33,11 @@ type stepUpNode struct {
 	next       connections
 }
 
-// stepUpTrees returns the function that makes the step-up trees for a journey.
-func stepUpTrees(public *node.Registry) func(map[tree.NodeID]tree.Config) node.StepUps {
-	all := []node.Type{secondFactorChoiceType(), storedTokenVerifierType(), appEnrollmentType(), passwordConfirmationType()}
-	for _, t := range public.Types() {
+// newStepUpBuilder returns a function that builds the step-up authentication journeys (second
+// factor, enrollment and password confirmation) for a journey with the given nodes.
+func newStepUpBuilder(publicTypes *node.Registry) func(map[tree.NodeID]tree.Config) node.StepUps {
+	all := []node.Type{secondFactorChoiceType(), storedOATHVerifierType(), appEnrollmentType(), passwordConfirmationType()}
+	for _, t := range publicTypes.Types() {
 		all = append(all, *t)
 	}
 	types := node.NewRegistry(all...)
@@ -50,20 +52,23 @@ func stepUpTrees(public *node.Registry) func(map[tree.NodeID]tree.Config) node.S
 	}
 }
 
-// addStepUpTree adds a tree whose entry is the first node.
-func addStepUpTree(set *tree.Set, name string, all []stepUpNode) {
-	t := &tree.Tree{Name: name, Entry: all[0].id, Nodes: map[tree.NodeID]tree.Vertex{}, Enabled: true}
-	for _, n := range all {
+// addStepUpTree adds a step-up journey with the given name to set. The first element of nodes is
+// its entry node.
+func addStepUpTree(set *tree.Set, name string, nodes []stepUpNode) {
+	t := &tree.Tree{Name: name, Entry: nodes[0].id, Nodes: map[tree.NodeID]tree.Vertex{}, Enabled: true}
+	for _, n := range nodes {
 		config := tree.Config{ID: n.id, Type: n.typeName, Attributes: map[string]json.RawMessage{}}
 		for attribute, value := range n.attributes {
-			config.Attributes[attribute] = json.RawMessage(literal(value))
+			config.Attributes[attribute] = json.RawMessage(jsonLiteral(value))
 		}
 		t.Nodes[n.id], set.Nodes[n.id] = tree.Vertex{Type: n.typeName, DisplayName: string(n.id), Connections: n.next}, config
 	}
 	set.Trees[name] = t
 }
 
-// secondFactorNodes asks for any second factor that the account has, or for a recovery code.
+// secondFactorNodes returns the nodes of the step-up journey that asks for any of the account's
+// second factors, or for a recovery code. WebAuthn and TOTP settings are inherited from the nodes
+// of the calling journey.
 func secondFactorNodes(journey map[tree.NodeID]tree.Config) []stepUpNode {
 	const (
 		choose, chooseAgain, again     = "Choose a second factor", "Choose another second factor", "Try another second factor"
@@ -71,69 +76,72 @@ func secondFactorNodes(journey map[tree.NodeID]tree.Config) []stepUpNode {
 		push, wait, approval, recovery = "Send a push notification", "Wait for the phone", "Push approval", "Recovery code"
 	)
 	factors := connections{choosePasskey: passkey, chooseTOTP: totp, choosePush: push, chooseRecovery: recovery}
-	passkeyAttributes := borrowAttributes(journey, "WebAuthn", "relyingPartyDomain", "origins", "asScript")
-	totpAttributes := borrowAttributes(journey, "Oath", "algorithm", "hotpWindowSize", "totpTimeInterval", "totpTimeSteps", "totpHashAlgorithm")
+	passkeyAttributes := inheritAttributes(journey, "WebAuthn", "relyingPartyDomain", "origins", "asScript")
+	totpAttributes := inheritAttributes(journey, "Oath", "algorithm", "hotpWindowSize", "totpTimeInterval", "totpTimeSteps", "totpHashAlgorithm")
 	passkeyAttributes["isRecoveryCodeAllowed"], totpAttributes["isRecoveryCodeAllowed"] = true, true
 	return []stepUpNode{
 		{choose, secondFactorChoiceName, nil, factors},
 		{chooseAgain, secondFactorChoiceName, attributes{"alwaysAsk": true}, factors},
-		retryNode(again, chooseAgain),
+		newRetryNode(again, chooseAgain),
 		{passkey, "WebAuthnAuthenticationNode", passkeyAttributes, connections{
-			passed: tree.Success, "recoveryCode": recovery, failed: again, faulty: again, unsupported: again, noDevice: again,
+			outcomeSuccess: tree.Success, "recoveryCode": recovery, outcomeFailure: again, outcomeClientError: again, outcomeUnsupported: again, outcomeNoDevice: again,
 		}},
 		{totp, storedTokenVerifierName, totpAttributes, connections{
-			succeeded: tree.Success, byRecovery: recovery, unsuccessful: totpAgain, unregistered: again,
+			mfaSuccess: tree.Success, oathRecoveryCode: recovery, mfaFailure: totpAgain, oathNotRegistered: again,
 		}},
-		retryNode(totpAgain, totp),
+		newRetryNode(totpAgain, totp),
 		{push, "PushAuthenticationSenderNode", attributes{
-			"pushType": "CHALLENGE", "mandatory": true, "contextInfo": true, "captureFailure": true, "userMessage": pushQuestions(),
-		}, connections{pushSent: wait, noPhone: again, failure: again}},
+			"pushType": "CHALLENGE", "mandatory": true, "contextInfo": true, "captureFailure": true, "userMessage": pushMessages(),
+		}, connections{pushSent: wait, pushNotRegistered: again, outcomeFailureUpper: again}},
 		{wait, "PushWaitNode", attributes{"secondsToWait": 2, "exitMessage": recoveryCodeLabels()}, connections{waitDone: approval, waitExited: recovery}},
 		{approval, "PushResultVerifierNode", nil, connections{pushApproved: tree.Success, pushWaiting: wait, pushDenied: tree.Failure, pushExpired: again}},
 		{recovery, "RecoveryCodeCollectorDecisionNode", nil, connections{node.True: tree.Success, node.False: again}},
 	}
 }
 
-// enrollmentNodes has the user set up an authenticator app, which works with every client.
+// enrollmentNodes returns the nodes of the step-up journey that enrolls a second factor. It enrolls
+// an authenticator app, because that works with every client.
 func enrollmentNodes() []stepUpNode {
 	const scan, confirm, again, store, codes = "Scan the QR code", "Confirm the new app", "Confirm the new app again", "Store the new app", "Show recovery codes"
 	return []stepUpNode{
-		{scan, appEnrollmentName, attributes{"postponeDeviceProfileStorage": true, "scanQRCodeMessage": enrollmentMessages()}, connections{succeeded: confirm, unsuccessful: tree.Failure}},
-		{confirm, "OathTokenVerifierNode", nil, connections{succeeded: store, unsuccessful: again, unregistered: tree.Failure}},
-		retryNode(again, confirm),
-		{store, "OathDeviceStorageNode", nil, connections{succeeded: codes, unsuccessful: tree.Failure}},
+		{scan, appEnrollmentName, attributes{"postponeDeviceProfileStorage": true, "scanQRCodeMessage": enrollmentMessages()}, connections{mfaSuccess: confirm, mfaFailure: tree.Failure}},
+		{confirm, "OathTokenVerifierNode", nil, connections{mfaSuccess: store, mfaFailure: again, oathNotRegistered: tree.Failure}},
+		newRetryNode(again, confirm),
+		{store, "OathDeviceStorageNode", nil, connections{mfaSuccess: codes, mfaFailure: tree.Failure}},
 		{codes, "RecoveryCodeDisplayNode", nil, connections{node.Next: tree.Success}},
 	}
 }
 
+// passwordNodes returns the nodes of the step-up journey that asks for the user's current password.
 func passwordNodes() []stepUpNode {
 	const confirm, again = "Confirm the password", "Confirm the password again"
 	return []stepUpNode{
 		{confirm, passwordConfirmationName, nil, connections{node.True: tree.Success, node.False: again}},
-		retryNode(again, confirm),
+		newRetryNode(again, confirm),
 	}
 }
 
-func retryNode(id, then tree.NodeID) stepUpNode {
-	return stepUpNode{id, "RetryLimitDecisionNode", attributes{"retryLimit": 4, "incrementUserAttributeOnFailure": false}, connections{retry: then, reject: tree.Failure}}
+func newRetryNode(id, retryTarget tree.NodeID) stepUpNode {
+	return stepUpNode{id, "RetryLimitDecisionNode", attributes{"retryLimit": 4, "incrementUserAttributeOnFailure": false}, connections{outcomeRetry: retryTarget, outcomeReject: tree.Failure}}
 }
 
-// borrowAttributes returns attributes of the journey's own nodes whose type begins with a prefix. A
-// device does not store its relying party or its TOTP parameters, so a journey that registers devices
-// with other values than the defaults is the only source for them.
-func borrowAttributes(journey map[tree.NodeID]tree.Config, typePrefix string, names ...string) attributes {
-	borrowed := attributes{}
+// inheritAttributes returns the named attributes of the journey's nodes whose type starts with
+// typePrefix, for use in a step-up journey. A stored device does not record its relying party or
+// TOTP parameters, so the journey is the only source of non-default values.
+func inheritAttributes(journey map[tree.NodeID]tree.Config, typePrefix string, names ...string) attributes {
+	inherited := attributes{}
 	for _, id := range slices.Sorted(maps.Keys(journey)) {
 		for _, name := range names {
-			if value, set := journey[id].Attributes[name]; set && borrowed[name] == nil && strings.HasPrefix(tree.BaseType(journey[id].Type), typePrefix) {
-				borrowed[name] = value
+			if value, set := journey[id].Attributes[name]; set && inherited[name] == nil && strings.HasPrefix(tree.BaseType(journey[id].Type), typePrefix) {
+				inherited[name] = value
 			}
 		}
 	}
-	return borrowed
+	return inherited
 }
 
-func pushQuestions() map[string]string {
+// pushMessages returns the message of the step-up push notification, by language.
+func pushMessages() map[string]string {
 	return map[string]string{
 		"en": "Are you signing in as {{user}} at {{issuer}}?",
 		"de": "Melden Sie sich gerade als {{user}} bei {{issuer}} an?",

@@ -15,28 +15,30 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Attributes of users that are things and no people, as AM has them.
+// PingAM's names for the attributes of an account that represents an IoT device (a thing).
 const (
 	attributeThingType = identity.AttributeThing
-	attributeThingKeys = "thingKeys" // a set of keys (RFC 7517)
+	attributeThingKeys = "thingKeys" // the device's public keys, as a JSON Web Key Set (RFC 7517)
 )
 
-// keyThingClaims is where later nodes and scripts find what a thing's token says.
+// keyThingClaims is the state key under which later nodes and scripts find the claims of an IoT
+// device's verified JWT.
 const keyThingClaims = "org.forgerock.am.iot.jwt.pop.verified_claims"
 
-// register is the outcome for a thing that is not known yet, or has another key.
-const register tree.Outcome = "register"
+// outcomeRegister is the outcome for an IoT device that is unknown or uses an unregistered key.
+const outcomeRegister tree.Outcome = "register"
 
-// Ways in which things show who they are.
+// Authentication methods for IoT devices.
 const (
-	byPossession = "PROOF_OF_POSSESSION" // they sign what they are asked
-	byAssertion  = "CLIENT_ASSERTION"    // they bring a token for a time (RFC 7523)
+	methodProofOfPossession = "PROOF_OF_POSSESSION" // the device signs a challenge from the server
+	methodClientAssertion   = "CLIENT_ASSERTION"    // the device sends a JWT that it can reuse until it expires (RFC 7523)
 )
 
-// thingLogin lets things in by a token that they have signed. A thing is a user with keys.
+// thingLogin is the node that authenticates an IoT device (a thing) by a JWT that the device has
+// signed. A thing is stored as a user account with public keys.
 type thingLogin struct {
-	assertion bool
-	others    []string // audiences
+	useClientAssertion bool
+	extraAudiences     []string // additional accepted values of the JWT's "aud" claim
 }
 
 func thingLoginType() node.Type {
@@ -44,15 +46,15 @@ func thingLoginType() node.Type {
 		Name:     "IotAuthenticationNode",
 		Title:    "Authenticate Thing",
 		Help:     describeThingLogin(),
-		Refusals: node.Refusals{failed: {Text: "the thing's token is not valid"}, register: {Text: "the thing is unknown, or has a different key"}},
+		Refusals: node.Refusals{outcomeFailure: {Text: "the thing's token is not valid"}, outcomeRegister: {Text: "the thing is unknown, or has a different key"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(challengeKey(c.ID))
-			c.Outcomes(passed, failed, register)
+			c.Outcomes(outcomeSuccess, outcomeFailure, outcomeRegister)
 			n := thingLogin{
-				assertion: c.String("jwtAuthenticationMethod", "JWT Authentication Method", node.Default(byPossession), node.OneOf(byPossession, byAssertion)) == byAssertion,
+				useClientAssertion: c.String("jwtAuthenticationMethod", "JWT Authentication Method", node.Default(methodProofOfPossession), node.OneOf(methodProofOfPossession, methodClientAssertion)) == methodClientAssertion,
 			}
 			c.Bool("issueRestrictedToken", "Issue Restricted Token")
-			n.others = c.StringList("additionalAudienceValues", "Additional Audience Values")
+			n.extraAudiences = c.StringList("additionalAudienceValues", "Additional Audience Values")
 			return n, nil
 		},
 	}
@@ -82,75 +84,80 @@ func describeThingLogin() node.Help {
 
 func (n thingLogin) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
-		if n.assertion {
+		if n.useClientAssertion {
 			return node.Ask{Callbacks: []callback.Callback{callback.NewHiddenValue("client_assertion", "")}}, nil
 		}
 		return challengeThing(c, "jwt-pop-authentication")
 	}
-	text, err := c.Answer(0).Text(0)
+	jws, err := c.Answer(0).Text(0)
 	if err != nil {
 		return nil, err
 	}
-	token, asked, read := signedAnswer(c, text)
-	id, means := token.said.Confirms.ID, meansRealm(c, n.others)
-	if n.assertion && read {
-		id, means = token.signed.Signatures[0].Header.KeyID, meansTokens(c, n.others)
+	token, challenge, ok := parseChallengeResponse(c, jws)
+	keyID, acceptsAudience := token.claims.Confirmation.ID, realmAudienceMatcher(c, n.extraAudiences)
+	if n.useClientAssertion && ok {
+		keyID, acceptsAudience = token.jws.Signatures[0].Header.KeyID, tokenEndpointAudienceMatcher(c, n.extraAudiences)
 	}
 	switch {
-	case !read, !token.holds(c.Now, means):
-		return node.Goto(failed), nil
-	case n.assertion && token.said.Issuer != token.said.Subject, !n.assertion && (asked == "" || token.said.Nonce != asked):
-		return node.Goto(failed), nil
+	case !ok, !token.isValidFor(c.Now, acceptsAudience):
+		return node.Goto(outcomeFailure), nil
+	case n.useClientAssertion && token.claims.Issuer != token.claims.Subject, !n.useClientAssertion && (challenge == "" || token.claims.Nonce != challenge):
+		return node.Goto(outcomeFailure), nil
 	}
-	found := node.Do(c, node.Lookup{User: token.said.Subject})
-	key, known := thingKey(found.Identity, id)
+	found := node.Do(c, node.Lookup{User: token.claims.Subject})
+	key, known := findThingKey(found.Identity, keyID)
 	switch {
 	case !found.OK, !known:
-		return node.Goto(register), nil
-	case !token.isBy(key):
-		return node.Goto(failed), nil
+		return node.Goto(outcomeRegister), nil
+	case !token.isSignedBy(key):
+		return node.Goto(outcomeFailure), nil
 	}
-	return welcomeThing(c, found.Identity, found.UniversalID, token), nil
+	return acceptThing(c, found.Identity, found.UniversalID, token), nil
 }
 
-// challengeThing asks a thing to sign something new.
-func challengeThing(c *node.Context, id string) (node.Action, error) {
-	text, err := newChallenge(c, 16, base64.RawURLEncoding)
-	return node.Ask{Callbacks: []callback.Callback{callback.NewHiddenValue(id, text)}}, err
+// challengeThing sends an IoT device a new challenge to sign, in a hidden-value callback with the
+// given ID.
+func challengeThing(c *node.Context, callbackID string) (node.Action, error) {
+	challenge, err := newChallenge(c, 16, base64.RawURLEncoding)
+	return node.Ask{Callbacks: []callback.Callback{callback.NewHiddenValue(callbackID, challenge)}}, err
 }
 
-// welcomeThing goes on with a thing, and with what its token says.
-func welcomeThing(c *node.Context, who identity.Identity, universalID string, t signedToken) node.Action {
-	identify(c, who, universalID)
-	c.Verified(who.Name, account.DeviceKey)
-	c.State.PutShared(node.KeyUsername, who.Name)
-	c.State.PutTransient(keyThingClaims, t.all)
-	return node.Goto(passed)
+// acceptThing records that an IoT device has authenticated, saves the claims of its token in
+// transient state, and returns the success outcome.
+func acceptThing(c *node.Context, thing identity.Identity, universalID string, token signedToken) node.Action {
+	setIdentifiedUser(c, thing, universalID)
+	c.Verified(thing.Name, account.DeviceKey)
+	c.State.PutShared(node.KeyUsername, thing.Name)
+	c.State.PutTransient(keyThingClaims, token.rawClaims)
+	return node.Goto(outcomeSuccess)
 }
 
-// thingKey is the key of a thing that has an id.
-func thingKey(who identity.Identity, id string) (jose.JSONWebKey, bool) {
-	for _, text := range who.Attributes[attributeThingKeys] {
+// findThingKey returns the IoT device's registered public key with the given key ID, and whether it
+// exists.
+func findThingKey(thing identity.Identity, keyID string) (jose.JSONWebKey, bool) {
+	for _, keySetJSON := range thing.Attributes[attributeThingKeys] {
 		var set jose.JSONWebKeySet
-		if json.Unmarshal([]byte(text), &set) != nil {
+		if json.Unmarshal([]byte(keySetJSON), &set) != nil {
 			continue
 		}
-		if found := set.Key(id); id != "" && len(found) > 0 {
+		if found := set.Key(keyID); keyID != "" && len(found) > 0 {
 			return found[0], true
 		}
 	}
 	return jose.JSONWebKey{}, false
 }
 
-// meansRealm reports whether an audience is the journey's realm, or one of others.
-func meansRealm(c *node.Context, others []string) func(string) bool {
-	return func(to string) bool { return to == string(c.Realm) || slices.Contains(others, to) }
+// realmAudienceMatcher returns a function that reports whether a JWT audience is the login's realm
+// or one of extraAudiences.
+func realmAudienceMatcher(c *node.Context, extraAudiences []string) func(string) bool {
+	return func(aud string) bool { return aud == string(c.Realm) || slices.Contains(extraAudiences, aud) }
 }
 
-// meansTokens reports whether an audience is where this site would give out tokens, or one of others.
-func meansTokens(c *node.Context, others []string) func(string) bool {
-	return func(to string) bool {
+// tokenEndpointAudienceMatcher returns a function that reports whether a JWT audience is an OAuth
+// token endpoint URL of this server, or one of extraAudiences.
+func tokenEndpointAudienceMatcher(c *node.Context, extraAudiences []string) func(string) bool {
+	return func(aud string) bool {
 		site := c.Settings.Deployment.PublicOrigin
-		return site != "" && strings.HasPrefix(to, site+"/") && strings.HasSuffix(to, "/oauth2/access_token") || slices.Contains(others, to)
+		return site != "" && strings.HasPrefix(aud, site+"/") && strings.HasSuffix(aud, "/oauth2/access_token") || slices.Contains(extraAudiences, aud)
 	}
 }

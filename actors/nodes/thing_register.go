@@ -11,18 +11,20 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Ways in which things register. AM's others need software statements.
+// Registration methods for IoT devices. PingAM's other methods need software statements, which
+// Sojourn does not support.
 const (
-	withCertificate = "POP_WITH_CERTIFICATE"
-	withoutTrust    = "POP_WITHOUT_TRUST" // a tree that is open to strangers asks something else as well
+	methodWithCertificate = "POP_WITH_CERTIFICATE"
+	methodWithoutTrust    = "POP_WITHOUT_TRUST" // any client can register, so a public journey should add another check
 )
 
-// thingRegistration keeps the key of a thing that shows it has the key.
+// thingRegistration is the node that registers the public key of an IoT device (a thing), after the
+// device has proved possession of the private key.
 type thingRegistration struct {
-	certificate, ownName         bool // it needs one; for the name that it asks for
-	creates, rotates, overwrites bool
-	presets, claims              map[string]string // by attribute; attributes by claim
-	names                        *regexp.Regexp    // nil: any
+	requireCertificate, verifySubject               bool // require a trusted certificate; require its subject to match the device's name
+	createAccount, allowKeyRotation, allowOverwrite bool
+	defaultValues, claimToAttribute                 map[string]string // fixed values by attribute name; attribute names by JWT claim
+	namePattern                                     *regexp.Regexp    // pattern that device names must match; nil allows any name
 }
 
 func thingRegistrationType() node.Type {
@@ -30,23 +32,23 @@ func thingRegistrationType() node.Type {
 		Name:     "IotRegistrationNode",
 		Title:    "Register Thing",
 		Help:     describeThingRegistration(),
-		Refusals: node.Refusals{failed: {Text: "the thing cannot be registered: its token or certificate is invalid, or its name is not allowed"}},
+		Refusals: node.Refusals{outcomeFailure: {Text: "the thing cannot be registered: its token or certificate is invalid, or its name is not allowed"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(challengeKey(c.ID))
-			c.Outcomes(passed, failed)
+			c.Outcomes(outcomeSuccess, outcomeFailure)
 			n := thingRegistration{
-				certificate: c.String("jwtRegistrationMethod", "JWT Registration Method", node.Default(withCertificate), node.OneOf(withCertificate, withoutTrust)) == withCertificate,
-				ownName:     c.Bool("verifySubject", "Verify Certificate Subject", node.Default(true)),
-				creates:     c.Bool("createIdentity", "Create Identity"),
-				rotates:     c.Bool("allowKeyRotation", "Rotate Confirmation Key"),
-				presets:     c.StringMap("defaultAttributeValues", "Default Values for Thing Attributes"),
-				claims:      c.StringMap("claimToAttributeMapping", "Claim to Attribute Mapping"),
-				overwrites:  c.Bool("allowAttributeOverwrite", "Overwrite Attributes"),
+				requireCertificate: c.String("jwtRegistrationMethod", "JWT Registration Method", node.Default(methodWithCertificate), node.OneOf(methodWithCertificate, methodWithoutTrust)) == methodWithCertificate,
+				verifySubject:      c.Bool("verifySubject", "Verify Certificate Subject", node.Default(true)),
+				createAccount:      c.Bool("createIdentity", "Create Identity"),
+				allowKeyRotation:   c.Bool("allowKeyRotation", "Rotate Confirmation Key"),
+				defaultValues:      c.StringMap("defaultAttributeValues", "Default Values for Thing Attributes"),
+				claimToAttribute:   c.StringMap("claimToAttributeMapping", "Claim to Attribute Mapping"),
+				allowOverwrite:     c.Bool("allowAttributeOverwrite", "Overwrite Attributes"),
 			}
 			pattern := c.String("nameValidationRegex", "Name Validation Regex")
 			var err error
 			if pattern != "" {
-				if n.names, err = regexp.Compile("^(?:" + pattern + ")$"); err != nil {
+				if n.namePattern, err = regexp.Compile("^(?:" + pattern + ")$"); err != nil {
 					return nil, errors.New("nameValidationRegex: " + err.Error())
 				}
 			}
@@ -85,72 +87,75 @@ func (n thingRegistration) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		return challengeThing(c, "jwt-pop-registration")
 	}
-	text, err := c.Answer(0).Text(0)
+	jws, err := c.Answer(0).Text(0)
 	if err != nil {
 		return nil, err
 	}
-	token, asked, read := signedAnswer(c, text)
-	key := token.said.Confirms.Key
-	if !read || asked == "" || token.said.Nonce != asked || key == nil || key.KeyID == "" || !token.holds(c.Now, meansRealm(c, nil)) || !token.isBy(*key) ||
-		n.names != nil && !n.names.MatchString(token.said.Subject) {
-		return node.Goto(failed), nil
+	token, challenge, ok := parseChallengeResponse(c, jws)
+	key := token.claims.Confirmation.Key
+	if !ok || challenge == "" || token.claims.Nonce != challenge || key == nil || key.KeyID == "" || !token.isValidFor(c.Now, realmAudienceMatcher(c, nil)) || !token.isSignedBy(*key) ||
+		n.namePattern != nil && !n.namePattern.MatchString(token.claims.Subject) {
+		return node.Goto(outcomeFailure), nil
 	}
-	if n.certificate {
-		if is, err := certified(c, *key); !is || n.ownName && !isCalled(key.Certificates[0].Subject, token.said.Subject) {
-			return node.Goto(failed), err
+	if n.requireCertificate {
+		if trusted, err := verifyThingCertificate(c, *key); !trusted || n.verifySubject && !subjectHasName(key.Certificates[0].Subject, token.claims.Subject) {
+			return node.Goto(outcomeFailure), err
 		}
 	}
-	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{*key}})
+	keySetJSON, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{*key}})
 	if err != nil {
 		return nil, err
 	}
-	found := node.Do(c, node.Lookup{User: token.said.Subject})
+	found := node.Do(c, node.Lookup{User: token.claims.Subject})
 	if !found.OK {
-		if !n.creates {
-			return node.Goto(failed), nil
+		if !n.createAccount {
+			return node.Goto(outcomeFailure), nil
 		}
-		made := node.Do(c, node.CreateObject{Object: node.Object{Name: token.said.Subject, Attributes: n.attributes(identity.Identity{}, token, string(keys))}, At: c.Now})
-		if !made.OK {
-			return node.Goto(failed), nil
+		created := node.Do(c, node.CreateObject{Object: node.Object{Name: token.claims.Subject, Attributes: n.buildAttributes(identity.Identity{}, token, string(keySetJSON))}, At: c.Now})
+		if !created.OK {
+			return node.Goto(outcomeFailure), nil
 		}
-		return welcomeThing(c, made.Identity, made.UniversalID, token), nil
+		return acceptThing(c, created.Identity, created.UniversalID, token), nil
 	}
-	if kept, known := thingKey(found.Identity, key.KeyID); known && token.isBy(kept) { // as when the step is run again
-		return welcomeThing(c, found.Identity, found.UniversalID, token), nil
+	if storedKey, known := findThingKey(found.Identity, key.KeyID); known && token.isSignedBy(storedKey) { // the key is already registered, for example because this step is being retried
+		return acceptThing(c, found.Identity, found.UniversalID, token), nil
 	}
-	// People are no things: else a stranger could give somebody a key.
+	// Only an account that is marked as an IoT device may get a key. Otherwise an attacker could
+	// add a key to a person's account.
 	known := found.Identity.Attributes
-	if len(known[attributeThingType]) == 0 || len(known[attributeThingKeys]) > 0 && !n.rotates {
-		return node.Goto(failed), nil
+	if len(known[attributeThingType]) == 0 || len(known[attributeThingKeys]) > 0 && !n.allowKeyRotation {
+		return node.Goto(outcomeFailure), nil
 	}
-	now := node.Do(c, node.Update{User: found.Identity.Name, Change: identity.CompareAndSet{
-		Seen: found.Identity.Fingerprint(c.Now), At: c.Now, Attributes: n.attributes(found.Identity, token, string(keys)),
+	updated := node.Do(c, node.Update{User: found.Identity.Name, Change: identity.CompareAndSet{
+		Seen: found.Identity.Fingerprint(c.Now), At: c.Now, Attributes: n.buildAttributes(found.Identity, token, string(keySetJSON)),
 	}})
-	if _, stored := thingKey(now.Identity, key.KeyID); !now.OK || !stored {
-		return node.Goto(failed), nil // somebody else was faster
+	if _, stored := findThingKey(updated.Identity, key.KeyID); !updated.OK || !stored {
+		return node.Goto(outcomeFailure), nil // the key was not stored, for example because of a concurrent update to the account
 	}
-	return welcomeThing(c, now.Identity, now.UniversalID, token), nil
+	return acceptThing(c, updated.Identity, updated.UniversalID, token), nil
 }
 
-// attributes are those that a thing gets. None of them is one by which a user is known, or administered.
-func (n thingRegistration) attributes(was identity.Identity, t signedToken, keys string) map[string][]string {
-	all := map[string][]string{}
+// buildAttributes returns the attributes to store for a registering IoT device: the configured
+// defaults, the mapped claims of token, and its key set. The defaults and claims cannot set
+// protected attributes, such as the username or the role attribute.
+func (n thingRegistration) buildAttributes(existing identity.Identity, token signedToken, keySetJSON string) map[string][]string {
+	attrs := map[string][]string{}
 	put := func(attribute string, value any) {
-		if n.overwrites || len(was.Attributes[attribute]) == 0 {
-			collect(all, attribute, value, nil)
+		if n.allowOverwrite || len(existing.Attributes[attribute]) == 0 {
+			flattenAttribute(attrs, attribute, value, nil)
 		}
 	}
-	for attribute, value := range n.presets {
+	for attribute, value := range n.defaultValues {
 		put(attribute, value)
 	}
-	for claim, attribute := range n.claims {
-		if value := t.all[claim]; value != nil && !identity.GrantsRole(attribute) {
+	for claim, attribute := range n.claimToAttribute {
+		if value := token.rawClaims[claim]; value != nil && !identity.GrantsRole(attribute) {
 			put(attribute, value)
 		}
 	}
-	if len(was.Attributes[attributeThingType]) == 0 && len(all[attributeThingType]) == 0 {
-		all[attributeThingType] = []string{"device"}
+	if len(existing.Attributes[attributeThingType]) == 0 && len(attrs[attributeThingType]) == 0 {
+		attrs[attributeThingType] = []string{"device"}
 	}
-	all[attributeThingKeys] = []string{keys}
-	return all
+	attrs[attributeThingKeys] = []string{keySetJSON}
+	return attrs
 }

@@ -12,113 +12,122 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// searchUser is the search for AM's "identity in state": the user whose attribute
-// has the value that was collected for it, or that the state holds under its
-// name, else the collected user name, else who is signed in. It is false when there is none.
-func searchUser(c *node.Context, attribute string) (node.Lookup, bool) {
+// buildUserLookup returns a lookup for the user that the login state refers to (PingAM's "identity
+// in state"). It searches attribute for the value collected for that attribute, or else for the
+// collected username, or else uses the existing session's user. It returns false if none of these
+// is set.
+func buildUserLookup(c *node.Context, attribute string) (node.Lookup, bool) {
 	value, _ := c.State.Attribute(attribute).(string)
-	named := isName(attribute)
+	byUsername := isUsernameAttribute(attribute)
 	if value = cmp.Or(value, c.State.GetString(attribute)); value == "" {
-		signedIn := c.Request.Session[node.PropertyUser]
-		value = cmp.Or(c.State.GetString(node.KeyUsername), signedIn)
-		named = named || identity.SameName(value, signedIn)
+		sessionUser := c.Request.Session[node.PropertyUser]
+		value = cmp.Or(c.State.GetString(node.KeyUsername), sessionUser)
+		byUsername = byUsername || identity.SameName(value, sessionUser)
 	}
 	if value == "" {
 		return node.Lookup{}, false
 	}
-	if named {
+	if byUsername {
 		return node.Lookup{User: value}, true
 	}
 	return node.Lookup{Attribute: attribute, Value: value}, true
 }
 
-// searchIdentified is searchUser, but for a journey in which a node has identified somebody: then it
-// is that user, whatever was collected since.
-func searchIdentified(c *node.Context, attribute string) (node.Lookup, bool) {
+// buildIdentifiedUserLookup returns a lookup for the user whom an earlier node has identified,
+// ignoring anything collected since. If no user has been identified, it falls back to
+// buildUserLookup.
+func buildIdentifiedUserLookup(c *node.Context, attribute string) (node.Lookup, bool) {
 	if c.Ending.User != "" {
 		return node.Lookup{User: c.Ending.User}, true
 	}
-	return searchUser(c, attribute)
+	return buildUserLookup(c, attribute)
 }
 
-// findUser is the user that searchUser finds; errNobody when there is none.
+// findUser loads the user whose attribute matches the value collected during the login (see
+// buildUserLookup). It returns errNoUser if there is no such user.
 func findUser(c *node.Context, attribute string) (identity.Identity, error) {
-	user, ok := searchUser(c, attribute)
-	return find(c, user, ok)
+	lookup, ok := buildUserLookup(c, attribute)
+	return runUserLookup(c, lookup, ok)
 }
 
-// findIdentified is the user that searchIdentified finds; errNobody when there is none.
-func findIdentified(c *node.Context, attribute string) (identity.Identity, error) {
-	user, ok := searchIdentified(c, attribute)
-	return find(c, user, ok)
+// findIdentifiedUser loads the user whom an earlier node has identified, or else the user whose
+// attribute matches the collected value. It returns errNoUser if there is no such user.
+func findIdentifiedUser(c *node.Context, attribute string) (identity.Identity, error) {
+	lookup, ok := buildIdentifiedUserLookup(c, attribute)
+	return runUserLookup(c, lookup, ok)
 }
 
-func find(c *node.Context, user node.Lookup, ok bool) (identity.Identity, error) {
+// runUserLookup loads the user that lookup selects. It returns errNoUser if there is no such user,
+// or if ok is false because no lookup could be built.
+func runUserLookup(c *node.Context, lookup node.Lookup, ok bool) (identity.Identity, error) {
 	if !ok {
-		return identity.Identity{}, errNobody
+		return identity.Identity{}, errNoUser
 	}
-	found := node.Do(c, user)
+	found := node.Do(c, lookup)
 	if !found.OK {
-		return identity.Identity{}, errNobody
+		return identity.Identity{}, errNoUser
 	}
 	return found.Identity, nil
 }
 
-// identityAttribute reads the attribute by which a node finds its user with searchUser.
-func identityAttribute(c *node.Config, preset string) string {
-	attribute := c.String("identityAttribute", "Identity Attribute", node.Default(preset))
+// readIdentityAttribute reads the node setting identityAttribute, which names the profile attribute
+// used to find the user. It also declares the state keys that such a lookup reads.
+func readIdentityAttribute(c *node.Config, defaultAttribute string) string {
+	attribute := c.String("identityAttribute", "Identity Attribute", node.Default(defaultAttribute))
 	c.Inputs(node.KeyAttributes, attribute, node.KeyUsername)
 	return attribute
 }
 
-// errNobody ends a journey at a node that needs a user and finds none.
-var errNobody = errors.New("the node needs a user, but none has been identified or the user does not exist")
+// errNoUser ends a login at a node that needs a user but finds none.
+var errNoUser = errors.New("the node needs a user, but none has been identified or the user does not exist")
 
-// identify records the user of the journey, also for the later session.
-func identify(c *node.Context, who identity.Identity, universalID string) {
-	c.Ending.User, c.Ending.UniversalID = who.Name, universalID
+// setIdentifiedUser records user as the login's user, for later nodes and for the session.
+func setIdentifiedUser(c *node.Context, user identity.Identity, universalID string) {
+	c.Ending.User, c.Ending.UniversalID = user.Name, universalID
 	c.State.PutShared(node.KeyUniversalID, universalID)
 }
 
-// errTooManyAttempts ends a journey whose authenticator is locked. No outcome of a node stands for
-// that, and asking again would only tell the user that a correct code is wrong.
-var errTooManyAttempts = node.Refusal{ //nolint:gochecknoglobals // an error value
+// errTooManyAttempts ends a login whose authenticator is locked after too many wrong codes. No node
+// has an outcome for this case, and prompting again would only report a correct code as wrong.
+var errTooManyAttempts = node.Refusal{ //nolint:gochecknoglobals // sentinel error
 	Reason: node.TooManyAttempts, Text: "too many wrong codes: the authenticator is temporarily locked",
 }
 
-// acceptProof reports whether a code or answer was correct, and then records the method. An account
-// that is locked or inactive passes: the end of the journey refuses it.
-func acceptProof(c *node.Context, proven node.ProveResult, m account.Method) (right bool, err error) {
-	switch proven.Verdict {
+// applyProofResult reports whether a checked code or security answer was correct and, if so,
+// records method as verified. It returns errTooManyAttempts if the authenticator is locked. A
+// locked or disabled account passes here, and is rejected at the end of the journey.
+func applyProofResult(c *node.Context, result node.ProveResult, method account.Method) (valid bool, err error) {
+	switch result.Verdict {
 	case identity.Locked:
 		return false, errTooManyAttempts
 	case identity.Match, identity.MatchButLocked:
-		c.Verified(proven.Identity.Name, m)
+		c.Verified(result.Identity.Name, method)
 		return true, nil
 	default:
 		return false, nil
 	}
 }
 
-// draw are random bytes. The error says what they were for.
-func draw(c *node.Context, size int, what string) ([]byte, error) {
-	drawn := make([]byte, size)
-	if _, err := io.ReadFull(c.Rand, drawn); err != nil {
-		return nil, fmt.Errorf("generate %s: %w", what, err)
+// randomBytes returns size bytes from the login's random source. purpose describes the bytes in the
+// error message.
+func randomBytes(c *node.Context, size int, purpose string) ([]byte, error) {
+	buf := make([]byte, size)
+	if _, err := io.ReadFull(c.Rand, buf); err != nil {
+		return nil, fmt.Errorf("generate %s: %w", purpose, err)
 	}
-	return drawn, nil
+	return buf, nil
 }
 
-func listOf(texts []string) []any {
-	list := make([]any, len(texts))
-	for i, text := range texts {
-		list[i] = text
+func toAnySlice(values []string) []any {
+	list := make([]any, len(values))
+	for i, value := range values {
+		list[i] = value
 	}
 	return list
 }
 
-// outcomesOf are the exits that a configuration names.
-func outcomesOf(names []string) []tree.Outcome {
+// toOutcomes converts the outcome names in a node's configuration to tree.Outcome values.
+func toOutcomes(names []string) []tree.Outcome {
 	outcomes := make([]tree.Outcome, len(names))
 	for i, name := range names {
 		outcomes[i] = tree.Outcome(name)
