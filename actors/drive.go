@@ -49,7 +49,7 @@ func (j *Journey) drive(ctx context.Context) (err error) {
 
 // world does the effects of a step, each under its own name.
 func (j *Journey) world(ctx context.Context) journey.EffectFunc {
-	once := effect.Once{Journey: j.id, Step: j.step, Digest: j.digest, Until: j.ref.Expires, Passwords: j.settings.Passwords, Lockout: j.settings.Lockout}
+	once := effect.Invocation{Journey: j.id, Step: j.step, Digest: j.digest, Expires: j.ref.Expires, Passwords: j.settings.Passwords, Lockout: j.settings.Lockout}
 	once.DeferRelease = func(r identity.Release) { j.permit = &r }
 	if j.caller != nil {
 		once.Session = j.caller.ID
@@ -69,7 +69,7 @@ func (j *Journey) world(ctx context.Context) journey.EffectFunc {
 			return now.AuthorizeChange(j.plan.ForState(*now), j.env, who, changes)
 		}
 		result, err := j.all.effects.Run(ctx, once, j.plan.Realm, wanted)
-		once.N++
+		once.Index++
 		j.env.Now = j.all.config.Now()
 		return result, j.env.Now, err
 	}

@@ -328,7 +328,7 @@ func judge(b *record.Status, step uint32, d record.Digest) verdict {
 
 // prepare finds the plan of the step's journey.
 func (j *Journey) prepare(ctx context.Context) error {
-	plan, err := j.all.config.Catalog.PlanOf(ctx, j.ref.Realm, j.state.Tree, j.state.Version)
+	plan, err := j.all.config.Catalog.PlanAtVersion(ctx, j.ref.Realm, j.state.Tree, j.state.Version)
 	if err != nil {
 		return err
 	}
@@ -371,7 +371,7 @@ func (j *Journey) recall(ctx context.Context) error {
 		j.plan = j.opens.Plan
 		return nil
 	}
-	plan, err := j.all.config.Catalog.PlanOf(ctx, j.ref.Realm, j.trace.Tree, j.trace.Version)
+	plan, err := j.all.config.Catalog.PlanAtVersion(ctx, j.ref.Realm, j.trace.Tree, j.trace.Version)
 	if errors.Is(err, journey.ErrGone) {
 		return record.ErrNotHere
 	}

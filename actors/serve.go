@@ -125,7 +125,7 @@ func (all *Journeys) receive(ctx context.Context, m *record.Start) (journey.Repl
 	if err != nil {
 		return journey.Reply{}, err
 	}
-	plan, err := all.config.Catalog.Plan(ctx, r.Realm, r.Tree)
+	plan, err := all.config.Catalog.CurrentPlan(ctx, r.Realm, r.Tree)
 	if err != nil {
 		return journey.Reply{}, err
 	}

@@ -79,7 +79,7 @@ func (p *payments) press(at int, ref journey.Ref, button int, x *session.Session
 
 func (p *payments) expect(id transaction.ID, state transaction.State, result transaction.Result) {
 	p.t.Helper()
-	found, err := p.all.Transaction(p.t.Context(), realm.Root, id)
+	found, err := p.all.Get(p.t.Context(), realm.Root, id)
 	if err != nil || found.State != state || found.Result != result {
 		p.t.Errorf("the transaction is %s, %s, %v; want %s, %s", found.State, found.Result, err, state, result)
 	}
@@ -185,7 +185,7 @@ func TestTransactionOfOthers(t *testing.T) {
 	other.ID, other.Principal.Username, other.Principal.UniversalID = session.ID{9}, "other", "id=other,ou=user,ou=am-config"
 	tied := p.initiate(transaction.Request{Session: p.demo.ID.Handle()})
 	for name, x := range map[string]*session.Session{"another session": &other, "no session": nil} {
-		if _, err := p.begin(0, tied, x); !errors.Is(err, transaction.ErrSession) {
+		if _, err := p.begin(0, tied, x); !errors.Is(err, transaction.ErrWrongSession) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -217,7 +217,7 @@ func TestTransactionOfOthers(t *testing.T) {
 	if done, err := p.press(0, anybody.Ref, 0, nil); err != nil || done.Done.Success {
 		t.Errorf("approved by nobody: %+v, %v", done.Done, err)
 	}
-	if _, err := p.all.Transaction(t.Context(), "/alpha", tied); !errors.Is(err, transaction.ErrUnknown) {
+	if _, err := p.all.Get(t.Context(), "/alpha", tied); !errors.Is(err, transaction.ErrUnknown) {
 		t.Errorf("seen from another realm: %v", err)
 	}
 	if _, err := p.members[0].Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Pay"}); !errors.Is(err, journey.ErrNoTree) {
@@ -252,7 +252,7 @@ func TestTransactionIsDecidedOnce(t *testing.T) {
 	for _, ok := range approved {
 		n += oneIf(ok)
 	}
-	found, err := p.all.Transaction(t.Context(), realm.Root, id)
+	found, err := p.all.Get(t.Context(), realm.Root, id)
 	if err != nil || found.State != transaction.Completed || n != oneIf(found.Result == transaction.Approved) {
 		t.Errorf("%d journeys approved what is %s, %s, %v", n, found.State, found.Result, err)
 	}

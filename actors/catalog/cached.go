@@ -7,61 +7,63 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// cached is what was made of stored documents, until one of them changes. Then it is made anew for
-// the first who asks, and the others wait for that one, as long as they have time.
+// cached holds a value that is derived from stored documents and becomes stale when one of them
+// changes. The first caller after a change reloads the value, and concurrent callers wait for that
+// load (single flight) until their contexts end.
 type cached[T any] struct {
-	changes *atomic.Uint64 // counts those of the documents
-	latest  atomic.Pointer[edition[T]]
-	reading chan struct{} // held by the one who reads
+	generation *atomic.Uint64 // incremented whenever one of the documents changes
+	latest     atomic.Pointer[cacheEntry[T]]
+	loadLock   chan struct{} // semaphore held by the goroutine that reloads the value
 }
 
-type edition[T any] struct {
-	made    *T
-	changes uint64 // before the documents were read: a change during it makes it stale
+type cacheEntry[T any] struct {
+	value      *T
+	generation uint64 // read before the load, so a concurrent change makes the entry stale
 }
 
-func newCached[T any](changes *atomic.Uint64) *cached[T] {
-	return &cached[T]{changes: changes, reading: make(chan struct{}, 1)}
+func newCached[T any](generation *atomic.Uint64) *cached[T] {
+	return &cached[T]{generation: generation, loadLock: make(chan struct{}, 1)}
 }
 
-// old is what was made last, nil for nothing.
-func (c *cached[T]) old() *T {
+// lastLoaded returns the most recently loaded value, even if it is stale, or nil if there is none.
+func (c *cached[T]) lastLoaded() *T {
 	if e := c.latest.Load(); e != nil {
-		return e.made
+		return e.value
 	}
 	return nil
 }
 
-// fresh is what holds now, nil when it has to be made.
-func (c *cached[T]) fresh() *T {
-	if e := c.latest.Load(); e != nil && e.changes == c.changes.Load() {
-		return e.made
+// current returns the cached value, or nil if it is stale or has not been loaded.
+func (c *cached[T]) current() *T {
+	if e := c.latest.Load(); e != nil && e.generation == c.generation.Load() {
+		return e.value
 	}
 	return nil
 }
 
-// get is fresh, or what is made now. read is given what was made before.
-func (c *cached[T]) get(ctx context.Context, read func(old *T) (*T, error)) (*T, error) {
-	if now := c.fresh(); now != nil {
-		return now, nil
+// get returns the cached value, and first reloads it if it is stale. load receives the previous
+// value, or nil.
+func (c *cached[T]) get(ctx context.Context, load func(old *T) (*T, error)) (*T, error) {
+	if value := c.current(); value != nil {
+		return value, nil
 	}
-	if ctx.Err() != nil { // who has no time gets what is in memory
+	if ctx.Err() != nil { // a caller whose context has ended may use only the cache
 		return nil, unavailable.FromContextError(context.Cause(ctx))
 	}
-	select { // the store may keep a reader waiting
-	case c.reading <- struct{}{}:
-		defer func() { <-c.reading }()
+	select { // wait with a deadline, because another load may be blocked on the store
+	case c.loadLock <- struct{}{}:
+		defer func() { <-c.loadLock }()
 	case <-ctx.Done():
 		return nil, unavailable.FromContextError(context.Cause(ctx))
 	}
-	if now := c.fresh(); now != nil {
-		return now, nil
+	if value := c.current(); value != nil {
+		return value, nil
 	}
-	changes := c.changes.Load()
-	made, err := read(c.old())
+	generation := c.generation.Load()
+	value, err := load(c.lastLoaded())
 	if err != nil {
 		return nil, err
 	}
-	c.latest.Store(&edition[T]{made, changes})
-	return made, nil
+	c.latest.Store(&cacheEntry[T]{value, generation})
+	return value, nil
 }

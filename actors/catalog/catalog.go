@@ -18,64 +18,66 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Documents is where the definitions of realms are read, and versions of trees
-// kept. It is the cluster's: what one member has written, all read.
-type Documents interface {
-	// Documents returns all of a kind in a realm, in any order.
+// DocumentStore is the part of the replicated store from which a Catalog reads realm configuration
+// and in which it saves journey versions. Every member sees the writes of all other members.
+type DocumentStore interface {
+	// Documents returns all documents of one kind in a realm, in no particular order.
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
-	// Document returns one, realm.ErrNoDocument when there is none.
+	// Document returns one document, or realm.ErrNoDocument if it does not exist.
 	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
-	// PutDocument stores a document as a whole, DeleteDocument removes one;
-	// realm.ErrConflict is a precondition that did not hold.
+	// PutDocument creates or replaces a document, and DeleteDocument removes one. Both return
+	// realm.ErrConflict if the precondition fails.
 	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (stored realm.Document, created bool, err error)
 	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
-	// Together calls read, which gets documents as they all are at one instant.
+	// ViewDocuments calls read with a getter that sees a consistent snapshot of all documents.
 	ViewDocuments(ctx context.Context, read func(get realm.DocumentGetter) error) error
 }
 
-// Catalog knows the realms, their settings, and their trees as plans ready to
-// run. What it has read it keeps until Invalidate says that the stored
-// documents changed. A version that was replaced stays available, at every member,
-// for as long as a journey can be running on it; Tend looks after these.
+// Catalog caches realms, their settings, their OAuth clients and their compiled journeys (plans).
+// Entries stay cached until Invalidate reports a change to the stored documents.
+//
+// An old version of a journey stays available on every member for as long as a login may be using
+// it. RunVersionGC deletes it afterwards.
 type Catalog struct {
-	// Value is what stands for a placeholder in a node's configuration; nil: nothing does.
-	// It is set before the catalog is used.
-	Value func(name string) (string, bool)
+	// LookupPlaceholder returns the value of a placeholder in a node's configuration. If it is nil,
+	// no placeholder has a value. Set it before using the catalog.
+	LookupPlaceholder func(name string) (string, bool)
 
-	documents Documents
-	process   realm.Deployment
-	types     *node.Registry
-	logger    *slog.Logger
-	now       func() time.Time
+	documents  DocumentStore
+	deployment realm.Deployment
+	types      *node.Registry
+	logger     *slog.Logger
+	now        func() time.Time
 
-	realms sync.Map // realm.Name -> *realmCache
-	// aliases are those of all realms: each request that names no realm asks whether its host is
-	// one. realmChanges counts changes of realms.
-	aliases      *cached[realm.Aliases]
-	realmChanges atomic.Uint64
+	realms sync.Map // maps realm.Name to *realmCache
+	// aliases caches the aliases of all realms, because every request without a realm looks up its
+	// host name there. realmsGeneration invalidates that cache.
+	aliases          *cached[realm.Aliases]
+	realmsGeneration atomic.Uint64
 
-	added  atomic.Int64  // versions that were stored
-	growth chan struct{} // wakes Tend
+	versionsStored atomic.Int64  // number of journey versions that this member has stored
+	gcWakeup       chan struct{} // wakes RunVersionGC early
 }
 
-// New returns a catalog of documents. process is what the member's own
-// configuration says where no document does; now is the clock.
-func New(documents Documents, types *node.Registry, process realm.Deployment, logger *slog.Logger, now func() time.Time) *Catalog {
-	c := &Catalog{documents: documents, process: process, types: types, logger: logger, now: now, growth: make(chan struct{}, 1)}
-	c.aliases = newCached[realm.Aliases](&c.realmChanges)
+// New returns a Catalog that reads from documents. deployment holds the defaults from the member's
+// configuration, which apply where no stored setting overrides them.
+func New(documents DocumentStore, types *node.Registry, deployment realm.Deployment, logger *slog.Logger, now func() time.Time) *Catalog {
+	c := &Catalog{documents: documents, deployment: deployment, types: types, logger: logger, now: now, gcWakeup: make(chan struct{}, 1)}
+	c.aliases = newCached[realm.Aliases](&c.realmsGeneration)
 	return c
 }
 
-// realmCache is one realm's part of a catalog. Settings, clients and trees are read apart
-// from each other, and each tree when it is asked for: what a change costs does
-// not grow with the realm.
+// realmCache holds the cached data of one realm. Settings, clients and trees are invalidated
+// separately, and each tree is loaded on demand, so the cost of a change does not grow with the
+// size of the realm.
 type realmCache struct {
-	// These count changes: of settings, of trees, nodes and scripts, and of clients.
-	settingsChanges, definitions, clientChanges atomic.Uint64
+	// Each counter is incremented to invalidate one part of the cache. treesGeneration also covers
+	// nodes and scripts.
+	settingsGeneration, treesGeneration, clientsGeneration atomic.Uint64
 
 	settings *cached[realm.Settings]
-	clients  *cached[clients]
-	list     *cached[treeList]
+	clients  *cached[clientSet]
+	treeList *cached[treeList]
 
 	mu      sync.Mutex // guards trees and retired
 	trees   map[string]*cached[compiledTree]
@@ -84,185 +86,187 @@ type realmCache struct {
 
 func newRealmCache() *realmCache {
 	r := &realmCache{trees: map[string]*cached[compiledTree]{}, retired: map[journey.Version]retiredPlan{}}
-	r.settings = newCached[realm.Settings](&r.settingsChanges)
-	r.clients = newCached[clients](&r.clientChanges)
-	r.list = newCached[treeList](&r.definitions)
+	r.settings = newCached[realm.Settings](&r.settingsGeneration)
+	r.clients = newCached[clientSet](&r.clientsGeneration)
+	r.treeList = newCached[treeList](&r.treesGeneration)
 	return r
 }
 
 type retiredPlan struct {
-	plan  *Plan
-	until time.Time
+	plan    *Plan
+	expires time.Time
 }
 
-// maxRetired bounds the replaced plans of a realm that are kept in memory; the
-// others are made again from the store.
-const maxRetired = 64
+// maxRetiredPlans limits how many old plans a realm keeps in memory. Other old plans are recompiled
+// from the store on demand.
+const maxRetiredPlans = 64
 
-// Invalidate says that documents of a kind in a realm changed, or that any may
-// have, when both are empty. It does not block.
+// Invalidate marks the cached data for one kind of document in a realm as stale. An empty kind
+// invalidates everything in all realms. Invalidate never blocks.
 func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 	switch kind {
 	case realm.KindRealm, realm.KindGlobal, "":
-		c.realmChanges.Add(1)
+		c.realmsGeneration.Add(1)
 		c.realms.Range(func(_, value any) bool {
 			cache := value.(*realmCache)
-			cache.settingsChanges.Add(1)
+			cache.settingsGeneration.Add(1)
 			if kind == "" {
-				cache.definitions.Add(1)
-				cache.clientChanges.Add(1)
+				cache.treesGeneration.Add(1)
+				cache.clientsGeneration.Add(1)
 			}
 			return true
 		})
 	case realm.KindSettings, realm.KindIdentityProvider:
 		if value, ok := c.realms.Load(r); ok {
-			value.(*realmCache).settingsChanges.Add(1)
+			value.(*realmCache).settingsGeneration.Add(1)
 		}
 	case realm.KindTree, realm.KindNode, realm.KindScript:
 		if value, ok := c.realms.Load(r); ok {
-			value.(*realmCache).definitions.Add(1)
+			value.(*realmCache).treesGeneration.Add(1)
 		}
 	case realm.KindClient:
 		if value, ok := c.realms.Load(r); ok {
-			value.(*realmCache).clientChanges.Add(1)
+			value.(*realmCache).clientsGeneration.Add(1)
 		}
-	case realm.KindWebhook, realm.KindEmailTemplate, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys: // not kept here
+	case realm.KindWebhook, realm.KindEmailTemplate, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys: // these kinds are not cached
 	}
 }
 
-// Settings returns a realm's settings, journey.ErrNoRealm when there is no
-// such realm or it is inactive.
+// Settings returns a realm's settings, or journey.ErrNoRealm if the realm does not exist or is
+// inactive.
 func (c *Catalog) Settings(ctx context.Context, r realm.Name) (*realm.Settings, error) {
-	_, now, err := c.active(ctx, r)
-	return now, err
+	_, realmSettings, err := c.loadActiveRealm(ctx, r)
+	return realmSettings, err
 }
 
-// Realm returns a realm's settings, also those of an inactive one.
-func (c *Catalog) Realm(ctx context.Context, r realm.Name) (*realm.Settings, error) {
-	_, now, err := c.realm(ctx, r)
-	return now, err
+// SettingsIncludingInactive returns a realm's settings even if the realm is inactive.
+func (c *Catalog) SettingsIncludingInactive(ctx context.Context, r realm.Name) (*realm.Settings, error) {
+	_, realmSettings, err := c.loadRealm(ctx, r)
+	return realmSettings, err
 }
 
-// Plan returns the plan on which a journey may begin: the current one of a realm's
-// tree, of its default tree for an empty name.
-func (c *Catalog) Plan(ctx context.Context, r realm.Name, name string) (*Plan, error) {
-	cache, now, err := c.active(ctx, r)
+// CurrentPlan returns the compiled current version of the named journey, for starting a login. An
+// empty name selects the realm's default journey. The version is saved in the store before it is
+// returned.
+func (c *Catalog) CurrentPlan(ctx context.Context, r realm.Name, name string) (*Plan, error) {
+	cache, realmSettings, err := c.loadActiveRealm(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	name = cmp.Or(name, now.DefaultTree)
-	if p, is, err := c.choice(ctx, r, name); is {
+	name = cmp.Or(name, realmSettings.DefaultTree)
+	if p, isChoice, err := c.planForChoice(ctx, r, name); isChoice {
 		return p, err
 	}
-	t, err := c.tree(ctx, cache, r, name)
+	t, err := c.loadTree(ctx, cache, r, name)
 	if err == nil {
 		err = t.err
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := c.pin(ctx, t); err != nil {
+	if err := c.ensureVersionStored(ctx, t); err != nil {
 		return nil, err
 	}
 	return t.plan, nil
 }
 
-// PlanOf returns the plan that a running journey began with: the current one,
-// a replaced one, or one that has reached the store since it was last read (the
-// journey may have begun at a member that saw it first, and does not keep
-// versions in the store). journey.ErrGone means that it is kept no longer, or
-// not known here yet.
-func (c *Catalog) PlanOf(ctx context.Context, r realm.Name, name string, version journey.Version) (*Plan, error) {
-	if p, is, err := c.choice(ctx, r, name); is {
+// PlanAtVersion returns the compiled journey version that a login in progress started with. It
+// looks in memory and then among the stored versions. Finally it rereads the journey, because the
+// login may have started on a member that saw the change first and does not store versions.
+//
+// It returns journey.ErrGone if the version has been deleted or has not reached this member yet.
+func (c *Catalog) PlanAtVersion(ctx context.Context, r realm.Name, name string, version journey.Version) (*Plan, error) {
+	if p, isChoice, err := c.planForChoice(ctx, r, name); isChoice {
 		return p, err
 	}
-	cache, now, err := c.active(ctx, r)
+	cache, realmSettings, err := c.loadActiveRealm(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	if p := cache.known(name, version); p != nil {
+	if p := cache.cachedPlan(name, version); p != nil {
 		return p, nil
 	}
 	for {
-		t, err := c.tree(ctx, cache, r, name)
+		t, err := c.loadTree(ctx, cache, r, name)
 		if err != nil {
 			return nil, err
 		}
-		if p := cache.known(name, version); p != nil {
+		if p := cache.cachedPlan(name, version); p != nil {
 			return p, nil
 		}
 		if ctx.Err() != nil {
 			return nil, unavailable.FromContextError(context.Cause(ctx))
 		}
-		switch stored, err := c.recall(ctx, r, name, version); {
+		switch stored, err := c.loadVersion(ctx, r, name, version); {
 		case err == nil:
-			cache.retire(stored, c.now(), now)
+			cache.retirePlan(stored, c.now(), realmSettings)
 			return stored, nil
 		case !errors.Is(err, journey.ErrGone):
 			return nil, unavailable.FromContextError(err)
 		}
-		if c.now().Sub(t.read) < rereadAfter {
+		if c.now().Sub(t.readAt) < minRereadInterval {
 			return nil, journey.ErrGone
 		}
-		cache.definitions.Add(1)
+		cache.treesGeneration.Add(1)
 	}
 }
 
-// rereadAfter is how long ago a tree must have been read before a plan of it that
-// is not known is looked for in the store: a bound on what such requests cost.
-const rereadAfter = time.Second
+// minRereadInterval is the minimum time between two reads of a tree that are caused by requests for
+// an unknown version. It limits the load that such requests can create.
+const minRereadInterval = time.Second
 
-// realm is what is known of a realm, and its settings as they are now.
-func (c *Catalog) realm(ctx context.Context, r realm.Name) (*realmCache, *realm.Settings, error) {
+// loadRealm returns a realm's cache and its current settings, which it reads from the store if they
+// are stale. It returns journey.ErrNoRealm if the realm does not exist.
+func (c *Catalog) loadRealm(ctx context.Context, r realm.Name) (*realmCache, *realm.Settings, error) {
 	if value, ok := c.realms.Load(r); ok {
 		cache := value.(*realmCache)
-		if now := cache.settings.fresh(); now != nil {
-			return cache, now, nil
+		if realmSettings := cache.settings.current(); realmSettings != nil {
+			return cache, realmSettings, nil
 		}
 	}
-	if ctx.Err() != nil { // who has no time gets what is in memory
+	if ctx.Err() != nil { // a caller whose context has ended may use only the cache
 		return nil, nil, unavailable.FromContextError(context.Cause(ctx))
 	}
-	exists, err := c.exists(ctx, r)
+	exists, err := c.realmExists(ctx, r)
 	if err != nil {
 		return nil, nil, err
 	}
-	if !exists { // nothing is remembered of a name out of thin air
+	if !exists { // cache nothing for unknown realms, whose names clients can invent
 		c.realms.Delete(r)
 		return nil, nil, journey.ErrNoRealm
 	}
 	value, _ := c.realms.LoadOrStore(r, newRealmCache())
 	cache := value.(*realmCache)
-	now, err := cache.settings.get(ctx, func(*realm.Settings) (*realm.Settings, error) { return c.readSettings(ctx, r) })
-	return cache, now, err
+	realmSettings, err := cache.settings.get(ctx, func(*realm.Settings) (*realm.Settings, error) { return c.readSettings(ctx, r) })
+	return cache, realmSettings, err
 }
 
-// known is the plan of a version of a tree, if it is in memory: the last one that
-// was read, or a retired one.
-func (r *realmCache) known(name string, version journey.Version) *Plan {
+// cachedPlan returns the plan for a version of the named tree if it is in memory, either as the
+// most recently loaded plan or as a retired one. Otherwise it returns nil.
+func (r *realmCache) cachedPlan(name string, version journey.Version) *Plan {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if t, ok := r.trees[name]; ok {
-		if now := t.old(); now != nil && now.plan != nil && now.plan.Version == version {
-			return now.plan
+		if compiled := t.lastLoaded(); compiled != nil && compiled.plan != nil && compiled.plan.Version == version {
+			return compiled.plan
 		}
 	}
-	if kept, ok := r.retired[version]; ok && kept.plan.Name == name {
-		return kept.plan
+	if retired, ok := r.retired[version]; ok && retired.plan.Name == name {
+		return retired.plan
 	}
 	return nil
 }
 
-// active is realm for one that answers logins.
-func (c *Catalog) active(ctx context.Context, r realm.Name) (*realmCache, *realm.Settings, error) {
-	cache, now, err := c.realm(ctx, r)
-	if err == nil && !now.Enabled {
+// loadActiveRealm is like loadRealm, but also returns journey.ErrNoRealm if the realm is inactive.
+func (c *Catalog) loadActiveRealm(ctx context.Context, r realm.Name) (*realmCache, *realm.Settings, error) {
+	cache, realmSettings, err := c.loadRealm(ctx, r)
+	if err == nil && !realmSettings.Enabled {
 		return nil, nil, journey.ErrNoRealm
 	}
-	return cache, now, err
+	return cache, realmSettings, err
 }
 
-func (c *Catalog) exists(ctx context.Context, r realm.Name) (bool, error) {
+func (c *Catalog) realmExists(ctx context.Context, r realm.Name) (bool, error) {
 	if r == realm.Root {
 		return true, nil
 	}
@@ -273,46 +277,47 @@ func (c *Catalog) exists(ctx context.Context, r realm.Name) (bool, error) {
 	return err == nil, err
 }
 
-// readSettings reads the settings of a realm. A value that cannot be, as one may
-// be that an older release has taken unjudged, is told to the operator and counts
-// as absent: it does not close the realm.
+// readSettings reads a realm's settings from the store. Invalid values, which an older release may
+// have stored without validation, are logged and ignored, so that the realm stays usable.
 func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settings, error) {
-	layers := settings.Layers{Process: c.process}
+	layers := settings.Layers{Process: c.deployment}
 	var err error
-	if layers.Global, err = c.bodies(ctx, realm.KindGlobal, realm.Root); err != nil {
+	if layers.Global, err = c.readDocumentBodies(ctx, realm.KindGlobal, realm.Root); err != nil {
 		return nil, fmt.Errorf("read global settings: %w", err)
 	}
-	if layers.Realm, err = c.bodies(ctx, realm.KindSettings, r); err != nil {
+	if layers.Realm, err = c.readDocumentBodies(ctx, realm.KindSettings, r); err != nil {
 		return nil, fmt.Errorf("read settings of %s: %w", r, err)
 	}
 	settings, err := layers.Settings()
 	if err != nil {
 		c.logger.Error("ignoring invalid stored settings: correct them with \"sojourn realms set\"", "realm", r, "err", err)
 	}
-	if settings.IdentityProviders, err = c.identityProviders(ctx, r); err != nil {
+	if settings.IdentityProviders, err = c.readIdentityProviders(ctx, r); err != nil {
 		return nil, fmt.Errorf("read identity providers of %s: %w", r, err)
 	}
 	return &settings, nil
 }
 
-// identityProviders are those of a realm that can be read.
-func (c *Catalog) identityProviders(ctx context.Context, r realm.Name) (all realm.IdentityProviders, err error) {
+// readIdentityProviders reads a realm's identity providers and resolves their placeholders. It logs
+// and skips invalid providers.
+func (c *Catalog) readIdentityProviders(ctx context.Context, r realm.Name) (all realm.IdentityProviders, err error) {
 	documents, err := c.documents.Documents(ctx, realm.KindIdentityProvider, r)
 	for _, d := range documents {
-		written, _ := realm.DecodeIdentityProvider(d.ID, d.Body)
-		p, err := realm.DecodeIdentityProvider(d.ID, node.ResolveDocument(d.Body, c.Value))
-		if err != nil || written == nil {
+		unresolved, _ := realm.DecodeIdentityProvider(d.ID, d.Body)
+		p, err := realm.DecodeIdentityProvider(d.ID, node.ResolveDocument(d.Body, c.LookupPlaceholder))
+		if err != nil || unresolved == nil {
 			c.logger.Error("ignoring an invalid stored identity provider: correct or delete it", "realm", r, "provider", d.ID, "err", err)
 			continue
 		}
-		p.Secret = written.Secret // it is looked up when it is needed: secrets are replaced
+		p.Secret = unresolved.Secret // keep the placeholder: secrets can rotate, so they are resolved on use
 		all = append(all, p)
 	}
 	return all, err
 }
 
-// bodies are all documents of a kind in a realm, by their ids.
-func (c *Catalog) bodies(ctx context.Context, kind realm.DocumentKind, r realm.Name) (map[string]json.RawMessage, error) {
+// readDocumentBodies returns the bodies of all documents of one kind in a realm, keyed by document
+// ID.
+func (c *Catalog) readDocumentBodies(ctx context.Context, kind realm.DocumentKind, r realm.Name) (map[string]json.RawMessage, error) {
 	documents, err := c.documents.Documents(ctx, kind, r)
 	bodies := make(map[string]json.RawMessage, len(documents))
 	for _, d := range documents {
@@ -321,23 +326,23 @@ func (c *Catalog) bodies(ctx context.Context, kind realm.DocumentKind, r realm.N
 	return bodies, err
 }
 
-// Alias returns the realm that text, a name or a host with or without its port, is an
-// alias of. An error means that it is not known.
-func (c *Catalog) Alias(ctx context.Context, text string) (r realm.Name, ok bool, err error) {
+// ResolveAlias returns the realm that has the given alias, which is a name or a host with an
+// optional port. It returns an error if the aliases cannot be read.
+func (c *Catalog) ResolveAlias(ctx context.Context, alias string) (r realm.Name, ok bool, err error) {
 	all, err := c.aliases.get(ctx, func(*realm.Aliases) (*realm.Aliases, error) {
 		documents, err := c.documents.Documents(ctx, realm.KindRealm, realm.Root)
 		if err != nil {
 			return nil, fmt.Errorf("read the aliases of realms: %w", err)
 		}
-		all, claimed := realm.NewAliases(documents)
-		if len(claimed) > 0 {
-			c.logger.Error("ignoring aliases that several realms use: give each alias to only one realm", "aliases", claimed)
+		all, conflicts := realm.NewAliases(documents)
+		if len(conflicts) > 0 {
+			c.logger.Error("ignoring aliases that several realms use: give each alias to only one realm", "aliases", conflicts)
 		}
 		return &all, nil
 	})
 	if err != nil {
 		return "", false, err
 	}
-	r, ok = all.Resolve(text)
+	r, ok = all.Resolve(alias)
 	return r, ok, nil
 }

@@ -38,7 +38,7 @@ func TestAliasesFollowRealms(t *testing.T) {
 	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
 	want := func(name string, want realm.Name) {
 		t.Helper()
-		if got, ok, err := catalog.Alias(t.Context(), "Customers"); got != want || ok != (want != "") || err != nil {
+		if got, ok, err := catalog.ResolveAlias(t.Context(), "Customers"); got != want || ok != (want != "") || err != nil {
 			t.Errorf("%s: %q, %t, %v", name, got, ok, err)
 		}
 	}
@@ -57,14 +57,14 @@ func TestNoOldTreeDuringARead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		docs := &pausingDocuments{&catalogtest.Store{}, make(chan struct{}), make(chan struct{})}
 		catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
-		if _, err := catalog.Plan(t.Context(), realm.Root, "Say"); !errors.Is(err, journey.ErrNoTree) {
+		if _, err := catalog.CurrentPlan(t.Context(), realm.Root, "Say"); !errors.Is(err, journey.ErrNoTree) {
 			t.Fatal(err)
 		}
-		docs.PutMessage("Say", "new")
+		docs.PutMessageTree("Say", "new")
 		catalog.Invalidate(realm.KindTree, realm.Root)
 		var readers sync.WaitGroup
 		read := func() {
-			if _, err := catalog.Plan(t.Context(), realm.Root, "Say"); err != nil {
+			if _, err := catalog.CurrentPlan(t.Context(), realm.Root, "Say"); err != nil {
 				t.Error(err)
 			}
 		}
@@ -107,10 +107,10 @@ func TestChangesCostNoRealm(t *testing.T) {
 	docs := &countingDocuments{Store: &catalogtest.Store{}}
 	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
 	for i := range 300 {
-		docs.PutMessage("Other"+strconv.Itoa(i), "hello")
+		docs.PutMessageTree("Other"+strconv.Itoa(i), "hello")
 	}
-	docs.PutMessage("Say", "hello")
-	first, err := catalog.Plan(t.Context(), realm.Root, "Say")
+	docs.PutMessageTree("Say", "hello")
+	first, err := catalog.CurrentPlan(t.Context(), realm.Root, "Say")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestChangesCostNoRealm(t *testing.T) {
 	if _, err := catalog.Settings(t.Context(), realm.Root); err != nil || docs.read != 0 {
 		t.Errorf("settings read %d documents after a change of trees, %v", docs.read, err)
 	}
-	again, err := catalog.Plan(t.Context(), realm.Root, "Say")
+	again, err := catalog.CurrentPlan(t.Context(), realm.Root, "Say")
 	if err != nil || docs.read > 4 {
 		t.Errorf("a tree of one node read %d documents, %v", docs.read, err)
 	}

@@ -9,31 +9,32 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// clients are the applications of a realm that may ask for tokens. All are read when one is asked
-// for, so that names out of thin air cost nothing; after a change only those are that differ.
-type clients struct {
-	all     map[string]clientOf
-	origins map[string]bool // of the pages that may ask for tokens
-	life    time.Duration   // the longest that a client has of its own
+// clientSet holds all OAuth clients of a realm. They are loaded together, so that requests with
+// unknown client IDs cause no reads. After a change, only the clients with a new revision are
+// decoded again.
+type clientSet struct {
+	byID             map[string]cachedClient
+	origins          map[string]bool // CORS origins of the active clients
+	maxTokenLifetime time.Duration   // longest token lifetime that any client overrides
 }
 
-type clientOf struct {
+type cachedClient struct {
 	rev string
 	*realm.Client
 }
 
-// Client returns an application that may ask a realm for tokens, realm.ErrNoClient for certain
-// absence and for one that is inactive. What it returns is shared.
+// Client returns a realm's OAuth client, or realm.ErrNoClient if the client does not exist or is
+// inactive. The result is shared and must not be modified.
 func (c *Catalog) Client(ctx context.Context, r realm.Name, id string) (*realm.Client, error) {
-	cache, _, err := c.active(ctx, r)
+	cache, _, err := c.loadActiveRealm(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	now, err := c.clients(ctx, cache, r)
+	set, err := c.loadClients(ctx, cache, r)
 	if err != nil {
 		return nil, err
 	}
-	found, ok := now.all[id]
+	found, ok := set.byID[id]
 	switch {
 	case !ok:
 		return nil, realm.ErrNoClient
@@ -43,61 +44,64 @@ func (c *Catalog) Client(ctx context.Context, r realm.Name, id string) (*realm.C
 	return found.Client, nil
 }
 
-// HasOrigin reports whether pages of an origin may ask a realm for tokens, as a client says.
-func (c *Catalog) HasOrigin(ctx context.Context, r realm.Name, origin string) (bool, error) {
-	cache, _, err := c.active(ctx, r)
+// AllowsClientOrigin reports whether any active OAuth client of the realm allows CORS requests from
+// origin.
+func (c *Catalog) AllowsClientOrigin(ctx context.Context, r realm.Name, origin string) (bool, error) {
+	cache, _, err := c.loadActiveRealm(ctx, r)
 	if err != nil {
 		return false, err
 	}
-	now, err := c.clients(ctx, cache, r)
-	return err == nil && now.origins[origin], err
+	set, err := c.loadClients(ctx, cache, r)
+	return err == nil && set.origins[origin], err
 }
 
-// GrantLife is the longest time for which a token of any of a realm's clients is good, zero where
-// there are no tokens.
-func (c *Catalog) GrantLife(ctx context.Context, r realm.Name) (time.Duration, error) {
-	cache, now, err := c.realm(ctx, r)
-	if err != nil || now.Provider == nil {
+// MaxTokenLifetime returns the longest lifetime of an access or refresh token for any client of the
+// realm. It returns zero if the realm issues no tokens.
+func (c *Catalog) MaxTokenLifetime(ctx context.Context, r realm.Name) (time.Duration, error) {
+	cache, realmSettings, err := c.loadRealm(ctx, r)
+	if err != nil || realmSettings.Provider == nil {
 		return 0, err
 	}
-	clients, err := c.clients(ctx, cache, r)
+	clients, err := c.loadClients(ctx, cache, r)
 	if err != nil {
 		return 0, err
 	}
-	return max(now.Provider.RefreshTokenLifetime, now.Provider.AccessTokenLifetime, clients.life), nil
+	return max(realmSettings.Provider.RefreshTokenLifetime, realmSettings.Provider.AccessTokenLifetime, clients.maxTokenLifetime), nil
 }
 
-func (c *Catalog) clients(ctx context.Context, cache *realmCache, r realm.Name) (*clients, error) {
-	return cache.clients.get(ctx, func(old *clients) (*clients, error) {
+// loadClients returns the realm's OAuth clients, and first reloads them from the store if one has
+// changed.
+func (c *Catalog) loadClients(ctx context.Context, cache *realmCache, r realm.Name) (*clientSet, error) {
+	return cache.clients.get(ctx, func(old *clientSet) (*clientSet, error) {
 		documents, err := c.documents.Documents(ctx, realm.KindClient, r)
 		if err != nil {
 			return nil, fmt.Errorf("read the clients of %s: %w", r, err)
 		}
-		now := &clients{all: map[string]clientOf{}, origins: map[string]bool{}}
+		set := &clientSet{byID: map[string]cachedClient{}, origins: map[string]bool{}}
 		for _, d := range documents {
-			var one clientOf
+			var client cachedClient
 			if old != nil {
-				one = old.all[d.ID]
+				client = old.byID[d.ID]
 			}
-			if one.Client == nil || one.rev != d.Rev {
-				if one.Client, err = settings.DecodeStoredClient(d.ID, d.Body); err != nil {
+			if client.Client == nil || client.rev != d.Rev {
+				if client.Client, err = settings.DecodeStoredClient(d.ID, d.Body); err != nil {
 					c.logger.Error("ignoring invalid settings of a stored OAuth client: correct them", "realm", r, "client", d.ID, "err", err)
 				}
-				one.rev = d.Rev
+				client.rev = d.Rev
 			}
-			now.add(one)
+			set.add(client)
 		}
-		return now, nil
+		return set, nil
 	})
 }
 
-func (c *clients) add(one clientOf) {
-	c.all[one.ID] = one
-	c.life = max(c.life, one.RefreshTokenLifetime, one.AccessTokenLifetime)
-	if one.Disabled {
+func (c *clientSet) add(client cachedClient) {
+	c.byID[client.ID] = client
+	c.maxTokenLifetime = max(c.maxTokenLifetime, client.RefreshTokenLifetime, client.AccessTokenLifetime)
+	if client.Disabled {
 		return
 	}
-	for _, origin := range one.Origins {
+	for _, origin := range client.Origins {
 		c.origins[origin] = true
 	}
 }

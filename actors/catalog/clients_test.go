@@ -44,7 +44,7 @@ func TestClientsFollowChanges(t *testing.T) {
 	if _, err := catalog.Client(t.Context(), realm.Root, "grafana"); !errors.Is(err, realm.ErrNoClient) {
 		t.Errorf("an inactive one: %v", err)
 	}
-	if has, err := catalog.HasOrigin(t.Context(), realm.Root, "https://a.example"); has || err != nil {
+	if has, err := catalog.AllowsClientOrigin(t.Context(), realm.Root, "https://a.example"); has || err != nil {
 		t.Errorf("the origin of none: %v", err)
 	}
 	if _, err := catalog.Client(t.Context(), "/nowhere", "grafana"); !errors.Is(err, journey.ErrNoRealm) {
@@ -58,7 +58,7 @@ func TestAllClients(t *testing.T) {
 	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
 	life := func(want time.Duration) {
 		t.Helper()
-		if got, err := catalog.GrantLife(t.Context(), realm.Root); got != want || err != nil {
+		if got, err := catalog.MaxTokenLifetime(t.Context(), realm.Root); got != want || err != nil {
 			t.Errorf("grants live for %s, %v; want %s", got, err, want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestAllClients(t *testing.T) {
 	docs.Put(realm.KindSettings, realm.DocumentProvider, `{}`)
 	catalog.Invalidate(realm.KindSettings, realm.Root)
 	life(14 * 24 * time.Hour)
-	if has, err := catalog.HasOrigin(t.Context(), realm.Root, "https://a.example"); !has || err != nil {
+	if has, err := catalog.AllowsClientOrigin(t.Context(), realm.Root, "https://a.example"); !has || err != nil {
 		t.Errorf("an origin is not known, %v", err)
 	}
 	before, err := catalog.Client(t.Context(), realm.Root, "b")

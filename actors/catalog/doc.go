@@ -1,8 +1,7 @@
-// Package catalog knows the realms of a cluster: their settings, their aliases, their
-// clients, and their trees as plans ready to run.
+// Package catalog caches the realms of a cluster: their settings, aliases, OAuth clients and
+// compiled journeys (plans).
 //
-// What it has read it keeps until it is told that the stored documents changed. A
-// journey goes on with the version of its tree that it began with, so each version is
-// in the replicated store before the first journey begins on it, and stays there until
-// the last one has ended.
+// Entries stay cached until the catalog is notified that the stored documents have changed. A login
+// uses the journey version that it started with. Each version is therefore saved in the replicated
+// store before its first login starts, and is retained until its last login has expired.
 package catalog

@@ -14,105 +14,111 @@ import (
 	"sojourn/internal/realm"
 )
 
-// A node that runs a script gets its text when its tree is read. So the text is part of the
-// tree's version: a journey goes on with the script that it began with, at every member.
+// A script's source code is embedded in its node when the tree is loaded. The source code is
+// therefore part of the journey version, and a login keeps the script that it started with on every
+// member.
 
-// runsScript reports whether nodes of a type are given a program.
+// runsScript reports whether the node's type runs a script and therefore needs an embedded program.
 func (c *Catalog) runsScript(config tree.Config) bool {
 	t, ok := c.types.Type(config.Type)
-	return ok && slices.ContainsFunc(t.Properties(), func(p node.Property) bool { return p.Name == script.Attribute })
+	return ok && slices.ContainsFunc(t.Properties(), func(p node.Property) bool { return p.Name == script.ProgramAttribute })
 }
 
-// withScript gives a node the script that it names. Where that may ask for others, libraries
-// has all of its realm.
-func withScript(config *tree.Config, stored script.Stored, found bool, libraries map[string]string) error {
-	resolved := script.Resolved{Fault: fmt.Sprintf("script %.80q not found", scriptOf(*config))}
+// embedScript stores a script's program in the node's attributes. If the script was not found or is
+// unsupported, it stores an error message instead. libraries must hold the realm's libraries if the
+// script may require any.
+func embedScript(config *tree.Config, def script.Definition, found bool, libraries map[string]string) error {
+	resolved := script.Resolved{Fault: fmt.Sprintf("script %.80q not found", nodeScriptID(*config))}
 	if found {
-		p, err := script.NewProgram(stored, libraries)
+		p, err := script.NewProgram(def, libraries)
 		if resolved = (script.Resolved{Program: p}); err != nil {
-			resolved.Fault = fmt.Sprintf("%q: %v", stored.Name, err)
+			resolved.Fault = fmt.Sprintf("%q: %v", def.Name, err)
 		}
 	}
 	raw, err := resolved.Encode()
 	if err != nil {
 		return fmt.Errorf("attach the script to node %s: %w", config.ID, err)
 	}
-	config.Attributes[script.Attribute] = raw
+	config.Attributes[script.ProgramAttribute] = raw
 	return nil
 }
 
-// scriptOf is the id of the script that a node runs.
-func scriptOf(config tree.Config) string {
+// nodeScriptID returns the ID of the script that a node is configured to run, or "" if there is
+// none.
+func nodeScriptID(config tree.Config) string {
 	var id string
-	_ = json.Unmarshal(config.Attributes["script"], &id) // no text is no id
+	_ = json.Unmarshal(config.Attributes["script"], &id) // a missing or non-string attribute leaves the ID empty
 	return id
 }
 
-// stored is what a document of a script says.
-func stored(d realm.Document) (script.Stored, error) {
+// decodeScript decodes a stored script document.
+func decodeScript(d realm.Document) (script.Definition, error) {
 	s, err := tree.DecodeScript(d.Body)
 	if err != nil {
-		return script.Stored{}, err
+		return script.Definition{}, err
 	}
-	return StoredScript(s), nil
+	return ScriptDefinition(s), nil
 }
 
-// StoredScript is what a script of an export or a realm says that matters to its run.
-func StoredScript(s tree.Script) script.Stored {
-	text := func(name string) (value string) {
-		_ = json.Unmarshal(s.Attributes[name], &value) // absent, as in older exports
+// ScriptDefinition extracts the fields that are needed to run a script from an exported or stored
+// script.
+func ScriptDefinition(s tree.Script) script.Definition {
+	attribute := func(name string) (value string) {
+		_ = json.Unmarshal(s.Attributes[name], &value) // older exports lack the attribute, which leaves the value empty
 		return value
 	}
-	return script.Stored{Name: s.Name, Language: s.Language, Text: s.Text, Context: text("context"), Evaluator: text("evaluatorVersion")}
+	return script.Definition{Name: s.Name, Language: s.Language, Text: s.Text, Context: attribute("context"), Evaluator: attribute("evaluatorVersion")}
 }
 
-// IsLibrary reports whether other scripts may ask for a script.
-func IsLibrary(s script.Stored) bool { return strings.EqualFold(s.Context, "LIBRARY") }
+// IsLibrary reports whether a script is a library that other scripts can load with require().
+func IsLibrary(s script.Definition) bool { return strings.EqualFold(s.Context, "LIBRARY") }
 
-// libraries are the texts of a realm's scripts that others may ask for, by name.
-func (c *Catalog) libraries(ctx context.Context, r realm.Name) (map[string]string, error) {
+// readLibraries returns the source code of a realm's library scripts, keyed by name.
+func (c *Catalog) readLibraries(ctx context.Context, r realm.Name) (map[string]string, error) {
 	documents, err := c.documents.Documents(ctx, realm.KindScript, r)
 	if err != nil {
 		return nil, err
 	}
 	all := map[string]string{}
 	for _, d := range documents {
-		if s, err := stored(d); err == nil && IsLibrary(s) {
+		if s, err := decodeScript(d); err == nil && IsLibrary(s) {
 			all[s.Name] = s.Text
 		}
 	}
 	return all, nil
 }
 
-// addScripts gives the nodes of a tree that was just read their scripts. A tree whose scripts
-// ask for others is read anew after each change of its realm: it may be one of those.
-func (c *Catalog) addScripts(ctx context.Context, r realm.Name, into *compiledTree) error {
+// embedScripts embeds each script in the node that runs it, for a tree that has just been read. If
+// a script may require libraries, the tree is marked to be reread after any change to the realm's
+// trees, nodes or scripts, because a library may have changed.
+func (c *Catalog) embedScripts(ctx context.Context, r realm.Name, compiled *compiledTree) error {
 	var libraries map[string]string
-	for id, config := range into.set.Nodes {
+	for id, config := range compiled.set.Nodes {
 		if !c.runsScript(config) {
 			continue
 		}
-		name := scriptOf(config)
-		s, found, err := c.script(ctx, r, name, into)
+		name := nodeScriptID(config)
+		s, found, err := c.readNodeScript(ctx, r, name, compiled)
 		if err != nil {
 			return err
 		}
-		if found && script.Requires(s.Text) && !into.requires {
-			into.requires = true
-			if libraries, err = c.libraries(ctx, r); err != nil {
+		if found && script.MayRequireLibraries(s.Text) && !compiled.usesLibraries {
+			compiled.usesLibraries = true
+			if libraries, err = c.readLibraries(ctx, r); err != nil {
 				return err
 			}
 		}
-		if err := withScript(&config, s, found, libraries); err != nil {
+		if err := embedScript(&config, s, found, libraries); err != nil {
 			return err
 		}
-		into.set.Nodes[id] = config
+		compiled.set.Nodes[id] = config
 	}
 	return nil
 }
 
-// Script is what runs of a realm's own script, nil where it has none of that id.
-func (c *Catalog) Script(ctx context.Context, r realm.Name, id string) (*script.Program, error) {
+// LoadScript reads one of the realm's stored scripts and returns its program, or nil if the realm
+// has no script with that ID.
+func (c *Catalog) LoadScript(ctx context.Context, r realm.Name, id string) (*script.Program, error) {
 	d, err := c.documents.Document(ctx, realm.KindScript, r, id)
 	if errors.Is(err, realm.ErrNoDocument) {
 		return nil, nil
@@ -120,13 +126,13 @@ func (c *Catalog) Script(ctx context.Context, r realm.Name, id string) (*script.
 	if err != nil {
 		return nil, err
 	}
-	s, err := stored(d)
+	s, err := decodeScript(d)
 	if err != nil {
 		return nil, fmt.Errorf("read the script %s: %w", id, err)
 	}
 	var libraries map[string]string
-	if script.Requires(s.Text) {
-		if libraries, err = c.libraries(ctx, r); err != nil {
+	if script.MayRequireLibraries(s.Text) {
+		if libraries, err = c.readLibraries(ctx, r); err != nil {
 			return nil, err
 		}
 	}
@@ -137,21 +143,22 @@ func (c *Catalog) Script(ctx context.Context, r realm.Name, id string) (*script.
 	return p, nil
 }
 
-// script is one of the realm's, or else of those that every AM has.
-func (c *Catalog) script(ctx context.Context, r realm.Name, id string, into *compiledTree) (s script.Stored, found bool, err error) {
-	s, found = script.Stock(id)
+// readNodeScript returns the realm's script with the given ID, or else the built-in script with
+// that ID. It records the script document as a dependency of compiled.
+func (c *Catalog) readNodeScript(ctx context.Context, r realm.Name, id string, compiled *compiledTree) (s script.Definition, found bool, err error) {
+	s, found = script.Builtin(id)
 	if id == "" || id == realm.Unset {
 		return s, false, nil
 	}
 	d, err := c.documents.Document(ctx, realm.KindScript, r, id)
-	into.from = append(into.from, origin{realm.KindScript, id, d.Rev})
+	compiled.dependencies = append(compiled.dependencies, dependency{realm.KindScript, id, d.Rev})
 	if errors.Is(err, realm.ErrNoDocument) {
 		return s, found, nil
 	}
 	if err != nil {
 		return s, false, err
 	}
-	if s, err = stored(d); err != nil {
+	if s, err = decodeScript(d); err != nil {
 		c.logger.Error("cannot read a stored script: import it again", "realm", r, "script", id, "err", err)
 		return s, false, nil
 	}

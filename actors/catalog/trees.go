@@ -13,89 +13,91 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Trees are read one by one, when somebody asks for them, with what they can reach:
-// their nodes, the children of their pages, and their inner trees. After a change in
-// the realm the revisions of these documents are compared, and only a tree of which
-// one is another is read and compiled again.
+// Each tree is loaded on demand, together with everything that it can reach: its nodes, the
+// children of its page nodes, and its inner trees. After a change in the realm, a tree is reloaded
+// and recompiled only if one of these documents has a new revision.
 
-// compiledTree is a tree as it was read at one time, and the plan of it, or why
-// there is none.
+// compiledTree is a tree as it was read at one point in time, with either its compiled plan or the
+// error that prevented compilation.
 type compiledTree struct {
-	read time.Time
-	from []origin
-	set  *tree.Set // the tree and what it can reach
-	plan *Plan
-	err  error
-	// requires says that its scripts ask for others.
-	requires bool
+	readAt       time.Time
+	dependencies []dependency
+	set          *tree.Set // the tree, its nodes and its inner trees
+	plan         *Plan
+	err          error
+	// usesLibraries is true if one of the tree's scripts may load libraries.
+	usesLibraries bool
 }
 
-// origin is a document that was looked for and its revision, empty when there was
-// none.
-type origin struct {
+// dependency identifies a document that was looked up to compile a tree. rev is empty if the
+// document did not exist.
+type dependency struct {
 	kind realm.DocumentKind
 	id   string
 	rev  string
 }
 
-// tree is a tree of a realm as it is now. err is the store's; what is wrong with
-// the tree is in the answer.
-func (c *Catalog) tree(ctx context.Context, cache *realmCache, r realm.Name, name string) (*compiledTree, error) {
-	t := cache.tree(name)
-	now, err := t.get(ctx, func(old *compiledTree) (*compiledTree, error) { return c.compiled(ctx, cache, r, name, old) })
+// loadTree returns the current state of the named tree, from the cache if possible. The returned
+// error comes from the store; a missing or invalid tree is reported in compiledTree.err.
+func (c *Catalog) loadTree(ctx context.Context, cache *realmCache, r realm.Name, name string) (*compiledTree, error) {
+	t := cache.treeEntry(name)
+	compiled, err := t.get(ctx, func(old *compiledTree) (*compiledTree, error) { return c.recompileTree(ctx, cache, r, name, old) })
 	if err != nil {
 		return nil, err
 	}
-	if now.from[0].rev == "" { // nothing is remembered of a name out of thin air
-		cache.forget(name, t)
+	if compiled.dependencies[0].rev == "" { // cache nothing for unknown trees, whose names clients can invent
+		cache.removeTreeEntry(name, t)
 	}
-	return now, nil
+	return compiled, nil
 }
 
-// compiled reads a tree, unless it is the same as old, and compiles it.
-func (c *Catalog) compiled(ctx context.Context, cache *realmCache, r realm.Name, name string, old *compiledTree) (*compiledTree, error) {
-	now := &compiledTree{read: c.now()}
+// recompileTree reads and compiles the named tree. It reuses old if none of its documents has
+// changed. A replaced plan stays in memory for logins in progress.
+func (c *Catalog) recompileTree(ctx context.Context, cache *realmCache, r realm.Name, name string, old *compiledTree) (*compiledTree, error) {
+	result := &compiledTree{readAt: c.now()}
 	err := c.documents.ViewDocuments(ctx, func(get realm.DocumentGetter) error {
-		if old != nil && !old.requires {
-			if same, err := old.unchanged(get, r); same || err != nil {
-				now.from, now.set, now.plan, now.err = old.from, old.set, old.plan, old.err
+		if old != nil && !old.usesLibraries {
+			if same, err := old.isUpToDate(get, r); same || err != nil {
+				result.dependencies, result.set, result.plan, result.err = old.dependencies, old.set, old.plan, old.err
 				return err
 			}
 		}
-		return c.readTree(get, r, name, now)
+		return c.readTree(get, r, name, result)
 	})
-	if err == nil && now.plan == nil && now.err == nil {
-		err = c.addScripts(ctx, r, now)
+	if err == nil && result.plan == nil && result.err == nil {
+		err = c.embedScripts(ctx, r, result)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if now.plan == nil && now.err == nil {
+	if result.plan == nil && result.err == nil {
 		var compiled *journey.Plan
-		if compiled, now.err = journey.Compile(now.set, name, c.types); now.err == nil {
-			now.plan = newPlan(compiled)
+		if compiled, result.err = journey.Compile(result.set, name, c.types); result.err == nil {
+			result.plan = newPlan(compiled)
 		}
 	}
-	if old != nil && old.plan != nil && old.plan != now.plan {
-		if settings := cache.settings.old(); settings != nil {
-			cache.retire(old.plan, c.now(), settings)
+	if old != nil && old.plan != nil && old.plan != result.plan {
+		if settings := cache.settings.lastLoaded(); settings != nil {
+			cache.retirePlan(old.plan, c.now(), settings)
 		}
 	}
-	return now, nil
+	return result, nil
 }
 
-func (r *realmCache) tree(name string) *cached[compiledTree] {
+// treeEntry returns the cache entry for the named tree, and creates an empty entry if there is
+// none.
+func (r *realmCache) treeEntry(name string) *cached[compiledTree] {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	t, ok := r.trees[name]
 	if !ok {
-		t = newCached[compiledTree](&r.definitions)
+		t = newCached[compiledTree](&r.treesGeneration)
 		r.trees[name] = t
 	}
 	return t
 }
 
-func (r *realmCache) forget(name string, t *cached[compiledTree]) {
+func (r *realmCache) removeTreeEntry(name string, t *cached[compiledTree]) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.trees[name] == t {
@@ -103,39 +105,39 @@ func (r *realmCache) forget(name string, t *cached[compiledTree]) {
 	}
 }
 
-// unchanged reports whether the documents of a tree are those that it was read from.
-func (t *compiledTree) unchanged(get realm.DocumentGetter, r realm.Name) (bool, error) {
-	for _, was := range t.from {
-		d, err := get(was.kind, r, was.id)
+// isUpToDate reports whether every document from which the tree was compiled still has the same
+// revision.
+func (t *compiledTree) isUpToDate(get realm.DocumentGetter, r realm.Name) (bool, error) {
+	for _, dep := range t.dependencies {
+		d, err := get(dep.kind, r, dep.id)
 		if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 			return false, err
 		}
-		if d.Rev != was.rev {
+		if d.Rev != dep.rev {
 			return false, nil
 		}
 	}
 	return true, nil
 }
 
-// readTree reads a tree with all that it can reach. A document that cannot be read
-// is told to the operator and left out: what is broken ends the journeys that come
-// to it, and no others.
+// readTree reads a tree with its nodes and inner trees. A document that cannot be decoded is logged
+// and skipped, so that only the logins that reach it fail.
 func (c *Catalog) readTree(get realm.DocumentGetter, r realm.Name, name string, into *compiledTree) error {
 	set := &tree.Set{Realm: r, Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
 	into.set = set
-	look := func(kind realm.DocumentKind, id string) (realm.Document, bool, error) {
+	readDocument := func(kind realm.DocumentKind, id string) (realm.Document, bool, error) {
 		d, err := get(kind, r, id)
-		into.from = append(into.from, origin{kind, id, d.Rev})
+		into.dependencies = append(into.dependencies, dependency{kind, id, d.Rev})
 		if errors.Is(err, realm.ErrNoDocument) {
 			return d, false, nil
 		}
 		return d, err == nil, err
 	}
-	node := func(id tree.NodeID) (config tree.Config, err error) {
-		if have, ok := set.Nodes[id]; ok {
-			return have, nil
+	readNode := func(id tree.NodeID) (config tree.Config, err error) {
+		if existing, ok := set.Nodes[id]; ok {
+			return existing, nil
 		}
-		d, ok, err := look(realm.KindNode, string(id))
+		d, ok, err := readDocument(realm.KindNode, string(id))
 		if err != nil || !ok {
 			return config, err
 		}
@@ -144,13 +146,13 @@ func (c *Catalog) readTree(get realm.DocumentGetter, r realm.Name, name string, 
 			return tree.Config{}, nil
 		}
 		config.ID = id
-		config = c.resolved(r, config)
+		config = c.resolvePlaceholders(r, config)
 		set.Nodes[id] = config
 		return config, nil
 	}
 	seen := []string{name}
 	for i := 0; i < len(seen); i++ {
-		d, ok, err := look(realm.KindTree, seen[i])
+		d, ok, err := readDocument(realm.KindTree, seen[i])
 		if err != nil {
 			return err
 		}
@@ -164,13 +166,13 @@ func (c *Catalog) readTree(get realm.DocumentGetter, r realm.Name, name string, 
 		}
 		set.Trees[d.ID] = t
 		for id := range t.Nodes {
-			config, err := node(id)
+			config, err := readNode(id)
 			if err != nil {
 				return err
 			}
-			children, _ := tree.Children(config) // a page that cannot be read holds nothing
+			children, _ := tree.Children(config) // treat an invalid page node as having no children
 			for _, child := range children {
-				if _, err := node(child.ID); err != nil {
+				if _, err := readNode(child.ID); err != nil {
 					return err
 				}
 			}
@@ -182,15 +184,15 @@ func (c *Catalog) readTree(get realm.DocumentGetter, r realm.Name, name string, 
 	return nil
 }
 
-// treeList is what a realm's trees are called as read at one time, in order, and which pages
-// link to them.
+// treeList holds the sorted names of a realm's trees, and the links from the login pages to those
+// trees.
 type treeList struct {
 	names []string
 	links realm.TreeLinks
 }
 
-func (c *Catalog) treesOf(ctx context.Context, cache *realmCache, r realm.Name) (*treeList, error) {
-	return cache.list.get(ctx, func(*treeList) (*treeList, error) {
+func (c *Catalog) loadTreeList(ctx context.Context, cache *realmCache, r realm.Name) (*treeList, error) {
+	return cache.treeList.get(ctx, func(*treeList) (*treeList, error) {
 		documents, err := c.documents.Documents(ctx, realm.KindTree, r)
 		if err != nil {
 			return nil, err
@@ -205,49 +207,51 @@ func (c *Catalog) treesOf(ctx context.Context, cache *realmCache, r realm.Name) 
 	})
 }
 
-// TreeLinks lead from a realm's pages to its journeys. While the store is away they are those
-// that were known last, or none. They are the same as long as no tree changes.
+// TreeLinks returns the links from a realm's pages to its journeys. If the store is unavailable, it
+// returns the last known links, or nil. The returned pointer stays the same until a journey
+// changes.
 func (c *Catalog) TreeLinks(ctx context.Context, r realm.Name) *realm.TreeLinks {
-	cache, _, err := c.active(ctx, r)
+	cache, _, err := c.loadActiveRealm(ctx, r)
 	if err != nil {
 		return nil
 	}
-	list, err := c.treesOf(ctx, cache, r)
+	list, err := c.loadTreeList(ctx, cache, r)
 	if err != nil {
-		if list = cache.list.old(); list == nil {
+		if list = cache.treeList.lastLoaded(); list == nil {
 			return nil
 		}
 	}
 	return &list.links
 }
 
-// retire keeps a replaced plan for as long as a journey may run on it. When there
-// are too many, the one that is needed the shortest goes.
-func (r *realmCache) retire(p *Plan, now time.Time, settings *realm.Settings) {
+// retirePlan keeps a replaced plan in memory for as long as a login may be using it. If the realm
+// has more than maxRetiredPlans, the plan that expires first is evicted.
+func (r *realmCache) retirePlan(p *Plan, now time.Time, settings *realm.Settings) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for version, kept := range r.retired {
-		if kept.until.Before(now) {
+	for version, retired := range r.retired {
+		if retired.expires.Before(now) {
 			delete(r.retired, version)
 		}
 	}
-	r.retired[p.Version] = retiredPlan{p, now.Add(lasting(settings, p.Plan))}
-	if len(r.retired) <= maxRetired {
+	r.retired[p.Version] = retiredPlan{p, now.Add(versionRetention(settings, p.Plan))}
+	if len(r.retired) <= maxRetiredPlans {
 		return
 	}
-	first := p.Version
-	for version, kept := range r.retired {
-		if kept.until.Before(r.retired[first].until) {
-			first = version
+	earliest := p.Version
+	for version, retired := range r.retired {
+		if retired.expires.Before(r.retired[earliest].expires) {
+			earliest = version
 		}
 	}
-	delete(r.retired, first)
+	delete(r.retired, earliest)
 }
 
-// resolved is a node with values in the place of its placeholders. One without a value stays,
-// and ends the journeys that come to the node.
-func (c *Catalog) resolved(r realm.Name, config tree.Config) tree.Config {
-	value := c.Value
+// resolvePlaceholders replaces the placeholders in a node's configuration with their values. A
+// placeholder without a value is logged and left in place, and logins fail when they reach the
+// node.
+func (c *Catalog) resolvePlaceholders(r realm.Name, config tree.Config) tree.Config {
+	value := c.LookupPlaceholder
 	if value == nil {
 		value = func(string) (string, bool) { return "", false }
 	}

@@ -11,136 +11,140 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Limits on the replaced versions that a realm keeps. Beyond them those go first
-// that were current for the shortest time: of a long row of changes the states
-// in between, which hardly anybody has met.
+// Limits on the old journey versions that a realm retains. Beyond these limits, the versions that
+// were current for the shortest time are deleted first. They are usually intermediate states of a
+// series of edits, which few logins use.
 const (
-	maxVersions     = 128
-	maxVersionBytes = 16 << 20
+	maxOldVersions     = 128
+	maxOldVersionBytes = 16 << 20
 )
 
-// tendEvery is how often the stored versions are looked through; grownBy new ones
-// are looked through at once, but no sooner than tendPause after the last time.
+// The version garbage collector runs every gcInterval, and also after every gcTriggerVersions newly
+// stored versions. It waits at least gcMinPause between runs.
 const (
-	tendEvery = time.Minute
-	tendPause = time.Second
-	grownBy   = 32
+	gcInterval        = time.Minute
+	gcMinPause        = time.Second
+	gcTriggerVersions = 32
 )
 
-// Tend looks after the stored versions of trees until ctx ends: it notes which
-// are not current any more, and removes those whose last journey has ended. Every
-// member does it; it is harmless that they do it twice.
-func (c *Catalog) Tend(ctx context.Context) {
+// RunVersionGC garbage-collects stored journey versions until ctx ends. It sets an expiry time on
+// versions that are no longer current, and deletes versions that have expired. Every member runs
+// it, which is safe because each write is a compare-and-set.
+func (c *Catalog) RunVersionGC(ctx context.Context) {
 	for {
 		select {
-		case <-time.After(tendEvery):
-		case <-c.growth:
+		case <-time.After(gcInterval):
+		case <-c.gcWakeup:
 		case <-ctx.Done():
 			return
 		}
-		if err := c.tendAll(ctx); err != nil && ctx.Err() == nil {
+		if err := c.collectAllRealms(ctx); err != nil && ctx.Err() == nil {
 			c.logger.Debug("cleanup of old journey versions postponed", "err", err)
 		}
 		select {
-		case <-time.After(tendPause):
+		case <-time.After(gcMinPause):
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// grown counts a version that was stored.
-func (c *Catalog) grown() {
-	if c.added.Add(1)%grownBy != 0 {
+// countStoredVersion counts a newly stored journey version, and wakes the garbage collector after
+// every gcTriggerVersions versions.
+func (c *Catalog) countStoredVersion() {
+	if c.versionsStored.Add(1)%gcTriggerVersions != 0 {
 		return
 	}
 	select {
-	case c.growth <- struct{}{}:
+	case c.gcWakeup <- struct{}{}:
 	default:
 	}
 }
 
-func (c *Catalog) tendAll(ctx context.Context) error {
+// collectAllRealms garbage-collects the journey versions of every realm. An error in one realm does
+// not stop the others.
+func (c *Catalog) collectAllRealms(ctx context.Context) error {
 	realms, err := c.documents.Documents(ctx, realm.KindRealm, realm.Root)
 	if err != nil {
 		return err
 	}
-	faults := []error{c.tend(ctx, realm.Root)}
+	errs := []error{c.collectRealm(ctx, realm.Root)}
 	for _, d := range realms {
-		faults = append(faults, c.tend(ctx, realm.Name(d.ID)))
+		errs = append(errs, c.collectRealm(ctx, realm.Name(d.ID)))
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-type version struct {
+type versionEntry struct {
 	id, rev string
 	size    int
-	archived
+	storedVersion
 }
 
-// tend looks through one realm. What another member changes meanwhile stays as
-// that member left it.
-func (c *Catalog) tend(ctx context.Context, r realm.Name) error {
+// collectRealm garbage-collects the stored journey versions of one realm. It skips versions that
+// another member changes concurrently.
+func (c *Catalog) collectRealm(ctx context.Context, r realm.Name) error {
 	documents, err := c.documents.Documents(ctx, realm.KindVersion, r)
 	if err != nil || len(documents) == 0 {
 		return err
 	}
-	cache, now, err := c.realm(ctx, r)
+	cache, realmSettings, err := c.loadRealm(ctx, r)
 	if errors.Is(err, journey.ErrNoRealm) {
-		return nil // it was deleted just now, and takes all with it
+		return nil // the realm was just deleted, together with its versions
 	}
 	if err != nil {
 		return err
 	}
-	var faults []error
-	var kept []version // that are not current
+	var errs []error
+	var oldVersions []versionEntry // versions that are no longer current but have not expired
 	for _, d := range documents {
-		v := version{id: d.ID, rev: d.Rev, size: len(d.Body)}
-		if v.archived, err = decodeArchived(d); err != nil {
-			continue // of a newer format: a newer member looks after it
+		v := versionEntry{id: d.ID, rev: d.Rev, size: len(d.Body)}
+		if v.storedVersion, err = decodeStoredVersion(d); err != nil {
+			continue // a newer format, which a member with a newer release will collect
 		}
-		current, err := c.tree(ctx, cache, r, v.Tree)
+		current, err := c.loadTree(ctx, cache, r, v.Tree)
 		if err != nil {
 			return err
 		}
 		switch {
-		case c.mark(current, r, now, v.id, &v.archived):
-			v.rev, err = c.write(ctx, r, v.id, v.archived, v.rev)
+		case c.updateVersionExpiry(current, r, realmSettings, v.id, &v.storedVersion):
+			v.rev, err = c.putVersion(ctx, r, v.id, v.storedVersion, v.rev)
 		case !v.Until.IsZero() && !c.now().Before(v.Until):
-			err = c.forget(ctx, r, v.id, v.rev)
+			err = c.deleteVersion(ctx, r, v.id, v.rev)
 			v.Until = time.Time{}
 		}
 		switch {
 		case err != nil && !errors.Is(err, realm.ErrConflict):
-			faults = append(faults, err)
+			errs = append(errs, err)
 		case err == nil && !v.Until.IsZero():
-			kept = append(kept, v)
+			oldVersions = append(oldVersions, v)
 		}
 	}
-	return errors.Join(append(faults, c.bound(ctx, r, kept))...)
+	return errors.Join(append(errs, c.evictExcessVersions(ctx, r, oldVersions))...)
 }
 
-// mark brings what is noted of a version up to date and reports whether that
-// changed anything.
-func (c *Catalog) mark(current *compiledTree, r realm.Name, settings *realm.Settings, id string, a *archived) bool {
+// updateVersionExpiry sets the expiry time of a version that is no longer current, or clears it if
+// the version is current again. It reports whether it changed stored.
+func (c *Catalog) updateVersionExpiry(current *compiledTree, r realm.Name, settings *realm.Settings, id string, stored *storedVersion) bool {
 	switch isCurrent := current.plan != nil && current.plan.Version.String() == id; {
-	case isCurrent && !a.Until.IsZero():
-		a.Replaced, a.Until = time.Time{}, time.Time{}
-	case !isCurrent && a.Until.IsZero():
-		keep := lingering
-		if p, err := a.compile(r, id, c.types); err == nil {
-			keep = lasting(settings, p)
+	case isCurrent && !stored.Until.IsZero():
+		stored.Replaced, stored.Until = time.Time{}, time.Time{}
+	case !isCurrent && stored.Until.IsZero():
+		retention := retentionMargin
+		if p, err := stored.compile(r, id, c.types); err == nil {
+			retention = versionRetention(settings, p)
 		}
-		a.Replaced = c.now().UTC()
-		a.Until = a.Replaced.Add(keep)
+		stored.Replaced = c.now().UTC()
+		stored.Until = stored.Replaced.Add(retention)
 	default:
 		return false
 	}
 	return true
 }
 
-// forget removes a version unless somebody has changed it meanwhile.
-func (c *Catalog) forget(ctx context.Context, r realm.Name, id, rev string) error {
+// deleteVersion deletes a stored journey version if it still has the revision rev. A version that
+// was changed or deleted concurrently is not an error.
+func (c *Catalog) deleteVersion(ctx context.Context, r realm.Name, id, rev string) error {
 	_, err := c.documents.DeleteDocument(ctx, realm.KindVersion, r, id, realm.Precondition{IfMatch: rev})
 	if errors.Is(err, realm.ErrConflict) || errors.Is(err, realm.ErrNoDocument) {
 		return nil
@@ -148,23 +152,24 @@ func (c *Catalog) forget(ctx context.Context, r realm.Name, id, rev string) erro
 	return err
 }
 
-// bound gives up replaced versions beyond the limits.
-func (c *Catalog) bound(ctx context.Context, r realm.Name, kept []version) error {
-	slices.SortFunc(kept, func(a, b version) int {
-		return cmp.Or(cmp.Compare(b.Replaced.Sub(b.Since), a.Replaced.Sub(a.Since)), cmp.Compare(a.id, b.id))
+// evictExcessVersions deletes old journey versions beyond maxOldVersions or maxOldVersionBytes,
+// starting with those that were current for the shortest time.
+func (c *Catalog) evictExcessVersions(ctx context.Context, r realm.Name, oldVersions []versionEntry) error {
+	slices.SortFunc(oldVersions, func(stored, b versionEntry) int {
+		return cmp.Or(cmp.Compare(b.Replaced.Sub(b.Since), stored.Replaced.Sub(stored.Since)), cmp.Compare(stored.id, b.id))
 	})
-	var faults []error
-	gone, size := 0, 0
-	for i, v := range kept {
-		if size += v.size; i < maxVersions && size <= maxVersionBytes {
+	var errs []error
+	evicted, size := 0, 0
+	for i, v := range oldVersions {
+		if size += v.size; i < maxOldVersions && size <= maxOldVersionBytes {
 			continue
 		}
-		gone++
-		faults = append(faults, c.forget(ctx, r, v.id, v.rev))
+		evicted++
+		errs = append(errs, c.deleteVersion(ctx, r, v.id, v.rev))
 	}
-	if gone > 0 {
+	if evicted > 0 {
 		c.logger.Warn("journeys change too often: dropped old versions that logins in progress may still use",
-			"realm", r, "kept", len(kept)-gone, "dropped", gone)
+			"realm", r, "kept", len(oldVersions)-evicted, "dropped", evicted)
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

@@ -23,17 +23,17 @@ func TestVersionsGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		catalog, docs := newCatalog(t)
 		publish := func(message string) string {
-			docs.PutMessage("Say", message)
+			docs.PutMessageTree("Say", message)
 			catalog.Invalidate(realm.KindNode, realm.Root)
-			p, err := catalog.Plan(t.Context(), realm.Root, "Say")
+			p, err := catalog.CurrentPlan(t.Context(), realm.Root, "Say")
 			if err != nil {
 				t.Fatal(err)
 			}
 			return p.Version.String()
 		}
-		tend := func(after time.Duration) map[string]archived {
+		tend := func(after time.Duration) map[string]storedVersion {
 			time.Sleep(after)
-			if err := catalog.tendAll(t.Context()); err != nil {
+			if err := catalog.collectAllRealms(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			return versionsOf(t, docs, "Say")
@@ -44,7 +44,7 @@ func TestVersionsGo(t *testing.T) {
 		}
 		two := publish("two")
 		kept := tend(0)
-		if want := 5*time.Minute + lingering; kept[one].Until.Sub(kept[one].Replaced) != want || !kept[two].Until.IsZero() {
+		if want := 5*time.Minute + retentionMargin; kept[one].Until.Sub(kept[one].Replaced) != want || !kept[two].Until.IsZero() {
 			t.Fatalf("replaced for %v, want %v; current %+v", kept[one].Until.Sub(kept[one].Replaced), want, kept[two])
 		}
 		if kept := tend(5 * time.Minute); len(kept) != 2 {
@@ -84,18 +84,18 @@ func TestVersionsStayAsLongAsJourneys(t *testing.T) {
 			docs.Put(realm.KindNode, waitID, `{"_type":{"_id":"UpdateJourneyTimeoutNode"},`+tt.limit[1:])
 			docs.Put(realm.KindTree, "Long", fmt.Sprintf(`{%s"entryNodeId":%q,"nodes":{
 				%q:{"nodeType":"UpdateJourneyTimeoutNode","connections":{"outcome":%q}},
-				%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}}}}`, tt.tree, waitID, waitID, catalogtest.MessageID, catalogtest.MessageID, catalogtest.Success, catalogtest.Failure))
+				%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}}}}`, tt.tree, waitID, waitID, catalogtest.MessageNodeID, catalogtest.MessageNodeID, catalogtest.Success, catalogtest.Failure))
 			catalog.Invalidate(realm.KindTree, realm.Root)
-			if _, err := catalog.Plan(t.Context(), realm.Root, "Long"); err != nil {
+			if _, err := catalog.CurrentPlan(t.Context(), realm.Root, "Long"); err != nil {
 				t.Fatal(err)
 			}
 			docs.Remove(realm.KindTree, "Long")
 			catalog.Invalidate(realm.KindTree, realm.Root)
-			if err := catalog.tendAll(t.Context()); err != nil {
+			if err := catalog.collectAllRealms(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			for _, a := range versionsOf(t, docs, "Long") {
-				if got := a.Until.Sub(a.Replaced) - lingering; got != tt.want {
+				if got := a.Until.Sub(a.Replaced) - retentionMargin; got != tt.want {
 					t.Errorf("kept for %v, want %v", got, tt.want)
 				}
 			}
@@ -110,22 +110,22 @@ func TestVersionsAreBounded(t *testing.T) {
 		catalog, docs := newCatalog(t)
 		ctx, stop := context.WithCancel(t.Context())
 		var tending sync.WaitGroup
-		tending.Go(func() { catalog.Tend(ctx) })
+		tending.Go(func() { catalog.RunVersionGC(ctx) })
 		begin := func() journey.Version {
-			p, err := catalog.Plan(t.Context(), realm.Root, "Say")
+			p, err := catalog.CurrentPlan(t.Context(), realm.Root, "Say")
 			if err != nil {
 				t.Fatal(err)
 			}
 			return p.Version
 		}
-		docs.PutMessage("Say", "for long")
+		docs.PutMessageTree("Say", "for long")
 		catalog.Invalidate(realm.KindNode, realm.Root)
 		first := begin()
 		time.Sleep(2 * time.Minute)
 		const padding = 20 << 10
 		most := 0
-		for i := range 2 * maxVersions {
-			docs.PutMessage("Say", strconv.Itoa(i)+strings.Repeat("x", padding))
+		for i := range 2 * maxOldVersions {
+			docs.PutMessageTree("Say", strconv.Itoa(i)+strings.Repeat("x", padding))
 			catalog.Invalidate(realm.KindNode, realm.Root)
 			begin()
 			time.Sleep(100 * time.Millisecond)
@@ -136,11 +136,11 @@ func TestVersionsAreBounded(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		stop()
 		tending.Wait()
-		if kept := len(versionsOf(t, docs, "Say")); kept > maxVersions+grownBy || most > maxVersions+2*grownBy {
-			t.Errorf("%d versions are kept, %d were at one time; the limit is %d", kept, most, maxVersions)
+		if kept := len(versionsOf(t, docs, "Say")); kept > maxOldVersions+gcTriggerVersions || most > maxOldVersions+2*gcTriggerVersions {
+			t.Errorf("%d versions are kept, %d were at one time; the limit is %d", kept, most, maxOldVersions)
 		}
 		other := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
-		if _, err := other.PlanOf(t.Context(), realm.Root, "Say", first); err != nil {
+		if _, err := other.PlanAtVersion(t.Context(), realm.Root, "Say", first); err != nil {
 			t.Errorf("a journey on the version that was current for long: %v", err)
 		}
 	})

@@ -27,12 +27,12 @@ func newCatalog(t testing.TB) (*Catalog, *catalogtest.Store) {
 }
 
 // versionsOf are the stored versions of a tree.
-func versionsOf(t testing.TB, docs *catalogtest.Store, name string) map[string]archived {
+func versionsOf(t testing.TB, docs *catalogtest.Store, name string) map[string]storedVersion {
 	t.Helper()
-	found := map[string]archived{}
+	found := map[string]storedVersion{}
 	all, _ := docs.Documents(t.Context(), realm.KindVersion, realm.Root)
 	for _, d := range all {
-		a, err := decodeArchived(d)
+		a, err := decodeStoredVersion(d)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,21 +46,21 @@ func versionsOf(t testing.TB, docs *catalogtest.Store, name string) map[string]a
 // No journey begins on a version that cannot be kept.
 func TestVersionNotKept(t *testing.T) {
 	catalog, docs := newCatalog(t)
-	docs.PutMessage("Say", "hello")
+	docs.PutMessageTree("Say", "hello")
 	begin := func() error {
-		_, err := catalog.Plan(t.Context(), realm.Root, "Say")
+		_, err := catalog.CurrentPlan(t.Context(), realm.Root, "Say")
 		return err
 	}
 	away := error(&unavailable.Error{Reason: "no leader"})
-	docs.Fault.Store(&away)
+	docs.WriteErr.Store(&away)
 	if err := begin(); !errors.Is(err, away) {
 		t.Fatalf("got %v", err)
 	}
-	docs.Fault.Store(nil)
+	docs.WriteErr.Store(nil)
 	if err := begin(); err != nil {
 		t.Fatal(err)
 	}
-	docs.Fault.Store(&away)
+	docs.WriteErr.Store(&away)
 	if err := begin(); err != nil { // it is there
 		t.Fatal(err)
 	}
@@ -70,10 +70,10 @@ func TestVersionNotKept(t *testing.T) {
 // yet, although it is there: the write says so.
 func TestVersionStoredMeanwhile(t *testing.T) {
 	catalog, docs := newCatalog(t)
-	docs.PutMessage("Say", "hello")
+	docs.PutMessageTree("Say", "hello")
 	conflict := realm.ErrConflict
-	docs.Fault.Store(&conflict)
-	if _, err := catalog.Plan(t.Context(), realm.Root, "Say"); err != nil {
+	docs.WriteErr.Store(&conflict)
+	if _, err := catalog.CurrentPlan(t.Context(), realm.Root, "Say"); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -93,7 +93,7 @@ func TestVersionDamaged(t *testing.T) {
 			catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.NewTextHandler(&log, nil)), time.Now)
 			version := journey.Version{1}
 			docs.PutRaw(realm.KindVersion, realm.Root, version.String(), tt.body)
-			if _, err := catalog.PlanOf(t.Context(), realm.Root, "Login", version); !errors.Is(err, journey.ErrGone) {
+			if _, err := catalog.PlanAtVersion(t.Context(), realm.Root, "Login", version); !errors.Is(err, journey.ErrGone) {
 				t.Errorf("got %v", err)
 			}
 			if !strings.Contains(log.String(), "cannot run a stored journey version") {
@@ -122,7 +122,7 @@ func TestCorpusIsKept(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			a, err := archive(set, name, time.Now())
+			a, err := newStoredVersion(set, name, time.Now())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -146,7 +146,7 @@ func FuzzArchived(f *testing.F) {
 	f.Add([]byte(`{"format":1,"trees":{"\u0000":{}},"nodes":{"a":{"_type":null}}}`))
 	types := nodes.Builtin()
 	f.Fuzz(func(t *testing.T, body []byte) {
-		a, err := decodeArchived(realm.Document{ID: "x", Body: body})
+		a, err := decodeStoredVersion(realm.Document{ID: "x", Body: body})
 		if err != nil {
 			return
 		}

@@ -12,86 +12,95 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// actor describes the journey to the account.Editor.
-func (e *Runner) actor(once Once, r realm.Name) account.Actor {
-	by := account.Actor{
-		Cause: session.Cause{Reason: session.Destroyed}, Login: once.Journey.Mark(), Step: once.mark("edit"), Tracking: once.Journey.AuditID(),
-		Session: once.Session, KeepSessions: once.Passwords.KeepSessions, Lockout: once.Lockout, Authorize: once.Authorize,
-		SelfService: true, VerifiedEmail: once.VerifiedEmail,
+// accountActor returns the account.Actor that identifies the login as the author of an account
+// change.
+func (e *Runner) accountActor(inv Invocation, r realm.Name) account.Actor {
+	actor := account.Actor{
+		Cause: session.Cause{Reason: session.Destroyed}, Login: inv.Journey.Mark(), Step: inv.idempotencyKey("edit"), Tracking: inv.Journey.AuditID(),
+		Session: inv.Session, KeepSessions: inv.Passwords.KeepSessions, Lockout: inv.Lockout, Authorize: inv.Authorize,
+		SelfService: true, VerifiedEmail: inv.VerifiedEmail,
 	}
-	if once.User != "" {
-		by.Cause.By = r.UniversalID(once.User, e.config.Suffix)
+	if inv.User != "" {
+		actor.Cause.By = r.UniversalID(inv.User, e.config.Suffix)
 	}
-	if once.Request != nil {
-		by.Transaction = once.Request.TransactionID()
+	if inv.Request != nil {
+		actor.Transaction = inv.Request.TransactionID()
 	}
-	return by
+	return actor
 }
 
-// edit changes an account on behalf of a journey. A new password must meet the realm's policy.
-func (e *Runner) edit(ctx context.Context, once Once, r realm.Name, name string, edit account.Edit) (identity.Identity, error) {
+// editAccount changes an account on behalf of a login. A new password must meet the realm's
+// password policy.
+func (e *Runner) editAccount(ctx context.Context, inv Invocation, r realm.Name, name string, edit account.Edit) (identity.Identity, error) {
 	if edit.Password != "" || edit.Current != nil {
-		if err := identity.CheckNewPassword(edit.Password, name, once.Passwords); err != nil {
+		if err := identity.CheckNewPassword(edit.Password, name, inv.Passwords); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	return e.config.Editor.Apply(withClient(ctx, once), r, name, edit, e.actor(once, r))
+	return e.config.Editor.Apply(withClientInfo(ctx, inv), r, name, edit, e.accountActor(inv, r))
 }
 
-func withClient(ctx context.Context, once Once) context.Context {
-	if once.Request == nil {
+// withClientInfo adds the client IP address and transaction ID of the login's request, if there is
+// one, to ctx.
+func withClientInfo(ctx context.Context, inv Invocation) context.Context {
+	if inv.Request == nil {
 		return ctx
 	}
-	return session.WithClient(ctx, once.Request.ClientIP, once.Request.TransactionID())
+	return session.WithClient(ctx, inv.Request.ClientIP, inv.Request.TransactionID())
 }
 
-// update makes the change of a node.Update. Counters go straight to the store, once for each effect.
-func (e *Runner) update(ctx context.Context, once Once, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
+// applyChange applies the change that a node.Update requests. Counters are written directly to the
+// user store with an idempotency key. All other changes go through the account.Editor.
+func (e *Runner) applyChange(ctx context.Context, inv Invocation, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	switch change := c.(type) {
 	case identity.CountLogin, identity.CountRetry, identity.SetRetries, identity.ClearFailures:
-		return e.config.Users.Update(ctx, r, name, once.change(r, name, c))
+		return e.config.Users.Update(ctx, r, name, inv.makeIdempotent(r, name, c))
 	case identity.CountFailure:
-		before, missing := e.config.Users.Lookup(ctx, r, name)
-		after, err := e.config.Users.Update(ctx, r, name, once.change(r, name, c))
-		if err == nil && missing == nil && !before.Locked(change.At) {
-			e.reportLock(ctx, once, r, after)
+		before, lookupErr := e.config.Users.Lookup(ctx, r, name)
+		after, err := e.config.Users.Update(ctx, r, name, inv.makeIdempotent(r, name, c))
+		if err == nil && lookupErr == nil && !before.Locked(change.At) {
+			e.reportLockout(ctx, inv, r, after)
 		}
 		return after, err
-	case identity.SetStatus: // the Account Lockout node
-		return e.edit(ctx, once, r, name, account.Edit{Change: identity.CompareAndSet{Status: change.Status}, Lock: true})
+	case identity.SetStatus: // requested by the Account Lockout node
+		return e.editAccount(ctx, inv, r, name, account.Edit{Change: identity.CompareAndSet{Status: change.Status}, Lock: true})
 	case identity.SetAttributes:
-		return e.edit(ctx, once, r, name, account.Edit{Change: identity.CompareAndSet{Attributes: change.Attributes}})
+		return e.editAccount(ctx, inv, r, name, account.Edit{Change: identity.CompareAndSet{Attributes: change.Attributes}})
 	case identity.CompareAndSet:
-		return e.edit(ctx, once, r, name, account.Edit{Change: change})
+		return e.editAccount(ctx, inv, r, name, account.Edit{Change: change})
 	}
 	panic(fmt.Sprintf("a node requested an unknown change of type %T", c))
 }
 
-// report passes on an event that did not go through the Editor.
-func (e *Runner) report(ctx context.Context, event account.Event) {
+// reportEvent passes an account event that bypassed the account.Editor, such as a new account or a
+// lockout, to the editor's Changed hook.
+func (e *Runner) reportEvent(ctx context.Context, event account.Event) {
 	if changed := e.config.Editor.OnChange; changed != nil {
 		changed(ctx, event)
 	}
 }
 
-// reportLock reports the lock that a counted failure has caused, if any. No user has asked for it.
-func (e *Runner) reportLock(ctx context.Context, once Once, r realm.Name, after identity.Identity) {
+// reportLockout emits an account event if a failed login has just locked the account. The event
+// names no acting user, because the server caused the lockout.
+func (e *Runner) reportLockout(ctx context.Context, inv Invocation, r realm.Name, after identity.Identity) {
 	if after.InDirectory || !after.Locked(e.config.Editor.Now()) {
 		return
 	}
-	before, by := after, e.actor(once, r)
-	before.Failures, by.Cause.By = identity.Failures{}, ""
+	before, actor := after, e.accountActor(inv, r)
+	before.Failures, actor.Cause.By = identity.Failures{}, ""
 	if after.Status == identity.Inactive {
 		before.Status = identity.Active
 	}
-	e.report(ctx, account.Event{Before: before, After: after, Actor: by})
+	e.reportEvent(ctx, account.Event{Before: before, After: after, Actor: actor})
 }
 
-func (e *Runner) changePassword(ctx context.Context, once Once, r realm.Name, p node.ChangePassword) (node.PasswordChanged, error) {
-	current := &account.CurrentPassword{Password: p.Old, Guess: once.guess(r, p.User, p.Lockout)}
-	who, err := e.edit(ctx, once, r, p.User, account.Edit{Password: p.New, Current: current})
-	if wrong, is := errors.AsType[*account.PasswordError](err); is {
-		return node.PasswordChanged{Verdict: wrong.Verdict}, nil
+// changePassword verifies a user's current password and replaces it. A wrong or rejected password
+// is reported in the result, not as an error.
+func (e *Runner) changePassword(ctx context.Context, inv Invocation, r realm.Name, p node.ChangePassword) (node.PasswordChanged, error) {
+	current := &account.CurrentPassword{Password: p.Old, Guess: inv.passwordAttempt(r, p.User, p.Lockout)}
+	user, err := e.editAccount(ctx, inv, r, p.User, account.Edit{Password: p.New, Current: current})
+	if passwordErr, ok := errors.AsType[*account.PasswordError](err); ok {
+		return node.PasswordChanged{Verdict: passwordErr.Verdict}, nil
 	}
 	switch {
 	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrPassword):
@@ -101,21 +110,22 @@ func (e *Runner) changePassword(ctx context.Context, once Once, r realm.Name, p 
 	case err != nil:
 		return node.PasswordChanged{}, err
 	}
-	return node.PasswordChanged{Verdict: identity.Match, Identity: who, UniversalID: r.UniversalID(who.Name, e.config.Suffix)}, nil
+	return node.PasswordChanged{Verdict: identity.Match, Identity: user, UniversalID: r.UniversalID(user.Name, e.config.Suffix)}, nil
 }
 
-// create stores a new account, whose password must meet the realm's policy.
-func (e *Runner) create(ctx context.Context, once Once, who identity.Identity, password identity.Secret) (identity.Identity, error) {
+// createAccount stores a new account and reports its creation. The password, if any, must meet the
+// realm's password policy.
+func (e *Runner) createAccount(ctx context.Context, inv Invocation, user identity.Identity, password identity.Secret) (identity.Identity, error) {
 	if password != "" {
-		if err := identity.CheckNewPassword(password, who.Name, once.Passwords); err != nil {
+		if err := identity.CheckNewPassword(password, user.Name, inv.Passwords); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	who.Attributes = e.actor(once, who.Realm).TrackUnverifiedEmail(identity.Identity{}, who.Attributes)
-	_, missing := e.config.Users.Lookup(ctx, who.Realm, who.Name)
-	made, err := e.config.Users.Create(ctx, who, password)
-	if err == nil && errors.Is(missing, identity.ErrNotFound) {
-		e.report(ctx, account.Event{After: made, Changes: account.Changes{Password: password != ""}, Actor: e.actor(once, who.Realm)})
+	user.Attributes = e.accountActor(inv, user.Realm).TrackUnverifiedEmail(identity.Identity{}, user.Attributes)
+	_, lookupErr := e.config.Users.Lookup(ctx, user.Realm, user.Name)
+	created, err := e.config.Users.Create(ctx, user, password)
+	if err == nil && errors.Is(lookupErr, identity.ErrNotFound) {
+		e.reportEvent(ctx, account.Event{After: created, Changes: account.Changes{Password: password != ""}, Actor: e.accountActor(inv, user.Realm)})
 	}
-	return made, err
+	return created, err
 }

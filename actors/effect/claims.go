@@ -12,56 +12,60 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Claimants run scripts that say what applications are told of users.
-type Claimants struct {
+// ClaimsRunner runs OpenID Connect claims scripts, which compute the claims that clients receive
+// about a user.
+type ClaimsRunner struct {
 	Scripts *Scripts
 	Users   identity.Repository
-	// Suffix is that of Config.
+	// Suffix is the suffix of universal IDs, as in Config.Suffix.
 	Suffix string
-	// Program finds a script of a realm, nil when there is none.
+	// Program loads one of a realm's scripts by ID. It returns nil if the script does not exist.
 	Program func(ctx context.Context, r realm.Name, id string) (*script.Program, error)
 }
 
-// Claims runs a script. Where the realm has none under an id that every AM has, known is false. Any
-// other that is not there is a fault: what it would say nobody knows. It is over when the application has
-// its answer, so nothing that its calls bring is kept for other members.
-func (c Claimants) Claims(ctx context.Context, r realm.Name, id string, about script.Claims, session func(context.Context) (map[string]string, error)) (told map[string]json.RawMessage, known bool, err error) {
+// Claims runs the claims script with the given ID and returns its claims. If id names a built-in
+// script that the realm has not overridden, found is false. Any other missing script is an error,
+// because its claims cannot be guessed.
+//
+// The script runs within one request, so its calls are not recorded in the store.
+func (c ClaimsRunner) Claims(ctx context.Context, r realm.Name, id string, input script.ClaimsInput, loadSession func(context.Context) (map[string]string, error)) (claims map[string]json.RawMessage, found bool, err error) {
 	p, err := c.Program(ctx, r, id)
 	if err != nil {
 		return nil, false, err
 	}
 	if p == nil {
-		if _, stock := script.Stock(id); !stock {
+		if _, isBuiltin := script.Builtin(id); !isBuiltin {
 			err = &script.Error{Script: id, Text: "script not found"}
 		}
 		return nil, false, err
 	}
 	s := c.Scripts
-	v := &visit{scripts: s, runner: &Runner{Config{Users: c.Users, Suffix: c.Suffix}}, ctx: ctx, realm: r, program: p, brief: true}
-	v.record.Now = s.config.Now()
-	if _, err := io.ReadFull(s.config.Rand, v.record.Seed[:]); err != nil {
+	h := &scriptHost{scripts: s, runner: &Runner{Config{Users: c.Users, Suffix: c.Suffix}}, ctx: ctx, realm: r, program: p, inMemoryOnly: true}
+	h.replayLog.Now = s.config.Now()
+	if _, err := io.ReadFull(s.config.Rand, h.replayLog.Seed[:]); err != nil {
 		return nil, true, fmt.Errorf("generate the script's random seed: %w", err)
 	}
-	copy(v.once.Journey[:], v.record.Seed[:])
-	world := script.World{Realm: string(r), Script: id, Claims: &about, Cookie: s.config.Cookie}
-	if strings.Contains(p.Text, "session") { // to find it takes time
-		if world.Session, err = session(ctx); err != nil {
+	copy(h.invocation.Journey[:], h.replayLog.Seed[:])
+	scriptInput := script.Input{Realm: string(r), ScriptID: id, Claims: &input, CookieName: s.config.CookieName}
+	if strings.Contains(p.Text, "session") { // loading the session is slow, so skip it unless the script may use it
+		if scriptInput.Session, err = loadSession(ctx); err != nil {
 			return nil, true, err
 		}
 	}
-	result, err := v.run(&world, reader{v})
+	result, err := h.runWithReplay(&scriptInput, readOnlyHost{h})
 	return result.Claims, true, err
 }
 
-// reader is the Host of a script that changes nothing: it runs whenever an application asks.
-type reader struct{ *visit }
+// readOnlyHost is the script.Host for claims scripts. It rejects user updates and emails, because a
+// claims script runs whenever a client requests claims.
+type readOnlyHost struct{ *scriptHost }
 
-const reads = "a claims script cannot change users or send emails"
+const readOnlyMessage = "a claims script cannot change users or send emails"
 
-// Change refuses to change a user.
-func (reader) Change(string, map[string][]string) (*script.Identity, error) {
-	return nil, refused(reads)
+// UpdateUser always fails, because claims scripts must not change users.
+func (readOnlyHost) UpdateUser(string, map[string][]string) (*script.Identity, error) {
+	return nil, forbiddenException(readOnlyMessage)
 }
 
-// Mail refuses to send one.
-func (reader) Mail(script.Mail) error { return refused(reads) }
+// SendEmail always fails, because claims scripts must not send email.
+func (readOnlyHost) SendEmail(script.Mail) error { return forbiddenException(readOnlyMessage) }

@@ -30,7 +30,7 @@ func signedIn(context.Context) (map[string]string, error) {
 
 func TestClaims(t *testing.T) {
 	store, s := &tokens{down: true}, &server{}
-	c := Claimants{Scripts: member(t, store, s, time.Now()).config.Scripts, Users: onlyAnn{}, Suffix: "dc=example"}
+	c := ClaimsRunner{Scripts: member(t, store, s, time.Now()).config.Scripts, Users: onlyAnn{}, Suffix: "dc=example"}
 	claims := func(text string) (string, bool, error) {
 		c.Program = func(_ context.Context, _ realm.Name, id string) (*script.Program, error) {
 			if id != "1" {
@@ -38,7 +38,7 @@ func TestClaims(t *testing.T) {
 			}
 			return &script.Program{Name: "S", Text: text, Next: true}, nil
 		}
-		told, known, err := c.Claims(t.Context(), "/", "1", script.Claims{User: "ann"}, signedIn)
+		told, known, err := c.Claims(t.Context(), "/", "1", script.ClaimsInput{User: "ann"}, signedIn)
 		raw, _ := json.Marshal(told)
 		return string(raw), known, err
 	}
@@ -57,10 +57,10 @@ func TestClaims(t *testing.T) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}
-	if _, known, err := c.Claims(t.Context(), "/", "36863ffb-40ec-48b9-94b1-9a99f71cc3b5", script.Claims{}, signedIn); known || err != nil {
+	if _, known, err := c.Claims(t.Context(), "/", "36863ffb-40ec-48b9-94b1-9a99f71cc3b5", script.ClaimsInput{}, signedIn); known || err != nil {
 		t.Errorf("AM's own, which is not stored: %t, %v", known, err)
 	}
-	if _, _, err := c.Claims(t.Context(), "/", "2", script.Claims{}, signedIn); err == nil {
+	if _, _, err := c.Claims(t.Context(), "/", "2", script.ClaimsInput{}, signedIn); err == nil {
 		t.Error("a script that is not there is passed over")
 	}
 }

@@ -1,7 +1,7 @@
-// Package effect does what the nodes of journeys want done outside themselves:
-// passwords are checked, users changed, mails handed over, persistent cookies made and
-// read, transactions settled, measurements taken.
+// Package effect performs the side effects that journey nodes request: it checks passwords, updates
+// users, sends email and push notifications, creates and reads persistent cookies, completes
+// transactions, runs scripts and records metrics.
 //
-// A step may be run again, here or at another member, so each effect has a name ([Once]):
-// what counts in a store counts once for each.
+// A step may be retried on this member or on another one. Each effect therefore has an idempotency
+// key (see [Invocation]), so that a stored counter is incremented only once.
 package effect

@@ -38,8 +38,8 @@ func TestRunDoesAllEffects(t *testing.T) {
 
 func TestReadValue(t *testing.T) {
 	set := func(name string) (string, bool) { return "that of " + name, true }
-	for want, config := range map[string]Config{"that of a.b": {Value: set}, "": {}} {
-		if got, err := (&Runner{config}).Run(t.Context(), Once{}, realm.Root, node.ReadValue{Name: "a.b"}); got != want || err != nil {
+	for want, config := range map[string]Config{"that of a.b": {LookupPlaceholder: set}, "": {}} {
+		if got, err := (&Runner{config}).Run(t.Context(), Invocation{}, realm.Root, node.ReadValue{Name: "a.b"}); got != want || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 	}

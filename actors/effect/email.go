@@ -14,33 +14,33 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Mailer takes mails to be sent.
+// Mailer queues emails for delivery.
 type Mailer interface {
-	// Send takes a mail over; it does not wait until the mail has arrived, so
-	// that nobody can tell by the time who was written to. The error is a
-	// *unavailable.Error when too many mails wait, and a *mail.UnsentError when
-	// there is no server for this one. A mail to nobody ends there.
+	// Send queues a message and returns without waiting for delivery, so that response times do not
+	// reveal which accounts exist. It returns an *unavailable.Error if the queue is full, and a
+	// *mail.PermanentError if there is no server for the message. A message without a recipient is
+	// discarded.
 	Send(m mail.Message) error
 }
 
-// Documents is where the templates of mails are read. It returns realm.ErrNoDocument
-// when there is none with an id.
-type Documents interface {
+// DocumentReader reads email templates and webhooks. Document returns realm.ErrNoDocument if the
+// document does not exist.
+type DocumentReader interface {
 	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
 }
 
-// sendMail makes a mail of a realm's template and hands it over. A step that is
-// run again sends the mail again, under the same id: mail programs take the two
-// for one, and so does a member that has just sent it.
-func (e *Runner) sendMail(ctx context.Context, once Once, r realm.Name, s node.SendMail) (node.MailSent, error) {
+// sendTemplateEmail renders one of the realm's email templates and queues the message. A retried
+// step sends the email again with the same message ID, so email clients and the member that just
+// sent it can discard the duplicate.
+func (e *Runner) sendTemplateEmail(ctx context.Context, inv Invocation, r realm.Name, s node.SendMail) (node.MailSent, error) {
 	if e.config.Mail == nil {
 		return node.MailSent{Fault: "no SMTP server is configured: set mail.host"}, nil
 	}
-	template, err := e.template(ctx, r, s.Template)
-	fault, refused := errors.AsType[*templateError](err)
+	template, err := e.readEmailTemplate(ctx, r, s.Template)
+	templateErr, isTemplateErr := errors.AsType[*templateError](err)
 	switch {
-	case refused:
-		return node.MailSent{Fault: fault.Error()}, nil
+	case isTemplateErr:
+		return node.MailSent{Fault: templateErr.Error()}, nil
 	case err != nil:
 		return node.MailSent{}, err
 	}
@@ -52,17 +52,18 @@ func (e *Runner) sendMail(ctx context.Context, once Once, r realm.Name, s node.S
 	locales := append(append([]string(nil), s.Locales...), template.DefaultLocale)
 	values := map[string]any{"site": e.config.Host}
 	maps.Copy(values, s.Values)
-	m := template.Render(to, func(texts map[string]string) string { return node.Localize(texts, locales, "") }, values)
-	id := once.mark("mail", string(r), s.Template, s.To)
-	return e.handOver(m, id)
+	m := template.Render(to, func(translations map[string]string) string { return node.Localize(translations, locales, "") }, values)
+	id := inv.idempotencyKey("mail", string(r), s.Template, s.To)
+	return e.enqueueMessage(m, id)
 }
 
-// sendText hands over a text that a node has put together.
-func (e *Runner) sendText(ctx context.Context, once Once, r realm.Name, s node.SendText) (node.MailSent, error) {
+// sendTextMessage queues a message that a node has composed, such as a one-time code, for delivery
+// by webhook or email.
+func (e *Runner) sendTextMessage(ctx context.Context, inv Invocation, r realm.Name, s node.SendText) (node.MailSent, error) {
 	if e.config.Mail == nil {
 		return node.MailSent{Fault: "no SMTP server is configured: set mail.host"}, nil
 	}
-	id := once.mark("text", string(r), s.To)
+	id := inv.idempotencyKey("text", string(r), s.To)
 	if s.Webhook != "" {
 		_, err := e.config.Documents.Document(ctx, realm.KindWebhook, r, s.Webhook)
 		if errors.Is(err, realm.ErrNoDocument) {
@@ -71,25 +72,27 @@ func (e *Runner) sendText(ctx context.Context, once Once, r realm.Name, s node.S
 		if err != nil {
 			return node.MailSent{}, err
 		}
-		return e.handOver(mail.Message{To: s.To, Subject: s.Subject, Body: string(s.Text), Realm: string(r), Webhook: s.Webhook}, id)
+		return e.enqueueMessage(mail.Message{To: s.To, Subject: s.Subject, Body: string(s.Text), Realm: string(r), Webhook: s.Webhook}, id)
 	}
 	to, err := mail.NormalizeAddress(s.To)
 	if err != nil && s.To != "" {
 		e.config.Logger.Warn("cannot send a one-time code", "realm", r, "err", err)
 	}
-	if s.PasswordLabel != "" && e.config.Value != nil {
-		if password, ok := e.config.Value(s.PasswordLabel); ok {
+	if s.PasswordLabel != "" && e.config.LookupPlaceholder != nil {
+		if password, ok := e.config.LookupPlaceholder(s.PasswordLabel); ok {
 			s.Server.Password = mail.Secret(password)
 		}
 	}
-	text := string(s.Text)
-	return e.handOver(mail.Message{To: to, Subject: s.Subject, Body: text, HTML: tag.MatchString(text), Server: s.Server}, id)
+	body := string(s.Text)
+	return e.enqueueMessage(mail.Message{To: to, Subject: s.Subject, Body: body, HTML: htmlTagPattern.MatchString(body), Server: s.Server}, id)
 }
 
-// tag is what only HTML has.
-var tag = regexp.MustCompile(`(?i)</?[a-z][^<>]*>`)
+// htmlTagPattern matches an HTML tag. A message body that contains one is sent as HTML.
+var htmlTagPattern = regexp.MustCompile(`(?i)</?[a-z][^<>]*>`)
 
-func (e *Runner) handOver(m mail.Message, id identity.Digest) (node.MailSent, error) {
+// enqueueMessage passes m to the Mailer with the given message ID. A missing mail server is
+// reported in the result, not as an error.
+func (e *Runner) enqueueMessage(m mail.Message, id identity.Digest) (node.MailSent, error) {
 	m.ID = hex.EncodeToString(id[:])
 	err := e.config.Mail.Send(m)
 	if unsent, ok := errors.AsType[*mail.PermanentError](err); ok {
@@ -98,12 +101,14 @@ func (e *Runner) handOver(m mail.Message, id identity.Digest) (node.MailSent, er
 	return node.MailSent{OK: err == nil && m.To != ""}, err
 }
 
-type templateError struct{ text string }
+type templateError struct{ message string }
 
-func (f *templateError) Error() string { return f.text }
+func (e *templateError) Error() string { return e.message }
 
-// template reads a realm's template: it is asked for rarely, and small.
-func (e *Runner) template(ctx context.Context, r realm.Name, name string) (mail.Template, error) {
+// readEmailTemplate reads a realm's email template and resolves its placeholders. It returns a
+// *templateError if the template is missing, invalid or disabled. Templates are small and rarely
+// needed, so they are not cached.
+func (e *Runner) readEmailTemplate(ctx context.Context, r realm.Name, name string) (mail.Template, error) {
 	d, err := e.config.Documents.Document(ctx, realm.KindEmailTemplate, r, name)
 	if errors.Is(err, realm.ErrNoDocument) {
 		return mail.Template{}, &templateError{fmt.Sprintf("the realm has no email template %q", name)}
@@ -111,7 +116,7 @@ func (e *Runner) template(ctx context.Context, r realm.Name, name string) (mail.
 	if err != nil {
 		return mail.Template{}, err
 	}
-	t, err := mail.DecodeTemplate(node.ResolveDocument(d.Body, e.config.Value))
+	t, err := mail.DecodeTemplate(node.ResolveDocument(d.Body, e.config.LookupPlaceholder))
 	switch {
 	case err != nil:
 		return t, &templateError{fmt.Sprintf("template %q: %v", name, err)}

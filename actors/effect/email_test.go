@@ -42,9 +42,9 @@ func TestSendMail(t *testing.T) {
 	docs.Put(realm.KindEmailTemplate, "set", `{"from":"&{esv.from}","subject":{"en":"&{esv.site|Us}"},"message":{"en":"x"}}`)
 	operator := map[string]string{}
 	value := func(name string) (string, bool) { text, ok := operator[name]; return text, ok }
-	e := &Runner{config: Config{Mail: box, Documents: docs, Value: value, Logger: slog.New(slog.DiscardHandler)}}
-	once := Once{Journey: journey.ID{1}, Step: 2, Digest: [16]byte{3}, Until: time.Now().Add(time.Minute)}
-	send := func(o Once, s node.SendMail) (node.MailSent, error) {
+	e := &Runner{config: Config{Mail: box, Documents: docs, LookupPlaceholder: value, Logger: slog.New(slog.DiscardHandler)}}
+	once := Invocation{Journey: journey.ID{1}, Step: 2, Digest: [16]byte{3}, Expires: time.Now().Add(time.Minute)}
+	send := func(o Invocation, s node.SendMail) (node.MailSent, error) {
 		result, err := e.Run(t.Context(), o, realm.Root, s)
 		sent, _ := result.(node.MailSent)
 		return sent, err
@@ -65,7 +65,7 @@ func TestSendMail(t *testing.T) {
 	if english.ID == "" || english.ID != french.ID {
 		t.Errorf("the same mail of a step that was run again is %q, then %q", english.ID, french.ID)
 	}
-	others := []Once{{Journey: journey.ID{2}, Step: 2, Digest: [16]byte{3}}, {Journey: journey.ID{1}, Step: 3, Digest: [16]byte{3}}, {Journey: journey.ID{1}, Step: 2, Digest: [16]byte{4}}}
+	others := []Invocation{{Journey: journey.ID{2}, Step: 2, Digest: [16]byte{3}}, {Journey: journey.ID{1}, Step: 3, Digest: [16]byte{3}}, {Journey: journey.ID{1}, Step: 2, Digest: [16]byte{4}}}
 	for _, o := range others {
 		if _, err := send(o, to("welcome", "ann@example.com", "en")); err != nil {
 			t.Fatal(err)
@@ -141,11 +141,11 @@ func (failingDocuments) Document(context.Context, realm.DocumentKind, realm.Name
 func TestSendText(t *testing.T) {
 	box := &outbox{}
 	value := func(name string) (string, bool) { return "of the file", name == "am.password" }
-	e := &Runner{config: Config{Mail: box, Value: value, Logger: slog.New(slog.DiscardHandler)}}
+	e := &Runner{config: Config{Mail: box, LookupPlaceholder: value, Logger: slog.New(slog.DiscardHandler)}}
 	server := mail.Server{Host: "smtp.example.org", Password: "of the node"}
 	for text, html := range map[string]bool{"Code: 123456": false, "1 < 2 and 3 > 2": false, "123456.</p><p>Bye": true} {
 		for label, password := range map[string]mail.Secret{"": "of the node", "am.password": "of the file", "am.other": "of the node"} {
-			sent, err := e.Run(t.Context(), Once{}, realm.Root, node.SendText{To: " ann@example.com", Subject: "S", Text: mail.Secret(text), Server: server, PasswordLabel: label})
+			sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendText{To: " ann@example.com", Subject: "S", Text: mail.Secret(text), Server: server, PasswordLabel: label})
 			m := box.mails[len(box.mails)-1]
 			if err != nil || sent != (node.MailSent{OK: true}) || m.To != "ann@example.com" || m.Body != text || m.HTML != html || m.Server.Password != password {
 				t.Errorf("%s, %s: %+v, %v, HTML %v", text, label, sent, err, m.HTML)
@@ -153,7 +153,7 @@ func TestSendText(t *testing.T) {
 		}
 	}
 	for _, to := range []string{"", "ann", "ann@example.com, bob@example.com"} {
-		if sent, err := e.Run(t.Context(), Once{}, realm.Root, node.SendText{To: to}); err != nil || sent != (node.MailSent{}) || box.mails[len(box.mails)-1].To != "" {
+		if sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendText{To: to}); err != nil || sent != (node.MailSent{}) || box.mails[len(box.mails)-1].To != "" {
 			t.Errorf("to %q: %+v, %v", to, sent, err)
 		}
 	}
@@ -161,13 +161,13 @@ func TestSendText(t *testing.T) {
 	docs.Put(realm.KindWebhook, "texts", `{}`)
 	e.config.Documents = docs
 	for webhook, want := range map[string]node.MailSent{"texts": {OK: true}, "others": {Fault: `the realm has no webhook "others" to deliver the message: create it, or change smsGatewayImplementationClass`}} {
-		sent, err := e.Run(t.Context(), Once{}, realm.Root, node.SendText{To: "+15550109999", Text: "x", Webhook: webhook})
+		sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendText{To: "+15550109999", Text: "x", Webhook: webhook})
 		if m := box.mails[len(box.mails)-1]; err != nil || sent != want || m.Webhook != "texts" && want.OK || m.To != "+15550109999" && want.OK {
 			t.Errorf("by %s: %+v, %v", webhook, sent, err)
 		}
 	}
 	box.err = &mail.PermanentError{Reason: "no server"}
-	if sent, err := e.Run(t.Context(), Once{}, realm.Root, node.SendText{}); err != nil || sent != (node.MailSent{Fault: "no server"}) {
+	if sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendText{}); err != nil || sent != (node.MailSent{Fault: "no server"}) {
 		t.Errorf("%+v, %v", sent, err)
 	}
 }

@@ -11,55 +11,60 @@ import (
 	"sojourn/internal/realm"
 )
 
-// callServer asks another server for a node, as scripts do and within their bounds. A call that
-// is made once is kept as theirs are.
-func (s *Scripts) callServer(ctx context.Context, once Once, r realm.Name, c node.CallServer) (node.CallResult, error) {
+// sendNodeRequest sends a node's outbound HTTP request with the same client and limits as requests
+// from scripts. If the node asks for it, the response is recorded in the store, so that a retried
+// step does not repeat the request.
+func (s *Scripts) sendNodeRequest(ctx context.Context, inv Invocation, r realm.Name, c node.CallServer) (node.CallResult, error) {
 	if s == nil {
 		return node.CallResult{Fault: "outgoing HTTP requests are not available"}, nil
 	}
-	got, fault, err := kept(ctx, s, once, r, c.Request, c.Once, func(again bool) node.CallResult {
-		if again && !harmless(c.Request.Method) {
-			return node.CallResult{Fault: errLost.Error()}
+	result, failure, err := callWithRecord(ctx, s, inv, r, c.Request, c.Once, func(interrupted bool) node.CallResult {
+		if interrupted && !isSafeMethod(c.Request.Method) {
+			return node.CallResult{Fault: errResponseLost.Error()}
 		}
-		// Also when nobody waits for it any more: who asks again must find what came of it.
+		// Finish the request even if the caller has gone, so that a retry finds the recorded
+		// response.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.Time)
 		defer cancel()
-		answer, err := s.config.Call(ctx, c.Request)
-		if refused, ok := errors.AsType[*script.Error](err); ok {
-			return node.CallResult{Fault: refused.Text}
+		resp, err := s.config.SendRequest(ctx, c.Request)
+		if scriptErr, ok := errors.AsType[*script.Error](err); ok {
+			return node.CallResult{Fault: scriptErr.Text}
 		}
 		if err != nil {
 			return node.CallResult{Fault: err.Error()}
 		}
-		return node.CallResult{Answer: answer}
+		return node.CallResult{Answer: resp}
 	})
-	if fault != "" {
-		got = node.CallResult{Fault: fault}
+	if failure != "" {
+		result = node.CallResult{Fault: failure}
 	}
-	if err == nil && got.Fault != "" {
-		s.config.Log.Warn("HTTP request from a node failed", "realm", r, "err", got.Fault)
+	if err == nil && result.Fault != "" {
+		s.config.Log.Warn("HTTP request from a node failed", "realm", r, "err", result.Fault)
 	}
-	return got, err
+	return result, err
 }
 
-// kept makes a call of a node. With keeps a step that is run again finds what that has brought, and ask is told
-// when nobody knows. fault says why it cannot be kept.
-func kept[T any](ctx context.Context, s *Scripts, once Once, r realm.Name, about any, keeps bool, ask func(again bool) T) (got T, fault string, err error) {
-	v := &visit{scripts: s, ctx: ctx, once: once, realm: r, program: &script.Program{Name: "of a node"}}
+// callWithRecord runs perform as a node's external call. If durable is set, the result is recorded
+// in the store, and a retried step gets that result without calling perform. perform's argument is
+// true if an earlier attempt started the call but recorded no result. failure is set if the call
+// could not be recorded or replayed.
+func callWithRecord[T any](ctx context.Context, s *Scripts, inv Invocation, r realm.Name, arguments any, durable bool, perform func(interrupted bool) T) (result T, failure string, err error) {
+	h := &scriptHost{scripts: s, ctx: ctx, invocation: inv, realm: r, program: &script.Program{Name: "of a node"}}
 	for {
-		got, err = do(v, "call", about, keeps, func(again bool) (T, error) { return ask(again), nil })
-		if errors.Is(err, errAgain) {
-			v.next = 0
+		result, err = callOrReplay(h, "call", arguments, durable, func(interrupted bool) (T, error) { return perform(interrupted), nil })
+		if errors.Is(err, errReplayStored) {
+			h.nextCall = 0
 			continue
 		}
-		if own, is := errors.AsType[*script.Error](err); is {
-			return got, own.Text, nil
+		if scriptErr, ok := errors.AsType[*script.Error](err); ok {
+			return result, scriptErr.Text, nil
 		}
-		return got, "", err
+		return result, "", err
 	}
 }
 
-// harmless reports whether a request changes nothing at its server, so that it may be made again.
-func harmless(method string) bool {
+// isSafeMethod reports whether an HTTP method has no side effects, so that a request can be
+// repeated.
+func isSafeMethod(method string) bool {
 	return slices.Contains([]string{http.MethodGet, http.MethodHead, http.MethodOptions}, method)
 }

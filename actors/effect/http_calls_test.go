@@ -27,7 +27,7 @@ func TestCallServer(t *testing.T) {
 	}{
 		"answered":               {"POST", true, false, 1, ""},
 		"a GET that is answered": {"GET", true, false, 1, ""},
-		"lost":                   {"POST", true, true, 1, errLost.Error()},
+		"lost":                   {"POST", true, true, 1, errResponseLost.Error()},
 		"a GET that is lost":     {"GET", true, true, 2, ""},
 		"not kept":               {"GET", false, false, 2, ""},
 	} {
@@ -47,7 +47,7 @@ func TestCallServer(t *testing.T) {
 						err, _ = lost.(error)
 					}
 				}()
-				result, err := member(t, store, s, at).Run(t.Context(), Once{Journey: journey.ID{1}, Step: 2, Until: at.Add(time.Hour)}, realm.Root,
+				result, err := member(t, store, s, at).Run(t.Context(), Invocation{Journey: journey.ID{1}, Step: 2, Expires: at.Add(time.Hour)}, realm.Root,
 					node.CallServer{Request: script.Request{Method: tt.method, URL: "https://a/"}, Time: time.Second, Once: tt.once})
 				got, _ = result.(node.CallResult)
 				return got, err
@@ -66,8 +66,8 @@ func TestCallServer(t *testing.T) {
 	}
 	for _, fault := range []error{&script.Error{Text: "it is not listed"}, errors.New("nobody is there")} {
 		e := member(t, &tokens{stored: map[token.ID]token.Token{}}, &server{}, at)
-		e.config.Scripts.config.Call = func(context.Context, script.Request) (script.Response, error) { return script.Response{}, fault }
-		got, err := e.Run(t.Context(), Once{Until: at}, realm.Root, node.CallServer{Time: time.Second, Once: true})
+		e.config.Scripts.config.SendRequest = func(context.Context, script.Request) (script.Response, error) { return script.Response{}, fault }
+		got, err := e.Run(t.Context(), Invocation{Expires: at}, realm.Root, node.CallServer{Time: time.Second, Once: true})
 		if called, _ := got.(node.CallResult); err != nil || called.Fault == "" || !strings.Contains(fault.Error(), called.Fault) {
 			t.Errorf("%v: %+v, %v", fault, got, err)
 		}

@@ -11,76 +11,84 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Providers asks identity providers, each for a bounded time: *idp.Providers. Errors say to operators
-// why there is no answer.
-type Providers interface {
-	Authorize(ctx context.Context, a node.Authorize) (address string, err error)
+// IdentityProviderClient is the OAuth 2.0 and OpenID Connect client for external identity
+// providers. *idp.Client implements it. Every call has a timeout, and error messages are meant for
+// operators.
+type IdentityProviderClient interface {
+	Authorize(ctx context.Context, a node.Authorize) (authURL string, err error)
 	Redeem(ctx context.Context, r node.Redeem) (node.FederatedIdentity, error)
 }
 
-const noProviders = "identity providers are not available"
+const noProvidersMessage = "identity providers are not available"
 
-func (e *Runner) authorize(ctx context.Context, r realm.Name, a node.Authorize) node.Authorization {
+// buildAuthorizationURL returns the URL at the identity provider to which the browser must be
+// redirected. A failure is logged and reported in the result.
+func (e *Runner) buildAuthorizationURL(ctx context.Context, r realm.Name, a node.Authorize) node.Authorization {
 	if e.config.Providers == nil {
-		return node.Authorization{Fault: noProviders}
+		return node.Authorization{Fault: noProvidersMessage}
 	}
-	address, err := e.config.Providers.Authorize(ctx, a)
-	return node.Authorization{URL: address, Fault: e.providerFault(r, a.Provider, err)}
+	authURL, err := e.config.Providers.Authorize(ctx, a)
+	return node.Authorization{URL: authURL, Fault: e.logProviderError(r, a.Provider, err)}
 }
 
-// redeem keeps what a provider has said as it keeps what a script's call has brought: a code is good once.
-func (e *Runner) redeem(ctx context.Context, once Once, r realm.Name, proof node.Redeem) (node.FederatedIdentity, error) {
+// redeemAtProvider exchanges an authorization code or token for the user's identity at an identity
+// provider. The result is recorded in the store, because a code can be redeemed only once and the
+// step may be retried.
+func (e *Runner) redeemAtProvider(ctx context.Context, inv Invocation, r realm.Name, req node.Redeem) (node.FederatedIdentity, error) {
 	if e.config.Providers == nil || e.config.Scripts == nil {
-		return node.FederatedIdentity{Fault: noProviders}, nil
+		return node.FederatedIdentity{Fault: noProvidersMessage}, nil
 	}
-	p := *proof.Provider
-	proof.Provider = &p
-	if p.Secret = e.secret(p.Secret); node.HasPlaceholder(string(p.Secret)) {
-		return node.FederatedIdentity{Fault: e.providerFault(r, &p, errors.New("the placeholder in clientSecret has no value: set it in scripts.values"))}, nil
+	p := *req.Provider
+	req.Provider = &p
+	if p.Secret = e.resolveProviderSecret(p.Secret); node.HasPlaceholder(string(p.Secret)) {
+		return node.FederatedIdentity{Fault: e.logProviderError(r, &p, errors.New("the placeholder in clientSecret has no value: set it in scripts.values"))}, nil
 	}
-	got, fault, err := kept(ctx, e.config.Scripts, once, r, []string{p.Name, proof.Kind, proof.Proof}, true, func(again bool) node.FederatedIdentity {
-		vouched, err := e.config.Providers.Redeem(ctx, proof)
-		vouched.Fault, vouched.Lost = e.providerFault(r, &p, err), again && err != nil
-		return vouched
+	result, failure, err := callWithRecord(ctx, e.config.Scripts, inv, r, []string{p.Name, req.Kind, req.Proof}, true, func(interrupted bool) node.FederatedIdentity {
+		federated, err := e.config.Providers.Redeem(ctx, req)
+		federated.Fault, federated.Lost = e.logProviderError(r, &p, err), interrupted && err != nil
+		return federated
 	})
-	if fault != "" {
-		got = node.FederatedIdentity{Fault: fault}
+	if failure != "" {
+		result = node.FederatedIdentity{Fault: failure}
 	}
-	return got, err
+	return result, err
 }
 
-// secret is one with what operators have set in the place of its placeholders, as that is now.
-func (e *Runner) secret(s realm.ProviderSecret) realm.ProviderSecret {
+// resolveProviderSecret replaces the placeholders in a client secret with their current values.
+func (e *Runner) resolveProviderSecret(s realm.ProviderSecret) realm.ProviderSecret {
 	var holder struct{ Secret string }
 	holder.Secret = string(s)
 	raw, err := json.Marshal(holder)
-	if err != nil || json.Unmarshal(node.ResolveDocument(raw, e.config.Value), &holder) != nil {
+	if err != nil || json.Unmarshal(node.ResolveDocument(raw, e.config.LookupPlaceholder), &holder) != nil {
 		return s
 	}
 	return realm.ProviderSecret(holder.Secret)
 }
 
-// providerFault tells the operator of an error, and returns its words.
-func (e *Runner) providerFault(r realm.Name, p *realm.IdentityProvider, err error) string {
+// logProviderError logs an identity provider's error and returns its message, truncated to 400
+// characters. It returns "" if err is nil.
+func (e *Runner) logProviderError(r realm.Name, p *realm.IdentityProvider, err error) string {
 	if err == nil {
 		return ""
 	}
-	text := fmt.Sprintf("%.400s", err)
-	e.config.Logger.Warn("login at an identity provider failed", "realm", r, "provider", p.Name, "err", text)
-	return text
+	msg := fmt.Sprintf("%.400s", err)
+	e.config.Logger.Warn("login at an identity provider failed", "realm", r, "provider", p.Name, "err", msg)
+	return msg
 }
 
+// findScript loads a script by ID from the realm, or else from the built-in scripts. A missing or
+// unsupported script is reported in the result, not as an error.
 func (e *Runner) findScript(ctx context.Context, r realm.Name, f node.FindScript) (script.Resolved, error) {
 	var p *script.Program
 	var err error
-	if e.config.Program != nil {
-		p, err = e.config.Program(ctx, r, f.ID)
+	if e.config.LoadScript != nil {
+		p, err = e.config.LoadScript(ctx, r, f.ID)
 	}
-	if fault, own := errors.AsType[*script.Error](err); own {
-		return script.Resolved{Fault: fault.Error()}, nil
+	if scriptErr, isScriptErr := errors.AsType[*script.Error](err); isScriptErr {
+		return script.Resolved{Fault: scriptErr.Error()}, nil
 	}
-	if stock, is := script.Stock(f.ID); is && p == nil && err == nil {
-		p, err = script.NewProgram(stock, nil)
+	if def, isBuiltin := script.Builtin(f.ID); isBuiltin && p == nil && err == nil {
+		p, err = script.NewProgram(def, nil)
 	}
 	if p == nil {
 		return script.Resolved{Fault: fmt.Sprintf("script %.80q not found", f.ID)}, err

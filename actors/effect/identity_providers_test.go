@@ -14,7 +14,7 @@ import (
 
 // onceOnly is a provider that takes a code once. The member that brings it may lose its power then.
 type onceOnly struct {
-	Providers
+	IdentityProviderClient
 
 	secrets []realm.ProviderSecret
 	dies    bool
@@ -36,9 +36,9 @@ func TestCodeIsRedeemedOnce(t *testing.T) {
 		redeem := func() (v node.FederatedIdentity) {
 			defer func() { _ = recover() }()
 			e := member(t, store, &server{}, at)
-			e.config.Providers, e.config.Value = p, func(string) (string, bool) { return "s3cret", true }
+			e.config.Providers, e.config.LookupPlaceholder = p, func(string) (string, bool) { return "s3cret", true }
 			proof := node.Redeem{Authorize: node.Authorize{Provider: &realm.IdentityProvider{Name: "p", Secret: "&{esv.secret}"}}, Kind: node.AuthorizationCode, Proof: "c"}
-			v, _ = e.redeem(t.Context(), Once{Journey: journey.ID{1}, Until: at.Add(time.Hour)}, realm.Root, proof)
+			v, _ = e.redeemAtProvider(t.Context(), Invocation{Journey: journey.ID{1}, Expires: at.Add(time.Hour)}, realm.Root, proof)
 			return v
 		}
 		redeem()

@@ -13,95 +13,105 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Once names one effect of one attempt at a step: the Nth, from zero, that the
-// answers with this digest caused at this step of this journey. A step that is
-// run again, here or at the member that took the journey over, asks for the
-// same effects under the same names, so that one that was acknowledged is not
-// done twice. The step of a journey's start is zero.
-type Once struct {
+// Invocation identifies one effect within a login step, and carries the context that the effect
+// needs. Journey, Step, Digest and Index form its idempotency key: Digest is the hash of the user's
+// answers, and Index counts the step's effects from zero. The step that starts a login is step
+// zero.
+//
+// A retried step requests the same effects with the same keys on any member, so an acknowledged
+// effect is not applied twice.
+type Invocation struct {
 	Journey journey.ID
 	Step    uint32
 	Digest  [16]byte
-	N       uint32
-	// Until is when the answers stop being ones that anybody takes: the end of
-	// the reference that they came with, and so the same each time the step is
-	// run.
-	Until time.Time
+	Index   uint32
+	// Expires is when the step's authId expires, after which the step can no longer be retried. It
+	// is the same for every retry.
+	Expires time.Time
 
-	// The other fields are no part of the name. Request is the one that asks for the effect, Session
-	// what it carries, if any, and User the journey's user so far.
+	// The remaining fields are not part of the idempotency key. Request is the HTTP request that
+	// caused the effect, Session is that request's session, if any, and User is the user that the
+	// login has identified so far.
 	Request *node.Request
 	Session session.ID
 	User    string
-	// VerifiedEmail is the email address that the journey has verified, if any.
+	// VerifiedEmail is the email address that the login has verified, if any.
 	VerifiedEmail string
-	// Passwords and Lockout are the realm's policies.
+	// Passwords and Lockout are the realm's password policy and lockout policy.
 	Passwords realm.PasswordPolicy
 	Lockout   realm.Lockout
-	// Authorize decides each change of an account: see journey.State.AuthorizeChange.
+	// Authorize returns an error if the login may not make a change to an account. See
+	// journey.State.AuthorizeChange.
 	Authorize func(identity.Identity, account.Changes) error
-	// DeferRelease is identity.Guess.Defer for the password check of a login.
+	// DeferRelease, if set, lets the caller postpone releasing the lockout permit of a password
+	// check. See identity.Guess.Defer.
 	DeferRelease func(identity.Release)
 }
 
-// rememberFor is added to Until, for a step that began just before it and for
-// clocks that differ.
-const rememberFor = time.Minute
+// idempotencyKeyMargin is how long an idempotency key is retained after Invocation.Expires. It
+// covers clock skew, and steps that started just before that time.
+const idempotencyKeyMargin = time.Minute
 
-// change makes c one that is made once. What it is about is part of the key: a
-// step that is run again may find another world and want something else.
-func (o Once) change(r realm.Name, user string, c identity.Change) identity.Change {
-	var about string
+// makeIdempotent attaches an idempotency key to a change that increments a counter. The key
+// includes the counter and the user, because a retried step may see different data and request a
+// different change.
+func (inv Invocation) makeIdempotent(r realm.Name, user string, c identity.Change) identity.Change {
+	var purpose string
 	switch change := c.(type) {
 	case identity.CountLogin:
-		about = "login"
+		purpose = "login"
 	case identity.CountFailure:
-		about, change.Journey = "failure", o.Journey.Mark()
+		purpose, change.Journey = "failure", inv.Journey.Mark()
 		c = change
 	case identity.CountRetry:
-		about = "retry " + change.Node
+		purpose = "retry " + change.Node
 	default:
-		return c // made twice it leaves the same
+		return c // other changes are already idempotent
 	}
-	return identity.Once{Key: o.mark(about, string(r), identity.Key(user)), Until: o.Until.Add(rememberFor), Change: c}
+	return identity.Once{Key: inv.idempotencyKey(purpose, string(r), identity.Key(user)), Until: inv.Expires.Add(idempotencyKeyMargin), Change: c}
 }
 
-// guess is the check of a password that o names, where the realm locks out.
-func (o Once) guess(r realm.Name, user string, policy realm.Lockout) identity.Guess {
+// passwordAttempt returns the lockout parameters for a password check. It returns the zero value if
+// the realm has disabled lockout.
+func (inv Invocation) passwordAttempt(r realm.Name, user string, policy realm.Lockout) identity.Guess {
 	if !policy.Enabled {
 		return identity.Guess{}
 	}
-	return o.codeGuess(r, user, identity.PasswordAuthenticator, policy)
+	return inv.authenticatorAttempt(r, user, identity.PasswordAuthenticator, policy)
 }
 
-// codeGuess is the check of an authenticator that o names.
-func (o Once) codeGuess(r realm.Name, user string, a identity.Authenticator, policy realm.Lockout) identity.Guess {
-	answers := o
-	answers.N = 0
+// authenticatorAttempt returns the lockout parameters for one check of an authenticator, with keys
+// that make a retried step count as the same attempt.
+func (inv Invocation) authenticatorAttempt(r realm.Name, user string, authenticator identity.Authenticator, policy realm.Lockout) identity.Guess {
+	firstEffect := inv
+	firstEffect.Index = 0
 	return identity.Guess{
-		Journey: o.Journey.Mark(), Attempt: identity.Attempt{Step: o.Step, Answers: answers.mark("answers")},
-		Key:   o.mark("guess", string(r), identity.Key(user)),
-		Until: o.Until.Add(rememberFor), Policy: policy, ClientAddress: o.place(), Authenticator: a,
+		Journey: inv.Journey.Mark(), Attempt: identity.Attempt{Step: inv.Step, Answers: firstEffect.idempotencyKey("answers")},
+		Key:   inv.idempotencyKey("guess", string(r), identity.Key(user)),
+		Until: inv.Expires.Add(idempotencyKeyMargin), Policy: policy, ClientAddress: inv.clientAddressKey(), Authenticator: authenticator,
 	}
 }
 
-func (o Once) place() string {
-	if o.Request == nil {
+// clientAddressKey returns the rate limit key for the client's IP address, or "" if the invocation
+// has no request.
+func (inv Invocation) clientAddressKey() string {
+	if inv.Request == nil {
 		return ""
 	}
-	return identity.RateLimitKey(o.Request.ClientIP)
+	return identity.RateLimitKey(inv.Request.ClientIP)
 }
 
-// mark is the name of o's effect on something.
-func (o Once) mark(about ...string) identity.Digest {
+// idempotencyKey hashes the invocation's identity together with parts, which specify the purpose
+// and target of the effect.
+func (inv Invocation) idempotencyKey(parts ...string) identity.Digest {
 	b := append(make([]byte, 0, 192), "sojourn effect\x00"...)
-	b = append(b, o.Journey[:]...)
-	b = binary.BigEndian.AppendUint32(b, o.Step)
-	b = append(b, o.Digest[:]...)
-	b = binary.BigEndian.AppendUint32(b, o.N)
-	for _, text := range about {
-		b = binary.AppendUvarint(b, uint64(len(text)))
-		b = append(b, text...)
+	b = append(b, inv.Journey[:]...)
+	b = binary.BigEndian.AppendUint32(b, inv.Step)
+	b = append(b, inv.Digest[:]...)
+	b = binary.BigEndian.AppendUint32(b, inv.Index)
+	for _, part := range parts {
+		b = binary.AppendUvarint(b, uint64(len(part)))
+		b = append(b, part...)
 	}
 	sum := sha256.Sum256(b)
 	return identity.Digest(sum[:16])

@@ -10,32 +10,34 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Directories are those that trees name.
-type Directories interface {
-	// Ask calls f with a directory's users. A *identity.DirectoryError says why that is not asked.
+// LDAPDirectories provides access to the LDAP directories that are configured in journey nodes.
+type LDAPDirectories interface {
+	// WithRepository calls f with the users of the given LDAP directory. It returns an
+	// *identity.DirectoryError if the directory cannot be used.
 	WithRepository(to identity.Directory, f func(users identity.DirectoryRepository) error) error
 }
 
-// bind checks or replaces a password in a directory that counts failures itself. What follows a new
-// password follows it here too: whoever knew the old one may have sessions of the realm.
-func (e *Runner) bind(ctx context.Context, once Once, r realm.Name, b node.Bind) (node.BindResult, error) {
+// bindLDAP verifies or changes a password in the LDAP directory that a node specifies. The
+// directory does its own lockout counting. A password change has the usual consequences in the
+// realm, such as revoking sessions that were created with the old password.
+func (e *Runner) bindLDAP(ctx context.Context, inv Invocation, r realm.Name, b node.Bind) (node.BindResult, error) {
 	if e.config.Directories == nil {
 		return node.BindResult{Fault: "LDAP connections are not available"}, nil
 	}
 	var verdict identity.Verdict
-	var who identity.Identity
-	err := e.config.Directories.WithRepository(b.To, func(there identity.DirectoryRepository) (err error) {
+	var user identity.Identity
+	err := e.config.Directories.WithRepository(b.To, func(directory identity.DirectoryRepository) (err error) {
 		if b.New == "" {
-			verdict, who, err = there.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
+			verdict, user, err = directory.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
 			return err
 		}
-		verdict, who, err = e.changeBoundPassword(ctx, once, r, there, b)
+		verdict, user, err = e.changeLDAPPassword(ctx, inv, r, directory, b)
 		return err
 	})
-	fault, refused := errors.AsType[*identity.DirectoryError](err)
+	directoryErr, isDirectoryErr := errors.AsType[*identity.DirectoryError](err)
 	switch {
-	case refused:
-		return node.BindResult{Fault: fault.Message}, nil
+	case isDirectoryErr:
+		return node.BindResult{Fault: directoryErr.Message}, nil
 	case b.New != "" && (errors.Is(err, identity.ErrReadOnly) || errors.Is(err, identity.ErrPassword)):
 		return node.BindResult{Verdict: identity.Expired, Refused: true}, nil
 	case err != nil:
@@ -43,35 +45,36 @@ func (e *Runner) bind(ctx context.Context, once Once, r realm.Name, b node.Bind)
 	case verdict != identity.Match:
 		return node.BindResult{Verdict: verdict}, nil
 	}
-	return node.BindResult{Verdict: verdict, Name: who.Name, UniversalID: r.UniversalID(who.Name, e.config.Suffix)}, nil
+	return node.BindResult{Verdict: verdict, Name: user.Name, UniversalID: r.UniversalID(user.Name, e.config.Suffix)}, nil
 }
 
-// changeBoundPassword replaces a password in a directory that a tree names. The user's profile, if there
-// is one, is the realm's account of the same name, and the rules for a password change apply to it.
-func (e *Runner) changeBoundPassword(ctx context.Context, once Once, r realm.Name, there identity.DirectoryPasswords, b node.Bind) (identity.Verdict, identity.Identity, error) {
-	if err := identity.CheckNewPassword(b.New, b.User, once.Passwords); err != nil {
+// changeLDAPPassword changes a password in the LDAP directory that a node specifies. If the realm
+// has an account with the same name, that account is the user's profile, and the rules for a
+// password change apply to it.
+func (e *Runner) changeLDAPPassword(ctx context.Context, inv Invocation, r realm.Name, directory identity.DirectoryPasswords, b node.Bind) (identity.Verdict, identity.Identity, error) {
+	if err := identity.CheckNewPassword(b.New, b.User, inv.Passwords); err != nil {
 		return identity.Match, identity.Identity{}, err
 	}
-	profile, err := e.lookup(ctx, r, node.Lookup{User: b.User})
-	if err == nil && profile.OK && once.Authorize != nil {
-		err = once.Authorize(profile.Identity, account.Changes{Password: true})
+	profile, err := e.lookupUser(ctx, r, node.Lookup{User: b.User})
+	if err == nil && profile.OK && inv.Authorize != nil {
+		err = inv.Authorize(profile.Identity, account.Changes{Password: true})
 	}
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	verdict, who, err := there.ChangePassword(ctx, r, b.User, b.Password, b.New, identity.Guess{})
+	verdict, user, err := directory.ChangePassword(ctx, r, b.User, b.Password, b.New, identity.Guess{})
 	if err != nil || verdict != identity.Match {
-		return verdict, who, err
+		return verdict, user, err
 	}
-	by := e.actor(once, r)
-	changed := who
+	actor := e.accountActor(inv, r)
+	changed := user
 	if profile.OK {
 		changed = profile.Identity
 	}
-	e.report(ctx, account.Event{Before: changed, After: changed, Changes: account.Changes{Password: true}, Actor: by})
-	if by.KeepSessions {
-		return verdict, who, nil
+	e.reportEvent(ctx, account.Event{Before: changed, After: changed, Changes: account.Changes{Password: true}, Actor: actor})
+	if actor.KeepSessions {
+		return verdict, user, nil
 	}
-	by.Authorize = nil
-	return verdict, who, e.config.Editor.RevokeAll(withClient(ctx, once), r, who.Name, by)
+	actor.Authorize = nil
+	return verdict, user, e.config.Editor.RevokeAll(withClientInfo(ctx, inv), r, user.Name, actor)
 }

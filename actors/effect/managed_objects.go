@@ -14,72 +14,75 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// createObject makes an account whose id is that of the effect: a step that is run again
-// finds its own account, and no other.
-func (e *Runner) createObject(ctx context.Context, once Once, r realm.Name, o node.CreateObject) (node.UserResult, error) {
+// createObject creates an account from the data that a login has collected. The account's ID is
+// derived from the idempotency key, so a retried step recognizes the account that it already
+// created.
+func (e *Runner) createObject(ctx context.Context, inv Invocation, r realm.Name, o node.CreateObject) (node.UserResult, error) {
 	var err error
-	if o.Object, err = e.withAnswers(ctx, o.Object); err != nil {
+	if o.Object, err = e.hashAnswers(ctx, o.Object); err != nil {
 		return node.UserResult{}, err
 	}
-	id := once.mark("account", string(r), identity.Key(o.Name))
-	who, err := identity.Identity{
+	id := inv.idempotencyKey("account", string(r), identity.Key(o.Name))
+	user, err := identity.Identity{
 		Realm: r, Name: o.Name, Attributes: maps.Clone(o.Attributes), Status: cmp.Or(o.Status, identity.Active),
 	}.WithNewID(bytes.NewReader(id[:]), o.At)
 	if err != nil {
 		return node.UserResult{}, err
 	}
-	maps.DeleteFunc(who.Attributes, func(_ string, values []string) bool { return len(values) == 0 })
-	who, err = e.create(ctx, once, who, o.Password)
-	return e.taken(r, o.Object, who, err)
+	maps.DeleteFunc(user.Attributes, func(_ string, values []string) bool { return len(values) == 0 })
+	user, err = e.createAccount(ctx, inv, user, o.Password)
+	return e.toWriteResult(r, o.Object, user, err)
 }
 
-// patchObject stores what a journey has collected. Repeating it leaves the same account.
-func (e *Runner) patchObject(ctx context.Context, once Once, r realm.Name, p node.PatchObject) (node.UserResult, error) {
-	found, err := e.lookup(ctx, r, p.User)
+// patchObject updates an existing account with the data that a login has collected. It is
+// idempotent.
+func (e *Runner) patchObject(ctx context.Context, inv Invocation, r realm.Name, p node.PatchObject) (node.UserResult, error) {
+	found, err := e.lookupUser(ctx, r, p.User)
 	if err != nil || !found.OK {
 		return found, err
 	}
-	who := found.Identity
-	if p.Name != "" && !identity.SameName(p.Name, who.Name) {
+	user := found.Identity
+	if p.Name != "" && !identity.SameName(p.Name, user.Name) {
 		return node.UserResult{}, nil
 	}
-	if p.Object, err = e.withAnswers(ctx, p.Object); err != nil {
+	if p.Object, err = e.hashAnswers(ctx, p.Object); err != nil {
 		return node.UserResult{}, err
 	}
-	edit := account.Edit{Change: changesTo(who, p.Object), Password: p.Password}
+	edit := account.Edit{Change: diffAccount(user, p.Object), Password: p.Password}
 	if edit.Password == "" && len(edit.Change.Changes()) == 0 {
 		return found, nil
 	}
-	who, err = e.edit(ctx, once, r, who.Name, edit)
-	return e.taken(r, p.Object, who, err)
+	user, err = e.editAccount(ctx, inv, r, user.Name, edit)
+	return e.toWriteResult(r, p.Object, user, err)
 }
 
-// changesTo leaves out what is so already: a directory may forbid to write even that. A step that is
-// run again repeats the status Inactive, because it may not have ended the user's sessions.
-func changesTo(who identity.Identity, o node.Object) identity.CompareAndSet {
+// diffAccount returns the attributes and status in o that differ from the user's, because an LDAP
+// directory may forbid writing even an unchanged value. The status Inactive is always included,
+// because an interrupted earlier attempt may not have revoked the user's sessions.
+func diffAccount(user identity.Identity, o node.Object) identity.CompareAndSet {
 	change := identity.CompareAndSet{Attributes: maps.Clone(o.Attributes)}
-	maps.DeleteFunc(change.Attributes, func(name string, values []string) bool { return slices.Equal(values, who.Attributes[name]) })
-	if o.Status == identity.Inactive || o.Status != cmp.Or(who.Status, identity.Active) {
+	maps.DeleteFunc(change.Attributes, func(name string, values []string) bool { return slices.Equal(values, user.Attributes[name]) })
+	if o.Status == identity.Inactive || o.Status != cmp.Or(user.Status, identity.Active) {
 		change.Status = o.Status
 	}
 	return change
 }
 
-// taken makes a result of what a store said to an object. What it will never take is no
-// reason to ask the client to try again. The log has no word of the store's, which may
-// quote values.
-func (e *Runner) taken(r realm.Name, o node.Object, who identity.Identity, err error) (node.UserResult, error) {
-	for _, never := range []error{identity.ErrReadOnly, identity.ErrInvalidValue} {
-		if errors.Is(err, never) {
+// toWriteResult converts the result of creating or patching an account to a node.UserResult. A
+// permanent rejection by the user store is not returned as an error, because a retry would not
+// help. The store's error message is not logged, because it may quote attribute values.
+func (e *Runner) toWriteResult(r realm.Name, o node.Object, user identity.Identity, err error) (node.UserResult, error) {
+	for _, permanentErr := range []error{identity.ErrReadOnly, identity.ErrInvalidValue} {
+		if errors.Is(err, permanentErr) {
 			e.config.Logger.Warn("the user store rejected the data that a journey collected",
-				"realm", r, "attributes", slices.Sorted(maps.Keys(o.Attributes)), "password", o.Password != "", "err", never)
+				"realm", r, "attributes", slices.Sorted(maps.Keys(o.Attributes)), "password", o.Password != "", "err", permanentErr)
 			return node.UserResult{}, nil
 		}
 	}
-	for _, never := range []error{identity.ErrNameTaken, identity.ErrName, identity.ErrPassword} {
-		if errors.Is(err, never) {
-			return node.UserResult{Refused: never}, nil
+	for _, permanentErr := range []error{identity.ErrNameTaken, identity.ErrName, identity.ErrPassword} {
+		if errors.Is(err, permanentErr) {
+			return node.UserResult{Refused: permanentErr}, nil
 		}
 	}
-	return e.found(r, who, err)
+	return e.toFound(r, user, err)
 }

@@ -6,36 +6,36 @@ import (
 	"time"
 )
 
-// Meter takes the measurements of Meter and Timer nodes. Key is an operator's
-// choice, so an implementation bounds how many it keeps.
+// Meter records the metrics of Meter and Timer nodes. Journey authors choose the keys, so an
+// implementation must limit how many keys it stores.
 type Meter interface {
 	Count(key string)
 	Observe(key string, d time.Duration)
 }
 
-// Meters is the Meter of a member: it keeps, by key, how often something
-// happened and how long it took in all.
+// Meters is an in-memory Meter that stores an event count and a total duration for each key. The
+// zero value is ready to use.
 type Meters struct {
-	mu    sync.Mutex
-	byKey map[string]Measurement
-	lost  int64
+	mu      sync.Mutex
+	byKey   map[string]Measurement
+	dropped int64
 }
 
-// Measurement is what Meters knows of one key. Total is zero for a key that is
+// Measurement holds the event count and total duration of one key. Total is zero for a key that is
 // only counted.
 type Measurement struct {
 	Count int64
 	Total time.Duration
 }
 
-// maxMeters bounds the keys that are kept; measurements of further ones are
-// counted as lost.
-const maxMeters = 1000
+// maxMeterKeys limits the number of keys in Meters. Events for further keys are only counted as
+// dropped.
+const maxMeterKeys = 1000
 
-// Count adds one event.
+// Count records one event for key.
 func (m *Meters) Count(key string) { m.add(key, 0) }
 
-// Observe adds one event that took d.
+// Observe records one event of duration d for key.
 func (m *Meters) Observe(key string, d time.Duration) { m.add(key, d) }
 
 func (m *Meters) add(key string, d time.Duration) {
@@ -44,19 +44,20 @@ func (m *Meters) add(key string, d time.Duration) {
 	if m.byKey == nil {
 		m.byKey = map[string]Measurement{}
 	}
-	now, ok := m.byKey[key]
-	if !ok && len(m.byKey) >= maxMeters {
-		m.lost++
+	measurement, ok := m.byKey[key]
+	if !ok && len(m.byKey) >= maxMeterKeys {
+		m.dropped++
 		return
 	}
-	now.Count++
-	now.Total += d
-	m.byKey[key] = now
+	measurement.Count++
+	measurement.Total += d
+	m.byKey[key] = measurement
 }
 
-// Metrics returns all measurements, and how many were lost to the bound.
-func (m *Meters) Metrics() (byKey map[string]Measurement, lost int64) {
+// Metrics returns a copy of all measurements, and the number of events that were dropped because of
+// the limit on keys.
+func (m *Meters) Metrics() (byKey map[string]Measurement, dropped int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return maps.Clone(m.byKey), m.lost
+	return maps.Clone(m.byKey), m.dropped
 }

@@ -24,89 +24,101 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// PushGateway is the name of the webhook by which a realm's messages get to phones.
-const PushGateway = "push"
+// PushWebhookName is the name of the webhook through which a realm delivers push notifications to
+// phones.
+const PushWebhookName = "push"
 
 const (
-	// answerKept is for how long after its end a message tells a journey of an answer that came in time.
-	answerKept = 5 * time.Minute
-	// Strangers can have a journey ask somebody's phone, until its owner is tired of it and says yes. Of those that
-	// nobody approves, a user gets so many within a time.
-	maxUnapproved = 10
-	unapprovedFor = 5 * time.Minute
-	// maxSending bounds the steps of a member that wait for gateways.
-	maxSending = 128
+	// responseRetention is how long a push message stays stored after it expires, so that the login
+	// can still read a response that arrived in time.
+	responseRetention = 5 * time.Minute
+	// This rate limit protects against push bombing (MFA fatigue): a user receives at most
+	// maxUnapprovedPushes notifications per unapprovedPushWindow, unless the user approves one.
+	maxUnapprovedPushes  = 10
+	unapprovedPushWindow = 5 * time.Minute
+	// maxConcurrentSends limits how many login steps on one member may wait for push gateways at
+	// the same time.
+	maxConcurrentSends = 128
 	// maxRetiredAddresses limits how many former device tokens of a phone are remembered.
 	maxRetiredAddresses = 100
-	// retiredAddressLifetime is how long they are remembered after the phone's last change.
+	// retiredAddressLifetime is how long former device tokens are remembered after the phone's last
+	// token change.
 	retiredAddressLifetime = 5 * 365 * 24 * time.Hour
 )
 
-// PushesConfig is what Pushes work with.
+// PushesConfig holds the dependencies of Pushes.
 type PushesConfig struct {
-	// Tokens keep the messages, sealed with a key that is made of Key.
-	Tokens Tokens
+	// Tokens stores the push messages, encrypted with a key that is derived from Key.
+	Tokens TokenStore
 	Key    []byte
 	Users  identity.Repository
-	// Gateway calls a webhook of a realm, once and for a bounded time.
+	// Gateway calls one of a realm's webhooks, with a timeout and without retries.
 	Gateway func(ctx context.Context, r realm.Name, webhook string, values map[string]string) error
-	// Base is where phones reach this server, with its path.
-	Base string
-	Now  func() time.Time
-	Rand io.Reader
+	// BaseURL is the public URL of this server, including its path, to which phones send their
+	// responses.
+	BaseURL string
+	Now     func() time.Time
+	Rand    io.Reader
 }
 
-// Pushes are the messages that wait for phones, in the replicated store: one member sends a message, any other takes its
-// answer, and a third tells the journey. It is safe for concurrent use.
+// Pushes manages push authentication and registration messages. They are kept in the replicated
+// store, so one member can send a message, a second can receive the phone's response, and a third
+// can continue the login. Pushes is safe for concurrent use.
 type Pushes struct {
 	config  PushesConfig
 	sealer  *record.Sealer
 	sending atomic.Int32
 }
 
-// NewPushes makes Pushes.
+// NewPushes returns a Pushes that encrypts its stored messages with a key derived from c.Key.
 func NewPushes(c PushesConfig) (*Pushes, error) {
 	sealer, err := record.NewSealer(c.Key, c.Rand)
 	return &Pushes{config: c, sealer: sealer}, err
 }
 
-// pushID names a message as AM does. Its last bytes sign the others: anybody may make one up, and to be sure that there is no
-// such token costs a write.
-func (p *Pushes) pushID(id uuid.UUID, registers bool) string {
-	sum := hmac.New(sha256.New, p.config.Key)
-	sum.Write(append([]byte("push\x00"), id[:10]...))
-	copy(id[10:], sum.Sum(nil))
-	if registers {
+// signMessageID returns a push message ID in PingAM's format, with the last six bytes of id
+// replaced by an HMAC of the first ten. The HMAC lets a member reject forged IDs without the store
+// write that would be needed to prove that a message does not exist.
+func (p *Pushes) signMessageID(id uuid.UUID, isRegistration bool) string {
+	mac := hmac.New(sha256.New, p.config.Key)
+	mac.Write(append([]byte("push\x00"), id[:10]...))
+	copy(id[10:], mac.Sum(nil))
+	if isRegistration {
 		return "REGISTER:" + id.String()
 	}
 	return "AUTHENTICATE:" + id.String()
 }
 
-func pushKey(r realm.Name, about string) token.ID {
-	sum := sha256.Sum256([]byte(string(r.Key()) + "\x00" + about))
+// pushTokenID returns the store key of a realm's push record with the given name, such as a message
+// ID.
+func pushTokenID(r realm.Name, name string) token.ID {
+	sum := sha256.Sum256([]byte(string(r.Key()) + "\x00" + name))
 	return token.ID(sum[:16])
 }
 
-func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.PushMessage) (node.PushResult, error) {
+// createAndSend stores a push message and, unless it is a registration, applies the rate limit and
+// sends it to the phone. The message ID is derived from inv, so a retried step reuses the stored
+// message.
+func (p *Pushes) createAndSend(ctx context.Context, inv Invocation, r realm.Name, m factor.PushMessage) (node.PushResult, error) {
 	if p == nil {
 		return node.PushResult{Fault: "push notifications are not available"}, nil
 	}
-	m.ID = p.pushID(uuid.UUID(once.mark("push", identity.Key(m.User))), m.IsRegistration)
+	m.ID = p.signMessageID(uuid.UUID(inv.idempotencyKey("push", identity.Key(m.User))), m.IsRegistration)
 	if !m.IsRegistration {
-		if may, err := p.mayAsk(ctx, r, m); err != nil || !may {
-			return node.PushResult{Fault: fmt.Sprintf("rate limit reached: the user approved none of %d push notifications within %v", maxUnapproved, unapprovedFor)}, err
+		if allowed, err := p.allowPush(ctx, r, m); err != nil || !allowed {
+			return node.PushResult{Fault: fmt.Sprintf("rate limit reached: the user approved none of %d push notifications within %v", maxUnapprovedPushes, unapprovedPushWindow)}, err
 		}
 	}
-	now, _, err := p.put(ctx, r, m, 0)
+	stored, _, err := p.putMessage(ctx, r, m, 0)
 	if err == nil {
-		m, err = p.open(now)
+		m, err = p.openMessage(stored)
 	}
 	if err != nil {
 		return node.PushResult{}, err
 	}
-	pushed := node.PushResult{Message: m, Endpoint: p.config.Base + "/json/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(r), "/"), "/", "/realms/") + "/push/sns/message"}
+	pushed := node.PushResult{Message: m, Endpoint: p.config.BaseURL + "/json/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(r), "/"), "/", "/realms/") + "/push/sns/message"}
 	if !m.IsRegistration && m.ResponseHash == "" {
-		pushed.Fault = p.send(ctx, r, m)
+		pushed.Fault = p.sendToGateway(ctx, r, m)
 	}
 	if ctx.Err() != nil {
 		return node.PushResult{}, unavailable.FromContextError(context.Cause(ctx))
@@ -114,61 +126,67 @@ func (p *Pushes) push(ctx context.Context, once Once, r realm.Name, m factor.Pus
 	return pushed, nil
 }
 
-// send is within the step: a message that waited in memory would go with its member, and its journey wait in vain.
-func (p *Pushes) send(ctx context.Context, r realm.Name, m factor.PushMessage) (fault string) {
+// sendToGateway delivers a push message through the realm's webhook and returns a description of
+// the failure, or "". It is synchronous, because a crash would lose a queued message and leave the
+// login waiting.
+func (p *Pushes) sendToGateway(ctx context.Context, r realm.Name, m factor.PushMessage) (failure string) {
 	defer p.sending.Add(-1)
-	if p.sending.Add(1) > maxSending {
-		return fmt.Sprintf("%d push notifications are already waiting for the gateway", maxSending)
+	if p.sending.Add(1) > maxConcurrentSends {
+		return fmt.Sprintf("%d push notifications are already waiting for the gateway", maxConcurrentSends)
 	}
-	err := p.config.Gateway(ctx, r, PushGateway, map[string]string{
+	err := p.config.Gateway(ctx, r, PushWebhookName, map[string]string{
 		"id": m.ID, "message": m.SignedToken, "text": m.Text, "user": m.User,
 		"to": m.Device.ExtraField(factor.FieldPushAddress), "service": m.Device.ExtraField(factor.FieldService), "endpoint": m.Device.ExtraField(factor.FieldEndpoint),
 	})
 	switch {
 	case errors.Is(err, realm.ErrNoDocument):
-		return fmt.Sprintf("the realm has no webhook %q to deliver push notifications: create it", PushGateway)
+		return fmt.Sprintf("the realm has no webhook %q to deliver push notifications: create it", PushWebhookName)
 	case err != nil:
-		return fmt.Sprintf("the webhook %q: %v", PushGateway, err)
+		return fmt.Sprintf("the webhook %q: %v", PushWebhookName, err)
 	}
 	return ""
 }
 
-// unapproved counts the messages to a user since the last one that was approved. Last is the id of the newest.
-type unapproved struct {
+// unapprovedCounter counts the push notifications sent to a user since the last approval. Last is
+// the ID of the newest message, so that a retry is not counted twice.
+type unapprovedCounter struct {
 	Count int    `json:"count"`
 	Last  string `json:"last,omitempty"`
 }
 
-// mayAsk counts a message, unless that would be one too many.
-func (p *Pushes) mayAsk(ctx context.Context, r realm.Name, m factor.PushMessage) (may bool, err error) {
-	err = p.count(ctx, r, m.User, func(was unapproved) unapproved {
-		if may = was.Last == m.ID || was.Count < maxUnapproved; !may || was.Last == m.ID {
-			return was
+// allowPush counts a push notification against the user's rate limit and reports whether it may be
+// sent. A retry of the latest message is allowed and not counted again.
+func (p *Pushes) allowPush(ctx context.Context, r realm.Name, m factor.PushMessage) (allowed bool, err error) {
+	err = p.updateUnapprovedCounter(ctx, r, m.User, func(old unapprovedCounter) unapprovedCounter {
+		if allowed = old.Last == m.ID || old.Count < maxUnapprovedPushes; !allowed || old.Last == m.ID {
+			return old
 		}
-		return unapproved{was.Count + 1, m.ID}
+		return unapprovedCounter{old.Count + 1, m.ID}
 	})
-	return may, err
+	return allowed, err
 }
 
-func (p *Pushes) count(ctx context.Context, r realm.Name, user string, next func(unapproved) unapproved) error {
-	id := pushKey(r, "user "+identity.Key(user))
-	for range changeTries {
-		was, now := unapproved{}, p.config.Now()
+// updateUnapprovedCounter applies update to a user's count of unapproved notifications in a
+// compare-and-set loop. The counter expires unapprovedPushWindow after its first notification.
+func (p *Pushes) updateUnapprovedCounter(ctx context.Context, r realm.Name, user string, update func(unapprovedCounter) unapprovedCounter) error {
+	id := pushTokenID(r, "user "+identity.Key(user))
+	for range maxCASAttempts {
+		old, now := unapprovedCounter{}, p.config.Now()
 		stored, err := p.config.Tokens.LatestToken(ctx, token.Push, id)
 		if err == nil {
-			err = json.Unmarshal(stored.Body, &was)
+			err = json.Unmarshal(stored.Body, &old)
 		}
 		if err != nil && !errors.Is(err, token.ErrNotFound) {
 			return err
 		}
-		counted := next(was)
-		if counted == was {
+		updated := update(old)
+		if updated == old {
 			return nil
 		}
-		if was.Count == 0 {
-			stored.Expires = now.Add(unapprovedFor)
+		if old.Count == 0 {
+			stored.Expires = now.Add(unapprovedPushWindow)
 		}
-		body, err := json.Marshal(counted)
+		body, err := json.Marshal(updated)
 		if err != nil {
 			return err
 		}
@@ -177,22 +195,25 @@ func (p *Pushes) count(ctx context.Context, r realm.Name, user string, next func
 			return err
 		}
 	}
-	return contended("the user's push notification count")
+	return newContentionError("the user's push notification count")
 }
 
-func (p *Pushes) put(ctx context.Context, r realm.Name, m factor.PushMessage, seq uint64) (now token.Token, won bool, err error) {
-	id := pushKey(r, m.ID)
+// putMessage encrypts a push message and writes it with a compare-and-set on seq. It returns the
+// token that is stored afterwards, and whether this write won.
+func (p *Pushes) putMessage(ctx context.Context, r realm.Name, m factor.PushMessage, seq uint64) (stored token.Token, won bool, err error) {
+	id := pushTokenID(r, m.ID)
 	body, err := json.Marshal(m)
 	if err == nil {
 		body, err = p.sealer.Seal(token.Push, id, body)
 	}
 	if err != nil {
-		return now, false, fmt.Errorf("encode a push message: %w", err)
+		return stored, false, fmt.Errorf("encode a push message: %w", err)
 	}
-	return p.config.Tokens.PutToken(ctx, token.Put{Kind: token.Push, ID: id, Seq: seq, Expires: m.Until.Add(answerKept), Body: body})
+	return p.config.Tokens.PutToken(ctx, token.Put{Kind: token.Push, ID: id, Seq: seq, Expires: m.Until.Add(responseRetention), Body: body})
 }
 
-func (p *Pushes) open(t token.Token) (m factor.PushMessage, err error) {
+// openMessage decrypts and decodes a stored push message.
+func (p *Pushes) openMessage(t token.Token) (m factor.PushMessage, err error) {
 	body, err := p.sealer.Open(t)
 	if err == nil {
 		err = json.Unmarshal(body, &m)
@@ -203,48 +224,51 @@ func (p *Pushes) open(t token.Token) (m factor.PushMessage, err error) {
 	return m, nil
 }
 
-func (p *Pushes) find(ctx context.Context, r realm.Name, f node.FindPush) (found node.PushResult, err error) {
+// findMessage returns the stored push message with the requested ID, or an empty result if there is
+// none. The message may be slightly stale unless f requests the latest state.
+func (p *Pushes) findMessage(ctx context.Context, r realm.Name, f node.FindPush) (found node.PushResult, err error) {
 	if p == nil {
 		return found, nil
 	}
 	var stored token.Token
 	if f.Last {
-		stored, err = p.config.Tokens.LatestToken(ctx, token.Push, pushKey(r, f.ID))
+		stored, err = p.config.Tokens.LatestToken(ctx, token.Push, pushTokenID(r, f.ID))
 	} else {
-		stored, err = p.config.Tokens.Token(ctx, token.Push, pushKey(r, f.ID), 0)
+		stored, err = p.config.Tokens.Token(ctx, token.Push, pushTokenID(r, f.ID), 0)
 	}
 	if errors.Is(err, token.ErrNotFound) {
 		return found, nil
 	}
 	if err == nil {
-		found.Message, err = p.open(stored)
+		found.Message, err = p.openMessage(stored)
 	}
 	return found, err
 }
 
-// Answer takes what a phone has signed for a message. Of all answers, at whichever members, one counts. The error is
-// factor.ErrNotAsked, factor.ErrNumber, or means that nothing is known.
-func (p *Pushes) Answer(ctx context.Context, r realm.Name, registers bool, id, signed string) error {
-	_, text, _ := strings.Cut(id, ":")
-	if parsed, err := uuid.Parse(text); err != nil || !hmac.Equal([]byte(p.pushID(parsed, registers)), []byte(id)) {
+// HandleResponse verifies and records a phone's signed response to the push message id. Only the
+// first response counts, on whichever member it arrives. It returns factor.ErrNoPendingPush or
+// factor.ErrWrongNumber if the response is rejected; after any other error, the result is unknown.
+func (p *Pushes) HandleResponse(ctx context.Context, r realm.Name, isRegistration bool, id, signed string) error {
+	_, rawID, _ := strings.Cut(id, ":")
+	if parsed, err := uuid.Parse(rawID); err != nil || !hmac.Equal([]byte(p.signMessageID(parsed, isRegistration)), []byte(id)) {
 		return factor.ErrNoPendingPush
 	}
-	stored, err := p.config.Tokens.Token(ctx, token.Push, pushKey(r, id), 0)
+	stored, err := p.config.Tokens.Token(ctx, token.Push, pushTokenID(r, id), 0)
 	for won := false; err == nil; {
-		var was factor.PushMessage
-		if was, err = p.open(stored); err != nil {
+		var old factor.PushMessage
+		if old, err = p.openMessage(stored); err != nil {
 			break
 		}
-		now, refused := was.ApplyResponse(signed, p.config.Now())
-		if now.ResponseHash != was.ResponseHash {
-			if stored, won, err = p.put(ctx, r, now, stored.Seq); !won {
-				continue // another answer was faster
+		updated, rejection := old.ApplyResponse(signed, p.config.Now())
+		if updated.ResponseHash != old.ResponseHash {
+			if stored, won, err = p.putMessage(ctx, r, updated, stored.Seq); !won {
+				continue // another response was stored first, so check against that
 			}
 		}
-		if won && now.Approved && !registers {
-			_ = p.count(ctx, r, now.User, func(unapproved) unapproved { return unapproved{} }) // else it runs out
+		if won && updated.Approved && !isRegistration {
+			_ = p.updateUnapprovedCounter(ctx, r, updated.User, func(unapprovedCounter) unapprovedCounter { return unapprovedCounter{} }) // if the reset fails, the counter expires by itself
 		}
-		return refused
+		return rejection
 	}
 	if errors.Is(err, token.ErrNotFound) {
 		return factor.ErrNoPendingPush
@@ -252,38 +276,41 @@ func (p *Pushes) Answer(ctx context.Context, r realm.Name, registers bool, id, s
 	return err
 }
 
-// Move notes the new address that a user's phone has signed. Its errors are those of Answer.
-func (p *Pushes) Move(ctx context.Context, r realm.Name, user, mechanism, signed string) error {
-	for range changeTries {
-		who, err := p.config.Users.Lookup(ctx, r, user)
+// UpdateDeviceToken stores the new push device token that a user's phone has sent in a signed
+// refresh message. It returns factor.ErrNoPendingPush if the message is rejected.
+func (p *Pushes) UpdateDeviceToken(ctx context.Context, r realm.Name, username, mechanism, signed string) error {
+	for range maxCASAttempts {
+		user, err := p.config.Users.Lookup(ctx, r, username)
 		if err != nil && !errors.Is(err, identity.ErrNotFound) && !errors.Is(err, identity.ErrAmbiguous) {
 			return err
 		}
-		before, phone, err := factor.VerifyPushRefresh(factor.Devices(who, factor.Push), mechanism, signed)
+		before, phone, err := factor.VerifyPushRefresh(factor.Devices(user, factor.Push), mechanism, signed)
 		if err != nil || phone.HashPushAddress() == before.HashPushAddress() {
 			return err
 		}
 		if err := p.retireAddress(ctx, r, before, phone); err != nil {
 			return err
 		}
-		change, err := phone.StoreChange(who, factor.Push, p.config.Now())
+		change, err := phone.StoreChange(user, factor.Push, p.config.Now())
 		if err == nil {
-			_, err = p.config.Users.Update(ctx, r, who.Name, change)
+			_, err = p.config.Users.Update(ctx, r, user.Name, change)
 		}
 		if !errors.Is(err, realm.ErrConflict) {
 			return err
 		}
 	}
-	return contended("a user")
+	return newContentionError("a user")
 }
 
-// retireAddress records the device token that a phone leaves, and returns factor.ErrNotAsked if
-// it has left its new one before. A refresh message has no nonce and no timestamp, so this is
-// how a replay shows. The list is not stored with the device, because an AM that shares the
-// LDAP directory rejects devices with unknown fields.
+// retireAddress records the device token that a phone is replacing. It returns
+// factor.ErrNoPendingPush if the new token was retired earlier, which is the only way to detect a
+// replay: a refresh message has no nonce or timestamp.
+//
+// The list is not stored with the device, because a PingAM server that shares the LDAP directory
+// rejects devices with unknown fields.
 func (p *Pushes) retireAddress(ctx context.Context, r realm.Name, before, after factor.Device) error {
-	id := pushKey(r, "retired addresses "+before.UUID+" "+before.ExtraField(factor.FieldMechanismID))
-	for range changeTries {
+	id := pushTokenID(r, "retired addresses "+before.UUID+" "+before.ExtraField(factor.FieldMechanismID))
+	for range maxCASAttempts {
 		stored, err := p.config.Tokens.LatestToken(ctx, token.Push, id)
 		if err != nil && !errors.Is(err, token.ErrNotFound) {
 			return err
@@ -303,5 +330,5 @@ func (p *Pushes) retireAddress(ctx context.Context, r realm.Name, before, after 
 			return err
 		}
 	}
-	return contended("the former device tokens of a phone")
+	return newContentionError("the former device tokens of a phone")
 }

@@ -48,7 +48,7 @@ func (p *pushing) ask(step uint32, challenge string) node.PushResult {
 	m := factor.PushMessage{User: "ann", Challenge: []byte(challenge), Until: time.Now().Add(time.Hour)}
 	m.Device.Secret = factor.Secret(base64.StdEncoding.EncodeToString(p.phone.Secret))
 	m.SignedToken = p.phone.Sign(map[string]any{"u": "m", "c": base64.StdEncoding.EncodeToString(m.Challenge)})
-	pushed, err := p.push(p.t.Context(), Once{Journey: journey.ID{1}, Step: step}, realm.Root, m)
+	pushed, err := p.createAndSend(p.t.Context(), Invocation{Journey: journey.ID{1}, Step: step}, realm.Root, m)
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func (p *pushing) says(in realm.Name, sent map[string]string, more map[string]an
 	if err != nil {
 		return err
 	}
-	return p.Answer(p.t.Context(), in, false, post.MessageID, post.Token)
+	return p.HandleResponse(p.t.Context(), in, false, post.MessageID, post.Token)
 }
 
 func TestStepThatIsRunAgainSendsTheSameMessage(t *testing.T) {
@@ -102,10 +102,10 @@ func TestOneAnswerCounts(t *testing.T) {
 
 func TestNobodyIsAskedWithoutEnd(t *testing.T) {
 	p := newPushing(t)
-	for step := range uint32(2 * maxUnapproved) {
+	for step := range uint32(2 * maxUnapprovedPushes) {
 		p.ask(step, "c")
 	}
-	if len(p.sent) != maxUnapproved {
+	if len(p.sent) != maxUnapprovedPushes {
 		t.Fatalf("%d were sent", len(p.sent))
 	}
 	if err := p.says(realm.Root, p.sent[0], nil); err != nil || p.ask(100, "c").Fault != "" {
@@ -151,7 +151,7 @@ func TestRefreshCannotBeReplayed(t *testing.T) {
 		{"first", "third", factor.ErrNoPendingPush}, // as in its registration message
 		{"fourth", "fourth", nil},
 	} {
-		err := p.Move(t.Context(), realm.Root, "ann", "m", p.phone.Sign(map[string]any{factor.FieldPushAddress: step.sent}))
+		err := p.UpdateDeviceToken(t.Context(), realm.Root, "ann", "m", p.phone.Sign(map[string]any{factor.FieldPushAddress: step.sent}))
 		if stored := factor.Devices(owner.who, factor.Push)[0].ExtraField(factor.FieldPushAddress); !errors.Is(err, step.want) || stored != step.stored {
 			t.Errorf("step %d: the device token is %q, the error %v", i, stored, err)
 		}

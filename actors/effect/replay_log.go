@@ -15,85 +15,89 @@ import (
 	"sojourn/cts/token"
 )
 
-// recorded is what a script that is run again has to find: its time, its chance and what its
-// calls brought, in their order. The store has it as of before and after each call that is
-// kept: those to other servers, and those that change something.
-type recorded struct {
-	Now   time.Time `json:"now"`
-	Seed  [32]byte  `json:"seed"`
-	Calls []call    `json:"calls"`
+// replayLog holds everything that a deterministic replay of a script needs: the start time, the
+// random seed and the results of its calls, in order. It is saved in the store before and after
+// each HTTP request and each call with side effects.
+type replayLog struct {
+	Now   time.Time      `json:"now"`
+	Seed  [32]byte       `json:"seed"`
+	Calls []recordedCall `json:"calls"`
 }
 
-// call is one that a script has made. One that is not Done was begun, and nobody knows what
-// came of it.
-type call struct {
-	What   string          `json:"what"`
-	About  [16]byte        `json:"about"` // a hash of its arguments
-	Done   bool            `json:"done,omitempty"`
-	Value  json.RawMessage `json:"value,omitempty"`
-	Thrown *script.Thrown  `json:"thrown,omitempty"`
+// recordedCall is one host call in a replayLog. If Done is false, the call was started but its
+// outcome is unknown.
+type recordedCall struct {
+	Op        string            `json:"what"`
+	ArgsHash  [16]byte          `json:"about"` // detects a replay that passes different arguments
+	Done      bool              `json:"done,omitempty"`
+	Value     json.RawMessage   `json:"value,omitempty"`
+	Exception *script.Exception `json:"thrown,omitempty"`
 }
 
-// errAgain says that this very step was run before, and its script has to begin again with
-// the record of then.
-var errAgain = errors.New("the script was run before")
+// errReplayStored means that the store holds a replay log from another run of the same step. The
+// script must restart with that log.
+var errReplayStored = errors.New("the script was run before")
 
-func about(arguments any) ([16]byte, error) {
-	text, err := json.Marshal(arguments)
-	sum := sha256.Sum256(text)
+func hashArguments(arguments any) ([16]byte, error) {
+	encoded, err := json.Marshal(arguments)
+	sum := sha256.Sum256(encoded)
 	return [16]byte(sum[:16]), err
 }
 
-// keep puts the record into the store. It is errAgain where there is one of an earlier run.
-func (v *visit) keep(ctx context.Context) error {
-	if v.brief {
+// saveReplayLog compresses and encrypts the replay log and writes it to the store with a
+// compare-and-set. If another run of the step has written a log, it loads that log instead and
+// returns errReplayStored.
+func (h *scriptHost) saveReplayLog(ctx context.Context) error {
+	if h.inMemoryOnly {
 		return nil
 	}
-	id := token.ID(v.once.mark("script"))
-	var packed bytes.Buffer
-	w, err := flate.NewWriter(&packed, flate.BestSpeed)
+	id := token.ID(h.invocation.idempotencyKey("script"))
+	var compressed bytes.Buffer
+	w, err := flate.NewWriter(&compressed, flate.BestSpeed)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(w).Encode(v.record), w.Close()); err != nil {
+	if err := errors.Join(json.NewEncoder(w).Encode(h.replayLog), w.Close()); err != nil {
 		return fmt.Errorf("encode the script's call record: %w", err)
 	}
-	body, err := v.scripts.sealer.Seal(token.Script, id, packed.Bytes())
+	body, err := h.scripts.sealer.Seal(token.Script, id, compressed.Bytes())
 	if err != nil {
 		return err
 	}
 	if len(body) > token.MaxBodyBytes {
-		return v.fault(fmt.Sprintf("the results of earlier calls must be stored before a call with side effects, but exceed %d KiB: request less data", token.MaxBodyBytes>>10))
+		return h.scriptError(fmt.Sprintf("the results of earlier calls must be stored before a call with side effects, but exceed %d KiB: request less data", token.MaxBodyBytes>>10))
 	}
-	expires := v.once.Until.Add(rememberFor)
-	if now := v.scripts.config.Now(); !expires.After(now) {
+	expires := h.invocation.Expires.Add(idempotencyKeyMargin)
+	if now := h.scripts.config.Now(); !expires.After(now) {
 		expires = now.Add(time.Hour)
 	}
-	now, won, err := v.scripts.config.Tokens.PutToken(ctx, token.Put{Kind: token.Script, ID: id, Seq: v.seq, Expires: expires, Body: body})
+	now, won, err := h.scripts.config.Tokens.PutToken(ctx, token.Put{Kind: token.Script, ID: id, Seq: h.seq, Expires: expires, Body: body})
 	if err != nil {
 		return err
 	}
-	if v.seq = now.Seq; won {
+	if h.seq = now.Seq; won {
 		return nil
 	}
-	if err := v.open(now); err != nil {
+	if err := h.loadReplayLog(now); err != nil {
 		return fmt.Errorf("decode the script's call record: %w", err)
 	}
-	return errAgain
+	return errReplayStored
 }
 
-func (v *visit) open(t token.Token) error {
-	packed, err := v.scripts.sealer.Open(t)
+// loadReplayLog replaces the host's replay log with the one that is stored in t.
+func (h *scriptHost) loadReplayLog(t token.Token) error {
+	compressed, err := h.scripts.sealer.Open(t)
 	if err != nil {
 		return err
 	}
-	var earlier recorded
-	if err := json.NewDecoder(io.LimitReader(flate.NewReader(bytes.NewReader(packed)), maxRecord)).Decode(&earlier); err != nil {
+	var stored replayLog
+	if err := json.NewDecoder(io.LimitReader(flate.NewReader(bytes.NewReader(compressed)), maxReplayLogBytes)).Decode(&stored); err != nil {
 		return err
 	}
-	v.record = earlier
+	h.replayLog = stored
 	return nil
 }
 
-// maxRecord bounds a record when it is read, far above what packs into a token.
-const maxRecord = 64 << 20
+// maxReplayLogBytes limits the decompressed size of a stored replay log. Real logs that fit in a
+// token are far smaller.
+const maxReplayLogBytes = 64 << 20

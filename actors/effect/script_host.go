@@ -20,234 +20,249 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Limits of one visit of a node.
+// Limits for one run of a script.
 const (
-	maxCalls   = 64
-	maxLines   = 100             // of a script in the log
-	maxLogLine = 2000            // bytes
-	noteTime   = 5 * time.Second // to keep what a call has brought
+	maxHostCalls      = 64
+	maxLogLines       = 100             // log messages that one script may write
+	maxLogLineBytes   = 2000            // longer log messages are truncated
+	saveResultTimeout = 5 * time.Second // time limit for saving a call's result in the store
 )
 
-// visit is the script.Host of one visit of a node: it makes the calls of the script, or
-// gives what they brought when the script was run before.
-type visit struct {
-	scripts *Scripts
-	runner  *Runner
-	ctx     context.Context //nolint:containedctx // a visit is one call of run
-	once    Once
-	realm   realm.Name
-	program *script.Program
-	brief   bool // nothing of it is kept in the store
+// scriptHost implements script.Host for one execution of a script. It performs the script's calls
+// and records their results, or returns the recorded results during a replay.
+type scriptHost struct {
+	scripts      *Scripts
+	runner       *Runner
+	ctx          context.Context //nolint:containedctx // a scriptHost lives for only one call of runWithReplay
+	invocation   Invocation
+	realm        realm.Name
+	program      *script.Program
+	inMemoryOnly bool // true if the replay log is never saved in the store
 
-	record recorded
-	next   int    // the call in record that comes next
-	seq    uint64 // of the record in the store
-	lines  int
+	replayLog   replayLog
+	nextCall    int    // index in replayLog.Calls of the script's next call
+	seq         uint64 // sequence number of the stored replay log, for compare-and-set
+	loggedLines int
 }
 
-func (v *visit) fault(text string) error { return &script.Error{Script: v.program.Name, Text: text} }
+func (h *scriptHost) scriptError(msg string) error {
+	return &script.Error{Script: h.program.Name, Text: msg}
+}
 
-// do makes a call, unless an earlier run of the script has made it. The store hears of a kept
-// one before and after: f is told when it was begun before, and nobody knows what came of it.
-func do[T any](v *visit, what string, arguments any, kept bool, f func(again bool) (T, error)) (value T, err error) {
-	about, err := about(arguments)
+// callOrReplay returns the recorded result of the script's next call, or else runs perform and
+// records its result. If durable is set, the replay log is saved in the store before and after the
+// call. perform's argument is true if an earlier run started the call but recorded no result.
+func callOrReplay[T any](h *scriptHost, op string, arguments any, durable bool, perform func(interrupted bool) (T, error)) (value T, err error) {
+	argsHash, err := hashArguments(arguments)
 	if err != nil {
-		return value, v.fault("the call's arguments cannot be encoded as JSON: " + err.Error())
+		return value, h.scriptError("the call's arguments cannot be encoded as JSON: " + err.Error())
 	}
-	at := v.next
-	v.next++
-	again := at < len(v.record.Calls)
-	if again {
-		made := v.record.Calls[at]
-		if made.What != what || made.About != about {
-			return value, v.fault(fmt.Sprintf("the script made a different call when it was run again: call %d was %s", at+1, made.What))
+	index := h.nextCall
+	h.nextCall++
+	interrupted := index < len(h.replayLog.Calls)
+	if interrupted {
+		entry := h.replayLog.Calls[index]
+		if entry.Op != op || entry.ArgsHash != argsHash {
+			return value, h.scriptError(fmt.Sprintf("the script made a different call when it was run again: call %d was %s", index+1, entry.Op))
 		}
-		if made.Done {
-			return recalled[T](made)
+		if entry.Done {
+			return recordedResult[T](entry)
 		}
 	} else {
-		if at == maxCalls {
-			return value, v.fault(fmt.Sprintf("exceeded the limit of %d calls", maxCalls))
+		if index == maxHostCalls {
+			return value, h.scriptError(fmt.Sprintf("exceeded the limit of %d calls", maxHostCalls))
 		}
-		v.record.Calls = append(v.record.Calls, call{What: what, About: about})
-		if kept {
-			if err := v.keep(v.ctx); err != nil {
+		h.replayLog.Calls = append(h.replayLog.Calls, recordedCall{Op: op, ArgsHash: argsHash})
+		if durable {
+			if err := h.saveReplayLog(h.ctx); err != nil {
 				return value, err
 			}
 		}
 	}
-	value, err = f(again)
-	return value, v.note(at, kept, value, err)
+	value, err = perform(interrupted)
+	return value, h.recordResult(index, durable, value, err)
 }
 
-func recalled[T any](made call) (value T, err error) {
-	if made.Thrown != nil {
-		return value, made.Thrown
+// recordedResult returns the value or the exception with which a recorded call completed.
+func recordedResult[T any](entry recordedCall) (value T, err error) {
+	if entry.Exception != nil {
+		return value, entry.Exception
 	}
-	return value, json.Unmarshal(made.Value, &value)
+	return value, json.Unmarshal(entry.Value, &value)
 }
 
-// note writes down what a call has brought. An error that is not the script's to catch is
-// not written: the call is made again.
-func (v *visit) note(at int, kept bool, value any, err error) error {
-	made := &v.record.Calls[at]
-	thrown, caught := errors.AsType[*script.Thrown](err)
-	if err != nil && !caught {
+// recordResult adds a call's result or exception to the replay log, and saves the log if durable is
+// set. Errors that the script cannot catch are not recorded, so a retry repeats the call.
+func (h *scriptHost) recordResult(index int, durable bool, value any, err error) error {
+	entry := &h.replayLog.Calls[index]
+	exception, isException := errors.AsType[*script.Exception](err)
+	if err != nil && !isException {
 		return err
 	}
-	raw, encodes := json.Marshal(value)
-	if encodes != nil {
-		return v.fault("the call's result cannot be encoded as JSON: " + encodes.Error())
+	raw, encodeErr := json.Marshal(value)
+	if encodeErr != nil {
+		return h.scriptError("the call's result cannot be encoded as JSON: " + encodeErr.Error())
 	}
-	made.Done, made.Value, made.Thrown = true, raw, thrown
-	if kept {
-		// Also when nobody waits for it any more: who asks again must find it.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(v.ctx), noteTime)
+	entry.Done, entry.Value, entry.Exception = true, raw, exception
+	if durable {
+		// Save the result even if the request was canceled, so that a retry finds it.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(h.ctx), saveResultTimeout)
 		defer cancel()
-		if unkept := v.keep(ctx); unkept != nil {
-			return unkept
+		if saveErr := h.saveReplayLog(ctx); saveErr != nil {
+			return saveErr
 		}
 	}
 	return err
 }
 
-// HTTP asks another server. Where nobody knows the answer it asks again if that changes
-// nothing there; else the script is told that it was lost, as of a server that is not there.
-func (v *visit) HTTP(r script.Request) (script.Response, error) {
-	id := v.once.mark("call", fmt.Sprint(v.next))
+// SendRequest sends a script's HTTP request, or replays its recorded response. If an earlier run
+// lost the response, the request is repeated only if its method is safe. Otherwise the script
+// receives status 502, as it does for a connection failure.
+func (h *scriptHost) SendRequest(r script.Request) (script.Response, error) {
+	id := h.invocation.idempotencyKey("call", fmt.Sprint(h.nextCall))
 	sent := r
 	sent.Headers = map[string][]string{"X-ForgeRock-TransactionId": {fmt.Sprintf("%x", id[:])}}
 	maps.Copy(sent.Headers, r.Headers)
-	got, err := do(v, "http", r, true, func(again bool) (got script.Response, err error) {
-		if again && !harmless(r.Method) {
-			err = errLost
+	resp, err := callOrReplay(h, "http", r, true, func(interrupted bool) (resp script.Response, err error) {
+		if interrupted && !isSafeMethod(r.Method) {
+			err = errResponseLost
 		} else {
-			got, err = v.scripts.config.Call(context.WithoutCancel(v.ctx), sent)
+			resp, err = h.scripts.config.SendRequest(context.WithoutCancel(h.ctx), sent)
 		}
-		if _, refused := errors.AsType[*script.Error](err); refused {
-			return got, err
+		if _, scriptErr := errors.AsType[*script.Error](err); scriptErr {
+			return resp, err
 		}
 		if err != nil {
-			v.scripts.config.Log.Warn("HTTP request from a script failed", "realm", v.realm, "script", v.program.Name, "err", err)
-			got = script.Response{Status: http.StatusBadGateway, Headers: map[string][]string{}}
+			h.scripts.config.Log.Warn("HTTP request from a script failed", "realm", h.realm, "script", h.program.Name, "err", err)
+			resp = script.Response{Status: http.StatusBadGateway, Headers: map[string][]string{}}
 		}
-		got.At = v.scripts.config.Now().UnixMilli()
-		return got, nil
+		resp.ReceivedAt = h.scripts.config.Now().UnixMilli()
+		return resp, nil
 	})
-	if refused, ok := errors.AsType[*script.Error](err); ok && refused.Script == "" {
-		return got, v.fault(refused.Text)
+	if scriptErr, ok := errors.AsType[*script.Error](err); ok && scriptErr.Script == "" {
+		return resp, h.scriptError(scriptErr.Text)
 	}
-	return got, err
+	return resp, err
 }
 
-// errLost is a call that may have been carried out.
-var errLost = errors.New("a member stopped before the response was stored, and the request is not safe to repeat")
+// errResponseLost means that an earlier attempt may have sent a request with side effects, but did
+// not record the response.
+var errResponseLost = errors.New("a member stopped before the response was stored, and the request is not safe to repeat")
 
-// found is a user as scripts see one.
-func (v *visit) found(who identity.Identity, err error) (*script.Identity, error) {
+// toScriptIdentity converts the result of a user store operation for a script. A missing or
+// ambiguous user becomes nil, and a rejected change becomes an exception.
+func (h *scriptHost) toScriptIdentity(user identity.Identity, err error) (*script.Identity, error) {
 	switch {
 	case errors.Is(err, identity.ErrNotFound), errors.Is(err, identity.ErrAmbiguous):
 		return nil, nil
 	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrInvalidValue):
-		return nil, refused("the user store rejected the change")
+		return nil, forbiddenException("the user store rejected the change")
 	case err != nil:
 		return nil, err
 	}
-	attributes := map[string][]string{"uid": {who.Name}, "inetUserStatus": {string(identity.Active)}}
-	if who.Status != "" {
-		attributes["inetUserStatus"] = []string{string(who.Status)}
+	attributes := map[string][]string{"uid": {user.Name}, "inetUserStatus": {string(identity.Active)}}
+	if user.Status != "" {
+		attributes["inetUserStatus"] = []string{string(user.Status)}
 	}
-	maps.Copy(attributes, who.Profile())
-	return &script.Identity{Name: who.Name, UniversalID: v.realm.UniversalID(who.Name, v.runner.config.Suffix), Attributes: attributes}, nil
+	maps.Copy(attributes, user.Profile())
+	return &script.Identity{Name: user.Name, UniversalID: h.realm.UniversalID(user.Name, h.runner.config.Suffix), Attributes: attributes}, nil
 }
 
-// Identity finds a user by name.
-func (v *visit) Identity(name string) (*script.Identity, error) {
-	return do(v, "identity", name, false, func(bool) (*script.Identity, error) {
-		return v.found(v.runner.config.Users.Lookup(v.ctx, v.realm, name))
+// LookupUser returns the user with the given name, or nil if there is no such user.
+func (h *scriptHost) LookupUser(name string) (*script.Identity, error) {
+	return callOrReplay(h, "identity", name, false, func(bool) (*script.Identity, error) {
+		return h.toScriptIdentity(h.runner.config.Users.Lookup(h.ctx, h.realm, name))
 	})
 }
 
-// Search finds a user by an attribute.
-func (v *visit) Search(attribute, value string) (*script.Identity, error) {
-	return do(v, "search", [2]string{attribute, value}, false, func(bool) (*script.Identity, error) {
-		return v.found(v.runner.config.Users.Search(v.ctx, v.realm, attribute, value))
+// SearchUser returns the user whose attribute has the given value, or nil unless exactly one user
+// matches.
+func (h *scriptHost) SearchUser(attribute, value string) (*script.Identity, error) {
+	return callOrReplay(h, "search", [2]string{attribute, value}, false, func(bool) (*script.Identity, error) {
+		return h.toScriptIdentity(h.runner.config.Users.Search(h.ctx, h.realm, attribute, value))
 	})
 }
 
-// Change replaces attributes of a user.
-func (v *visit) Change(name string, attributes map[string][]string) (*script.Identity, error) {
+// UpdateUser replaces attributes of a user on behalf of a script. It throws an exception in the
+// script for reserved attributes and for changes that the login may not make.
+func (h *scriptHost) UpdateUser(name string, attributes map[string][]string) (*script.Identity, error) {
 	change := identity.CompareAndSet{Attributes: attributes}
 	if status, ok := attributes["inetUserStatus"]; ok {
 		if len(attributes) > 1 || len(status) != 1 || status[0] != string(identity.Active) && status[0] != string(identity.Inactive) {
-			return nil, refused("inetUserStatus must be Active or Inactive, and must be changed separately from other attributes")
+			return nil, forbiddenException("inetUserStatus must be Active or Inactive, and must be changed separately from other attributes")
 		}
 		change = identity.CompareAndSet{Status: identity.Status(status[0])}
 	}
 	for attribute := range attributes {
-		if identity.IsSystemAttribute(attribute) || slices.ContainsFunc(beside(), func(name string) bool { return strings.EqualFold(attribute, name) }) {
-			return nil, refused("the attribute " + attribute + " cannot be changed by a script")
+		if identity.IsSystemAttribute(attribute) || slices.ContainsFunc(reservedAttributes(), func(name string) bool { return strings.EqualFold(attribute, name) }) {
+			return nil, forbiddenException("the attribute " + attribute + " cannot be changed by a script")
 		}
 	}
-	return do(v, "change", []any{name, attributes}, true, func(bool) (*script.Identity, error) {
-		who, err := v.runner.edit(v.ctx, v.once, v.realm, name, account.Edit{Change: change})
+	return callOrReplay(h, "change", []any{name, attributes}, true, func(bool) (*script.Identity, error) {
+		user, err := h.runner.editAccount(h.ctx, h.invocation, h.realm, name, account.Edit{Change: change})
 		if journey.IsRefusal(err) {
-			return nil, refused(err.Error())
+			return nil, forbiddenException(err.Error())
 		}
-		now, err := v.found(who, err)
-		if err == nil && now == nil {
-			err = &script.Thrown{Class: "com.sun.identity.idm.IdRepoException", Message: "there is no such user", Code: http.StatusNotFound}
+		updated, err := h.toScriptIdentity(user, err)
+		if err == nil && updated == nil {
+			err = &script.Exception{Class: "com.sun.identity.idm.IdRepoException", Message: "there is no such user", Code: http.StatusNotFound}
 		}
-		return now, err
+		return updated, err
 	})
 }
 
-// beside are what scripts may take for attributes and an identity keeps beside them.
-func beside() []string { return []string{"uid", "userName", "userPassword", "_id"} }
+// reservedAttributes returns the names that look like attributes to scripts but are separate fields
+// of an identity. Scripts cannot change them.
+func reservedAttributes() []string { return []string{"uid", "userName", "userPassword", "_id"} }
 
-func refused(text string) error {
-	return &script.Thrown{Class: "com.sun.identity.idm.IdRepoException", Message: text, Code: http.StatusForbidden}
+// forbiddenException returns an error that is thrown in the script as an IdRepoException with code
+// 403.
+func forbiddenException(msg string) error {
+	return &script.Exception{Class: "com.sun.identity.idm.IdRepoException", Message: msg, Code: http.StatusForbidden}
 }
 
-// Mail sends one. It has the same id when it is sent again.
-func (v *visit) Mail(m script.Mail) error {
-	once := v.once
-	once.N += uint32(v.next+1) << 16 //nolint:gosec // there are few calls
-	_, err := do(v, "mail", m, true, func(bool) (struct{}, error) {
-		sent, err := v.runner.sendMail(v.ctx, once, v.realm, node.SendMail{To: m.To, Template: m.Template, Locales: m.Locales, Values: m.Values})
+// SendEmail sends an email from a template on behalf of a script. A repeated call uses the same
+// message ID, so that the duplicate can be discarded.
+func (h *scriptHost) SendEmail(m script.Mail) error {
+	inv := h.invocation
+	inv.Index += uint32(h.nextCall+1) << 16 //nolint:gosec // nextCall is at most maxHostCalls
+	_, err := callOrReplay(h, "mail", m, true, func(bool) (struct{}, error) {
+		sent, err := h.runner.sendTemplateEmail(h.ctx, inv, h.realm, node.SendMail{To: m.To, Template: m.Template, Locales: m.Locales, Values: m.Values})
 		if err != nil {
 			return struct{}{}, err
 		}
 		if !sent.OK {
-			text := sent.Fault
-			if text == "" {
-				text = "the email address is invalid"
+			msg := sent.Fault
+			if msg == "" {
+				msg = "the email address is invalid"
 			}
-			return struct{}{}, &script.Thrown{Class: "org.forgerock.json.resource.InternalServerErrorException", Message: text, Code: http.StatusInternalServerError}
+			return struct{}{}, &script.Exception{Class: "org.forgerock.json.resource.InternalServerErrorException", Message: msg, Code: http.StatusInternalServerError}
 		}
 		return struct{}{}, nil
 	})
 	return err
 }
 
-// Env is a variable that operators set for scripts.
-func (v *visit) Env(name string) (string, bool) { return v.scripts.config.Variable(name) }
+// Env returns the value of a variable that the operator has configured for scripts.
+func (h *scriptHost) Env(name string) (string, bool) { return h.scripts.config.Variable(name) }
 
-// Secret is one that operators set for scripts.
-func (v *visit) Secret(label string) (string, error) {
-	text, ok := v.scripts.config.Secret(label)
+// Secret returns a secret that the operator has configured for scripts. An unknown label throws an
+// exception in the script.
+func (h *scriptHost) Secret(label string) (string, error) {
+	value, ok := h.scripts.config.Secret(label)
 	if !ok {
-		return "", &script.Thrown{Class: "org.forgerock.openam.scripting.api.secrets.ScriptedSecretsException", Message: "Secret id " + label + " not accessible"}
+		return "", &script.Exception{Class: "org.forgerock.openam.scripting.api.secrets.ScriptedSecretsException", Message: "Secret id " + label + " not accessible"}
 	}
-	return text, nil
+	return value, nil
 }
 
-// Log writes what a script says, once: not again when it is run again.
-func (v *visit) Log(level, text string) {
-	if v.next < len(v.record.Calls) || v.lines >= maxLines {
+// Log writes a script's message to the server's log, up to maxLogLines. It skips messages while
+// recorded calls are being replayed, so that they are not logged twice.
+func (h *scriptHost) Log(level, msg string) {
+	if h.nextCall < len(h.replayLog.Calls) || h.loggedLines >= maxLogLines {
 		return
 	}
-	v.lines++
+	h.loggedLines++
 	levels := map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
-	v.scripts.config.Log.Log(v.ctx, levels[level], "script log message", "realm", v.realm, "script", v.program.Name, "text", text[:min(len(text), maxLogLine)])
+	h.scripts.config.Log.Log(h.ctx, levels[level], "script log message", "realm", h.realm, "script", h.program.Name, "text", msg[:min(len(msg), maxLogLineBytes)])
 }

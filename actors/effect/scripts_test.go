@@ -79,7 +79,7 @@ func member(t *testing.T, store *tokens, s *server, at time.Time) *Runner {
 	limits := machine.DefaultLimits()
 	limits.Time = time.Minute // on a busy machine, with the race detector
 	scripts, err := NewScripts(ScriptsConfig{
-		Call: s.Call, Tokens: store, Key: []byte("key"), Run: limits.Run,
+		SendRequest: s.Call, Tokens: store, Key: []byte("key"), Run: limits.Run,
 		Variable: func(string) (string, bool) { return "", false }, Secret: func(string) (string, bool) { return "", false },
 		Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return at }, Rand: zeros{},
 	})
@@ -108,10 +108,10 @@ func visitsFor(ctx context.Context, e *Runner, text string, at time.Time, seed b
 			err, _ = lost.(error)
 		}
 	}()
-	once := Once{Journey: journey.ID{1}, Step: 2, Until: at.Add(time.Hour)}
+	once := Invocation{Journey: journey.ID{1}, Step: 2, Expires: at.Add(time.Hour)}
 	got, err := e.Run(ctx, once, realm.Root, node.RunScript{
 		Program: &script.Program{Name: "S", Text: text, Next: true},
-		World:   script.World{Realm: "/", Now: at, Seed: [32]byte{seed}},
+		World:   script.Input{Realm: "/", Now: at, Seed: [32]byte{seed}},
 	})
 	r, _ = got.(node.ScriptResult)
 	return r, err
@@ -240,11 +240,11 @@ func TestScriptWaitsElsewhere(t *testing.T) {
 	var log strings.Builder
 	e.config.Scripts.config.Log = slog.New(slog.NewTextHandler(&log, nil))
 	run, runs := e.config.Scripts.config.Run, 0
-	e.config.Scripts.config.Run = func(ctx context.Context, p *script.Program, w *script.World, h script.Host) (script.Result, error) {
+	e.config.Scripts.config.Run = func(ctx context.Context, p *script.Program, w *script.Input, h script.Host) (script.Result, error) {
 		runs++
 		r, err := run(ctx, p, w, &leaves{Host: h, at: runs})
 		if errors.Is(err, errLeft) {
-			err = script.ErrAgain
+			err = script.ErrReplay
 		}
 		return r, err
 	}
@@ -267,8 +267,8 @@ type leaves struct {
 	at, calls int
 }
 
-func (l *leaves) HTTP(r script.Request) (script.Response, error) {
-	answer, err := l.Host.HTTP(r)
+func (l *leaves) SendRequest(r script.Request) (script.Response, error) {
+	answer, err := l.Host.SendRequest(r)
 	if l.calls++; l.calls == l.at {
 		return script.Response{}, errLeft
 	}

@@ -86,7 +86,7 @@ func TestAPasswordGivesNoMoreGuessesAtACode(t *testing.T) {
 	policy := limited(limit)
 	policy.Duration = time.Hour
 	for n := range 60 {
-		once := effect.Once{Journey: journey.ID{byte(n)}, Step: 1, Until: time.Now().Add(5 * time.Minute), Request: &node.Request{ClientIP: "192.0.2.1"}}
+		once := effect.Invocation{Journey: journey.ID{byte(n)}, Step: 1, Expires: time.Now().Add(5 * time.Minute), Request: &node.Request{ClientIP: "192.0.2.1"}}
 		checks := []any{node.Authenticate{User: "demo", Password: horse, Lockout: policy}, totpProof(phone, policy)}
 		if n%limit == limit-1 {
 			once.Request.ClientIP = "192.0.2.2"
@@ -100,7 +100,7 @@ func TestAPasswordGivesNoMoreGuessesAtACode(t *testing.T) {
 			if password, is := result.(node.AuthenticateResult); is && password.Verdict != identity.Match {
 				continue
 			}
-			once.N++
+			once.Index++
 		}
 	}
 	if n := phone.compared.Load(); n > limit {

@@ -63,7 +63,7 @@ func TestCodesOfADirectory(t *testing.T) {
 	if n := phone.compared.Load(); n != limit {
 		t.Errorf("%d codes were compared, and %d are allowed", n, limit)
 	}
-	once := effect.Once{Journey: journey.ID{9}, Until: time.Now().Add(time.Minute)}
+	once := effect.Invocation{Journey: journey.ID{9}, Expires: time.Now().Add(time.Minute)}
 	if result, err := g.effects[0].Run(t.Context(), once, "/", node.Prove{User: "nobody", Proof: phone, Lockout: limited(limit)}); err != nil || result.(node.ProveResult).Verdict != identity.Unknown {
 		t.Errorf("nobody's code: %+v, %v", result, err)
 	}

@@ -122,12 +122,12 @@ func TestAWrongGuessIsCheckedOnce(t *testing.T) {
 func TestEffectsCountOnce(t *testing.T) {
 	g := newGuessers(t, 2)
 	until := time.Now().Add(time.Minute)
-	for _, once := range []effect.Once{
-		{Journey: journey.ID{1}, Step: 1, Until: until},
-		{Journey: journey.ID{2}, Step: 1, Until: until},
-		{Journey: journey.ID{2}, Step: 2, Until: until},
-		{Journey: journey.ID{2}, Step: 2, N: 1, Until: until},
-		{Journey: journey.ID{2}, Step: 2, N: 1, Digest: [16]byte{1}, Until: until},
+	for _, once := range []effect.Invocation{
+		{Journey: journey.ID{1}, Step: 1, Expires: until},
+		{Journey: journey.ID{2}, Step: 1, Expires: until},
+		{Journey: journey.ID{2}, Step: 2, Expires: until},
+		{Journey: journey.ID{2}, Step: 2, Index: 1, Expires: until},
+		{Journey: journey.ID{2}, Step: 2, Index: 1, Digest: [16]byte{1}, Expires: until},
 	} {
 		for i := range 4 { // at the owner, and again where the journey went
 			effect := node.Update{User: "demo", Change: identity.CountLogin{}}
@@ -150,7 +150,7 @@ func TestParallelRetries(t *testing.T) {
 	var all sync.WaitGroup
 	for n := range passes {
 		all.Go(func() {
-			once := effect.Once{Journey: journey.ID{byte(n >> 8), byte(n)}, Until: time.Now().Add(time.Minute)}
+			once := effect.Invocation{Journey: journey.ID{byte(n >> 8), byte(n)}, Expires: time.Now().Add(time.Minute)}
 			var first node.UserResult
 			for i := range 2 { // each step is run twice, and comes out the same
 				result, err := g.effects[(n+i)%3].Run(t.Context(), once, "/", node.Update{User: "demo", Change: retry})

@@ -26,12 +26,12 @@ func sam(password identity.Secret) node.CreateObject {
 	}}
 }
 
-func onceOf(n byte) effect.Once {
-	return effect.Once{Journey: journey.ID{n}, Step: 1, Until: time.Now().Add(time.Minute)}
+func onceOf(n byte) effect.Invocation {
+	return effect.Invocation{Journey: journey.ID{n}, Step: 1, Expires: time.Now().Add(time.Minute)}
 }
 
 // found runs an effect and returns who was found, or nobody.
-func found(t *testing.T, e *effect.Runner, once effect.Once, what any) (identity.Identity, bool) {
+func found(t *testing.T, e *effect.Runner, once effect.Invocation, what any) (identity.Identity, bool) {
 	t.Helper()
 	result, err := e.Run(t.Context(), once, "/", what)
 	if err != nil {
@@ -172,7 +172,7 @@ func TestARepeatedStepChangesAUserOnce(t *testing.T) {
 			node.Update{User: "demo", Change: identity.CountFailure{At: now, Policy: limited(1)}},
 			sam(horse),
 		} {
-			once.N = uint32(n) //nolint:gosec // there are few
+			once.Index = uint32(n) //nolint:gosec // there are few
 			if _, err := e.Run(t.Context(), once, "/", wanted); err != nil {
 				t.Fatal(err)
 			}

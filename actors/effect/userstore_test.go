@@ -84,7 +84,7 @@ func (g *guessers) loginOf(ctx context.Context, user string, n int, password ide
 // loginBy is loginOf by any check.
 func (g *guessers) loginBy(ctx context.Context, n int, check any) (identity.Verdict, identity.Identity, error) {
 	e := g.effects[n%len(g.effects)]
-	once := effect.Once{Journey: journey.ID{byte(n >> 8), byte(n)}, Step: 1, Until: time.Now().Add(5 * time.Minute)}
+	once := effect.Invocation{Journey: journey.ID{byte(n >> 8), byte(n)}, Step: 1, Expires: time.Now().Add(5 * time.Minute)}
 	result, err := e.Run(ctx, once, "/", check)
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err

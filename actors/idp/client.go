@@ -20,139 +20,146 @@ import (
 )
 
 const (
-	// patience is for all calls of one step together. It ends before the step's request does, so that a
-	// provider that hangs is an outcome.
-	patience = 8 * time.Second
-	// maxWaiting bounds the logins of a member that wait for one provider: more are refused at once, and leave
-	// their places among the requests to those who need no provider.
-	maxWaiting = 128
-	// Addresses and keys of a provider are read anew after keptFor, and after retryAfter where that has failed.
-	keptFor    = time.Hour
-	retryAfter = time.Minute
-	maxKnown   = 1000
+	// stepTimeout limits all calls to a provider within one login step. It is shorter than the
+	// timeout of the login request, so the journey can handle a provider that hangs.
+	stepTimeout = 8 * time.Second
+	// maxConcurrentLogins limits how many logins on one member may wait for the same provider (a
+	// bulkhead). Further logins fail immediately, so that a slow provider cannot starve other
+	// requests.
+	maxConcurrentLogins = 128
+	// A provider's endpoints and signing keys are cached for metadataTTL. A failed refresh is
+	// retried after discoveryRetryInterval.
+	metadataTTL            = time.Hour
+	discoveryRetryInterval = time.Minute
+	maxCachedProviders     = 1000
 )
 
-// Config is what Providers work with.
+// Config holds the dependencies of a Client.
 type Config struct {
-	// Call asks a server, if it is one that may be asked.
-	Call func(ctx context.Context, r script.Request) (script.Response, error)
-	// ReturnTo is where providers send people back to unless they are set up with another address.
-	ReturnTo string
-	Now      func() time.Time
+	// SendRequest sends an outbound HTTP request, if the operator's allowlist permits the host.
+	SendRequest func(ctx context.Context, r script.Request) (script.Response, error)
+	// DefaultRedirectURI is the redirect URI for providers that have none configured.
+	DefaultRedirectURI string
+	Now                func() time.Time
 }
 
-// Providers asks identity providers. It is safe for concurrent use. Its errors are for operators, and
-// have no secret in them.
-type Providers struct {
-	config Config
-	client *http.Client
+// Client is an OAuth 2.0 and OpenID Connect client for any number of identity providers. It is safe
+// for concurrent use. Its errors are meant for operators and contain no secrets.
+type Client struct {
+	config     Config
+	httpClient *http.Client
 
-	mu      sync.Mutex
-	known   map[source]*metadata
-	waiting map[source]int
+	mu            sync.Mutex
+	metadataCache map[providerKey]*metadata
+	inFlight      map[providerKey]int
 }
 
-// source is what the metadata of a provider is made of.
-type source struct{ issuer, discovery, authorization, token, userInfo, keys string }
+// providerKey holds the settings that determine a provider's metadata. It is the key of the
+// metadata cache.
+type providerKey struct{ issuer, discovery, authorization, token, userInfo, keys string }
 
-func sourceOf(p *realm.IdentityProvider) source {
-	return source{p.Issuer, p.DiscoveryURL, p.AuthorizationURL, p.TokenURL, p.UserInfoURL, p.JWKSURL}
+func newProviderKey(p *realm.IdentityProvider) providerKey {
+	return providerKey{p.Issuer, p.DiscoveryURL, p.AuthorizationURL, p.TokenURL, p.UserInfoURL, p.JWKSURL}
 }
 
-// metadata is where a provider is asked, and by which keys it signs.
+// metadata holds a provider's endpoints and signing keys.
 type metadata struct {
 	oidc.ProviderConfig
 
-	keys  oidc.KeySet
-	until time.Time
+	keys    oidc.KeySet
+	expires time.Time
 }
 
-// New makes Providers.
-func New(c Config) *Providers {
-	return &Providers{
-		config: c, known: map[source]*metadata{}, waiting: map[source]int{},
-		client: &http.Client{Transport: caller(c.Call), CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
+// New returns a Client that sends all its requests through c.SendRequest and does not follow
+// redirects.
+func New(c Config) *Client {
+	return &Client{
+		config: c, metadataCache: map[providerKey]*metadata{}, inFlight: map[providerKey]int{},
+		httpClient: &http.Client{Transport: outboundTransport(c.SendRequest), CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
 	}
 }
 
-// with calls ask, in one of the provider's places and with its metadata. It goes on when nobody waits for it any
-// more: who asks again must find what came of it.
-func (all *Providers) with(ctx context.Context, p *realm.IdentityProvider, ask func(context.Context, *metadata) error) error {
-	from := sourceOf(p)
-	all.mu.Lock()
-	full := all.waiting[from] == maxWaiting
+// withMetadata calls f with the provider's metadata, subject to maxConcurrentLogins and
+// stepTimeout. It ignores cancellation of ctx, so that the result can still be recorded for a retry
+// of the step.
+func (c *Client) withMetadata(ctx context.Context, p *realm.IdentityProvider, f func(context.Context, *metadata) error) error {
+	key := newProviderKey(p)
+	c.mu.Lock()
+	full := c.inFlight[key] == maxConcurrentLogins
 	if !full {
-		all.waiting[from]++
+		c.inFlight[key]++
 	}
-	all.mu.Unlock()
+	c.mu.Unlock()
 	if full {
-		return fmt.Errorf("%d logins are already waiting for this identity provider", maxWaiting)
+		return fmt.Errorf("%d logins are already waiting for this identity provider", maxConcurrentLogins)
 	}
 	defer func() {
-		all.mu.Lock()
-		defer all.mu.Unlock()
-		if all.waiting[from]--; all.waiting[from] == 0 {
-			delete(all.waiting, from)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.inFlight[key]--; c.inFlight[key] == 0 {
+			delete(c.inFlight, key)
 		}
 	}()
-	ctx, cancel := context.WithTimeout(oidc.ClientContext(context.WithoutCancel(ctx), all.client), patience)
+	ctx, cancel := context.WithTimeout(oidc.ClientContext(context.WithoutCancel(ctx), c.httpClient), stepTimeout)
 	defer cancel()
-	m, err := all.metadata(ctx, p)
+	m, err := c.cachedMetadata(ctx, p)
 	if err == nil {
-		err = ask(ctx, m)
+		err = f(ctx, m)
 	}
 	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("no response within %v", patience)
+		return fmt.Errorf("no response within %v", stepTimeout)
 	}
 	return err
 }
 
-// metadata is what the provider's document says, and for the rest its discovery. While that does not answer,
-// what it has said before holds.
-func (all *Providers) metadata(ctx context.Context, p *realm.IdentityProvider) (*metadata, error) {
-	from, now := sourceOf(p), all.config.Now()
-	all.mu.Lock()
-	was := all.known[from]
-	current := was != nil && now.Before(was.until)
-	if was != nil && !current {
-		was.until = now.Add(retryAfter) // others need not wait
+// cachedMetadata returns a provider's endpoints and signing keys, and runs discovery if the cached
+// entry has expired. If discovery fails, it returns the expired entry.
+func (c *Client) cachedMetadata(ctx context.Context, p *realm.IdentityProvider) (*metadata, error) {
+	key, now := newProviderKey(p), c.config.Now()
+	c.mu.Lock()
+	cached := c.metadataCache[key]
+	current := cached != nil && now.Before(cached.expires)
+	if cached != nil && !current {
+		cached.expires = now.Add(discoveryRetryInterval) // other logins use the stale entry during the refresh
 	}
-	all.mu.Unlock()
+	c.mu.Unlock()
 	if current {
-		return was, nil
+		return cached, nil
 	}
-	m, err := all.discover(ctx, p)
+	m, err := c.discover(ctx, p)
 	switch {
-	case err != nil && was != nil:
-		return was, nil
+	case err != nil && cached != nil:
+		return cached, nil
 	case err != nil:
 		return nil, err
 	}
-	m.keys, m.until = oidc.NewRemoteKeySet(context.WithoutCancel(ctx), m.JWKSURL), now.Add(keptFor)
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	if len(all.known) >= maxKnown {
-		clear(all.known)
+	m.keys, m.expires = oidc.NewRemoteKeySet(context.WithoutCancel(ctx), m.JWKSURL), now.Add(metadataTTL)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.metadataCache) >= maxCachedProviders {
+		clear(c.metadataCache)
 	}
-	all.known[from] = m
+	c.metadataCache[key] = m
 	return m, nil
 }
 
-func (all *Providers) discover(ctx context.Context, p *realm.IdentityProvider) (*metadata, error) {
-	var told oidc.ProviderConfig
+// discover returns a provider's endpoints. Endpoints in the provider's settings take precedence
+// over those in its OpenID Connect discovery document.
+func (c *Client) discover(ctx context.Context, p *realm.IdentityProvider) (*metadata, error) {
+	var discovered oidc.ProviderConfig
 	if p.UsesOpenID() && p.DiscoveryURL != "" {
-		ctx, cancel := context.WithTimeout(ctx, patience/2) // what was known before may still do
+		ctx, cancel := context.WithTimeout(ctx, stepTimeout/2) // leave time to continue with stale metadata if discovery hangs
 		defer cancel()
-		if err := all.get(ctx, p.DiscoveryURL, "", &told); err != nil {
+		if err := c.getJSON(ctx, p.DiscoveryURL, "", &discovered); err != nil {
 			return nil, fmt.Errorf("read the discovery document: %w", err)
 		}
-		if p.Issuer != "" && !p.IssuerIsRegexp && told.IssuerURL != p.Issuer {
-			return nil, fmt.Errorf("the discovery document has the issuer %.200q, but the configured issuer is %.200q", told.IssuerURL, p.Issuer)
+		if p.Issuer != "" && !p.IssuerIsRegexp && discovered.IssuerURL != p.Issuer {
+			return nil, fmt.Errorf("the discovery document has the issuer %.200q, but the configured issuer is %.200q", discovered.IssuerURL, p.Issuer)
 		}
 	}
 	m := &metadata{ProviderConfig: oidc.ProviderConfig{
-		IssuerURL: cmp.Or(p.Issuer, told.IssuerURL), AuthURL: cmp.Or(p.AuthorizationURL, told.AuthURL), TokenURL: cmp.Or(p.TokenURL, told.TokenURL),
-		UserInfoURL: cmp.Or(p.UserInfoURL, told.UserInfoURL), JWKSURL: cmp.Or(p.JWKSURL, told.JWKSURL),
+		IssuerURL: cmp.Or(p.Issuer, discovered.IssuerURL), AuthURL: cmp.Or(p.AuthorizationURL, discovered.AuthURL), TokenURL: cmp.Or(p.TokenURL, discovered.TokenURL),
+		UserInfoURL: cmp.Or(p.UserInfoURL, discovered.UserInfoURL), JWKSURL: cmp.Or(p.JWKSURL, discovered.JWKSURL),
 	}}
 	if m.AuthURL == "" || m.TokenURL == "" || p.UsesOpenID() && (m.JWKSURL == "" || m.IssuerURL == "") {
 		return nil, errors.New("the discovery document must have issuer, authorization_endpoint, token_endpoint and jwks_uri")
@@ -160,20 +167,21 @@ func (all *Providers) discover(ctx context.Context, p *realm.IdentityProvider) (
 	return m, nil
 }
 
-// get reads JSON, with an access token if there is one. Numbers keep all their digits.
-func (all *Providers) get(ctx context.Context, address, token string, into any) error {
+// getJSON sends a GET request, with a bearer token unless accessToken is empty, and decodes the
+// JSON response. Numbers are decoded as json.Number, so that long IDs keep all their digits.
+func (c *Client) getJSON(ctx context.Context, endpoint, accessToken string, into any) error {
 	headers := map[string][]string{"Accept": {"application/json"}}
-	if token != "" {
-		headers["Authorization"] = []string{"Bearer " + token}
+	if accessToken != "" {
+		headers["Authorization"] = []string{"Bearer " + accessToken}
 	}
-	got, err := all.config.Call(ctx, script.Request{Method: http.MethodGet, URL: address, Headers: headers})
+	resp, err := c.config.SendRequest(ctx, script.Request{Method: http.MethodGet, URL: endpoint, Headers: headers})
 	if err != nil {
-		return plain(err)
+		return stripURLFromError(err)
 	}
-	if got.Status != http.StatusOK {
-		return fmt.Errorf("the response has HTTP status %d", got.Status)
+	if resp.Status != http.StatusOK {
+		return fmt.Errorf("the response has HTTP status %d", resp.Status)
 	}
-	decoder := json.NewDecoder(strings.NewReader(got.Body))
+	decoder := json.NewDecoder(strings.NewReader(resp.Body))
 	decoder.UseNumber()
 	if decoder.Decode(into) != nil {
 		return errors.New("the response is not the expected JSON")
@@ -181,22 +189,24 @@ func (all *Providers) get(ctx context.Context, address, token string, into any) 
 	return nil
 }
 
-// plain is the error of a call without its address, which may hold a token.
-func plain(err error) error {
-	if refused, ok := errors.AsType[*script.Error](err); ok {
-		return errors.New(refused.Text)
+// stripURLFromError returns the error of an HTTP request without the URL, which may contain a
+// token.
+func stripURLFromError(err error) error {
+	if scriptErr, ok := errors.AsType[*script.Error](err); ok {
+		return errors.New(scriptErr.Text)
 	}
-	if full, ok := errors.AsType[*url.Error](err); ok {
-		return full.Err
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		return urlErr.Err
 	}
 	return err
 }
 
-// caller lets libraries ask as scripts do: the same hosts, the same limits.
-type caller func(ctx context.Context, r script.Request) (script.Response, error)
+// outboundTransport adapts Config.SendRequest to http.RoundTripper, so that the OAuth libraries are
+// subject to the same host allowlist and limits as scripts.
+type outboundTransport func(ctx context.Context, r script.Request) (script.Response, error)
 
 // RoundTrip implements http.RoundTripper.
-func (call caller) RoundTrip(r *http.Request) (*http.Response, error) {
+func (send outboundTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	if r.Body != nil {
 		var err error
@@ -205,11 +215,11 @@ func (call caller) RoundTrip(r *http.Request) (*http.Response, error) {
 			return nil, err
 		}
 	}
-	got, err := call(r.Context(), script.Request{Method: r.Method, URL: r.URL.String(), Headers: r.Header, Body: string(body)})
+	resp, err := send(r.Context(), script.Request{Method: r.Method, URL: r.URL.String(), Headers: r.Header, Body: string(body)})
 	if err != nil {
-		return nil, plain(err)
+		return nil, stripURLFromError(err)
 	}
 	return &http.Response{
-		StatusCode: got.Status, Status: fmt.Sprint(got.Status), Header: got.Headers, Body: io.NopCloser(strings.NewReader(got.Body)), Request: r,
+		StatusCode: resp.Status, Status: fmt.Sprint(resp.Status), Header: resp.Headers, Body: io.NopCloser(strings.NewReader(resp.Body)), Request: r,
 	}, nil
 }

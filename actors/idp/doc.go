@@ -1,13 +1,14 @@
-// Package idp signs people in at identity providers, as a client of OpenID Connect or OAuth 2.0.
+// Package idp signs users in at external identity providers, as an OpenID Connect or OAuth 2.0
+// client.
 //
-//	Authorize   the address that a browser is sent to
-//	Redeem      what it has brought back becomes who that is
-//	  exchange    a code for tokens
-//	  verify      the ID token: signature, issuer, audience, time, nonce
-//	  userInfo    what else the provider says
-//	  normalise   the same in one form for all providers
+//	Authorize           builds the URL to which the browser is redirected
+//	Redeem              turns the provider's response into the user's identity
+//	  exchangeCode      exchanges the authorization code for tokens
+//	  verifyIDToken     checks the signature, issuer, audience, expiry and nonce
+//	  mergeUserInfo     adds the claims from the UserInfo endpoint
+//	  normalizeProfile  converts the claims to a provider-independent profile
 //
-// It keeps nothing of a login: what ties the two calls together stands in the journey, so they
-// may be made at different members. golang.org/x/oauth2 speaks to the token endpoint, and
-// github.com/coreos/go-oidc keeps keys and judges ID tokens.
+// The package stores no state for a login. The journey holds the values that link the two calls, so
+// they can run on different members. golang.org/x/oauth2 calls the token endpoint, and
+// github.com/coreos/go-oidc caches signing keys and verifies ID tokens.
 package idp

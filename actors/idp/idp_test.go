@@ -47,7 +47,7 @@ type world struct {
 
 const office = "https://office.example"
 
-func newWorld() (*world, *Providers) {
+func newWorld() (*world, *Client) {
 	w := &world{key: newKey(), answers: map[string]any{}, asked: map[string]script.Request{}}
 	for _, issuer := range []string{office, "https://accounts.google.com", "https://appleid.apple.com"} {
 		w.answers[issuer+"/.well-known/openid-configuration"] = map[string]any{
@@ -55,7 +55,7 @@ func newWorld() (*world, *Providers) {
 		}
 		w.answers[issuer+"/keys"] = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: w.key.Public()}}}
 	}
-	return w, New(Config{Call: w.call, ReturnTo: "https://login.example/return", Now: time.Now})
+	return w, New(Config{SendRequest: w.call, DefaultRedirectURI: "https://login.example/return", Now: time.Now})
 }
 
 func (w *world) call(ctx context.Context, r script.Request) (script.Response, error) {
@@ -235,8 +235,8 @@ func TestVerifiedEmail(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"sub":"1","id":"1",`+tc.claims+`}`), &claims); err != nil {
 			t.Fatal(err)
 		}
-		v := must(Vouch(code(provider(tc.typ, tc.more)), claims))
-		if text(v.Profile, "email") != tc.email || text(v.Profile, "username") != tc.username || tc.email == "" && (v.Raw["email"] != nil || v.Raw["mail"] != nil) {
+		v := must(IdentityFromClaims(code(provider(tc.typ, tc.more)), claims))
+		if claimString(v.Profile, "email") != tc.email || claimString(v.Profile, "username") != tc.username || tc.email == "" && (v.Raw["email"] != nil || v.Raw["mail"] != nil) {
 			t.Errorf("%s: profile %v, raw profile %v", name, v.Profile, v.Raw)
 		}
 	}
@@ -281,9 +281,9 @@ func TestHanging(t *testing.T) {
 		w.gives(other.Provider.Issuer, nil)
 		began := time.Now()
 		var waiting sync.WaitGroup
-		for range maxWaiting {
+		for range maxConcurrentLogins {
 			waiting.Go(func() {
-				if _, err := all.Redeem(t.Context(), hangs); err == nil || time.Since(began) != patience {
+				if _, err := all.Redeem(t.Context(), hangs); err == nil || time.Since(began) != stepTimeout {
 					t.Errorf("after %v: %v", time.Since(began), err)
 				}
 			})
@@ -297,7 +297,7 @@ func TestHanging(t *testing.T) {
 		w.gives(office, nil)
 		must(all.Redeem(t.Context(), hangs))
 
-		time.Sleep(2 * keptFor)
+		time.Sleep(2 * metadataTTL)
 		w.answers[office+"/.well-known/openid-configuration"] = errors.New("away")
 		if _, err := all.Authorize(t.Context(), hangs.Authorize); err != nil {
 			t.Errorf("what its discovery has said does not hold while that is away: %v", err)
@@ -312,8 +312,8 @@ func FuzzProfile(f *testing.F) {
 		if json.Unmarshal([]byte(text), &claims) != nil {
 			return
 		}
-		v, _ := Vouch(node.Redeem{Authorize: node.Authorize{Provider: provider(realm.TypeApple, "")}, User: user}, claims)
-		if claims[claimVerified] == false && (v.Profile[claimEmail] != nil || v.Raw[claimEmail] != nil) {
+		v, _ := IdentityFromClaims(node.Redeem{Authorize: node.Authorize{Provider: provider(realm.TypeApple, "")}, User: user}, claims)
+		if claims[claimEmailVerified] == false && (v.Profile[claimEmail] != nil || v.Raw[claimEmail] != nil) {
 			t.Errorf("%v", v.Profile)
 		}
 	})

@@ -24,16 +24,16 @@ import (
 	"sojourn/internal/realm"
 )
 
-// skew is by how much a provider's clock may be behind.
-const skew = time.Minute
+// maxClockSkew is how far an identity provider's clock may be behind ours.
+const maxClockSkew = time.Minute
 
-// Authorize returns where a browser is sent to.
-func (all *Providers) Authorize(ctx context.Context, a node.Authorize) (to string, err error) {
+// Authorize returns the URL of the authorization request to which the browser must be redirected.
+func (c *Client) Authorize(ctx context.Context, a node.Authorize) (authURL string, err error) {
 	p := a.Provider
-	var with []oauth2.AuthCodeOption
+	var options []oauth2.AuthCodeOption
 	set := func(name, value string) {
 		if value != "" {
-			with = append(with, oauth2.SetAuthURLParam(name, value))
+			options = append(options, oauth2.SetAuthURLParam(name, value))
 		}
 	}
 	set("scope", strings.Join(p.Scopes, p.ScopeDelimiter))
@@ -43,49 +43,51 @@ func (all *Providers) Authorize(ctx context.Context, a node.Authorize) (to strin
 		set("response_mode", "form_post")
 	}
 	if a.Verifier != "" {
-		with = append(with, oauth2.S256ChallengeOption(a.Verifier))
+		options = append(options, oauth2.S256ChallengeOption(a.Verifier))
 	}
-	err = all.with(ctx, p, func(_ context.Context, m *metadata) error {
-		to = all.clientOf(p, m).AuthCodeURL(a.State, with...)
+	err = c.withMetadata(ctx, p, func(_ context.Context, m *metadata) error {
+		authURL = c.oauth2Config(p, m).AuthCodeURL(a.State, options...)
 		return nil
 	})
-	return to, err
+	return authURL, err
 }
 
-func (all *Providers) clientOf(p *realm.IdentityProvider, m *metadata) *oauth2.Config {
-	style := oauth2.AuthStyleInParams // left to the library, it would try a code in both ways
+func (c *Client) oauth2Config(p *realm.IdentityProvider, m *metadata) *oauth2.Config {
+	style := oauth2.AuthStyleInParams // auto-detection would send the single-use code twice
 	if p.BasicAuth && p.Secret != "" {
 		style = oauth2.AuthStyleInHeader
 	}
 	return &oauth2.Config{
-		ClientID: p.ClientID, ClientSecret: string(p.Secret), RedirectURL: cmp.Or(p.RedirectURI, all.config.ReturnTo),
+		ClientID: p.ClientID, ClientSecret: string(p.Secret), RedirectURL: cmp.Or(p.RedirectURI, c.config.DefaultRedirectURI),
 		Endpoint: oauth2.Endpoint{AuthURL: m.AuthURL, TokenURL: m.TokenURL, AuthStyle: style},
 	}
 }
 
-// Redeem returns who has brought a proof back. The provider's secret has no placeholder.
-func (all *Providers) Redeem(ctx context.Context, r node.Redeem) (v node.FederatedIdentity, err error) {
-	p := r.Provider
-	err = all.with(ctx, p, func(ctx context.Context, m *metadata) error {
-		if r.Issuer != "" && m.IssuerURL != "" && !m.issues(p, r.Issuer) {
-			return fmt.Errorf("the authorization response has the wrong issuer %.200q", r.Issuer)
+// Redeem verifies the authorization code or token in req with the identity provider, and returns
+// the user's identity. The caller must have resolved any placeholders in the provider's client
+// secret.
+func (c *Client) Redeem(ctx context.Context, req node.Redeem) (v node.FederatedIdentity, err error) {
+	p := req.Provider
+	err = c.withMetadata(ctx, p, func(ctx context.Context, m *metadata) error {
+		if req.Issuer != "" && m.IssuerURL != "" && !m.matchesIssuer(p, req.Issuer) {
+			return fmt.Errorf("the authorization response has the wrong issuer %.200q", req.Issuer)
 		}
-		if v.Tokens, err = all.tokens(ctx, m, r); err != nil {
+		if v.Tokens, err = c.obtainTokens(ctx, m, req); err != nil {
 			return err
 		}
 		claims := map[string]any{}
-		if p.UsesOpenID() && r.Kind != node.AccessToken {
-			if claims, err = all.verify(ctx, m, r, v.Tokens[node.IDToken]); err != nil {
+		if p.UsesOpenID() && req.Kind != node.AccessToken {
+			if claims, err = c.verifyIDToken(ctx, m, req, v.Tokens[node.IDToken]); err != nil {
 				return fmt.Errorf("invalid ID token: %w", err)
 			}
 		}
 		if access := v.Tokens[node.AccessToken]; access != "" && m.UserInfoURL != "" {
-			if err := all.userInfo(ctx, m, p, access, claims); err != nil {
+			if err := c.mergeUserInfo(ctx, m, p, access, claims); err != nil {
 				return fmt.Errorf("request user info: %w", err)
 			}
 		}
 		tokens := v.Tokens
-		v, err = Vouch(r, claims)
+		v, err = IdentityFromClaims(req, claims)
 		v.Tokens = tokens
 		return err
 	})
@@ -95,56 +97,62 @@ func (all *Providers) Redeem(ctx context.Context, r node.Redeem) (v node.Federat
 	return v, nil
 }
 
-// issues reports whether an issuer is the provider.
-func (m *metadata) issues(p *realm.IdentityProvider, issuer string) bool {
+// matchesIssuer reports whether issuer is the provider's issuer. For a provider with several
+// issuers, the configured issuer is a regular expression.
+func (m *metadata) matchesIssuer(p *realm.IdentityProvider, issuer string) bool {
 	if !p.IssuerIsRegexp {
 		return issuer == m.IssuerURL
 	}
-	is, err := regexp.MatchString("^(?:"+p.Issuer+")$", issuer)
-	return is && err == nil
+	matched, err := regexp.MatchString("^(?:"+p.Issuer+")$", issuer)
+	return matched && err == nil
 }
 
-// tokens are those that a proof is, or is good for.
-func (all *Providers) tokens(ctx context.Context, m *metadata, r node.Redeem) (map[string]string, error) {
+// obtainTokens returns the provider's tokens, keyed by type. It exchanges an authorization code, or
+// accepts a submitted ID token or Facebook access token.
+func (c *Client) obtainTokens(ctx context.Context, m *metadata, req node.Redeem) (map[string]string, error) {
 	switch {
-	case r.Kind == node.AuthorizationCode:
-		return all.exchange(ctx, m, r)
-	case r.Kind == node.IDToken && r.Provider.UsesOpenID():
-		return map[string]string{r.Kind: r.Proof}, nil
-	case r.Kind == node.AccessToken && r.Provider.Type == realm.TypeFacebook:
-		return map[string]string{r.Kind: r.Proof}, all.introspect(ctx, r.Provider, r.Proof)
+	case req.Kind == node.AuthorizationCode:
+		return c.exchangeCode(ctx, m, req)
+	case req.Kind == node.IDToken && req.Provider.UsesOpenID():
+		return map[string]string{req.Kind: req.Proof}, nil
+	case req.Kind == node.AccessToken && req.Provider.Type == realm.TypeFacebook:
+		return map[string]string{req.Kind: req.Proof}, c.introspectFacebookToken(ctx, req.Provider, req.Proof)
 	}
-	// An access token lets in at any application that somebody has given it to, unless its provider tells whose it is.
-	return nil, fmt.Errorf("the app submitted a token of type %.40q, which cannot be verified for this identity provider", r.Kind)
+	// Reject other access tokens: without introspection, a token that was issued to another
+	// application could be used to log in.
+	return nil, fmt.Errorf("the app submitted a token of type %.40q, which cannot be verified for this identity provider", req.Kind)
 }
 
-func (all *Providers) exchange(ctx context.Context, m *metadata, r node.Redeem) (_ map[string]string, err error) {
-	client := all.clientOf(r.Provider, m)
-	if r.Provider.TeamID != "" {
-		if client.ClientSecret, err = appleSecret(r.Provider, m.IssuerURL, all.config.Now()); err != nil {
+// exchangeCode exchanges an authorization code for tokens at the provider's token endpoint, with
+// the PKCE verifier if there is one.
+func (c *Client) exchangeCode(ctx context.Context, m *metadata, req node.Redeem) (_ map[string]string, err error) {
+	client := c.oauth2Config(req.Provider, m)
+	if req.Provider.TeamID != "" {
+		if client.ClientSecret, err = signAppleClientSecret(req.Provider, m.IssuerURL, c.config.Now()); err != nil {
 			return nil, err
 		}
 	}
-	var with []oauth2.AuthCodeOption
-	if r.Verifier != "" {
-		with = append(with, oauth2.VerifierOption(r.Verifier))
+	var options []oauth2.AuthCodeOption
+	if req.Verifier != "" {
+		options = append(options, oauth2.VerifierOption(req.Verifier))
 	}
-	got, err := client.Exchange(ctx, r.Proof, with...)
-	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // all else of its answer may quote what it was sent
-		return nil, fmt.Errorf("the token endpoint rejected the authorization code: status %d, error %.80q", refused.Response.StatusCode, refused.ErrorCode)
+	issued, err := client.Exchange(ctx, req.Proof, options...)
+	if retrieveErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // omit the response body, which may quote the code or the secret
+		return nil, fmt.Errorf("the token endpoint rejected the authorization code: status %d, error %.80q", retrieveErr.Response.StatusCode, retrieveErr.ErrorCode)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("request tokens: %w", plain(err))
+		return nil, fmt.Errorf("request tokens: %w", stripURLFromError(err))
 	}
-	id, _ := got.Extra(node.IDToken).(string)
-	tokens := map[string]string{node.AccessToken: got.AccessToken, "refresh_token": got.RefreshToken, node.IDToken: id}
+	id, _ := issued.Extra(node.IDToken).(string)
+	tokens := map[string]string{node.AccessToken: issued.AccessToken, "refresh_token": issued.RefreshToken, node.IDToken: id}
 	maps.DeleteFunc(tokens, func(_, token string) bool { return token == "" })
 	return tokens, nil
 }
 
-// appleSecret is a secret for one request, signed by a key of the operator's team. Those that Apple takes end within
-// half a year.
-func appleSecret(p *realm.IdentityProvider, issuer string, now time.Time) (string, error) {
+// signAppleClientSecret creates a short-lived client secret JWT for Sign in with Apple, signed with
+// the team's private key. A static secret is impractical, because Apple accepts one for at most six
+// months.
+func signAppleClientSecret(p *realm.IdentityProvider, issuer string, now time.Time) (string, error) {
 	block, _ := pem.Decode([]byte(p.Secret))
 	if block == nil {
 		return "", errors.New("with teamId and keyId, the client secret must be the contents of Apple's .p8 file")
@@ -159,35 +167,37 @@ func appleSecret(p *realm.IdentityProvider, issuer string, now time.Time) (strin
 	}
 	return jwt.Signed(signer).Claims(jwt.Claims{
 		Issuer: p.TeamID, Subject: p.ClientID, Audience: jwt.Audience{issuer},
-		IssuedAt: jwt.NewNumericDate(now.Add(-skew)), Expiry: jwt.NewNumericDate(now.Add(5 * time.Minute)),
+		IssuedAt: jwt.NewNumericDate(now.Add(-maxClockSkew)), Expiry: jwt.NewNumericDate(now.Add(5 * time.Minute)),
 	}).Serialize()
 }
 
-// introspect asks Facebook whether it has given an access token to this client.
-func (all *Providers) introspect(ctx context.Context, p *realm.IdentityProvider, token string) error {
-	var told struct {
+// introspectFacebookToken checks with Facebook that an access token is valid and was issued to this
+// client.
+func (c *Client) introspectFacebookToken(ctx context.Context, p *realm.IdentityProvider, token string) error {
+	var resp struct {
 		Data struct {
 			App   string `json:"app_id"`
 			Valid bool   `json:"is_valid"`
 		} `json:"data"`
 	}
-	if err := all.get(ctx, p.IntrospectionURL+"?input_token="+url.QueryEscape(token), p.ClientID+"|"+string(p.Secret), &told); err != nil {
+	if err := c.getJSON(ctx, p.IntrospectionURL+"?input_token="+url.QueryEscape(token), p.ClientID+"|"+string(p.Secret), &resp); err != nil {
 		return fmt.Errorf("introspect the token: %w", err)
 	}
-	if !told.Data.Valid || told.Data.App != p.ClientID {
+	if !resp.Data.Valid || resp.Data.App != p.ClientID {
 		return errors.New("the token is invalid, or was issued to another client")
 	}
 	return nil
 }
 
-// verify returns what an ID token says, if it is for this login.
-func (all *Providers) verify(ctx context.Context, m *metadata, r node.Redeem, raw string) (map[string]any, error) {
+// verifyIDToken checks an ID token's signature, issuer, audience, expiry and nonce, and returns its
+// claims.
+func (c *Client) verifyIDToken(ctx context.Context, m *metadata, req node.Redeem, raw string) (map[string]any, error) {
 	if raw == "" {
 		return nil, errors.New("the token is missing")
 	}
-	p := r.Provider
+	p := req.Provider
 	token, err := oidc.NewVerifier(m.IssuerURL, m.keys, &oidc.Config{
-		ClientID: p.ClientID, SkipIssuerCheck: p.IssuerIsRegexp, Now: func() time.Time { return all.config.Now().Add(-skew) },
+		ClientID: p.ClientID, SkipIssuerCheck: p.IssuerIsRegexp, Now: func() time.Time { return c.config.Now().Add(-maxClockSkew) },
 		SupportedSigningAlgs: []string{oidc.RS256, oidc.RS384, oidc.RS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.EdDSA},
 	}).Verify(ctx, raw)
 	if err != nil {
@@ -198,62 +208,66 @@ func (all *Providers) verify(ctx context.Context, m *metadata, r node.Redeem, ra
 		return nil, err
 	}
 	switch {
-	case p.IssuerIsRegexp && !m.issues(p, token.Issuer):
+	case p.IssuerIsRegexp && !m.matchesIssuer(p, token.Issuer):
 		return nil, fmt.Errorf("unexpected issuer %.200q", token.Issuer)
-	case r.Nonce != "" && subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(r.Nonce)) != 1:
+	case req.Nonce != "" && subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(req.Nonce)) != 1:
 		return nil, errors.New("the nonce does not match this login")
-	case len(token.Audience) > 1 && text(claims, "azp") != p.ClientID:
+	case len(token.Audience) > 1 && claimString(claims, "azp") != p.ClientID:
 		return nil, errors.New("the token was issued to another client")
 	}
 	return claims, nil
 }
 
-// userInfo adds to claims what the provider tells who has an access token.
-func (all *Providers) userInfo(ctx context.Context, m *metadata, p *realm.IdentityProvider, token string, claims map[string]any) error {
-	var told map[string]any
-	if err := all.get(ctx, m.UserInfoURL, token, &told); err != nil {
+// mergeUserInfo adds the claims from the provider's UserInfo endpoint to claims. It fails if their
+// subject differs from the ID token's. For GitHub, it also fetches the user's primary email
+// address.
+func (c *Client) mergeUserInfo(ctx context.Context, m *metadata, p *realm.IdentityProvider, accessToken string, claims map[string]any) error {
+	var userInfo map[string]any
+	if err := c.getJSON(ctx, m.UserInfoURL, accessToken, &userInfo); err != nil {
 		return err
 	}
-	if signed := text(claims, "sub"); signed != "" && text(told, "sub") != signed {
+	if idTokenSubject := claimString(claims, "sub"); idTokenSubject != "" && claimString(userInfo, "sub") != idTokenSubject {
 		return errors.New("the subject differs from the ID token's")
 	}
-	if _, another := told[claimEmail]; another && text(told, claimEmail) != text(claims, claimEmail) {
-		delete(claims, claimVerified) // which was said of the other address
+	if _, hasEmail := userInfo[claimEmail]; hasEmail && claimString(userInfo, claimEmail) != claimString(claims, claimEmail) {
+		delete(claims, claimEmailVerified) // the ID token's email_verified applied to a different address
 	}
-	maps.Copy(claims, told)
+	maps.Copy(claims, userInfo)
 	if p.Type != realm.TypeGitHub && !strings.HasPrefix(m.UserInfoURL, "https://api.github.com/") {
 		return nil
 	}
-	// A profile at GitHub has the address that its owner shows to the world, if any.
+	// A GitHub profile contains only the user's public email address, if any, so fetch the full
+	// list.
 	var addresses []struct {
 		Email             string
 		Primary, Verified bool
 	}
-	if all.get(ctx, m.UserInfoURL+"/emails", token, &addresses) != nil { // it takes a scope of its own
+	if c.getJSON(ctx, m.UserInfoURL+"/emails", accessToken, &addresses) != nil { // optional: listing emails needs an additional scope
 		return ctx.Err()
 	}
 	for _, a := range addresses {
 		if a.Primary {
-			claims[claimEmail], claims[claimVerified] = a.Email, a.Verified
+			claims[claimEmail], claims[claimEmailVerified] = a.Email, a.Verified
 		}
 	}
 	return nil
 }
 
-// text is a claim that is a text or a number, also one within others; empty for all else.
-func text(claims map[string]any, path ...string) string {
-	var at any = claims
+// claimString returns the string or number at path in claims, as a string. It returns "" if the
+// claim is missing or has another type.
+func claimString(claims map[string]any, path ...string) string {
+	var value any = claims
 	for _, name := range path {
-		object, _ := at.(map[string]any)
-		at = object[name]
+		object, _ := value.(map[string]any)
+		value = object[name]
 	}
-	switch at := at.(type) {
+	switch value := value.(type) {
 	case string:
-		return at
+		return value
 	case json.Number:
-		return at.String()
+		return value.String()
 	case float64:
-		return fmt.Sprintf("%.0f", at)
+		return fmt.Sprintf("%.0f", value)
 	}
 	return ""
 }

@@ -96,7 +96,7 @@ func (p *player) elsewhere(name, rest string) any {
 		if json.Unmarshal([]byte(rest), &claims) != nil {
 			return node.FederatedIdentity{Fault: rest, Lost: rest == "lost"}
 		}
-		vouched, err := idp.Vouch(p.last.(node.Redeem), claims)
+		vouched, err := idp.IdentityFromClaims(p.last.(node.Redeem), claims)
 		if err != nil {
 			p.t.Fatal(err)
 		}

@@ -64,7 +64,7 @@ func describeScriptedDecision() node.Help {
 
 // Process runs the node's script and applies its result. A script error ends the login.
 func (n *scriptedDecision) Process(c *node.Context) (node.Action, error) {
-	run, err := n.runScript(c, func(*script.World) {})
+	run, err := n.runScript(c, func(*script.Input) {})
 	switch {
 	case err != nil:
 		return nil, err

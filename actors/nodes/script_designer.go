@@ -68,7 +68,7 @@ func designerNodeType() node.Type {
 			if err != nil {
 				return nil, err
 			}
-			p, err := script.NewProgram(script.Stored{Name: d.DisplayName, Text: source, Evaluator: "2.0"}, nil)
+			p, err := script.NewProgram(script.Definition{Name: d.DisplayName, Text: source, Evaluator: "2.0"}, nil)
 			if err != nil {
 				return nil, err
 			}
@@ -116,7 +116,7 @@ func parseScriptSource(raw json.RawMessage) (string, error) {
 // Process runs the custom node's script and applies its result. A script error ends the login,
 // unless the type has an error outcome.
 func (n *designerNode) Process(c *node.Context) (node.Action, error) {
-	run, err := n.runScript(c, func(*script.World) {})
+	run, err := n.runScript(c, func(*script.Input) {})
 	switch {
 	case err != nil:
 		return nil, err

@@ -87,7 +87,7 @@ func configKey(id tree.NodeID) string { return string(id) + ".config" }
 func (n *configProvider) Process(c *node.Context) (node.Action, error) {
 	key := configKey(c.ID)
 	if firstCall := c.Answers == nil && !c.Resumed; firstCall || !c.State.Has(key) {
-		run, err := n.runScript(c, func(w *script.World) { w.Configures = true })
+		run, err := n.runScript(c, func(w *script.Input) { w.IsConfigProvider = true })
 		switch {
 		case err != nil:
 			return nil, err

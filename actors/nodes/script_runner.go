@@ -24,7 +24,7 @@ type scriptRunner struct {
 // newScriptRunner returns a runner for the node's script. It reads the program from the node's
 // configuration, in which scriptID has already been resolved.
 func newScriptRunner(c *node.Config, scriptID string) (scriptRunner, error) {
-	resolved, err := script.DecodeResolved(c.Raw(script.Attribute, "Program"))
+	resolved, err := script.DecodeResolved(c.Raw(script.ProgramAttribute, "Program"))
 	if err != nil {
 		return scriptRunner{}, fmt.Errorf("script: %w", err)
 	}
@@ -46,7 +46,7 @@ func explicitKeys(keys []string) []string {
 // runScript runs the script with the login's state and request as its inputs. customize adds the
 // inputs that are specific to the kind of script. An error raised by the script itself is reported
 // in the result, not as the returned error.
-func (n scriptRunner) runScript(c *node.Context, customize func(*script.World)) (node.ScriptResult, error) {
+func (n scriptRunner) runScript(c *node.Context, customize func(*script.Input)) (node.ScriptResult, error) {
 	var zero node.ScriptResult
 	if n.script.Fault != "" || n.script.Program == nil {
 		return zero, errors.New("script: " + n.script.Fault)
@@ -56,17 +56,17 @@ func (n scriptRunner) runScript(c *node.Context, customize func(*script.World)) 
 			return zero, fmt.Errorf("%w: %s", node.ErrMissingInput, key)
 		}
 	}
-	w := script.World{
-		Realm: string(c.Realm), Script: n.scriptID,
+	w := script.Input{
+		Realm: string(c.Realm), ScriptID: n.scriptID,
 		Shared: n.visibleValues(c.State.Shared), Transient: n.visibleValues(c.State.Transient), Secure: n.visibleValues(c.State.Secure),
-		Inputs: n.inputKeys, Asked: c.Asked, Answers: c.Answers,
+		VisibleKeys: n.inputKeys, SentCallbacks: c.Asked, Answers: c.Answers,
 		Headers: c.Request.Headers, Parameters: c.Request.Parameters, Cookies: c.Request.AllCookies(), Session: c.Request.Session,
-		Resumed: c.Resumed, Now: c.Now, Settings: n.settings, Device: n.isDeviceMatch,
+		Resumed: c.Resumed, Now: c.Now, NodeSettings: n.settings, IsDeviceMatch: n.isDeviceMatch,
 		Locales: c.Request.Locales,
 	}
 	customize(&w)
 	if t := c.Tree; t != nil {
-		w.Journey = script.Journey{Name: t.Name, Resource: t.IdentityResource, Inner: t.InnerOnly, MustRun: t.MustRun}
+		w.Journey = script.JourneyInfo{Name: t.Name, Resource: t.IdentityResource, Inner: t.InnerOnly, MustRun: t.MustRun}
 	}
 	if _, err := io.ReadFull(c.Rand, w.Seed[:]); err != nil {
 		return zero, fmt.Errorf("generate the script's random seed: %w", err)

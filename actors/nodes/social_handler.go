@@ -57,9 +57,9 @@ func providerHandlerType(name, title string, isV2 bool) node.Type {
 			}
 			var err error
 			if n.scriptRunner, err = newScriptRunner(c, id); id == "" || id == realm.Unset {
-				defaultScript, _ := script.Stock(script.StockAccount)
+				defaultScript, _ := script.Builtin(script.DefaultAccountScriptID)
 				n.script.Program, err = script.NewProgram(defaultScript, nil)
-				n.scriptID, n.script.Fault = script.StockAccount, ""
+				n.scriptID, n.script.Fault = script.DefaultAccountScriptID, ""
 			}
 			return n, err
 		},
@@ -149,7 +149,7 @@ func (n providerHandler) mapProfile(c *node.Context, provider *realm.IdentityPro
 // and returns the object that the script evaluates to. The script's changes to the login state are
 // kept.
 func (n scriptRunner) runProfileScript(c *node.Context, provider *realm.IdentityProvider, federated *node.FederatedIdentity) (object map[string]any, err error) {
-	run, err := n.runScript(c, func(w *script.World) {
+	run, err := n.runScript(c, func(w *script.Input) {
 		w.Profile = &script.Profile{Provider: provider.Name, Raw: federated.Raw, Normalized: federated.Profile}
 	})
 	switch {

@@ -19,7 +19,7 @@ func ThrottleLog(log *slog.Logger) *slog.Logger {
 
 type throttle struct {
 	mu       sync.Mutex
-	messages map[string]throttledMessage // messages are constants, so this stays small
+	messages map[string]throttledMessage // keyed by log message; messages are constants, so the map stays small
 }
 
 type throttledMessage struct {

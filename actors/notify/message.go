@@ -19,27 +19,29 @@ import (
 )
 
 //go:embed texts/*.json
-var textFiles embed.FS
+var translationFiles embed.FS
 
-// texts holds the built-in email in one language. Subject and Body use the syntax of email templates.
-type texts struct {
+// translation holds the built-in notification email in one language. Subject and Body use the
+// syntax of email templates.
+type translation struct {
 	Subject string   `json:"subject"`
-	Body    []string `json:"body"` // lines
+	Body    []string `json:"body"` // one element per line
 	// Changes holds a sentence for each name that changeNames returns.
 	Changes   map[string]string `json:"changes"`
 	ChangedBy map[origin]string `json:"changedBy"`
 }
 
-// loadTexts returns the built-in texts by language tag.
-func loadTexts() (map[string]texts, error) {
-	files, err := textFiles.ReadDir("texts")
+// loadTranslations returns the built-in translations of the notification email, keyed by language
+// tag.
+func loadTranslations() (map[string]translation, error) {
+	files, err := translationFiles.ReadDir("texts")
 	if err != nil {
 		return nil, fmt.Errorf("list notification translations: %w", err)
 	}
-	all := map[string]texts{}
+	all := map[string]translation{}
 	for _, file := range files {
-		var t texts
-		raw, err := textFiles.ReadFile("texts/" + file.Name())
+		var t translation
+		raw, err := translationFiles.ReadFile("texts/" + file.Name())
 		if err == nil {
 			err = json.Unmarshal(raw, &t)
 		}
@@ -52,49 +54,51 @@ func loadTexts() (map[string]texts, error) {
 }
 
 // composeMessage returns a notification's email, without recipient. override is the realm's template, or nil.
-func (n *Notifier) composeMessage(next notification, realmLocale string, override *mail.Template) mail.Message {
-	languages := append(slices.Clone(next.languages), realmLocale)
+func (n *Notifier) composeMessage(notif notification, realmLocale string, override *mail.Template) mail.Message {
+	languages := append(slices.Clone(notif.languages), realmLocale)
 	if override != nil {
-		// The sentences that we insert follow the language of the template's text.
+		// Use the language of the realm's template for the built-in sentences that are inserted
+		// into it.
 		languages = append(languages, override.DefaultLocale)
 		languages = slices.Insert(languages, 0, pickLanguage(override.Bodies, languages))
 	}
-	tag := pickLanguage(n.texts, languages)
-	builtIn := n.texts[tag]
+	tag := pickLanguage(n.translations, languages)
+	builtIn := n.translations[tag]
 	template := override
 	if template == nil {
 		template = &mail.Template{Subjects: map[string]string{tag: builtIn.Subject}, Bodies: map[string]string{tag: strings.Join(builtIn.Body, "\n") + "\n"}}
 	}
-	return template.Render("", func(texts map[string]string) string { return node.Localize(texts, languages, "") }, n.templateValues(next, builtIn))
+	return template.Render("", func(translations map[string]string) string { return node.Localize(translations, languages, "") }, n.templateValues(notif, builtIn))
 }
 
 // templateValues returns what a template can use as {{object.NAME}}.
-func (n *Notifier) templateValues(next notification, t texts) map[string]any {
+func (n *Notifier) templateValues(notif notification, t translation) map[string]any {
 	var sentences []string
 	changed := map[string]any{}
-	for _, name := range changeNames(next.changes) {
+	for _, name := range changeNames(notif.changes) {
 		sentences, changed[name] = append(sentences, t.Changes[name]), true
 	}
 	values := map[string]any{
-		"userName": removeBidiControls(next.user), "givenName": removeBidiControls(next.givenName), "site": n.config.Site,
-		"time":    next.at.UTC().Format("2006-01-02 15:04 UTC"),
+		"userName": removeBidiControls(notif.user), "givenName": removeBidiControls(notif.givenName), "site": n.config.Site,
+		"time":    notif.at.UTC().Format("2006-01-02 15:04 UTC"),
 		"changes": strings.Join(sentences, " "), "changed": changed,
-		"changedBy": t.ChangedBy[next.origin], "by": map[string]any{string(next.origin): true},
+		"changedBy": t.ChangedBy[notif.origin], "by": map[string]any{string(notif.origin): true},
 	}
-	if next.realm != realm.Root {
-		values["realm"] = string(next.realm)
+	if notif.realm != realm.Root {
+		values["realm"] = string(notif.realm)
 	}
 	return values
 }
 
-// removeBidiControls keeps a user's text from reversing the text that follows it.
-func removeBidiControls(text string) string {
+// removeBidiControls removes Unicode bidirectional control characters, so that a user's name cannot
+// reverse the text that follows it.
+func removeBidiControls(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Bidi_Control, r) {
 			return -1
 		}
 		return r
-	}, text)
+	}, s)
 }
 
 // changeNames returns the names of the changes, in the order in which the email lists them.
@@ -127,10 +131,10 @@ const maxLanguageList = 256
 
 // preferredLanguages returns a user's languages, best first. In LDAP, preferredLanguage has the syntax
 // of an Accept-Language header (RFC 2798).
-func preferredLanguages(who identity.Identity) []string {
+func preferredLanguages(user identity.Identity) []string {
 	var languages []string
 	for _, attribute := range []string{"preferredLanguage", "preferredLocale"} {
-		list := firstValue(who, attribute)
+		list := firstValue(user, attribute)
 		if len(list) > maxLanguageList {
 			continue
 		}

@@ -27,10 +27,10 @@ import (
 const TemplateName = "securityNotification"
 
 const (
-	// maxQueued limits the changes that wait for their realm's settings to be read.
+	// maxQueued limits the number of queued notifications. Further notifications are dropped.
 	maxQueued = 1024
-	// readTimeout limits one attempt to read the settings and the template, and retryInterval is the
-	// pause before the next.
+	// readTimeout limits one attempt to read a realm's settings and email template. retryInterval
+	// is the pause between attempts.
 	readTimeout   = 10 * time.Second
 	retryInterval = time.Second
 )
@@ -48,21 +48,21 @@ type Config struct {
 	Site string
 	// UserSuffix is the suffix of universal IDs.
 	UserSuffix string
-	// Log receives a line for each failure: see ThrottleLog.
+	// Log receives a line for each failed notification. Wrap it with ThrottleLog.
 	Log *slog.Logger
 }
 
 // Notifier sends security notifications in the background. It is safe for concurrent use. Queued
 // notifications are only in memory.
 type Notifier struct {
-	config Config
-	texts  map[string]texts
-	queue  chan notification
-	cancel context.CancelFunc
-	done   chan struct{}
+	config       Config
+	translations map[string]translation
+	queue        chan notification
+	cancel       context.CancelFunc
+	done         chan struct{}
 }
 
-// notification is a change to report. It holds no credentials.
+// notification describes an account change to report to the account owner. It holds no credentials.
 type notification struct {
 	realm           realm.Name
 	user, givenName string
@@ -79,18 +79,19 @@ type origin string
 const (
 	byUser          origin = "user"
 	byAdministrator origin = "administrator"
-	// byJourney is a journey that ran for another user, or had identified no user.
+	// byJourney means that the change was made by a login of another user, or by a login that had
+	// identified no user.
 	byJourney origin = "journey"
 )
 
 // New starts a Notifier. Close stops it.
 func New(c Config) (*Notifier, error) {
-	texts, err := loadTexts()
+	translations, err := loadTranslations()
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	n := &Notifier{config: c, texts: texts, queue: make(chan notification, maxQueued), cancel: cancel, done: make(chan struct{})}
+	n := &Notifier{config: c, translations: translations, queue: make(chan notification, maxQueued), cancel: cancel, done: make(chan struct{})}
 	go n.run(ctx)
 	return n, nil
 }
@@ -106,40 +107,43 @@ func (n *Notifier) Notify(e account.Event) {
 	if e.Actor.Bulk || e.Before.Name == "" || !e.Changes.NeedStrongestLogin() {
 		return
 	}
-	next := notification{
+	notif := notification{
 		realm: e.After.Realm, user: e.After.Name, givenName: firstValue(e.Before, "givenName"), recipients: recipientsOf(e),
-		// The edit itself must not switch the email to a language that the owner cannot read.
+		// Use the language from before the change, so that an attacker cannot switch the email to a
+		// language that the owner cannot read.
 		languages: preferredLanguages(e.Before),
 		changes:   e.Changes, origin: n.originOf(e), at: time.Now(),
 	}
-	if len(next.recipients) == 0 {
+	if len(notif.recipients) == 0 {
 		return
 	}
 	select {
-	case n.queue <- next:
+	case n.queue <- notif:
 	default:
-		n.config.Log.Warn("security notification dropped: the queue is full", "realm", next.realm, "user", next.user)
+		n.config.Log.Warn("security notification dropped: the queue is full", "realm", notif.realm, "user", notif.user)
 	}
 }
 
 // recipientsOf returns the account's valid email address before the change, and the one after it if that differs.
 func recipientsOf(e account.Event) []string {
 	var recipients []string
-	for _, who := range []identity.Identity{e.Before, e.After} {
-		if address, err := mail.NormalizeAddress(firstValue(who, identity.AttributeEmail)); err == nil {
+	for _, user := range []identity.Identity{e.Before, e.After} {
+		if address, err := mail.NormalizeAddress(firstValue(user, identity.AttributeEmail)); err == nil {
 			recipients = append(recipients, address)
 		}
 	}
 	return slices.CompactFunc(recipients, strings.EqualFold)
 }
 
-func firstValue(who identity.Identity, attribute string) string {
-	if values := who.Values(attribute); len(values) > 0 {
+func firstValue(user identity.Identity, attribute string) string {
+	if values := user.Values(attribute); len(values) > 0 {
 		return values[0]
 	}
 	return ""
 }
 
+// originOf reports whether an account was changed by its owner, by another user's login or by an
+// administrator.
 func (n *Notifier) originOf(e account.Event) origin {
 	switch {
 	case realm.IsSameUser(e.Actor.Cause.By, e.After.Realm.UniversalID(e.After.Name, n.config.UserSuffix)):
@@ -156,9 +160,9 @@ func (n *Notifier) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case next := <-n.queue:
-			if err := n.deliver(ctx, next); err != nil && ctx.Err() == nil {
-				n.config.Log.Warn("security notification not sent", "realm", next.realm, "user", next.user, "err", err)
+		case notif := <-n.queue:
+			if err := n.deliver(ctx, notif); err != nil && ctx.Err() == nil {
+				n.config.Log.Warn("security notification not sent", "realm", notif.realm, "user", notif.user, "err", err)
 			}
 		}
 	}
@@ -166,22 +170,22 @@ func (n *Notifier) run(ctx context.Context) {
 
 // deliver passes a notification's emails to the sender. It waits while the store is unavailable, as it
 // is during a leader election.
-func (n *Notifier) deliver(ctx context.Context, next notification) error {
-	settings, override, err := n.readRealm(ctx, next.realm)
+func (n *Notifier) deliver(ctx context.Context, notif notification) error {
+	settings, override, err := n.readRealm(ctx, notif.realm)
 	for isTemporary(err) {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(retryInterval):
 		}
-		settings, override, err = n.readRealm(ctx, next.realm)
+		settings, override, err = n.readRealm(ctx, notif.realm)
 	}
 	if err != nil || !settings.Account.Notifications {
 		return err
 	}
-	m := n.composeMessage(next, settings.Locale, n.decodeTemplate(next.realm, override))
-	m.Account = string(next.realm.Key()) + "\x00" + identity.Key(next.user)
-	for _, to := range next.recipients {
+	m := n.composeMessage(notif, settings.Locale, n.decodeTemplate(notif.realm, override))
+	m.Account = string(notif.realm.Key()) + "\x00" + identity.Key(notif.user)
+	for _, to := range notif.recipients {
 		m.ID, m.To = rand.Text(), to
 		if err := n.config.Send(m); err != nil {
 			return err

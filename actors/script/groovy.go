@@ -6,26 +6,29 @@ import (
 	"strings"
 )
 
-// AM ships its scripts for the profiles of identity providers in Groovy, and people copy and change them. They keep
-// to what JavaScript has as well, but for imports, types and a return at their end. What goes beyond that does not
-// parse afterwards, and is refused by its line.
+// Patterns for translating Groovy to JavaScript. PingAM's default profile scripts for identity
+// providers are written in Groovy, and administrators copy and adapt them. Those scripts are valid
+// JavaScript except for imports, type names and a final return statement. Any other Groovy syntax
+// fails to parse after the translation, and the error gives its line.
 var (
-	groovyAside       = regexp.MustCompile(`"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|//[^\n]*|(?s:/\*.*?\*/)`)
-	groovyImport      = regexp.MustCompile(`(?m)^[ \t]*import[ \t]+(?:static[ \t]+)?org\.forgerock\.json\.JsonValue[\w.*]*;?`)
-	groovyDeclaration = regexp.MustCompile(`(?m)^([ \t]*)(?:final[ \t]+)?(?:def|var|boolean|int|long|[A-Z]\w*(?:<[\w, <>]*>)?(?:\[\])?)[ \t]+(\w+[ \t]*(?:=[^=~]|;?\r?$))`)
-	groovyOwn         = regexp.MustCompile(`=~|<<|\bin\b|\[[^\]\n]*:`) // which JavaScript reads otherwise, or might
+	groovyStringOrComment = regexp.MustCompile(`"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|//[^\n]*|(?s:/\*.*?\*/)`)
+	groovyImport          = regexp.MustCompile(`(?m)^[ \t]*import[ \t]+(?:static[ \t]+)?org\.forgerock\.json\.JsonValue[\w.*]*;?`)
+	groovyDeclaration     = regexp.MustCompile(`(?m)^([ \t]*)(?:final[ \t]+)?(?:def|var|boolean|int|long|[A-Z]\w*(?:<[\w, <>]*>)?(?:\[\])?)[ \t]+(\w+[ \t]*(?:=[^=~]|;?\r?$))`)
+	groovyUnsupported     = regexp.MustCompile(`=~|<<|\bin\b|\[[^\]\n]*:`) // Groovy syntax that may mean something else in JavaScript
 )
 
-// fromGroovy is such a script in JavaScript, line for line.
-func fromGroovy(text string) (string, error) {
+// translateGroovy converts a simple Groovy profile script to JavaScript and preserves its line
+// numbers. It rejects string interpolation and operators whose meaning differs between the
+// languages.
+func translateGroovy(source string) (string, error) {
 	interpolates := false
-	bare := groovyAside.ReplaceAllStringFunc(text, func(part string) string {
+	code := groovyStringOrComment.ReplaceAllStringFunc(source, func(part string) string {
 		interpolates = interpolates || part[0] == '"' && strings.Contains(part, "$")
 		return ""
 	})
-	if interpolates || groovyOwn.MatchString(bare) {
+	if interpolates || groovyUnsupported.MatchString(code) {
 		return "", errors.New("only the Groovy used by PingAM's default profile scripts is supported: rewrite the script in JavaScript")
 	}
-	text = groovyDeclaration.ReplaceAllString(groovyImport.ReplaceAllString(text, ""), "${1}let $2")
-	return "(function (JsonValue) { const { json, object, field, array } = JsonValue; " + text + "\n})(org.forgerock.json.JsonValue)", nil
+	source = groovyDeclaration.ReplaceAllString(groovyImport.ReplaceAllString(source, ""), "${1}let $2")
+	return "(function (JsonValue) { const { json, object, field, array } = JsonValue; " + source + "\n})(org.forgerock.json.JsonValue)", nil
 }

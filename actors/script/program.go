@@ -2,7 +2,7 @@ package script
 
 import (
 	"bytes"
-	_ "embed" // for the texts of Stock
+	_ "embed" // for the source code of the built-in scripts
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -10,124 +10,132 @@ import (
 	"unicode/utf8"
 )
 
-// Attribute is the name under which a node that runs a script is given its Program, as
-// JSON. It is part of what makes a version of a tree: a journey keeps the script that it
-// began with.
-const Attribute = "_program"
+// ProgramAttribute is the node attribute that holds the node's script as an encoded Resolved. The
+// attribute is part of the journey's version, so a login keeps the script that it started with.
+const ProgramAttribute = "_program"
 
-// Contexts of scripts: Decision is that of most scripts of journeys, ClaimsContext that of those
-// that make claims, ProfileContext that of those for what identity providers say.
+// PingAM's script contexts (script types). DecisionContext is used by most journey scripts,
+// ClaimsContext by OpenID Connect claims scripts, and ProfileContext by scripts that transform a
+// profile from an identity provider.
 const (
-	Decision       = "AUTHENTICATION_TREE_DECISION_NODE"
-	ClaimsContext  = "OIDC_CLAIMS"
-	ProfileContext = "SOCIAL_IDP_PROFILE_TRANSFORMATION"
+	DecisionContext = "AUTHENTICATION_TREE_DECISION_NODE"
+	ClaimsContext   = "OIDC_CLAIMS"
+	ProfileContext  = "SOCIAL_IDP_PROFILE_TRANSFORMATION"
 )
 
-// Ids of scripts that need not be stored. StockProfile takes what an identity provider says as this server reads it;
-// StockAccount makes an account's attributes of that, and is no UUID.
+// IDs of built-in scripts, which need not be stored in a realm. DefaultProfileScriptID returns the
+// profile from an identity provider as Sojourn has normalized it. DefaultAccountScriptID maps that
+// profile to account attributes; its value is not a valid UUID.
 const (
-	StockProfile = "6f1d8a52-3b7e-4c90-a4d5-0e2c7b9f1a36"
-	StockAccount = "58c824ae-84ed-4724-82cd-db128fc3f6c"
+	DefaultProfileScriptID = "6f1d8a52-3b7e-4c90-a4d5-0e2c7b9f1a36"
+	DefaultAccountScriptID = "58c824ae-84ed-4724-82cd-db128fc3f6c"
 )
 
-// Stored is what a script's document says of it.
-type Stored struct {
+// Definition holds the fields of a stored script that determine how the script runs. Text is the
+// source code, and Evaluator is PingAM's evaluatorVersion.
+type Definition struct {
 	Name, Language, Text string
 	Context, Evaluator   string
 }
 
-// NewProgram is what runs of a stored script. libraries are those of its realm, by name. An
-// error says why this script cannot run here.
-func NewProgram(s Stored, libraries map[string]string) (*Program, error) {
-	p := &Program{Name: s.Name, Text: plain(s.Text)}
+// NewProgram converts a stored script to a runnable Program. libraries maps the names of the
+// realm's library scripts to their source code. NewProgram returns an error if the script's
+// language is not supported.
+func NewProgram(def Definition, libraries map[string]string) (*Program, error) {
+	p := &Program{Name: def.Name, Text: decodeIfBase64(def.Text)}
 	switch {
-	case strings.EqualFold(s.Language, "GROOVY") && s.Context == ProfileContext:
+	case strings.EqualFold(def.Language, "GROOVY") && def.Context == ProfileContext:
 		var err error
-		if p.Text, err = fromGroovy(p.Text); err != nil {
+		if p.Text, err = translateGroovy(p.Text); err != nil {
 			return nil, err
 		}
-	case s.Language != "" && !strings.EqualFold(s.Language, "JAVASCRIPT"):
-		return nil, errors.New("the script is written in " + s.Language + ", but only JavaScript is supported")
+	case def.Language != "" && !strings.EqualFold(def.Language, "JAVASCRIPT"):
+		return nil, errors.New("the script is written in " + def.Language + ", but only JavaScript is supported")
 	}
-	if s.Context != Decision {
-		p.Context = s.Context
+	if def.Context != DecisionContext {
+		p.Context = def.Context
 	}
-	p.Next = s.Context == "SCRIPTED_DECISION_NODE" || s.Context == "CONFIG_PROVIDER_NODE_NEXT_GEN" || strings.TrimPrefix(strings.ToUpper(s.Evaluator), "V") == "2.0" || strings.EqualFold(s.Evaluator, "V2_0")
+	p.Next = def.Context == "SCRIPTED_DECISION_NODE" || def.Context == "CONFIG_PROVIDER_NODE_NEXT_GEN" || strings.TrimPrefix(strings.ToUpper(def.Evaluator), "V") == "2.0" || strings.EqualFold(def.Evaluator, "V2_0")
 	if p.Next {
-		p.require(p.Text, libraries)
+		p.addLibraries(p.Text, libraries)
 	}
 	return p, nil
 }
 
-// plain is a script's text where an export has kept it in base64.
-func plain(text string) string {
-	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
+// decodeIfBase64 decodes source code that an export has stored in base64. It returns any other
+// source code unchanged.
+func decodeIfBase64(source string) string {
+	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(source))
 	if err != nil || len(raw) == 0 || !utf8.Valid(raw) || bytes.ContainsRune(raw, 0) {
-		return text
+		return source
 	}
 	return string(raw)
 }
 
-// Requires reports whether a script may ask for libraries.
-func Requires(text string) bool { return strings.Contains(text, "require") }
+// MayRequireLibraries reports whether a script might load libraries with require(). It is a
+// substring test, so false positives are possible.
+func MayRequireLibraries(source string) bool { return strings.Contains(source, "require") }
 
-// require adds the libraries whose names a text has, and those that these have.
-func (p *Program) require(text string, libraries map[string]string) {
-	if !Requires(text) {
+// addLibraries adds every library whose name occurs in source to p.Libraries, followed recursively
+// by the libraries that those libraries name.
+func (p *Program) addLibraries(source string, libraries map[string]string) {
+	if !MayRequireLibraries(source) {
 		return
 	}
 	for name, library := range libraries {
-		if _, have := p.Libraries[name]; have || !strings.Contains(text, name) {
+		if _, added := p.Libraries[name]; added || !strings.Contains(source, name) {
 			continue
 		}
 		if p.Libraries == nil {
 			p.Libraries = map[string]string{}
 		}
-		p.Libraries[name] = plain(library)
-		p.require(p.Libraries[name], libraries)
+		p.Libraries[name] = decodeIfBase64(library)
+		p.addLibraries(p.Libraries[name], libraries)
 	}
 }
 
-// Stock are the scripts that every AM has, by their ids: trees name them, and no export
-// holds them.
-func Stock(id string) (Stored, bool) {
+// Builtin returns the built-in equivalent of the PingAM default script with the given ID. Journeys
+// refer to these scripts, but exports do not contain them.
+func Builtin(id string) (Definition, bool) {
 	switch id {
 	case "01e1a3c0-038b-4c16-956a-6c9d89328cff":
-		return Stored{Name: "Authentication Tree Decision Node Script", Text: `outcome = "true";`}, true
+		return Definition{Name: "Authentication Tree Decision Node Script", Text: `outcome = "true";`}, true
 	case "11e1a3c0-038b-4c16-956a-6c9d89328cff":
-		return Stored{Name: "Scripted Decision Node Script", Text: `action.goTo("true");`, Evaluator: "2.0"}, true
+		return Definition{Name: "Scripted Decision Node Script", Text: `action.goTo("true");`, Evaluator: "2.0"}, true
 	case "36863ffb-40ec-48b9-94b1-9a99f71cc3b5":
-		return Stored{Name: "OIDC Claims Script", Text: stockClaims, Context: ClaimsContext, Evaluator: "2.0"}, true
-	case StockAccount, "ed685f9f-5909-4726-86e8-22bd38b47663":
-		return Stored{Name: "Normalized Profile to Managed User", Text: stockAccount, Context: ProfileContext, Evaluator: "2.0"}, true
-	case "58d29080-4563-480b-89bb-1e7719776a21", "bae1d54a-e97d-4997-aa5d-c027f21af82c", "484e6246-dbc6-4288-97e6-54e55431402e", // Google, Facebook, Apple
-		"73cecbfc-dad0-4395-be6a-6858ee3a80e5", "a7a78773-445b-4eca-bb93-409e86bced81", // Microsoft, GitHub
-		StockProfile:
-		return Stored{Name: "Profile Normalization", Text: "normalizedProfile;", Context: ProfileContext, Evaluator: "2.0"}, true
+		return Definition{Name: "OIDC Claims Script", Text: defaultClaimsSource, Context: ClaimsContext, Evaluator: "2.0"}, true
+	case DefaultAccountScriptID, "ed685f9f-5909-4726-86e8-22bd38b47663":
+		return Definition{Name: "Normalized Profile to Managed User", Text: defaultAccountSource, Context: ProfileContext, Evaluator: "2.0"}, true
+	case "58d29080-4563-480b-89bb-1e7719776a21", "bae1d54a-e97d-4997-aa5d-c027f21af82c", "484e6246-dbc6-4288-97e6-54e55431402e", // profile scripts of Google, Facebook and Apple
+		"73cecbfc-dad0-4395-be6a-6858ee3a80e5", "a7a78773-445b-4eca-bb93-409e86bced81", // profile scripts of Microsoft and GitHub
+		DefaultProfileScriptID:
+		return Definition{Name: "Profile Normalization", Text: "normalizedProfile;", Context: ProfileContext, Evaluator: "2.0"}, true
 	}
-	return Stored{}, false
+	return Definition{}, false
 }
 
-// stockClaims makes the claims that applications are told where a realm has no script of its own
-// for that: it is where such a script begins.
+// defaultClaimsSource is a claims script that produces the claims that clients receive in a realm
+// without a custom script. It is the starting point for writing a custom script.
 //
 //go:embed claims.js
-var stockClaims string
+var defaultClaimsSource string
 
 //go:embed profile.js
-var stockAccount string
+var defaultAccountSource string
 
-// Resolved is what a node is given under Attribute: a Program, or why there is none.
+// Resolved is the result of looking up a node's script: either a Program, or an error message in
+// Fault. It is stored in the node's ProgramAttribute.
 type Resolved struct {
 	*Program
 
 	Fault string `json:",omitempty"`
 }
 
-// Encode writes a Resolved for a node.
+// Encode returns r as the JSON value of a node's ProgramAttribute.
 func (r Resolved) Encode() (json.RawMessage, error) { return json.Marshal(r) }
 
-// DecodeResolved reads what Encode wrote; nothing is a node that was given none.
+// DecodeResolved parses the output of Resolved.Encode. For empty input, the result's Fault reports
+// that the script was not loaded.
 func DecodeResolved(raw json.RawMessage) (Resolved, error) {
 	if len(raw) == 0 {
 		return Resolved{Fault: "the script was not loaded"}, nil

@@ -13,17 +13,17 @@ import (
 func TestNewProgram(t *testing.T) {
 	const text = `outcome = "true";`
 	for name, tt := range map[string]struct {
-		stored Stored
+		stored Definition
 		next   bool
 		refuse string
 	}{
-		"older":               {Stored{Language: "JAVASCRIPT", Text: text, Evaluator: "1.0"}, false, ""},
-		"before there were 2": {Stored{Text: text}, false, ""},
-		"newer":               {Stored{Language: "JavaScript", Text: text, Evaluator: "2.0"}, true, ""},
-		"newer, in files":     {Stored{Text: text, Evaluator: "V2_0"}, true, ""},
-		"newer by context":    {Stored{Text: text, Context: "SCRIPTED_DECISION_NODE"}, true, ""},
-		"base64":              {Stored{Text: base64.StdEncoding.EncodeToString([]byte(text)) + "\n"}, false, ""},
-		"Groovy":              {Stored{Language: "GROOVY", Text: text}, false, "written in GROOVY"},
+		"older":               {Definition{Language: "JAVASCRIPT", Text: text, Evaluator: "1.0"}, false, ""},
+		"before there were 2": {Definition{Text: text}, false, ""},
+		"newer":               {Definition{Language: "JavaScript", Text: text, Evaluator: "2.0"}, true, ""},
+		"newer, in files":     {Definition{Text: text, Evaluator: "V2_0"}, true, ""},
+		"newer by context":    {Definition{Text: text, Context: "SCRIPTED_DECISION_NODE"}, true, ""},
+		"base64":              {Definition{Text: base64.StdEncoding.EncodeToString([]byte(text)) + "\n"}, false, ""},
+		"Groovy":              {Definition{Language: "GROOVY", Text: text}, false, "written in GROOVY"},
 	} {
 		p, err := NewProgram(tt.stored, nil)
 		if tt.refuse != "" {
@@ -41,11 +41,11 @@ func TestNewProgram(t *testing.T) {
 // A script gets the libraries that it and they ask for, and no others.
 func TestLibraries(t *testing.T) {
 	all := map[string]string{"a": `require("b")`, "b": `require("a")`, "other": ""}
-	p, err := NewProgram(Stored{Text: `var l = "a"; require(l)`, Evaluator: "2.0"}, all)
+	p, err := NewProgram(Definition{Text: `var l = "a"; require(l)`, Evaluator: "2.0"}, all)
 	if err != nil || !slices.Equal(slices.Sorted(maps.Keys(p.Libraries)), []string{"a", "b"}) {
 		t.Errorf("%+v, %v", p, err)
 	}
-	if p, err = NewProgram(Stored{Text: `require("a")`}, all); err != nil || p.Libraries != nil {
+	if p, err = NewProgram(Definition{Text: `require("a")`}, all); err != nil || p.Libraries != nil {
 		t.Errorf("an older one has %+v, %v", p, err)
 	}
 }

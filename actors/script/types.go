@@ -9,132 +9,141 @@ import (
 	"sojourn/actors/callback"
 )
 
-// Program is a script with what it may require.
+// Program is a runnable script: its source code (Text) and the libraries that it may load.
 type Program struct {
-	// Name is what logs and the script itself call it.
+	// Name is the script's name, which appears in logs and is visible to the script.
 	Name string
 	Text string
-	// Context is what AM calls its kind, where that is not that of most scripts of journeys.
+	// Context is the script's PingAM context (script type). It is empty for DecisionContext.
 	Context string `json:",omitempty"`
-	// Next says that it is of the second generation, which has other bindings.
+	// Next is true for a next-generation script (evaluator version 2.0), which has different
+	// bindings than a legacy script.
 	Next bool
-	// Libraries are the texts of scripts that it can require, by name.
+	// Libraries maps the name of each library that the script can require to its source code.
 	Libraries map[string]string
 }
 
-// World is what a script finds when it begins.
-type World struct {
+// Input holds all the data that a script can read when it starts.
+type Input struct {
 	Realm string
-	// Script is its id, which loggers are named after.
-	Script string
-	// Shared, Transient and Secure are the journey's state; Inputs the keys of it that the
-	// script may see, nil for all.
+	// ScriptID is the ID of the script, which is part of its logger's name.
+	ScriptID string
+	// Shared, Transient and Secure are the login's node state. VisibleKeys lists the state keys
+	// that the script may read; nil allows all keys.
 	Shared, Transient, Secure map[string]any
-	Inputs                    []string
-	// Asked are the callbacks that the script has sent, Answers what came back.
-	Asked               []callback.Callback
+	VisibleKeys               []string
+	// SentCallbacks are the callbacks that the script sent in the previous step, and Answers are
+	// the values that the user submitted for them.
+	SentCallbacks       []callback.Callback
 	Answers             []callback.Answer
 	Headers, Parameters map[string][]string
 	Cookies             map[string]string
-	// Session are the properties of the visitor's session, nil without one.
+	// Session holds the properties of the user's existing session, or nil if there is no session.
 	Session map[string]string
-	// Locales are the visitor's languages, best first.
+	// Locales are the user's preferred languages, most preferred first.
 	Locales []string
-	Journey Journey
-	// Settings are those of a node that was made with the Node Designer, nil for others.
-	Settings map[string]any
-	// Cookie is the name of the session cookie.
-	Cookie string
-	// Resumed says that a suspended journey has come back, ResumeURI how the next one does.
+	Journey JourneyInfo
+	// NodeSettings is the configuration of a custom node from PingAM's Node Designer. It is nil for
+	// other nodes.
+	NodeSettings map[string]any
+	// CookieName is the name of the session cookie.
+	CookieName string
+	// Resumed is true if the login has just resumed after being suspended. ResumeURI is the link
+	// that resumes the login if the script suspends it.
 	Resumed   bool
 	ResumeURI string
-	// Configures says that the script has no outcome, but the configuration of a node.
-	Configures bool
-	// Device says that the script judges a device: AM gives such scripts other bindings.
-	Device bool
-	// Claims is what a script finds that makes claims, nil for others: it has no journey.
-	Claims *Claims
-	// Profile is what a script finds that says what it means, nil for others. It ends with an object.
+	// IsConfigProvider is true if the script returns a node configuration instead of an outcome.
+	IsConfigProvider bool
+	// IsDeviceMatch is true for a device match script, to which PingAM gives different bindings.
+	IsDeviceMatch bool
+	// Claims is set only for an OpenID Connect claims script, which runs outside any journey.
+	Claims *ClaimsInput
+	// Profile is set only for a script that transforms an identity provider's profile. Such a
+	// script must evaluate to an object.
 	Profile *Profile
-	// Now and Seed are the same each time that a script is run again.
+	// Now and Seed are the script's clock and random seed. They stay the same when the script is
+	// replayed.
 	Now  time.Time
 	Seed [32]byte
 }
 
-// Profile is what an identity provider has said of somebody: as it came, and in the form that all have.
+// Profile is a user's profile from an identity provider, both as received (Raw) and in a
+// provider-independent form (Normalized).
 type Profile struct {
 	Provider   string         `json:"provider"`
 	Raw        map[string]any `json:"raw"`
 	Normalized map[string]any `json:"normalized"`
 }
 
-// Journey is the tree that a script stands in: its name, the kind of object that it is about, such
-// as managed/user, and whether it runs inside others alone, and also for who is signed in.
-type Journey struct {
+// JourneyInfo describes the journey that contains a script. Resource is the type of object that the
+// journey manages, such as managed/user. Inner means that the journey runs only as an inner
+// journey, and MustRun means that it runs even if the user already has a session.
+type JourneyInfo struct {
 	Name     string `json:"name"`
 	Resource string `json:"resource"`
 	Inner    bool   `json:"inner"`
 	MustRun  bool   `json:"mustRun"`
 }
 
-// Claims are asked of a script: what an application is told of a user.
-type Claims struct {
-	// User is the name of whom they are about, and Told what the application is told of them
-	// whatever the script says.
-	User   string         `json:"user"`
-	Told   map[string]any `json:"told"`
-	Scopes []string       `json:"scopes"`
-	Client Application    `json:"client"`
-	// Address is the path of the request, Headers and Parameters what it has beside secrets.
-	Address    string              `json:"address"`
-	Headers    map[string][]string `json:"headers"`
-	Parameters map[string][]string `json:"parameters"`
+// ClaimsInput is the input of an OpenID Connect claims script, which computes the claims that a
+// client receives about a user.
+type ClaimsInput struct {
+	// User is the name of the claims' subject. BaseClaims are the claims that the client receives
+	// regardless of the script's result.
+	User       string         `json:"user"`
+	BaseClaims map[string]any `json:"told"`
+	Scopes     []string       `json:"scopes"`
+	Client     OAuthClient    `json:"client"`
+	// RequestPath, Headers and Parameters describe the client's HTTP request, with secrets removed.
+	RequestPath string              `json:"address"`
+	Headers     map[string][]string `json:"headers"`
+	Parameters  map[string][]string `json:"parameters"`
 }
 
-// Application is who is told claims.
-type Application struct {
-	ID        string   `json:"id"`
-	Grants    []string `json:"grants"`
-	Scopes    []string `json:"scopes"`
-	Redirects []string `json:"redirects"`
-	// Properties are what the operator has noted for scripts, as "name=value".
+// OAuthClient describes the client that receives the claims of a claims script.
+type OAuthClient struct {
+	ID           string   `json:"id"`
+	GrantTypes   []string `json:"grants"`
+	Scopes       []string `json:"scopes"`
+	RedirectURIs []string `json:"redirects"`
+	// Properties are the client's custom properties, each in the form "name=value".
 	Properties []string `json:"properties"`
 }
 
-// Result is what came of a script: it suspends, or asks, or else has an outcome. One that
-// Configures has a Config alone, and one that makes claims those.
+// Result is the output of a script. A decision script sets one of Suspend, Callbacks and Outcome. A
+// configuration provider or profile script sets Config, and a claims script sets Claims.
 type Result struct {
 	Outcome string
-	// Claims are values in JSON by their names.
+	// Claims maps each claim name that a claims script returned to its JSON value.
 	Claims map[string]json.RawMessage
-	// Config is a configuration, an object in JSON, of a script that Configures; and what one
-	// has made of a Profile.
+	// Config is the JSON object that a configuration provider script or a profile script returned.
 	Config    json.RawMessage
 	Callbacks []callback.Callback
 	Suspend   *Suspend
-	// State as the script has left it.
+	// Shared, Transient and Secure are the login's node state after the script has run.
 	Shared, Transient, Secure map[string]any
-	// Texts beside callbacks.
+	// Header, Description and Stage describe the page that displays the callbacks.
 	Header, Description, Stage string
-	// What the end of the journey will carry.
+	// The remaining fields take effect when the login ends: they set its failure messages or
+	// configure its session.
 	ErrorMessage, LockoutMessage string
-	Properties                   map[string]string // empty values remove one
+	Properties                   map[string]string // session properties; an empty value removes the property
 	User, UniversalID            string
 	MaxSession, MaxIdle          time.Duration
 }
 
-// Suspend is a wish to go on when somebody comes back.
+// Suspend is a script's request to pause the login until the user opens the resume link.
 type Suspend struct {
 	Message string
-	For     time.Duration // zero: as long as usual
+	For     time.Duration // how long the login stays suspended; zero selects the default
 }
 
-// Error is a script's own fault: it threw, ended without an outcome, or took more than it
-// may.
+// Error is a failure caused by the script itself: it threw an exception, ended without an outcome,
+// or exceeded a resource limit.
 type Error struct {
 	Script string
-	Line   int // zero when it is not known
-	Column int // zero when it is not known
+	Line   int // zero if the line is unknown
+	Column int // zero if the column is unknown
 	Text   string
 }
 
@@ -145,67 +154,71 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("script %q: %s", e.Script, e.Text)
 }
 
-// ErrAgain is a script that was ended because a call of it took long. Run again, it finds what
-// the call has brought.
-var ErrAgain = errors.New("the script is to be run again")
+// ErrReplay means that a script was aborted to free its worker during a slow host call. The caller
+// must run the script again, and the script then receives the recorded result of that call.
+var ErrReplay = errors.New("the script is to be run again")
 
-// Thrown is an error of a Host that a script may catch, as Java's exceptions are.
-type Thrown struct { //nolint:errname // what scripts call an exception
+// Exception is an error that a Host returns to throw a Java exception in the script. Unlike other
+// errors, the script can catch it.
+type Exception struct { //nolint:errname // named after the Java exception that scripts see
 	Class, Message string
 	Code           int
 }
 
-func (e *Thrown) Error() string { return e.Message }
+func (e *Exception) Error() string { return e.Message }
 
-// Host does for a script what it cannot do itself.
+// Host performs I/O on behalf of a script. An *Exception from a method is thrown in the script; any
+// other error aborts the script.
 type Host interface {
-	// HTTP asks another server. An error is thrown in the script.
-	HTTP(r Request) (Response, error)
-	// Identity finds a user, nil when there is none.
-	Identity(name string) (*Identity, error)
-	// Search finds the one user who has a value under an attribute, nil when there is none.
-	Search(attribute, value string) (*Identity, error)
-	// Change replaces attributes of a user and returns what is stored then.
-	Change(name string, attributes map[string][]string) (*Identity, error)
-	// Env is a variable of the environment as scripts name them, such as esv.mail.host.
+	// SendRequest sends an outbound HTTP request and returns the response.
+	SendRequest(r Request) (Response, error)
+	// LookupUser returns the user with the given name, or nil if there is no such user.
+	LookupUser(name string) (*Identity, error)
+	// SearchUser returns the user whose attribute has the given value, or nil unless exactly one
+	// user matches.
+	SearchUser(attribute, value string) (*Identity, error)
+	// UpdateUser replaces the given attributes of a user and returns the updated user.
+	UpdateUser(name string, attributes map[string][]string) (*Identity, error)
+	// Env returns the value of an environment variable (ESV), such as esv.mail.host.
 	Env(name string) (string, bool)
-	// Secret is the text of a secret by its label.
+	// Secret returns the value of the secret with the given label.
 	Secret(label string) (string, error)
-	// Mail has a mail made of a template of the realm and sent.
-	Mail(m Mail) error
-	// Log tells the operator.
-	Log(level, text string)
+	// SendEmail renders one of the realm's email templates and sends the result.
+	SendEmail(m Mail) error
+	// Log writes a message from the script to the server's log.
+	Log(level, msg string)
 }
 
-// Request is one to another server.
+// Request is an outbound HTTP request from a script or a node.
 type Request struct {
 	Method  string              `json:"method"`
 	URL     string              `json:"url"`
 	Headers map[string][]string `json:"headers"`
 	Body    string              `json:"body"`
-	// Certificate, with its key, both PEM, is shown to the server; empty for none. Scripts have
-	// none.
+	// Certificate is an optional PEM client certificate and private key for mutual TLS. Only nodes
+	// can set it, not scripts.
 	Certificate string `json:"-"`
 }
 
-// Response answers a Request.
+// Response is the response to an outbound HTTP request.
 type Response struct {
-	// At is when it came, in milliseconds since 1970.
-	At      int64               `json:"at"`
-	Status  int                 `json:"status"`
-	Reason  string              `json:"reason"` // Status in words
-	Headers map[string][]string `json:"headers"`
-	Body    string              `json:"body"`
+	// ReceivedAt is the time at which the response arrived, in Unix milliseconds.
+	ReceivedAt int64               `json:"at"`
+	Status     int                 `json:"status"`
+	Reason     string              `json:"reason"` // HTTP reason phrase, such as "Not Found"
+	Headers    map[string][]string `json:"headers"`
+	Body       string              `json:"body"`
 }
 
-// Identity is a user as scripts see one.
+// Identity is the view of a user that scripts receive.
 type Identity struct {
 	Name        string              `json:"name"`
 	UniversalID string              `json:"universalId"`
 	Attributes  map[string][]string `json:"attributes"`
 }
 
-// Mail is one to a user. Values are what its template calls "object".
+// Mail is a script's request to send an email from a template. The template reads Values as
+// {{object.NAME}}.
 type Mail struct {
 	Template, To string
 	Locales      []string

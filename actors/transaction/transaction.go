@@ -1,8 +1,8 @@
-// Package transaction is what a user authorises by a journey of its own, such as
-// a payment: AM's transactional authorisation, with its back-channel calls
-// (am-contract section 1.8).
+// Package transaction implements the state machine of PingAM's transactional authorization and
+// backchannel authentication, in which a user approves one operation, such as a payment, by
+// completing a journey.
 //
-// The package is pure; where transactions are kept is their keeper's business.
+// The package does no I/O. Package effect stores the transactions.
 package transaction
 
 import (
@@ -20,64 +20,64 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Life is how long a transaction can be authorised, and asked about.
-const Life = 10 * time.Minute
+// Lifetime is how long after its creation a transaction can be approved or queried.
+const Lifetime = 10 * time.Minute
 
-// Limits of what a transaction may say, in bytes.
+// Size limits for the fields of a Request.
 const (
-	MaxData     = 16 << 10
-	maxName     = 255
-	maxTracking = 36
+	MaxDataBytes       = 16 << 10
+	maxNameBytes       = 255
+	maxTrackingIDBytes = 36
 )
 
-// State is how far a transaction has come, by AM's word for it.
+// State is the progress of a transaction. The values are PingAM's.
 type State string
 
-// The states. A transaction is in progress from the first journey on that is
-// begun for it, and completed once for good.
+// Transaction states. A transaction becomes InProgress when its first login starts. Completed is
+// final.
 const (
 	Created    State = "CREATED"
 	InProgress State = "IN_PROGRESS"
 	Completed  State = "COMPLETED"
 )
 
-// Result is what came of a transaction, by AM's word for it.
+// Result is the decision on a transaction. The values are PingAM's.
 type Result string
 
-// The results.
+// Transaction results. The result is Unknown until the transaction is completed.
 const (
 	Unknown  Result = "UNKNOWN"
 	Approved Result = "APPROVED"
 	Denied   Result = "DENIED"
 )
 
-// Request is what somebody wants authorised.
+// Request describes an operation that an application wants a user to approve.
 type Request struct {
 	Tree string `json:"tree"`
-	// Subject is who is to authorise it; empty: whoever's session the journey
-	// runs in.
+	// Subject is the name of the user who must approve the transaction. If it is empty, the user of
+	// the login's session approves.
 	Subject string `json:"subject,omitempty"`
-	// Session, when set, is the session that the journey has to run in.
+	// Session, if set, is the only session from which the transaction can be approved.
 	Session session.Handle `json:"session,omitempty"`
-	// Data is what the journey is to know: a JSON object, nil for none.
+	// Data is an optional JSON object that is passed to the approval journey.
 	Data json.RawMessage `json:"data,omitempty"`
-	// Retry lets the user try again after a journey that failed.
+	// Retry keeps the transaction open after a failed login, so that the user can try again.
 	Retry bool `json:"retry,omitempty"`
-	// TrackingID is the caller's name for it in records.
+	// TrackingID is an ID that the caller chooses to find the transaction in audit records.
 	TrackingID string `json:"trackingId,omitempty"`
 }
 
-// Check says what is wrong with a request; the text is for its sender.
-func (r Request) Check() error {
+// Validate checks the fields of the request. The error message is safe to return to the client.
+func (r Request) Validate() error {
 	switch {
-	case r.Tree == "" || len(r.Tree) > maxName:
+	case r.Tree == "" || len(r.Tree) > maxNameBytes:
 		return errors.New("value: a journey name is required")
-	case len(r.Subject) > maxName:
+	case len(r.Subject) > maxNameBytes:
 		return errors.New("subject: the name is too long")
-	case len(r.Data) > MaxData:
-		return fmt.Errorf("data: more than %d bytes", MaxData)
-	case len(r.TrackingID) > maxTracking || strings.Trim(r.TrackingID, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") != "":
-		return fmt.Errorf("trackingId: up to %d letters, digits, hyphens and underscores", maxTracking)
+	case len(r.Data) > MaxDataBytes:
+		return fmt.Errorf("data: more than %d bytes", MaxDataBytes)
+	case len(r.TrackingID) > maxTrackingIDBytes || strings.Trim(r.TrackingID, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") != "":
+		return fmt.Errorf("trackingId: up to %d letters, digits, hyphens and underscores", maxTrackingIDBytes)
 	}
 	if r.Session != "" {
 		if _, err := r.Session.ID(); err != nil {
@@ -93,107 +93,109 @@ func (r Request) Check() error {
 	return nil
 }
 
-// Transaction is a request on its way. It is a plain value.
+// Transaction is a Request together with its approval state. Its methods return an updated copy and
+// do not modify the receiver.
 type Transaction struct {
 	Version int        `json:"v"`
 	Realm   realm.Name `json:"realm"`
 	Request Request    `json:"request"`
 	State   State      `json:"state"`
 	Result  Result     `json:"result"`
-	// Account is the id of the subject's account when the transaction was initiated.
-	// Both are empty for a transaction without a subject, and for one of the first
-	// release.
+	// Account is the ID of the subject's account at the time Initiated. Both fields are empty if
+	// the transaction has no subject or was created by release 0.1.0.
 	Account   string    `json:"account,omitempty"`
 	Initiated time.Time `json:"initiated,omitzero"`
-	// Properties are the session properties that the journey set.
+	// Properties are the session properties that the approval journey set.
 	Properties map[string]string `json:"properties,omitempty"`
-	// By names the attempt that completed it.
-	By string `json:"by,omitempty"`
+	// CompletedBy identifies the request that completed the transaction, so that a retry of that
+	// request gets the same result.
+	CompletedBy string `json:"by,omitempty"`
 }
 
-const version = 1
+const formatVersion = 1
 
-// New is a transaction that nobody has looked at yet.
-func New(r realm.Name, q Request) Transaction {
-	return Transaction{Version: version, Realm: r, Request: q, State: Created, Result: Unknown}
+// New returns a transaction in the state Created.
+func New(r realm.Name, req Request) Transaction {
+	return Transaction{Version: formatVersion, Realm: r, Request: req, State: Created, Result: Unknown}
 }
 
-// Encode writes a transaction as JSON with a version in it.
+// Encode returns the transaction as JSON, including its format version.
 func (t Transaction) Encode() ([]byte, error) { return json.Marshal(t) }
 
-// Decode reads what Encode wrote.
+// Decode parses the output of Encode. It rejects unknown format versions.
 func Decode(raw []byte) (Transaction, error) {
 	var t Transaction
-	if err := json.Unmarshal(raw, &t); err != nil || t.Version != version {
+	if err := json.Unmarshal(raw, &t); err != nil || t.Version != formatVersion {
 		return Transaction{}, errors.New("not a transaction of a known version")
 	}
 	return t, nil
 }
 
-// What can be wrong with an attempt to authorise a transaction.
+// Errors of an attempt to approve a transaction.
 var (
-	// ErrUnknown: there is no such transaction in the realm, or it is over.
+	// ErrUnknown means that the transaction does not exist in the realm, has expired or is already
+	// completed.
 	ErrUnknown = errors.New("the transaction is unknown or has ended")
-	// ErrSession: it is for another session or another user.
-	ErrSession = errors.New("the transaction is for another session")
+	// ErrWrongSession means that the transaction belongs to another session or another user.
+	ErrWrongSession = errors.New("the transaction is for another session")
 )
 
-// Begin is the transaction with a journey begun for it by somebody with a
-// session, nil for none.
-func (t Transaction) Begin(r realm.Name, x *session.Session) (Transaction, error) {
+// Begin returns the transaction in the state InProgress, after checking that the caller may start
+// an approval login for it. sess is the caller's session, or nil.
+func (t Transaction) Begin(r realm.Name, sess *session.Session) (Transaction, error) {
 	switch {
 	case t.Realm != r || t.State == Completed:
 		return t, ErrUnknown
-	case !t.in(x),
-		t.Request.Subject != "" && x != nil && !strings.EqualFold(x.Principal.Username, t.Request.Subject):
-		return t, ErrSession
+	case !t.allowsSession(sess),
+		t.Request.Subject != "" && sess != nil && !strings.EqualFold(sess.Principal.Username, t.Request.Subject):
+		return t, ErrWrongSession
 	}
 	t.State = InProgress
 	return t, nil
 }
 
-// in reports whether somebody's session is the one that the transaction is tied to,
-// if it is. A session that its holder keeps has a handle that says more than the
-// ID, so that the IDs are compared.
-func (t Transaction) in(x *session.Session) bool {
+// allowsSession reports whether the transaction is bound to sess or to no session at all. It
+// compares session IDs, because the handle of a client-side session contains more than the ID.
+func (t Transaction) allowsSession(sess *session.Session) bool {
 	if t.Request.Session == "" {
 		return true
 	}
 	id, err := t.Request.Session.ID()
-	return err == nil && x != nil && x.ID == id
+	return err == nil && sess != nil && sess.ID == id
 }
 
-// User is whose success authorises the transaction in a journey of somebody with
-// this session; empty for anybody's.
-func (t Transaction) User(x *session.Session) string {
-	if x != nil {
-		return x.Principal.Username
+// RequiredUser returns the name of the user who must authenticate to approve the transaction: the
+// owner of sess, or else the request's subject. An empty name means that any user may approve.
+func (t Transaction) RequiredUser(sess *session.Session) string {
+	if sess != nil {
+		return sess.Principal.Username
 	}
 	return t.Request.Subject
 }
 
-// Settle is the transaction after the end of a journey; by names the attempt,
-// the same when it is made again. ok is false when another attempt has completed
-// the transaction, and so nothing has changed. One that failed leaves it open if
-// its user may try again.
-func (t Transaction) Settle(approved bool, properties map[string]string, by string) (_ Transaction, ok bool) {
+// Complete returns the transaction with the result of an approval login recorded. A failed login
+// leaves the transaction open if Request.Retry is set.
+//
+// attemptID is an idempotency key that stays the same when a request is retried. If another attempt
+// has already completed the transaction, nothing changes and ok is false.
+func (t Transaction) Complete(approved bool, properties map[string]string, attemptID string) (_ Transaction, ok bool) {
 	switch {
 	case t.State == Completed:
-		return t, t.By == by && approved == (t.Result == Approved)
+		return t, t.CompletedBy == attemptID && approved == (t.Result == Approved)
 	case approved:
-		t.State, t.Result, t.Properties, t.By = Completed, Approved, properties, by
+		t.State, t.Result, t.Properties, t.CompletedBy = Completed, Approved, properties, attemptID
 	case !t.Request.Retry:
-		t.State, t.Result, t.By = Completed, Denied, by
+		t.State, t.Result, t.CompletedBy = Completed, Denied, attemptID
 	}
 	return t, true
 }
 
-// ID names a transaction for its user: a random UUID.
+// ID is the random UUID by which clients refer to a transaction.
 type ID uuid.UUID
 
 func (id ID) String() string { return uuid.UUID(id).String() }
 
-// NewID draws an ID.
+// NewID generates a random transaction ID.
 func NewID(random io.Reader) (ID, error) {
 	id, err := uuid.NewRandomFromReader(random)
 	if err != nil {
@@ -202,17 +204,18 @@ func NewID(random io.Reader) (ID, error) {
 	return ID(id), err
 }
 
-// Key is what the transaction is kept under: who reads the store cannot make the
-// id of it.
-func (id ID) Key() [16]byte {
+// StoreKey returns the key under which the transaction is stored. The key is a hash, so read access
+// to the store does not reveal the ID.
+func (id ID) StoreKey() [16]byte {
 	sum := sha256.Sum256(append([]byte("sojourn transaction\x00"), id[:]...))
 	return [16]byte(sum[:16])
 }
 
-// ParseID reads what String wrote.
-func ParseID(text string) (ID, error) {
-	id, err := uuid.Parse(text)
-	if err != nil || id.String() != text {
+// ParseID parses a transaction ID in canonical UUID form. It returns ErrUnknown for any other
+// string.
+func ParseID(s string) (ID, error) {
+	id, err := uuid.Parse(s)
+	if err != nil || id.String() != s {
 		return ID{}, ErrUnknown
 	}
 	return ID(id), nil

@@ -26,13 +26,13 @@ func TestCheck(t *testing.T) {
 		{"a handle that is none", transaction.Request{Tree: "Pay", Session: "shandle:x"}, false},
 		{"data that is no object", transaction.Request{Tree: "Pay", Data: json.RawMessage(`[1]`)}, false},
 		{"data that is null", transaction.Request{Tree: "Pay", Data: json.RawMessage(`null`)}, false},
-		{"too much data", transaction.Request{Tree: "Pay", Data: json.RawMessage(`{"a":"` + strings.Repeat("a", transaction.MaxData) + `"}`)}, false},
+		{"too much data", transaction.Request{Tree: "Pay", Data: json.RawMessage(`{"a":"` + strings.Repeat("a", transaction.MaxDataBytes) + `"}`)}, false},
 		{"a long name for records", transaction.Request{Tree: "Pay", TrackingID: strings.Repeat("a", 37)}, false},
 		{"a name for records with a space", transaction.Request{Tree: "Pay", TrackingID: "a b"}, false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if err := tt.q.Check(); (err == nil) != tt.ok {
+			if err := tt.q.Validate(); (err == nil) != tt.ok {
 				t.Errorf("%v", err)
 			}
 		})
@@ -49,7 +49,7 @@ func TestLife(t *testing.T) {
 	held := transaction.New("/alpha", transaction.Request{Tree: "Pay", Session: kept.Handle()})
 	named := transaction.New("/alpha", transaction.Request{Tree: "Pay", Subject: "demo"})
 	open := transaction.New("/alpha", transaction.Request{Tree: "Pay"})
-	done, _ := open.Settle(true, nil, "a")
+	done, _ := open.Complete(true, nil, "a")
 	for name, c := range map[string]struct {
 		t     transaction.Transaction
 		realm string
@@ -57,12 +57,12 @@ func TestLife(t *testing.T) {
 		want  error
 	}{
 		"tied, in its session":     {tied, "/alpha", &mine, nil},
-		"tied, in another":         {tied, "/alpha", &other, transaction.ErrSession},
-		"tied, in none":            {tied, "/alpha", nil, transaction.ErrSession},
+		"tied, in another":         {tied, "/alpha", &other, transaction.ErrWrongSession},
+		"tied, in none":            {tied, "/alpha", nil, transaction.ErrWrongSession},
 		"tied, kept by its holder": {held, "/alpha", &kept, nil},
-		"tied, kept by another":    {held, "/alpha", &other, transaction.ErrSession},
+		"tied, kept by another":    {held, "/alpha", &other, transaction.ErrWrongSession},
 		"for somebody":             {named, "/alpha", &mine, nil},
-		"for somebody, by another": {named, "/alpha", &other, transaction.ErrSession},
+		"for somebody, by another": {named, "/alpha", &other, transaction.ErrWrongSession},
 		"for somebody, in none":    {named, "/alpha", nil, nil},
 		"of another realm":         {open, "/beta", &mine, transaction.ErrUnknown},
 		"over":                     {done, "/alpha", &mine, transaction.ErrUnknown},
@@ -75,29 +75,29 @@ func TestLife(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, begun.State, err)
 		}
 	}
-	if named.User(nil) != "demo" || named.User(&mine) != "Demo" || open.User(nil) != "" {
+	if named.RequiredUser(nil) != "demo" || named.RequiredUser(&mine) != "Demo" || open.RequiredUser(nil) != "" {
 		t.Error("the wrong user may authorise")
 	}
 
 	properties := map[string]string{"a": "b"}
-	approved, ok := open.Settle(true, properties, "a")
+	approved, ok := open.Complete(true, properties, "a")
 	if !ok || approved.State != transaction.Completed || approved.Result != transaction.Approved || approved.Properties["a"] != "b" {
 		t.Errorf("approved: %+v, %v", approved, ok)
 	}
-	if again, ok := approved.Settle(false, nil, "b"); ok || again.Result != transaction.Approved {
+	if again, ok := approved.Complete(false, nil, "b"); ok || again.Result != transaction.Approved {
 		t.Errorf("denied after that: %+v, %v", again, ok)
 	}
-	if again, ok := approved.Settle(true, nil, "a"); !ok || again.Properties["a"] != "b" {
+	if again, ok := approved.Complete(true, nil, "a"); !ok || again.Properties["a"] != "b" {
 		t.Errorf("approved again by the same attempt: %+v, %v", again, ok)
 	}
-	if _, ok := approved.Settle(true, nil, "b"); ok {
+	if _, ok := approved.Complete(true, nil, "b"); ok {
 		t.Error("approved again by another attempt")
 	}
-	if denied, ok := open.Settle(false, nil, "a"); !ok || denied.State != transaction.Completed || denied.Result != transaction.Denied {
+	if denied, ok := open.Complete(false, nil, "a"); !ok || denied.State != transaction.Completed || denied.Result != transaction.Denied {
 		t.Errorf("denied: %+v, %v", denied, ok)
 	}
 	patient := transaction.New("/alpha", transaction.Request{Tree: "Pay", Retry: true})
-	if denied, ok := patient.Settle(false, nil, "a"); !ok || denied.State == transaction.Completed || denied.Result != transaction.Unknown {
+	if denied, ok := patient.Complete(false, nil, "a"); !ok || denied.State == transaction.Completed || denied.Result != transaction.Unknown {
 		t.Errorf("denied, to be tried again: %+v, %v", denied, ok)
 	}
 }
@@ -110,7 +110,7 @@ func TestIDs(t *testing.T) {
 	if again, err := transaction.ParseID(id.String()); err != nil || again != id {
 		t.Errorf("read back as %s, %v", again, err)
 	}
-	if key := id.Key(); key == [16]byte(id) {
+	if key := id.StoreKey(); key == [16]byte(id) {
 		t.Error("the store has the id")
 	}
 	for _, text := range []string{"", "x", strings.ToUpper(id.String()), id.String() + "0", "ffffffffffff-ffff-4fff-bfff-ffffffff", strings.ReplaceAll(id.String(), "-", "")} {

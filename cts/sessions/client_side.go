@@ -46,7 +46,7 @@ func (s *Service) createClientSide(ctx context.Context, sess session.Session) (s
 	if err := s.ensureRealmMarker(ctx, sess.Principal.Realm); err != nil {
 		return session.CreateResult{}, err
 	}
-	settings, err := s.config.Realms.Realm(ctx, sess.Principal.Realm)
+	settings, err := s.config.Realms.SettingsIncludingInactive(ctx, sess.Principal.Realm)
 	if err != nil {
 		return session.CreateResult{}, err
 	}

@@ -32,7 +32,7 @@ func (s *Service) End(ctx context.Context, cause session.Cause, list ...session.
 			continue
 		}
 		existed[i] = true
-		settings, err := s.config.Realms.Realm(ctx, list[i].Principal.Realm)
+		settings, err := s.config.Realms.SettingsIncludingInactive(ctx, list[i].Principal.Realm)
 		if err != nil {
 			return nil, err
 		}

@@ -136,7 +136,7 @@ func (r *rig) valid(token session.TokenID) bool {
 // realms have the settings that they are given, else the defaults.
 type realms map[realm.Name]func(*realm.Settings)
 
-func (m realms) Realm(_ context.Context, name realm.Name) (*realm.Settings, error) {
+func (m realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*realm.Settings, error) {
 	s := realm.DefaultSettings()
 	if edit := m[name]; edit != nil {
 		edit(&s)

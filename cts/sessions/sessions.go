@@ -74,7 +74,7 @@ type Store interface {
 // Realms provides the settings of realms, which callers must not modify. It returns default
 // settings for a deleted realm, because sessions can outlive their realm.
 type Realms interface {
-	Realm(ctx context.Context, name realm.Name) (*realm.Settings, error)
+	SettingsIncludingInactive(ctx context.Context, name realm.Name) (*realm.Settings, error)
 }
 
 // Grants revokes the OAuth grants that sessions have authorized.

@@ -36,7 +36,7 @@ type Sessions interface {
 type Realms interface {
 	// Realm returns journey.ErrNoRealm for certain absence; an inactive realm
 	// is there. Any other error means that nothing is known.
-	Realm(ctx context.Context, name realm.Name) (*realm.Settings, error)
+	SettingsIncludingInactive(ctx context.Context, name realm.Name) (*realm.Settings, error)
 }
 
 // Config is what the frame needs. Fields without a default are required.

@@ -239,7 +239,7 @@ func unescapePath(part string) string {
 
 // SettingsOf returns the settings of a realm, as Realms.Realm does.
 func (r *Request) SettingsOf(name realm.Name) (*realm.Settings, error) {
-	return r.h.cfg.Realms.Realm(r.Context(), name)
+	return r.h.cfg.Realms.SettingsIncludingInactive(r.Context(), name)
 }
 
 // MayGoTo reports whether a client may be led to target: where the realm allows it,

@@ -39,7 +39,7 @@ func (k known) Client(_ context.Context, _ realm.Name, id string) (*realm.Client
 	return nil, realm.ErrNoClient
 }
 
-func (known) HasOrigin(context.Context, realm.Name, string) (bool, error) { return false, nil }
+func (known) AllowsClientOrigin(context.Context, realm.Name, string) (bool, error) { return false, nil }
 
 // publisher serves a key set, and counts who asks.
 type publisher struct {

@@ -34,9 +34,9 @@ func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, u user) (m
 		if err != nil {
 			return nil, err
 		}
-		made, known, err = s.config.Claims(r.Context(), r.Realm, p.ClaimsScript, script.Claims{
-			User: u.Name, Told: own, Scopes: g.Scopes, Address: r.HTTP.URL.Path, Headers: headers, Parameters: parameters,
-			Client: script.Application{ID: c.ID, Grants: c.GrantTypes, Scopes: c.Scopes, Redirects: c.RedirectURIs, Properties: c.Properties},
+		made, known, err = s.config.Claims(r.Context(), r.Realm, p.ClaimsScript, script.ClaimsInput{
+			User: u.Name, BaseClaims: own, Scopes: g.Scopes, RequestPath: r.HTTP.URL.Path, Headers: headers, Parameters: parameters,
+			Client: script.OAuthClient{ID: c.ID, GrantTypes: c.GrantTypes, Scopes: c.Scopes, RedirectURIs: c.RedirectURIs, Properties: c.Properties},
 		}, func(ctx context.Context) (map[string]string, error) { return s.givenIn(ctx, g) })
 		if err != nil { // as in AM: nobody knows what the application would make of other claims
 			return nil, fmt.Errorf("build claims: %w", err)

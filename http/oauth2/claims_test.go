@@ -73,13 +73,13 @@ func TestClaims(t *testing.T) {
 // stock has the script that every realm finds under AM's id, and a user.
 type stock struct{ who identity.Identity }
 
-func (s stock) Claims(ctx context.Context, _ realm.Name, _ string, about script.Claims, session func(context.Context) (map[string]string, error)) (map[string]json.RawMessage, bool, error) {
-	stored, _ := script.Stock("36863ffb-40ec-48b9-94b1-9a99f71cc3b5")
+func (s stock) Claims(ctx context.Context, _ realm.Name, _ string, about script.ClaimsInput, session func(context.Context) (map[string]string, error)) (map[string]json.RawMessage, bool, error) {
+	stored, _ := script.Builtin("36863ffb-40ec-48b9-94b1-9a99f71cc3b5")
 	p, err := script.NewProgram(stored, nil)
 	if err != nil {
 		return nil, false, err
 	}
-	r, err := machine.DefaultLimits().Run(ctx, p, &script.World{Claims: &about}, one{who: s.who})
+	r, err := machine.DefaultLimits().Run(ctx, p, &script.Input{Claims: &about}, one{who: s.who})
 	return r.Claims, true, err
 }
 
@@ -90,7 +90,7 @@ type one struct {
 	who identity.Identity
 }
 
-func (o one) Identity(string) (*script.Identity, error) {
+func (o one) LookupUser(string) (*script.Identity, error) {
 	attributes := map[string][]string{"uid": {o.who.Name}}
 	maps.Copy(attributes, o.who.Profile())
 	return &script.Identity{Name: o.who.Name, Attributes: attributes}, nil
@@ -102,8 +102,8 @@ type scripted struct {
 	err    error
 }
 
-func (s scripted) Claims(ctx context.Context, _ realm.Name, id string, about script.Claims, find func(context.Context) (map[string]string, error)) (map[string]json.RawMessage, bool, error) {
-	if about.User != "ann" || about.Client.ID != "app" || about.Told["sub"] != "ann" {
+func (s scripted) Claims(ctx context.Context, _ realm.Name, id string, about script.ClaimsInput, find func(context.Context) (map[string]string, error)) (map[string]json.RawMessage, bool, error) {
+	if about.User != "ann" || about.Client.ID != "app" || about.BaseClaims["sub"] != "ann" {
 		return nil, false, errors.New("it was asked about somebody else")
 	}
 	if fmt.Sprint(about.Parameters, about.Headers) != "map[own:[1]] map[]" {
@@ -163,7 +163,7 @@ func TestEmailVerified(t *testing.T) {
 		`{"email":"ann@example.com","email_verified":true}`: `{"email":"ann@example.com","email_verified":true,"sub":"ann"}`,
 		`{"email":"ann@example.com","email_verified":null}`: `{"email":"ann@example.com","sub":"ann"}`,
 	} {
-		run := func(context.Context, realm.Name, string, script.Claims, func(context.Context) (map[string]string, error)) (made map[string]json.RawMessage, known bool, err error) {
+		run := func(context.Context, realm.Name, string, script.ClaimsInput, func(context.Context) (map[string]string, error)) (made map[string]json.RawMessage, known bool, err error) {
 			err = json.Unmarshal([]byte(result), &made)
 			return made, true, err
 		}

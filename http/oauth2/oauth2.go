@@ -62,7 +62,7 @@ type Clients interface {
 	// it returns is shared.
 	Client(ctx context.Context, r realm.Name, id string) (*realm.Client, error)
 	// HasOrigin reports whether a client of the realm lists an origin.
-	HasOrigin(ctx context.Context, r realm.Name, origin string) (bool, error)
+	AllowsClientOrigin(ctx context.Context, r realm.Name, origin string) (bool, error)
 }
 
 // Signer signs what applications can check by themselves.
@@ -119,7 +119,7 @@ type Config struct {
 	// Claims runs a realm's own script that says what applications are told of a user; nil: there
 	// are none. There may be none of that id, and known is false then. session finds the properties
 	// of the user's session, nil when that is over.
-	Claims func(ctx context.Context, r realm.Name, id string, about script.Claims, session func(context.Context) (map[string]string, error)) (
+	Claims func(ctx context.Context, r realm.Name, id string, about script.ClaimsInput, session func(context.Context) (map[string]string, error)) (
 		told map[string]json.RawMessage, known bool, err error)
 	// Call asks other servers for the keys that clients publish, those servers alone that the
 	// operator lists; nil: clients cannot publish any.
@@ -213,7 +213,7 @@ func (s *Server) route(r *api.Request, fault error) {
 		fault = api.NotFound(path)
 	}
 	if path != atAuthorize && r.CORS(func(origin string) bool { // of all but what no page of another site may read
-		listed, err := s.config.Clients.HasOrigin(r.Context(), r.Realm, origin)
+		listed, err := s.config.Clients.AllowsClientOrigin(r.Context(), r.Realm, origin)
 		return err == nil && listed
 	}) {
 		return

@@ -160,7 +160,7 @@ func (c clients) Client(_ context.Context, r realm.Name, id string) (*realm.Clie
 	return nil, realm.ErrNoClient
 }
 
-func (c clients) HasOrigin(_ context.Context, r realm.Name, origin string) (bool, error) {
+func (c clients) AllowsClientOrigin(_ context.Context, r realm.Name, origin string) (bool, error) {
 	for _, one := range c {
 		for _, listed := range one.Origins {
 			if listed == origin && r != realm.Root {

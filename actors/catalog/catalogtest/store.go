@@ -1,4 +1,4 @@
-// Package catalogtest has the documents of a cluster in memory, for tests.
+// Package catalogtest provides an in-memory document store for tests.
 package catalogtest
 
 import (
@@ -13,87 +13,89 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Store is what a cluster's store keeps for its catalogs. The zero value is
-// empty and ready to use.
+// Store is an in-memory implementation of catalog.DocumentStore. The zero value is empty and ready
+// to use.
 type Store struct {
-	// Fault, when there is one, is what each write ends with.
-	Fault atomic.Pointer[error]
+	// WriteErr, if set, is the error that every call of PutDocument returns.
+	WriteErr atomic.Pointer[error]
 
 	mu     sync.Mutex
 	docs   []realm.Document
-	writes int // by PutDocument
-	puts   int // by Put
+	writes int // number of documents stored by PutDocument
+	puts   int // number of documents stored by Put and PutRaw
 }
 
-// Put stores a document of the root realm, as if another member had. It panics when
-// the body is not JSON.
-func (m *Store) Put(kind realm.DocumentKind, id, body string) {
+// Put stores a document in the root realm, as if another member had written it. It panics if body
+// is not valid JSON.
+func (s *Store) Put(kind realm.DocumentKind, id, body string) {
 	if !json.Valid([]byte(body)) {
 		panic("not JSON: " + body)
 	}
-	m.PutRaw(kind, realm.Root, id, body)
+	s.PutRaw(kind, realm.Root, id, body)
 }
 
-// PutRaw stores any text as a document of a realm.
-func (m *Store) PutRaw(kind realm.DocumentKind, r realm.Name, id, body string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.docs = slices.DeleteFunc(m.docs, func(d realm.Document) bool { return d.Kind == kind && d.Realm == r && d.ID == id })
-	m.puts++
-	m.docs = append(m.docs, realm.Document{Kind: kind, Realm: r, ID: id, Body: []byte(body), Rev: "p" + strconv.Itoa(m.puts)})
+// PutRaw stores a document in a realm without checking that body is valid JSON.
+func (s *Store) PutRaw(kind realm.DocumentKind, r realm.Name, id, body string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.docs = slices.DeleteFunc(s.docs, func(d realm.Document) bool { return d.Kind == kind && d.Realm == r && d.ID == id })
+	s.puts++
+	s.docs = append(s.docs, realm.Document{Kind: kind, Realm: r, ID: id, Body: []byte(body), Rev: "p" + strconv.Itoa(s.puts)})
 }
 
-// The ends of a tree, and the node of those that PutMessage makes.
+// IDs of the success and failure nodes of every tree, and of the Message node that PutMessageTree
+// stores.
 const (
-	Success   = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
-	Failure   = "e301438c-0bd0-429c-ab0c-66126501069a"
-	MessageID = "00000000-0000-4000-8000-000000000006"
+	Success       = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
+	Failure       = "e301438c-0bd0-429c-ab0c-66126501069a"
+	MessageNodeID = "00000000-0000-4000-8000-000000000006"
 )
 
-// PutMessage stores a tree that shows a message and ends.
-func (m *Store) PutMessage(name, message string) {
-	m.Put(realm.KindNode, MessageID, fmt.Sprintf(`{"_type":{"_id":"MessageNode"},"message":{"en":%q}}`, message))
-	m.Put(realm.KindTree, name, fmt.Sprintf(`{"entryNodeId":%q,"nodes":{%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}}}}`,
-		MessageID, MessageID, Success, Failure))
+// PutMessageTree stores a tree that consists of a single Message node.
+func (s *Store) PutMessageTree(name, message string) {
+	s.Put(realm.KindNode, MessageNodeID, fmt.Sprintf(`{"_type":{"_id":"MessageNode"},"message":{"en":%q}}`, message))
+	s.Put(realm.KindTree, name, fmt.Sprintf(`{"entryNodeId":%q,"nodes":{%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}}}}`,
+		MessageNodeID, MessageNodeID, Success, Failure))
 }
 
-// Remove deletes a document of the root realm.
-func (m *Store) Remove(kind realm.DocumentKind, id string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.docs = slices.DeleteFunc(m.docs, func(d realm.Document) bool { return d.Kind == kind && d.ID == id })
+// Remove deletes the documents with the given kind and ID from all realms.
+func (s *Store) Remove(kind realm.DocumentKind, id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.docs = slices.DeleteFunc(s.docs, func(d realm.Document) bool { return d.Kind == kind && d.ID == id })
 }
 
-// Become makes these documents the same as others, as when replication catches up.
-func (m *Store) Become(others *Store) {
-	others.mu.Lock()
-	docs := slices.Clone(others.docs)
-	others.mu.Unlock()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.docs = docs
+// CopyFrom replaces the documents of s with those of other, to simulate replication catching up.
+func (s *Store) CopyFrom(other *Store) {
+	other.mu.Lock()
+	docs := slices.Clone(other.docs)
+	other.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.docs = docs
 }
 
-// Writes is how many documents were stored by PutDocument.
-func (m *Store) Writes() int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.writes
+// Writes returns the number of documents that PutDocument has stored.
+func (s *Store) Writes() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.writes
 }
 
-// Together calls read with a way to get documents.
-func (m *Store) ViewDocuments(ctx context.Context, read func(realm.DocumentGetter) error) error {
+// ViewDocuments calls read with a getter for the store's documents. Unlike the real store, it
+// provides no snapshot isolation.
+func (s *Store) ViewDocuments(ctx context.Context, read func(realm.DocumentGetter) error) error {
 	return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
-		return m.Document(ctx, kind, r, id)
+		return s.Document(ctx, kind, r, id)
 	})
 }
 
-// Documents returns all of a kind in a realm.
-func (m *Store) Documents(_ context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+// Documents returns all documents of one kind in a realm.
+func (s *Store) Documents(_ context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	var out []realm.Document
-	for _, d := range m.docs {
+	for _, d := range s.docs {
 		if d.Kind == kind && d.Realm == r {
 			out = append(out, d)
 		}
@@ -101,53 +103,54 @@ func (m *Store) Documents(_ context.Context, kind realm.DocumentKind, r realm.Na
 	return out, nil
 }
 
-// Document returns one, or realm.ErrNoDocument.
-func (m *Store) Document(_ context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if i := m.find(kind, r, id); i >= 0 {
-		return m.docs[i], nil
+// Document returns one document, or realm.ErrNoDocument if it does not exist.
+func (s *Store) Document(_ context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := s.indexOf(kind, r, id); i >= 0 {
+		return s.docs[i], nil
 	}
 	return realm.Document{}, realm.ErrNoDocument
 }
 
-func (m *Store) find(kind realm.DocumentKind, r realm.Name, id string) int {
-	return slices.IndexFunc(m.docs, func(d realm.Document) bool { return d.Kind == kind && d.Realm == r && d.ID == id })
+func (s *Store) indexOf(kind realm.DocumentKind, r realm.Name, id string) int {
+	return slices.IndexFunc(s.docs, func(d realm.Document) bool { return d.Kind == kind && d.Realm == r && d.ID == id })
 }
 
-// PutDocument stores a document under a precondition, or returns Fault.
-func (m *Store) PutDocument(_ context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if err := m.Fault.Load(); err != nil {
+// PutDocument stores a document if the precondition holds. If WriteErr is set, it returns that
+// error instead.
+func (s *Store) PutDocument(_ context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.WriteErr.Load(); err != nil {
 		return realm.Document{}, false, *err
 	}
-	i := m.find(d.Kind, d.Realm, d.ID)
-	if i >= 0 && p.IfNoneMatch || p.IfMatch != "" && (i < 0 || p.IfMatch != m.docs[i].Rev) {
+	i := s.indexOf(d.Kind, d.Realm, d.ID)
+	if i >= 0 && p.IfNoneMatch || p.IfMatch != "" && (i < 0 || p.IfMatch != s.docs[i].Rev) {
 		return realm.Document{}, false, realm.ErrConflict
 	}
-	m.writes++
-	d.Rev = strconv.Itoa(m.writes)
+	s.writes++
+	d.Rev = strconv.Itoa(s.writes)
 	if i >= 0 {
-		m.docs[i] = d
+		s.docs[i] = d
 	} else {
-		m.docs = append(m.docs, d)
+		s.docs = append(s.docs, d)
 	}
 	return d, i < 0, nil
 }
 
-// DeleteDocument removes a document under a precondition.
-func (m *Store) DeleteDocument(_ context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	i := m.find(kind, r, id)
+// DeleteDocument removes a document if the precondition holds, and returns the removed document.
+func (s *Store) DeleteDocument(_ context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := s.indexOf(kind, r, id)
 	switch {
 	case i < 0:
 		return realm.Document{}, realm.ErrNoDocument
-	case p.IfMatch != "" && p.IfMatch != m.docs[i].Rev:
+	case p.IfMatch != "" && p.IfMatch != s.docs[i].Rev:
 		return realm.Document{}, realm.ErrConflict
 	}
-	was := m.docs[i]
-	m.docs = slices.Delete(m.docs, i, i+1)
-	return was, nil
+	deleted := s.docs[i]
+	s.docs = slices.Delete(s.docs, i, i+1)
+	return deleted, nil
 }

@@ -1,4 +1,4 @@
-// Package judge says what keeps scripts from running, before they do.
+// Package judge checks scripts statically, to find problems before the scripts run.
 package judge
 
 import (
@@ -18,97 +18,101 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Judge looks into scripts before they run.
-type Judge struct {
-	// Machines parse them, and know what there is for them.
-	Machines interface {
-		Run(ctx context.Context, p *script.Program, w *script.World, h script.Host) (script.Result, error)
-		Check(ctx context.Context, p *script.Program) error
+// Checker finds syntax errors and references to missing libraries, Java classes and bindings in
+// scripts.
+type Checker struct {
+	// Engine parses the scripts, and runs probes that detect which classes and bindings exist.
+	Engine interface {
+		Run(ctx context.Context, p *script.Program, input *script.Input, h script.Host) (script.Result, error)
+		CheckSyntax(ctx context.Context, p *script.Program) error
 	}
 }
 
-// Here is a Judge whose machines are of this process.
-func Here() Judge { return Judge{Machines: machine.DefaultLimits()} }
+// NewInProcess returns a Checker that uses a JavaScript engine in the current process.
+func NewInProcess() Checker { return Checker{Engine: machine.DefaultLimits()} }
 
-// Script says what keeps a script from running here as it does in AM: its text does not parse, or
-// names libraries, classes and bindings that are not there. beside are others that it may load, whose
-// own faults count too. What goes wrong only in a run is not looked for.
-func (by Judge) Script(ctx context.Context, s tree.Script, beside []tree.Script) ([]*script.Error, error) {
-	j := inquiry{Judge: by, libraries: map[string]tree.Script{}, texts: map[string]string{}, seen: map[string]bool{}}
-	for _, other := range beside {
-		if script.Requires(s.Text) && catalog.IsLibrary(catalog.StoredScript(other)) {
-			j.libraries[other.Name], j.texts[other.Name] = other, other.Text
+// Check returns the problems that would prevent a script from running as it does in PingAM: syntax
+// errors and references to missing libraries, classes or bindings. The script may load libraries
+// from others, and those are checked too. Check does not detect run-time errors.
+func (c Checker) Check(ctx context.Context, s tree.Script, others []tree.Script) ([]*script.Error, error) {
+	run := checkRun{Checker: c, libraries: map[string]tree.Script{}, librarySources: map[string]string{}, seen: map[string]bool{}}
+	for _, other := range others {
+		if script.MayRequireLibraries(s.Text) && catalog.IsLibrary(catalog.ScriptDefinition(other)) {
+			run.libraries[other.Name], run.librarySources[other.Name] = other, other.Text
 		}
 	}
-	err := j.script(ctx, s)
-	return j.faults, err
+	err := run.checkScript(ctx, s)
+	return run.problems, err
 }
 
-// Draft is Script for a text that is not stored yet. Where nothing says of which generation it is, it may be of
-// either.
-func (by Judge) Draft(ctx context.Context, s tree.Script, beside []tree.Script) ([]*script.Error, error) {
-	older, err := by.Script(ctx, s, beside)
-	if len(older) == 0 || err != nil || s.Attributes["context"] != nil || s.Attributes["evaluatorVersion"] != nil {
-		return older, err
+// CheckDraft is like Check for a script that has not been stored yet. If the script specifies
+// neither a context nor an evaluator version, it is checked as both a legacy and a next-generation
+// script, and the result with fewer problems is returned.
+func (c Checker) CheckDraft(ctx context.Context, s tree.Script, others []tree.Script) ([]*script.Error, error) {
+	legacyProblems, err := c.Check(ctx, s, others)
+	if len(legacyProblems) == 0 || err != nil || s.Attributes["context"] != nil || s.Attributes["evaluatorVersion"] != nil {
+		return legacyProblems, err
 	}
 	s.Attributes = map[string]json.RawMessage{"evaluatorVersion": json.RawMessage(`"2.0"`)}
-	newer, err := by.Script(ctx, s, beside)
-	if len(newer) < len(older) {
-		return newer, err
+	nextGenProblems, err := c.Check(ctx, s, others)
+	if len(nextGenProblems) < len(legacyProblems) {
+		return nextGenProblems, err
 	}
-	return older, err
+	return legacyProblems, err
 }
 
-// inquiry looks at a script, and at the libraries that it loads.
-type inquiry struct {
-	Judge
+// checkRun collects the problems of one script and of the libraries that it loads.
+type checkRun struct {
+	Checker
 
-	libraries map[string]tree.Script
-	texts     map[string]string // of the libraries
-	seen      map[string]bool
-	faults    []*script.Error
+	libraries      map[string]tree.Script
+	librarySources map[string]string // source code of each library, by name
+	seen           map[string]bool
+	problems       []*script.Error
 }
 
-func (j *inquiry) script(ctx context.Context, s tree.Script) error {
-	stored := catalog.StoredScript(s)
-	p, err := script.NewProgram(stored, j.texts)
+// checkScript adds the problems of s to run.problems, and recursively checks each library that s
+// requires.
+func (run *checkRun) checkScript(ctx context.Context, s tree.Script) error {
+	def := catalog.ScriptDefinition(s)
+	p, err := script.NewProgram(def, run.librarySources)
 	if err != nil {
-		j.faults = append(j.faults, &script.Error{Script: s.Name, Text: err.Error()})
+		run.problems = append(run.problems, &script.Error{Script: s.Name, Text: err.Error()})
 		return nil
 	}
-	library := catalog.IsLibrary(stored)
-	if fault := unread(p.Text); fault != nil {
-		fault.Script = s.Name
-		j.faults = append(j.faults, fault)
+	isLibrary := catalog.IsLibrary(def)
+	if problem := checkSourceText(p.Text); problem != nil {
+		problem.Script = s.Name
+		run.problems = append(run.problems, problem)
 		return nil
 	}
-	if fault := j.parse(ctx, p, library); fault != nil {
-		j.faults = append(j.faults, fault)
+	if problem := run.checkSyntax(ctx, p, isLibrary); problem != nil {
+		run.problems = append(run.problems, problem)
 		return nil
 	}
-	if text := without(p.Text, false); strings.ContainsRune(text, utf8.RuneError) {
-		j.faults = append(j.faults, &script.Error{
-			Script: p.Name, Line: lineOf(text, strings.IndexRune(text, utf8.RuneError)), Text: "the script contains \ufffd, which replaced a character that was not UTF-8: save the original as UTF-8",
+	if src := stripComments(p.Text, false); strings.ContainsRune(src, utf8.RuneError) {
+		run.problems = append(run.problems, &script.Error{
+			Script: p.Name, Line: lineAt(src, strings.IndexRune(src, utf8.RuneError)), Text: "the script contains \ufffd, which replaced a character that was not UTF-8: save the original as UTF-8",
 		})
 	}
-	faults, err := j.missing(ctx, p, library)
+	problems, err := run.findMissingNames(ctx, p, isLibrary)
 	if err != nil {
 		return err
 	}
-	j.faults = append(j.faults, faults...)
-	if !p.Next { // it has no require
+	run.problems = append(run.problems, problems...)
+	if !p.Next { // legacy scripts cannot load libraries
 		return nil
 	}
-	for _, asked := range required(p.Text) {
-		other, there := j.libraries[asked.name]
+	for _, ref := range findRequiredLibraries(p.Text) {
+		other, found := run.libraries[ref.name]
 		switch {
-		case !there:
-			j.faults = append(j.faults, &script.Error{
-				Script: p.Name, Line: asked.line, Text: fmt.Sprintf("library %q not found: add a script with that name and the context LIBRARY", asked.name),
+		case !found:
+			run.problems = append(run.problems, &script.Error{
+				Script: p.Name, Line: ref.line, Text: fmt.Sprintf("library %q not found: add a script with that name and the context LIBRARY", ref.name),
 			})
-		case !j.seen[asked.name]:
-			j.seen[asked.name] = true
-			if err := j.script(ctx, other); err != nil {
+		case !run.seen[ref.name]:
+			run.seen[ref.name] = true
+			if err := run.checkScript(ctx, other); err != nil {
 				return err
 			}
 		}
@@ -116,79 +120,84 @@ func (j *inquiry) script(ctx context.Context, s tree.Script) error {
 	return nil
 }
 
-// unread says why a text is no JavaScript at all.
-func unread(text string) *script.Error {
-	switch at := strings.IndexByte(text, 0); {
-	case strings.TrimSpace(text) == "":
+// checkSourceText returns an error if src cannot be JavaScript because it is empty or has the wrong
+// encoding.
+func checkSourceText(src string) *script.Error {
+	switch offset := strings.IndexByte(src, 0); {
+	case strings.TrimSpace(src) == "":
 		return &script.Error{Text: "the script is empty"}
-	case at >= 0:
-		return &script.Error{Line: lineOf(text, at), Text: "the script contains a zero byte and may be UTF-16: save it as UTF-8"}
-	case encoded.MatchString(strings.TrimSpace(text)):
+	case offset >= 0:
+		return &script.Error{Line: lineAt(src, offset), Text: "the script contains a zero byte and may be UTF-16: save it as UTF-8"}
+	case base64Pattern.MatchString(strings.TrimSpace(src)):
 		return &script.Error{Line: 1, Text: "the script is base64 of data that is not UTF-8: save it as UTF-8, then encode it"}
 	}
 	return nil
 }
 
-// parse says where a script does not parse. Nothing of it is run: that could hold up whoever asks.
-func (by Judge) parse(ctx context.Context, p *script.Program, library bool) *script.Error {
-	before, after := "", ""
-	if library { // it is the body of a function
-		before, after = "(function (module, exports) {", "\n})"
+// checkSyntax returns the script's syntax error, or nil. It never runs the script, because a script
+// could block the caller.
+func (c Checker) checkSyntax(ctx context.Context, p *script.Program, isLibrary bool) *script.Error {
+	prefix, suffix := "", ""
+	if isLibrary { // a library is evaluated as the body of a function
+		prefix, suffix = "(function (module, exports) {", "\n})"
 	}
-	fault, wrong := errors.AsType[*script.Error](by.Machines.Check(ctx, &script.Program{Name: p.Name, Text: before + p.Text + after, Next: p.Next}))
-	if wrong && fault.Line == 1 {
-		fault.Column -= len(before)
+	problem, failed := errors.AsType[*script.Error](c.Engine.CheckSyntax(ctx, &script.Program{Name: p.Name, Text: prefix + p.Text + suffix, Next: p.Next}))
+	if failed && problem.Line == 1 {
+		problem.Column -= len(prefix)
 	}
-	return fault
+	return problem
 }
 
-// missing asks a script machine for the names that a script has: those of a class are a package there
-// when there is no such class.
-func (by Judge) missing(ctx context.Context, p *script.Program, library bool) ([]*script.Error, error) {
-	names := namesOf(p.Text, library)
+// findMissingNames returns a problem for each Java class or binding that the script uses but the
+// engine does not provide. It detects them by running a probe script. An unknown class name
+// evaluates to a Java package in the engine.
+func (c Checker) findMissingNames(ctx context.Context, p *script.Program, isLibrary bool) ([]*script.Error, error) {
+	names := findReferences(p.Text, isLibrary)
 	if len(names) == 0 {
 		return nil, nil
 	}
-	var gone []string
-	if err := by.ask(ctx, p, probe(names), &gone); err != nil || len(gone) == 0 {
+	var missing []string
+	if err := c.runProbe(ctx, p, buildProbeScript(names), &missing); err != nil || len(missing) == 0 {
 		return nil, err
 	}
 	other := *p
 	other.Next = !p.Next
-	var nowhere []string
-	if err := by.ask(ctx, &other, probe(names), &nowhere); err != nil {
+	var missingInOtherVersion []string
+	if err := c.runProbe(ctx, &other, buildProbeScript(names), &missingInOtherVersion); err != nil {
 		return nil, err
 	}
-	faults := make([]*script.Error, len(gone))
-	for i, what := range gone {
-		faults[i] = &script.Error{Script: p.Name, Line: names[what].line, Text: "there is no " + what}
-		if strings.HasPrefix(what, binding) && !slices.Contains(nowhere, what) {
-			faults[i].Text += map[bool]string{true: " in version 2.0 scripts, only in version 1.0", false: " in version 1.0 scripts, only in version 2.0"}[p.Next] + ": check the script's evaluatorVersion"
+	problems := make([]*script.Error, len(missing))
+	for i, name := range missing {
+		problems[i] = &script.Error{Script: p.Name, Line: names[name].line, Text: "there is no " + name}
+		if strings.HasPrefix(name, bindingPrefix) && !slices.Contains(missingInOtherVersion, name) {
+			problems[i].Text += map[bool]string{true: " in version 2.0 scripts, only in version 1.0", false: " in version 1.0 scripts, only in version 2.0"}[p.Next] + ": check the script's evaluatorVersion"
 		}
 	}
-	slices.SortStableFunc(faults, func(a, b *script.Error) int { return cmp.Compare(a.Line, b.Line) })
-	return faults, nil
+	slices.SortStableFunc(problems, func(a, b *script.Error) int { return cmp.Compare(a.Line, b.Line) })
+	return problems, nil
 }
 
-// probe is a script that answers with those names that are missing.
-func probe(names map[string]name) string {
-	var text strings.Builder
-	text.WriteString("var answer = [];\n")
-	for _, what := range slices.Sorted(maps.Keys(names)) {
-		fmt.Fprintf(&text, "try { if (%s) answer.push(%q); } catch (e) { answer.push(%q); }\n", names[what].missing, what, what)
+// buildProbeScript returns JavaScript that collects the names that the engine does not provide in
+// the array "answer".
+func buildProbeScript(names map[string]reference) string {
+	var src strings.Builder
+	src.WriteString("var answer = [];\n")
+	for _, key := range slices.Sorted(maps.Keys(names)) {
+		fmt.Fprintf(&src, "try { if (%s) answer.push(%q); } catch (e) { answer.push(%q); }\n", names[key].missingExpr, key, key)
 	}
-	return text.String()
+	return src.String()
 }
 
-// ask has a script of the same generation leave an answer.
-func (by Judge) ask(ctx context.Context, p *script.Program, text string, answer any) error {
-	world := &script.World{Realm: "/", Session: map[string]string{}}
+// runProbe runs the probe script src with the same evaluator version as p, and decodes the probe's
+// variable "answer" into result.
+func (c Checker) runProbe(ctx context.Context, p *script.Program, src string, result any) error {
+	input := &script.Input{Realm: "/", Session: map[string]string{}}
 	if p.Context == script.ClaimsContext {
-		world.Claims = &script.Claims{Told: map[string]any{}}
+		input.Claims = &script.ClaimsInput{BaseClaims: map[string]any{}}
 	}
-	r, err := by.Machines.Run(ctx, &script.Program{Name: p.Name, Next: p.Next, Text: text + "\nvar outcome = JSON.stringify(answer); void 0;"}, world, nil)
+	r, err := c.Engine.Run(ctx, &script.Program{Name: p.Name, Next: p.Next, Text: src + "\nvar outcome = JSON.stringify(answer); void 0;"}, input, nil)
 	if err != nil {
 		return fmt.Errorf("inspect script %q: %w", p.Name, err)
 	}
-	return json.Unmarshal([]byte(r.Outcome), answer)
+	return json.Unmarshal([]byte(r.Outcome), result)
 }

@@ -11,7 +11,7 @@ import (
 	"sojourn/actors/tree"
 )
 
-var local = judge.Here()
+var local = judge.NewInProcess()
 
 func stored(name, text, evaluator, context string) tree.Script {
 	return tree.Script{Name: name, Language: "JAVASCRIPT", Text: text, Attributes: map[string]json.RawMessage{
@@ -54,7 +54,7 @@ func TestScript(t *testing.T) {
 		"a mistake in a library": {newer, "require('outer')", `script "bad", line 2: SyntaxError: unexpected token in expression: ';'`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			faults, err := local.Script(t.Context(), stored("s", tt.text, tt.evaluator, "AUTHENTICATION_TREE_DECISION_NODE"), beside)
+			faults, err := local.Check(t.Context(), stored("s", tt.text, tt.evaluator, "AUTHENTICATION_TREE_DECISION_NODE"), beside)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -78,7 +78,7 @@ func TestScriptOfClaims(t *testing.T) {
 		`(function () { return new fr.Claim("a") }`:                  "SyntaxError",
 		`httpClient.send(new org.forgerock.http.protocol.Request())`: "",
 	} {
-		faults, err := local.Script(t.Context(), stored("s", text, "1.0", "OIDC_CLAIMS"), nil)
+		faults, err := local.Check(t.Context(), stored("s", text, "1.0", "OIDC_CLAIMS"), nil)
 		if err != nil || (len(faults) > 0) != (want != "") || want != "" && !strings.Contains(faults[0].Text, want) {
 			t.Errorf("%s: %v, %v, want %q", text, faults, err, want)
 		}
@@ -91,7 +91,7 @@ func TestMany(t *testing.T) {
 	for i := range 5000 {
 		fmt.Fprintf(&text, "var a%d = JavaImporter(com.acme.B); new a%d.B(); new com.acme.C%d();\n", i, i, i)
 	}
-	faults, err := local.Script(t.Context(), stored("s", text.String(), "1.0", ""), nil)
+	faults, err := local.Check(t.Context(), stored("s", text.String(), "1.0", ""), nil)
 	if err != nil || len(faults) == 0 || len(faults) > 1000 {
 		t.Errorf("%d faults, %v", len(faults), err)
 	}
@@ -100,12 +100,12 @@ func TestMany(t *testing.T) {
 // What is not stored yet may not say of which generation it is.
 func TestDraft(t *testing.T) {
 	for text, right := range map[string]bool{"sharedState.get('a')": true, "action.goTo('a')": true, "action.goTo(sharedState.get('a'))": false} {
-		if faults, err := local.Draft(t.Context(), tree.Script{Name: "s", Text: text}, nil); err != nil || right != (len(faults) == 0) {
+		if faults, err := local.CheckDraft(t.Context(), tree.Script{Name: "s", Text: text}, nil); err != nil || right != (len(faults) == 0) {
 			t.Errorf("%s, of either generation: %v, %v", text, faults, err)
 		}
 	}
 	groovy := tree.Script{Name: "s", Language: "GROOVY", Text: "def a = 1"}
-	if faults, err := local.Script(t.Context(), groovy, nil); err != nil || len(faults) != 1 || !strings.Contains(faults[0].Text, "GROOVY") {
+	if faults, err := local.Check(t.Context(), groovy, nil); err != nil || len(faults) != 1 || !strings.Contains(faults[0].Text, "GROOVY") {
 		t.Errorf("Groovy: %+v, %v", faults, err)
 	}
 }
@@ -113,7 +113,7 @@ func TestDraft(t *testing.T) {
 func BenchmarkScript(b *testing.B) {
 	s := stored("s", `var fr = JavaImporter(org.forgerock.openam.auth.node.api.Action); sharedState.get("a"); action = fr.Action.goTo("a").build()`, "1.0", "")
 	for b.Loop() {
-		if _, err := local.Script(b.Context(), s, nil); err != nil {
+		if _, err := local.Check(b.Context(), s, nil); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -5,126 +5,134 @@ import (
 	"strings"
 )
 
-// name is something that a script names: where, and an expression that is true when it is missing.
-type name struct {
-	line    int
-	missing string
+// reference is a script's use of a Java class or binding. missingExpr is a JavaScript expression
+// that is true if the class or binding does not exist.
+type reference struct {
+	line        int
+	missingExpr string
 }
 
-const binding = "binding "
+const bindingPrefix = "binding "
 
-// Whoever may write a script may write one that names much. Published ones stay far below.
+// These limits bound the work of checking a script that is crafted to contain many names. Published
+// scripts stay far below them.
 const (
-	maxNames    = 300
-	maxImported = 5000 // bytes
+	maxNames            = 300
+	maxImporterArgBytes = 5000 // maximum length of the argument list of a JavaImporter call
 )
 
 var (
-	encoded = regexp.MustCompile(`^[\w+/\r\n-]{16,}={0,2}$`)
-	// aside are the texts and comments of a script.
-	aside    = regexp.MustCompile(`"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|//[^\n]*|(?s:/\*.*?\*/)`)
-	require  = regexp.MustCompile(`\brequire\(\s*["']([^"'\n]+)["']\s*\)`)
-	class    = regexp.MustCompile(`\b(?:java|javax|org|com)(?:\.[a-z_]\w*)+\.[A-Z]\w*`)
-	imports  = regexp.MustCompile(`\bJavaImporter\(([\w.,\s]*)\)`)
-	importer = regexp.MustCompile(`(\w+)\s*=\s*(?:new\s+)?JavaImporter\(([\w.,\s]*)\)`)
-	with     = regexp.MustCompile(`\bwith\s*\(\s*(\w+)\s*\)`)
-	// bound are the bindings that AM gives to scripts of one generation or the other.
-	bound = regexp.MustCompile(`(?:^|[^.\w$])(action|callbacks|callbacksBuilder|cookieName|existingSession|httpClient|idRepository|JavaImporter|jwtAssertion|jwtValidator|` +
+	base64Pattern = regexp.MustCompile(`^[\w+/\r\n-]{16,}={0,2}$`)
+	// stringOrCommentPattern matches a JavaScript string literal or comment.
+	stringOrCommentPattern    = regexp.MustCompile(`"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|//[^\n]*|(?s:/\*.*?\*/)`)
+	requirePattern            = regexp.MustCompile(`\brequire\(\s*["']([^"'\n]+)["']\s*\)`)
+	classPattern              = regexp.MustCompile(`\b(?:java|javax|org|com)(?:\.[a-z_]\w*)+\.[A-Z]\w*`)
+	importerCallPattern       = regexp.MustCompile(`\bJavaImporter\(([\w.,\s]*)\)`)
+	importerAssignmentPattern = regexp.MustCompile(`(\w+)\s*=\s*(?:new\s+)?JavaImporter\(([\w.,\s]*)\)`)
+	withPattern               = regexp.MustCompile(`\bwith\s*\(\s*(\w+)\s*\)`)
+	// bindingPattern matches the bindings that PingAM provides to legacy or next-generation
+	// scripts.
+	bindingPattern = regexp.MustCompile(`(?:^|[^.\w$])(action|callbacks|callbacksBuilder|cookieName|existingSession|httpClient|idRepository|JavaImporter|jwtAssertion|jwtValidator|` +
 		`logger|nodeState|openidm|policy|realm|requestCookies|requestHeaders|requestParameters|require|resumedFromSuspend|` +
 		`scriptName|secrets|sharedState|systemEnv|transientState|utils)\b`)
-	taken = regexp.MustCompile(`(?:\b(\w+)\.|(?:^|[^.\w]))([A-Z]\w*)`)
+	shortClassPattern = regexp.MustCompile(`(?:\b(\w+)\.|(?:^|[^.\w]))([A-Z]\w*)`)
 )
 
-// lineOf is the line of a place in a text.
-func lineOf(text string, at int) int { return 1 + strings.Count(text[:at], "\n") }
+// lineAt returns the 1-based number of the line that contains a byte offset in src.
+func lineAt(src string, offset int) int { return 1 + strings.Count(src[:offset], "\n") }
 
-// without is a text without its comments, and without what stands in quotes if that is wanted. All else
-// stays in its line, whose end is "\n".
-func without(text string, quotes bool) string {
-	return aside.ReplaceAllStringFunc(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), func(part string) string {
+// stripComments removes the comments from src, and also empties its string literals if stripStrings
+// is set. It preserves line numbers and converts line endings to "\n".
+func stripComments(src string, stripStrings bool) string {
+	return stringOrCommentPattern.ReplaceAllStringFunc(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(src), func(part string) string {
 		switch {
 		case part[0] == '/':
 			return " " + strings.Repeat("\n", strings.Count(part, "\n"))
-		case quotes:
+		case stripStrings:
 			return `""`
 		}
 		return part
 	})
 }
 
-// required are the libraries that a script loads by their names.
-func required(text string) (all []asked) {
-	text = without(text, false)
-	for _, at := range require.FindAllStringSubmatchIndex(text, -1) {
-		all = append(all, asked{text[at[2]:at[3]], lineOf(text, at[0])})
+// findRequiredLibraries returns the libraries that a script loads by calling require with a string
+// literal.
+func findRequiredLibraries(src string) (all []libraryRef) {
+	src = stripComments(src, false)
+	for _, match := range requirePattern.FindAllStringSubmatchIndex(src, -1) {
+		all = append(all, libraryRef{src[match[2]:match[3]], lineAt(src, match[0])})
 	}
 	return all
 }
 
-type asked struct {
+type libraryRef struct {
 	name string
 	line int
 }
 
-// namesOf are the classes and bindings that a script names and does not make itself, as far as maxNames goes.
-func namesOf(text string, library bool) map[string]name {
-	text = without(text, true)
-	names := map[string]name{}
-	add := func(what string, at int, missing string) {
-		if _, there := names[what]; !there && len(names) < maxNames {
-			names[what] = name{lineOf(text, at), missing}
+// findReferences returns the Java classes and bindings that a script uses without defining them, up
+// to maxNames. The keys are descriptions such as "class java.util.Date".
+func findReferences(src string, isLibrary bool) map[string]reference {
+	src = stripComments(src, true)
+	names := map[string]reference{}
+	add := func(key string, at int, missingExpr string) {
+		if _, found := names[key]; !found && len(names) < maxNames {
+			names[key] = reference{lineAt(src, at), missingExpr}
 		}
 	}
-	// To import a class that is not there harms nobody who does not use it.
-	used := imports.ReplaceAllStringFunc(text, func(part string) string { return strings.Repeat(" ", len(part)) })
-	for _, at := range class.FindAllStringIndex(used, -1) {
-		add("class "+text[at[0]:at[1]], at[0], "String("+text[at[0]:at[1]]+").startsWith('[JavaPackage')")
+	// Ignore JavaImporter arguments, because importing a missing class is harmless unless the class
+	// is used.
+	used := importerCallPattern.ReplaceAllStringFunc(src, func(part string) string { return strings.Repeat(" ", len(part)) })
+	for _, at := range classPattern.FindAllStringIndex(used, -1) {
+		add("class "+src[at[0]:at[1]], at[0], "String("+src[at[0]:at[1]]+").startsWith('[JavaPackage')")
 	}
-	given, bare := importersOf(text)
-	for _, at := range taken.FindAllStringSubmatchIndex(used, -1) {
-		from, short := "", text[at[4]:at[5]]
-		if from = bare[short]; at[2] >= 0 {
-			from = text[at[2]:at[3]]
+	importerArgs, importerByClass := findImporters(src)
+	for _, at := range shortClassPattern.FindAllStringSubmatchIndex(used, -1) {
+		from, short := "", src[at[4]:at[5]]
+		if from = importerByClass[short]; at[2] >= 0 {
+			from = src[at[2]:at[3]]
 		}
-		if imported, there := given[from]; there {
+		if imported, found := importerArgs[from]; found {
 			add("class "+short+" in the packages of "+from, at[4], "!('"+short+"' in JavaImporter("+imported+"))")
 		}
 	}
-	if library { // it is given what it needs by whoever loads it
+	if isLibrary { // a library receives its bindings from the script that loads it
 		return names
 	}
 	seen := map[string]bool{}
-	for _, at := range bound.FindAllStringSubmatchIndex(text, -1) {
-		one := text[at[2]:at[3]]
-		if !seen[one] && !makes(text, one) {
-			add(binding+one, at[2], "typeof "+one+" === 'undefined'")
+	for _, at := range bindingPattern.FindAllStringSubmatchIndex(src, -1) {
+		binding := src[at[2]:at[3]]
+		if !seen[binding] && !definesOrTests(src, binding) {
+			add(bindingPrefix+binding, at[2], "typeof "+binding+" === 'undefined'")
 		}
-		seen[one] = true
+		seen[binding] = true
 	}
 	return names
 }
 
-// importersOf are a script's importers with what each is given, and the classes that "with" makes known by their
-// short names, with their importers.
-func importersOf(text string) (given, bare map[string]string) {
-	given, bare = map[string]string{}, map[string]string{}
-	for _, found := range importer.FindAllStringSubmatch(text, -1) {
-		if len(given) < maxNames && len(found[2]) < maxImported {
-			given[found[1]] = found[2]
+// findImporters finds a script's JavaImporter variables. importerArgs maps each variable to its
+// argument list. importerByClass maps each short class name that a "with" statement brings into
+// scope to its importer variable.
+func findImporters(src string) (importerArgs, importerByClass map[string]string) {
+	importerArgs, importerByClass = map[string]string{}, map[string]string{}
+	for _, match := range importerAssignmentPattern.FindAllStringSubmatch(src, -1) {
+		if len(importerArgs) < maxNames && len(match[2]) < maxImporterArgBytes {
+			importerArgs[match[1]] = match[2]
 		}
 	}
-	for _, found := range with.FindAllStringSubmatch(text, -1) {
-		for _, name := range class.FindAllString(given[found[1]], -1) {
-			bare[name[strings.LastIndexByte(name, '.')+1:]] = found[1]
+	for _, match := range withPattern.FindAllStringSubmatch(src, -1) {
+		for _, name := range classPattern.FindAllString(importerArgs[match[1]], -1) {
+			importerByClass[name[strings.LastIndexByte(name, '.')+1:]] = match[1]
 		}
 	}
-	return given, bare
+	return importerArgs, importerByClass
 }
 
-// makes reports whether a script has a name of its own making, or asks whether it is there.
-func makes(text, name string) bool {
-	return regexp.MustCompile(`\b(?:var|let|const|function|typeof)\s+` + name + `\b` + // declared
-		`|\b` + name + `\s*(?:=[^=]|:)` + // set, or the key of an object
-		`|\bfunction\b[^(]*\([^)]*\b` + name + `\b[^)]*\)|\([^()]*\b` + name + `\b[^()]*\)\s*=>|\b` + name + `\s*=>`, // a parameter
-	).MatchString(text)
+// definesOrTests reports whether a script declares or assigns name, or tests it with typeof. Such a
+// name need not exist as a binding.
+func definesOrTests(src, name string) bool {
+	return regexp.MustCompile(`\b(?:var|let|const|function|typeof)\s+` + name + `\b` + // a declaration or typeof test
+		`|\b` + name + `\s*(?:=[^=]|:)` + // an assignment or object key
+		`|\bfunction\b[^(]*\([^)]*\b` + name + `\b[^)]*\)|\([^()]*\b` + name + `\b[^()]*\)\s*=>|\b` + name + `\s*=>`, // a function parameter
+	).MatchString(src)
 }

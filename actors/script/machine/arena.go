@@ -10,77 +10,82 @@ import (
 	"modernc.org/libquickjs"
 )
 
-// memory is where one QuickJS machine has all that it allocates. A copy of it is a copy of
-// the machine, and putting that back undoes whatever a script has done. So a machine is
-// made ready once, and each script finds it as new.
-type memory struct {
-	tls  *libc.TLS
-	base uintptr // of a header, and the blocks after it
-	kept []byte
+// arena is one contiguous region that holds all allocations of a QuickJS engine. A copy of the
+// arena is a snapshot of the engine, and restoring the snapshot undoes everything that a script
+// did. An engine is therefore initialized only once, and every script starts from the same state.
+type arena struct {
+	tls      *libc.TLS
+	base     uintptr // start of the arena: an arenaHeader, followed by the blocks
+	snapshot []byte
 }
 
-// header is what the memory itself keeps: where free space begins, how far that ever was, and
-// lists of freed blocks by their sizes. It lies in the memory, since it belongs to its state.
-type header struct {
-	next  uintptr
-	most  uintptr
-	freed [sizes]uintptr
+// arenaHeader is the allocator's state: the start of unused space, its high-water mark, and one
+// free list for each size class. It is stored inside the arena, so that snapshots include it.
+type arenaHeader struct {
+	next      uintptr
+	highWater uintptr
+	freeLists [numSizeClasses]uintptr
 }
 
 const (
-	addresses = 128 << 20 // reserved; what a script may use is bounded by Limits.Memory
-	sizes     = 4 * 28
-	before    = 16      // bytes in front of a block, which hold its size
-	large     = 4 << 20 // more than that is not held for the next script
+	arenaBytes       = 128 << 20 // reserved address space; Limits.Memory limits actual use
+	numSizeClasses   = 4 * 28
+	blockHeaderBytes = 16      // each block is preceded by a header that holds its size
+	maxRetainedBytes = 4 << 20 // if a script uses more, its pages are returned to the OS
 )
 
-// allocator is how QuickJS is told to allocate.
-var allocator = libquickjs.TJSMallocFunctions{ //nolint:gochecknoglobals // QuickJS reads it
-	Fjs_malloc: function(allocate), Fjs_free: function(release), Fjs_realloc: function(reallocate), Fjs_malloc_usable_size: function(usable),
+// allocator holds the functions through which QuickJS allocates from an arena.
+var allocator = libquickjs.TJSMallocFunctions{ //nolint:gochecknoglobals // QuickJS needs a stable address
+	Fjs_malloc: funcPointer(allocate), Fjs_free: funcPointer(freeBlock), Fjs_realloc: funcPointer(reallocate), Fjs_malloc_usable_size: funcPointer(usableSize),
 }
 
-func allocatorAt() uintptr {
-	return uintptr(unsafe.Pointer(&allocator)) //nolint:gosec // a variable of the package stays where it is
+func allocatorAddress() uintptr {
+	return uintptr(unsafe.Pointer(&allocator)) //nolint:gosec // package-level variables never move
 }
 
-func newMemory(tls *libc.TLS) (*memory, error) {
-	base := libc.Xmalloc(tls, addresses)
+func newArena(tls *libc.TLS) (*arena, error) {
+	base := libc.Xmalloc(tls, arenaBytes)
 	if base == 0 {
 		return nil, errors.New("cannot allocate memory for scripts")
 	}
-	*headerAt(base) = header{next: base + unsafe.Sizeof(header{})}
-	return &memory{tls: tls, base: base}, nil
+	*headerAt(base) = arenaHeader{next: base + unsafe.Sizeof(arenaHeader{})}
+	return &arena{tls: tls, base: base}, nil
 }
 
-func (m *memory) free() { libc.Xfree(m.tls, m.base) }
+func (a *arena) free() { libc.Xfree(a.tls, a.base) }
 
-// keep remembers the memory as it is now, for restore.
-func (m *memory) keep() { m.kept = slices.Clone(bytesAt(m.base, headerAt(m.base).next-m.base)) }
+// takeSnapshot copies the used part of the arena for restoreSnapshot.
+func (a *arena) takeSnapshot() {
+	a.snapshot = slices.Clone(bytesAt(a.base, headerAt(a.base).next-a.base))
+}
 
-func (m *memory) restore() {
-	end := m.base + uintptr(len(m.kept))
-	if most := headerAt(m.base).most; most > end+large {
-		giveBack(end, most)
+// restoreSnapshot resets the arena to its snapshot. If the last script used more than
+// maxRetainedBytes, it also returns those pages to the operating system.
+func (a *arena) restoreSnapshot() {
+	end := a.base + uintptr(len(a.snapshot))
+	if highWater := headerAt(a.base).highWater; highWater > end+maxRetainedBytes {
+		releasePages(end, highWater)
 	}
-	copy(bytesAt(m.base, uintptr(len(m.kept))), m.kept)
+	copy(bytesAt(a.base, uintptr(len(a.snapshot))), a.snapshot)
 }
 
-// pointer is an address of QuickJS, which Go's collector knows nothing of.
-func pointer(address uintptr) unsafe.Pointer {
-	return *(*unsafe.Pointer)(unsafe.Pointer(&address)) //nolint:gosec // it is none of Go's memory
+// toPointer converts an address in QuickJS's memory, which the garbage collector does not manage,
+// to an unsafe.Pointer.
+func toPointer(address uintptr) unsafe.Pointer {
+	return *(*unsafe.Pointer)(unsafe.Pointer(&address)) //nolint:gosec // the address is outside the Go heap
 }
 
-func headerAt(base uintptr) *header { return (*header)(pointer(base)) }
+func headerAt(base uintptr) *arenaHeader { return (*arenaHeader)(toPointer(base)) }
 
 func bytesAt(address, size uintptr) []byte {
-	return unsafe.Slice((*byte)(pointer(address)), size) //nolint:gosec // as above
+	return unsafe.Slice((*byte)(toPointer(address)), size) //nolint:gosec // the address is outside the Go heap
 }
 
-func sizeOf(block uintptr) *uintptr { return (*uintptr)(pointer(block - before)) }
+func blockSize(block uintptr) *uintptr { return (*uintptr)(toPointer(block - blockHeaderBytes)) }
 
-// fit is the size of the block for so many bytes, and its place in header.freed: there are
-// four sizes up to each power of two.
-func fit(bytes uintptr) (uintptr, int) {
+// sizeClass rounds an allocation up to its size class, and returns the block size and the index
+// into arenaHeader.freeLists. There are four size classes for each power of two.
+func sizeClass(bytes uintptr) (uintptr, int) {
 	bytes = (max(bytes, 32) + 15) &^ 15
 	power := bits.Len(uint(bytes - 1))
 	step := uintptr(1) << (power - 3)
@@ -88,71 +93,78 @@ func fit(bytes uintptr) (uintptr, int) {
 	return bytes, 4*(power-5) + int(bytes/step) - 5
 }
 
+// allocate implements malloc for QuickJS. It reuses a block from the free list of the size class,
+// or else takes unused space from the arena. It returns 0 if the memory limit is reached.
 func allocate(_ *libc.TLS, state uintptr, bytes libquickjs.Size_t) uintptr {
-	s := (*libquickjs.TJSMallocState)(pointer(state))
-	if bytes > addresses || s.Fmalloc_size+bytes > s.Fmalloc_limit {
+	s := (*libquickjs.TJSMallocState)(toPointer(state))
+	if bytes > arenaBytes || s.Fmalloc_size+bytes > s.Fmalloc_limit {
 		return 0
 	}
 	h := headerAt(s.Fopaque)
-	size, at := fit(uintptr(bytes))
-	block := h.freed[at]
+	size, class := sizeClass(uintptr(bytes))
+	block := h.freeLists[class]
 	if block != 0 {
-		h.freed[at] = *(*uintptr)(pointer(block))
+		h.freeLists[class] = *(*uintptr)(toPointer(block))
 	} else {
-		block = h.next + before
-		if block+size > s.Fopaque+addresses {
+		block = h.next + blockHeaderBytes
+		if block+size > s.Fopaque+arenaBytes {
 			return 0
 		}
 		h.next = block + size
-		h.most = max(h.most, h.next)
-		*sizeOf(block) = size
+		h.highWater = max(h.highWater, h.next)
+		*blockSize(block) = size
 	}
 	s.Fmalloc_count++
-	s.Fmalloc_size += libquickjs.Size_t(size + before)
+	s.Fmalloc_size += libquickjs.Size_t(size + blockHeaderBytes)
 	return block
 }
 
-func release(_ *libc.TLS, state, block uintptr) {
+// freeBlock implements free for QuickJS. The arena's last block becomes unused space again, and any
+// other block goes on its free list.
+func freeBlock(_ *libc.TLS, state, block uintptr) {
 	if block == 0 {
 		return
 	}
-	s := (*libquickjs.TJSMallocState)(pointer(state))
+	s := (*libquickjs.TJSMallocState)(toPointer(state))
 	h := headerAt(s.Fopaque)
-	size := *sizeOf(block)
+	size := *blockSize(block)
 	s.Fmalloc_count--
-	s.Fmalloc_size -= libquickjs.Size_t(size + before)
+	s.Fmalloc_size -= libquickjs.Size_t(size + blockHeaderBytes)
 	if block+size == h.next {
-		h.next = block - before
+		h.next = block - blockHeaderBytes
 		return
 	}
-	_, at := fit(size)
-	*(*uintptr)(pointer(block)) = h.freed[at]
-	h.freed[at] = block
+	_, class := sizeClass(size)
+	*(*uintptr)(toPointer(block)) = h.freeLists[class]
+	h.freeLists[class] = block
 }
 
+// reallocate implements realloc for QuickJS. It keeps the block if the new size fits and uses more
+// than half of it.
 func reallocate(tls *libc.TLS, state, block uintptr, bytes libquickjs.Size_t) uintptr {
 	if block == 0 || bytes == 0 {
-		release(tls, state, block)
+		freeBlock(tls, state, block)
 		if bytes == 0 {
 			return 0
 		}
 		return allocate(tls, state, bytes)
 	}
-	had := *sizeOf(block)
-	if wanted := uintptr(bytes); wanted <= had && wanted > had/2 {
+	oldSize := *blockSize(block)
+	if wanted := uintptr(bytes); wanted <= oldSize && wanted > oldSize/2 {
 		return block
 	}
 	moved := allocate(tls, state, bytes)
 	if moved != 0 {
-		copy(bytesAt(moved, uintptr(bytes)), bytesAt(block, had))
-		release(tls, state, block)
+		copy(bytesAt(moved, uintptr(bytes)), bytesAt(block, oldSize))
+		freeBlock(tls, state, block)
 	}
 	return moved
 }
 
-func usable(_ *libc.TLS, block uintptr) libquickjs.Size_t {
+// usableSize implements malloc_usable_size for QuickJS.
+func usableSize(_ *libc.TLS, block uintptr) libquickjs.Size_t {
 	if block == 0 {
 		return 0
 	}
-	return libquickjs.Size_t(*sizeOf(block))
+	return libquickjs.Size_t(*blockSize(block))
 }

@@ -1,4 +1,4 @@
 package machine
 
-// giveBack lets the system have the memory between two addresses. Here it is kept.
-func giveBack(_, _ uintptr) {}
+// releasePages does nothing on Windows, so the pages stay resident.
+func releasePages(_, _ uintptr) {}

@@ -9,86 +9,89 @@ import (
 	"sojourn/actors/script"
 )
 
-// answering has what bindings ask answered by the machine itself, where that is a function of
-// its arguments and of the job, and else by ask.
-func answering(j Job, ask Ask) Ask {
-	random := rand.NewChaCha8(j.Seed)
-	return func(what, text string) (string, error) {
-		switch what {
+// withBuiltinCalls returns a HostFunc that forwards I/O calls to host and handles all other calls
+// locally. The local calls depend only on their arguments and on the job, including its random
+// seed, so they are deterministic.
+func withBuiltinCalls(job Job, host HostFunc) HostFunc {
+	random := rand.NewChaCha8(job.Seed)
+	return func(op, argsJSON string) (string, error) {
+		switch op {
 		case "log", "http", "identity", "search", "change", "mail", "env", "secret":
-			return ask(what, text)
+			return host(op, argsJSON)
 		}
-		return answered(text, func(a arguments) (any, error) {
-			switch what {
+		return handleJSONCall(argsJSON, func(args arguments) (any, error) {
+			switch op {
 			case "source":
-				line, column := arg[int](a, 0), arg[int](a, 1)
-				return [2]string{calleeAt(j.Text, line, column), j.Text[offsetOf(j.Text, line, column):]}, nil
+				line, column := arg[int](args, 0), arg[int](args, 1)
+				return [2]string{calleeAt(job.Source, line, column), job.Source[byteOffset(job.Source, line, column):]}, nil
 			case "uuid":
-				id := bytesOf(random, 16)
+				id := randomBytes(random, 16)
 				id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
 				return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:]), nil
 			case "random":
-				return signed(bytesOf(random, min(max(arg[int](a, 0), 0), 1<<16))), nil
+				return toJavaBytes(randomBytes(random, min(max(arg[int](args, 0), 0), 1<<16))), nil
 			case "chance":
 				return float64(random.Uint64()>>11) / (1 << 53), nil
 			}
-			return compute(what, a, random)
+			return computeBuiltin(op, args, random)
 		})
 	}
 }
 
-func bytesOf(random *rand.ChaCha8, n int) []byte {
+func randomBytes(random *rand.ChaCha8, n int) []byte {
 	raw := make([]byte, n)
-	_, _ = random.Read(raw) // it never fails
+	_, _ = random.Read(raw) // ChaCha8.Read never fails
 	return raw
 }
 
-// answers is an Ask of a Host.
-func answers(h script.Host) Ask {
-	return func(what, text string) (string, error) {
-		return answered(text, func(a arguments) (any, error) {
-			switch what {
+// newHostFunc returns a HostFunc that dispatches each call from a script to the matching method of
+// h.
+func newHostFunc(h script.Host) HostFunc {
+	return func(op, argsJSON string) (string, error) {
+		return handleJSONCall(argsJSON, func(args arguments) (any, error) {
+			switch op {
 			case "log":
-				h.Log(arg[string](a, 0), arg[string](a, 1))
+				h.Log(arg[string](args, 0), arg[string](args, 1))
 				return nil, nil
 			case "http":
-				return h.HTTP(arg[script.Request](a, 0))
+				return h.SendRequest(arg[script.Request](args, 0))
 			case "identity":
-				return h.Identity(arg[string](a, 0))
+				return h.LookupUser(arg[string](args, 0))
 			case "search":
-				return h.Search(arg[string](a, 0), arg[string](a, 1))
+				return h.SearchUser(arg[string](args, 0), arg[string](args, 1))
 			case "change":
-				return h.Change(arg[string](a, 0), arg[map[string][]string](a, 1))
+				return h.UpdateUser(arg[string](args, 0), arg[map[string][]string](args, 1))
 			case "mail":
-				return nil, h.Mail(script.Mail{Template: arg[string](a, 0), To: arg[string](a, 1), Locales: arg[[]string](a, 2), Values: arg[map[string]any](a, 3)})
+				return nil, h.SendEmail(script.Mail{Template: arg[string](args, 0), To: arg[string](args, 1), Locales: arg[[]string](args, 2), Values: arg[map[string]any](args, 3)})
 			case "env":
-				value, ok := h.Env(arg[string](a, 0))
+				value, ok := h.Env(arg[string](args, 0))
 				if !ok {
 					return nil, nil
 				}
 				return value, nil
 			case "secret":
-				return h.Secret(arg[string](a, 0))
+				return h.Secret(arg[string](args, 0))
 			}
-			return nil, fmt.Errorf("the script made the unknown host call %q", what)
+			return nil, fmt.Errorf("the script made the unknown host call %q", op)
 		})
 	}
 }
 
 type arguments []json.RawMessage
 
-// answered is the answer to a list of arguments. An error that a script may catch is one, any
-// other ends it.
-func answered(text string, answer func(arguments) (any, error)) (string, error) {
-	var a arguments
-	err := json.Unmarshal([]byte(text), &a)
+// handleJSONCall decodes the arguments of a host call, passes them to handle, and encodes the
+// result as JSON. A *script.Exception is encoded too, so that the script can catch it. Any other
+// error is returned and aborts the script.
+func handleJSONCall(argsJSON string, handle func(arguments) (any, error)) (string, error) {
+	var args arguments
+	err := json.Unmarshal([]byte(argsJSON), &args)
 	var value any
 	if err == nil {
-		value, err = answer(a)
+		value, err = handle(args)
 	}
 	out := map[string]any{"value": value}
-	if thrown, ok := errors.AsType[*script.Thrown](err); ok {
-		out = map[string]any{"error": thrown.Message, "class": thrown.Class, "code": thrown.Code}
+	if exception, ok := errors.AsType[*script.Exception](err); ok {
+		out = map[string]any{"error": exception.Message, "class": exception.Class, "code": exception.Code}
 	} else if err != nil {
 		return "", err
 	}
@@ -96,11 +99,12 @@ func answered(text string, answer func(arguments) (any, error)) (string, error) 
 	return string(raw), err
 }
 
-// arg is an argument, the zero value for one that is absent or of another kind.
-func arg[T any](a arguments, i int) (out T) {
-	if i < len(a) && json.Unmarshal(a[i], &out) != nil {
-		var none T
-		return none
+// arg decodes argument i as a T. It returns the zero value if the argument is missing or has
+// another type.
+func arg[T any](args arguments, i int) (out T) {
+	if i < len(args) && json.Unmarshal(args[i], &out) != nil {
+		var zero T
+		return zero
 	}
 	return out
 }

@@ -5,47 +5,51 @@ import (
 	"unicode/utf8"
 )
 
-// calleeAt is what a script calls at a place, as browsers write it: f, a.b, a["b"], f(...).c. It is empty where that
-// has no name. QuickJS tells the place of the brackets, or of the "return" whose value is the call, and not what is
-// called.
-func calleeAt(text string, line, column int) string {
-	at := offsetOf(text, line, column)
-	s := &source{text: text}
-	s.read()
+// calleeAt returns the name of the function that the script calls at the given position, formatted
+// as in browser error messages: f, a.b, a["b"] or f(...).c. It returns "" if the callee has no
+// name.
+//
+// QuickJS errors do not name the callee. They give only the position of the argument list, or of
+// the "return" whose value is the call.
+func calleeAt(src string, line, column int) string {
+	offset := byteOffset(src, line, column)
+	s := &rewriter{src: src}
+	s.tokenize()
 	i := 0
-	for i < len(s.tokens) && s.tokens[i].from < at {
+	for i < len(s.tokens) && s.tokens[i].from < offset {
 		i++
 	}
-	if s.is(i, "return") {
+	if s.tokenIs(i, "return") {
 		if i = s.endOfStatement(i + 1); i >= 0 {
 			i = s.tokens[i].pair
 		}
 	}
 	i--
-	if s.is(i, "?.") {
+	if s.tokenIs(i, "?.") {
 		i--
 	}
-	return s.written(s.calleeBegin(i), i)
+	return s.formatCallee(s.calleeStart(i), i)
 }
 
-// offsetOf is a place, counted from 1 in lines and characters, in bytes.
-func offsetOf(text string, line, column int) int {
-	at := 0
+// byteOffset converts a 1-based line and column, counted in characters, to a byte offset in src.
+func byteOffset(src string, line, column int) int {
+	offset := 0
 	for ; line > 1; line-- {
-		at += strings.IndexByte(text[at:], '\n') + 1
+		offset += strings.IndexByte(src[offset:], '\n') + 1
 	}
-	for ; column > 1 && at < len(text); column-- {
-		_, size := utf8.DecodeRuneInString(text[at:])
-		at += size
+	for ; column > 1 && offset < len(src); column-- {
+		_, size := utf8.DecodeRuneInString(src[offset:])
+		offset += size
 	}
-	return at
+	return offset
 }
 
-// endOfStatement is the last token of a statement that goes on at i.
-func (s *source) endOfStatement(i int) int {
-	for begin := i; i < len(s.tokens) && !s.is(i, ";", "}"); i++ {
-		whole := s.kind(i-1, punctuation) && !s.is(i-1, ")", "]") // an operator wants more
-		if i > begin && !whole && !s.kind(i, punctuation) && strings.Contains(s.text[s.tokens[i-1].to:s.tokens[i].from], "\n") {
+// endOfStatement returns the index of the last token of the statement that contains token i,
+// scanning forward from i.
+func (s *rewriter) endOfStatement(i int) int {
+	for begin := i; i < len(s.tokens) && !s.tokenIs(i, ";", "}"); i++ {
+		afterOperator := s.hasKind(i-1, tokenPunctuation) && !s.tokenIs(i-1, ")", "]") // a newline after an operator does not end the statement
+		if i > begin && !afterOperator && !s.hasKind(i, tokenPunctuation) && strings.Contains(s.src[s.tokens[i-1].to:s.tokens[i].from], "\n") {
 			break
 		}
 		i = max(i, s.tokens[i].pair)
@@ -53,19 +57,20 @@ func (s *source) endOfStatement(i int) int {
 	return i - 1
 }
 
-// calleeBegin is where the expression begins that ends at i: names with dots, and the brackets behind them.
-func (s *source) calleeBegin(i int) int {
+// calleeStart returns the index of the first token of the member or call expression, such as
+// a.b(c)[d], that ends at token i.
+func (s *rewriter) calleeStart(i int) int {
 	for i >= 0 {
 		switch {
-		case s.is(i, ")", "]"):
+		case s.tokenIs(i, ")", "]"):
 			open := s.tokens[i].pair
-			if i = open - 1; s.is(i, "?.") {
+			if i = open - 1; s.tokenIs(i, "?.") {
 				i--
 			}
-			if !s.is(i, ")", "]") && (!s.kind(i, word) || s.is(i, "await", "else", "if", "in", "of", "return", "typeof", "void", "while", "with") && !s.is(i-1, ".")) {
+			if !s.tokenIs(i, ")", "]") && (!s.hasKind(i, tokenWord) || s.tokenIs(i, "await", "else", "if", "in", "of", "return", "typeof", "void", "while", "with") && !s.tokenIs(i-1, ".")) {
 				return open
 			}
-		case s.is(i-1, ".", "?."):
+		case s.tokenIs(i-1, ".", "?."):
 			i -= 2
 		default:
 			return i
@@ -74,20 +79,21 @@ func (s *source) calleeBegin(i int) int {
 	return i
 }
 
-// written are the tokens of an expression, without what it hands to calls; none of one that is long.
-func (s *source) written(from, to int) string {
+// formatCallee formats a range of tokens for an error message, with call arguments shortened to
+// "(...)". It returns "" if the expression is longer than about 100 bytes.
+func (s *rewriter) formatCallee(from, to int) string {
 	var out strings.Builder
 	for i := max(from, 0); i <= to; i++ {
 		switch {
 		case out.Len() > 100:
 			return ""
-		case s.is(i, inJava):
+		case s.tokenIs(i, javaStringWrapper):
 			end := s.tokens[i+1].pair
-			out.WriteString(s.written(i+2, end-1))
+			out.WriteString(s.formatCallee(i+2, end-1))
 			i = end
-		case !s.is(i, "("):
-			out.WriteString(s.at(i))
-		case i == from: // an expression in brackets has no name
+		case !s.tokenIs(i, "("):
+			out.WriteString(s.tokenText(i))
+		case i == from: // a parenthesized expression has no name
 			return ""
 		case s.tokens[i].pair == i+1:
 			out.WriteString("()")

@@ -38,7 +38,7 @@ func TestCallee(t *testing.T) {
 		"(function () {\n  var x = 1; return one(a.n, f(1)(2));\n})()": "f(...)",
 	} {
 		p := &script.Program{Name: "s", Text: "var i = 1, a = {n: 5, f: function () { return a }}; function f() { return a } function one() { return 1 }\n" + text}
-		_, err := machine.DefaultLimits().Run(t.Context(), p, &script.World{}, nil)
+		_, err := machine.DefaultLimits().Run(t.Context(), p, &script.Input{}, nil)
 		if want != "" {
 			want += " is "
 		}
@@ -57,7 +57,7 @@ func TestLibraryFault(t *testing.T) {
 		"\n[1].forEach(function () { require('none') })": `script "s", line 2: `,
 	} {
 		p.Text = text
-		if _, err := machine.DefaultLimits().Run(t.Context(), p, &script.World{}, nil); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := machine.DefaultLimits().Run(t.Context(), p, &script.Input{}, nil); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)
 		}
 	}

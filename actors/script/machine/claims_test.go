@@ -15,11 +15,11 @@ func claimsOf(t *testing.T, next bool, text string) (string, error) {
 	t.Helper()
 	h := newHost()
 	h.users["ann"] = map[string][]string{"cn": {"Ann Lee"}, "mail": {"ann@example.com"}, "phone": {"1", "2"}, "memberOf": {`cn=staff\, all,ou=groups,dc=example`, "admins"}}
-	r, err := machine.DefaultLimits().Run(t.Context(), &script.Program{Name: "Claims", Text: text, Next: next, Context: script.ClaimsContext}, &script.World{
-		Realm: "/alpha", Claims: &script.Claims{
-			User: "ann", Told: map[string]any{"sub": "ann"}, Scopes: []string{"openid", "profile"}, Address: "/am/oauth2/alpha/userinfo",
+	r, err := machine.DefaultLimits().Run(t.Context(), &script.Program{Name: "Claims", Text: text, Next: next, Context: script.ClaimsContext}, &script.Input{
+		Realm: "/alpha", Claims: &script.ClaimsInput{
+			User: "ann", BaseClaims: map[string]any{"sub": "ann"}, Scopes: []string{"openid", "profile"}, RequestPath: "/am/oauth2/alpha/userinfo",
 			Headers: map[string][]string{"X-From": {"here"}}, Parameters: map[string][]string{"grant_type": {"refresh_token"}},
-			Client: script.Application{ID: "app", Grants: []string{"authorization_code"}, Scopes: []string{"openid", "profile", "email"}, Redirects: []string{"https://app.example.com/"}, Properties: []string{"tier=gold=1", "l[0]=a", "l[1]=b", "m[k]=c", "l", "tier[x]=d"}},
+			Client: script.OAuthClient{ID: "app", GrantTypes: []string{"authorization_code"}, Scopes: []string{"openid", "profile", "email"}, RedirectURIs: []string{"https://app.example.com/"}, Properties: []string{"tier=gold=1", "l[0]=a", "l[1]=b", "m[k]=c", "l", "tier[x]=d"}},
 		},
 	}, h)
 	if err != nil {

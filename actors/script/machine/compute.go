@@ -2,8 +2,8 @@ package machine
 
 import (
 	"crypto/hmac"
-	"crypto/md5"  //nolint:gosec // scripts ask for it
-	"crypto/sha1" //nolint:gosec // and for this
+	"crypto/md5"  //nolint:gosec // scripts can request MD5 digests
+	"crypto/sha1" //nolint:gosec // scripts can request SHA-1 digests
 	"crypto/sha256"
 	"crypto/sha3"
 	"crypto/sha512"
@@ -18,138 +18,142 @@ import (
 	"sojourn/actors/script"
 )
 
-// Bytes are numbers from -128 to 127 in scripts, as Java has them.
+// toJavaBytes converts bytes to the form that scripts use: signed numbers from -128 to 127, as in
+// Java.
 
-func signed(raw []byte) []int {
+func toJavaBytes(raw []byte) []int {
 	out := make([]int, len(raw))
 	for i, c := range raw {
-		out[i] = int(int8(c)) //nolint:gosec // the same bits
+		out[i] = int(int8(c)) //nolint:gosec // intentionally reinterprets the byte as signed
 	}
 	return out
 }
 
-func unsigned(numbers []int) []byte {
+func fromJavaBytes(numbers []int) []byte {
 	out := make([]byte, len(numbers))
 	for i, n := range numbers {
-		out[i] = byte(n) //nolint:gosec // the same bits
+		out[i] = byte(n) //nolint:gosec // intentionally reinterprets the signed byte as unsigned
 	}
 	return out
 }
 
-func (a arguments) bytes(i int) []byte { return unsigned(arg[[]int](a, i)) }
+func (args arguments) bytes(i int) []byte { return fromJavaBytes(arg[[]int](args, i)) }
 
-// compute answers what is a function of its arguments, and of chance: a script that is run
-// again gets the same keys.
-func compute(what string, a arguments, chance io.Reader) (any, error) {
-	switch what {
+// computeBuiltin handles the host calls that need no I/O, such as encoding, hashing and encryption.
+// Its results depend only on args and random, so a replayed script generates the same keys.
+func computeBuiltin(op string, args arguments, random io.Reader) (any, error) {
+	switch op {
 	case "bytes":
-		return signed([]byte(arg[string](a, 0))), nil
+		return toJavaBytes([]byte(arg[string](args, 0))), nil
 	case "text":
-		return strings.ToValidUTF8(string(a.bytes(0)), "\ufffd"), nil
+		return strings.ToValidUTF8(string(args.bytes(0)), "\ufffd"), nil
 	case "base64":
-		if arg[bool](a, 0) {
-			return base64.RawURLEncoding.EncodeToString(a.bytes(1)), nil
+		if arg[bool](args, 0) {
+			return base64.RawURLEncoding.EncodeToString(args.bytes(1)), nil
 		}
-		return base64.StdEncoding.EncodeToString(a.bytes(1)), nil
+		return base64.StdEncoding.EncodeToString(args.bytes(1)), nil
 	case "unbase64":
-		text := strings.TrimRight(strings.NewReplacer("-", "+", "_", "/", "\r", "", "\n", "").Replace(arg[string](a, 1)), "=")
-		raw, err := base64.RawStdEncoding.DecodeString(text)
+		encoded := strings.TrimRight(strings.NewReplacer("-", "+", "_", "/", "\r", "", "\n", "").Replace(arg[string](args, 1)), "=")
+		raw, err := base64.RawStdEncoding.DecodeString(encoded)
 		if err != nil {
-			return nil, illegal("Illegal base64")
+			return nil, illegalArgument("Illegal base64")
 		}
-		return signed(raw), nil
+		return toJavaBytes(raw), nil
 	case "unbase64 strictly":
-		return unbase64(arg[bool](a, 0), arg[string](a, 1))
+		return decodeBase64Strict(arg[bool](args, 0), arg[string](args, 1))
 	case "digest":
-		return digest(arg[string](a, 0), a.bytes(1))
+		return computeDigest(arg[string](args, 0), args.bytes(1))
 	case "hmac":
-		return mac(arg[string](a, 0), a.bytes(1), a.bytes(2))
+		return computeHMAC(arg[string](args, 0), args.bytes(1), args.bytes(2))
 	case "bcrypt":
-		return bcrypted(arg[string](a, 0), arg[string](a, 1))
+		return verifyBcrypt(arg[string](args, 0), arg[string](args, 1))
 	case "zone":
-		return zone(arg[string](a, 0), arg[float64](a, 1)), nil
+		return lookupTimeZone(arg[string](args, 0), arg[float64](args, 1)), nil
 	case "make key":
-		return makeKey(arg[string](a, 0), arg[int](a, 1), chance)
+		return generateKeyPair(arg[string](args, 0), arg[int](args, 1), random)
 	case "derive key":
-		return deriveKey(arg[string](a, 0), a.bytes(1), a.bytes(2), arg[int](a, 3), arg[int](a, 4))
+		return derivePBKDF2Key(arg[string](args, 0), args.bytes(1), args.bytes(2), arg[int](args, 3), arg[int](args, 4))
 	case "sign by ECDSA":
-		return signECDSA(arg[string](a, 0), a.bytes(1), a.bytes(2))
+		return signECDSA(arg[string](args, 0), args.bytes(1), args.bytes(2))
 	case "verify by ECDSA":
-		return verifyECDSA(arg[string](a, 0), a.bytes(1), a.bytes(2), a.bytes(3))
+		return verifyECDSA(arg[string](args, 0), args.bytes(1), args.bytes(2), args.bytes(3))
 	case "encrypt by AES":
-		return encryptAES(a.bytes(0), a.bytes(1))
+		return encryptAES(args.bytes(0), args.bytes(1))
 	case "decrypt by AES":
-		return decryptAES(a.bytes(0), a.bytes(1))
+		return decryptAES(args.bytes(0), args.bytes(1))
 	case "encrypt by RSA":
-		return encryptRSA(a.bytes(0), a.bytes(1), chance)
+		return encryptRSA(args.bytes(0), args.bytes(1), random)
 	case "decrypt by RSA":
-		return decryptRSA(a.bytes(0), a.bytes(1))
+		return decryptRSA(args.bytes(0), args.bytes(1))
 	case "sign":
-		return sign(jose.SignatureAlgorithm(arg[string](a, 0)), keyOf(a, 1), arg[string](a, 2), arg[map[string]any](a, 3))
+		return signJWT(jose.SignatureAlgorithm(arg[string](args, 0)), jwtKeyArg(args, 1), arg[string](args, 2), arg[map[string]any](args, 3))
 	case "verify":
-		if inside := verify(arg[string](a, 0), keyOf(a, 1)); inside != nil {
-			return string(inside), nil
+		if payload := verifyJWT(arg[string](args, 0), jwtKeyArg(args, 1)); payload != nil {
+			return string(payload), nil
 		}
 		return nil, nil
 	case "encrypt":
-		return encrypt(a.bytes(0), arg[string](a, 1), arg[map[string]any](a, 2), chance)
+		return encryptJWT(args.bytes(0), arg[string](args, 1), arg[map[string]any](args, 2), random)
 	case "decrypt":
-		return decrypt(arg[string](a, 0), a.bytes(1)), nil
+		return decryptJWT(arg[string](args, 0), args.bytes(1)), nil
 	}
-	return nil, &script.Thrown{Class: "java.lang.UnsupportedOperationException", Message: what + " is not supported"}
+	return nil, &script.Exception{Class: "java.lang.UnsupportedOperationException", Message: op + " is not supported"}
 }
 
-func illegal(text string) error {
-	return &script.Thrown{Class: "java.lang.IllegalArgumentException", Message: text}
+// illegalArgument returns an error that is thrown in the script as a Java IllegalArgumentException.
+func illegalArgument(msg string) error {
+	return &script.Exception{Class: "java.lang.IllegalArgumentException", Message: msg}
 }
 
-const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+const base64Alphanumerics = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 
-// unbase64 takes what Java's decoders take, and nothing that is merely like it.
-func unbase64(url bool, text string) (any, error) {
-	encoding, marks := base64.RawStdEncoding, "+/"
-	if url {
-		encoding, marks = base64.RawURLEncoding, "-_"
+// decodeBase64Strict decodes base64 as strictly as java.util.Base64 does, and fails with Java's
+// error messages.
+func decodeBase64Strict(urlSafe bool, encoded string) (any, error) {
+	encoding, symbols := base64.RawStdEncoding, "+/"
+	if urlSafe {
+		encoding, symbols = base64.RawURLEncoding, "-_"
 	}
-	bare := strings.TrimRight(text, "=")
-	for _, c := range bare {
-		if !strings.ContainsRune(letters+marks, c) {
-			return nil, illegal("Illegal base64 character " + strconv.FormatInt(int64(c), 16))
+	unpadded := strings.TrimRight(encoded, "=")
+	for _, c := range unpadded {
+		if !strings.ContainsRune(base64Alphanumerics+symbols, c) {
+			return nil, illegalArgument("Illegal base64 character " + strconv.FormatInt(int64(c), 16))
 		}
 	}
-	if padding := len(text) - len(bare); padding > 0 && (len(text)%4 != 0 || padding > 2) {
-		return nil, illegal("Input byte array has wrong 4-byte ending unit")
+	if padding := len(encoded) - len(unpadded); padding > 0 && (len(encoded)%4 != 0 || padding > 2) {
+		return nil, illegalArgument("Input byte array has wrong 4-byte ending unit")
 	}
-	raw, err := encoding.DecodeString(bare)
+	raw, err := encoding.DecodeString(unpadded)
 	if err != nil {
-		return nil, illegal("Last unit does not have enough valid bits")
+		return nil, illegalArgument("Last unit does not have enough valid bits")
 	}
-	return signed(raw), nil
+	return toJavaBytes(raw), nil
 }
 
-func digest(name string, text []byte) (any, error) {
-	made, err := hashing(name)
-	if err != nil {
-		return nil, err
-	}
-	return summed(made(), text), nil
-}
-
-func mac(name string, key, text []byte) (any, error) {
-	made, err := hashing(name)
+func computeDigest(algorithm string, data []byte) (any, error) {
+	newHash, err := hashByJavaName(algorithm)
 	if err != nil {
 		return nil, err
 	}
-	return summed(hmac.New(made, key), text), nil
+	return hashToJavaBytes(newHash(), data), nil
 }
 
-func summed(h hash.Hash, text []byte) []int {
-	h.Write(text) //nolint:errcheck // a hash takes everything
-	return signed(h.Sum(nil))
+func computeHMAC(algorithm string, key, data []byte) (any, error) {
+	newHash, err := hashByJavaName(algorithm)
+	if err != nil {
+		return nil, err
+	}
+	return hashToJavaBytes(hmac.New(newHash, key), data), nil
 }
 
-// hashing finds a hash by any of Java's names for it: SHA-256, SHA256, HmacSHA256.
-func hashing(name string) (func() hash.Hash, error) {
+func hashToJavaBytes(h hash.Hash, data []byte) []int {
+	h.Write(data) //nolint:errcheck // Hash.Write never fails
+	return toJavaBytes(h.Sum(nil))
+}
+
+// hashByJavaName returns the constructor of the hash function with the given Java name, such as
+// SHA-256, SHA256 or HmacSHA256.
+func hashByJavaName(name string) (func() hash.Hash, error) {
 	switch strings.TrimPrefix(strings.ReplaceAll(strings.ToUpper(name), "-", ""), "HMAC") {
 	case "SHA256":
 		return sha256.New, nil
@@ -170,5 +174,5 @@ func hashing(name string) (func() hash.Hash, error) {
 	case "MD5":
 		return md5.New, nil
 	}
-	return nil, &script.Thrown{Class: "java.security.NoSuchAlgorithmException", Message: name + " MessageDigest not available"}
+	return nil, &script.Exception{Class: "java.security.NoSuchAlgorithmException", Message: name + " MessageDigest not available"}
 }

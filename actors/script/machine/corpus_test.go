@@ -45,7 +45,7 @@ func TestCorpus(t *testing.T) {
 				seen[s.Text] = true
 				all++
 				evaluator := strings.Trim(string(s.Attributes["evaluatorVersion"]), `"`)
-				p, err := script.NewProgram(script.Stored{Name: s.Name, Language: s.Language, Text: s.Text, Evaluator: evaluator}, nil)
+				p, err := script.NewProgram(script.Definition{Name: s.Name, Language: s.Language, Text: s.Text, Evaluator: evaluator}, nil)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -73,19 +73,19 @@ type everybody struct {
 	status     int
 }
 
-func (e everybody) Identity(name string) (*script.Identity, error) {
+func (e everybody) LookupUser(name string) (*script.Identity, error) {
 	return &script.Identity{Name: name, UniversalID: "id=" + name, Attributes: e.attributes}, nil
 }
 
-func (e everybody) HTTP(script.Request) (script.Response, error) {
+func (e everybody) SendRequest(script.Request) (script.Response, error) {
 	return script.Response{Status: e.status, Body: `{"id":"1","success":true,"result":[{"_id":"1"}],"company":{"status":"active","members":[]}}`}, nil
 }
 
-func (e everybody) Search(_, value string) (*script.Identity, error) { return e.Identity(value) }
+func (e everybody) SearchUser(_, value string) (*script.Identity, error) { return e.LookupUser(value) }
 
-func (e everybody) Change(name string, attributes map[string][]string) (*script.Identity, error) {
+func (e everybody) UpdateUser(name string, attributes map[string][]string) (*script.Identity, error) {
 	maps.Copy(e.attributes, attributes)
-	return e.Identity(name)
+	return e.LookupUser(name)
 }
 
 func everybodyFor(p *script.Program, value string, status int) everybody {
@@ -154,7 +154,7 @@ func walk(ctx context.Context, p *script.Program) (last string) {
 				break
 			}
 			last = "asks again and again"
-			w.Asked, w.Answers, w.Shared, w.Transient = r.Callbacks, nil, r.Shared, transient
+			w.SentCallbacks, w.Answers, w.Shared, w.Transient = r.Callbacks, nil, r.Shared, transient
 			for _, c := range r.Callbacks {
 				w.Answers = append(w.Answers, filledIn(c))
 			}

@@ -5,32 +5,33 @@ import (
 	"time"
 )
 
-// Watch calls f once a process has computed for so long, however long that takes: processor is
-// how long it has computed since it began. Once stop has returned f is not called any more.
-func Watch(processor func() time.Duration, limit time.Duration, f func()) (stop func()) {
+// WatchCPUTime calls onLimit once a process has used limit of additional CPU time, regardless of
+// elapsed time. cpuTime must return the total CPU time of that process. onLimit is never called
+// after stop has returned.
+func WatchCPUTime(cpuTime func() time.Duration, limit time.Duration, onLimit func()) (stop func()) {
 	var mu sync.Mutex
-	began, over := processor(), false
+	start, done := cpuTime(), false
 	var timer *time.Timer
-	look := func() {
+	check := func() {
 		mu.Lock()
 		defer mu.Unlock()
-		if over {
+		if done {
 			return
 		}
-		if left := limit - (processor() - began); left > 0 {
-			timer.Reset(max(left, time.Millisecond))
+		if remaining := limit - (cpuTime() - start); remaining > 0 {
+			timer.Reset(max(remaining, time.Millisecond))
 			return
 		}
-		over = true
-		f()
+		done = true
+		onLimit()
 	}
-	mu.Lock() // on a busy machine the timer may fire before it is in its place
+	mu.Lock() // the timer may fire before the variable timer is assigned
 	defer mu.Unlock()
-	timer = time.AfterFunc(limit, look)
+	timer = time.AfterFunc(limit, check)
 	return func() {
 		mu.Lock()
 		defer mu.Unlock()
-		over = true
+		done = true
 		timer.Stop()
 	}
 }

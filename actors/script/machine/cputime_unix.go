@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Processor is how long this process has computed.
-func Processor() time.Duration {
+// CPUTime returns the user and system CPU time that this process has used.
+func CPUTime() time.Duration {
 	var used unix.Rusage
-	_ = unix.Getrusage(unix.RUSAGE_SELF, &used) // it fails for other arguments alone
+	_ = unix.Getrusage(unix.RUSAGE_SELF, &used) // Getrusage fails only for invalid arguments
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

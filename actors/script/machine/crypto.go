@@ -19,50 +19,55 @@ import (
 	"sojourn/actors/script"
 )
 
-// What utils.crypto computes. Keys are as Java writes them: a secret is its bytes, a public
-// key is in X.509's form, a private one in PKCS #8's.
+// This file implements the script binding utils.crypto. Keys use Java's encodings: raw bytes for a
+// secret key, X.509 for a public key and PKCS #8 for a private key.
 //
-// Go's own library takes chance from the machine alone. A script that is run again must have
-// the same keys and texts, so these are made here of the chance of the run.
+// A replayed script must produce the same keys and ciphertexts, but Go's crypto packages always use
+// the system's random source. Key generation and RSA padding are therefore implemented here, using
+// the script's seeded random source.
 
-// What one call may cost, some half a second each: a script is stopped between calls alone.
+// These limits keep one call to about half a second, because a script cannot be interrupted during
+// a call.
 const (
-	maxCost   = 13      // of bcrypt
-	maxRounds = 4 << 20 // of PBKDF2
-	maxRSA    = 4096    // bits
+	maxBcryptCost   = 13
+	maxPBKDF2Rounds = 4 << 20
+	maxRSABits      = 4096
 )
 
-func refusedKey(format string, args ...any) error {
-	return &script.Thrown{Class: "java.security.InvalidKeyException", Message: fmt.Sprintf(format, args...)}
+// invalidKey returns an error that is thrown in the script as a Java InvalidKeyException.
+func invalidKey(format string, args ...any) error {
+	return &script.Exception{Class: "java.security.InvalidKeyException", Message: fmt.Sprintf(format, args...)}
 }
 
-func bcrypted(hash, password string) (any, error) {
+// verifyBcrypt returns true if password matches the bcrypt hash. It rejects malformed hashes and
+// costs above maxBcryptCost.
+func verifyBcrypt(hash, password string) (any, error) {
 	cost, err := bcrypt.Cost([]byte(hash))
 	if err != nil || len(hash) != 60 {
-		return nil, illegal("Bcrypt String of length 60 required.")
+		return nil, illegalArgument("Bcrypt String of length 60 required.")
 	}
-	if cost > maxCost {
-		return nil, illegal(fmt.Sprintf("bcrypt cost %d is too high: the maximum is %d", cost, maxCost))
+	if cost > maxBcryptCost {
+		return nil, illegalArgument(fmt.Sprintf("bcrypt cost %d is too high: the maximum is %d", cost, maxBcryptCost))
 	}
 	return bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil, nil
 }
 
-func deriveKey(hash string, password, salt []byte, rounds, bits int) (any, error) {
-	made, err := hashing(hash)
+func derivePBKDF2Key(hash string, password, salt []byte, rounds, bits int) (any, error) {
+	newHash, err := hashByJavaName(hash)
 	if err != nil {
 		return nil, err
 	}
 	if rounds < 1 || bits < 8 || len(salt) == 0 {
-		return nil, illegal("a salt, an iteration count and a length in bits are required")
+		return nil, illegalArgument("a salt, an iteration count and a length in bits are required")
 	}
-	if blocks := bits/8/made().Size() + 1; rounds > maxRounds/blocks {
-		return nil, illegal(fmt.Sprintf("%d iterations are too many: the maximum for this key length is %d", rounds, maxRounds/blocks))
+	if blocks := bits/8/newHash().Size() + 1; rounds > maxPBKDF2Rounds/blocks {
+		return nil, illegalArgument(fmt.Sprintf("%d iterations are too many: the maximum for this key length is %d", rounds, maxPBKDF2Rounds/blocks))
 	}
-	key, err := pbkdf2.Key(made, string(password), salt, rounds, bits/8)
+	key, err := pbkdf2.Key(newHash, string(password), salt, rounds, bits/8)
 	if err != nil {
-		return nil, illegal(err.Error())
+		return nil, illegalArgument(err.Error())
 	}
-	return signed(key), nil
+	return toJavaBytes(key), nil
 }
 
 type keyPair struct {
@@ -70,51 +75,52 @@ type keyPair struct {
 	PublicKey  []int `json:"publicKey"`
 }
 
-// makeKey makes a pair of keys for RSA, or for ECDSA on a curve of so many bits.
-func makeKey(kind string, bits int, chance io.Reader) (any, error) {
+// generateKeyPair generates an RSA or ECDSA key pair. bits is the size of the modulus or the curve.
+func generateKeyPair(kind string, bits int, random io.Reader) (any, error) {
 	switch kind {
 	case "RSA":
-		return makeRSA(bits, chance)
+		return generateRSAKeyPair(bits, random)
 	case "ECDSA":
-		return makeECDSA(bits, chance)
+		return generateECDSAKeyPair(bits, random)
 	}
-	return nil, refusedKey("%s does not support key pairs", kind)
+	return nil, invalidKey("%s does not support key pairs", kind)
 }
 
-func makeECDSA(bits int, chance io.Reader) (any, error) {
+func generateECDSAKeyPair(bits int, random io.Reader) (any, error) {
 	curve, ok := map[int]elliptic.Curve{256: elliptic.P256(), 384: elliptic.P384(), 521: elliptic.P521()}[bits]
 	if !ok {
-		return nil, refusedKey("curve P-%d is not supported", bits)
+		return nil, invalidKey("curve P-%d is not supported", bits)
 	}
 	raw := make([]byte, (bits+7)/8)
 	for {
-		if _, err := io.ReadFull(chance, raw); err != nil {
+		if _, err := io.ReadFull(random, raw); err != nil {
 			return nil, err
 		}
 		raw[0] &= 0xff >> (len(raw)*8 - bits)
 		if key, err := ecdsa.ParseRawPrivateKey(curve, raw); err == nil {
-			return ecPair(key, raw)
+			return marshalECKeyPair(key, raw)
 		}
 	}
 }
 
-// ecPair leaves the public key out of the private one, as Java does.
-func ecPair(key *ecdsa.PrivateKey, raw []byte) (any, error) {
+// marshalECKeyPair encodes an ECDSA key pair. Like Java, it omits the optional public key from the
+// PKCS #8 private key.
+func marshalECKeyPair(key *ecdsa.PrivateKey, scalar []byte) (any, error) {
 	public, err := x509.MarshalPKIXPublicKey(&key.PublicKey)
 	if err != nil {
 		return nil, err
 	}
-	var about struct {
+	var keyInfo struct {
 		Algorithm pkix.AlgorithmIdentifier
 		Key       asn1.BitString
 	}
-	if _, err := asn1.Unmarshal(public, &about); err != nil {
+	if _, err := asn1.Unmarshal(public, &keyInfo); err != nil {
 		return nil, err
 	}
 	inner, err := asn1.Marshal(struct {
 		Version int
 		Key     []byte
-	}{1, raw})
+	}{1, scalar})
 	if err != nil {
 		return nil, err
 	}
@@ -122,27 +128,27 @@ func ecPair(key *ecdsa.PrivateKey, raw []byte) (any, error) {
 		Version   int
 		Algorithm pkix.AlgorithmIdentifier
 		Key       []byte
-	}{0, about.Algorithm, inner})
-	return keyPair{signed(private), signed(public)}, err
+	}{0, keyInfo.Algorithm, inner})
+	return keyPair{toJavaBytes(private), toJavaBytes(public)}, err
 }
 
-func makeRSA(bits int, chance io.Reader) (any, error) {
-	if bits < 1024 || bits > maxRSA || bits%16 != 0 {
-		return nil, refusedKey("an RSA key must have 1024 to %d bits", maxRSA)
+func generateRSAKeyPair(bits int, random io.Reader) (any, error) {
+	if bits < 1024 || bits > maxRSABits || bits%16 != 0 {
+		return nil, invalidKey("an RSA key must have 1024 to %d bits", maxRSABits)
 	}
-	p, err := prime(bits/2, chance)
+	p, err := generateRSAPrime(bits/2, random)
 	if err != nil {
 		return nil, err
 	}
-	q, err := prime(bits/2, chance)
+	q, err := generateRSAPrime(bits/2, random)
 	if err != nil {
 		return nil, err
 	}
 	one := big.NewInt(1)
 	phi := new(big.Int).Mul(new(big.Int).Sub(p, one), new(big.Int).Sub(q, one))
 	key := &rsa.PrivateKey{
-		PublicKey: rsa.PublicKey{N: new(big.Int).Mul(p, q), E: exponent},
-		D:         new(big.Int).ModInverse(big.NewInt(exponent), phi),
+		PublicKey: rsa.PublicKey{N: new(big.Int).Mul(p, q), E: rsaPublicExponent},
+		D:         new(big.Int).ModInverse(big.NewInt(rsaPublicExponent), phi),
 		Primes:    []*big.Int{p, q},
 	}
 	key.Precompute()
@@ -154,177 +160,180 @@ func makeRSA(bits int, chance io.Reader) (any, error) {
 		return nil, err
 	}
 	public, err := x509.MarshalPKIXPublicKey(&key.PublicKey)
-	return keyPair{signed(private), signed(public)}, err
+	return keyPair{toJavaBytes(private), toJavaBytes(public)}, err
 }
 
-const exponent = 65537
+const rsaPublicExponent = 65537
 
-// prime draws a prime number that goes with the exponent. Its two highest bits are set, so
-// that the product of two has all its bits.
-func prime(bits int, chance io.Reader) (*big.Int, error) {
+// generateRSAPrime returns a random prime p for which p-1 is coprime to the public exponent. The
+// two highest bits are set, so that the product of two such primes has the full key size.
+func generateRSAPrime(bits int, random io.Reader) (*big.Int, error) {
 	raw := make([]byte, bits/8)
 	for {
-		if _, err := io.ReadFull(chance, raw); err != nil {
+		if _, err := io.ReadFull(random, raw); err != nil {
 			return nil, err
 		}
 		raw[0] |= 0xc0
 		raw[len(raw)-1] |= 1
 		p := new(big.Int).SetBytes(raw)
-		if new(big.Int).Mod(p, big.NewInt(exponent)).Int64() != 1 && p.ProbablyPrime(20) {
+		if new(big.Int).Mod(p, big.NewInt(rsaPublicExponent)).Int64() != 1 && p.ProbablyPrime(20) {
 			return p, nil
 		}
 	}
 }
 
-func privateKey[T any](raw []byte) (key T, err error) {
-	parsed, err := x509.ParsePKCS8PrivateKey(raw)
+func parsePrivateKey[T any](der []byte) (key T, err error) {
+	parsed, err := x509.ParsePKCS8PrivateKey(der)
 	key, ok := parsed.(T)
 	if err != nil || !ok {
-		return key, refusedKey("the key is not a private key for this algorithm")
+		return key, invalidKey("the key is not a private key for this algorithm")
 	}
 	return key, nil
 }
 
-func publicKey[T any](raw []byte) (key T, err error) {
-	parsed, err := x509.ParsePKIXPublicKey(raw)
+func parsePublicKey[T any](der []byte) (key T, err error) {
+	parsed, err := x509.ParsePKIXPublicKey(der)
 	key, ok := parsed.(T)
 	if err != nil || !ok {
-		return key, refusedKey("the key is not a public key for this algorithm")
+		return key, invalidKey("the key is not a public key for this algorithm")
 	}
 	return key, nil
 }
 
-// hashFor is the hash of a curve. AM takes no other one than that of the same length.
-func hashFor(curve elliptic.Curve, name string) (crypto.Hash, error) {
-	fitting := map[int]crypto.Hash{256: crypto.SHA256, 384: crypto.SHA384, 521: crypto.SHA512}[curve.Params().BitSize]
-	if name != fitting.String() {
-		return 0, refusedKey("a key on the curve %s signs with %s, not with %s", curve.Params().Name, fitting, name)
+// hashForCurve returns the hash function with the given name. Like PingAM, it accepts only the hash
+// whose size matches the curve.
+func hashForCurve(curve elliptic.Curve, name string) (crypto.Hash, error) {
+	required := map[int]crypto.Hash{256: crypto.SHA256, 384: crypto.SHA384, 521: crypto.SHA512}[curve.Params().BitSize]
+	if name != required.String() {
+		return 0, invalidKey("a key on the curve %s signs with %s, not with %s", curve.Params().Name, required, name)
 	}
-	return fitting, nil
+	return required, nil
 }
 
-// signECDSA returns the two numbers of a signature in a row.
-func signECDSA(hash string, raw, text []byte) (any, error) {
-	key, err := privateKey[*ecdsa.PrivateKey](raw)
+// signECDSA signs data and returns the signature as the concatenation of r and s (IEEE P1363
+// format).
+func signECDSA(hash string, keyDER, data []byte) (any, error) {
+	key, err := parsePrivateKey[*ecdsa.PrivateKey](keyDER)
 	if err != nil {
 		return nil, err
 	}
-	with, err := hashFor(key.Curve, hash)
+	hashFunc, err := hashForCurve(key.Curve, hash)
 	if err != nil {
 		return nil, err
 	}
-	sum := with.New()
-	sum.Write(text) //nolint:errcheck // a hash takes everything
-	made, err := key.Sign(nil, sum.Sum(nil), with)
+	sum := hashFunc.New()
+	sum.Write(data) //nolint:errcheck // Hash.Write never fails
+	der, err := key.Sign(nil, sum.Sum(nil), hashFunc)
 	if err != nil {
-		return nil, refusedKey("the key cannot sign")
+		return nil, invalidKey("the key cannot sign")
 	}
 	var numbers struct{ R, S *big.Int }
-	if _, err := asn1.Unmarshal(made, &numbers); err != nil {
+	if _, err := asn1.Unmarshal(der, &numbers); err != nil {
 		return nil, err
 	}
-	out := make([]byte, 2*size(key.Curve))
+	out := make([]byte, 2*curveSizeBytes(key.Curve))
 	numbers.R.FillBytes(out[:len(out)/2])
 	numbers.S.FillBytes(out[len(out)/2:])
-	return signed(out), nil
+	return toJavaBytes(out), nil
 }
 
-func size(curve elliptic.Curve) int { return (curve.Params().BitSize + 7) / 8 }
+func curveSizeBytes(curve elliptic.Curve) int { return (curve.Params().BitSize + 7) / 8 }
 
-func verifyECDSA(hash string, raw, text, signature []byte) (any, error) {
-	key, err := publicKey[*ecdsa.PublicKey](raw)
+func verifyECDSA(hash string, keyDER, data, signature []byte) (any, error) {
+	key, err := parsePublicKey[*ecdsa.PublicKey](keyDER)
 	if err != nil {
 		return nil, err
 	}
-	with, err := hashFor(key.Curve, hash)
+	hashFunc, err := hashForCurve(key.Curve, hash)
 	if err != nil {
 		return nil, err
 	}
-	if len(signature) != 2*size(key.Curve) {
+	if len(signature) != 2*curveSizeBytes(key.Curve) {
 		return false, nil
 	}
-	sum := with.New()
-	sum.Write(text) //nolint:errcheck // a hash takes everything
+	sum := hashFunc.New()
+	sum.Write(data) //nolint:errcheck // Hash.Write never fails
 	r, s := new(big.Int).SetBytes(signature[:len(signature)/2]), new(big.Int).SetBytes(signature[len(signature)/2:])
 	return ecdsa.Verify(key, sum.Sum(nil), r, s), nil
 }
 
-// AES is AM's AES: each block by itself, the last one filled up.
+// encryptAES encrypts data in ECB mode with PKCS #7 padding, which is what PingAM's algorithm "AES"
+// means.
 
-func encryptAES(key, text []byte) (any, error) {
+func encryptAES(key, data []byte) (any, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		return nil, refusedKey("Invalid AES key length: %d bytes", len(key))
+		return nil, invalidKey("Invalid AES key length: %d bytes", len(key))
 	}
-	rest := aes.BlockSize - len(text)%aes.BlockSize
-	for range rest {
-		text = append(text, byte(rest))
+	padLen := aes.BlockSize - len(data)%aes.BlockSize
+	for range padLen {
+		data = append(data, byte(padLen))
 	}
-	for at := 0; at < len(text); at += aes.BlockSize {
-		block.Encrypt(text[at:], text[at:])
+	for offset := 0; offset < len(data); offset += aes.BlockSize {
+		block.Encrypt(data[offset:], data[offset:])
 	}
-	return signed(text), nil
+	return toJavaBytes(data), nil
 }
 
-func decryptAES(key, text []byte) (any, error) {
+func decryptAES(key, data []byte) (any, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		return nil, refusedKey("Invalid AES key length: %d bytes", len(key))
+		return nil, invalidKey("Invalid AES key length: %d bytes", len(key))
 	}
-	if len(text) == 0 || len(text)%aes.BlockSize != 0 {
-		return nil, &script.Thrown{Class: "javax.crypto.IllegalBlockSizeException", Message: "Input length must be multiple of 16 when decrypting with padded cipher"}
+	if len(data) == 0 || len(data)%aes.BlockSize != 0 {
+		return nil, &script.Exception{Class: "javax.crypto.IllegalBlockSizeException", Message: "Input length must be multiple of 16 when decrypting with padded cipher"}
 	}
-	for at := 0; at < len(text); at += aes.BlockSize {
-		block.Decrypt(text[at:], text[at:])
+	for offset := 0; offset < len(data); offset += aes.BlockSize {
+		block.Decrypt(data[offset:], data[offset:])
 	}
-	rest := int(text[len(text)-1])
-	if rest < 1 || rest > aes.BlockSize {
+	padLen := int(data[len(data)-1])
+	if padLen < 1 || padLen > aes.BlockSize {
 		return nil, badPadding()
 	}
-	for _, c := range text[len(text)-rest:] {
-		if int(c) != rest {
+	for _, c := range data[len(data)-padLen:] {
+		if int(c) != padLen {
 			return nil, badPadding()
 		}
 	}
-	return signed(text[:len(text)-rest]), nil
+	return toJavaBytes(data[:len(data)-padLen]), nil
 }
 
 func badPadding() error {
-	return &script.Thrown{Class: "javax.crypto.BadPaddingException", Message: "Given final block not properly padded. Such issues can arise if a bad key is used during decryption."}
+	return &script.Exception{Class: "javax.crypto.BadPaddingException", Message: "Given final block not properly padded. Such issues can arise if a bad key is used during decryption."}
 }
 
-// encryptRSA fills the text up as PKCS #1 v1.5 says, which is Java's way when none is named.
-func encryptRSA(raw, text []byte, chance io.Reader) (any, error) {
-	key, err := publicKey[*rsa.PublicKey](raw)
+// encryptRSA encrypts plaintext with PKCS #1 v1.5 padding, which is Java's default for RSA.
+func encryptRSA(keyDER, plaintext []byte, random io.Reader) (any, error) {
+	key, err := parsePublicKey[*rsa.PublicKey](keyDER)
 	if err != nil {
 		return nil, err
 	}
-	if len(text) > key.Size()-11 {
-		return nil, &script.Thrown{Class: "javax.crypto.IllegalBlockSizeException", Message: fmt.Sprintf("Data must not be longer than %d bytes", key.Size()-11)}
+	if len(plaintext) > key.Size()-11 {
+		return nil, &script.Exception{Class: "javax.crypto.IllegalBlockSizeException", Message: fmt.Sprintf("Data must not be longer than %d bytes", key.Size()-11)}
 	}
 	block := make([]byte, key.Size())
 	block[1] = 2
-	filling := block[2 : len(block)-len(text)-1]
-	for i := range filling {
-		for filling[i] == 0 {
-			if _, err := io.ReadFull(chance, filling[i:i+1]); err != nil {
+	padding := block[2 : len(block)-len(plaintext)-1]
+	for i := range padding {
+		for padding[i] == 0 {
+			if _, err := io.ReadFull(random, padding[i:i+1]); err != nil {
 				return nil, err
 			}
 		}
 	}
-	copy(block[len(block)-len(text):], text)
-	made := new(big.Int).Exp(new(big.Int).SetBytes(block), big.NewInt(int64(key.E)), key.N)
-	return signed(made.FillBytes(block)), nil
+	copy(block[len(block)-len(plaintext):], plaintext)
+	ciphertext := new(big.Int).Exp(new(big.Int).SetBytes(block), big.NewInt(int64(key.E)), key.N)
+	return toJavaBytes(ciphertext.FillBytes(block)), nil
 }
 
-func decryptRSA(raw, text []byte) (any, error) {
-	key, err := privateKey[*rsa.PrivateKey](raw)
+func decryptRSA(keyDER, ciphertext []byte) (any, error) {
+	key, err := parsePrivateKey[*rsa.PrivateKey](keyDER)
 	if err != nil {
 		return nil, err
 	}
-	plain, err := rsa.DecryptPKCS1v15(nil, key, text) //nolint:staticcheck // what AM does
+	plaintext, err := rsa.DecryptPKCS1v15(nil, key, ciphertext) //nolint:staticcheck // PingAM uses PKCS #1 v1.5 padding
 	if err != nil {
 		return nil, badPadding()
 	}
-	return signed(plain), nil
+	return toJavaBytes(plaintext), nil
 }

@@ -37,7 +37,7 @@ func TestDevice(t *testing.T) {
 			h := newHost()
 			h.users["bjensen"]["deviceProfiles"] = []string{known, other}
 			w := world()
-			w.Device = true
+			w.IsDeviceMatch = true
 			w.Shared = map[string]any{"realm": "/", "username": "bjensen", "forgeRock.device.profile": map[string]any{"identifier": "a", "metadata": map[string]any{"v": []any{2.0, "é"}}}}
 			r, err := patient().Run(t.Context(), &script.Program{Name: "S", Text: tc.text, Next: tc.next}, &w, h)
 			if got := said(r, err); got != tc.want {

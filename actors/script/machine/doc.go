@@ -1,10 +1,11 @@
-// Package machine runs scripts as AM does: QuickJS with the bindings and the Java classes
-// that scripts of Scripted Decision nodes use.
+// Package machine runs PingAM scripts on the QuickJS JavaScript engine, with emulations of the
+// bindings and Java classes that those scripts use.
 //
-// Each run finds a machine as new, with limits on time, memory and stack. Values go in and
-// out as JSON. What a script wants of the world outside goes through a script.Host, one call
-// after the other; a script that is run again from its top with the same answers, the same
-// time and the same random bytes does the same again.
+// Each run starts from a clean snapshot of the engine and has limits on CPU time, memory and stack
+// depth. Values cross between Go and JavaScript as JSON. A script does all its I/O through a
+// script.Host, one call at a time. Execution is deterministic: a script that is replayed with the
+// same call results, time and random seed behaves identically.
 //
-// The folder prelude has the bindings, in JavaScript: its files are one program.
+// The directory prelude implements the bindings in JavaScript. Its files are concatenated into one
+// program.
 package machine

@@ -11,45 +11,47 @@ import (
 	"modernc.org/libquickjs"
 )
 
-// engine is QuickJS by its C interface, as far as scripts need it. A package for Go exists,
-// but keeps a part of a machine's state itself, where memory cannot restore it.
+// engine wraps the parts of the QuickJS C API that scripts need. The existing Go wrapper is
+// unsuitable because it keeps some engine state on the Go heap, where a memory snapshot cannot
+// restore it.
 type engine struct {
-	*memory
+	*arena
 
 	runtime, context uintptr
-	// host answers what the bindings ask. With an error the script ends at once: no catch
-	// and no finally of it runs.
-	host Ask
-	// stopped is that error.
-	stopped error
-	// rejected are promises that nobody has taken the error of.
-	rejected map[value]error
-	// libraries are the texts of those that the script has loaded.
+	// host handles the calls that the bindings make to Go. If it returns an error, the script is
+	// aborted without running its catch or finally blocks.
+	host HostFunc
+	// abortErr is the error from host that aborted the script, if any.
+	abortErr error
+	// unhandledRejections maps each rejected promise that has no handler to its error.
+	unhandledRejections map[jsValue]error
+	// libraries maps the name of each library that the script has loaded to its source code.
 	libraries map[string]string
-	// late says that the script is to end.
-	late atomic.Bool
+	// interrupted is set to make QuickJS stop the running script.
+	interrupted atomic.Bool
 }
 
-// engines are those of this process by their contexts: functions that C calls have no other
-// way back to them.
-var engines sync.Map //nolint:gochecknoglobals // see there
+// enginesByContext maps each QuickJS context to its *engine, so that callbacks from C can find
+// their engine.
+var enginesByContext sync.Map //nolint:gochecknoglobals // callbacks from C cannot be closures
 
-// value is one of JavaScript. It is not freed: restore does that.
-type value = libquickjs.TJSValue
+// jsValue is a JavaScript value. Values are never freed individually, because restoring the memory
+// snapshot reclaims them.
+type jsValue = libquickjs.TJSValue
 
-// thrown is what JavaScript has thrown: its text, and where.
-type thrown struct{ text, stack string }
+// jsError is an uncaught JavaScript exception with its message and stack trace.
+type jsError struct{ message, stack string }
 
-func (t *thrown) Error() string { return t.text }
+func (e *jsError) Error() string { return e.message }
 
 func newEngine() (*engine, error) {
 	tls := libc.NewTLS()
-	m, err := newMemory(tls)
+	m, err := newArena(tls)
 	if err != nil {
 		return nil, err
 	}
-	e := &engine{memory: m, libraries: map[string]string{}, rejected: map[value]error{}}
-	e.runtime = libquickjs.XJS_NewRuntime2(tls, allocatorAt(), m.base)
+	e := &engine{arena: m, libraries: map[string]string{}, unhandledRejections: map[jsValue]error{}}
+	e.runtime = libquickjs.XJS_NewRuntime2(tls, allocatorAddress(), m.base)
 	if e.runtime != 0 {
 		e.context = libquickjs.XJS_NewContext(tls, e.runtime)
 	}
@@ -57,206 +59,217 @@ func newEngine() (*engine, error) {
 		e.close()
 		return nil, errors.New("cannot start QuickJS")
 	}
-	engines.Store(e.context, e)
-	libquickjs.XJS_SetInterruptHandler(tls, e.runtime, function(interrupted), e.context)
-	libquickjs.XJS_SetHostPromiseRejectionTracker(tls, e.runtime, function(rejects), e.context)
+	enginesByContext.Store(e.context, e)
+	libquickjs.XJS_SetInterruptHandler(tls, e.runtime, funcPointer(interruptHandler), e.context)
+	libquickjs.XJS_SetHostPromiseRejectionTracker(tls, e.runtime, funcPointer(trackPromiseRejection), e.context)
 	return e, nil
 }
 
-// close gives back what QuickJS has taken, without asking it.
+// close releases the engine's memory in one piece, without running QuickJS's cleanup.
 func (e *engine) close() {
-	engines.Delete(e.context)
+	enginesByContext.Delete(e.context)
 	e.free()
 	e.tls.Close()
 }
 
-// limit bounds what comes, beside the memory that is kept.
-func (e *engine) limit(l Limits) {
-	libquickjs.XJS_SetMemoryLimit(e.tls, e.runtime, libquickjs.Size_t(uint64(len(e.kept))+l.Memory))
-	libquickjs.XJS_SetMaxStackSize(e.tls, e.runtime, libquickjs.Size_t(l.Stack))
+// setLimits sets the memory and stack limits for the next script. The memory limit is in addition
+// to the size of the snapshot.
+func (e *engine) setLimits(limits Limits) {
+	libquickjs.XJS_SetMemoryLimit(e.tls, e.runtime, libquickjs.Size_t(uint64(len(e.snapshot))+limits.Memory))
+	libquickjs.XJS_SetMaxStackSize(e.tls, e.runtime, libquickjs.Size_t(limits.Stack))
 }
 
-// reset makes the engine as it was when its memory was kept.
+// reset restores the engine's memory snapshot and clears all state of the last script.
 func (e *engine) reset() {
-	e.restore()
-	e.host, e.stopped = nil, nil
+	e.restoreSnapshot()
+	e.host, e.abortErr = nil, nil
 	clear(e.libraries)
-	clear(e.rejected)
-	e.late.Store(false)
+	clear(e.unhandledRejections)
+	e.interrupted.Store(false)
 }
 
-// function is the address by which C calls a function of Go. It must be none that has
-// variables of others.
-func function(f any) uintptr {
-	return (*[2]uintptr)(unsafe.Pointer(&f))[1] //nolint:gosec // what libc does for its own
+// funcPointer returns the address through which the transpiled C code can call the Go function f. f
+// must not be a closure.
+func funcPointer(f any) uintptr {
+	return (*[2]uintptr)(unsafe.Pointer(&f))[1] //nolint:gosec // modernc.org/libc builds function pointers in the same way
 }
 
-func interrupted(_ *libc.TLS, _, context uintptr) int32 {
-	if e, ok := engines.Load(context); ok && e.(*engine).late.Load() {
+// interruptHandler is polled by QuickJS while a script runs. It returns 1 to stop the script.
+func interruptHandler(_ *libc.TLS, _, context uintptr) int32 {
+	if e, ok := enginesByContext.Load(context); ok && e.(*engine).interrupted.Load() {
 		return 1
 	}
 	return 0
 }
 
-func rejects(_ *libc.TLS, context uintptr, promise, reason value, handled int32, _ uintptr) {
-	found, _ := engines.Load(context)
+// trackPromiseRejection is called by QuickJS when a promise is rejected without a handler, and
+// again if a handler is attached later.
+func trackPromiseRejection(_ *libc.TLS, context uintptr, promise, reason jsValue, handled int32, _ uintptr) {
+	found, _ := enginesByContext.Load(context)
 	e, _ := found.(*engine)
 	if handled != 0 {
-		delete(e.rejected, promise)
+		delete(e.unhandledRejections, promise)
 		return
 	}
-	e.rejected[promise] = e.thrown(reason)
+	e.unhandledRejections[promise] = e.newJSError(reason)
 }
 
-// settle does what a script has left for later: what stands after an "await".
-func (e *engine) settle() error {
-	for e.stopped == nil && !e.late.Load() && libquickjs.XJS_ExecutePendingJob(e.tls, e.runtime, 0) != 0 {
+// runPendingJobs runs the script's queued promise jobs, such as the code after an "await". It
+// returns the error that aborted the script, or else an unhandled promise rejection, if any.
+func (e *engine) runPendingJobs() error {
+	for e.abortErr == nil && !e.interrupted.Load() && libquickjs.XJS_ExecutePendingJob(e.tls, e.runtime, 0) != 0 {
 	}
-	if e.stopped != nil {
-		return e.stopped
+	if e.abortErr != nil {
+		return e.abortErr
 	}
-	for _, err := range e.rejected {
+	for _, err := range e.unhandledRejections {
 		return err
 	}
 	return nil
 }
 
-// bind gives bindings a function of two texts, by a name.
-func (e *engine) bind(name string, f func(*libc.TLS, uintptr, value, int32, uintptr) value) {
-	raw := e.textOfC(name)
-	defer e.freeOfC(raw)
-	e.set(name, libquickjs.XJS_NewCFunction2(e.tls, e.context, function(f), raw, 2, libquickjs.EJS_CFUNC_generic, 0))
+// bindFunction exposes f to JavaScript as a global function that takes two string arguments.
+func (e *engine) bindFunction(name string, f func(*libc.TLS, uintptr, jsValue, int32, uintptr) jsValue) {
+	raw := e.newCString(name)
+	defer e.freeCString(raw)
+	e.setGlobal(name, libquickjs.XJS_NewCFunction2(e.tls, e.context, funcPointer(f), raw, 2, libquickjs.EJS_CFUNC_generic, 0))
 }
 
-// set gives the global object a property.
-func (e *engine) set(name string, v value) {
-	raw := e.textOfC(name)
-	defer e.freeOfC(raw)
+// setGlobal sets a property of the JavaScript global object.
+func (e *engine) setGlobal(name string, v jsValue) {
+	raw := e.newCString(name)
+	defer e.freeCString(raw)
 	libquickjs.XJS_SetPropertyStr(e.tls, e.context, libquickjs.XJS_GetGlobalObject(e.tls, e.context), raw, v)
 }
 
-// loaded gives what a library's program comes to: its name, and its text.
-func loaded(tls *libc.TLS, context uintptr, _ value, _ int32, arguments uintptr) value {
-	found, _ := engines.Load(context)
+// jsLoadLibrary implements the JavaScript function __load(name, source). It evaluates a library's
+// source code and returns the resulting value.
+func jsLoadLibrary(tls *libc.TLS, context uintptr, _ jsValue, _ int32, argv uintptr) jsValue {
+	found, _ := enginesByContext.Load(context)
 	e, _ := found.(*engine)
-	given := (*[2]value)(pointer(arguments)) // QuickJS fills in what is not given
-	name, text := e.text(given[0]), e.text(given[1])
-	e.libraries[name] = text
-	file, program := e.textOfC(libraryFile+name), e.textOfC(text)
-	defer e.freeOfC(file)
-	defer e.freeOfC(program)
-	return libquickjs.XJS_Eval(tls, context, program, libquickjs.Size_t(len(text)), file, 0)
+	args := (*[2]jsValue)(toPointer(argv)) // QuickJS pads missing arguments with undefined
+	name, src := e.toGoString(args[0]), e.toGoString(args[1])
+	e.libraries[name] = src
+	file, cSource := e.newCString(libraryFilePrefix+name), e.newCString(src)
+	defer e.freeCString(file)
+	defer e.freeCString(cSource)
+	return libquickjs.XJS_Eval(tls, context, cSource, libquickjs.Size_t(len(src)), file, 0)
 }
 
-// asked asks the host.
-func asked(tls *libc.TLS, context uintptr, _ value, _ int32, arguments uintptr) value {
-	found, _ := engines.Load(context)
+// jsCallHost implements the JavaScript function __host(op, argsJSON) by calling the engine's
+// HostFunc. If that fails, it aborts the script with an uncatchable exception.
+func jsCallHost(tls *libc.TLS, context uintptr, _ jsValue, _ int32, argv uintptr) jsValue {
+	found, _ := enginesByContext.Load(context)
 	e, _ := found.(*engine)
-	given := (*[2]value)(pointer(arguments)) // as above
-	answer, err := e.host(e.text(given[0]), e.text(given[1]))
+	args := (*[2]jsValue)(toPointer(argv)) // QuickJS pads missing arguments with undefined
+	result, err := e.host(e.toGoString(args[0]), e.toGoString(args[1]))
 	if err == nil {
-		return e.newText(answer)
+		return e.newJSString(result)
 	}
-	e.stopped = err
-	text := e.textOfC("ended")
-	defer e.freeOfC(text)
-	out := libquickjs.XJS_ThrowInternalError(tls, context, text, 0)
+	e.abortErr = err
+	msg := e.newCString("ended")
+	defer e.freeCString(msg)
+	out := libquickjs.XJS_ThrowInternalError(tls, context, msg, 0)
 	libquickjs.XJS_SetUncatchableException(tls, context, 1)
 	return out
 }
 
-// textOfC is a text as C has it, until freeOfC. Without memory for it the process ends.
-func (e *engine) textOfC(text string) uintptr {
-	raw, err := libc.CString(text)
+// newCString copies s to a C string, which the caller must release with freeCString. It panics if
+// the allocation fails.
+func (e *engine) newCString(s string) uintptr {
+	raw, err := libc.CString(s)
 	if err != nil {
 		panic(err)
 	}
 	return raw
 }
 
-func (e *engine) freeOfC(raw uintptr) { libc.Xfree(e.tls, raw) }
+func (e *engine) freeCString(raw uintptr) { libc.Xfree(e.tls, raw) }
 
-// newText makes a text of JavaScript.
-func (e *engine) newText(text string) value {
-	raw := e.textOfC(text)
-	defer e.freeOfC(raw)
-	return libquickjs.XJS_NewStringLen(e.tls, e.context, raw, libquickjs.Size_t(len(text)))
+// newJSString converts a Go string to a JavaScript string.
+func (e *engine) newJSString(s string) jsValue {
+	raw := e.newCString(s)
+	defer e.freeCString(raw)
+	return libquickjs.XJS_NewStringLen(e.tls, e.context, raw, libquickjs.Size_t(len(s)))
 }
 
-// text is a value as a text, empty where it cannot be made one.
-func (e *engine) text(v value) string {
+// toGoString converts a JavaScript value to a string. It returns "" if the conversion fails.
+func (e *engine) toGoString(v jsValue) string {
 	length := e.tls.Alloc(8)
 	defer e.tls.Free(8)
-	text := libquickjs.XJS_ToCStringLen2(e.tls, e.context, length, v, 0)
-	if text == 0 {
+	cString := libquickjs.XJS_ToCStringLen2(e.tls, e.context, length, v, 0)
+	if cString == 0 {
 		return ""
 	}
-	return string(bytesAt(text, *(*uintptr)(pointer(length))))
+	return string(bytesAt(cString, *(*uintptr)(toPointer(length))))
 }
 
-func (e *engine) property(of value, name string) value {
-	raw := e.textOfC(name)
-	defer e.freeOfC(raw)
-	return libquickjs.XJS_GetPropertyStr(e.tls, e.context, of, raw)
+func (e *engine) property(object jsValue, name string) jsValue {
+	raw := e.newCString(name)
+	defer e.freeCString(raw)
+	return libquickjs.XJS_GetPropertyStr(e.tls, e.context, object, raw)
 }
 
-func (e *engine) global(name string) value {
+func (e *engine) global(name string) jsValue {
 	return e.property(libquickjs.XJS_GetGlobalObject(e.tls, e.context), name)
 }
 
-// eval runs a program. file is what stack traces call it.
-func (e *engine) eval(file, text string) (value, error) { return e.program(file, text, 0) }
+// eval runs JavaScript source code. file is the name that appears in stack traces.
+func (e *engine) eval(file, src string) (jsValue, error) { return e.evalWithFlags(file, src, 0) }
 
-// compile makes a program that execute runs.
-func (e *engine) compile(file, text string) (value, error) {
-	return e.program(file, text, libquickjs.MJS_EVAL_FLAG_COMPILE_ONLY)
+// compile compiles JavaScript source code without running it. Pass the result to execute.
+func (e *engine) compile(file, src string) (jsValue, error) {
+	return e.evalWithFlags(file, src, libquickjs.MJS_EVAL_FLAG_COMPILE_ONLY)
 }
 
-func (e *engine) program(file, text string, flags int32) (value, error) {
-	raw, name := e.textOfC(text), e.textOfC(file)
-	defer e.freeOfC(raw)
-	defer e.freeOfC(name)
-	return e.result(libquickjs.XJS_Eval(e.tls, e.context, raw, libquickjs.Size_t(len(text)), name, flags))
+func (e *engine) evalWithFlags(file, src string, flags int32) (jsValue, error) {
+	raw, name := e.newCString(src), e.newCString(file)
+	defer e.freeCString(raw)
+	defer e.freeCString(name)
+	return e.checkException(libquickjs.XJS_Eval(e.tls, e.context, raw, libquickjs.Size_t(len(src)), name, flags))
 }
 
-func (e *engine) execute(program value) (value, error) {
-	return e.result(libquickjs.XJS_EvalFunction(e.tls, e.context, program))
+func (e *engine) execute(program jsValue) (jsValue, error) {
+	return e.checkException(libquickjs.XJS_EvalFunction(e.tls, e.context, program))
 }
 
-// write makes bytes of a program that compile has made, and read a program of them.
-func (e *engine) write(program value) []byte {
+// marshalBytecode serializes a compiled program, so that another engine can load it with
+// unmarshalBytecode.
+func (e *engine) marshalBytecode(program jsValue) []byte {
 	length := e.tls.Alloc(8)
 	defer e.tls.Free(8)
 	raw := libquickjs.XJS_WriteObject(e.tls, e.context, length, program, libquickjs.MJS_WRITE_OBJ_BYTECODE)
-	return slices.Clone(bytesAt(raw, *(*uintptr)(pointer(length))))
+	return slices.Clone(bytesAt(raw, *(*uintptr)(toPointer(length))))
 }
 
-func (e *engine) read(program []byte) value {
-	raw := libc.Xmalloc(e.tls, libc.Tsize_t(len(program)))
+func (e *engine) unmarshalBytecode(bytecode []byte) jsValue {
+	raw := libc.Xmalloc(e.tls, libc.Tsize_t(len(bytecode)))
 	defer libc.Xfree(e.tls, raw)
-	copy(bytesAt(raw, uintptr(len(program))), program)
-	return libquickjs.XJS_ReadObject(e.tls, e.context, raw, libquickjs.Size_t(len(program)), libquickjs.MJS_READ_OBJ_BYTECODE)
+	copy(bytesAt(raw, uintptr(len(bytecode))), bytecode)
+	return libquickjs.XJS_ReadObject(e.tls, e.context, raw, libquickjs.Size_t(len(bytecode)), libquickjs.MJS_READ_OBJ_BYTECODE)
 }
 
-// call calls a function with a text.
-func (e *engine) call(f value, text string) (value, error) {
-	const size = 16 // of a value
-	argument := e.tls.Alloc(size)
+// call calls the JavaScript function f with one string argument.
+func (e *engine) call(f jsValue, argument string) (jsValue, error) {
+	const size = 16 // size of a jsValue in bytes
+	argv := e.tls.Alloc(size)
 	defer e.tls.Free(size)
-	*(*value)(pointer(argument)) = e.newText(text)
-	return e.result(libquickjs.XJS_Call(e.tls, e.context, f, value{Ftag: libquickjs.EJS_TAG_UNDEFINED}, 1, argument))
+	*(*jsValue)(toPointer(argv)) = e.newJSString(argument)
+	return e.checkException(libquickjs.XJS_Call(e.tls, e.context, f, jsValue{Ftag: libquickjs.EJS_TAG_UNDEFINED}, 1, argv))
 }
 
-func (e *engine) result(v value) (value, error) {
+// checkException returns an error if v is the value by which QuickJS signals an exception. A host
+// error that aborted the script takes precedence over the JavaScript exception.
+func (e *engine) checkException(v jsValue) (jsValue, error) {
 	if v.Ftag != libquickjs.EJS_TAG_EXCEPTION {
 		return v, nil
 	}
-	if e.stopped != nil {
-		return v, e.stopped
+	if e.abortErr != nil {
+		return v, e.abortErr
 	}
-	return v, e.thrown(libquickjs.XJS_GetException(e.tls, e.context))
+	return v, e.newJSError(libquickjs.XJS_GetException(e.tls, e.context))
 }
 
-func (e *engine) thrown(what value) error {
-	return &thrown{text: e.text(what), stack: e.text(e.property(what, "stack"))}
+func (e *engine) newJSError(exception jsValue) error {
+	return &jsError{message: e.toGoString(exception), stack: e.toGoString(e.property(exception, "stack"))}
 }

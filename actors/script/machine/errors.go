@@ -7,56 +7,59 @@ import (
 	"sojourn/actors/script"
 )
 
-// failed says why a script ended: because of its host, of its time, or by its own fault.
-func (e *engine) failed(l Limits, text string, err error) error {
-	fault, own := err.(*thrown) //nolint:errorlint // result makes it
+// translateError converts a JavaScript exception to a *script.Error that gives the script's
+// position or reports the time limit. Other errors come from the host and are returned unchanged.
+func (e *engine) translateError(limits Limits, src string, err error) error {
+	jsErr, isJSError := err.(*jsError) //nolint:errorlint // checkException never wraps a *jsError
 	switch {
-	case !own:
+	case !isJSError:
 		return err
-	case e.late.Load():
-		return &script.Error{Text: "stopped at the time limit, after " + l.Time.String() + " of computing"}
+	case e.interrupted.Load():
+		return &script.Error{Text: "stopped at the time limit, after " + limits.Time.String() + " of computing"}
 	}
-	out := &script.Error{Text: fault.text}
-	out.Script, out.Line, out.Column = placeOf(fault.stack)
+	out := &script.Error{Text: jsErr.message}
+	out.Script, out.Line, out.Column = errorPosition(jsErr.stack)
 	if out.Script != "" {
-		text = e.libraries[out.Script]
+		src = e.libraries[out.Script]
 	}
-	if out.Text == "null" || out.Text == "" { // as an error is for which no memory is left
+	if out.Text == "null" || out.Text == "" { // QuickJS throws null if it has no memory left for an error object
 		out.Text = "the script threw null or ran out of memory"
 	}
-	if name := calledAt(text, fault.stack); name != "" && strings.HasSuffix(out.Text, ": not a function") {
+	if name := calleeFromStack(src, jsErr.stack); name != "" && strings.HasSuffix(out.Text, ": not a function") {
 		out.Text = strings.TrimSuffix(out.Text, "not a function") + name + " is not a function"
 	}
 	return out
 }
 
-// calledAt is what a script calls at the place where it was stopped, as a stack trace has it. It is empty when that
-// has no name, or is not in the script itself.
-func calledAt(text, stack string) string {
+// calleeFromStack returns the name of the function that the script was calling in the innermost
+// frame of a stack trace. It returns "" if the callee has no name or the call is outside the
+// script.
+func calleeFromStack(src, stack string) string {
 	innermost, _, _ := strings.Cut(stack, "\n")
 	if function, native := strings.CutSuffix(strings.TrimSpace(innermost), " (native)"); native {
 		return "what " + strings.TrimPrefix(function, "at ") + " calls"
 	}
-	if _, line, column := placeOf(innermost); line > 0 {
-		return calleeAt(text, line, column)
+	if _, line, column := errorPosition(innermost); line > 0 {
+		return calleeAt(src, line, column)
 	}
 	return ""
 }
 
-// placeOf is where a script has failed, by a stack trace, whose innermost frame comes first:
-// "    at f (<eval>:7:3)". In a library that is said by its name.
-func placeOf(stack string) (library string, line, column int) {
+// errorPosition returns the position of the innermost stack frame that is in the script or in one
+// of its libraries. library is empty for the script itself. Frames have the form "at f
+// (<eval>:7:3)".
+func errorPosition(stack string) (library string, line, column int) {
 	for frame := range strings.Lines(stack) {
-		_, at, ours := strings.Cut(frame, scriptFile+":")
-		if !ours {
-			if _, at, ours = strings.Cut(frame, libraryFile); !ours {
+		_, position, found := strings.Cut(frame, scriptFile+":")
+		if !found {
+			if _, position, found = strings.Cut(frame, libraryFilePrefix); !found {
 				continue
 			}
-			end := strings.LastIndexByte(at, ':')
-			end = strings.LastIndexByte(at[:max(end, 0)], ':')
-			library, at = at[:max(end, 0)], at[end+1:]
+			end := strings.LastIndexByte(position, ':')
+			end = strings.LastIndexByte(position[:max(end, 0)], ':')
+			library, position = position[:max(end, 0)], position[end+1:]
 		}
-		if n, _ := fmt.Sscanf(at, "%d:%d", &line, &column); n > 0 { // what it does not find stays zero
+		if n, _ := fmt.Sscanf(position, "%d:%d", &line, &column); n > 0 { // a missing column stays zero
 			return library, line, column
 		}
 	}

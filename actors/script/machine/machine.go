@@ -12,28 +12,32 @@ import (
 )
 
 //go:embed prelude/*.js
-var preludes embed.FS
+var preludeFS embed.FS
 
-// Machine runs scripts, one at a time. Each finds it as new.
+// Machine is a JavaScript engine with the script bindings loaded. It runs one script at a time and
+// is reset after each, so scripts share no state.
 type Machine struct {
 	engine *engine
-	// begin takes a world, last reads what a script has left: a script's own top-level "let"
-	// is seen by a program alone.
-	begin, last value
+	// beginFunc passes a job's input to the bindings. collectResult reads the script's output; it
+	// is a program and not a function, because only a program can see the script's top-level "let"
+	// variables.
+	beginFunc, collectResult jsValue
 }
 
-// Files of a stack trace.
+// File names that appear in JavaScript stack traces.
 const (
-	scriptFile   = "<eval>"
-	bindingsFile = "bindings"
-	libraryFile  = "library " // and its name
+	scriptFile        = "<eval>"
+	bindingsFile      = "bindings"
+	libraryFilePrefix = "library " // followed by the library's name
 )
 
-// readLast is the program that Machine.last has.
-const readLast = `__end(typeof outcome === "undefined" ? undefined : outcome, typeof action === "undefined" ? undefined : action, typeof auditEntryDetail === "undefined" ? undefined : auditEntryDetail, typeof config === "undefined" ? undefined : config, __value)`
+// collectResultSource is the program that passes a finished script's output variables to the
+// bindings.
+const collectResultSource = `__end(typeof outcome === "undefined" ? undefined : outcome, typeof action === "undefined" ? undefined : action, typeof auditEntryDetail === "undefined" ? undefined : auditEntryDetail, typeof config === "undefined" ? undefined : config, __value)`
 
-// parts are the files of bindings: one program, in this order.
-func parts() []string {
+// preludeFiles returns the base names of the JavaScript files in prelude, in the order in which
+// they are concatenated.
+func preludeFiles() []string {
 	return []string{
 		"values", "classes", "rhino_errors", "strings", "numbers", "lists", "maps", "json", "streams", "big_numbers",
 		"formats", "times", "crypto_encoding", "regex", "java_lang_util", "rhino_extensions", "state", "identities",
@@ -42,117 +46,124 @@ func parts() []string {
 	}
 }
 
-// New makes a machine. That takes as long as a hundred scripts.
+// New creates a Machine. That takes about as long as running a hundred scripts, so callers should
+// reuse it.
 func New() (*Machine, error) {
 	e, err := newEngine()
 	if err != nil {
 		return nil, err
 	}
 	m := &Machine{engine: e}
-	if err := m.prepare(); err != nil {
+	if err := m.loadBindings(); err != nil {
 		m.Close()
 		return nil, fmt.Errorf("prepare the script engine: %w", err)
 	}
 	return m, nil
 }
 
-// bindings are the files of prelude as one program, compiled in a machine of its own: what that
-// leaves behind would else be put back for each script.
-var bindings = sync.OnceValues(func() ([]byte, error) { //nolint:gochecknoglobals // they never change
-	var text strings.Builder
-	text.WriteString("(() => { 'use strict';\n")
-	for _, part := range parts() {
-		raw, err := preludes.ReadFile("prelude/" + part + ".js")
+// bindingsBytecode compiles the prelude files once and returns the bytecode. It uses a temporary
+// engine, so that the compiler's garbage does not enlarge the snapshot that is restored after every
+// script.
+var bindingsBytecode = sync.OnceValues(func() ([]byte, error) { //nolint:gochecknoglobals // computed once, then read-only
+	var src strings.Builder
+	src.WriteString("(() => { 'use strict';\n")
+	for _, part := range preludeFiles() {
+		raw, err := preludeFS.ReadFile("prelude/" + part + ".js")
 		if err != nil {
 			return nil, err
 		}
-		text.Write(raw)
+		src.Write(raw)
 	}
-	text.WriteString("\n})();")
+	src.WriteString("\n})();")
 	e, err := newEngine()
 	if err != nil {
 		return nil, err
 	}
 	defer e.close()
-	program, err := e.compile(bindingsFile, text.String())
+	program, err := e.compile(bindingsFile, src.String())
 	if err != nil {
 		return nil, err
 	}
-	return e.write(program), nil
+	return e.marshalBytecode(program), nil
 })
 
-func (m *Machine) prepare() error {
-	program, err := bindings()
+// loadBindings runs the prelude in the engine and takes the memory snapshot from which every script
+// starts.
+func (m *Machine) loadBindings() error {
+	program, err := bindingsBytecode()
 	if err != nil {
 		return err
 	}
-	m.engine.bind("__host", asked)
-	m.engine.bind("__load", loaded)
-	if _, err := m.engine.execute(m.engine.read(program)); err != nil {
+	m.engine.bindFunction("__host", jsCallHost)
+	m.engine.bindFunction("__load", jsLoadLibrary)
+	if _, err := m.engine.execute(m.engine.unmarshalBytecode(program)); err != nil {
 		return err
 	}
-	m.begin = m.engine.global("__begin")
-	if m.last, err = m.engine.compile(bindingsFile, readLast); err != nil {
+	m.beginFunc = m.engine.global("__begin")
+	if m.collectResult, err = m.engine.compile(bindingsFile, collectResultSource); err != nil {
 		return err
 	}
 	if err := m.loadLocalZone(); err != nil {
 		return err
 	}
-	m.engine.keep()
+	m.engine.takeSnapshot()
 	return nil
 }
 
-// Close ends the machine.
+// Close releases the machine's memory.
 func (m *Machine) Close() { m.engine.close() }
 
-// Interrupt ends the script that runs as soon as QuickJS looks, which it does not within its
-// own functions. It may be called from any goroutine.
-func (m *Machine) Interrupt() { m.engine.late.Store(true) }
+// Interrupt stops the running script at QuickJS's next interrupt check. QuickJS does not check
+// inside its built-in functions. Interrupt may be called from any goroutine.
+func (m *Machine) Interrupt() { m.engine.interrupted.Store(true) }
 
-// Job is a script with its world, as a machine takes them. Without a world the script is only
-// looked at: does it parse?
+// Job is a script and its input, encoded for a Machine. If Input is empty, the script is only
+// checked for syntax errors.
 type Job struct {
-	Text  string
-	World string // JSON
-	Seed  [32]byte
+	Source string
+	Input  string // script.Input encoded as JSON
+	Seed   [32]byte
 }
 
-// Ask answers what the bindings want to know of the world outside, both ways in JSON.
-type Ask func(what, arguments string) (string, error)
+// HostFunc handles a call from the JavaScript bindings to Go. op names the operation, and both the
+// arguments and the result are JSON.
+type HostFunc func(op, argsJSON string) (string, error)
 
-// Do runs a script and returns what it has left, as JSON. A *script.Error is the script's own
-// fault. Any error of ask ends the script, and is returned.
-func (m *Machine) Do(l Limits, j Job, ask Ask) (string, error) {
+// RunJob runs a script and returns its output as JSON. It returns a *script.Error if the script
+// itself fails. An error from host aborts the script and is returned unchanged.
+func (m *Machine) RunJob(limits Limits, job Job, host HostFunc) (string, error) {
 	defer m.engine.reset()
-	m.engine.limit(l)
-	if j.World == "" {
-		if _, err := m.engine.compile(scriptFile, j.Text); err != nil {
-			return "", m.engine.failed(l, j.Text, err)
+	m.engine.setLimits(limits)
+	if job.Input == "" {
+		if _, err := m.engine.compile(scriptFile, job.Source); err != nil {
+			return "", m.engine.translateError(limits, job.Source, err)
 		}
 		return "", nil
 	}
-	m.engine.host = answering(j, ask)
-	left, err := m.run(j)
+	m.engine.host = withBuiltinCalls(job, host)
+	result, err := m.evalJob(job)
 	if err != nil {
-		return "", m.engine.failed(l, j.Text, err)
+		return "", m.engine.translateError(limits, job.Source, err)
 	}
-	if left.Ftag != libquickjs.EJS_TAG_STRING && left.Ftag != libquickjs.EJS_TAG_STRING_ROPE {
+	if result.Ftag != libquickjs.EJS_TAG_STRING && result.Ftag != libquickjs.EJS_TAG_STRING_ROPE {
 		return "", &script.Error{Text: "the script damaged its built-in bindings"}
 	}
-	return m.engine.text(left), nil
+	return m.engine.toGoString(result), nil
 }
 
-func (m *Machine) run(j Job) (value, error) {
-	if left, err := m.engine.call(m.begin, j.World); err != nil {
-		return left, err
+// evalJob passes the job's input to the bindings, runs the script and its pending promise jobs, and
+// returns the script's output.
+func (m *Machine) evalJob(job Job) (jsValue, error) {
+	if result, err := m.engine.call(m.beginFunc, job.Input); err != nil {
+		return result, err
 	}
-	last, err := m.engine.eval(scriptFile, j.Text)
+	lastValue, err := m.engine.eval(scriptFile, job.Source)
 	if err != nil {
-		return last, err
+		return lastValue, err
 	}
-	m.engine.set("__value", last)
-	if err := m.engine.settle(); err != nil {
-		return last, err
+	m.engine.setGlobal("__value", lastValue)
+	if err := m.engine.runPendingJobs(); err != nil {
+		return lastValue, err
 	}
-	return m.engine.execute(m.last)
+	return m.engine.execute(m.collectResult)
 }

@@ -8,483 +8,519 @@ import (
 	"unicode/utf8"
 )
 
-// readable is a script as QuickJS reads it. AM's engine, Rhino, passes over invisible marks, knows
-// "for each", and lets an assignment to a constant pass without effect. In the first generation a
-// text of Java is an object: compared with a text between quotes it is that text. Lines stay lines.
-func readable(text string, next bool) string { return translated(text, next).edited() }
-
-func translated(text string, next bool) *source {
-	s := &source{text: text}
-	s.read()
-	s.forEach()
-	s.constants()
-	s.catches()
-	if !next {
-		s.comparisons()
-	}
-	return s
+// translateRhino rewrites a script for Rhino, PingAM's JavaScript engine, so that it behaves the
+// same in QuickJS. Line numbers are preserved.
+//
+// Rhino ignores invisible format characters, supports "for each" loops and conditional catch
+// clauses, and ignores assignments to constants. In legacy scripts, a Java string is an object but
+// still equals a string literal with the same content.
+func translateRhino(src string, nextGen bool) string {
+	return planRhinoEdits(src, nextGen).applyEdits()
 }
 
-// columnOf is the column in a script of a place in what readable has made of it.
-func columnOf(text string, next bool, line, column int) int {
-	s := translated(text, next)
-	at := offsetOf(s.edited(), line, column)
-	for _, e := range s.edits {
-		if e.from > at || e.from == at && e.by != "" {
+// planRhinoEdits tokenizes a script and collects the edits for translateRhino without applying
+// them.
+func planRhinoEdits(src string, nextGen bool) *rewriter {
+	r := &rewriter{src: src}
+	r.tokenize()
+	r.rewriteForEach()
+	r.dropConstAssignments()
+	r.rewriteCatches()
+	if !nextGen {
+		r.rewriteStringComparisons()
+	}
+	return r
+}
+
+// originalColumn maps a position in the output of translateRhino back to its column in the original
+// script src.
+func originalColumn(src string, nextGen bool, line, column int) int {
+	r := planRhinoEdits(src, nextGen)
+	offset := byteOffset(r.applyEdits(), line, column)
+	for _, e := range r.edits {
+		if e.from > offset || e.from == offset && e.replacement != "" {
 			break
 		}
-		at = max(e.from, at-len(e.by)+e.to-e.from)
+		offset = max(e.from, offset-len(e.replacement)+e.to-e.from)
 	}
-	return utf8.RuneCountInString(text[offsetOf(text, line, 1):min(at, len(text))]) + 1
+	return utf8.RuneCountInString(src[byteOffset(src, line, 1):min(offset, len(src))]) + 1
 }
 
-// source is a script in its tokens, with what is to be changed in it.
-type source struct {
-	text   string
+// rewriter holds a script's source code, its tokens and the pending edits to it.
+type rewriter struct {
+	src    string
 	tokens []token
 	edits  []edit
 }
 
 type token struct {
-	kind     kind
+	kind     tokenKind
 	from, to int
-	// pair is the bracket that belongs to this one, parent the one that it stands in; -1 without one.
+	// pair is the index of the matching bracket, and parent is the index of the enclosing opening
+	// bracket. Each is -1 if there is none.
 	pair, parent int
 }
 
-type kind byte
+type tokenKind byte
 
 const (
-	word kind = iota
-	number
-	quoted // a text, or a template without places to fill
-	other  // a regular expression, or any other template
-	punctuation
+	tokenWord tokenKind = iota
+	tokenNumber
+	tokenString // a string literal, or a template literal without substitutions
+	tokenOther  // a regular expression, or a template literal with substitutions
+	tokenPunctuation
 )
 
 type edit struct {
-	from, to int
-	by       string
+	from, to    int
+	replacement string
 }
 
-func (s *source) change(from, to int, by string) { s.edits = append(s.edits, edit{from, to, by}) }
+func (r *rewriter) addEdit(from, to int, replacement string) {
+	r.edits = append(r.edits, edit{from, to, replacement})
+}
 
-func (s *source) edited() string {
-	if len(s.edits) == 0 {
-		return s.text
+// applyEdits returns the source code with all edits applied. It discards edits that start inside an
+// earlier edit.
+func (r *rewriter) applyEdits() string {
+	if len(r.edits) == 0 {
+		return r.src
 	}
-	slices.SortStableFunc(s.edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
+	slices.SortStableFunc(r.edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
 	var out strings.Builder
-	at := 0
-	s.edits = slices.DeleteFunc(s.edits, func(e edit) bool {
-		within := e.from < at // what another one has replaced
-		if !within {
-			at = e.to
+	offset := 0
+	r.edits = slices.DeleteFunc(r.edits, func(e edit) bool {
+		overlaps := e.from < offset // an earlier edit already replaced this range
+		if !overlaps {
+			offset = e.to
 		}
-		return within
+		return overlaps
 	})
-	at = 0
-	for _, e := range s.edits {
-		out.WriteString(s.text[at:e.from])
-		out.WriteString(e.by)
-		at = e.to
+	offset = 0
+	for _, e := range r.edits {
+		out.WriteString(r.src[offset:e.from])
+		out.WriteString(e.replacement)
+		offset = e.to
 	}
-	out.WriteString(s.text[at:])
+	out.WriteString(r.src[offset:])
 	return out.String()
 }
 
-// is reports whether a token is one of these. There is none before the first and after the last.
-func (s *source) is(i int, texts ...string) bool {
-	return i >= 0 && i < len(s.tokens) && s.tokens[i].kind != quoted && slices.Contains(texts, s.at(i))
+// tokenIs reports whether token i equals one of the candidates and is not a string literal. It
+// returns false if i is out of range.
+func (r *rewriter) tokenIs(i int, candidates ...string) bool {
+	return i >= 0 && i < len(r.tokens) && r.tokens[i].kind != tokenString && slices.Contains(candidates, r.tokenText(i))
 }
 
-func (s *source) at(i int) string { return s.text[s.tokens[i].from:s.tokens[i].to] }
+func (r *rewriter) tokenText(i int) string { return r.src[r.tokens[i].from:r.tokens[i].to] }
 
-func (s *source) kind(i int, k kind) bool {
-	return i >= 0 && i < len(s.tokens) && s.tokens[i].kind == k
+func (r *rewriter) hasKind(i int, k tokenKind) bool {
+	return i >= 0 && i < len(r.tokens) && r.tokens[i].kind == k
 }
 
-// read takes the text apart, and takes invisible marks out.
-func (s *source) read() {
+// tokenize splits the source code into tokens, pairs up the brackets, and adds edits that delete
+// invisible Unicode format characters.
+func (r *rewriter) tokenize() {
 	var open []int
-	for at := 0; at < len(s.text); {
-		c, size := utf8.DecodeRuneInString(s.text[at:])
+	for offset := 0; offset < len(r.src); {
+		c, size := utf8.DecodeRuneInString(r.src[offset:])
 		switch {
 		case unicode.Is(unicode.Cf, c):
-			s.change(at, at+size, "")
-			at += size
+			r.addEdit(offset, offset+size, "")
+			offset += size
 			continue
 		case unicode.IsSpace(c):
-			at += size
+			offset += size
 			continue
-		case strings.HasPrefix(s.text[at:], "//"):
-			at = s.until(at, "\n")
+		case strings.HasPrefix(r.src[offset:], "//"):
+			offset = r.skipPast(offset, "\n")
 			continue
-		case strings.HasPrefix(s.text[at:], "/*"):
-			at = s.until(at+2, "*/")
+		case strings.HasPrefix(r.src[offset:], "/*"):
+			offset = r.skipPast(offset+2, "*/")
 			continue
 		}
-		t := token{from: at, pair: -1, parent: -1}
+		t := token{from: offset, pair: -1, parent: -1}
 		if len(open) > 0 {
 			t.parent = open[len(open)-1]
 		}
-		t.kind, t.to = s.token(at, size, c)
-		s.tokens = append(s.tokens, t)
-		if t.kind == punctuation {
-			open = s.match(open)
+		t.kind, t.to = r.scanToken(offset, size, c)
+		r.tokens = append(r.tokens, t)
+		if t.kind == tokenPunctuation {
+			open = r.matchBracket(open)
 		}
-		at = t.to
+		offset = t.to
 	}
 }
 
-// match finds the pair of the last token, if that is a bracket; open are those that have none yet.
-func (s *source) match(open []int) []int {
-	last := len(s.tokens) - 1
-	switch s.at(last) {
+// matchBracket updates open, the stack of unmatched opening brackets, for the most recent token. If
+// that token is a closing bracket, matchBracket links it to its opening bracket.
+func (r *rewriter) matchBracket(open []int) []int {
+	last := len(r.tokens) - 1
+	switch r.tokenText(last) {
 	case "(", "[", "{":
 		return append(open, last)
 	case ")", "]", "}":
 		if len(open) > 0 {
 			partner := open[len(open)-1]
-			s.tokens[last].pair, s.tokens[partner].pair = partner, last
+			r.tokens[last].pair, r.tokens[partner].pair = partner, last
 			return open[:len(open)-1]
 		}
 	}
 	return open
 }
 
-func (s *source) until(at int, end string) int {
-	if i := strings.Index(s.text[at:], end); i >= 0 {
-		return at + i + len(end)
+// skipPast returns the offset just after the next occurrence of end, or the length of the source
+// code if there is none.
+func (r *rewriter) skipPast(offset int, end string) int {
+	if i := strings.Index(r.src[offset:], end); i >= 0 {
+		return offset + i + len(end)
 	}
-	return len(s.text)
+	return len(r.src)
 }
 
-// punctuations are those of more than one character that matter here, the longest first.
-var punctuations = []string{">>>=", "===", "!==", "**=", "<<=", ">>=", ">>>", "&&=", "||=", "??=", "...", "=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?.", "++", "--", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "<<", ">>", "**"} //nolint:gochecknoglobals // a table
+// multiCharOperators lists the operators with several characters that the rewriter must recognize,
+// longest first.
+var multiCharOperators = []string{">>>=", "===", "!==", "**=", "<<=", ">>=", ">>>", "&&=", "||=", "??=", "...", "=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?.", "++", "--", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "<<", ">>", "**"} //nolint:gochecknoglobals // read-only lookup table
 
-func (s *source) token(at, size int, c rune) (kind, int) {
+// scanToken returns the kind and end offset of the token that starts at offset. c is the token's
+// first character, and size is the length of c in bytes.
+func (r *rewriter) scanToken(offset, size int, c rune) (tokenKind, int) {
 	switch {
 	case c == '_' || c == '$' || c == '\\' || c == '#' || unicode.IsLetter(c):
-		return word, s.while(at, func(c rune) bool {
+		return tokenWord, r.scanWhile(offset, func(c rune) bool {
 			return c == '_' || c == '$' || c == '\\' || c == '#' || unicode.IsLetter(c) || unicode.IsDigit(c) || unicode.Is(unicode.Mn, c)
 		})
 	case unicode.IsDigit(c):
-		return number, s.while(at, func(c rune) bool { return c == '.' || c == '_' || unicode.IsLetter(c) || unicode.IsDigit(c) })
+		return tokenNumber, r.scanWhile(offset, func(c rune) bool { return c == '.' || c == '_' || unicode.IsLetter(c) || unicode.IsDigit(c) })
 	case c == '"' || c == '\'':
-		return quoted, s.closed(at+1, c)
+		return tokenString, r.scanLiteral(offset+1, c)
 	case c == '`':
-		return s.template(at + 1)
-	case c == '/' && s.expressionBegins():
-		return other, s.while(s.closed(at+1, '/'), unicode.IsLetter)
+		return r.scanTemplate(offset + 1)
+	case c == '/' && r.slashStartsRegexp():
+		return tokenOther, r.scanWhile(r.scanLiteral(offset+1, '/'), unicode.IsLetter)
 	}
-	for _, one := range punctuations {
-		if strings.HasPrefix(s.text[at:], one) {
-			return punctuation, at + len(one)
+	for _, operator := range multiCharOperators {
+		if strings.HasPrefix(r.src[offset:], operator) {
+			return tokenPunctuation, offset + len(operator)
 		}
 	}
-	return punctuation, at + size
+	return tokenPunctuation, offset + size
 }
 
-func (s *source) while(at int, good func(rune) bool) int {
-	for at < len(s.text) {
-		c, size := utf8.DecodeRuneInString(s.text[at:])
-		if !good(c) {
+// scanWhile returns the offset of the first character, at or after offset, that accept rejects.
+func (r *rewriter) scanWhile(offset int, accept func(rune) bool) int {
+	for offset < len(r.src) {
+		c, size := utf8.DecodeRuneInString(r.src[offset:])
+		if !accept(c) {
 			break
 		}
-		at += size
+		offset += size
 	}
-	return at
+	return offset
 }
 
-// closed is where a text or a regular expression ends, which neither goes over its line.
-func (s *source) closed(at int, end rune) int {
-	for class := false; at < len(s.text); at++ {
-		switch c := s.text[at]; {
+// scanLiteral returns the end offset of a string or regular expression literal whose closing
+// delimiter is end. An unterminated literal stops at the end of its line.
+func (r *rewriter) scanLiteral(offset int, end rune) int {
+	for inClass := false; offset < len(r.src); offset++ {
+		switch c := r.src[offset]; {
 		case c == '\\':
-			at++
+			offset++
 		case c == '\n':
-			return at
+			return offset
 		case end == '/' && c == '[':
-			class = true
+			inClass = true
 		case end == '/' && c == ']':
-			class = false
-		case rune(c) == end && !class:
-			return at + 1
+			inClass = false
+		case rune(c) == end && !inClass:
+			return offset + 1
 		}
 	}
-	return len(s.text)
+	return len(r.src)
 }
 
-func (s *source) template(at int) (kind, int) {
-	k := quoted
-	for ; at < len(s.text); at++ {
+// scanTemplate returns the kind and end offset of the template literal whose content starts at
+// offset.
+func (r *rewriter) scanTemplate(offset int) (tokenKind, int) {
+	k := tokenString
+	for ; offset < len(r.src); offset++ {
 		switch {
-		case s.text[at] == '\\':
-			at++
-		case s.text[at] == '`':
-			return k, at + 1
-		case strings.HasPrefix(s.text[at:], "${"):
-			k = other
-			for depth := 0; at < len(s.text); at++ {
-				if c := s.text[at]; c == '{' {
+		case r.src[offset] == '\\':
+			offset++
+		case r.src[offset] == '`':
+			return k, offset + 1
+		case strings.HasPrefix(r.src[offset:], "${"):
+			k = tokenOther
+			for depth := 0; offset < len(r.src); offset++ {
+				if c := r.src[offset]; c == '{' {
 					depth++
 				} else if c == '}' {
 					if depth--; depth == 0 {
 						break
 					}
 				} else if c == '"' || c == '\'' {
-					at = s.closed(at+1, rune(c)) - 1
+					offset = r.scanLiteral(offset+1, rune(c)) - 1
 				} else if c == '`' {
-					_, end := s.template(at + 1)
-					at = end - 1
+					_, end := r.scanTemplate(offset + 1)
+					offset = end - 1
 				}
 			}
 		}
 	}
-	return k, len(s.text)
+	return k, len(r.src)
 }
 
-// expressionBegins reports whether a slash after the last token begins a regular expression.
-func (s *source) expressionBegins() bool {
-	last := len(s.tokens) - 1
+// slashStartsRegexp reports whether a slash after the most recent token starts a regular expression
+// instead of a division.
+func (r *rewriter) slashStartsRegexp() bool {
+	last := len(r.tokens) - 1
 	switch {
 	case last < 0:
 		return true
-	case s.tokens[last].kind == word:
-		return s.is(last, "return", "typeof", "case", "in", "of", "delete", "void", "throw", "new", "else", "do", "instanceof")
+	case r.tokens[last].kind == tokenWord:
+		return r.tokenIs(last, "return", "typeof", "case", "in", "of", "delete", "void", "throw", "new", "else", "do", "instanceof")
 	}
-	return s.tokens[last].kind == punctuation && !s.is(last, ")", "]", "++", "--")
+	return r.tokens[last].kind == tokenPunctuation && !r.tokenIs(last, ")", "]", "++", "--")
 }
 
-// forEach makes "for (… of Object.values(…))" of "for each (… in …)".
-func (s *source) forEach() {
-	for i := range s.tokens {
-		if !s.is(i, "for") || !s.is(i+1, "each") || !s.is(i+2, "(") {
+// rewriteForEach rewrites Rhino's "for each (x in y)" to "for (x of Object.values(y))".
+func (r *rewriter) rewriteForEach() {
+	for i := range r.tokens {
+		if !r.tokenIs(i, "for") || !r.tokenIs(i+1, "each") || !r.tokenIs(i+2, "(") {
 			continue
 		}
-		end := s.tokens[i+2].pair
+		end := r.tokens[i+2].pair
 		for j := i + 3; j < end; j++ {
-			if s.is(j, "in") {
-				s.change(s.tokens[i+1].from, s.tokens[i+1].to, "")
-				s.change(s.tokens[j].from, s.tokens[j].to, "of Object.values(")
-				s.change(s.tokens[end].from, s.tokens[end].from, " ?? [])")
+			if r.tokenIs(j, "in") {
+				r.addEdit(r.tokens[i+1].from, r.tokens[i+1].to, "")
+				r.addEdit(r.tokens[j].from, r.tokens[j].to, "of Object.values(")
+				r.addEdit(r.tokens[end].from, r.tokens[end].from, " ?? [])")
 				break
 			}
-			if s.tokens[j].pair > j {
-				j = s.tokens[j].pair
+			if r.tokens[j].pair > j {
+				j = r.tokens[j].pair
 			}
 		}
 	}
 }
 
-// catches has errors speak as Rhino's do, and lets a guarded one go on: "catch (e if …)".
-func (s *source) catches() {
-	for i := range s.tokens {
-		if !s.is(i, "catch") || !s.is(i+1, "(") || !s.kind(i+2, word) {
+// rewriteCatches inserts code at the start of each catch block that converts the error message to
+// Rhino's wording. It also rewrites Rhino's "catch (e if condition)" to rethrow if the condition is
+// false.
+func (r *rewriter) rewriteCatches() {
+	for i := range r.tokens {
+		if !r.tokenIs(i, "catch") || !r.tokenIs(i+1, "(") || !r.hasKind(i+2, tokenWord) {
 			continue
 		}
-		end := s.tokens[i+1].pair
-		if end < 0 || !s.is(end+1, "{") {
+		end := r.tokens[i+1].pair
+		if end < 0 || !r.tokenIs(end+1, "{") {
 			continue
 		}
-		name := s.at(i + 2)
-		first := name + "?.inWordsOfRhino?.();"
-		if s.is(i+3, "if") {
-			from, to := s.tokens[i+3].from, s.tokens[end].from
-			first += " if (!(" + s.text[s.tokens[i+3].to:to] + ")) throw " + name + ";"
-			s.change(from, to, "")
+		name := r.tokenText(i + 2)
+		prologue := name + "?.inWordsOfRhino?.();"
+		if r.tokenIs(i+3, "if") {
+			from, to := r.tokens[i+3].from, r.tokens[end].from
+			prologue += " if (!(" + r.src[r.tokens[i+3].to:to] + ")) throw " + name + ";"
+			r.addEdit(from, to, "")
 		}
-		s.change(s.tokens[end+1].to, s.tokens[end+1].to, first)
+		r.addEdit(r.tokens[end+1].to, r.tokens[end+1].to, prologue)
 	}
 }
 
-// constants takes assignments to constants away. What is assigned is computed all the same. A name
-// that is also something else in the script stays as it is.
-func (s *source) constants() {
-	if !strings.Contains(s.text, "const") {
+// dropConstAssignments removes assignments to constants, which Rhino ignores but QuickJS rejects.
+// The right-hand side is still evaluated. Names that the script also declares as a variable,
+// function or parameter are left unchanged.
+func (r *rewriter) dropConstAssignments() {
+	if !strings.Contains(r.src, "const") {
 		return
 	}
-	constant := s.declared()
-	for i := range s.tokens {
-		if !s.kind(i, word) || !constant[s.at(i)] || !s.assigns(i) {
+	constant := r.findConstants()
+	for i := range r.tokens {
+		if !r.hasKind(i, tokenWord) || !constant[r.tokenText(i)] || !r.isAssignmentTarget(i) {
 			continue
 		}
-		name, after := s.tokens[i], i+1
+		name, after := r.tokens[i], i+1
 		switch {
-		case s.is(after, "="):
-			s.change(name.from, s.tokens[after].to, strings.Repeat(" ", s.tokens[after].to-name.from))
-		case s.is(after, "+=", "-=", "*=", "/=", "%=", "**=", "&=", "|=", "^=", "<<=", ">>=", ">>>="):
-			s.change(s.tokens[after].to-1, s.tokens[after].to, " ")
-		case s.is(after, "++", "--"):
-			s.change(s.tokens[after].from, s.tokens[after].to, "  ")
+		case r.tokenIs(after, "="):
+			r.addEdit(name.from, r.tokens[after].to, strings.Repeat(" ", r.tokens[after].to-name.from))
+		case r.tokenIs(after, "+=", "-=", "*=", "/=", "%=", "**=", "&=", "|=", "^=", "<<=", ">>=", ">>>="):
+			r.addEdit(r.tokens[after].to-1, r.tokens[after].to, " ")
+		case r.tokenIs(after, "++", "--"):
+			r.addEdit(r.tokens[after].from, r.tokens[after].to, "  ")
 		}
 	}
 }
 
-// assigns reports whether a name stands where a value can be assigned to it: neither in a pattern or a
-// list of parameters, nor as a field.
-func (s *source) assigns(i int) bool {
-	if parent := s.tokens[i].parent; s.is(parent, "{") && s.isClass(parent) {
+// isAssignmentTarget reports whether the name at token i is in a position where a variable can be
+// assigned. It excludes destructuring patterns, parameter lists, properties and class fields.
+func (r *rewriter) isAssignmentTarget(i int) bool {
+	if parent := r.tokens[i].parent; r.tokenIs(parent, "{") && r.opensClassBody(parent) {
 		return false
 	}
 	switch before := i - 1; {
-	case s.is(before, "{"):
-		return before == 0 || s.is(before-1, ")", "=>", ";", "{", "}", "else", "try", "do", "finally")
-	case s.is(before, "("):
-		return !s.takesParameters(before)
+	case r.tokenIs(before, "{"):
+		return before == 0 || r.tokenIs(before-1, ")", "=>", ";", "{", "}", "else", "try", "do", "finally")
+	case r.tokenIs(before, "("):
+		return !r.opensParameterList(before)
 	}
-	return !s.is(i-1, ".", "?.", "const", ",", "[", "*", "get", "set", "static", "async")
+	return !r.tokenIs(i-1, ".", "?.", "const", ",", "[", "*", "get", "set", "static", "async")
 }
 
-// takesParameters reports whether a bracket opens what a function or a catch takes.
-func (s *source) takesParameters(open int) bool {
-	return s.tokens[open].pair > 0 && s.is(s.tokens[open].pair+1, "{", "=>") && !s.is(open-1, "if", "while", "for", "switch", "with")
+// opensParameterList reports whether the parenthesis at token index open starts the parameters of a
+// function or a catch clause.
+func (r *rewriter) opensParameterList(open int) bool {
+	return r.tokens[open].pair > 0 && r.tokenIs(r.tokens[open].pair+1, "{", "=>") && !r.tokenIs(open-1, "if", "while", "for", "switch", "with")
 }
 
-// isClass reports whether a bracket opens the body of a class.
-func (s *source) isClass(open int) bool {
-	for i := open - 1; i >= 0 && !s.is(i, ";", "{", "}", "=>"); i-- {
-		if s.is(i, "class") {
+// opensClassBody reports whether the brace at token index open starts the body of a class.
+func (r *rewriter) opensClassBody(open int) bool {
+	for i := open - 1; i >= 0 && !r.tokenIs(i, ";", "{", "}", "=>"); i-- {
+		if r.tokenIs(i, "class") {
 			return true
 		}
 	}
 	return false
 }
 
-// declared are the names that are constants wherever the script declares them.
-func (s *source) declared() map[string]bool {
+// findConstants returns a map that is true for each name that the script declares only with const.
+func (r *rewriter) findConstants() map[string]bool {
 	constant := map[string]bool{}
-	also := func(i int) {
-		if s.kind(i, word) {
-			constant[s.at(i)] = false
+	markNonConstant := func(i int) {
+		if r.hasKind(i, tokenWord) {
+			constant[r.tokenText(i)] = false
 		}
 	}
-	for i := range s.tokens {
+	for i := range r.tokens {
 		switch {
-		case s.is(i, "const") && s.kind(i+1, word):
-			if _, seen := constant[s.at(i+1)]; !seen {
-				constant[s.at(i+1)] = true
+		case r.tokenIs(i, "const") && r.hasKind(i+1, tokenWord):
+			if _, seen := constant[r.tokenText(i+1)]; !seen {
+				constant[r.tokenText(i+1)] = true
 			}
-		case s.is(i, "var", "let"):
-			for j := i + 1; j < len(s.tokens) && s.tokens[j].parent >= s.tokens[i].parent && !s.is(j, ";"); j++ {
-				first := j == i+1 || s.is(j-1, ",") && s.tokens[j].parent == s.tokens[i].parent
-				if end := s.tokens[j].pair; end > j && !first {
-					j = end // what a variable is set to
-				} else if first || s.tokens[j].parent > s.tokens[i].parent { // a name, or one in a pattern
-					also(j)
+		case r.tokenIs(i, "var", "let"):
+			for j := i + 1; j < len(r.tokens) && r.tokens[j].parent >= r.tokens[i].parent && !r.tokenIs(j, ";"); j++ {
+				first := j == i+1 || r.tokenIs(j-1, ",") && r.tokens[j].parent == r.tokens[i].parent
+				if end := r.tokens[j].pair; end > j && !first {
+					j = end // skip the brackets of an initializer
+				} else if first || r.tokens[j].parent > r.tokens[i].parent { // a declared name, possibly in a destructuring pattern
+					markNonConstant(j)
 				}
 			}
-		case s.is(i, "function", "class"):
-			also(i + 1)
-		case s.is(i, "=>"):
-			also(i - 1)
-		case s.is(i, "(") && s.takesParameters(i):
-			for j := i; j < s.tokens[i].pair; j++ {
-				also(j)
+		case r.tokenIs(i, "function", "class"):
+			markNonConstant(i + 1)
+		case r.tokenIs(i, "=>"):
+			markNonConstant(i - 1)
+		case r.tokenIs(i, "(") && r.opensParameterList(i):
+			for j := i; j < r.tokens[i].pair; j++ {
+				markNonConstant(j)
 			}
 		}
 	}
 	return constant
 }
 
-// plain is what makes a text of JavaScript of one of Java, and leaves any other value as it is.
-const plain = "?.valueOf?.()"
+// unwrapStringSuffix is appended to an expression to convert an emulated Java string to a
+// JavaScript string. It leaves other values unchanged.
+const unwrapStringSuffix = "?.valueOf?.()"
 
-// comparisons has what is compared with a text between quotes compared as one, a sign of a text and
-// its length too: both are others in Java.
-func (s *source) comparisons() {
-	for i := range s.tokens {
+// rewriteStringComparisons makes emulated Java strings compare by value with string literals, in
+// strict comparisons and switch statements. It also adapts uses of charAt and length, which behave
+// differently on Java strings.
+func (r *rewriter) rewriteStringComparisons() {
+	for i := range r.tokens {
 		switch {
-		case s.is(i, "charAt") && s.is(i-1, ".") && s.is(i+1, "(") && s.is(s.tokens[i+1].pair+1, "==", "!=", "===", "!==") && s.kind(s.tokens[i+1].pair+2, quoted):
-			s.change(s.tokens[i].from, s.tokens[i].to, "at")
-		case s.is(i, "length") && s.is(i-1, ".") && s.is(i+1, "===", "!=="):
-			s.change(s.tokens[i].to, s.tokens[i].to, plain)
-		case s.is(i, "length") && s.is(i-1, ".") && s.is(i+1, "(") && s.is(i+2, ")"):
-			s.lengthOfEmpty(i)
-		case s.is(i, "===", "!==") && s.kind(i+1, quoted) && s.operandBefore(i):
-			s.change(s.tokens[i-1].to, s.tokens[i-1].to, plain)
-		case s.is(i, "===", "!==") && s.kind(i-1, quoted):
-			if end := s.operandAfter(i); end > i {
-				s.change(s.tokens[end].to, s.tokens[end].to, plain)
+		case r.tokenIs(i, "charAt") && r.tokenIs(i-1, ".") && r.tokenIs(i+1, "(") && r.tokenIs(r.tokens[i+1].pair+1, "==", "!=", "===", "!==") && r.hasKind(r.tokens[i+1].pair+2, tokenString):
+			r.addEdit(r.tokens[i].from, r.tokens[i].to, "at")
+		case r.tokenIs(i, "length") && r.tokenIs(i-1, ".") && r.tokenIs(i+1, "===", "!=="):
+			r.addEdit(r.tokens[i].to, r.tokens[i].to, unwrapStringSuffix)
+		case r.tokenIs(i, "length") && r.tokenIs(i-1, ".") && r.tokenIs(i+1, "(") && r.tokenIs(i+2, ")"):
+			r.rewriteLengthCall(i)
+		case r.tokenIs(i, "===", "!==") && r.hasKind(i+1, tokenString) && r.hasSimpleOperandBefore(i):
+			r.addEdit(r.tokens[i-1].to, r.tokens[i-1].to, unwrapStringSuffix)
+		case r.tokenIs(i, "===", "!==") && r.hasKind(i-1, tokenString):
+			if end := r.endOfOperandAfter(i); end > i {
+				r.addEdit(r.tokens[end].to, r.tokens[end].to, unwrapStringSuffix)
 			}
-		case s.is(i, "switch") && s.is(i+1, "(") && s.tokens[i+1].pair > 0 && s.choosesTexts(s.tokens[i+1].pair+1):
-			s.change(s.tokens[i+1].to, s.tokens[i+1].to, "(")
-			s.change(s.tokens[s.tokens[i+1].pair].from, s.tokens[s.tokens[i+1].pair].from, ")"+plain)
+		case r.tokenIs(i, "switch") && r.tokenIs(i+1, "(") && r.tokens[i+1].pair > 0 && r.switchesOnStrings(r.tokens[i+1].pair+1):
+			r.addEdit(r.tokens[i+1].to, r.tokens[i+1].to, "(")
+			r.addEdit(r.tokens[r.tokens[i+1].pair].from, r.tokens[r.tokens[i+1].pair].from, ")"+unwrapStringSuffix)
 		}
 	}
 }
 
-// inJava is a function that an empty text is handed to, so that it has a length to call as in Java.
-const inJava = "inJava"
+// javaStringWrapper names the prelude function that converts an empty JavaScript string to a Java
+// string, so that length() can be called on it.
+const javaStringWrapper = "inJava"
 
-func (s *source) lengthOfEmpty(i int) {
-	begin := s.calleeBegin(i - 2)
-	if s.is(begin-1, "new") {
+// rewriteLengthCall rewrites x.length() to javaStringWrapper(x).length(), so that the call also
+// works if x is an empty JavaScript string. i is the index of the token "length".
+func (r *rewriter) rewriteLengthCall(i int) {
+	begin := r.calleeStart(i - 2)
+	if r.tokenIs(begin-1, "new") {
 		begin--
 	}
-	if begin >= 0 && !s.is(begin, "}") { // an object is no text
-		s.change(s.tokens[begin].from, s.tokens[begin].from, inJava+"(")
-		s.change(s.tokens[i-1].from, s.tokens[i-1].from, ")")
+	if begin >= 0 && !r.tokenIs(begin, "}") { // an object literal cannot be a string
+		r.addEdit(r.tokens[begin].from, r.tokens[begin].from, javaStringWrapper+"(")
+		r.addEdit(r.tokens[i-1].from, r.tokens[i-1].from, ")")
 	}
 }
 
-// choosesTexts reports whether the first case of a block is a text.
-func (s *source) choosesTexts(open int) bool {
-	for i := open + 1; s.is(open, "{") && i < s.tokens[open].pair; i++ {
-		if s.is(i, "case") {
-			return s.kind(i+1, quoted)
+// switchesOnStrings reports whether the first case of the switch block that starts at token index
+// open is a string literal.
+func (r *rewriter) switchesOnStrings(open int) bool {
+	for i := open + 1; r.tokenIs(open, "{") && i < r.tokens[open].pair; i++ {
+		if r.tokenIs(i, "case") {
+			return r.hasKind(i+1, tokenString)
 		}
 	}
 	return false
 }
 
-// reserved are words that are no names of values.
-func (s *source) reserved(i int) bool {
-	return s.is(i, "typeof", "void", "delete", "new", "function", "class", "await", "yield", "async", "super", "import", "return", "case", "in", "of", "instanceof", "throw", "else", "do")
+// isKeyword reports whether token i is a JavaScript keyword that cannot name a value.
+func (r *rewriter) isKeyword(i int) bool {
+	return r.tokenIs(i, "typeof", "void", "delete", "new", "function", "class", "await", "yield", "async", "super", "import", "return", "case", "in", "of", "instanceof", "throw", "else", "do")
 }
 
-// operandBefore reports whether names, calls and brackets end before a token, to which a call can
-// be added.
-func (s *source) operandBefore(i int) bool {
+// hasSimpleOperandBefore reports whether token i is preceded by a chain of names, calls and index
+// expressions, to which a method call can safely be appended.
+func (r *rewriter) hasSimpleOperandBefore(i int) bool {
 	for i--; i >= 0; i-- {
-		if s.is(i, ")", "]") {
-			if i = s.tokens[i].pair; i < 0 {
+		if r.tokenIs(i, ")", "]") {
+			if i = r.tokens[i].pair; i < 0 {
 				return false
 			}
-			if s.kind(i-1, word) && !s.reserved(i-1) || s.is(i-1, ")", "]") {
+			if r.hasKind(i-1, tokenWord) && !r.isKeyword(i-1) || r.tokenIs(i-1, ")", "]") {
 				continue
 			}
-			return !s.reserved(i-1) || s.is(i-1, "return", "case", "in", "of", "throw", "else", "do")
+			return !r.isKeyword(i-1) || r.tokenIs(i-1, "return", "case", "in", "of", "throw", "else", "do")
 		}
-		if !s.kind(i, word) || s.reserved(i) && !s.is(i-1, ".", "?.") {
+		if !r.hasKind(i, tokenWord) || r.isKeyword(i) && !r.tokenIs(i-1, ".", "?.") {
 			return false
 		}
-		if !s.is(i-1, ".", "?.") {
-			return !s.is(i-1, "typeof", "void", "delete", "new", "await", "yield")
+		if !r.tokenIs(i-1, ".", "?.") {
+			return !r.tokenIs(i-1, "typeof", "void", "delete", "new", "await", "yield")
 		}
 		i--
 	}
 	return false
 }
 
-// operandAfter is the last token of the names, calls and brackets that follow a token, or that
-// token itself.
-func (s *source) operandAfter(i int) int {
+// endOfOperandAfter returns the index of the last token in the chain of names, calls and index
+// expressions that follows token i. It returns i if there is no such chain.
+func (r *rewriter) endOfOperandAfter(i int) int {
 	end := i + 1
 	switch {
-	case s.is(end, "("):
-		end = s.tokens[end].pair
-	case !s.kind(end, word) || s.reserved(end):
+	case r.tokenIs(end, "("):
+		end = r.tokens[end].pair
+	case !r.hasKind(end, tokenWord) || r.isKeyword(end):
 		return i
 	}
 	for end > i {
 		switch {
-		case s.is(end+1, ".", "?.") && s.kind(end+2, word):
+		case r.tokenIs(end+1, ".", "?.") && r.hasKind(end+2, tokenWord):
 			end += 2
-		case s.is(end+1, "(", "["):
-			end = s.tokens[end+1].pair
-		case s.is(end+1, "++", "--", "=>"):
+		case r.tokenIs(end+1, "(", "["):
+			end = r.tokens[end+1].pair
+		case r.tokenIs(end+1, "++", "--", "=>"):
 			return i
 		default:
 			return end

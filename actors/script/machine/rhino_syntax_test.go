@@ -14,7 +14,7 @@ func FuzzReadable(f *testing.F) {
 		f.Add(text, false)
 	}
 	f.Fuzz(func(t *testing.T, text string, next bool) {
-		if got := readable(text, next); strings.Count(got, "\n") != strings.Count(text, "\n") {
+		if got := translateRhino(text, next); strings.Count(got, "\n") != strings.Count(text, "\n") {
 			t.Errorf("%q became %q", text, got)
 		}
 	})

@@ -8,92 +8,103 @@ import (
 	"sojourn/actors/script"
 )
 
-// Limits bound one run.
+// Limits holds the resource limits for one run of a script.
 type Limits struct {
-	Time   time.Duration // of computing; waiting for a Host does not count
-	Memory uint64        // bytes
-	Stack  uint64        // calls within each other
+	Time   time.Duration // CPU time, which excludes waiting for host calls
+	Memory uint64        // heap limit in bytes
+	Stack  uint64        // maximum depth of nested calls
 }
 
-// DefaultLimits are far above what scripts need: most take less than a millisecond.
+// DefaultLimits returns limits that are far above what normal scripts need. Most scripts take less
+// than a millisecond.
 func DefaultLimits() Limits {
 	return Limits{Time: time.Second, Memory: 32 << 20, Stack: 2000}
 }
 
-// Run has a script run by do, in a machine of this process or of another one. An error that is
-// no *script.Error is the Host's, or do's own: nothing is known of the script then.
-func Run(do func(Job, Ask) (string, error), p *script.Program, w *script.World, h script.Host) (script.Result, error) {
-	world, err := encode(w, p)
-	var left string
+// Run encodes a script and its input as a Job, executes the job with runJob, and decodes the
+// result. runJob may use a Machine in this process or in a worker process. A *script.Error means
+// that the script failed. Any other error comes from h or runJob, and the script's outcome is then
+// unknown.
+func Run(runJob func(Job, HostFunc) (string, error), p *script.Program, input *script.Input, h script.Host) (script.Result, error) {
+	inputJSON, err := encodeInput(input, p)
+	var output string
 	if err == nil {
-		left, err = do(Job{Text: readable(p.Text, p.Next), World: world, Seed: w.Seed}, answers(h))
+		output, err = runJob(Job{Source: translateRhino(p.Text, p.Next), Input: inputJSON, Seed: input.Seed}, newHostFunc(h))
 	}
 	if err != nil {
-		return script.Result{}, named(err, p)
+		return script.Result{}, annotateError(err, p)
 	}
-	return decode(p, left)
+	return decodeResult(p, output)
 }
 
-// Check reports what keeps a script from being run at all: do is that of Run.
-func Check(do func(Job, Ask) (string, error), p *script.Program) error {
-	_, err := do(Job{Text: readable(p.Text, p.Next)}, nil)
-	return named(err, p)
+// CheckSyntax uses runJob to compile a script without running it. It returns a *script.Error if the
+// script has a syntax error.
+func CheckSyntax(runJob func(Job, HostFunc) (string, error), p *script.Program) error {
+	_, err := runJob(Job{Source: translateRhino(p.Text, p.Next)}, nil)
+	return annotateError(err, p)
 }
 
-// idle are machines of this process that wait for a script.
-var idle = make(chan *Machine, 4) //nolint:gochecknoglobals // making one takes long
+// idleMachines is the pool of machines for scripts that run in this process.
+var idleMachines = make(chan *Machine, 4) //nolint:gochecknoglobals // a shared pool, because machines are expensive to create
 
-func take() (*Machine, error) {
+// acquireMachine takes a machine from the pool, or creates one if the pool is empty.
+func acquireMachine() (*Machine, error) {
 	select {
-	case m := <-idle:
+	case m := <-idleMachines:
 		return m, nil
 	default:
 		return New()
 	}
 }
 
-func put(m *Machine) {
+// releaseMachine returns m to the pool, or closes it if the pool is full.
+func releaseMachine(m *Machine) {
 	select {
-	case idle <- m:
+	case idleMachines <- m:
 	default:
 		m.Close()
 	}
 }
 
-// Run runs a script in this process, which a script can hold up for ever: it is for whoever
-// may be ended with it.
-func (l Limits) Run(ctx context.Context, p *script.Program, w *script.World, h script.Host) (script.Result, error) {
-	return Run(func(j Job, ask Ask) (string, error) { return l.do(ctx, j, ask) }, p, w, h)
+// Run runs a script in the current process. A script can block forever inside a built-in function,
+// so use Run only in a process that can be killed, such as a command or a test. The server uses
+// package workers instead.
+func (l Limits) Run(ctx context.Context, p *script.Program, input *script.Input, h script.Host) (script.Result, error) {
+	return Run(func(job Job, host HostFunc) (string, error) { return l.runJob(ctx, job, host) }, p, input, h)
 }
 
-// Check reports what keeps a script from being run at all.
-func (l Limits) Check(ctx context.Context, p *script.Program) error {
-	return Check(func(j Job, ask Ask) (string, error) { return l.do(ctx, j, ask) }, p)
+// CheckSyntax compiles a script in the current process without running it, and returns any syntax
+// error.
+func (l Limits) CheckSyntax(ctx context.Context, p *script.Program) error {
+	return CheckSyntax(func(job Job, host HostFunc) (string, error) { return l.runJob(ctx, job, host) }, p)
 }
 
-func (l Limits) do(ctx context.Context, j Job, ask Ask) (string, error) {
-	m, err := take()
+// runJob runs job on a pooled machine. It interrupts the script when the CPU time limit is reached
+// or ctx is canceled.
+func (l Limits) runJob(ctx context.Context, job Job, host HostFunc) (string, error) {
+	m, err := acquireMachine()
 	if err != nil {
 		return "", err
 	}
-	inTime := Watch(Processor, l.Time, m.Interrupt)
-	quiet := context.AfterFunc(ctx, m.Interrupt)
-	left, err := m.Do(l, j, ask)
-	inTime()
-	if !quiet() { // what ends it may still come, and must not meet another script
+	stopWatch := WatchCPUTime(CPUTime, l.Time, m.Interrupt)
+	stopInterrupt := context.AfterFunc(ctx, m.Interrupt)
+	output, err := m.RunJob(l, job, host)
+	stopWatch()
+	if !stopInterrupt() { // a late Interrupt could hit the next script, so discard the machine
 		m.Close()
 		return "", context.Cause(ctx)
 	}
-	put(m)
-	return left, err
+	releaseMachine(m)
+	return output, err
 }
 
-// named says whose fault an error is, if it is a script's.
-func named(err error, p *script.Program) error {
-	if fault, own := errors.AsType[*script.Error](err); own && fault.Script == "" {
-		fault.Script = p.Name
-		if fault.Column > 0 {
-			fault.Column = columnOf(p.Text, p.Next, fault.Line, fault.Column)
+// annotateError adds the script's name to a *script.Error that has none, and maps the error's
+// column back to the original source code. It leaves other errors unchanged.
+func annotateError(err error, p *script.Program) error {
+	if scriptErr, ok := errors.AsType[*script.Error](err); ok && scriptErr.Script == "" {
+		scriptErr.Script = p.Name
+		if scriptErr.Column > 0 {
+			scriptErr.Column = originalColumn(p.Text, p.Next, scriptErr.Line, scriptErr.Column)
 		}
 	}
 	return err

@@ -29,7 +29,7 @@ func newHost() *host {
 	}
 }
 
-func (h *host) HTTP(r script.Request) (script.Response, error) {
+func (h *host) SendRequest(r script.Request) (script.Response, error) {
 	h.sent = append(h.sent, r)
 	answer := script.Response{Status: 200, Headers: map[string][]string{"X-Test": {"yes"}}, Body: `{"echo":` + quoted(r.Body) + `,"n":` + fmt.Sprint(len(h.sent)) + `}`}
 	switch {
@@ -46,7 +46,7 @@ func quoted(text string) string {
 	return string(raw)
 }
 
-func (h *host) Identity(name string) (*script.Identity, error) {
+func (h *host) LookupUser(name string) (*script.Identity, error) {
 	found, ok := h.users[name]
 	if !ok {
 		return nil, nil
@@ -54,45 +54,45 @@ func (h *host) Identity(name string) (*script.Identity, error) {
 	return &script.Identity{Name: name, UniversalID: "id=" + name, Attributes: found}, nil
 }
 
-func (h *host) Search(attribute, value string) (*script.Identity, error) {
+func (h *host) SearchUser(attribute, value string) (*script.Identity, error) {
 	for name, user := range h.users {
 		if slices.Contains(user[attribute], value) {
-			return h.Identity(name)
+			return h.LookupUser(name)
 		}
 	}
 	return nil, nil
 }
 
-func (h *host) Mail(m script.Mail) error {
+func (h *host) SendEmail(m script.Mail) error {
 	h.logs = append(h.logs, "mail "+m.Template+" to "+m.To)
 	return nil
 }
 
-func (h *host) Change(name string, attributes map[string][]string) (*script.Identity, error) {
+func (h *host) UpdateUser(name string, attributes map[string][]string) (*script.Identity, error) {
 	if h.users[name] == nil {
-		return nil, &script.Thrown{Class: "com.sun.identity.idm.IdRepoException", Message: "no such user", Code: 404}
+		return nil, &script.Exception{Class: "com.sun.identity.idm.IdRepoException", Message: "no such user", Code: 404}
 	}
 	for a, values := range attributes {
 		if a == "refused" {
-			return nil, &script.Thrown{Class: "com.sun.identity.idm.IdRepoException", Message: "refused by policy", Code: 403}
+			return nil, &script.Exception{Class: "com.sun.identity.idm.IdRepoException", Message: "refused by policy", Code: 403}
 		}
 		h.users[name][a] = values
 	}
-	return h.Identity(name)
+	return h.LookupUser(name)
 }
 
 func (h *host) Secret(label string) (string, error) {
 	if label != "scripted.node.key" {
-		return "", &script.Thrown{Class: "org.forgerock.secrets.NoSuchSecretException", Message: "No secret"}
+		return "", &script.Exception{Class: "org.forgerock.secrets.NoSuchSecretException", Message: "No secret"}
 	}
 	return "s3cret", nil
 }
 func (h *host) Env(name string) (string, bool) { value, ok := h.env[name]; return value, ok }
 func (h *host) Log(level, text string)         { h.logs = append(h.logs, level+" "+text) }
 
-func world() script.World {
-	return script.World{
-		Realm: "/alpha", Cookie: "iPlanetDirectoryPro",
+func world() script.Input {
+	return script.Input{
+		Realm: "/alpha", CookieName: "iPlanetDirectoryPro",
 		Shared:     map[string]any{"username": "bjensen", "objectAttributes": map[string]any{"mail": "b@example.com"}, "n": 3.0},
 		Transient:  map[string]any{"both": "transient"},
 		Headers:    map[string][]string{"User-Agent": {"test"}},
@@ -222,7 +222,7 @@ func TestScripts(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := world()
-			w.Asked, w.Answers, w.Settings = tc.asked, tc.answers, map[string]any{"a": "1", "list": []any{1, 2}}
+			w.SentCallbacks, w.Answers, w.NodeSettings = tc.asked, tc.answers, map[string]any{"a": "1", "list": []any{1, 2}}
 			p := script.Program{Name: "S", Text: tc.text, Next: tc.next, Libraries: map[string]string{"lib": `exports.twice = function (x) { return x + x }; exports.sees = typeof nodeState`}}
 			limits := machine.DefaultLimits()
 			limits.Memory = 4 << 20
@@ -327,7 +327,7 @@ func TestConfigures(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := world()
-			w.Configures = true
+			w.IsConfigProvider = true
 			r, err := patient().Run(t.Context(), &script.Program{Name: "S", Text: tc.text, Next: tc.next}, &w, newHost())
 			got := string(r.Config)
 			if err != nil {

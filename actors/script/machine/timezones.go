@@ -2,21 +2,21 @@ package machine
 
 import (
 	"time"
-	_ "time/tzdata" // scripts show times where their readers are, on machines that have no zones
+	_ "time/tzdata" // lets scripts format local times on hosts without a time zone database
 )
 
-// zone says of a time zone how many seconds its clocks are ahead of UTC at a time in milliseconds,
-// what it is called then, and what it is called always. It is nil for one that is unknown.
-func zone(name string, at float64) any {
-	place, err := time.LoadLocation(name)
+// lookupTimeZone returns a time zone's UTC offset in seconds, its abbreviation and its full name at
+// the given time, as a three-element slice. It returns nil if the zone is unknown.
+func lookupTimeZone(name string, unixMillis float64) any {
+	location, err := time.LoadLocation(name)
 	if err != nil || name == "" {
 		return nil
 	}
-	short, offset := time.UnixMilli(int64(at)).In(place).Zone()
-	if name == "Local" && place.String() == "Local" && short == "UTC" {
-		return []any{offset, short, "UTC"}
+	abbreviation, offset := time.UnixMilli(int64(unixMillis)).In(location).Zone()
+	if name == "Local" && location.String() == "Local" && abbreviation == "UTC" {
+		return []any{offset, abbreviation, "UTC"}
 	}
-	return []any{offset, short, place.String()}
+	return []any{offset, abbreviation, location.String()}
 }
 
 // loadLocalZone makes Go and the engine read the local time zone now, because a worker cannot

@@ -9,7 +9,8 @@ import (
 	"sojourn/actors/script"
 )
 
-// What goes into a machine and comes out of it, as JSON: prelude/run.js is the other end.
+// This file converts a script's input and output to and from JSON. The JavaScript side is in
+// prelude/run.js.
 
 type wireCallback struct {
 	Type   string   `json:"type"`
@@ -18,24 +19,25 @@ type wireCallback struct {
 	Values []any    `json:"values,omitempty"`
 }
 
-func encode(w *script.World, p *script.Program) (string, error) {
-	callbacks := make([]wireCallback, 0, len(w.Answers))
-	for i, answer := range w.Answers {
-		one := wireCallback{Type: string(answer.Type), Values: answer.Values, Output: [][2]any{}, Input: [][2]any{}}
-		if i < len(w.Asked) {
-			one.Output, one.Input = pairs(w.Asked[i].Output), pairs(w.Asked[i].Input)
+// encodeInput returns the JSON that passes a script's input, name and libraries to the bindings.
+func encodeInput(input *script.Input, p *script.Program) (string, error) {
+	callbacks := make([]wireCallback, 0, len(input.Answers))
+	for i, answer := range input.Answers {
+		cb := wireCallback{Type: string(answer.Type), Values: answer.Values, Output: [][2]any{}, Input: [][2]any{}}
+		if i < len(input.SentCallbacks) {
+			cb.Output, cb.Input = entriesToPairs(input.SentCallbacks[i].Output), entriesToPairs(input.SentCallbacks[i].Input)
 		}
-		callbacks = append(callbacks, one)
+		callbacks = append(callbacks, cb)
 	}
 	libraries := map[string]string{}
-	for name, text := range p.Libraries {
-		libraries[name] = readable(text, p.Next)
+	for name, src := range p.Libraries {
+		libraries[name] = translateRhino(src, p.Next)
 	}
 	raw, err := json.Marshal(map[string]any{
-		"name": p.Name, "logger": "scripts." + cmp.Or(p.Context, script.Decision) + "." + w.Script + ".(" + p.Name + ")", "next": p.Next, "libraries": libraries, "realm": w.Realm, "cookie": w.Cookie,
-		"shared": filled(w.Shared), "transient": filled(w.Transient), "secure": filled(w.Secure), "inputs": w.Inputs,
-		"callbacks": callbacks, "headers": filled(w.Headers), "parameters": filled(w.Parameters), "cookies": filled(w.Cookies),
-		"session": w.Session, "settings": w.Settings, "resumed": w.Resumed, "journey": w.Journey, "locales": w.Locales, "resumeURI": w.ResumeURI, "now": w.Now.UnixMilli(), "configures": w.Configures, "device": w.Device, "claims": w.Claims, "profile": w.Profile,
+		"name": p.Name, "logger": "scripts." + cmp.Or(p.Context, script.DecisionContext) + "." + input.ScriptID + ".(" + p.Name + ")", "next": p.Next, "libraries": libraries, "realm": input.Realm, "cookie": input.CookieName,
+		"shared": nonNilMap(input.Shared), "transient": nonNilMap(input.Transient), "secure": nonNilMap(input.Secure), "inputs": input.VisibleKeys,
+		"callbacks": callbacks, "headers": nonNilMap(input.Headers), "parameters": nonNilMap(input.Parameters), "cookies": nonNilMap(input.Cookies),
+		"session": input.Session, "settings": input.NodeSettings, "resumed": input.Resumed, "journey": input.Journey, "locales": input.Locales, "resumeURI": input.ResumeURI, "now": input.Now.UnixMilli(), "configures": input.IsConfigProvider, "device": input.IsDeviceMatch, "claims": input.Claims, "profile": input.Profile,
 	})
 	if err != nil {
 		return "", &script.Error{Text: "the state cannot be encoded as JSON: " + err.Error()}
@@ -43,7 +45,7 @@ func encode(w *script.World, p *script.Program) (string, error) {
 	return string(raw), nil
 }
 
-func pairs(entries []callback.Entry) [][2]any {
+func entriesToPairs(entries []callback.Entry) [][2]any {
 	out := make([][2]any, len(entries))
 	for i, e := range entries {
 		out[i] = [2]any{e.Name, e.Value}
@@ -51,7 +53,7 @@ func pairs(entries []callback.Entry) [][2]any {
 	return out
 }
 
-func entries(pairs [][2]any) []callback.Entry {
+func pairsToEntries(pairs [][2]any) []callback.Entry {
 	var all []callback.Entry
 	for _, pair := range pairs {
 		name, _ := pair[0].(string)
@@ -60,15 +62,16 @@ func entries(pairs [][2]any) []callback.Entry {
 	return all
 }
 
-// filled is a map that is never null.
-func filled[V any](m map[string]V) map[string]V {
+// nonNilMap returns an empty map if m is nil, so that it encodes as {} instead of null.
+func nonNilMap[V any](m map[string]V) map[string]V {
 	if m == nil {
 		return map[string]V{}
 	}
 	return m
 }
 
-func decode(p *script.Program, text string) (script.Result, error) {
+// decodeResult converts the JSON output of a script to a script.Result.
+func decodeResult(p *script.Program, output string) (script.Result, error) {
 	var out struct {
 		Outcome                    string
 		Config                     json.RawMessage
@@ -83,13 +86,13 @@ func decode(p *script.Program, text string) (script.Result, error) {
 		User, UniversalID          string
 		MaxSession, MaxIdle        float64
 	}
-	if err := json.Unmarshal([]byte(text), &out); err != nil {
+	if err := json.Unmarshal([]byte(output), &out); err != nil {
 		return script.Result{}, &script.Error{Script: p.Name, Text: "cannot decode the script's result: " + err.Error()}
 	}
 	r := script.Result{
 		Shared: out.Shared, Transient: out.Transient, Secure: out.Secure,
 		Header: out.Header, Description: out.Description, Stage: out.Stage, ErrorMessage: out.Error, LockoutMessage: out.Lockout,
-		Properties: out.Properties, User: out.User, UniversalID: out.UniversalID, MaxSession: minutes(out.MaxSession), MaxIdle: minutes(out.MaxIdle),
+		Properties: out.Properties, User: out.User, UniversalID: out.UniversalID, MaxSession: minutesToDuration(out.MaxSession), MaxIdle: minutesToDuration(out.MaxIdle),
 	}
 	switch {
 	case out.Claims != nil:
@@ -97,10 +100,10 @@ func decode(p *script.Program, text string) (script.Result, error) {
 	case out.Config != nil:
 		r.Config = out.Config
 	case out.Suspend != nil:
-		r.Suspend = &script.Suspend{Message: *out.Suspend, For: minutes(out.Minutes)}
+		r.Suspend = &script.Suspend{Message: *out.Suspend, For: minutesToDuration(out.Minutes)}
 	case len(out.Callbacks) > 0:
 		for _, c := range out.Callbacks {
-			r.Callbacks = append(r.Callbacks, callback.Callback{Type: callback.Type(c.Type), Output: entries(c.Output), Input: entries(c.Input)})
+			r.Callbacks = append(r.Callbacks, callback.Callback{Type: callback.Type(c.Type), Output: pairsToEntries(c.Output), Input: pairsToEntries(c.Input)})
 		}
 	default:
 		r.Outcome = out.Outcome
@@ -108,7 +111,8 @@ func decode(p *script.Program, text string) (script.Result, error) {
 	return r, nil
 }
 
-// minutes is a number of them, up to some two hundred years.
-func minutes(n float64) time.Duration {
+// minutesToDuration converts n minutes to a Duration, clamped to between zero and about 200 years
+// to avoid overflow.
+func minutesToDuration(n float64) time.Duration {
 	return time.Duration(min(max(n, 0), 1e8) * float64(time.Minute))
 }

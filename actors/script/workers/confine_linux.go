@@ -15,17 +15,19 @@ import (
 // socket, starts a program, or reads another process.
 func listAllowedSyscalls() []uint32 {
 	return []uint32{
-		// Descriptors that are open already: the pipes to the member, the runtime's cgroup files.
+		// I/O on descriptors that are already open: the pipes to the member and the runtime's
+		// cgroup files.
 		unix.SYS_READ, unix.SYS_WRITE, unix.SYS_PREAD64, unix.SYS_CLOSE,
 		unix.SYS_EPOLL_CREATE1, unix.SYS_EPOLL_CTL, unix.SYS_EPOLL_PWAIT, unix.SYS_EVENTFD2,
-		// Memory.
+		// Memory management.
 		unix.SYS_MMAP, unix.SYS_MUNMAP, unix.SYS_MREMAP, unix.SYS_MPROTECT, unix.SYS_MADVISE, unix.SYS_BRK,
-		// Threads and signals. glibc needs the last two in a binary built with cgo.
+		// Threads and signals. In a binary built with cgo, glibc also needs rseq and
+		// set_robust_list.
 		unix.SYS_FUTEX, unix.SYS_EXIT, unix.SYS_EXIT_GROUP, unix.SYS_GETPID, unix.SYS_GETTID,
 		unix.SYS_SCHED_YIELD, unix.SYS_SCHED_GETAFFINITY, unix.SYS_SCHED_SETATTR,
 		unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGPROCMASK, unix.SYS_RT_SIGRETURN, unix.SYS_SIGALTSTACK, unix.SYS_RESTART_SYSCALL,
 		unix.SYS_RSEQ, unix.SYS_SET_ROBUST_LIST,
-		// Time and randomness.
+		// Clocks, sleeping and random numbers.
 		unix.SYS_NANOSLEEP, unix.SYS_CLOCK_NANOSLEEP, unix.SYS_CLOCK_GETTIME, unix.SYS_GETTIMEOFDAY, unix.SYS_GETRUSAGE, unix.SYS_GETRANDOM,
 	}
 }
@@ -55,7 +57,7 @@ func confine() error {
 const (
 	offsetNumber        = 0
 	offsetArchitecture  = 4
-	offsetFirstArgument = 16 // its lower half: both architectures are little-endian
+	offsetFirstArgument = 16 // low 32 bits of the argument; both architectures are little-endian
 )
 
 // buildFilter returns the BPF program for the process pid. Other system calls fail with ENOSYS
@@ -68,7 +70,7 @@ func buildFilter(pid uint32) []unix.SockFilter {
 	load := func(offset uint32) unix.SockFilter {
 		return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: offset}
 	}
-	// jump skips ifTrue or ifFalse instructions.
+	// jump returns a conditional BPF jump that skips ifTrue or ifFalse instructions.
 	jump := func(test uint16, value uint32, ifTrue, ifFalse uint8) unix.SockFilter {
 		return unix.SockFilter{Code: unix.BPF_JMP | test | unix.BPF_K, K: value, Jt: ifTrue, Jf: ifFalse}
 	}
@@ -80,9 +82,9 @@ func buildFilter(pid uint32) []unix.SockFilter {
 		filter = append(filter, jump(unix.BPF_JEQ, number, 0, 1), allow)
 	}
 	return append(filter,
-		// New threads, but no new processes.
+		// Allow clone only for new threads, not for new processes.
 		jump(unix.BPF_JEQ, unix.SYS_CLONE, 0, 4), load(offsetFirstArgument), jump(unix.BPF_JSET, unix.CLONE_THREAD, 0, 1), allow, deny,
-		// Signals only to its own threads.
+		// Allow tgkill only for signals to the worker's own threads.
 		jump(unix.BPF_JEQ, unix.SYS_TGKILL, 0, 3), load(offsetFirstArgument), jump(unix.BPF_JEQ, pid, 0, 1), allow,
 		deny,
 	)

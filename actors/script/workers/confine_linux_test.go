@@ -65,11 +65,11 @@ func TestWorkersAreConfined(t *testing.T) {
 	if got, err := runs(t.Context(), s, source, &host{}); err != nil || got != "9" {
 		t.Fatalf("%q, %v", got, err)
 	}
-	s.places.mu.Lock()
-	defer s.places.mu.Unlock()
+	s.scheduler.mu.Lock()
+	defer s.scheduler.mu.Unlock()
 	threads := 0
-	for w := range s.places.all {
-		files, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", w.command.Process.Pid))
+	for w := range s.scheduler.workers {
+		files, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", w.cmd.Process.Pid))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +97,7 @@ func TestConfinedWorkerKnowsLocalTimeZone(t *testing.T) {
 	if err := os.WriteFile(file, []byte(zone), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := New(Config{Time: limit, Most: 1, Queue: 1, Command: commandWith("TZ=" + file)})
+	s := New(Config{CPUTimeLimit: limit, MaxWorkers: 1, MaxQueued: 1, Command: commandWith("TZ=" + file)})
 	t.Cleanup(s.Close)
 	const source = `outcome = new Date(0).getHours() + " " + java.time.Instant.ofEpochMilli(0).atZone(java.time.ZoneId.systemDefault()).getHour()`
 	if got, err := runs(t.Context(), s, source, &host{}); err != nil || got != "9 9" {

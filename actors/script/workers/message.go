@@ -8,83 +8,87 @@ import (
 	"strings"
 )
 
-// message is what a member and its worker say to each other.
+// message is one unit of the protocol between a member and a worker process.
 type message struct {
-	kind  kind
-	texts []string
+	kind   messageKind
+	fields []string
 }
 
-type kind byte
+type messageKind byte
 
 const (
-	ready   kind = iota + 1 // the worker waits for a script
-	job                     // a script, its world and its seed
-	asks                    // the script asks: what, and with which arguments
-	answer                  // to that
-	drop                    // in place of an answer: the script is to end, and nothing is told of it
-	left                    // what the script has left
-	failure                 // its own fault: a library or nothing, a line, a column and a text
+	msgReady       messageKind = iota + 1 // from the worker: it has started; an optional field is a sandbox warning
+	msgJob                                // to the worker: a script's source code, input and random seed
+	msgHostCall                           // from the worker: a host call's operation and arguments
+	msgHostResult                         // to the worker: the result of a host call
+	msgAbort                              // to the worker, instead of msgHostResult: abort the script without a reply
+	msgResult                             // from the worker: the script's output
+	msgScriptError                        // from the worker: the library, line, column and message of a script error
 )
 
-// line is one way and the other.
-type line struct {
+// conn sends and receives messages over the pipes between a member and a worker.
+type conn struct {
 	in  *bufio.Reader
 	out *bufio.Writer
 }
 
-func newLine(in io.Reader, out io.Writer) *line {
-	return &line{in: bufio.NewReaderSize(in, 1<<16), out: bufio.NewWriterSize(out, 1<<16)}
+func newConn(in io.Reader, out io.Writer) *conn {
+	return &conn{in: bufio.NewReaderSize(in, 1<<16), out: bufio.NewWriterSize(out, 1<<16)}
 }
 
-func (l *line) say(k kind, texts ...string) error {
-	head := binary.AppendUvarint([]byte{byte(k)}, uint64(len(texts)))
-	for _, text := range texts {
-		head = binary.AppendUvarint(head, uint64(len(text)))
+// send writes and flushes one message: its kind, the number of fields, each field's length, and
+// then the fields.
+func (c *conn) send(k messageKind, fields ...string) error {
+	header := binary.AppendUvarint([]byte{byte(k)}, uint64(len(fields)))
+	for _, field := range fields {
+		header = binary.AppendUvarint(header, uint64(len(field)))
 	}
-	// What went wrong is kept, and told by Flush.
-	_, _ = l.out.Write(head)
-	for _, text := range texts {
-		_, _ = l.out.WriteString(text)
+	// bufio.Writer remembers write errors, and Flush returns them.
+	_, _ = c.out.Write(header)
+	for _, field := range fields {
+		_, _ = c.out.WriteString(field)
 	}
-	return l.out.Flush()
+	return c.out.Flush()
 }
 
-// Bounds of a message: no script has the memory to say more.
+// Size limits of a message. A script does not have enough memory to produce a larger one.
 const (
-	maxTexts = 4
-	maxText  = 64 << 20
+	maxMessageFields = 4
+	maxFieldBytes    = 64 << 20
 )
 
-var errTooLong = errors.New("a message is too long")
+var errMessageTooLong = errors.New("a message is too long")
 
-func (l *line) hear() (message, error) {
-	k, err := l.in.ReadByte()
+// receive reads the next message. It returns errMessageTooLong if the message exceeds the size
+// limits.
+func (c *conn) receive() (message, error) {
+	k, err := c.in.ReadByte()
 	if err != nil {
 		return message{}, err
 	}
-	count, err := binary.ReadUvarint(l.in)
+	count, err := binary.ReadUvarint(c.in)
 	if err != nil {
 		return message{}, err
 	}
-	if count > maxTexts {
-		return message{}, errTooLong
+	if count > maxMessageFields {
+		return message{}, errMessageTooLong
 	}
 	sizes := make([]uint64, count)
 	for i := range sizes {
-		if sizes[i], err = binary.ReadUvarint(l.in); err != nil {
+		if sizes[i], err = binary.ReadUvarint(c.in); err != nil {
 			return message{}, err
 		}
-		if sizes[i] > maxText {
-			return message{}, errTooLong
+		if sizes[i] > maxFieldBytes {
+			return message{}, errMessageTooLong
 		}
 	}
-	m := message{kind: kind(k), texts: make([]string, count)}
+	m := message{kind: messageKind(k), fields: make([]string, count)}
 	for i, size := range sizes {
-		var text strings.Builder                                      // it grows with what comes, whatever was announced
-		if _, err := io.CopyN(&text, l.in, int64(size)); err != nil { //nolint:gosec // it is at most maxText
+		var field strings.Builder                                      // grows as data arrives, so a false length allocates nothing
+		if _, err := io.CopyN(&field, c.in, int64(size)); err != nil { //nolint:gosec // size is at most maxFieldBytes
 			return message{}, err
 		}
-		m.texts[i] = text.String()
+		m.fields[i] = field.String()
 	}
 	return m, nil
 }

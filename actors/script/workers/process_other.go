@@ -8,17 +8,18 @@ import (
 	"time"
 )
 
-func program() (string, error) { return os.Executable() }
+func executablePath() (string, error) { return os.Executable() }
 
-func bind(*exec.Cmd) {}
+func setProcessAttributes(*exec.Cmd) {}
 
-var started = time.Now() //nolint:gochecknoglobals // of processor
+var started = time.Now() //nolint:gochecknoglobals // reference point for processCPUTime
 
-// processor stands for how long another process has computed, which is not known here.
-func processor(int) time.Duration { return time.Since(started) / 10 }
+// processCPUTime estimates a process's CPU time as a tenth of the elapsed time, because the real
+// value is not available on this platform.
+func processCPUTime(int) time.Duration { return time.Since(started) / 10 }
 
-func volunteer() {}
+func raiseOOMScore() {}
 
 func threadID() int { return 0 }
 
-func giveWay(int) bool { return false }
+func setIdlePriority(int) bool { return false }

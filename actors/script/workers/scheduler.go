@@ -11,208 +11,218 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// places are the workers that there are, and the scripts that wait for one. The first worker is
-// started by the first script; another one when all have had theirs for long. A script that was
-// slow may have half of the places, however many logins have it: so others go on.
-type places struct {
-	command     func() (*exec.Cmd, error)
-	unconfined  func(reason string)
-	most, queue int
+// scheduler assigns worker processes to waiting scripts. The first script starts the first worker,
+// and another worker is started when a script runs slowly and no worker is idle. Scripts that are
+// known to be slow may occupy at most half of the maximum number of workers, so they cannot starve
+// other scripts.
+type scheduler struct {
+	newCommand            func() (*exec.Cmd, error)
+	warnUnconfined        func(reason string)
+	maxWorkers, maxQueued int
 
-	mu       sync.Mutex
-	all      map[*worker]struct{}
-	idle     []*worker // the last one has been used last
-	waiting  []*place
-	slow     map[uint64]struct{} // hashes of scripts
-	held     int                 // places that these have
-	starting bool
-	retiring bool // retire is due
-	closed   bool
+	mu           sync.Mutex
+	workers      map[*worker]struct{}
+	idle         []*worker // idle workers, with the most recently used last
+	waiting      []*slot
+	slowScripts  map[uint64]struct{} // hashes of the scripts whose last run exceeded slowThreshold
+	slowRunning  int                 // number of workers that are running slow scripts
+	starting     bool
+	idleTimerSet bool // true if a call of stopIdleWorkers is scheduled
+	closed       bool
 }
 
-// place is what a script waits for, and has.
-type place struct {
+// slot is one script's claim on a worker. It waits in the scheduler's queue until a worker is
+// assigned to it.
+type slot struct {
 	*worker
 
-	text  uint64
-	given chan error
-	long  *time.Timer
-	held  bool // by a script that is slow
-	left  bool
+	scriptHash uint64
+	assigned   chan error
+	slowTimer  *time.Timer
+	isSlow     bool // true if this slot is counted in scheduler.slowRunning
+	released   bool
 }
 
 const (
-	long    = 20 * time.Millisecond // for a script to have a worker
-	retired = time.Minute           // without a script
-	known   = 10000                 // slow scripts, at most
+	slowThreshold  = 20 * time.Millisecond // a script that holds a worker for longer counts as slow
+	idleTimeout    = time.Minute           // a worker that is idle for this long is stopped
+	maxSlowScripts = 10000                 // scheduler.slowScripts is cleared at this size
 )
 
-var textSeed = maphash.MakeSeed() //nolint:gochecknoglobals // of place.text
+var scriptHashSeed = maphash.MakeSeed() //nolint:gochecknoglobals // one seed per process for slot.scriptHash
 
-// take waits for a worker.
-func (s *places) take(ctx context.Context, text string) (*place, error) {
-	p := &place{text: maphash.String(textSeed, text), given: make(chan error, 1)}
-	if err := s.wait(p); err != nil {
+// acquire waits until a worker is available for the script with the given source code. The caller
+// must pass the returned slot to release. acquire fails if the queue is full or ctx ends.
+func (s *scheduler) acquire(ctx context.Context, source string) (*slot, error) {
+	sl := &slot{scriptHash: maphash.String(scriptHashSeed, source), assigned: make(chan error, 1)}
+	if err := s.enqueue(sl); err != nil {
 		return nil, err
 	}
 	select {
-	case err := <-p.given:
-		return p, err
+	case err := <-sl.assigned:
+		return sl, err
 	case <-ctx.Done():
 	}
 	s.mu.Lock()
-	at := slices.Index(s.waiting, p)
-	if at >= 0 {
-		s.waiting = slices.Delete(s.waiting, at, at+1)
+	i := slices.Index(s.waiting, sl)
+	if i >= 0 {
+		s.waiting = slices.Delete(s.waiting, i, i+1)
 	}
 	s.mu.Unlock()
-	if at < 0 && <-p.given == nil { // it came meanwhile
-		s.leave(p)
+	if i < 0 && <-sl.assigned == nil { // a worker was assigned just as ctx ended
+		s.release(sl)
 	}
 	return nil, unavailable.FromContextError(context.Cause(ctx))
 }
 
-func (s *places) wait(p *place) error {
+// enqueue adds sl to the queue. It returns an *unavailable.Error if the queue is full
+// (backpressure) or the scheduler is closed.
+func (s *scheduler) enqueue(sl *slot) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return &unavailable.Error{Reason: "this member is stopping", RetryAfter: time.Second}
 	}
-	if len(s.waiting) >= s.queue {
+	if len(s.waiting) >= s.maxQueued {
 		return &unavailable.Error{Reason: "too many scripts are waiting to run", RetryAfter: time.Second}
 	}
-	s.waiting = append(s.waiting, p)
-	s.match()
+	s.waiting = append(s.waiting, sl)
+	s.assignWorkers()
 	return nil
 }
 
-// match gives idle workers to those who wait longest and may have one. Its caller holds mu.
-func (s *places) match() {
-	if len(s.all) == 0 && len(s.waiting) > 0 {
-		s.start()
+// assignWorkers gives idle workers to waiting scripts in FIFO order. It skips slow scripts while
+// they occupy their share of the workers. The caller must hold s.mu.
+func (s *scheduler) assignWorkers() {
+	if len(s.workers) == 0 && len(s.waiting) > 0 {
+		s.addWorker()
 	}
 	for i := 0; i < len(s.waiting) && len(s.idle) > 0; {
-		p := s.waiting[i]
-		_, slow := s.slow[p.text]
-		if slow && s.held >= max(s.most/2, 1) {
+		sl := s.waiting[i]
+		_, slow := s.slowScripts[sl.scriptHash]
+		if slow && s.slowRunning >= max(s.maxWorkers/2, 1) {
 			i++
 			continue
 		}
-		if p.held = slow; slow {
-			s.held++
+		if sl.isSlow = slow; slow {
+			s.slowRunning++
 		}
 		last := len(s.idle) - 1
-		p.worker, s.idle = s.idle[last], s.idle[:last]
-		p.long = time.AfterFunc(long, func() { s.lags(p) })
+		sl.worker, s.idle = s.idle[last], s.idle[:last]
+		sl.slowTimer = time.AfterFunc(slowThreshold, func() { s.markSlow(sl) })
 		s.waiting = slices.Delete(s.waiting, i, i+1)
-		p.given <- nil
+		sl.assigned <- nil
 	}
 }
 
-// lags is told of a script that has its worker for long. It sees to it that there is one for
-// the next script.
-func (s *places) lags(p *place) {
+// markSlow is called when a script has held its worker for slowThreshold. It records the script as
+// slow and, if no worker is idle, starts another worker for the next script.
+func (s *scheduler) markSlow(sl *slot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p.left {
+	if sl.released {
 		return
 	}
-	if len(s.slow) >= known {
-		clear(s.slow)
+	if len(s.slowScripts) >= maxSlowScripts {
+		clear(s.slowScripts)
 	}
-	s.slow[p.text] = struct{}{}
-	if !p.held {
-		p.held = true
-		s.held++
+	s.slowScripts[sl.scriptHash] = struct{}{}
+	if !sl.isSlow {
+		sl.isSlow = true
+		s.slowRunning++
 	}
-	if len(s.idle) == 0 && len(s.all) < s.most {
-		s.start()
+	if len(s.idle) == 0 && len(s.workers) < s.maxWorkers {
+		s.addWorker()
 	}
 }
 
-// leave gives a place back.
-func (s *places) leave(p *place) {
+// release returns the slot's worker to the pool. A script that finished within slowThreshold no
+// longer counts as slow.
+func (s *scheduler) release(sl *slot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p.left = true; p.long.Stop() {
-		delete(s.slow, p.text)
+	if sl.released = true; sl.slowTimer.Stop() {
+		delete(s.slowScripts, sl.scriptHash)
 	}
-	if p.held {
-		s.held--
+	if sl.isSlow {
+		s.slowRunning--
 	}
-	s.put(p.worker)
-	s.match()
+	s.returnWorker(sl.worker)
+	s.assignWorkers()
 }
 
-// put has a worker wait for scripts, unless it has ended. Its caller holds mu.
-func (s *places) put(w *worker) {
-	if w.ended {
-		delete(s.all, w)
+// returnWorker adds w to the idle list. If w has exited, it removes w instead and starts a
+// replacement if scripts are waiting. The caller must hold s.mu.
+func (s *scheduler) returnWorker(w *worker) {
+	if w.stopped {
+		delete(s.workers, w)
 		if len(s.waiting) > 0 {
-			s.start()
+			s.addWorker()
 		}
 		return
 	}
-	w.since = time.Now()
-	if s.idle = append(s.idle, w); !s.retiring {
-		s.retiring = true
-		time.AfterFunc(retired, s.retire)
+	w.idleSince = time.Now()
+	if s.idle = append(s.idle, w); !s.idleTimerSet {
+		s.idleTimerSet = true
+		time.AfterFunc(idleTimeout, s.stopIdleWorkers)
 	}
 }
 
-// start has one more worker started, unless that is under way. Its caller holds mu.
-func (s *places) start() {
+// addWorker starts another worker in the background, unless one is already starting. The caller
+// must hold s.mu.
+func (s *scheduler) addWorker() {
 	if s.starting || s.closed {
 		return
 	}
 	s.starting = true
 	go func() {
-		w, err := startWorker(s.command, s.unconfined)
+		w, err := startWorker(s.newCommand, s.warnUnconfined)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.starting = false
-		if err != nil && len(s.all) > 0 {
-			return // those that there are go on
+		if err != nil && len(s.workers) > 0 {
+			return // the existing workers will serve the queue
 		}
 		if err != nil {
-			for _, p := range s.waiting {
-				p.given <- err
+			for _, sl := range s.waiting {
+				sl.assigned <- err
 			}
 			s.waiting = nil
 			return
 		}
-		s.all[w] = struct{}{}
+		s.workers[w] = struct{}{}
 		if s.closed {
 			w.kill()
 		}
-		s.put(w)
-		s.match()
+		s.returnWorker(w)
+		s.assignWorkers()
 	}()
 }
 
-// retire ends workers that have waited for long.
-func (s *places) retire() {
+// stopIdleWorkers stops the workers that have been idle for idleTimeout, and schedules its next
+// call if idle workers remain.
+func (s *scheduler) stopIdleWorkers() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.idle) > 0 && time.Since(s.idle[0].since) >= retired {
-		delete(s.all, s.idle[0])
-		go s.idle[0].end()
+	for len(s.idle) > 0 && time.Since(s.idle[0].idleSince) >= idleTimeout {
+		delete(s.workers, s.idle[0])
+		go s.idle[0].stop()
 		s.idle = s.idle[1:]
 	}
-	if s.retiring = len(s.idle) > 0; s.retiring {
-		time.AfterFunc(retired-time.Since(s.idle[0].since), s.retire)
+	if s.idleTimerSet = len(s.idle) > 0; s.idleTimerSet {
+		time.AfterFunc(idleTimeout-time.Since(s.idle[0].idleSince), s.stopIdleWorkers)
 	}
 }
 
-func (s *places) close() {
+func (s *scheduler) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed = true
-	for w := range s.all {
+	for w := range s.workers {
 		w.kill()
 	}
 	for _, w := range s.idle {
-		w.end()
+		w.stop()
 	}
 	s.idle = nil
 }

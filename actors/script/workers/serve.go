@@ -14,26 +14,31 @@ import (
 	"sojourn/actors/script/machine"
 )
 
-// Argument is what this program is started with to be a worker.
-const Argument = "run-scripts"
+// Subcommand is the command-line argument that starts the Sojourn binary as a script worker.
+const Subcommand = "run-scripts"
 
-// Main is the whole of a worker. It returns the process's exit code.
-func Main() int { return work(machine.DefaultLimits(), confine) }
+// Main is the entry point of a worker process. It runs scripts until the member closes the pipe,
+// and returns the exit code.
+func Main() int { return runWorker(machine.DefaultLimits(), confine) }
 
-func work(l machine.Limits, confine func() error) int {
-	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // the member ends it: logins go on while that is asked to end
-	volunteer()
-	if err := serve(newLine(os.Stdin, os.Stdout), l, confine); err != nil {
+// runWorker serves jobs on standard input and output, and returns the process's exit code. confine
+// installs the sandbox.
+func runWorker(limits machine.Limits, confine func() error) int {
+	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // logins still need workers during a graceful shutdown; the member stops them
+	raiseOOMScore()
+	if err := serve(newConn(os.Stdin, os.Stdout), limits, confine); err != nil {
 		_, _ = io.WriteString(os.Stderr, err.Error())
 		return 1
 	}
 	return 0
 }
 
-// errDropped ends a script whose member has turned to others.
-var errDropped = errors.New("dropped")
+// errAborted stops a script when the member sends msgAbort instead of the result of a host call.
+var errAborted = errors.New("dropped")
 
-func serve(member *line, l machine.Limits, confine func() error) error {
+// serve creates the JavaScript engine, installs the sandbox, and then runs the jobs that the member
+// sends until the connection is closed.
+func serve(member *conn, limits machine.Limits, confine func() error) error {
 	m, err := machine.New()
 	if err != nil {
 		return err
@@ -43,74 +48,76 @@ func serve(member *line, l machine.Limits, confine func() error) error {
 	if err := confine(); err != nil {
 		warnings = append(warnings, err.Error())
 	}
-	if err := member.say(ready, warnings...); err != nil {
+	if err := member.send(msgReady, warnings...); err != nil {
 		return err
 	}
 	for {
-		next, err := member.hear()
+		msg, err := member.receive()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		if next.kind != job || len(next.texts) != 3 || len(next.texts[2]) != len(machine.Job{}.Seed) {
+		if msg.kind != msgJob || len(msg.fields) != 3 || len(msg.fields[2]) != len(machine.Job{}.Seed) {
 			return errors.New("received a message that is not a script")
 		}
-		if err := run(m, member, l, machine.Job{Text: next.texts[0], World: next.texts[1], Seed: [32]byte([]byte(next.texts[2]))}); err != nil {
+		if err := serveJob(m, member, limits, machine.Job{Source: msg.fields[0], Input: msg.fields[1], Seed: [32]byte([]byte(msg.fields[2]))}); err != nil {
 			return err
 		}
 	}
 }
 
-// run runs a script. An error is one of the line.
-func run(m *machine.Machine, member *line, l machine.Limits, j machine.Job) error {
-	var lost error
-	out, err := politely(func() (string, error) {
-		defer machine.Watch(machine.Processor, l.Time, m.Interrupt)()
-		return m.Do(l, j, func(what, arguments string) (string, error) {
-			if lost = member.say(asks, what, arguments); lost != nil {
-				return "", lost
+// serveJob runs one script, forwards its host calls to the member, and sends back the result or the
+// script's error. A returned error, such as a broken pipe, is fatal to the worker.
+func serveJob(m *machine.Machine, member *conn, limits machine.Limits, job machine.Job) error {
+	var connErr error
+	out, err := runWithDemotion(func() (string, error) {
+		defer machine.WatchCPUTime(machine.CPUTime, limits.Time, m.Interrupt)()
+		return m.RunJob(limits, job, func(op, argsJSON string) (string, error) {
+			if connErr = member.send(msgHostCall, op, argsJSON); connErr != nil {
+				return "", connErr
 			}
 			var reply message
-			if reply, lost = member.hear(); lost != nil {
-				return "", lost
+			if reply, connErr = member.receive(); connErr != nil {
+				return "", connErr
 			}
-			if reply.kind != answer || len(reply.texts) != 1 {
-				return "", errDropped
+			if reply.kind != msgHostResult || len(reply.fields) != 1 {
+				return "", errAborted
 			}
-			return reply.texts[0], nil
+			return reply.fields[0], nil
 		})
 	})
-	fault, own := errors.AsType[*script.Error](err)
+	scriptErr, isScriptErr := errors.AsType[*script.Error](err)
 	switch {
-	case lost != nil:
-		return lost
-	case errors.Is(err, errDropped):
+	case connErr != nil:
+		return connErr
+	case errors.Is(err, errAborted):
 		return nil
-	case own:
-		return member.say(failure, fault.Script, strconv.Itoa(fault.Line), strconv.Itoa(fault.Column), fault.Text)
+	case isScriptErr:
+		return member.send(msgScriptError, scriptErr.Script, strconv.Itoa(scriptErr.Line), strconv.Itoa(scriptErr.Column), scriptErr.Text)
 	case err != nil:
 		return err
 	}
-	return member.say(left, out)
+	return member.send(msgResult, out)
 }
 
-// equal is how long a script computes like any other work of the machine. After that it gets
-// what others leave of the processors.
-const equal = 20 * time.Millisecond
+// normalPriorityCPUTime is how much CPU time a script may use at normal priority. After that, it
+// runs only when a CPU is otherwise idle.
+const normalPriorityCPUTime = 20 * time.Millisecond
 
-// politely runs a script on a thread that gives way when that takes long. Such a thread ends
-// with it, as its priority cannot be raised again.
-func politely(f func() (string, error)) (out string, err error) {
+// runWithDemotion runs f on a dedicated OS thread, and lowers that thread to idle priority once f
+// has used normalPriorityCPUTime. A demoted thread exits afterwards, because its priority cannot be
+// raised again.
+func runWithDemotion(f func() (string, error)) (out string, err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		runtime.LockOSThread()
-		thread, gaveWay := threadID(), false
-		stop := machine.Watch(machine.Processor, equal, func() { gaveWay = giveWay(thread) })
+		thread, demoted := threadID(), false
+		stop := machine.WatchCPUTime(machine.CPUTime, normalPriorityCPUTime, func() { demoted = setIdlePriority(thread) })
 		out, err = f()
-		if stop(); !gaveWay {
+		if stop(); !demoted {
 			runtime.UnlockOSThread()
 		}
 	}()

@@ -12,116 +12,123 @@ import (
 	"sojourn/actors/script/machine"
 )
 
-// worker is a process that runs scripts.
+// worker is the member's handle to a child process that runs scripts.
 type worker struct {
-	*line
+	*conn
 
-	command *exec.Cmd
-	said    tail      // on its standard error
-	since   time.Time // it waits for a script
-	// ended says that it is of no more use.
-	ended bool
+	cmd       *exec.Cmd
+	stderr    stderrBuffer // start of the process's error output
+	idleSince time.Time    // when the worker last became idle
+	// stopped is true once the process has been killed. The worker must not be reused.
+	stopped bool
 }
 
-// startWorker waits until the worker is ready. It calls unconfined if the worker has no sandbox.
-func startWorker(command func() (*exec.Cmd, error), unconfined func(reason string)) (*worker, error) {
-	c, err := command()
+// startWorker starts a worker process and waits until it is ready. It calls warnUnconfined if the
+// worker could not install its sandbox.
+func startWorker(newCommand func() (*exec.Cmd, error), warnUnconfined func(reason string)) (*worker, error) {
+	cmd, err := newCommand()
 	if err != nil {
-		return nil, notStarted(err)
+		return nil, newStartError(err)
 	}
-	w := &worker{command: c}
-	c.Stderr = &w.said
-	bind(c)
-	in, fails := c.StdinPipe()
-	out, too := c.StdoutPipe()
-	if err := errors.Join(fails, too); err != nil {
-		return nil, notStarted(err)
+	w := &worker{cmd: cmd}
+	cmd.Stderr = &w.stderr
+	setProcessAttributes(cmd)
+	in, stdinErr := cmd.StdinPipe()
+	out, stdoutErr := cmd.StdoutPipe()
+	if err := errors.Join(stdinErr, stdoutErr); err != nil {
+		return nil, newStartError(err)
 	}
-	if err := c.Start(); err != nil {
-		return nil, notStarted(err)
+	if err := cmd.Start(); err != nil {
+		return nil, newStartError(err)
 	}
-	w.line = newLine(out, in)
-	m, err := w.hear()
-	if err != nil || m.kind != ready {
-		return nil, w.lost(err)
+	w.conn = newConn(out, in)
+	m, err := w.receive()
+	if err != nil || m.kind != msgReady {
+		return nil, w.stopWithError(err)
 	}
-	if len(m.texts) > 0 {
-		unconfined(m.texts[0])
+	if len(m.fields) > 0 {
+		warnUnconfined(m.fields[0])
 	}
 	return w, nil
 }
 
-func notStarted(err error) error {
-	return &lostError{text: "cannot start a script worker process: " + err.Error()}
+func newStartError(err error) error {
+	return &workerError{message: "cannot start a script worker process: " + err.Error()}
 }
 
-// kill ends the process, whoever works with it.
-func (w *worker) kill() { _ = w.command.Process.Kill() } // it may have ended
+// kill kills the worker process without waiting for it. It is safe to call while another goroutine
+// uses the worker.
+func (w *worker) kill() { _ = w.cmd.Process.Kill() } // the process may already have exited
 
-// end ends the process, and waits for that.
-func (w *worker) end() {
-	w.ended = true
+// stop kills the worker process and waits for it to exit.
+func (w *worker) stop() {
+	w.stopped = true
 	w.kill()
-	_ = w.command.Wait() // its state tells how it ended
+	_ = w.cmd.Wait() // ProcessState records how the process exited
 }
 
-// lostError is a worker that has ended by itself, or does not say what it should.
-type lostError struct{ text string }
+// workerError means that a worker process failed to start, exited unexpectedly or violated the
+// protocol.
+type workerError struct{ message string }
 
-func (e *lostError) Error() string { return e.text }
+func (e *workerError) Error() string { return e.message }
 
-func (w *worker) lost(err error) error {
-	w.end()
-	return &lostError{text: strings.TrimSpace(fmt.Sprintf("the script worker process exited: %v, %s %s", err, w.command.ProcessState, w.said.String()))}
+// stopWithError stops a failed worker and returns a *workerError with its exit status and error
+// output.
+func (w *worker) stopWithError(err error) error {
+	w.stop()
+	return &workerError{message: strings.TrimSpace(fmt.Sprintf("the script worker process exited: %v, %s %s", err, w.cmd.ProcessState, w.stderr.String()))}
 }
 
-// converse runs a script, and has its questions answered by ask. With an error of ask the
-// script ends, and so it does when the worker has left it meanwhile: ask says so.
-func (w *worker) converse(j machine.Job, ask func(what, arguments string) (answer string, left bool, err error)) (string, error) {
-	if err := w.say(job, j.Text, j.World, string(j.Seed[:])); err != nil {
-		return "", w.lost(err)
+// runJob sends a job to the worker, handles the script's host calls with host, and returns the
+// script's output. An error from host aborts the script. If host reports released, the worker has
+// already been returned to the pool, and runJob returns without using it again.
+func (w *worker) runJob(job machine.Job, host func(op, argsJSON string) (result string, released bool, err error)) (string, error) {
+	if err := w.send(msgJob, job.Source, job.Input, string(job.Seed[:])); err != nil {
+		return "", w.stopWithError(err)
 	}
 	for {
-		m, err := w.hear()
+		m, err := w.receive()
 		switch {
 		case err != nil:
-		case m.kind == asks && len(m.texts) == 2:
-			reply, gone, stopped := ask(m.texts[0], m.texts[1])
-			if !gone && stopped != nil {
-				w.drop()
+		case m.kind == msgHostCall && len(m.fields) == 2:
+			reply, released, hostErr := host(m.fields[0], m.fields[1])
+			if !released && hostErr != nil {
+				w.abortScript()
 			}
-			if gone || stopped != nil {
-				return "", stopped
+			if released || hostErr != nil {
+				return "", hostErr
 			}
-			if err = w.say(answer, reply); err == nil {
+			if err = w.send(msgHostResult, reply); err == nil {
 				continue
 			}
-		case m.kind == left && len(m.texts) == 1:
-			return m.texts[0], nil
-		case m.kind == failure && len(m.texts) == 4:
-			line, _ := strconv.Atoi(m.texts[1])
-			column, _ := strconv.Atoi(m.texts[2])
-			return "", &script.Error{Script: m.texts[0], Line: line, Column: column, Text: m.texts[3]}
+		case m.kind == msgResult && len(m.fields) == 1:
+			return m.fields[0], nil
+		case m.kind == msgScriptError && len(m.fields) == 4:
+			line, _ := strconv.Atoi(m.fields[1])
+			column, _ := strconv.Atoi(m.fields[2])
+			return "", &script.Error{Script: m.fields[0], Line: line, Column: column, Text: m.fields[3]}
 		default:
 			err = errors.New("unexpected message from the worker")
 		}
-		return "", w.lost(err)
+		return "", w.stopWithError(err)
 	}
 }
 
-// drop has the worker end its script where that has asked something.
-func (w *worker) drop() {
-	if w.say(drop) != nil {
-		w.end()
+// abortScript makes the worker abort a script that is waiting for the result of a host call. If the
+// message cannot be sent, the worker is stopped.
+func (w *worker) abortScript() {
+	if w.send(msgAbort) != nil {
+		w.stop()
 	}
 }
 
-// tail keeps the beginning of what a process says when it fails.
-type tail struct{ text []byte }
+// stderrBuffer is an io.Writer that keeps the first 500 bytes of a worker's error output.
+type stderrBuffer struct{ buf []byte }
 
-func (t *tail) Write(p []byte) (int, error) {
-	t.text = append(t.text, p[:min(len(p), 500-len(t.text))]...)
+func (b *stderrBuffer) Write(p []byte) (int, error) {
+	b.buf = append(b.buf, p[:min(len(p), 500-len(b.buf))]...)
 	return len(p), nil
 }
 
-func (t *tail) String() string { return string(t.text) }
+func (b *stderrBuffer) String() string { return string(b.buf) }

@@ -13,26 +13,27 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Config is what Workers are made of.
+// Config configures a Pool.
 type Config struct {
-	// Command starts a worker: a program that calls Main.
+	// Command returns the command that starts a worker process, which must call Main.
 	Command func() (*exec.Cmd, error)
-	// Time is how long a script may compute.
-	Time time.Duration
-	// Most bounds the processes, Queue the scripts that wait for one.
-	Most, Queue int
-	// Log gets one warning if workers run without a sandbox. It may be nil.
+	// CPUTimeLimit is the CPU time that one run of a script may use.
+	CPUTimeLimit time.Duration
+	// MaxWorkers limits the number of worker processes, and MaxQueued limits the number of scripts
+	// that wait for a worker.
+	MaxWorkers, MaxQueued int
+	// Log receives one warning if workers run without a sandbox. It may be nil.
 	Log *slog.Logger
 }
 
-// Workers are the processes of a member that run its scripts.
-type Workers struct {
-	config Config
-	places places
+// Pool runs a member's scripts in worker processes.
+type Pool struct {
+	config    Config
+	scheduler scheduler
 }
 
-// New makes Workers, of which none runs yet.
-func New(c Config) *Workers {
+// New returns an empty Pool. Worker processes are started on demand.
+func New(c Config) *Pool {
 	var once sync.Once
 	warn := func(reason string) {
 		if c.Log != nil {
@@ -41,107 +42,113 @@ func New(c Config) *Workers {
 			})
 		}
 	}
-	return &Workers{config: c, places: places{
-		command: c.Command, unconfined: warn, most: c.Most, queue: c.Queue, all: map[*worker]struct{}{}, slow: map[uint64]struct{}{},
+	return &Pool{config: c, scheduler: scheduler{
+		newCommand: c.Command, warnUnconfined: warn, maxWorkers: c.MaxWorkers, maxQueued: c.MaxQueued, workers: map[*worker]struct{}{}, slowScripts: map[uint64]struct{}{},
 	}}
 }
 
-// Close ends all processes, with what they do.
-func (s *Workers) Close() { s.places.close() }
+// Close kills all worker processes, including those that are running a script.
+func (pool *Pool) Close() { pool.scheduler.close() }
 
-// Command starts this program as a worker.
-func Command() (*exec.Cmd, error) {
-	path, err := program()
+// NewCommand returns a command that starts the current binary as a script worker.
+func NewCommand() (*exec.Cmd, error) {
+	path, err := executablePath()
 	if err != nil {
 		return nil, err
 	}
-	c := exec.Command(path, Argument) //nolint:gosec,noctx // it is this program, and outlives requests
+	c := exec.Command(path, Subcommand) //nolint:gosec,noctx // runs our own binary, and the worker outlives any request
 	c.Args[0] = "sojourn"
-	c.Env = []string{"GOTRACEBACK=none"} // nothing of the member's own
+	c.Env = []string{"GOTRACEBACK=none"} // the worker must not inherit the member's environment
 	return c, nil
 }
 
-// Run runs a script to its end. A *script.Error is the script's own fault, or tells how its
-// process was lost, and script.ErrAgain that a call took long; with any other error nothing is
-// known of the script.
-func (s *Workers) Run(ctx context.Context, p *script.Program, w *script.World, h script.Host) (script.Result, error) {
-	return machine.Run(func(j machine.Job, ask machine.Ask) (string, error) { return s.do(ctx, j, ask) }, p, w, h)
+// Run runs a script in a worker process. It returns a *script.Error if the script fails or its
+// worker crashes, and script.ErrReplay if the script was aborted during a slow host call. After any
+// other error, the script's outcome is unknown.
+func (pool *Pool) Run(ctx context.Context, p *script.Program, input *script.Input, h script.Host) (script.Result, error) {
+	return machine.Run(func(job machine.Job, host machine.HostFunc) (string, error) { return pool.runJob(ctx, job, host) }, p, input, h)
 }
 
-// Check reports what keeps a script from being run at all.
-func (s *Workers) Check(ctx context.Context, p *script.Program) error {
-	return machine.Check(func(j machine.Job, ask machine.Ask) (string, error) { return s.do(ctx, j, ask) }, p)
+// CheckSyntax compiles a script in a worker process without running it, and returns any syntax
+// error.
+func (pool *Pool) CheckSyntax(ctx context.Context, p *script.Program) error {
+	return machine.CheckSyntax(func(job machine.Job, host machine.HostFunc) (string, error) { return pool.runJob(ctx, job, host) }, p)
 }
 
-// do has a worker do a job. One that is lost before it has asked anything may have been ended by
-// others than the script, which gets another one.
-func (s *Workers) do(ctx context.Context, j machine.Job, ask machine.Ask) (string, error) {
-	asked := false
-	out, err := s.once(ctx, j, func(what, arguments string) (string, error) {
-		asked = true
-		return ask(what, arguments)
+// runJob runs job in a worker. If the worker dies before the script's first host call, the script
+// may not be the cause, so the job is retried once in another worker.
+func (pool *Pool) runJob(ctx context.Context, job machine.Job, host machine.HostFunc) (string, error) {
+	calledHost := false
+	out, err := pool.runJobOnce(ctx, job, func(op, argsJSON string) (string, error) {
+		calledHost = true
+		return host(op, argsJSON)
 	})
-	if _, lost := errors.AsType[*lostError](err); lost && !asked {
-		out, err = s.once(ctx, j, ask)
+	if _, lost := errors.AsType[*workerError](err); lost && !calledHost {
+		out, err = pool.runJobOnce(ctx, job, host)
 	}
-	if lost, ok := errors.AsType[*lostError](err); ok {
+	if lost, ok := errors.AsType[*workerError](err); ok {
 		err = &script.Error{Text: lost.Error()}
 	}
 	return out, err
 }
 
 const (
-	// grace is how much longer than its limit a script may compute until its process is killed:
-	// most are ended before, with their line.
-	grace = 100 * time.Millisecond
-	// patience is how long a worker waits for an answer. It waits longer for a script that has
-	// run for longer, as that is what running it again costs.
-	patience = 10 * time.Millisecond
+	// killGracePeriod is the CPU time that a script may use beyond its limit before its worker is
+	// killed. Most scripts are interrupted earlier by the worker itself, which keeps the process
+	// alive.
+	killGracePeriod = 100 * time.Millisecond
+	// minHostCallWait is the minimum time that a worker waits for the result of a host call before
+	// the script is aborted. A script that has already run for longer waits as long as it has run,
+	// because a replay would cost that much.
+	minHostCallWait = 10 * time.Millisecond
 )
 
-func (s *Workers) once(ctx context.Context, j machine.Job, ask machine.Ask) (string, error) {
-	p, err := s.places.take(ctx, j.Text)
+// runJobOnce acquires a worker and runs job in it. It kills the worker if the script exceeds its
+// CPU time or ctx ends. During a slow host call, it aborts the script, releases the worker, and
+// returns script.ErrReplay when the call has finished.
+func (pool *Pool) runJobOnce(ctx context.Context, job machine.Job, host machine.HostFunc) (string, error) {
+	sl, err := pool.scheduler.acquire(ctx, job.Source)
 	if err != nil {
 		return "", err
 	}
-	w := p.worker
-	began, late := time.Now(), false
-	inTime := machine.Watch(func() time.Duration { return processor(w.command.Process.Pid) }, s.config.Time+grace, func() {
-		late = true
+	w := sl.worker
+	start, timedOut := time.Now(), false
+	stopWatch := machine.WatchCPUTime(func() time.Duration { return processCPUTime(w.cmd.Process.Pid) }, pool.config.CPUTimeLimit+killGracePeriod, func() {
+		timedOut = true
 		w.kill()
 	})
-	quiet := context.AfterFunc(ctx, w.kill)
-	leave := sync.OnceFunc(func() {
-		inTime()
-		if !quiet() {
-			w.end()
+	stopKillOnCancel := context.AfterFunc(ctx, w.kill)
+	release := sync.OnceFunc(func() {
+		stopWatch()
+		if !stopKillOnCancel() {
+			w.stop()
 		}
-		s.places.leave(p)
+		pool.scheduler.release(sl)
 	})
-	defer leave()
-	out, err := w.converse(j, func(what, arguments string) (string, bool, error) {
-		dropped := make(chan struct{})
-		patient := time.AfterFunc(max(patience, time.Since(began)), func() {
-			w.drop()
-			leave()
-			close(dropped)
+	defer release()
+	out, err := w.runJob(job, func(op, argsJSON string) (string, bool, error) {
+		aborted := make(chan struct{})
+		abortTimer := time.AfterFunc(max(minHostCallWait, time.Since(start)), func() {
+			w.abortScript()
+			release()
+			close(aborted)
 		})
-		answer, err := ask(what, arguments)
-		if patient.Stop() {
-			return answer, false, err
+		result, err := host(op, argsJSON)
+		if abortTimer.Stop() {
+			return result, false, err
 		}
-		<-dropped // else the worker may have the next script when it is told to drop this one
+		<-aborted // wait for the abort to finish, so that it cannot hit the worker's next script
 		if err == nil {
-			err = script.ErrAgain
+			err = script.ErrReplay
 		}
 		return "", true, err
 	})
-	if _, lost := errors.AsType[*lostError](err); lost {
-		switch inTime(); {
+	if _, lost := errors.AsType[*workerError](err); lost {
+		switch stopWatch(); {
 		case ctx.Err() != nil:
 			err = unavailable.FromContextError(context.Cause(ctx))
-		case late:
-			err = &script.Error{Text: "stopped at the time limit, after " + s.config.Time.String() + " of computing"}
+		case timedOut:
+			err = &script.Error{Text: "stopped at the time limit, after " + pool.config.CPUTimeLimit.String() + " of computing"}
 		}
 	}
 	return out, err

@@ -21,25 +21,25 @@ const limit = 300 * time.Millisecond
 const noSandboxVariable = "SOJOURN_TEST_NO_SANDBOX"
 
 func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == Argument {
+	if len(os.Args) == 2 && os.Args[1] == Subcommand {
 		l := machine.DefaultLimits()
 		l.Time = limit
 		if reason := os.Getenv(noSandboxVariable); reason != "" {
-			os.Exit(work(l, func() error { return errors.New(reason) }))
+			os.Exit(runWorker(l, func() error { return errors.New(reason) }))
 		}
-		os.Exit(work(l, confine))
+		os.Exit(runWorker(l, confine))
 	}
 	os.Exit(m.Run())
 }
 
-func open(t testing.TB, most int) *Workers {
+func open(t testing.TB, most int) *Pool {
 	t.Helper()
 	return openFor(t, limit, most)
 }
 
-func openFor(t testing.TB, limit time.Duration, most int) *Workers {
+func openFor(t testing.TB, limit time.Duration, most int) *Pool {
 	t.Helper()
-	s := New(Config{Command: Command, Time: limit, Most: most, Queue: 100})
+	s := New(Config{Command: NewCommand, CPUTimeLimit: limit, MaxWorkers: most, MaxQueued: 100})
 	t.Cleanup(s.Close)
 	return s
 }
@@ -67,15 +67,15 @@ func (h *host) Log(_, text string) {
 	h.logs = append(h.logs, text)
 }
 
-func runs(ctx context.Context, s *Workers, text string, h script.Host) (string, error) {
-	r, err := s.Run(ctx, &script.Program{Name: "S", Text: text}, &script.World{Realm: "/", Now: time.Unix(1, 0)}, h)
+func runs(ctx context.Context, s *Pool, text string, h script.Host) (string, error) {
+	r, err := s.Run(ctx, &script.Program{Name: "S", Text: text}, &script.Input{Realm: "/", Now: time.Unix(1, 0)}, h)
 	return r.Outcome, err
 }
 
 // commandWith returns Command with a further environment variable.
 func commandWith(variable string) func() (*exec.Cmd, error) {
 	return func() (*exec.Cmd, error) {
-		c, err := Command()
+		c, err := NewCommand()
 		if err == nil {
 			c.Env = append(c.Env, variable)
 		}
@@ -86,7 +86,7 @@ func commandWith(variable string) func() (*exec.Cmd, error) {
 // Without a sandbox scripts still run, and the log says why there is none.
 func TestWorkerWithoutSandbox(t *testing.T) {
 	var log strings.Builder
-	s := New(Config{Time: limit, Most: 1, Queue: 1, Log: slog.New(slog.NewTextHandler(&log, nil)), Command: commandWith(noSandboxVariable + "=no seccomp here")})
+	s := New(Config{CPUTimeLimit: limit, MaxWorkers: 1, MaxQueued: 1, Log: slog.New(slog.NewTextHandler(&log, nil)), Command: commandWith(noSandboxVariable + "=no seccomp here")})
 	t.Cleanup(s.Close)
 	if got, err := runs(t.Context(), s, `outcome = "ran"`, &host{}); err != nil || got != "ran" || !strings.Contains(log.String(), "no seccomp here") {
 		t.Errorf("%q, %v; the log has %q", got, err, log.String())
@@ -157,7 +157,7 @@ func TestSlowAnswer(t *testing.T) {
 		t.Error(got, err)
 	}
 	close(h.wait)
-	if err := <-done; !errors.Is(err, script.ErrAgain) {
+	if err := <-done; !errors.Is(err, script.ErrReplay) {
 		t.Errorf("the slow one: %v", err)
 	}
 }
@@ -167,12 +167,12 @@ func TestLost(t *testing.T) {
 	if _, err := runs(t.Context(), s, `outcome = "a"`, nil); err != nil {
 		t.Fatal(err)
 	}
-	s.places.idle[0].kill() // as the system does when memory is short
+	s.scheduler.idle[0].kill() // as the system does when memory is short
 	if got, err := runs(t.Context(), s, `outcome = "a"`, nil); got != "a" {
 		t.Errorf("after its process was killed: %q, %v", got, err)
 	}
-	s.places.command = func() (*exec.Cmd, error) { return exec.Command("/nothing/there"), nil }
-	s.places.idle[0].kill()
+	s.scheduler.newCommand = func() (*exec.Cmd, error) { return exec.Command("/nothing/there"), nil }
+	s.scheduler.idle[0].kill()
 	_, err := runs(t.Context(), s, `outcome = "a"`, nil)
 	if fault, own := errors.AsType[*script.Error](err); !own || !strings.Contains(fault.Text, "cannot start a script worker") {
 		t.Errorf("without a program: %v", err)
@@ -194,9 +194,9 @@ func TestClientGivesUp(t *testing.T) {
 func BenchmarkRun(b *testing.B) {
 	s := open(b, 1)
 	used := func() time.Duration {
-		all := machine.Processor()
-		for w := range s.places.all {
-			all += processor(w.command.Process.Pid)
+		all := machine.CPUTime()
+		for w := range s.scheduler.workers {
+			all += processCPUTime(w.cmd.Process.Pid)
 		}
 		return all
 	}

@@ -20,7 +20,7 @@ type Env = command.Env
 // Main runs one command line, without the program's name, and returns the exit
 // code. When ctx ends, a command stops in order.
 func Main(ctx context.Context, env Env, args []string) int {
-	if slices.Equal(args, []string{workers.Argument}) {
+	if slices.Equal(args, []string{workers.Subcommand}) {
 		return workers.Main()
 	}
 	root := rootCommand(env)

@@ -55,7 +55,7 @@ func supportOf(j tree.ValidatedJourney, others []judgedJourney) support {
 		}
 		runs := j.Nodes[id].ScriptKey()
 		_, there := j.Scripts[runs]
-		if _, stock := script.Stock(runs); runs != "" && !there && !stock && !tree.IsDesignerType(runs) {
+		if _, stock := script.Builtin(runs); runs != "" && !there && !stock && !tree.IsDesignerType(runs) {
 			limits.add(nodeName(names[id], id), fmt.Sprintf("its script %s is not in the file, and must be in the realm", runs))
 		}
 	}

@@ -78,7 +78,7 @@ func scriptFaults(ctx context.Context, export tree.Export, has *beside) (map[str
 	others := slices.Collect(maps.Values(all))
 	faults := map[string][]*script.Error{}
 	for id, s := range own {
-		found, err := judge.Here().Script(ctx, s, others)
+		found, err := judge.NewInProcess().Check(ctx, s, others)
 		if err != nil {
 			return nil, err
 		}
@@ -103,7 +103,7 @@ func judgeNamed(j tree.Journey, faults map[string][]*script.Error, has *beside) 
 			continue
 		}
 		s, there := came[name]
-		switch _, stock := script.Stock(name); {
+		switch _, stock := script.Builtin(name); {
 		case there && strings.EqualFold(s.Language, "GROOVY") && len(faults[name]) > 0:
 			problem(id, kindScript, "logins fail at this node, because its script %q is in Groovy: rewrite it in JavaScript", s.Name)
 		case there && len(faults[name]) > 0:

@@ -151,10 +151,10 @@ The command checks the syntax, and that the libraries, Java classes and bindings
 script uses are available. Errors make the exit code 1.`,
 		Args: wantsOptionalFile,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			judge := judge.Here()
-			read, judged := scriptsOf, judge.Script
+			judge := judge.NewInProcess()
+			read, judged := scriptsOf, judge.Check
 			if len(args) > 0 && strings.EqualFold(filepath.Ext(args[0]), ".js") {
-				read, judged = scriptAlone, judge.Draft
+				read, judged = scriptAlone, judge.CheckDraft
 			}
 			scripts, refused, err := read(cmd, env, member, args)
 			if err != nil {

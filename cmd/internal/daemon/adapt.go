@@ -172,8 +172,8 @@ func (t tokens) SetProperties(ctx context.Context, id session.ID, changes map[st
 // that were made in it may be ended.
 type lasting struct{ *catalog.Catalog }
 
-func (l lasting) Realm(ctx context.Context, name realm.Name) (*realm.Settings, error) {
-	settings, err := l.Catalog.Realm(ctx, name)
+func (l lasting) SettingsIncludingInactive(ctx context.Context, name realm.Name) (*realm.Settings, error) {
+	settings, err := l.Catalog.SettingsIncludingInactive(ctx, name)
 	if errors.Is(err, journey.ErrNoRealm) {
 		defaults := realm.DefaultSettings()
 		return &defaults, nil
@@ -271,7 +271,7 @@ func rolesOf(users identity.Repository, realms api.Realms) func(context.Context,
 		if err != nil {
 			return realm.User, err
 		}
-		settings, err := realms.Realm(ctx, who.Realm)
+		settings, err := realms.SettingsIncludingInactive(ctx, who.Realm)
 		if err != nil || found.Status == identity.Inactive && !found.LockedOut(settings.Lockout) {
 			return realm.User, err
 		}

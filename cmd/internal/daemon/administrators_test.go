@@ -129,7 +129,7 @@ func (f found) Lookup(context.Context, realm.Name, string) (identity.Identity, e
 // grouped are realms in which the help desk has a role.
 type grouped struct{ err error }
 
-func (g grouped) Realm(context.Context, realm.Name) (*realm.Settings, error) {
+func (g grouped) SettingsIncludingInactive(context.Context, realm.Name) (*realm.Settings, error) {
 	settings := realm.DefaultSettings()
 	settings.Roles.Support = []string{"cn=desk"}
 	return &settings, g.err

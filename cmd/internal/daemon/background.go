@@ -25,7 +25,7 @@ func (d *Daemon) work(catalog *catalog.Catalog) (rest func()) {
 	}
 	ended := d.changes.Listen()
 	working.Go(func() { d.hear(ctx, ended) })
-	working.Go(func() { catalog.Tend(ctx) })
+	working.Go(func() { catalog.RunVersionGC(ctx) })
 	working.Go(func() { d.registry.Follow(ctx) })
 	working.Go(func() { d.warnOfCertificates(ctx) })
 	working.Go(func() { d.measured.pace.Tend(ctx) })

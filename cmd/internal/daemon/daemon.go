@@ -83,7 +83,7 @@ type Daemon struct {
 	metrics   *metrics.Metrics
 	audit     *audit.Trail
 	traces    *traces.Tracer // nil when nobody collects them
-	scripts   *workers.Workers
+	scripts   *workers.Pool
 	pushes    *effect.Pushes
 	notifier  *notify.Notifier // nil if this member cannot send email
 	journeys  *actors.Journeys
@@ -163,7 +163,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	d.atEnd(surely(d.changes.Close))
 	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deployment(c.Config), c.Log, time.Now)
 	values := operatorValues{c.Scripts.Values, c.part("scripts"), publicHost(c.HTTP)}
-	catalog.Value = values.placeholder
+	catalog.LookupPlaceholder = values.placeholder
 	if c.RealmsDir != "" {
 		if d.folder, err = realmdir.Open(c.RealmsDir, d.store.Configuration, deployment(c.Config), c.part("realms")); err != nil {
 			return nil, err

@@ -21,7 +21,7 @@ import (
 
 // openProviders makes what asks identity providers. It has connections of its own, and beside the hosts that scripts
 // may call those of the templates, and this server: one realm may vouch to another.
-func (d *Daemon) openProviders(dial outbound.Dial, port net.Addr) *idp.Providers {
+func (d *Daemon) openProviders(dial outbound.Dial, port net.Addr) *idp.Client {
 	c := d.config
 	hosts := slices.Concat(c.Scripts.Hosts, realm.WellKnownProviderHosts())
 	if own, err := url.Parse(issuingSite(c.Config, port)); err == nil && own.Host != "" {
@@ -32,7 +32,7 @@ func (d *Daemon) openProviders(dial outbound.Dial, port net.Addr) *idp.Providers
 	}
 	client := outbound.NewClient(outbound.NewHosts(hosts), dial, d.trust())
 	d.atEnd(surely(client.Close))
-	return idp.New(idp.Config{Call: client.Call, ReturnTo: returnTo(c.HTTP, port), Now: time.Now})
+	return idp.New(idp.Config{SendRequest: client.Call, DefaultRedirectURI: returnTo(c.HTTP, port), Now: time.Now})
 }
 
 // returnTo is where providers send people back to. Without TLS some take no other host than localhost.
@@ -49,7 +49,7 @@ func (d *Daemon) openPushes(users identity.Repository, port net.Addr) (err error
 	c := d.config
 	d.pushes, err = effect.NewPushes(effect.PushesConfig{
 		Tokens: d.store.Tokens, Key: c.Secret.First().Derive(secret.AnswerDigest), Users: users, Gateway: d.webhooks.Call,
-		Base: ownSite(c.HTTP, port, hostname()) + c.HTTP.Path, Now: time.Now, Rand: rand.Reader,
+		BaseURL: ownSite(c.HTTP, port, hostname()) + c.HTTP.Path, Now: time.Now, Rand: rand.Reader,
 	})
 	if err != nil {
 		return fmt.Errorf("set up push notifications: %w", err)

@@ -23,7 +23,7 @@ func (d *Daemon) makeGrants(catalog *catalog.Catalog) *grant.Service {
 			if r == "" { // of a session that its holder keeps and that is ended by its handle
 				return realm.MaxGrantLifetime, nil
 			}
-			life, err := catalog.GrantLife(ctx, r)
+			life, err := catalog.MaxTokenLifetime(ctx, r)
 			if errors.Is(err, journey.ErrNoRealm) {
 				return 0, nil
 			}

@@ -48,8 +48,8 @@ type sharedDocuments interface {
 
 // keyRealms are the settings of realms.
 type keyRealms interface {
-	Realm(ctx context.Context, r realm.Name) (*realm.Settings, error)
-	GrantLife(ctx context.Context, r realm.Name) (time.Duration, error)
+	SettingsIncludingInactive(ctx context.Context, r realm.Name) (*realm.Settings, error)
+	MaxTokenLifetime(ctx context.Context, r realm.Name) (time.Duration, error)
 }
 
 // keyManager has the keys that this member works with. They are a copy of what the

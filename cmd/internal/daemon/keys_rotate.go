@@ -87,7 +87,7 @@ func (k *keyManager) keep(ctx context.Context, p clientside.RingID, asked *time.
 	err := k.eachRealm(ctx, func(name realm.Name, s *realm.Settings) error {
 		switch p {
 		case clientside.GrantEncryption:
-			life, err := k.cfg.Realms.GrantLife(ctx, name)
+			life, err := k.cfg.Realms.MaxTokenLifetime(ctx, name)
 			if err != nil {
 				return err
 			}
@@ -113,7 +113,7 @@ func (k *keyManager) eachRealm(ctx context.Context, do func(realm.Name, *realm.S
 		names = append(names, realm.Name(d.ID))
 	}
 	for _, name := range names {
-		s, err := k.cfg.Realms.Realm(ctx, name)
+		s, err := k.cfg.Realms.SettingsIncludingInactive(ctx, name)
 		if err == nil {
 			err = do(name, s)
 		}

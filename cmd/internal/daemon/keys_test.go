@@ -112,14 +112,14 @@ func (p part) PutDocument(_ context.Context, d realm.Document, c realm.Precondit
 // oneRealm has settings for the root realm.
 type oneRealm struct{ settings realm.Settings }
 
-func (o *oneRealm) Realm(_ context.Context, r realm.Name) (*realm.Settings, error) {
+func (o *oneRealm) SettingsIncludingInactive(_ context.Context, r realm.Name) (*realm.Settings, error) {
 	if r != realm.Root {
 		return nil, journey.ErrNoRealm
 	}
 	return &o.settings, nil
 }
 
-func (o *oneRealm) GrantLife(context.Context, realm.Name) (time.Duration, error) {
+func (o *oneRealm) MaxTokenLifetime(context.Context, realm.Name) (time.Duration, error) {
 	if o.settings.Provider == nil {
 		return 0, nil
 	}

@@ -33,7 +33,7 @@ func (d *Daemon) openNotifier(catalog *catalog.Catalog, port net.Addr) error {
 	d.measured.senders = append(d.measured.senders, sender)
 	_, site, _ := strings.Cut(ownSite(c.HTTP, port, hostname()), "://")
 	d.notifier, err = notify.New(notify.Config{
-		Send: c.printUnsent(sender).Send, Settings: catalog.Realm, Document: d.store.Document, Value: catalog.Value,
+		Send: c.printUnsent(sender).Send, Settings: catalog.SettingsIncludingInactive, Document: d.store.Document, Value: catalog.LookupPlaceholder,
 		Site: site, UserSuffix: c.UserSuffix, Log: settings.Log,
 	})
 	if err != nil {

@@ -21,7 +21,7 @@ func (d *Daemon) applications(
 	served, err := oauth2.New(oauth2.Config{
 		Site: issuingSite(d.config.Config, port), Clients: catalog, Grants: d.grants, Signer: d.keys, Sessions: d.sessions, Pages: pages, Call: client.Call,
 		User: users.Lookup, Revocation: users.Revocation, Mixed: d.mixedCluster,
-		Claims: effect.Claimants{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.Script}.Claims,
+		Claims: effect.ClaimsRunner{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.LoadScript}.Claims,
 	})
 	if err != nil {
 		return nil, err

@@ -83,7 +83,7 @@ func (d *Daemon) hashingConfig() userstore.HashPoolConfig {
 }
 
 func (d *Daemon) journeysConfig(
-	catalog *catalog.Catalog, users userstore.ByRealm, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.Providers, port net.Addr,
+	catalog *catalog.Catalog, users userstore.ByRealm, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.IdentityProviderClient, port net.Addr,
 ) actors.Config {
 	c := d.config
 	site := ownSite(c.HTTP, port, hostname())
@@ -105,8 +105,8 @@ func (d *Daemon) journeysConfig(
 		Effects: effect.Config{
 			Users: users, Sessions: d.sessions, Suffix: c.UserSuffix, Meter: &d.measured.meters, Cookies: d.keys.Codec(),
 			Host: site[strings.Index(site, "://")+3:],
-			Mail: mailer, Documents: d.store.Configuration, Value: catalog.Value, Transactions: transactions, Scripts: scripts, Answers: d.hashing,
-			Editor: *d.newEditor(users), Directories: d.others, Providers: providers, Pushes: d.pushes, Program: catalog.Script,
+			Mail: mailer, Documents: d.store.Configuration, LookupPlaceholder: catalog.LookupPlaceholder, Transactions: transactions, Scripts: scripts, AnswerHasher: d.hashing,
+			Editor: *d.newEditor(users), Directories: d.others, Providers: providers, Pushes: d.pushes, LoadScript: catalog.LoadScript,
 			Logger: c.part("journeys"),
 		},
 		Sessions:   d.sessions,

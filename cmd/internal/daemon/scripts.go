@@ -20,13 +20,13 @@ const waitingScripts = 1000
 func (d *Daemon) openScripts(client *outbound.Client, values operatorValues) (*effect.Scripts, error) {
 	c := d.config
 	d.scripts = workers.New(workers.Config{
-		Command: workers.Command, Time: machine.DefaultLimits().Time, Most: max(8, 2*runtime.GOMAXPROCS(0)), Queue: waitingScripts,
+		Command: workers.NewCommand, CPUTimeLimit: machine.DefaultLimits().Time, MaxWorkers: max(8, 2*runtime.GOMAXPROCS(0)), MaxQueued: waitingScripts,
 		Log: c.part("scripts"),
 	})
 	d.atEnd(surely(d.scripts.Close))
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{
-		Call: client.Call, Tokens: d.store.Tokens, Key: c.Secret.First().Derive(secret.AnswerDigest),
-		Variable: values.variable, Secret: values.secret, Cookie: c.Cookie.Name,
+		SendRequest: client.Call, Tokens: d.store.Tokens, Key: c.Secret.First().Derive(secret.AnswerDigest),
+		Variable: values.variable, Secret: values.secret, CookieName: c.Cookie.Name,
 		Run: d.scripts.Run,
 		Log: c.part("scripts"), Now: time.Now, Rand: rand.Reader,
 	})

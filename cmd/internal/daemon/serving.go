@@ -134,7 +134,7 @@ func trusts(catalog *catalog.Catalog) func(context.Context) bool {
 	return func(ctx context.Context) bool {
 		ctx, cancel := context.WithTimeout(ctx, settingPatience)
 		defer cancel()
-		settings, err := catalog.Realm(ctx, realm.Root)
+		settings, err := catalog.SettingsIncludingInactive(ctx, realm.Root)
 		return err == nil && settings.Deployment.TrustsTransactionID
 	}
 }
@@ -157,7 +157,7 @@ func (d *Daemon) makeAPI(
 			Path:               c.HTTP.Path,
 			Sessions:           d.sessions,
 			Realms:             catalog,
-			Alias:              catalog.Alias,
+			Alias:              catalog.ResolveAlias,
 			Role:               rolesOf(profiles, catalog),
 			User:               profiles.Lookup,
 			MixedCluster:       d.mixedCluster,
@@ -211,8 +211,8 @@ func (d *Daemon) makeAPI(
 			NodeTypes:    nodes.Builtin(),
 			ReturnTo:     returnTo(c.HTTP, port),
 			CheckWebhook: d.webhooks.Check,
-			JudgeScript:  judge.Judge{Machines: d.scripts}.Script,
-			JudgeDraft:   judge.Judge{Machines: d.scripts}.Draft,
+			JudgeScript:  judge.Checker{Engine: d.scripts}.Check,
+			JudgeDraft:   judge.Checker{Engine: d.scripts}.CheckDraft,
 			Mixed:        d.mixedCluster,
 		},
 		admin.Cluster{

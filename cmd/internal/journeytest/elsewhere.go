@@ -54,7 +54,7 @@ func (providers) Redeem(_ context.Context, r node.Redeem) (node.FederatedIdentit
 	if err := json.Unmarshal([]byte(r.Proof), &claims); err != nil {
 		return node.FederatedIdentity{}, err
 	}
-	return idp.Vouch(r, claims)
+	return idp.IdentityFromClaims(r, claims)
 }
 
 // visit signs in at the provider that a page leads to. The next request brings what that says.
@@ -111,7 +111,7 @@ func (l *local) phone(ctx context.Context, what string, asked []callback.Callbac
 		post, err = w.phone.Respond(w.pushed["id"], w.pushed["message"], map[string]any{"deny": what == denied, "challengeResponse": number})
 	}
 	if err == nil {
-		err = w.pushes.Answer(ctx, l.suite.file.Realm, what == scanned, post.MessageID, post.Token)
+		err = w.pushes.HandleResponse(ctx, l.suite.file.Realm, what == scanned, post.MessageID, post.Token)
 	}
 	if err != nil && what != wrongNumber {
 		return fmt.Sprintf("the phone cannot %s: %v", what, err), nil

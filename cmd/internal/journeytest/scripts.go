@@ -25,13 +25,13 @@ type Script struct {
 func Scripts(all []tree.Script) []Script {
 	libraries := map[string]string{}
 	for _, s := range all {
-		if stored := catalog.StoredScript(s); catalog.IsLibrary(stored) {
+		if stored := catalog.ScriptDefinition(s); catalog.IsLibrary(stored) {
 			libraries[s.Name] = s.Text
 		}
 	}
 	out := make([]Script, len(all))
 	for i, s := range all {
-		stored := catalog.StoredScript(s)
+		stored := catalog.ScriptDefinition(s)
 		out[i] = Script{ID: s.ID, Name: s.Name, Library: catalog.IsLibrary(stored)}
 		var err error
 		if out[i].Program, err = script.NewProgram(stored, libraries); err != nil {
@@ -76,8 +76,8 @@ func (s Script) Run(ctx context.Context, in Visit) (Visited, error) {
 	if err != nil {
 		return Visited{}, err
 	}
-	world := script.World{Realm: string(f.Realm), Shared: in.State, Now: w.now, ResumeURI: "https://login.example.com/?suspendedId=1"}
-	once := effect.Once{Until: w.now}
+	world := script.Input{Realm: string(f.Realm), Shared: in.State, Now: w.now, ResumeURI: "https://login.example.com/?suspendedId=1"}
+	once := effect.Invocation{Expires: w.now}
 	for {
 		result, err := w.runner.Run(ctx, once, f.Realm, node.RunScript{Program: s.Program, World: world})
 		if err != nil {
@@ -108,7 +108,7 @@ func (s Script) Run(ctx context.Context, in Visit) (Visited, error) {
 			return out, err
 		}
 		world.Shared, world.Transient, world.Secure = out.Shared, out.Transient, out.Secure
-		world.Asked, world.Answers = out.Callbacks, answers
+		world.SentCallbacks, world.Answers = out.Callbacks, answers
 		once.Step++
 	}
 }

@@ -70,20 +70,20 @@ func newWorld(f *File, c *Case, d documents, programs *catalog.Catalog) (*world,
 		}
 	}
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{
-		Call: w.Call, Tokens: tokens{}, Key: []byte("a case"), Variable: given(f.variables), Secret: given(f.secrets),
-		Cookie: "iPlanetDirectoryPro", Run: machine.DefaultLimits().Run, Log: logger, Now: now, Rand: w.chance,
+		SendRequest: w.Call, Tokens: tokens{}, Key: []byte("a case"), Variable: given(f.variables), Secret: given(f.secrets),
+		CookieName: "iPlanetDirectoryPro", Run: machine.DefaultLimits().Run, Log: logger, Now: now, Rand: w.chance,
 	})
 	if err != nil {
 		return nil, err
 	}
-	w.pushes, err = effect.NewPushes(effect.PushesConfig{Tokens: tokens{}, Key: []byte("a case"), Users: w.users, Gateway: w.gateway, Base: origin, Now: now, Rand: w.chance})
+	w.pushes, err = effect.NewPushes(effect.PushesConfig{Tokens: tokens{}, Key: []byte("a case"), Users: w.users, Gateway: w.gateway, BaseURL: origin, Now: now, Rand: w.chance})
 	if err != nil {
 		return nil, err
 	}
 	w.runner, err = effect.New(effect.Config{
 		Editor: account.Editor{Hash: hashPassword, Now: now},
-		Users:  w.users, Suffix: "ou=am-config", Host: host, Meter: &effect.Meters{}, Cookies: cookies{}, Mail: w, Documents: w, Value: given(f.variables), Scripts: scripts, Logger: logger,
-		Providers: providers{}, Pushes: w.pushes, Program: programs.Script,
+		Users:  w.users, Suffix: "ou=am-config", Host: host, Meter: &effect.Meters{}, Cookies: cookies{}, Mail: w, Documents: w, LookupPlaceholder: given(f.variables), Scripts: scripts, Logger: logger,
+		Providers: providers{}, Pushes: w.pushes, LoadScript: programs.LoadScript,
 	})
 	return w, err
 }

@@ -52,7 +52,7 @@ func TestNothingIsWrong(t *testing.T) {
 				}
 			}
 			for _, s := range j.Scripts {
-				if faults, err := judge.Here().Script(t.Context(), s, nil); err != nil || len(faults) > 0 {
+				if faults, err := judge.NewInProcess().Check(t.Context(), s, nil); err != nil || len(faults) > 0 {
 					t.Errorf("%s: script %q: %v, %v", f.Name, s.Name, faults, err)
 				}
 			}

@@ -197,7 +197,7 @@ func (j *journey) script(n *yaml.Node, typeName string, names []string) json.Raw
 	if tree.IsScriptID(n.Value) {
 		return j.raw(n)
 	}
-	context := script.Decision
+	context := script.DecisionContext
 	if strings.HasPrefix(typeName, providerHandler) {
 		context = script.ProfileContext
 	} else if typeName != "ScriptedDecisionNode" {

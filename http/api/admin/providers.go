@@ -37,7 +37,7 @@ func showProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 		return nil, err
 	}
 	if named, _ := wire.Member(shown, "transform"); named == "" || named == realm.Unset { // frodo reads one, whatever it is
-		shown = merged(shown, []byte(`{"transform":"`+script.StockProfile+`"}`))
+		shown = merged(shown, []byte(`{"transform":"`+script.DefaultProfileScriptID+`"}`))
 	}
 	return api.WithMeta(shown, d.ID, d.Rev, nil)
 }

@@ -36,10 +36,10 @@ func (c Config) scripts() []api.Operation {
 // getScript shows one, also of those that every AM has: trees name them.
 func (k documents) getScript(r *api.Request) error {
 	d, err := k.Documents.Document(r.Context(), k.kind, r.Realm, api.ResourceName(r))
-	if stock, ok := script.Stock(api.ResourceName(r)); ok && errors.Is(err, realm.ErrNoDocument) {
+	if stock, ok := script.Builtin(api.ResourceName(r)); ok && errors.Is(err, realm.ErrNoDocument) {
 		d = realm.Document{ID: api.ResourceName(r), Rev: "0"}
 		d.Body, err = json.Marshal(map[string]any{
-			"name": stock.Name, "script": stock.Text, "language": "JAVASCRIPT", "context": cmp.Or(stock.Context, script.Decision),
+			"name": stock.Name, "script": stock.Text, "language": "JAVASCRIPT", "context": cmp.Or(stock.Context, script.DecisionContext),
 			"evaluatorVersion": cmp.Or(stock.Evaluator, "1.0"), "default": true, "description": "",
 		})
 	}
@@ -181,7 +181,7 @@ func scriptsOf(documents []realm.Document) []tree.Script {
 // operator.
 func (c Config) warn(r *api.Request, scripts ...tree.Script) (texts []string, err error) {
 	beside := scripts
-	if slices.ContainsFunc(scripts, func(s tree.Script) bool { return script.Requires(s.Text) }) {
+	if slices.ContainsFunc(scripts, func(s tree.Script) bool { return script.MayRequireLibraries(s.Text) }) {
 		stored, err := c.Documents.Documents(r.Context(), realm.KindScript, r.Realm)
 		if err != nil {
 			return nil, err
@@ -249,7 +249,7 @@ func (c Config) deleteScript(r *api.Request) error {
 // servesOthers is an error where a script tells applications of users, or reads what an identity provider tells.
 // In the place of AM's own comes what is built in.
 func (c Config) servesOthers(r *api.Request, id string) error {
-	if _, stock := script.Stock(id); stock {
+	if _, stock := script.Builtin(id); stock {
 		return nil
 	}
 	if p := r.Settings.Provider; p != nil && strings.EqualFold(p.ClaimsScript, id) {

@@ -194,11 +194,11 @@ type noJourneys struct{}
 
 var errNoJourneys = errors.New("no journeys in this test")
 
-func (noJourneys) Answer(context.Context, realm.Name, bool, string, string) error {
+func (noJourneys) HandleResponse(context.Context, realm.Name, bool, string, string) error {
 	return factor.ErrNoPendingPush
 }
 
-func (noJourneys) Move(context.Context, realm.Name, string, string, string) error {
+func (noJourneys) UpdateDeviceToken(context.Context, realm.Name, string, string, string) error {
 	return factor.ErrNoPendingPush
 }
 

@@ -19,7 +19,7 @@ import (
 // Realms are the settings of those that there are.
 type Realms map[realm.Name]*realm.Settings
 
-func (m Realms) Realm(_ context.Context, name realm.Name) (*realm.Settings, error) {
+func (m Realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*realm.Settings, error) {
 	if s, ok := m[name]; ok {
 		return s, nil
 	}

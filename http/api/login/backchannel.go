@@ -80,7 +80,7 @@ func (h *handler) initiate(r *api.Request, body []byte) error {
 		}
 		q.Subject = in.Subject.Name
 	}
-	if err := q.Check(); err != nil {
+	if err := q.Validate(); err != nil {
 		return badTransaction("%v", err)
 	}
 	id, err := h.Transactions.Initiate(r.Context(), r.Realm, q)
@@ -112,7 +112,7 @@ func (h *handler) transactionInfo(r *api.Request, body []byte) error {
 	if err != nil {
 		return err
 	}
-	found, err := h.Transactions.Transaction(r.Context(), r.Realm, id)
+	found, err := h.Transactions.Get(r.Context(), r.Realm, id)
 	if err != nil {
 		return err
 	}

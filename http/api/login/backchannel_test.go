@@ -26,7 +26,7 @@ func (o *oneTransaction) Initiate(_ context.Context, r realm.Name, q transaction
 	return o.id, nil
 }
 
-func (o *oneTransaction) Transaction(_ context.Context, r realm.Name, id transaction.ID) (transaction.Transaction, error) {
+func (o *oneTransaction) Get(_ context.Context, r realm.Name, id transaction.ID) (transaction.Transaction, error) {
 	if id != o.id || r != o.has.Realm {
 		return transaction.Transaction{}, transaction.ErrUnknown
 	}
@@ -39,7 +39,7 @@ func (o *oneTransaction) Begin(_ context.Context, r realm.Name, id transaction.I
 	}
 	var err error
 	o.has, err = o.has.Begin(r, x)
-	return o.has.Request.Tree, journey.Transaction{Key: id.Key(), User: o.has.User(x), Known: x != nil}, err
+	return o.has.Request.Tree, journey.Transaction{Key: id.StoreKey(), User: o.has.RequiredUser(x), Known: x != nil}, err
 }
 
 // asking begins any journey with a question, and ends it in an approval.
@@ -133,7 +133,7 @@ func TestBackChannel(t *testing.T) {
 	}
 	other, _ := r.Login("/alpha", "other")
 	r.Want("as another user", apitest.Asked{Path: begin, Cookie: other}, 401, `{"code":401,"reason":"Unauthorized","message":"the transaction is for another session"}`)
-	one.has, _ = one.has.Settle(true, map[string]string{"a": "b"}, "x")
+	one.has, _ = one.has.Complete(true, map[string]string{"a": "b"}, "x")
 	r.Want("over", apitest.Asked{Path: begin, Cookie: user}, http.StatusBadRequest, `{"code":400,"reason":"Bad Request","message":"the transaction is unknown or has ended"}`)
 	r.Want("info of it", ask("info", asks, admin), 200, strings.Replace(info("COMPLETED", "APPROVED"), `{}`, `{"a":"b"}`, 1))
 

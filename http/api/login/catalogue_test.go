@@ -398,6 +398,6 @@ func TestUnavailableKeepsTheCookie(t *testing.T) {
 // awayRealms cannot say which realms there are.
 type awayRealms struct{}
 
-func (awayRealms) Realm(context.Context, realm.Name) (*realm.Settings, error) {
+func (awayRealms) SettingsIncludingInactive(context.Context, realm.Name) (*realm.Settings, error) {
 	return nil, &unavailable.Error{Reason: "the store is closed"}
 }

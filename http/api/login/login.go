@@ -31,7 +31,7 @@ type Journeys interface {
 // package transaction, or mean that nothing is known.
 type Transactions interface {
 	Initiate(ctx context.Context, r realm.Name, q transaction.Request) (transaction.ID, error)
-	Transaction(ctx context.Context, r realm.Name, id transaction.ID) (transaction.Transaction, error)
+	Get(ctx context.Context, r realm.Name, id transaction.ID) (transaction.Transaction, error)
 	// Begin says which tree a transaction wants run for somebody with a session,
 	// nil for none.
 	Begin(ctx context.Context, r realm.Name, id transaction.ID, x *session.Session) (tree string, t journey.Transaction, err error)
@@ -125,8 +125,8 @@ func explain(err error) (api.Error, bool) {
 		return api.BadRequest(err.Error()), true
 	case errors.Is(err, wire.ErrAuthIDSize):
 		return errIndexValue, true
-	case errors.Is(err, transaction.ErrSession):
-		return api.Error{Status: http.StatusUnauthorized, Message: transaction.ErrSession.Error()}, true
+	case errors.Is(err, transaction.ErrWrongSession):
+		return api.Error{Status: http.StatusUnauthorized, Message: transaction.ErrWrongSession.Error()}, true
 	}
 	return api.Error{}, false
 }

@@ -12,8 +12,8 @@ import (
 
 // Phones takes what phones say. factor.ErrNotAsked and factor.ErrNumber refuse it; with any other error nothing is known.
 type Phones interface {
-	Answer(ctx context.Context, r realm.Name, registers bool, messageID, token string) error
-	Move(ctx context.Context, r realm.Name, user, mechanism, token string) error
+	HandleResponse(ctx context.Context, r realm.Name, registers bool, messageID, token string) error
+	UpdateDeviceToken(ctx context.Context, r realm.Name, user, mechanism, token string) error
 }
 
 // phoneCall is what a phone sends. It has no session: its token says who it is.
@@ -47,14 +47,14 @@ func (h *handler) push() api.Endpoint {
 	}
 	answers := func(registers bool) func(*api.Request, phoneCall) error {
 		return func(r *api.Request, call phoneCall) error {
-			return h.Phones.Answer(r.Context(), r.Realm, registers, call.MessageID, call.Token)
+			return h.Phones.HandleResponse(r.Context(), r.Realm, registers, call.MessageID, call.Token)
 		}
 	}
 	return api.Endpoint{Name: "push", Versions: []string{"1.0"}, Form: api.Calls, MaxBody: 2 * factor.MaxTokenBytes, Operations: []api.Operation{
 		on("register", answers(true)),
 		on("authenticate", answers(false)),
 		on("refresh", func(r *api.Request, call phoneCall) error {
-			return h.Phones.Move(r.Context(), r.Realm, call.User, call.Mechanism, call.Token)
+			return h.Phones.UpdateDeviceToken(r.Context(), r.Realm, call.User, call.Mechanism, call.Token)
 		}),
 	}}
 }

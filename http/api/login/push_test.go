@@ -19,12 +19,12 @@ type phones struct {
 	fail error
 }
 
-func (p *phones) Answer(_ context.Context, r realm.Name, registers bool, id, token string) error {
+func (p *phones) HandleResponse(_ context.Context, r realm.Name, registers bool, id, token string) error {
 	p.told = fmt.Sprintln(r, registers, id, token)
 	return p.fail
 }
 
-func (p *phones) Move(_ context.Context, r realm.Name, user, mechanism, token string) error {
+func (p *phones) UpdateDeviceToken(_ context.Context, r realm.Name, user, mechanism, token string) error {
 	p.told = fmt.Sprintln(r, user, mechanism, token)
 	return p.fail
 }

@@ -71,7 +71,7 @@ func (s *sessions) Touch(x session.Session, _ time.Time) { s.touched = append(s.
 
 type realms map[realm.Name]*realm.Settings
 
-func (r realms) Realm(_ context.Context, name realm.Name) (*realm.Settings, error) {
+func (r realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*realm.Settings, error) {
 	if s, ok := r[name]; ok {
 		return s, nil
 	}

@@ -28,7 +28,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if slices.Equal(os.Args[1:], []string{workers.Argument}) { // the server runs scripts in copies of this binary
+	if slices.Equal(os.Args[1:], []string{workers.Subcommand}) { // the server runs scripts in copies of this binary
 		os.Exit(workers.Main())
 	}
 	testenv.UseTmpfs()

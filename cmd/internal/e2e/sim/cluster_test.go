@@ -316,7 +316,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestMain(m *testing.M) {
-	if slices.Equal(os.Args[1:], []string{workers.Argument}) { // members of tests have scripts, too
+	if slices.Equal(os.Args[1:], []string{workers.Subcommand}) { // members of tests have scripts, too
 		os.Exit(workers.Main())
 	}
 	testenv.UseTmpfs()
