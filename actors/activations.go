@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// mailboxSize limits the pending messages of one journey, including the one in Receive.
-	// protoactor's bounded mailboxes block the sender or drop a message, so send enforces the limit.
+	// mailboxSize limits the pending messages of one journey actor, including the one in Receive.
+	// protoactor's bounded mailboxes block the sender or drop a message, so send enforces the
+	// limit.
 	mailboxSize = 64
 	// shardCount is the number of independently locked parts of activations.
 	shardCount = 64
@@ -24,38 +25,38 @@ const (
 	maxSpareActors = 16
 )
 
-// errMailboxFull rejects a message to a journey that has too many pending messages.
+// errMailboxFull rejects a message to a login whose actor has too many pending messages.
 var errMailboxFull = &unavailable.Error{Reason: "too many concurrent requests for one login", RetryAfter: time.Second}
 
-// activations makes journeys virtual actors: senders address a journey by its ID, and never create
-// or stop its actor. The first message activates the journey, and the journey is passivated as soon
-// as its mailbox is empty. A journey has at most one activation on this member.
+// activations implements virtual actors for logins: senders address a login by its journey ID, and
+// never create or stop its actor. The first message activates the actor, and the actor is
+// passivated as soon as its mailbox is empty. A login has at most one activation on this member.
 type activations struct {
-	running    *shutdown.Group
+	tasks      *shutdown.Group
 	system     *actor.ActorSystem
 	dispatcher actorsystem.PoolDispatcher
 	props      *actor.Props
 	shards     [shardCount]shard
 }
 
-// shard holds the activations of the journeys whose IDs map to it.
+// shard holds the activations of the logins whose journey IDs map to it.
 type shard struct {
 	mu     sync.Mutex
 	active map[journey.ID]activation
 	spare  []*actor.PID // passivated actors, which hold no state
 }
 
-// activation is the actor that currently represents a journey.
+// activation is the actor that currently represents a login.
 type activation struct {
 	pid     *actor.PID
-	pending int // messages in the mailbox or in Receive
+	pending int // number of messages in the mailbox or in Receive
 }
 
-// newActivations starts the actor system for the journeys of one member.
-func newActivations(all *Journeys) *activations {
-	a := &activations{running: all.running, system: actorsystem.New(all.logger)}
+// newActivations starts the actor system that runs this member's logins.
+func newActivations(js *Journeys) *activations {
+	a := &activations{tasks: js.tasks, system: actorsystem.New(js.logger)}
 	a.props = actor.PropsFromProducer(
-		func() actor.Actor { return &Journey{all: all} },
+		func() actor.Actor { return &Journey{journeys: js} },
 		actor.WithDispatcher(&a.dispatcher),
 		actor.WithMailbox(actor.UnboundedLockfree()),
 		actor.WithGuardian(supervisor{}),
@@ -75,13 +76,13 @@ func (a *activations) close() {
 
 func (a *activations) shardOf(id journey.ID) *shard { return &a.shards[id[0]%shardCount] }
 
-// send puts a message in a journey's mailbox, activating the journey if necessary, and reports
-// whether other messages are ahead of it. It returns errMailboxFull if limit messages are already
-// pending, so with a limit of 1 only an idle journey receives the message. It returns errClosing
-// during shutdown.
+// send puts a message in the mailbox of a login's actor, activating the actor if necessary, and
+// reports whether other messages are ahead of it. It returns errMailboxFull if limit messages are
+// already pending, so with a limit of 1 only an idle login receives the message. It returns
+// errClosing during shutdown.
 //
 // The shard stays locked until the message is in the mailbox. Otherwise a blocking step could
-// overtake a message whose sender relies on an idle journey.
+// overtake a message whose sender relies on an idle actor.
 func (a *activations) send(e *envelope, limit int) (queued bool, err error) {
 	s := a.shardOf(e.id)
 	s.mu.Lock()
@@ -90,7 +91,7 @@ func (a *activations) send(e *envelope, limit int) (queued bool, err error) {
 	if current.pending >= limit {
 		return false, errMailboxFull
 	}
-	if !a.running.Enter() { // until release
+	if !a.tasks.Enter() { // release makes the matching Leave call
 		return false, errClosing
 	}
 	if current.pid == nil {
@@ -113,10 +114,10 @@ func (a *activations) takeActor(s *shard) *actor.PID {
 	return pid
 }
 
-// release records that a journey's actor has finished a message and cleared its state. If no other
-// message is pending, release passivates the journey: its actor becomes a spare or is stopped.
+// release records that a login's actor has finished a message and cleared its state. If no other
+// message is pending, release passivates the actor: it becomes a spare or is stopped.
 func (a *activations) release(id journey.ID) {
-	defer a.running.Leave()
+	defer a.tasks.Leave()
 	s := a.shardOf(id)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,13 +134,14 @@ func (a *activations) release(id journey.ID) {
 	}
 }
 
-// TrySend implements replica.Actors.
+// TrySend implements replica.Actors. It delivers the message only if the login's actor is idle.
 func (a *activations) TrySend(ctx context.Context, id journey.ID, message any) bool {
 	_, err := a.send(newEnvelope(ctx, id, message), 1)
 	return err == nil
 }
 
-// Active implements replica.Actors.
+// Active implements replica.Actors. It returns the number of journey actors that have pending
+// messages.
 func (a *activations) Active() int {
 	n := 0
 	for i := range a.shards {

@@ -25,9 +25,9 @@ func (m *testMember) blockJourney(t *testing.T, id journey.ID) (unblock func()) 
 	t.Helper()
 	ref := m.start(t, "Login").Ref
 	ref.Journey = id
-	message := &answerMessage{stepOptions: m.stepOptions(t.Context()), Request: resumeWith(ref, slowUser, "secret")}
+	message := &answerMessage{stepOptions: m.newStepOptions(t.Context()), Request: resumeWith(ref, slowUser, "secret")}
 	var err error
-	if message.Settings, err = m.settings(t.Context(), ref.Realm); err != nil {
+	if message.Settings, err = m.realmSettings(t.Context(), ref.Realm); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -55,7 +55,7 @@ func TestMessagesAreHandledInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var users []string
 		m := newMemberWith(t, time.Now, func(c *Config) {
-			c.Report = func(r Report) { users = append(users, r.User) }
+			c.OnStep = func(r Report) { users = append(users, r.User) }
 		})
 		defer m.Close()
 		ref := m.start(t, "Login").Ref
@@ -122,7 +122,7 @@ func TestPassivationLeavesNothing(t *testing.T) {
 		defer m.Close()
 		var spawned []*Journey
 		m.activations.props.Configure(actor.WithProducer(func() actor.Actor {
-			spawned = append(spawned, &Journey{all: m.Journeys})
+			spawned = append(spawned, &Journey{journeys: m.Journeys})
 			return spawned[len(spawned)-1]
 		}))
 		login := func(id journey.ID) {
@@ -149,7 +149,7 @@ func TestPassivationLeavesNothing(t *testing.T) {
 			t.Errorf("%d journeys are active and %d actors are alive, want 0 and %d", active, live, maxSpareActors)
 		}
 		for _, j := range spawned {
-			if !reflect.DeepEqual(j, &Journey{all: m.Journeys}) {
+			if !reflect.DeepEqual(j, &Journey{journeys: m.Journeys}) {
 				t.Fatalf("a passivated actor retains state of journey %v", j.id)
 			}
 		}
@@ -161,7 +161,7 @@ func TestPassivationLeavesNothing(t *testing.T) {
 func TestOneActivationPerJourney(t *testing.T) {
 	const senders, journeys = 8, 300
 	var steps atomic.Int64
-	m := newMemberWith(t, time.Now, func(c *Config) { c.Report = func(Report) { steps.Add(1) } })
+	m := newMemberWith(t, time.Now, func(c *Config) { c.OnStep = func(Report) { steps.Add(1) } })
 	refs := make([]journey.Ref, journeys)
 	for i := range refs {
 		refs[i] = m.start(t, "Login").Ref
@@ -219,7 +219,7 @@ func TestRepairOccupiesTheActor(t *testing.T) {
 		refs := c.middles(t, 1)
 		c.told()
 		leader := c.members[0]
-		failed := leader.replicas.Held(refs[0].Journey).Record.Replicas[1]
+		failed := leader.replicas.Lookup(refs[0].Journey).Record.Replicas[1]
 		c.net.inject(func(_, _ placement.MemberID) fault { return fault{delay: 400 * time.Millisecond} })
 		c.net.crash(failed)
 		c.see(slices.DeleteFunc(c.ids(), func(id placement.MemberID) bool { return id == failed })...)

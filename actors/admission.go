@@ -9,74 +9,74 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// admission bounds the journeys that this member has begun to keep in the store, by
-// counting those whose tokens have not expired. Ended ones count as well: they
-// are still there, if only as a few bytes.
-type admission struct {
-	most int64
+// admissionLimiter limits the unexpired login tokens that this member has created in the replicated
+// store. A finished login counts until its token expires, because the token still takes up space.
+type admissionLimiter struct {
+	limit int64
 
-	mu    sync.Mutex
-	all   int64
-	until map[int64]int64 // how many expire, by the second of Unix time
+	mu       sync.Mutex
+	total    int64
+	byExpiry map[int64]int64 // number of tokens by expiry, as Unix time in seconds
 }
 
-// add counts one more; false when there are as many as there may be.
-func (l *admission) add(expires time.Time) bool {
+// tryAdd counts a new token that expires at the given time. It returns false if the limit has been
+// reached.
+func (l *admissionLimiter) tryAdd(expires time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.all >= l.most {
+	if l.total >= l.limit {
 		return false
 	}
-	l.all++
-	l.until[expires.Unix()]++
+	l.total++
+	l.byExpiry[expires.Unix()]++
 	return true
 }
 
-// remove takes back what add counted.
-func (l *admission) remove(expires time.Time) {
+// remove undoes tryAdd for a token with the given expiry time.
+func (l *admissionLimiter) remove(expires time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if second := expires.Unix(); l.until[second] > 0 {
-		l.until[second]--
-		l.all--
+	if second := expires.Unix(); l.byExpiry[second] > 0 {
+		l.byExpiry[second]--
+		l.total--
 	}
 }
 
-// move counts a journey until another time. It may have begun at another member:
-// then it is some other one's that is counted until then.
-func (l *admission) move(from, to time.Time) {
+// changeExpiry moves one counted token to a new expiry time. Tokens are counted only by expiry, so
+// if another member created the token, a different one with the same expiry may be moved.
+func (l *admissionLimiter) changeExpiry(from, to time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.until[from.Unix()] > 0 {
-		l.until[from.Unix()]--
-		l.until[to.Unix()]++
+	if l.byExpiry[from.Unix()] > 0 {
+		l.byExpiry[from.Unix()]--
+		l.byExpiry[to.Unix()]++
 	}
 }
 
-// settle takes back what was counted of a token that is not there by this call. If
-// it may be there, it counts.
-func (l *admission) settle(p token.Put, won bool, err error) {
-	away, ok := errors.AsType[*unavailable.Error](err)
-	undone := err == nil || ok && !away.Unknown || errors.Is(err, token.ErrNotFound)
-	if p.Seq == 0 && !won && undone {
-		l.remove(p.Expires)
+// undoIfNotCreated undoes tryAdd if the results of PutToken (swapped and err) show that the call
+// did not create a new token. If the outcome is unknown, the token stays counted.
+func (l *admissionLimiter) undoIfNotCreated(put token.Put, swapped bool, err error) {
+	outage, ok := errors.AsType[*unavailable.Error](err)
+	notWritten := err == nil || ok && !outage.Unknown || errors.Is(err, token.ErrNotFound)
+	if put.Seq == 0 && !swapped && notWritten {
+		l.remove(put.Expires)
 	}
 }
 
-// sweep uncounts what has expired.
-func (l *admission) sweep(now time.Time) {
+// removeExpired stops counting the tokens that have expired by now.
+func (l *admissionLimiter) removeExpired(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for second, n := range l.until {
+	for second, n := range l.byExpiry {
 		if second <= now.Unix() {
-			l.all -= n
-			delete(l.until, second)
+			l.total -= n
+			delete(l.byExpiry, second)
 		}
 	}
 }
 
-func (l *admission) count() int64 {
+func (l *admissionLimiter) count() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.all
+	return l.total
 }

@@ -239,7 +239,7 @@ func chainsThroughLosses(t *testing.T, seed uint64) {
 		var weather sync.WaitGroup
 		weather.Go(func() {
 			for range 12 {
-				shutdown.Rest(ctx, time.Duration(5+random.IntN(60))*time.Millisecond)
+				shutdown.Sleep(ctx, time.Duration(5+random.IntN(60))*time.Millisecond)
 				if ctx.Err() != nil {
 					return
 				}

@@ -85,7 +85,7 @@ func scripts() map[string]script {
 		}},
 		"another user's session": {tree: "Login", turns: []said{{answers: page.answers, session: &stranger}, page}},
 		"kept from its start": {tree: "Login", request: journey.StartRequest{Request: node.Request{
-			Locales: []string{"de"}, Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTrace)}},
+			Locales: []string{"de"}, Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTraceBytes)}},
 		}}, turns: []said{page}},
 		"no session": {tree: "Login", request: journey.StartRequest{NoSession: true}, turns: []said{page}},
 		"too late":   {tree: "Steps", turns: []said{name, {answers: password.answers, wait: time.Hour}}},

@@ -16,22 +16,22 @@ func TestServedAtOnce(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()
 		leader, asker := c.members[0], c.members[1].config.Self
-		advance := func(ref journey.Ref, values ...string) (record.Answer, bool) {
+		advance := func(ref journey.Ref, values ...string) (record.Response, bool) {
 			t.Helper()
 			request := resumeWith(ref, values...)
-			d, err := newDigester(digestKey()).Of(request.Answers)
+			d, err := newDigester(digestKey()).HashAnswers(request.Answers)
 			if err != nil {
 				t.Fatal(err)
 			}
-			body, err := record.Encode(&record.Advance{Digest: d, Asker: asker, Request: request})
+			body, err := record.Encode(&record.ForwardedStep{Digest: d, Forwarder: asker, Request: request})
 			if err != nil {
 				t.Fatal(err)
 			}
-			raw, done := leader.ServeAtOnce(string(asker), body)
+			raw, done := leader.TryServeInline(string(asker), body)
 			if !done {
-				return record.Answer{}, false
+				return record.Response{}, false
 			}
-			a, err := record.DecodeAnswer(raw)
+			a, err := record.DecodeResponse(raw)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -45,15 +45,15 @@ func TestServedAtOnce(t *testing.T) {
 		}
 		unblock()
 		a, done := advance(first.Ref, "demo")
-		if !done || a.Err != nil || a.Record == nil || a.Reply.Ask == nil || a.Reply.Ask.Callbacks[0].Type != callback.Password {
+		if !done || a.Err != nil || a.DelegatedRecord == nil || a.Reply.Ask == nil || a.Reply.Ask.Callbacks[0].Type != callback.Password {
 			t.Fatalf("a step that only asks: %v, %+v", done, a)
 		}
-		if err := c.members[1].replicas.AcceptDelegated(id, a.Record); err != nil {
+		if err := c.members[1].replicas.AcceptDelegated(id, a.DelegatedRecord); err != nil {
 			t.Fatal(err)
 		}
 		c.told()
 		again, done := advance(first.Ref, "demo")
-		if !done || again.Err != nil || again.Record != nil || again.Reply.Ref.Step != a.Reply.Ref.Step {
+		if !done || again.Err != nil || again.DelegatedRecord != nil || again.Reply.Ref.Step != a.Reply.Ref.Step {
 			t.Errorf("the same answers again: %v, %+v", done, again)
 		}
 		third, err := c.members[1].answer(t, a.Reply.Ref, "secret")
@@ -61,8 +61,8 @@ func TestServedAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.told()
-		before := leader.replicas.Held(id).Record
-		if _, done := advance(third.Ref, "yes"); done || leader.replicas.Held(id).Record.Compare(before) != 0 {
+		before := leader.replicas.Lookup(id).Record
+		if _, done := advance(third.Ref, "yes"); done || leader.replicas.Lookup(id).Record.Compare(before) != 0 {
 			t.Errorf("a password was checked at once: %v", done)
 		}
 		if reply, err := c.members[1].answer(t, third.Ref, "yes"); err != nil || reply.Done == nil || !reply.Done.Success {

@@ -57,7 +57,7 @@ func benchmarkStep(b *testing.B, in where) {
 func BenchmarkLoginFromAnotherMember(b *testing.B) {
 	c := newCluster(b, 3)
 	for i := range c.members {
-		c.members[i].config.Peers = directPeers{c.net}
+		c.members[i].config.Transport = directPeers{c.net}
 	}
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {

@@ -45,9 +45,9 @@ func newBlindCluster(t *testing.T) (*testCluster, *blindness) {
 	c := newClusterWith(t, len(b.members), func(own *Config) {
 		blind := &b.members[next]
 		next++
-		own.Runs, own.Replicas = runs, len(b.members)
-		own.Reads = func() bool { return !blind.Load() }
-		own.Late = func() bool { return blind.Load() || b.late.Load() }
+		own.Registry, own.DefaultReplicas = runs, len(b.members)
+		own.CanServeReads = func() bool { return !blind.Load() }
+		own.IsLeaseOverdue = func() bool { return blind.Load() || b.late.Load() }
 		own.Effects.Users = waitingUsers{own.Effects.Users, blind}
 	})
 	runs.begin(c.ids()...)
@@ -112,7 +112,7 @@ func TestAllBlind(t *testing.T) {
 // client waiting, who can ask another member. That others are cut off with it, and all
 // that it sees, does not help.
 func TestStrandedMemberSaysSo(t *testing.T) {
-	for name, island := range map[string]register.Set{"alone": {"member-0"}, "with another": {"member-0", "member-1"}} {
+	for name, island := range map[string]register.ReplicaSet{"alone": {"member-0"}, "with another": {"member-0", "member-1"}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, b := newBlindCluster(t)
@@ -129,7 +129,7 @@ func TestStrandedMemberSaysSo(t *testing.T) {
 				}
 				_, err := c.members[0].answer(t, waiting.Ref, "secret") // finds out
 				wantUnavailable(t, err)
-				for _, seen := range []register.Set{c.ids(), island} { // before gossip knows, and after
+				for _, seen := range []register.ReplicaSet{c.ids(), island} { // before gossip knows, and after
 					c.sees(0, seen...)
 					began := time.Now()
 					_, err = c.members[0].answer(t, waiting.Ref, "secret")

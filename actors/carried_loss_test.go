@@ -89,20 +89,20 @@ func TestChangeToTheDead(t *testing.T) {
 				others = append(others, i)
 			}
 		}
-		h := c.members[old[0]].replicas.Held(ref.Journey)
+		h := c.members[old[0]].replicas.Lookup(ref.Journey)
 		slices.SortFunc(old, func(a, b int) int { // who leads makes the move
 			return int(oneIf(c.ids()[b] == h.Record.Epoch.Member)) - int(oneIf(c.ids()[a] == h.Record.Epoch.Member))
 		})
-		to := register.Set{c.ids()[others[0]], c.ids()[others[1]], c.ids()[others[2]]}
-		joint := register.Change(h.Record, to)
+		to := register.ReplicaSet{c.ids()[others[0]], c.ids()[others[1]], c.ids()[others[2]]}
+		joint := register.BeginChange(h.Record, to)
 		for _, i := range append(others, old[0], old[1]) { // but not the third of the old ones
 			if said := c.members[i].accepts(t, ref.Journey, joint); !said.OK {
 				t.Fatalf("member %d does not accept the move", i)
 			}
 		}
 		c.replace(runs, to...)
-		ref.State = record.Carried{Set: to, State: client.State}.Encode()
-		if _, err := c.members[old[2]].acts(t, ref, "secret"); !errors.Is(err, record.ErrCutOff) {
+		ref.State = record.ClientPayload{Set: to, State: client.State}.Encode()
+		if _, err := c.members[old[2]].acts(t, ref, "secret"); !errors.Is(err, record.ErrNoQuorum) {
 			t.Errorf("got %v, want cut off", err)
 		}
 		if len(runs.founded) != 0 {
@@ -151,7 +151,7 @@ func TestCarriedNotTooEarly(t *testing.T) {
 func TestMovedOutOfSight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
-		c := newClusterWith(t, 3, func(own *Config) { own.Runs, own.Founding, own.Replicas = runs, runs, 1 })
+		c := newClusterWith(t, 3, func(own *Config) { own.Registry, own.ReplicaChoices, own.DefaultReplicas = runs, runs, 1 })
 		defer c.close()
 		withClient().choose(c.members[0])
 		runs.begin(c.ids()...)
@@ -166,7 +166,7 @@ func TestMovedOutOfSight(t *testing.T) {
 		c.kill(c.members[at].config.Self)
 		runs.end(c.members[at].config.Self)
 		has, other := (at+1)%3, (at+2)%3
-		if !c.members[has].replicas.Knows(ref.Journey) {
+		if !c.members[has].replicas.Contains(ref.Journey) {
 			has, other = other, has
 		}
 		self := c.members[other].config.Self
@@ -211,7 +211,7 @@ func TestChosenAfterLoss(t *testing.T) {
 // older step be used in place of the newest. After that the newest is one too
 // many: it must not be answered in the state of the other.
 func TestOlderAfterLoss(t *testing.T) {
-	for _, wait := range []time.Duration{0, 2 * replica.ReplyGrace} { // with the state of the other at the members, and without
+	for _, wait := range []time.Duration{0, 2 * replica.ReplyRetention} { // with the state of the other at the members, and without
 		t.Run(wait.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, runs := registered(t, 3)

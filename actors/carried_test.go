@@ -21,7 +21,7 @@ import (
 func registered(t testing.TB, n int) (*testCluster, *testRuns) {
 	t.Helper()
 	runs := newTestRuns()
-	c := newClusterWith(t, n, func(own *Config) { own.Runs, own.Founding = runs, runs })
+	c := newClusterWith(t, n, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 	withClient().choose(c.members[0])
 	runs.begin(c.ids()...)
 	return c, runs
@@ -44,7 +44,7 @@ func (c *testCluster) replace(runs *testRuns, ended ...placement.MemberID) {
 // guard is what a member holds of a journey.
 func (m *testMember) guard(t testing.TB, id journey.ID) record.Status {
 	t.Helper()
-	h := m.replicas.Held(id)
+	h := m.replicas.Lookup(id)
 	if h.Record == nil {
 		t.Fatalf("%s holds nothing", m.config.Self)
 	}
@@ -69,7 +69,7 @@ func TestGuardsGrowLean(t *testing.T) {
 		lean := func() (n int) {
 			for _, m := range c.members {
 				b := m.guard(t, first.Ref.Journey)
-				if !b.Carried || b.Sum != newDigester(digestKey()).Sum(mustCarry(t, m, second.Ref).State) {
+				if !b.ClientSide || b.StateDigest != newDigester(digestKey()).HashBytes(mustCarry(t, m, second.Ref).State) {
 					t.Errorf("%s holds %+v", m.config.Self, b)
 				}
 				if len(b.State) == 0 {
@@ -78,7 +78,7 @@ func TestGuardsGrowLean(t *testing.T) {
 			}
 			return n
 		}
-		time.Sleep(replica.ReplyGrace - 2*time.Second)
+		time.Sleep(replica.ReplyRetention - 2*time.Second)
 		again, err := c.members[1].answer(t, first.Ref, "demo")
 		if err != nil || string(again.Ref.State) != string(second.Ref.State) {
 			t.Errorf("a repeat within the minute: %+v, %v", again, err)
@@ -113,9 +113,9 @@ func TestGuardsGrowLean(t *testing.T) {
 	})
 }
 
-func mustCarry(t testing.TB, m *testMember, ref journey.Ref) *record.Carried {
+func mustCarry(t testing.TB, m *testMember, ref journey.Ref) *record.ClientPayload {
 	t.Helper()
-	got, err := record.DecodeCarried(ref.State, m.replicas.Name)
+	got, err := record.DecodeClientPayload(ref.State, m.replicas.InternMemberID)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func resumeChoice(ref journey.Ref) journey.ResumeRequest {
 // TestCarriedIsRepairedAndDrained: guards move as journeys do, without the state
 // as well.
 func TestCarriedIsRepairedAndDrained(t *testing.T) {
-	for _, wait := range []time.Duration{0, 2 * replica.ReplyGrace} {
+	for _, wait := range []time.Duration{0, 2 * replica.ReplyRetention} {
 		t.Run(wait.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, runs := registered(t, 6)

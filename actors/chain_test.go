@@ -272,7 +272,7 @@ func (c *testCluster) weather(ctx context.Context, random *rand.Rand, crashes bo
 		if kind == 3 && !crashes { // a smaller view for a while; a journey begun by it has fewer replicas
 			c.sees(random.IntN(len(c.members)), ids[0], ids[len(ids)-1])
 		}
-		shutdown.Rest(ctx, time.Duration(random.Int64N(int64(700*time.Millisecond))))
+		shutdown.Sleep(ctx, time.Duration(random.Int64N(int64(700*time.Millisecond))))
 		c.see(c.ids()...)
 	}
 	c.net.inject(nil)

@@ -12,101 +12,101 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// A journey in the JWT store waits with its client: the reference holds its
-// whole state, sealed where it leaves the program. Its record is a guard: which
-// step is the current one, the digest of the answers that led there, and a sum
-// of the state, so that no other state of the journey can be answered. For
-// table.ReplyGrace the record has the state as well, for requests that come again.
+// In the JWT store, the client holds a login's whole state, which the HTTP layer encrypts into the
+// authId. The members replicate only a guard record: the current step, the digest of the answers
+// that led to it, and a digest of the state. The guard prevents replay of any other state. For
+// replica.ReplyRetention, the guard also holds the state itself, to serve retries.
 
-// carries reports whether the reference holds the journey.
-func (j *Journey) carries() bool { return j.carried != nil }
+// hasClientState reports whether the request's authId contains the login's state.
+func (j *Journey) hasClientState() bool { return j.clientPayload != nil }
 
-// clientStore keeps journeys with their clients, and a guard of each in the memory
-// of a set of members.
+// clientStore is the loginStore for client-side logins. The client holds the state, and a replica
+// set holds a guard record in memory to prevent replay.
 type clientStore struct{ memoryStore }
 
-// find is that of memoryStore as long as there may be a guard. When all who had it
-// are certainly gone the journey goes on with what its client carries.
-func (k clientStore) find(ctx context.Context, j *Journey) error {
-	if !j.carries() {
-		return k.memoryStore.find(ctx, j)
+// fetch makes this member the leader of the login's guard record. If the guard's replicas have
+// terminated, the login gets new ones and continues from the state that the client sent.
+func (s clientStore) fetch(ctx context.Context, j *Journey) error {
+	if !j.hasClientState() {
+		return s.memoryStore.fetch(ctx, j)
 	}
-	if leads, err := k.leads(j); leads || err != nil {
+	if leads, err := s.useLocalLeadership(j); leads || err != nil {
 		return err
 	}
-	if err := mayWait(ctx); err != nil {
+	if err := checkMayBlock(ctx); err != nil {
 		return err
 	}
-	err := k.take(ctx, j, replica.Bid{First: j.carried.Set, Carried: true})
-	if err == nil && j.lead.Record == nil && !j.lead.Founded {
-		return record.ErrNotHere // those who had the guard have forgotten it: the journey is over
+	err := s.takeOver(ctx, j, replica.TakeoverRequest{InitialSet: j.clientPayload.Set, ClientSide: true})
+	if err == nil && j.leadership.Record == nil && !j.leadership.Reassigned {
+		return record.ErrLoginNotFound // the replicas have dropped the guard record, so the login is over
 	}
 	return err
 }
 
-// newest is the guard, with the state of the current step if the client carries
-// that. After the loss of all who had the guard, it is one for what the client
-// carries, if that is further than what is left: the client was told of it, so
-// it was decided.
-func (k clientStore) newest(j *Journey) ([]byte, bool) {
-	raw, written := k.memoryStore.newest(j)
-	b, err := record.DecodeStatus(raw)
+// latestBody returns the login's guard record, with the client's state filled in if that matches
+// the guard's digest. If the guard's replicas were lost and the client's state is at least as
+// recent as any surviving copy, it builds a new guard from that state. This is safe because clients
+// receive only committed steps.
+func (s clientStore) latestBody(j *Journey) ([]byte, bool) {
+	raw, written := s.memoryStore.latestBody(j)
+	status, err := record.DecodeStatus(raw)
 	if written && err != nil {
 		return raw, true
 	}
-	var sum record.Digest
-	if j.carries() {
-		sum = j.all.digester.Sum(j.carried.State)
+	var stateDigest record.Digest
+	if j.hasClientState() {
+		stateDigest = j.journeys.digester.HashBytes(j.clientPayload.State)
 	}
-	current := b.Carried && b.Kind == record.Waits && b.Step == j.step
-	at := b.Step
-	if b.Kind > record.Waits {
-		at++
+	isCurrentStep := status.ClientSide && status.Kind == record.Waiting && status.Step == j.step
+	nextStep := status.Step
+	if status.Kind > record.Waiting {
+		nextStep++
 	}
 	switch {
-	case j.lead.Founded && (j.step > at || j.step == at && (!current || sum != b.Sum)):
-		b = record.Status{Kind: record.Waits, Step: j.step, Expires: j.ref.Expires, Carried: true, Sum: sum, State: j.carried.State}
-	case !current, sum == b.Sum && len(b.State) > 0:
+	case j.leadership.Reassigned && (j.step > nextStep || j.step == nextStep && (!isCurrentStep || stateDigest != status.StateDigest)):
+		status = record.Status{Kind: record.Waiting, Step: j.step, Expires: j.ref.Expires, ClientSide: true, StateDigest: stateDigest, State: j.clientPayload.State}
+	case !isCurrentStep, stateDigest == status.StateDigest && len(status.State) > 0:
 		return raw, written
-	case sum == b.Sum:
-		b.State = j.carried.State
+	case stateDigest == status.StateDigest:
+		status.State = j.clientPayload.State
 	default:
-		b.State = nil
+		status.State = nil
 	}
-	return b.Encode(), true
+	return status.Encode(), true
 }
 
-// allows has the replicated store agree that the answers to the current step
-// are these, if the journey is allowlisted and carried by its client: it could
-// be gone on with from an older step when all who knew it are gone. The store
-// keeps what AM keeps, one value for each journey, and the digest of the answers
-// that it was replaced with: the same ones find it replaced already. Others come
-// too late, also when these were not made the step for some outage.
-func (k clientStore) allows(ctx context.Context, j *Journey) error {
-	if !j.asksStore() || j.allowed {
+// advanceAllowlist records the answers to the current step of an allowlisted client-side login in
+// the replicated store. This prevents replay of an older authId even after the in-memory guard is
+// lost.
+//
+// The stored token holds the next step's allowlist value, as in PingAM, and the digest of the
+// answers. A retry with the same answers succeeds. Different answers get journey.ErrGone, even if
+// an outage kept the first ones from being processed.
+func (s clientStore) advanceAllowlist(ctx context.Context, j *Journey) error {
+	if !j.needsAllowlistToken() || j.allowlistAdvanced {
 		return nil
 	}
-	if j.all.config.Stored == nil {
+	if j.journeys.config.Tokens == nil {
 		return errNoStore
 	}
-	if err := mayWait(ctx); err != nil {
+	if err := checkMayBlock(ctx); err != nil {
 		return err
 	}
-	next := j.all.allowlists.value(j.id, j.step+1)
-	p := token.Put{
+	next := j.journeys.allowlists.valueFor(j.id, j.step+1)
+	put := token.Put{
 		Kind: token.Allowlist, ID: token.ID(j.id), Seq: uint64(j.step - 1),
-		Expires: j.ref.Expires.Add(replica.Grace), Body: append(next[:], j.digest[:]...),
+		Expires: j.ref.Expires.Add(replica.ExpiryGrace), Body: append(next[:], j.digest[:]...),
 	}
-	if p.Seq == 0 && !j.all.admission.add(p.Expires) {
-		return errManyIn
+	if put.Seq == 0 && !j.journeys.admission.tryAdd(put.Expires) {
+		return errStoreFull
 	}
-	_, won, err := j.all.config.Stored.PutToken(ctx, p)
-	j.all.admission.settle(p, won, err)
+	_, swapped, err := j.journeys.config.Tokens.PutToken(ctx, put)
+	j.journeys.admission.undoIfNotCreated(put, swapped, err)
 	switch {
-	case won:
-		j.allowed = true
+	case swapped:
+		j.allowlistAdvanced = true
 		return nil
-	case errors.Is(err, token.ErrNotFound): // as after a restore
+	case errors.Is(err, token.ErrNotFound): // the token is gone, for example after a restore from a backup
 		return journey.ErrGone
 	case err != nil:
 		return unavailable.FromContextError(err)
@@ -114,26 +114,26 @@ func (k clientStore) allows(ctx context.Context, j *Journey) error {
 	return journey.ErrGone
 }
 
-// asksStore reports whether a step of a journey among members is to be agreed on
-// in the replicated store as well. The start is not: nobody has a reference to
-// what was before.
-func (j *Journey) asksStore() bool {
+// needsAllowlistToken reports whether this step belongs to a client-side login with allowlisting
+// (PingAM's replay protection), and so must be recorded in the replicated store. A login's start is
+// exempt, because there is no earlier authId to replay.
+func (j *Journey) needsAllowlistToken() bool {
 	return j.start == nil && j.ref.Store == realm.JWT && j.ref.Allowlist != [16]byte{}
 }
 
-func (k clientStore) choose(ctx context.Context, j *Journey) error {
-	if err := k.allows(ctx, j); err != nil {
+func (s clientStore) commitAnswers(ctx context.Context, j *Journey) error {
+	if err := s.advanceAllowlist(ctx, j); err != nil {
 		return err
 	}
-	return k.memoryStore.choose(ctx, j)
+	return s.memoryStore.commitAnswers(ctx, j)
 }
 
-func (k clientStore) commit(ctx context.Context, j *Journey, b *record.Status) error {
-	if err := k.allows(ctx, j); err != nil {
+func (s clientStore) commit(ctx context.Context, j *Journey, status *record.Status) error {
+	if err := s.advanceAllowlist(ctx, j); err != nil {
 		return err
 	}
-	if b.Kind == record.Waits {
-		b.Carried, b.Sum = true, j.all.digester.Sum(b.State)
+	if status.Kind == record.Waiting {
+		status.ClientSide, status.StateDigest = true, j.journeys.digester.HashBytes(status.State)
 	}
-	return k.memoryStore.commit(ctx, j, b)
+	return s.memoryStore.commit(ctx, j, status)
 }

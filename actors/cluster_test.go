@@ -75,8 +75,8 @@ func (c *testCluster) add() *testMember {
 	m := &testMember{docs: c.docs, users: c.users, sessions: c.sessions, tokens: c.tokens}
 	m.open(c.t, c.now, func(own *Config) {
 		own.Self, own.View = id, func() placement.View { return *view.Load() }
-		own.Peers = testPeers{c.net, id}
-		own.Quorum = func(context.Context) error {
+		own.Transport = testPeers{c.net, id}
+		own.CheckQuorum = func(context.Context) error {
 			if err := c.quorum.Load(); err != nil {
 				return err
 			}
@@ -170,19 +170,19 @@ func (c *testCluster) close() {
 }
 
 // accepts gives a member a record, as another one does. One that it has written itself has its promise.
-func (m *testMember) accepts(t testing.TB, id journey.ID, r *register.Record) record.Accepted {
+func (m *testMember) accepts(t testing.TB, id journey.ID, r *register.Record) record.AcceptResult {
 	t.Helper()
 	if r.Epoch.Member == m.config.Self {
-		if said, err := m.replicas.Promise(&record.Promise{ID: id, Epoch: r.Epoch, Expires: r.Expires}); err != nil || !said.OK {
+		if said, err := m.replicas.HandlePrepare(&record.PrepareRequest{ID: id, Epoch: r.Epoch, Expires: r.Expires}); err != nil || !said.OK {
 			t.Fatalf("%+v, %v", said, err)
 		}
 	}
-	body, err := record.Encode(&record.Accept{Copies: []record.Copy{{ID: id, Record: r.Encode()}}})
+	body, err := record.Encode(&record.AcceptRequest{Entries: []record.AcceptEntry{{ID: id, Record: r.Encode()}}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	raw, _ := m.Serve(t.Context(), "another", body)
-	a, err := record.DecodeAnswer(raw)
+	a, err := record.DecodeResponse(raw)
 	if err != nil || len(a.Accepted) != 1 {
 		t.Fatalf("%+v, %v", a, err)
 	}
@@ -191,7 +191,7 @@ func (m *testMember) accepts(t testing.TB, id journey.ID, r *register.Record) re
 
 // testNet carries calls between members, as well as its faults let it.
 type testNet struct {
-	silent  register.Set // as the link tells; set under mu
+	silent  register.ReplicaSet // as the link tells; set under mu
 	mu      sync.Mutex
 	members map[placement.MemberID]*Journeys
 	faults  func(from, to placement.MemberID) fault
@@ -349,7 +349,7 @@ func (p testPeers) Call(ctx context.Context, m placement.Member, body []byte) ([
 				defer cancel()
 			}
 			asked := append([]byte(nil), body...)
-			answer, done := to.ServeAtOnce(string(p.from), asked)
+			answer, done := to.TryServeInline(string(p.from), asked)
 			if !done {
 				var err error
 				if answer, err = to.Serve(own, string(p.from), asked); err != nil {

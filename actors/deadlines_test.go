@@ -25,7 +25,7 @@ type stuckDocuments struct {
 
 func (d *stuckDocuments) wait(ctx context.Context) error {
 	if stuck := time.Duration(d.stuck.Load()); stuck > 0 {
-		shutdown.Rest(ctx, stuck)
+		shutdown.Sleep(ctx, stuck)
 		return errors.New("no lease")
 	}
 	return nil

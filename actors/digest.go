@@ -14,92 +14,96 @@ import (
 	"sojourn/actors/journey"
 )
 
-// digester tells by a few bytes whether two requests gave the same answers. What it works with is kept for the
-// next one, and empty of answers by then.
-type digester struct{ works sync.Pool }
+// digester computes truncated HMAC-SHA256 digests, which show whether two requests submitted the
+// same answers. It pools its buffers, and clears the answers from a buffer before reusing it.
+type digester struct{ pool sync.Pool }
 
-type work struct {
+type digestScratch struct {
 	hash hash.Hash
-	text bytes.Buffer
+	buf  bytes.Buffer
 	sum  [sha256.Size]byte
 }
 
-// newDigester returns one for a key, which is the cluster's.
+// newDigester returns a digester for an HMAC key. All members must use the same key.
 func newDigester(key []byte) *digester {
-	return &digester{works: sync.Pool{New: func() any { return &work{hash: hmac.New(sha256.New, key)} }}}
+	return &digester{pool: sync.Pool{New: func() any { return &digestScratch{hash: hmac.New(sha256.New, key)} }}}
 }
 
-// Sum is the digest of an encoded state. Its first byte is one that no answers
-// begin with.
-func (d *digester) Sum(state []byte) record.Digest {
-	w, _ := d.works.Get().(*work)
-	defer d.works.Put(w)
+// HashBytes returns the keyed digest of data, such as an encoded login state. An encoded state
+// never starts with the same byte as encoded answers, so it cannot collide with HashAnswers.
+func (d *digester) HashBytes(data []byte) record.Digest {
+	w, _ := d.pool.Get().(*digestScratch)
+	defer d.pool.Put(w)
 	defer w.hash.Reset()
-	w.hash.Write(state)
+	w.hash.Write(data)
 	return record.Digest(w.hash.Sum(w.sum[:0])[:16])
 }
 
-// Of is the digest of answers.
-func (d *digester) Of(answers []callback.Answer) (record.Digest, error) {
-	w, _ := d.works.Get().(*work)
-	defer d.works.Put(w)
+// HashAnswers returns the keyed digest of the JSON encoding of the answers that a user submitted.
+func (d *digester) HashAnswers(answers []callback.Answer) (record.Digest, error) {
+	w, _ := d.pool.Get().(*digestScratch)
+	defer d.pool.Put(w)
 	defer func() {
-		clear(w.text.Bytes())
-		w.text.Reset()
+		clear(w.buf.Bytes())
+		w.buf.Reset()
 		w.hash.Reset()
 	}()
-	if text, ok := plain(w.text.AvailableBuffer(), answers); ok {
-		w.text.Write(text)
-	} else if err := json.NewEncoder(&w.text).Encode(answers); err != nil {
+	if encoded, ok := appendAnswersJSON(w.buf.AvailableBuffer(), answers); ok {
+		w.buf.Write(encoded)
+	} else if err := json.NewEncoder(&w.buf).Encode(answers); err != nil {
 		return record.Digest{}, err
 	}
-	w.hash.Write(w.text.Bytes())
+	w.hash.Write(w.buf.Bytes())
 	return record.Digest(w.hash.Sum(w.sum[:0])[:16]), nil
 }
 
-// answered is what a request says to its step. Who was sent elsewhere answers by the parameters that they come back with.
-func answered(r *journey.ResumeRequest) []callback.Answer {
-	sent := r.Request.Parameters
-	if len(sent["code"])+len(sent["error"]) == 0 || len(r.Answers) > 1 || len(r.Answers) == 1 && r.Answers[0].Type != callback.Redirect {
+// effectiveAnswers returns the values that identify a request as a retry. Normally these are its
+// callback answers. For a user who returns from an external identity provider, they are the state,
+// code and error parameters of the redirect.
+func effectiveAnswers(r *journey.ResumeRequest) []callback.Answer {
+	params := r.Request.Parameters
+	if len(params["code"])+len(params["error"]) == 0 || len(r.Answers) > 1 || len(r.Answers) == 1 && r.Answers[0].Type != callback.Redirect {
 		return r.Answers
 	}
-	return []callback.Answer{{Type: callback.Redirect, Values: []any{sent["state"], sent["code"], sent["error"]}}}
+	return []callback.Answer{{Type: callback.Redirect, Values: []any{params["state"], params["code"], params["error"]}}}
 }
 
-// plain appends answers as encoding/json writes them, which members of other releases use
-// throughout. What nearly all clients send needs none of its rules; false for the rest.
-func plain(text []byte, answers []callback.Answer) ([]byte, bool) {
+// appendAnswersJSON is a fast path that appends the same bytes as json.Encoder would for the
+// answers. The bytes must match, because members of other releases use encoding/json. It returns
+// false unless all values are strings that need no escaping, as they are in nearly all requests.
+func appendAnswersJSON(buf []byte, answers []callback.Answer) ([]byte, bool) {
 	if answers == nil {
-		return text, false
+		return buf, false
 	}
-	text = append(text, '[')
+	buf = append(buf, '[')
 	for i, a := range answers {
-		if a.Values == nil || !literal(string(a.Type)) {
-			return text, false
+		if a.Values == nil || !needsNoEscaping(string(a.Type)) {
+			return buf, false
 		}
 		if i > 0 {
-			text = append(text, ',')
+			buf = append(buf, ',')
 		}
-		text = append(append(append(text, `{"Type":"`...), a.Type...), `","Values":[`...)
+		buf = append(append(append(buf, `{"Type":"`...), a.Type...), `","Values":[`...)
 		for i, v := range a.Values {
 			value, ok := v.(string)
-			if !ok || !literal(value) {
-				return text, false
+			if !ok || !needsNoEscaping(value) {
+				return buf, false
 			}
 			if i > 0 {
-				text = append(text, ',')
+				buf = append(buf, ',')
 			}
-			text = append(append(append(text, '"'), value...), '"')
+			buf = append(append(append(buf, '"'), value...), '"')
 		}
-		text = append(text, "]}"...)
+		buf = append(buf, "]}"...)
 	}
-	return append(text, "]\n"...), true
+	return append(buf, "]\n"...), true
 }
 
-// literal reports whether encoding/json writes a text as it is.
-func literal(text string) bool {
-	for i := range len(text) {
-		switch c := text[i]; {
+// needsNoEscaping reports whether s consists only of ASCII characters that encoding/json writes
+// unchanged.
+func needsNoEscaping(s string) bool {
+	for i := range len(s) {
+		switch c := s[i]; {
 		case c < ' ', c >= 0x7f, c == '"', c == '\\', c == '<', c == '>', c == '&':
 			return false
 		}
@@ -107,27 +111,30 @@ func literal(text string) bool {
 	return true
 }
 
-// allowlists makes AM's whitelist-state: a UUID that is new on every step of a
-// journey, and the same for that step wherever it is made. It says which step
-// is the current one, as the record of the journey does, so nobody has to keep it.
-type allowlists struct{ *digester }
+// allowlistGenerator computes PingAM's whitelist-state, a UUID in the authId that changes with
+// every step to prevent replay. The value is an HMAC of the login ID and the step, so any member
+// can compute it without storing it.
+type allowlistGenerator struct{ *digester }
 
-// newAllowlists derives the key from that of digests.
-func newAllowlists(digestKey []byte) allowlists {
+// newAllowlistGenerator returns a generator of whitelist-state values, with an HMAC key that is
+// derived from digestKey.
+func newAllowlistGenerator(digestKey []byte) allowlistGenerator {
 	key := hmac.New(sha256.New, digestKey)
 	key.Write([]byte("sojourn: allowlists of journeys"))
-	return allowlists{newDigester(key.Sum(nil))}
+	return allowlistGenerator{newDigester(key.Sum(nil))}
 }
 
-// value is that of a step: a UUID of version 4 to whoever reads it.
-func (a allowlists) value(id journey.ID, step uint32) [16]byte {
-	uuid := [16]byte(a.Sum(binary.BigEndian.AppendUint32(id[:], step)))
+// valueFor returns the whitelist-state value for one step of a login, formatted as a version 4
+// UUID.
+func (a allowlistGenerator) valueFor(id journey.ID, step uint32) [16]byte {
+	uuid := [16]byte(a.HashBytes(binary.BigEndian.AppendUint32(id[:], step)))
 	uuid[6], uuid[8] = uuid[6]&0x0f|0x40, uuid[8]&0x3f|0x80
 	return uuid
 }
 
-// list gives the reference to a step of an allowlisted journey its value. Others have none, and
-// each stays what it began as when the realm's setting changes.
-func (all *Journeys) list(ref *journey.Ref) {
-	ref.Allowlist = all.allowlists.value(ref.Journey, ref.Step)
+// setAllowlistValue sets the whitelist-state value in ref to the one for its login and step. Call
+// it only for logins that started with allowlisting, because changing the realm's setting does not
+// affect logins in progress.
+func (js *Journeys) setAllowlistValue(ref *journey.Ref) {
+	ref.Allowlist = js.allowlists.valueFor(ref.Journey, ref.Step)
 }

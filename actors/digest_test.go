@@ -19,11 +19,11 @@ func TestDigestOfJSON(t *testing.T) {
 	check := func(t interface{ Fatalf(string, ...any) }, answers []callback.Answer) {
 		var want bytes.Buffer
 		fault := json.NewEncoder(&want).Encode(answers)
-		if got, ok := plain(nil, answers); fault != nil || ok && string(got) != want.String() {
+		if got, ok := appendAnswersJSON(nil, answers); fault != nil || ok && string(got) != want.String() {
 			t.Fatalf("wrote %q; want %q, %v", got, want.String(), fault)
 		}
 	}
-	if _, ok := plain(nil, []callback.Answer{{Type: callback.Name, Values: []any{"demo"}}, {Type: callback.Password, Values: []any{"a b"}}}); !ok {
+	if _, ok := appendAnswersJSON(nil, []callback.Answer{{Type: callback.Name, Values: []any{"demo"}}, {Type: callback.Password, Values: []any{"a b"}}}); !ok {
 		t.Error("what most clients send is written by encoding/json")
 	}
 	for c := range 256 {
@@ -65,8 +65,8 @@ func TestDigest(t *testing.T) {
 	for range 4 {
 		wg.Go(func() {
 			for i := range many {
-				got, err := d.Of(answers(fmt.Sprint(i)))
-				if again, _ := d.Of(answers(fmt.Sprint(i))); err != nil || again != got {
+				got, err := d.HashAnswers(answers(fmt.Sprint(i)))
+				if again, _ := d.HashAnswers(answers(fmt.Sprint(i))); err != nil || again != got {
 					t.Errorf("the same answers: %x and %x, %v", got, again, err)
 				}
 			}
@@ -75,17 +75,17 @@ func TestDigest(t *testing.T) {
 	wg.Wait()
 	seen := map[record.Digest]bool{}
 	for i := range many {
-		all[i], _ = d.Of(answers(fmt.Sprint(i)))
+		all[i], _ = d.HashAnswers(answers(fmt.Sprint(i)))
 		seen[all[i]] = true
 	}
-	foreign, _ := other.Of(answers("0"))
+	foreign, _ := other.HashAnswers(answers("0"))
 	if len(seen) != many || foreign == all[0] {
 		t.Errorf("%d digests of %d answers; under another key %x, under this %x", len(seen), many, foreign, all[0])
 	}
-	if _, err := d.Of([]callback.Answer{{Values: []any{func() {}}}}); err == nil {
+	if _, err := d.HashAnswers([]callback.Answer{{Values: []any{func() {}}}}); err == nil {
 		t.Error("what is no JSON was digested")
 	}
-	if got, _ := d.Of(answers("0")); got != all[0] {
+	if got, _ := d.HashAnswers(answers("0")); got != all[0] {
 		t.Error("a failure left something behind")
 	}
 }

@@ -1,9 +1,10 @@
-// Package actors has the actor of a login in progress, [Journey], and the door to all of them,
-// [Journeys].
+// Package actors runs logins. [Journey] is the actor of one login in progress, and [Journeys] is
+// the entry point for all requests.
 //
-// A start that meets only pure nodes is answered on the spot ([Journeys.Start]) and leaves no
-// trace. Every other request is routed to the member that executes the journey (route.go), which
-// sends it to the journey's actor as a message (message.go).
+// If only pure nodes run before the first prompt, [Journeys.Start] replies immediately and stores
+// nothing. Every other request is routed to the member that executes the login (route.go), which
+// sends it to the journey actor as a message (message.go).
 //
-// JOURNEY.md says what comes of a request; DESIGN.md how the packages below play together, and why.
+// JOURNEY.md describes how a request is processed. DESIGN.md describes how the subpackages work
+// together.
 package actors

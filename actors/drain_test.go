@@ -19,7 +19,7 @@ func TestDrain(t *testing.T) {
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprint(replicas), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := newClusterWith(t, 3, func(own *Config) { own.Replicas = replicas })
+				c := newClusterWith(t, 3, func(own *Config) { own.DefaultReplicas = replicas })
 				defer c.close()
 				refs := c.middles(t, 300)
 				page := c.members[0].start(t, "Steps")
@@ -28,7 +28,7 @@ func TestDrain(t *testing.T) {
 					t.Fatal(err)
 				}
 				for i, m := range c.members {
-					if said, err := m.Survey(t.Context(), m.config.Self, "member-0"); err != nil || said.Naming != 0 {
+					if said, err := m.MemberStats(t.Context(), m.config.Self, "member-0"); err != nil || said.Referencing != 0 {
 						t.Errorf("member %d: %+v, %v: names a member that has drained", i, said, err)
 					}
 				}
@@ -125,7 +125,7 @@ func TestDrainEnds(t *testing.T) {
 		defer c.close()
 		c.middles(t, 30)
 		c.see("member-0-", "member-1-", "member-2+")
-		if err := c.members[0].Drain(t.Context()); !errors.Is(err, ErrNobody) {
+		if err := c.members[0].Drain(t.Context()); !errors.Is(err, ErrNoDrainTarget) {
 			t.Errorf("with nobody else: %v", err)
 		}
 		c.see("member-0-", "member-1", "member-2")

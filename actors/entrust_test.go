@@ -32,17 +32,17 @@ func TestEntrusted(t *testing.T) {
 		results := make(chan error, 2)
 		ask := func(i int) {
 			m, request := c.members[i], resumeWith(ref, "guess")
-			d, err := newDigester(digestKey()).Of(request.Answers)
+			d, err := newDigester(digestKey()).HashAnswers(request.Answers)
 			if err != nil {
 				t.Error(err)
 			}
-			body, err := record.Encode(&record.Advance{Digest: d, Asker: m.config.Self, Request: request})
+			body, err := record.Encode(&record.ForwardedStep{Digest: d, Forwarder: m.config.Self, Request: request})
 			if err != nil {
 				t.Error(err)
 			}
-			a, err := m.peers.Ask(t.Context(), "member-0", body)
-			if err == nil && a.Record != nil {
-				err = m.replicas.AcceptDelegated(ref.Journey, a.Record)
+			a, err := m.peers.CallByID(t.Context(), "member-0", body)
+			if err == nil && a.DelegatedRecord != nil {
+				err = m.replicas.AcceptDelegated(ref.Journey, a.DelegatedRecord)
 			}
 			results <- err
 		}
@@ -56,12 +56,12 @@ func TestEntrusted(t *testing.T) {
 				t.Errorf("answered: %v", err)
 			}
 		}
-		if h := c.members[0].replicas.Held(ref.Journey); h.Certain || !h.Leads("member-0") {
-			t.Errorf("certain %v: %v", h.Certain, h.Record)
+		if h := c.members[0].replicas.Lookup(ref.Journey); h.Committed || !h.IsLeader("member-0") {
+			t.Errorf("certain %v: %v", h.Committed, h.Record)
 		}
 		for _, value := range []string{"guess", "another guess"} {
 			_, err := c.members[0].acts(t, ref, value)
-			if !errors.Is(err, record.ErrCutOff) {
+			if !errors.Is(err, record.ErrNoQuorum) {
 				t.Errorf("%q at the owner: %v", value, err)
 			}
 		}
@@ -91,9 +91,9 @@ func TestAskerAccepts(t *testing.T) {
 			t.Errorf("%d records sent apart from the reply's", n)
 		}
 		for i, m := range c.members {
-			h := m.replicas.Held(second.Ref.Journey)
-			if b, err := record.DecodeStatus(h.Record.Body); err != nil || b.Step != second.Ref.Step+1 || i < 2 && !h.Certain {
-				t.Errorf("member %d: step %d, certain %v, %v", i, b.Step, h.Certain, err)
+			h := m.replicas.Lookup(second.Ref.Journey)
+			if b, err := record.DecodeStatus(h.Record.Body); err != nil || b.Step != second.Ref.Step+1 || i < 2 && !h.Committed {
+				t.Errorf("member %d: step %d, certain %v, %v", i, b.Step, h.Committed, err)
 			}
 		}
 	})

@@ -29,7 +29,7 @@ func TestMaxDuration(t *testing.T) {
 				t.Errorf("at the end of its time: %v, want ErrGone", err)
 			}
 		}
-		time.Sleep(replica.Grace + 2*time.Second)
+		time.Sleep(replica.ExpiryGrace + 2*time.Second)
 		if got := m.Metrics(); got.Waiting != 0 || got.Active != 0 || got.Stored != 0 || m.tokens.live(token.Journey) != 0 {
 			t.Errorf("expired journeys are kept: %+v", got)
 		}
@@ -44,14 +44,14 @@ func TestEndedJourneysAreForgotten(t *testing.T) {
 		if _, err := m.answer(t, first.Ref, "demo", "secret"); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(replica.ReplyGrace + 2*time.Second)
+		time.Sleep(replica.ReplyRetention + 2*time.Second)
 		if _, err := m.answer(t, first.Ref, "demo", "secret"); !errors.Is(err, journey.ErrGone) {
 			t.Errorf("a repeat after the grace: %v, want ErrGone", err)
 		}
 		if got := m.Metrics().Ended + m.Metrics().Stored; got != 1 {
 			t.Errorf("%d ended journeys known, want 1 until its authId expires", got)
 		}
-		time.Sleep(5*time.Minute + replica.Grace)
+		time.Sleep(5*time.Minute + replica.ExpiryGrace)
 		if got := m.Metrics().Ended + m.Metrics().Stored; got != 0 {
 			t.Errorf("%d ended journeys known after the authId expired", got)
 		}
@@ -82,12 +82,12 @@ func TestLastReplyIsKeptAMinute(t *testing.T) {
 					}
 					ref = next.Ref
 				}
-				time.Sleep(replica.ReplyGrace - time.Second) // the user reads the message
+				time.Sleep(replica.ReplyRetention - time.Second) // the user reads the message
 				last, err := m.answer(t, ref, "yes")
 				if err != nil {
 					t.Fatal(err)
 				}
-				for _, later := range []time.Duration{4 * time.Second, replica.ReplyGrace - 5*time.Second} {
+				for _, later := range []time.Duration{4 * time.Second, replica.ReplyRetention - 5*time.Second} {
 					time.Sleep(later)
 					again, err := m.answer(t, ref, "yes")
 					if err != nil || again.Token != last.Token || again.Ref.Step != last.Ref.Step {

@@ -19,7 +19,7 @@ func TestFoundedAnew(t *testing.T) {
 	t.Run("and again", func(t *testing.T) { // a login of one page leaves no record, its last step can be repeated
 		synctest.Test(t, func(t *testing.T) {
 			runs := newTestRuns()
-			c := newClusterWith(t, 1, func(own *Config) { own.Runs, own.Founding = runs, runs })
+			c := newClusterWith(t, 1, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 			defer c.close()
 			runs.begin("member-0")
 			page := c.members[0].start(t, "Login")
@@ -43,7 +43,7 @@ func TestFoundedAnew(t *testing.T) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				runs := newTestRuns()
-				c := newClusterWith(t, n, func(own *Config) { own.Runs, own.Founding = runs, runs })
+				c := newClusterWith(t, n, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 				defer c.close()
 				runs.begin(c.ids()...)
 				old := c.ids()
@@ -90,7 +90,7 @@ func TestFoundedAnew(t *testing.T) {
 func TestNotFoundedTooEarly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
-		c := newClusterWith(t, 3, func(own *Config) { own.Runs, own.Founding = runs, runs })
+		c := newClusterWith(t, 3, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 		defer c.close()
 		runs.begin(c.ids()...)
 		page := c.members[0].start(t, "Steps")
@@ -130,7 +130,7 @@ func TestNotFoundedTooEarly(t *testing.T) {
 func TestDraftOfTheDead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
-		c := newClusterWith(t, 3, func(own *Config) { own.Runs, own.Founding = runs, runs })
+		c := newClusterWith(t, 3, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 		defer c.close()
 		runs.begin(c.ids()...)
 		pages := make([]journey.Reply, 10)
@@ -178,12 +178,12 @@ func TestDraftOfTheDead(t *testing.T) {
 func TestMostOfThoseWhoKnewAreOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
-		c := newClusterWith(t, 5, func(own *Config) { own.Runs, own.Founding = runs, runs })
+		c := newClusterWith(t, 5, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 		defer c.close()
 		runs.begin(c.ids()...)
 		ref := c.middles(t, 1)[0]
 		c.told()
-		set := c.members[0].replicas.Held(ref.Journey).Record.Replicas
+		set := c.members[0].replicas.Lookup(ref.Journey).Record.Replicas
 		c.replace(runs, set[0], set[1])
 		for _, m := range c.alive() {
 			_, err := m.answer(t, ref, "secret")

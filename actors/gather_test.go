@@ -32,8 +32,8 @@ func TestCopiesAreGathered(t *testing.T) {
 		}
 		for i, m := range c.members {
 			for _, reply := range replies {
-				if h := m.replicas.Held(reply.Ref.Journey); h.Record == nil || i == 0 && !h.Certain {
-					t.Fatalf("member %d: certain %v, %v", i, h.Certain, h.Record)
+				if h := m.replicas.Lookup(reply.Ref.Journey); h.Record == nil || i == 0 && !h.Committed {
+					t.Fatalf("member %d: certain %v, %v", i, h.Committed, h.Record)
 				}
 			}
 		}

@@ -17,7 +17,7 @@ import (
 func newHeirCluster(t *testing.T, n, replicas int) (*testCluster, *testRuns) {
 	t.Helper()
 	runs := newTestRuns()
-	c := newClusterWith(t, n, func(own *Config) { own.Runs, own.Founding, own.Replicas = runs, runs, replicas })
+	c := newClusterWith(t, n, func(own *Config) { own.Registry, own.ReplicaChoices, own.DefaultReplicas = runs, runs, replicas })
 	runs.begin(c.ids()...)
 	return c, runs
 }
@@ -136,7 +136,7 @@ func TestFoundedElsewhere(t *testing.T) {
 			page := c.members[i%5].start(t, "Steps")
 			for _, m := range c.members {
 				e := register.Epoch{Counter: foundingEpoch + 1, Member: "x"}
-				if _, err := m.replicas.Promise(&record.Promise{ID: page.Ref.Journey, Epoch: e, Expires: page.Ref.Expires.Unix()}); err != nil {
+				if _, err := m.replicas.HandlePrepare(&record.PrepareRequest{ID: page.Ref.Journey, Epoch: e, Expires: page.Ref.Expires.Unix()}); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -154,8 +154,8 @@ func TestFoundedElsewhere(t *testing.T) {
 func TestRecordsOfTheDead(t *testing.T) {
 	c, runs := newHeirCluster(t, 3, 3)
 	defer c.close()
-	r := register.Begin(register.First("member-0"), nil, register.Set{"member-0", "member-1", "member-2"})
-	r.Expires, r.Body = time.Now().Add(time.Hour).Unix(), (&record.Status{Kind: record.Waits}).Encode()
+	r := register.FirstRecord(register.InitialEpoch("member-0"), nil, register.ReplicaSet{"member-0", "member-1", "member-2"})
+	r.Expires, r.Body = time.Now().Add(time.Hour).Unix(), (&record.Status{Kind: record.Waiting}).Encode()
 	if said := c.members[1].accepts(t, journey.ID{1}, r); !said.OK {
 		t.Errorf("while it runs: %+v", said)
 	}

@@ -19,25 +19,26 @@ import (
 
 // Journey is the virtual actor of one login in progress. Only Receive touches its fields.
 //
-//  1. The first message activates the journey on the member that executes it ([activations]).
-//  2. Receive handles one message at a time, in order of arrival. A step loads the journey's record,
-//     runs its nodes, and commits the next record before it replies (run.go).
+//  1. The first message activates the actor on the member that executes the login ([activations]).
+//  2. Receive handles one message at a time, in order of arrival. A step loads the login's record,
+//     runs its nodes, and commits the next record before it replies (step.go).
 //  3. If a step panics, the [supervisor] restarts the actor. That request fails, and the next one
 //     continues from the last record.
-//  4. The journey is passivated when its mailbox is empty. Only its record remains, a few hundred
+//  4. The actor is passivated when its mailbox is empty. Only the record remains, a few hundred
 //     bytes in the memory of several members, in the token store, or with the client.
 //
-// A step blocks its actor while it waits for the store, an external service or other members.
-// Those members may need this member's replica of the same journey meanwhile. Package replica
-// serves them without the actor, so two members cannot deadlock.
+// A step blocks its actor while it waits for the store, an external service or other members. Those
+// members may need this member's replica of the same login meanwhile. Package replica serves them
+// without the actor, so two members cannot deadlock.
 type Journey struct {
-	all *Journeys
+	journeys *Journeys
 
-	// The message in Receive and the state of its step. All are zero between messages.
+	// current is the message that Receive is handling. It and the step's state below are zero
+	// between messages.
 	current *envelope
-	asked
-	standing
-	outcome
+	stepRequest
+	stepState
+	stepResult
 }
 
 // Receive implements actor.Actor.
@@ -55,6 +56,7 @@ func (j *Journey) Receive(c actor.Context) {
 	}
 }
 
+// handleMessage dispatches a start, answer, resume, repair or settle message to its handler.
 func (j *Journey) handleMessage(ctx context.Context, message any) {
 	j.id = j.current.id
 	switch m := message.(type) {
@@ -66,162 +68,170 @@ func (j *Journey) handleMessage(ctx context.Context, message any) {
 		j.suspended = m.suspended
 		j.handleAnswer(ctx, &m.answerMessage)
 	case replica.RepairMessage:
-		j.all.replicas.HandleRepair(ctx, j.id, m)
+		j.journeys.replicas.HandleRepair(ctx, j.id, m)
 	case replica.SettleMessage:
-		j.all.replicas.HandleSettle(ctx, j.id)
+		j.journeys.replicas.HandleSettle(ctx, j.id)
 	}
 }
 
-// errBegun rejects a start message that arrived twice. The reply to the first one gives the client
-// its journey.
-var errBegun = &unavailable.Error{Reason: "the login has already started", RetryAfter: time.Second}
+// errAlreadyStarted rejects a duplicate start message. The client gets its login from the reply to
+// the first one.
+var errAlreadyStarted = &unavailable.Error{Reason: "the login has already started", RetryAfter: time.Second}
 
-// handleStart runs the first step of a new journey.
+// handleStart runs the first step of a new login.
 func (j *Journey) handleStart(ctx context.Context, m *startMessage) {
-	if j.all.replicas.Knows(j.id) {
-		j.err = errBegun
+	if j.journeys.replicas.Contains(j.id) {
+		j.err = errAlreadyStarted
 		return
 	}
-	j.start, j.caller, j.settings = m, m.Request.Session, m.Settings
-	j.standing = standing{
+	j.start, j.callerSession, j.settings = m, m.Request.Session, m.Settings
+	j.stepState = stepState{
 		ref: journey.Ref{
 			Journey: m.ID, Realm: m.Request.Realm, IndexType: m.Request.IndexType, IndexValue: m.Request.IndexValue, Store: m.Store,
 			Started: m.state.Started, Expires: m.state.Deadline(m.plan.Plan, m.Settings),
 		},
-		opens: m.plan, plan: m.plan.Plan, state: m.state, verdict: advances,
-		env: j.all.env(m.ID, record.Digest{}, m.Settings, &m.Request.Request),
+		catalogPlan: m.plan, plan: m.plan.Plan, state: m.state, verdict: verdictAdvance,
+		env: j.journeys.newEnv(m.ID, record.Digest{}, m.Settings, &m.Request.Request),
 	}
 	j.next, j.env.Now = m.step, m.state.Started
 	if m.Settings.AllowlistClaims {
-		j.all.list(&j.ref)
+		j.journeys.setAllowlistValue(&j.ref)
 	}
-	j.run(ctx)
-	j.report()
+	j.runStep(ctx)
+	j.reportStep()
 }
 
-// handleAnswer runs the step that the message's reference names.
+// handleAnswer processes a client's answers to the login step that its authId names.
 func (j *Journey) handleAnswer(ctx context.Context, m *answerMessage) {
-	if time.Until(m.Until) <= 0 { // expired in the mailbox
+	if time.Until(m.Deadline) <= 0 { // the request's deadline passed while it was queued
 		j.err = unavailable.FromContextError(context.DeadlineExceeded)
 		return
 	}
-	j.answer, j.caller, j.settings = m, m.Request.Session, m.Settings
+	j.answer, j.callerSession, j.settings = m, m.Request.Session, m.Settings
 	j.ref, j.step, j.digest = m.Request.Ref, m.Request.Ref.Step, m.Digest
 	if j.err = j.decodeRef(); j.err != nil {
 		return
 	}
-	j.run(ctx)
-	j.report()
+	j.runStep(ctx)
+	j.reportStep()
 }
 
-// decodeRef decodes the trace and the client-side state in the journey's reference, if it has them.
+// decodeRef decodes the trace and the client-side state from the request's authId, if it contains
+// them.
 func (j *Journey) decodeRef() (err error) {
 	if len(j.ref.Trace) > 0 {
-		j.trace, err = record.DecodeTrace(j.ref.Trace, j.all.replicas.Name)
+		j.trace, err = record.DecodeTrace(j.ref.Trace, j.journeys.replicas.InternMemberID)
 	}
 	if err == nil && len(j.ref.State) > 0 {
-		j.carried, err = record.DecodeCarried(j.ref.State, j.all.replicas.Name)
+		j.clientPayload, err = record.DecodeClientPayload(j.ref.State, j.journeys.replicas.InternMemberID)
 	}
 	return err
 }
 
 // handlePanic logs a panic and fails the current message.
 func (j *Journey) handlePanic(info *panicInfo) {
-	j.all.logger.Error("a journey step panicked", "realm", j.ref.Realm, "tree", j.tree(), "journey", j.id,
+	j.journeys.logger.Error("a journey step panicked", "realm", j.ref.Realm, "tree", j.treeName(), "journey", j.id,
 		"fault", info.valueType, "stack", info.stack)
-	j.err = fmt.Errorf("a step of journey %s panicked", j.tree())
+	j.err = fmt.Errorf("a step of journey %s panicked", j.treeName())
 }
 
 // completeMessage clears the actor's state and replies to the current message. It releases the
-// journey before it replies, so that the sender's next message does not count as queued. It must not
-// block: after the release, the actor may already have another journey's message in its mailbox.
+// activation before it replies, so that the sender's next message does not count as queued. It must
+// not block: after the release, the actor may already have another login's message in its mailbox.
 func (j *Journey) completeMessage() {
-	e, lead := j.current, j.lead
+	e, leadership := j.current, j.leadership
 	if j.err != nil {
 		e.reply.Err = j.err
 	} else {
-		e.reply.Reply, e.reply.Record = j.reply, j.delegated
+		e.reply.Reply, e.reply.DelegatedRecord = j.reply, j.delegatedRecord
 	}
-	*j = Journey{all: j.all}
-	j.all.activations.release(e.id)
-	if lead != nil {
-		j.all.replicas.Settle(lead)
+	*j = Journey{journeys: j.journeys}
+	j.journeys.activations.release(e.id)
+	if leadership != nil {
+		j.journeys.replicas.Settle(leadership)
 	}
 	close(e.done)
 }
 
-// asked is what a request wants, and never changes.
-type asked struct {
-	id    journey.ID
-	began time.Time
-	// One of them is set. A start has no digest, and its step is zero.
-	answer *answerMessage
-	start  *startMessage
-	step   uint32
-	digest record.Digest
-	caller *session.Session
+// stepRequest holds the inputs of one login step. They do not change while the step runs.
+type stepRequest struct {
+	id        journey.ID
+	startedAt time.Time
+	// Exactly one of answer and start is set. For a start, step and digest are zero.
+	answer        *answerMessage
+	start         *startMessage
+	step          uint32
+	digest        record.Digest
+	callerSession *session.Session
 	// suspended is the stored state that a resumeMessage continues from, and otherwise nil.
-	suspended *back
-	// What the realm says; trace and carried are what the reference holds of the
-	// journey, if anything.
-	settings *realm.Settings
-	replicas int
-	trace    record.Trace
-	carried  *record.Carried
+	suspended *suspendedLogin
+	// settings and replicaCount come from the login's realm. trace and clientPayload are decoded
+	// from the authId, if it contains them.
+	settings      *realm.Settings
+	replicaCount  int
+	trace         record.Trace
+	clientPayload *record.ClientPayload
 }
 
-// standing is how the journey stands, and what the answers mean to it.
-type standing struct {
+// stepState holds the login's loaded state and the classification of the request, while one step
+// runs.
+type stepState struct {
 	ref journey.Ref
-	// store is where the journey is kept. What it has found of it is lead among
-	// members, and version in the token store; body is of the newest record.
-	store   store
-	lead    *replica.Lead
-	version *version
-	body    record.Status
-	verdict verdict
-	allowed bool // the store has agreed to the answers
-	behind  bool // the answers are to a step that is not known here
+	// store is where the login's record lives. Loading the record sets leadership (in-memory and
+	// client-side logins) or storedToken (token store). status is the decoded body of the newest
+	// record.
+	store             loginStore
+	leadership        *replica.Leadership
+	storedToken       *loginToken
+	status            record.Status
+	verdict           verdict
+	allowlistAdvanced bool // this step's answers are recorded in the login's allowlist token
+	localCopyStale    bool // the request is for a later step than the local record, which forces a takeover
 
-	opens *catalog.Plan // the plan as journeys are begun on it: set when the start is run, also again
-	plan  *journey.Plan
-	state journey.State
-	env   journey.Env
+	catalogPlan *catalog.Plan // the compiled journey; set only when the login's start is run or replayed
+	plan        *journey.Plan
+	state       journey.State
+	env         journey.Env
 }
 
-// outcome is what came of the step. It is dropped whole when another answer was faster.
-type outcome struct {
-	next  journey.Step
-	ask   *journey.Ask
-	done  *journey.Done
-	token session.TokenID
-	// undecided says that nothing but the journey's own record decides the end: there
-	// is no session in the store, or a quota may deny it to one member and not to
-	// another.
-	undecided bool
-	// denied is the session that a quota has denied.
-	denied session.Handle
-	// replaced is the session that is to end once the journey's end is committed.
-	replaced *session.Session
-	// permit is the release of a correct password's permit, while it waits to be written with the session.
-	permit *identity.Release
+// stepResult holds the result of one login step. It is discarded if a concurrent request commits
+// the step first.
+type stepResult struct {
+	next         journey.Step
+	ask          *journey.Ask
+	done         *journey.Done
+	sessionToken session.TokenID
+	// needsCommit is true if a successful login's result must be committed in its own record,
+	// because the session store cannot decide it. That applies to client-side sessions, and to
+	// sessions that a quota could deny.
+	needsCommit bool
+	// deniedSession identifies the session that the user's session quota prevented this login from
+	// creating.
+	deniedSession session.Handle
+	// replacedSession is the old session of a session upgrade. It is revoked after the login's
+	// result is committed.
+	replacedSession *session.Session
+	// pendingRelease releases the lockout permit (a reserved password attempt) after a correct
+	// password. It is deferred so that it can share a write with the new session.
+	pendingRelease *identity.Release
 
-	// What is answered. delegated is the record that the asker is to accept.
-	reply     journey.Reply
-	err       error
-	delegated []byte
+	// reply or err is returned to the sender. delegatedRecord is the login's next record, if the
+	// forwarding member must accept it to complete the quorum.
+	reply           journey.Reply
+	err             error
+	delegatedRecord []byte
 }
 
-// verdict is what an answer to a journey means.
+// verdict classifies a request's answers relative to the login's stored record.
 type verdict byte
 
 const (
-	failedAlready verdict = iota // err says why
-	advances                     // it answers the current step
-	duplicate                    // it answered the last step: its reply is known
-	stale                        // it answers a step that is over
-	unknown                      // the journey is further than is known here
+	verdictError     verdict = iota // the login could not be loaded; Journey.err holds the error
+	verdictAdvance                  // the answers are for the current step, which should run
+	verdictDuplicate                // the request is a retry of the last step, and gets the same reply
+	verdictStale                    // the step has already accepted other answers
+	verdictAhead                    // the answers are for a later step than this member knows
 )
 
-// ceil is t in seconds of Unix time, or up to a second later.
-func ceil(t time.Time) int64 { return t.Add(time.Second - 1).Unix() }
+// ceilUnix returns t as Unix time in seconds, rounded up.
+func ceilUnix(t time.Time) int64 { return t.Add(time.Second - 1).Unix() }

@@ -64,7 +64,7 @@ func (m *testMember) open(t testing.TB, now func() time.Time, change func(*Confi
 		View:      func() placement.View { return alone },
 		Catalog:   m.catalog,
 		Sessions:  m.sessions,
-		Stored:    m.tokens,
+		Tokens:    m.tokens,
 		Keys:      testKeys(),
 		DigestKey: digestKey(),
 		Effects:   effect.Config{Users: m.users, Suffix: "ou=am-config", Meter: &effect.Meters{}, Documents: m.docs, Logger: logger},
@@ -151,12 +151,12 @@ func (m *testMember) answer(t testing.TB, ref journey.Ref, values ...string) (jo
 func (m *testMember) acts(t testing.TB, ref journey.Ref, values ...string) (journey.Reply, error) {
 	t.Helper()
 	request := resumeWith(ref, values...)
-	d, err := newDigester(digestKey()).Of(request.Answers)
+	d, err := newDigester(digestKey()).HashAnswers(request.Answers)
 	if err != nil {
 		t.Fatal(err)
 	}
-	own := &answerMessage{stepOptions: m.stepOptions(t.Context()), Request: request, Digest: d}
-	a := m.here(t.Context(), own)
+	own := &answerMessage{stepOptions: m.newStepOptions(t.Context()), Request: request, Digest: d}
+	a := m.executeLocally(t.Context(), own)
 	return a.Reply, a.Err
 }
 

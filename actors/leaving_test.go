@@ -52,7 +52,7 @@ func TestDraining(t *testing.T) {
 
 		long := journey.StartRequest{Realm: realm.Root, Tree: "Login", Request: node.Request{
 			Headers:    map[string][]string{"X-Y": {"z"}},
-			Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTrace)}},
+			Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTraceBytes)}},
 		}}
 		name, password := "demo", identity.Secret("secret")
 		had := c.members[0].Metrics().Waiting
@@ -109,7 +109,7 @@ func TestStartAtAMemberThatLeaves(t *testing.T) {
 		defer c.close()
 		c.see("member-0-", "member-1", "member-2", "member-3")
 		long := journey.StartRequest{Realm: realm.Root, Tree: "Login", Request: node.Request{
-			Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTrace)}},
+			Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTraceBytes)}},
 		}}
 		for kind, unknown := range map[faultKind]bool{refused: false, loseRequest: true, loseAnswer: true} {
 			hits := 0
@@ -152,7 +152,7 @@ func TestStartAtAMemberThatLeaves(t *testing.T) {
 // those that are in progress, whichever member checks the password.
 func TestNewcomersKeepTheirRank(t *testing.T) {
 	name, password := "demo", identity.Secret("secret")
-	long := node.Request{Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTrace)}}}
+	long := node.Request{Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTraceBytes)}}}
 	for about, request := range map[string]node.Request{"without a trace": long, "with a trace": {}} {
 		t.Run(about, func(t *testing.T) {
 			overStores(t, func(t *testing.T, in where) {

@@ -13,42 +13,43 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
-// startMessage starts a journey that needs a record from its first step on.
+// startMessage starts a login that needs a stored record from its first step on.
 type startMessage struct {
 	stepOptions
 	ID      journey.ID
 	Store   realm.JourneyStore
 	Request journey.StartRequest
-	// The result of running the first nodes without effects. step is nil if a node needs one.
+	// plan, state and step are the result of running the first nodes without side effects. step is
+	// nil if a node needs a side effect.
 	plan  *catalog.Plan
 	state journey.State
 	step  journey.Step
 }
 
-// answerMessage submits a client's answers to the current step of a journey.
+// answerMessage submits a client's answers to the current step of a login.
 type answerMessage struct {
 	stepOptions
 	Request journey.ResumeRequest
 	Digest  record.Digest
-	// Asker is the member that forwarded the request, if any. It may receive the next record with
-	// the reply, and complete the quorum by storing it.
-	Asker placement.MemberID
+	// Forwarder is the member that forwarded the request, if any. It may receive the login's next
+	// record with the reply, and complete the quorum by storing it.
+	Forwarder placement.MemberID
 }
 
-// resumeMessage continues a suspended journey, for example from an emailed link. Its request has no
+// resumeMessage continues a suspended login, for example from an emailed link. Its request has no
 // answers.
 type resumeMessage struct {
 	answerMessage
-	suspended *back
+	suspended *suspendedLogin
 }
 
 // stepOptions are the fields common to all messages that run a step.
 type stepOptions struct {
-	// Until is the deadline of the step.
-	Until time.Time
-	// Newcomer is true if the journey started with the same client request. Under overload, such
-	// steps yield to logins in progress.
-	Newcomer bool
+	// Deadline is the time at which the running step is canceled.
+	Deadline time.Time
+	// NewLogin is true if the login started in the same client request. Under overload, such steps
+	// yield to logins in progress.
+	NewLogin bool
 	Settings *realm.Settings
 }
 
@@ -66,8 +67,8 @@ func (m *answerMessage) target() (journey.ID, realm.Name) {
 
 func (o *stepOptions) options() *stepOptions { return o }
 
-// envelope is one delivery of a message to a journey. It replaces actor.Future, which cannot be
-// canceled through a context.
+// envelope is one delivery of a message to a journey actor. It replaces actor.Future, which cannot
+// be canceled through a context.
 type envelope struct {
 	id      journey.ID
 	message any
@@ -78,7 +79,7 @@ type envelope struct {
 	// panicInfo is set by the supervisor if handling the message panicked.
 	panicInfo *panicInfo
 	// reply is valid once done is closed.
-	reply record.Answer
+	reply record.Response
 	done  chan struct{}
 }
 
@@ -91,37 +92,38 @@ func newEnvelope(ctx context.Context, id journey.ID, message any) *envelope {
 func (e *envelope) claim() bool { return e.claimed.CompareAndSwap(false, true) }
 
 // awaitReply blocks until the actor has finished the message.
-func (e *envelope) awaitReply() record.Answer {
+func (e *envelope) awaitReply() record.Response {
 	<-e.done
 	return e.reply
 }
 
-// askActor sends a request to its journey's actor on this member and returns the reply.
+// askActor sends a request to the login's actor on this member and returns the reply.
 //
 // Canceling ctx withdraws a request that is still queued. A step that has begun runs until its
-// deadline (plus at most shutdown.Grain), so that a client's retry finds the result. askActor waits
-// for such a step, because the limit on concurrent requests is also what limits running steps.
-func (all *Journeys) askActor(ctx context.Context, r request) record.Answer {
-	stepCtx := all.running.Until(r.options().Until)
-	if r.options().Newcomer {
+// deadline (plus at most shutdown.Granularity), so that a client's retry finds the result. askActor
+// waits for such a step, because the limit on concurrent requests is also what limits running
+// steps.
+func (js *Journeys) askActor(ctx context.Context, r request) record.Response {
+	stepCtx := js.tasks.ContextUntil(r.options().Deadline)
+	if r.options().NewLogin {
 		stepCtx = userstore.WithNewLogin(stepCtx)
 	}
 	id, _ := r.target()
 	e := newEnvelope(stepCtx, id, r) //nolint:contextcheck // the step outlives the client
-	queued, err := all.activations.send(e, mailboxSize)
+	queued, err := js.activations.send(e, mailboxSize)
 	if err != nil {
-		return record.Answer{Err: err}
+		return record.Response{Err: err}
 	}
 	if queued { // ctx.Done starts a timer, which most requests do not need
 		select {
 		case <-e.done:
 		case <-ctx.Done():
 			err = context.Cause(ctx)
-		case <-all.running.Base.Done():
+		case <-js.tasks.Ctx.Done():
 			err = errClosing
 		}
 		if err != nil && e.claim() {
-			return record.Answer{Err: err}
+			return record.Response{Err: err}
 		}
 	}
 	return e.awaitReply()

@@ -6,55 +6,54 @@ import (
 	"sojourn/actors/replica"
 )
 
-// counts are the counters behind Metrics.
-type counts struct {
-	started, succeeded, replayed, suspended atomic.Int64
-	served, resumed, notResumed             atomic.Int64
-	cutOff, lost, quorum, unknown           atomic.Int64
+// counters holds the atomic counters that Metrics reports.
+type counters struct {
+	started, succeeded, replayed, suspended                    atomic.Int64
+	served, resumed, notResumed                                atomic.Int64
+	noReplicaQuorum, responseLost, noClusterQuorum, lostLogins atomic.Int64
 }
 
-// Metrics are the front door's counters and gauges since the start of the
-// process.
+// Metrics holds the login engine's gauges, and its counters since the process started.
 type Metrics struct {
-	ofReplicas
-	// Started counts starts, the ones that left no trace included; Succeeded
-	// counts ends; Replayed counts repeated requests that were given the reply of
-	// the first.
+	replicaMetrics
+	// Started counts the logins that were started, including those for which nothing was stored.
+	// Succeeded counts successful logins. Replayed counts the retries that got the original reply.
 	Started, Succeeded, Replayed int64
-	// Stored counts the journeys that this member began to keep in the replicated
-	// store and whose tokens have not expired there.
+	// Stored is the number of unexpired login tokens that this member has created in the replicated
+	// store.
 	Stored int64
-	// Suspended counts journeys that were suspended. One counts as one more that is Stored.
+	// Suspended counts the logins that were paused to wait for a resume link. Each also adds one
+	// token to Stored.
 	Suspended int64
-	// Forwarded counts messages sent to other members, Served those taken from
-	// them.
+	// Forwarded counts the messages sent to other members, and Served counts the messages received
+	// from them.
 	Forwarded, Served int64
-	// Active counts journeys that have an active actor.
+	// Active is the number of logins that currently have an active actor on this member.
 	Active int64
-	// Resumed counts suspended journeys that somebody came back to, NotResumed ids
-	// that were unknown, used or expired.
+	// Resumed counts the suspended logins that were resumed. NotResumed counts the resume links
+	// that were rejected, for example as unknown, used or expired.
 	Resumed, NotResumed int64
-	// Unknown counts steps of journeys whose time was not over and of which no member knew
-	// anything: all their replicas were lost.
-	Unknown int64
-	// Unavailable counts requests that were answered so: too few replicas could
-	// be reached; the answer of a member was lost; the journey is unknown here
-	// and this member may be cut off.
-	UnavailableCutOff, UnavailableLost, UnavailableQuorum int64
+	// LostLogins counts the requests for unexpired logins that no member knew, because all their
+	// replicas were lost.
+	LostLogins int64
+	// These fields count the requests that failed as unavailable, by cause: too few of the login's
+	// replicas were reachable, another member's response was lost, or this member could not reach a
+	// quorum of the cluster.
+	UnavailableReplicas, UnavailableLost, UnavailableQuorum int64
 }
 
-// Metrics returns the current figures.
-func (all *Journeys) Metrics() Metrics {
-	c := &all.counts
+// Metrics returns a snapshot of the login engine's counters and gauges.
+func (js *Journeys) Metrics() Metrics {
+	c := &js.counts
 	return Metrics{
-		ofReplicas: all.replicas.Metrics(),
-		Started:    c.started.Load(), Succeeded: c.succeeded.Load(), Replayed: c.replayed.Load(),
-		Stored: all.admission.count(), Suspended: c.suspended.Load(),
-		Forwarded: all.peers.Asked.Load(), Served: c.served.Load(), Active: int64(all.activations.Active()),
+		replicaMetrics: js.replicas.Metrics(),
+		Started:        c.started.Load(), Succeeded: c.succeeded.Load(), Replayed: c.replayed.Load(),
+		Stored: js.admission.count(), Suspended: c.suspended.Load(),
+		Forwarded: js.peers.MessagesSent.Load(), Served: c.served.Load(), Active: int64(js.activations.Active()),
 		Resumed: c.resumed.Load(), NotResumed: c.notResumed.Load(),
-		UnavailableCutOff: all.counts.cutOff.Load(), UnavailableLost: all.counts.lost.Load(),
-		UnavailableQuorum: all.counts.quorum.Load(), Unknown: all.counts.unknown.Load(),
+		UnavailableReplicas: js.counts.noReplicaQuorum.Load(), UnavailableLost: js.counts.responseLost.Load(),
+		UnavailableQuorum: js.counts.noClusterQuorum.Load(), LostLogins: js.counts.lostLogins.Load(),
 	}
 }
 
-type ofReplicas = replica.Metrics
+type replicaMetrics = replica.Metrics

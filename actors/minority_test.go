@@ -19,9 +19,9 @@ func TestNothingBeginsInAMinority(t *testing.T) {
 		runs := newTestRuns()
 		var c *testCluster
 		c = newClusterWith(t, 3, func(own *Config) {
-			own.Runs = runs
+			own.Registry = runs
 			view := own.View
-			own.CutOff = func() bool { return c != nil && 2*view().Len() <= len(runs.Known()) }
+			own.InMinority = func() bool { return c != nil && 2*view().Len() <= len(runs.Known()) }
 		})
 		defer c.close()
 		c.quorum.Store(&unavailable.Error{Reason: "no quorum", RetryAfter: time.Second})
@@ -74,7 +74,7 @@ func TestNothingBeginsInAMinority(t *testing.T) {
 func TestNothingBeginsAtTheMinorityAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
-		c := newClusterWith(t, 5, func(own *Config) { own.Runs, own.Replicas = runs, 5 })
+		c := newClusterWith(t, 5, func(own *Config) { own.Registry, own.DefaultReplicas = runs, 5 })
 		defer c.close()
 		runs.begin(c.ids()...)
 		begin := func() (journey.Reply, error) {
@@ -83,7 +83,7 @@ func TestNothingBeginsAtTheMinorityAlone(t *testing.T) {
 		if reply, err := begin(); err != nil || len(reply.Ref.Trace) > 0 {
 			t.Fatalf("before: %+v %v", reply, err)
 		}
-		few := register.Set{"member-0", "member-1"}
+		few := register.ReplicaSet{"member-0", "member-1"}
 		c.net.inject(func(from, to placement.MemberID) fault {
 			if few.Has(from) != few.Has(to) {
 				return fault{kind: refused}

@@ -21,7 +21,7 @@ func (m *testMember) rewritten(t *testing.T, ref journey.Ref) {
 		return body
 	}
 	if ref.Store != realm.CTS {
-		r := m.replicas.Held(ref.Journey).Record
+		r := m.replicas.Lookup(ref.Journey).Record
 		next := r.Next(r.Epoch)
 		next.Body = later(r.Body)
 		if said := m.accepts(t, ref.Journey, next); !said.OK {
@@ -58,7 +58,7 @@ func TestWrittenByALaterRelease(t *testing.T) {
 		for range 2 {
 			_, err = m.answer(t, second.Ref, "secret")
 			wantUnavailable(t, err)
-			time.Sleep(replica.ReplyGrace + 2*time.Second)
+			time.Sleep(replica.ReplyRetention + 2*time.Second)
 		}
 		time.Sleep(5 * time.Minute)
 		if got := m.Metrics(); got.Waiting+got.Ended+got.Stored != 0 {

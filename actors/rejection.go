@@ -15,7 +15,8 @@ func (j *Journey) describeRejection() string {
 	}
 	reason := j.ask.Because
 	if j.start != nil && j.state.User() != "" && j.state.Ending.User == "" && reason == "" {
-		// A first question carries no reason, but credentials from headers may have been checked.
+		// The first prompt of a login carries no rejection reason, but credentials from request
+		// headers may already have been checked.
 		return findRejection(j.state.Visits(), node.WrongPassword, node.NoSuchUser, node.AccountLocked, node.AccountInactive)
 	}
 	var general string
@@ -40,8 +41,9 @@ func (j *Journey) describeRejection() string {
 	return general
 }
 
-// findRejection returns the text of the last visit that has one of the reasons, or "". It is the
-// text that the login would have failed with, had it ended at that node.
+// findRejection returns the failure message for the last visited node that reported one of the
+// reasons, or "". It is the message that the login would have failed with, had it ended at that
+// node.
 func findRejection(visits []journey.Visit, reasons ...node.Reason) string {
 	var failure journey.Done
 	for i := range slices.Backward(visits) {

@@ -148,7 +148,7 @@ func (c *testCluster) repairedBy(t *testing.T, limit time.Time, refs []journey.R
 	for {
 		left := int64(0)
 		for _, i := range at {
-			left += c.members[i].Metrics().Outstanding
+			left += c.members[i].Metrics().PendingRepairs
 		}
 		if left == 0 {
 			break
@@ -162,11 +162,11 @@ func (c *testCluster) repairedBy(t *testing.T, limit time.Time, refs []journey.R
 	for i, ref := range refs {
 		var newest *register.Record
 		for _, k := range at {
-			if r := c.members[k].replicas.Held(ref.Journey).Record; r.Compare(newest) > 0 {
+			if r := c.members[k].replicas.Lookup(ref.Journey).Record; r.Compare(newest) > 0 {
 				newest = r
 			}
 		}
-		if newest == nil || len(newest.Prev) > 0 || len(newest.Replicas) != members {
+		if newest == nil || len(newest.PrevReplicas) > 0 || len(newest.Replicas) != members {
 			t.Fatalf("journey %d: %v", i, newest)
 		}
 		for _, m := range newest.Replicas {
@@ -187,7 +187,7 @@ func TestRepair(t *testing.T) {
 			deaths := 2 + int(oneIf(known))
 			synctest.Test(t, func(t *testing.T) {
 				runs := newTestRuns()
-				c := newClusterWith(t, 5, func(own *Config) { own.Runs = runs })
+				c := newClusterWith(t, 5, func(own *Config) { own.Registry = runs })
 				defer c.close()
 				runs.begin(c.ids()...)
 				refs := c.middles(t, 400)
@@ -251,10 +251,10 @@ func TestForgottenCopyIsTriedAgain(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
 		expires := time.Now().Add(time.Minute)
-		b := record.Status{Kind: record.Waits, Step: 2, Expires: expires, Replicas: 3, State: []byte("\x01{}")}
+		b := record.Status{Kind: record.Waiting, Step: 2, Expires: expires, ReplicaCount: 3, State: []byte("\x01{}")}
 		r := &register.Record{
 			Epoch: register.Epoch{Counter: 2, Member: "member-0"}, Seq: 4, Expires: expires.Unix() + 1, Body: b.Encode(),
-			Replicas: register.Set{"member-0", "member-2", "member-3"},
+			Replicas: register.ReplicaSet{"member-0", "member-2", "member-3"},
 		}
 		m := c.members[2]
 		if said := m.accepts(t, journey.ID{1}, r); !said.OK {
@@ -285,13 +285,13 @@ func TestOvertakenLeaderLearnsIt(t *testing.T) {
 		c := newCluster(t, 5)
 		defer c.close()
 		expires := time.Now().Add(5 * time.Minute)
-		b := record.Status{Kind: record.Waits, Step: 2, Expires: expires, Replicas: 3, State: []byte("\x01{}")}
+		b := record.Status{Kind: record.Waiting, Step: 2, Expires: expires, ReplicaCount: 3, State: []byte("\x01{}")}
 		moving := &register.Record{
 			Epoch: register.Epoch{Counter: 2, Member: "member-0"}, Seq: 5, Expires: expires.Unix() + 1, Body: b.Encode(),
-			Replicas: register.Set{"member-0", "member-1", "member-2"}, Prev: register.Set{"member-1", "member-2", "member-3"},
+			Replicas: register.ReplicaSet{"member-0", "member-1", "member-2"}, PrevReplicas: register.ReplicaSet{"member-1", "member-2", "member-3"},
 		}
 		moved := *moving
-		moved.Epoch, moved.Replicas, moved.Prev = register.Epoch{Counter: 3, Member: "member-1"}, register.Set{"member-2", "member-3", "member-4"}, nil
+		moved.Epoch, moved.Replicas, moved.PrevReplicas = register.Epoch{Counter: 3, Member: "member-1"}, register.ReplicaSet{"member-2", "member-3", "member-4"}, nil
 		for i, r := range []*register.Record{moving, moved.WithoutBody(), &moved, &moved, &moved} {
 			if said := c.members[i].accepts(t, journey.ID{1}, r); !said.OK {
 				t.Fatalf("member %d: %+v", i, said)
@@ -342,7 +342,7 @@ func TestRepairIsBounded(t *testing.T) {
 func TestRepairKnowsWhatIsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
-		c := newClusterWith(t, 4, func(own *Config) { own.Runs = runs })
+		c := newClusterWith(t, 4, func(own *Config) { own.Registry = runs })
 		defer c.close()
 		refs := c.middles(t, 200)
 		c.net.inject(func(from, to placement.MemberID) fault {
@@ -414,18 +414,18 @@ func TestForgottenCopies(t *testing.T) {
 		m := c.members[2]
 		expires := time.Now().Add(time.Minute)
 		for i := range 8 {
-			b := record.Status{Kind: record.Waits, Step: 2, Expires: expires, Replicas: 3, State: []byte("\x01{}")}
+			b := record.Status{Kind: record.Waiting, Step: 2, Expires: expires, ReplicaCount: 3, State: []byte("\x01{}")}
 			r := &register.Record{
 				Epoch: register.Epoch{Counter: 2, Member: "member-0"}, Seq: 4, Expires: expires.Unix() + 1, Body: b.Encode(),
-				Replicas: register.Set{"member-0", "member-2", "member-3"},
+				Replicas: register.ReplicaSet{"member-0", "member-2", "member-3"},
 			}
 			if said := m.accepts(t, journey.ID{byte(i + 1)}, r); !said.OK {
 				t.Fatalf("copy %d: %+v", i, said)
 			}
 			time.Sleep(time.Second)
 		}
-		if said, err := m.Survey(t.Context(), m.config.Self, "member-0"); err != nil || said.Naming > 5 {
-			t.Errorf("%d copies still name the member that leaves, %v", said.Naming, err)
+		if said, err := m.MemberStats(t.Context(), m.config.Self, "member-0"); err != nil || said.Referencing > 5 {
+			t.Errorf("%d copies still name the member that leaves, %v", said.Referencing, err)
 		}
 	})
 }
@@ -437,17 +437,17 @@ func TestClosedMembersPromiseNothing(t *testing.T) {
 	refs := c.middles(t, 3)
 	m := c.members[0]
 	m.Close()
-	before := m.replicas.Held(refs[0].Journey)
+	before := m.replicas.Lookup(refs[0].Journey)
 	for _, message := range []record.Message{
-		&record.Promise{ID: refs[0].Journey, Epoch: register.Epoch{Counter: 99, Member: "x"}},
-		&record.Survey{},
+		&record.PrepareRequest{ID: refs[0].Journey, Epoch: register.Epoch{Counter: 99, Member: "x"}},
+		&record.StatsRequest{},
 	} {
 		body, err := record.Encode(message)
 		if err != nil {
 			t.Fatal(err)
 		}
 		raw, _ := m.Serve(t.Context(), "x", body)
-		answer, err := record.DecodeAnswer(raw)
+		answer, err := record.DecodeResponse(raw)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -455,7 +455,7 @@ func TestClosedMembersPromiseNothing(t *testing.T) {
 			t.Errorf("after Close %T is answered %v", message, answer)
 		}
 	}
-	if after := m.replicas.Held(refs[0].Journey); after.Promised != before.Promised {
+	if after := m.replicas.Lookup(refs[0].Journey); after.Promised != before.Promised {
 		t.Error("it has promised")
 	}
 	c.close()

@@ -74,7 +74,7 @@ func TestCostOfAStep(t *testing.T) {
 			t.Errorf("a step that waits: %+v", got)
 		}
 		// One that came to another member: a standby gets its copy with the reply.
-		set := c.members[0].replicas.Held(second.Ref.Journey).Record.Replicas
+		set := c.members[0].replicas.Lookup(second.Ref.Journey).Record.Replicas
 		m := c.members[1]
 		if _, err := m.answer(t, second.Ref, "secret"); err != nil {
 			t.Fatal(err)
@@ -400,7 +400,7 @@ func TestTwoMembersAtOnce(t *testing.T) {
 // without a third nobody says that a journey is over.
 func TestKills(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newClusterWith(t, 5, func(own *Config) { own.Replicas = 5 })
+		c := newClusterWith(t, 5, func(own *Config) { own.DefaultReplicas = 5 })
 		defer c.close()
 		one, two := c.kept(), c.kept()
 		c.kill("member-0")
@@ -421,7 +421,7 @@ func TestKills(t *testing.T) {
 func TestPair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
-		c := newClusterWith(t, 2, func(own *Config) { own.Runs, own.Founding = runs, runs })
+		c := newClusterWith(t, 2, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 		defer c.close()
 		runs.begin(c.ids()...)
 		second, page := c.kept(), c.members[0].start(t, "Login")
@@ -447,7 +447,7 @@ func TestPair(t *testing.T) {
 func TestUnseenMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
-		c := newClusterWith(t, 3, func(own *Config) { own.Runs = runs })
+		c := newClusterWith(t, 3, func(own *Config) { own.Registry = runs })
 		defer c.close()
 		ref := journey.Ref{Journey: journey.ID{1}, Step: 2, Realm: "/", Expires: time.Now().Add(time.Minute)}
 		c.see("member-1")
@@ -477,8 +477,8 @@ func TestSetsFollowTheView(t *testing.T) {
 		}
 		synctest.Wait()
 		for i, want := range []bool{true, false, true, true} {
-			h := c.members[i].replicas.Held(id)
-			if h.Record == nil || len(h.Record.Prev) != 0 || h.Record.Replicas.Has("member-1") || h.Record.Stub() == want {
+			h := c.members[i].replicas.Lookup(id)
+			if h.Record == nil || len(h.Record.PrevReplicas) != 0 || h.Record.Replicas.Has("member-1") || h.Record.IsStub() == want {
 				t.Errorf("member %d has %v", i, h.Record)
 			}
 		}

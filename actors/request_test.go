@@ -94,7 +94,7 @@ func TestFaultOfAnObserver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var seen atomic.Int64
 		c := newClusterWith(t, 1, func(c *Config) {
-			c.Report = func(Report) {
+			c.OnStep = func(Report) {
 				if seen.Add(1) == 1 {
 					panic("no room to note it")
 				}

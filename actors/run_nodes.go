@@ -19,14 +19,15 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// drive takes the journey's step, and creates the session of a journey that succeeded.
-func (j *Journey) drive(ctx context.Context) (err error) {
-	j.env.RunEffect = j.world(ctx)
-	defer j.returnPermit(false)
+// runNodes runs the login's nodes and their side effects until the next prompt, a suspension or the
+// end. If the login succeeds, it also creates the session.
+func (j *Journey) runNodes(ctx context.Context) (err error) {
+	j.env.RunEffect = j.newEffectFunc(ctx)
+	defer j.releasePermit(false)
 	switch {
-	case j.next != nil: // a start that needed nobody
+	case j.next != nil: // the start needed no side effects, so its result is already computed
 	case j.start != nil:
-		j.state, j.next, err = j.opens.Start(j.env, j.start.Request.NoSession, j.start.Request.Transaction)
+		j.state, j.next, err = j.catalogPlan.Start(j.env, j.start.Request.NoSession, j.start.Request.Transaction)
 	default:
 		answers := journey.Input{Answers: j.answer.Request.Answers, Resumed: j.suspended != nil}
 		j.state, j.next, err = journey.Advance(j.plan, j.state, answers, j.env)
@@ -35,181 +36,182 @@ func (j *Journey) drive(ctx context.Context) (err error) {
 		return err
 	}
 	j.plan = j.plan.ForState(j.state)
-	switch now := j.next.(type) {
+	switch step := j.next.(type) {
 	case journey.Ask:
-		j.ask = &now
+		j.ask = &step
 	case journey.Suspended:
-		j.suspends(now)
+		j.setSuspendedPrompt(step)
 	case journey.Done:
-		j.done = &now
+		j.done = &step
 		return j.createSession(ctx)
 	}
 	return nil
 }
 
-// world does the effects of a step, each under its own name.
-func (j *Journey) world(ctx context.Context) journey.EffectFunc {
+// newEffectFunc returns the function through which the nodes of this step perform side effects.
+// Each effect gets an idempotency key from the login ID, the step, the answers and its position in
+// the step.
+func (j *Journey) newEffectFunc(ctx context.Context) journey.EffectFunc {
 	once := effect.Invocation{Journey: j.id, Step: j.step, Digest: j.digest, Expires: j.ref.Expires, Passwords: j.settings.Passwords, Lockout: j.settings.Lockout}
-	once.DeferRelease = func(r identity.Release) { j.permit = &r }
-	if j.caller != nil {
-		once.Session = j.caller.ID
+	once.DeferRelease = func(r identity.Release) { j.pendingRelease = &r }
+	if j.callerSession != nil {
+		once.Session = j.callerSession.ID
 	}
-	return func(now *journey.State, wanted any) (any, time.Time, error) {
-		if !j.mayApprove(now.Transaction, wanted) {
+	return func(state *journey.State, effectReq any) (any, time.Time, error) {
+		if !j.mayApproveTransaction(state.Transaction, effectReq) {
 			return nil, time.Time{}, journey.ErrOtherUser
 		}
-		if err := mayWait(ctx); err != nil {
+		if err := checkMayBlock(ctx); err != nil {
 			return nil, time.Time{}, err
 		}
-		if _, reads := wanted.(node.Lookup); !reads { // which may take long
-			j.returnPermit(false)
+		if _, isLookup := effectReq.(node.Lookup); !isLookup { // other effects may be slow, so do not hold the lockout permit during them
+			j.releasePermit(false)
 		}
-		once.Request, once.User, once.VerifiedEmail = j.env.Request, now.User(), now.Login.VerifiedEmail
-		once.Authorize = func(who identity.Identity, changes account.Changes) error {
-			return now.AuthorizeChange(j.plan.ForState(*now), j.env, who, changes)
+		once.Request, once.User, once.VerifiedEmail = j.env.Request, state.User(), state.Login.VerifiedEmail
+		once.Authorize = func(user identity.Identity, changes account.Changes) error {
+			return state.AuthorizeChange(j.plan.ForState(*state), j.env, user, changes)
 		}
-		result, err := j.all.effects.Run(ctx, once, j.plan.Realm, wanted)
+		result, err := j.journeys.effects.Run(ctx, once, j.plan.Realm, effectReq)
 		once.Index++
-		j.env.Now = j.all.config.Now()
+		j.env.Now = j.journeys.config.Now()
 		return result, j.env.Now, err
 	}
 }
 
-// returnPermit completes the release of a correct password's permit, if one is pending. stored reports
-// whether it was written with the session.
-func (j *Journey) returnPermit(stored bool) {
-	if j.permit != nil {
-		j.permit.Done(stored)
-		j.permit = nil
+// releasePermit completes the pending release of the lockout permit (a reserved password attempt)
+// that a correct password used, if there is one. stored is true if the release was already written
+// together with the session.
+func (j *Journey) releasePermit(stored bool) {
+	if j.pendingRelease != nil {
+		j.pendingRelease.Done(stored)
+		j.pendingRelease = nil
 	}
 }
 
-// createSession creates the session of a journey that succeeded. A journey that
-// carries a valid session upgrades it: same user, and the new session takes
-// the old one's place (am-contract section 5.4).
+// createSession creates the session of a successful login. If the request carries a valid session,
+// this is a session upgrade as in PingAM: the user must be the same, and the new session replaces
+// the old one. If a quota or the cookie size limit prevents the session, j.done becomes a failure.
 func (j *Journey) createSession(ctx context.Context) error {
-	done, caller := j.done, j.caller
+	done, caller := j.done, j.callerSession
 	if !done.Success {
 		return nil
 	}
-	if who := &done.Session.Principal; who.UniversalID == "" {
-		who.UniversalID = who.Realm.UniversalID(who.Username, j.all.config.Effects.Suffix)
+	if principal := &done.Session.Principal; principal.UniversalID == "" {
+		principal.UniversalID = principal.Realm.UniversalID(principal.Username, j.journeys.config.Effects.Suffix)
 	}
 	if done.NoSession {
 		return nil
 	}
-	if err := mayWait(ctx); err != nil {
+	if err := checkMayBlock(ctx); err != nil {
 		return err
 	}
-	x := done.Session
-	x.ID, x.Journey = j.all.config.Keys.SessionID(j.id), j.id
-	c := session.CreateRequest{ClientSide: holds(j.settings, x), Quota: j.settings.Quota}
-	if c.ClientSide {
-		x.ID = j.all.config.Keys.SessionID(holding(j.id, x.Principal))
+	sess := done.Session
+	sess.ID, sess.Journey = j.journeys.config.Keys.SessionID(j.id), j.id
+	creation := session.CreateRequest{ClientSide: isClientSideSession(j.settings, sess), Quota: j.settings.Quota}
+	if creation.ClientSide {
+		sess.ID = j.journeys.config.Keys.SessionID(clientSideSessionSeed(j.id, sess.Principal))
 	}
-	if c.Quota.Limit > 0 && done.Quota > 0 {
-		c.Quota.Limit = done.Quota
+	if creation.Quota.Limit > 0 && done.Quota > 0 {
+		creation.Quota.Limit = done.Quota
 	}
-	if caller != nil && caller.ID != x.ID {
-		if !realm.IsSameUser(caller.Principal.UniversalID, x.Principal.UniversalID) {
+	if caller != nil && caller.ID != sess.ID {
+		if !realm.IsSameUser(caller.Principal.UniversalID, sess.Principal.UniversalID) {
 			return journey.ErrOtherUser
 		}
-		x = x.UpgradedFrom(*caller)
-		c.Replaces, c.KeepReplaced = caller, j.settings.KeepSessionOnUpgrade
+		sess = sess.UpgradedFrom(*caller)
+		creation.Replaces, creation.KeepReplaced = caller, j.settings.KeepSessionOnUpgrade
 	}
-	if j.settings.UpgradeReference && x.Properties[session.PropertyReference] == "" {
-		x = x.WithProperties(map[string]string{session.PropertyReference: x.Property(session.PropertyContextID)})
+	if j.settings.UpgradeReference && sess.Properties[session.PropertyReference] == "" {
+		sess = sess.WithProperties(map[string]string{session.PropertyReference: sess.Property(session.PropertyContextID)})
 	}
-	// A client-side session is in no store, all tokens of a journey's are one
-	// session, and what it takes the place of ends after the journey. Whether there
-	// is room is no matter of the journey's answers: it changes from one member's
-	// try to the next one'j.
-	denies := c.Quota.Limit > 0 && c.Quota.Action == realm.DenyAccess
-	j.undecided = c.ClientSide || denies
-	if !c.ClientSide {
-		if err := j.store.choose(ctx, j); err != nil {
+	// In two cases the session store cannot decide the login's result, so the login's own record
+	// must. A client-side session is never stored. A quota that denies access may reject one
+	// member's attempt and allow another's.
+	quotaMayDeny := creation.Quota.Limit > 0 && creation.Quota.Action == realm.DenyAccess
+	j.needsCommit = creation.ClientSide || quotaMayDeny
+	if !creation.ClientSide {
+		if err := j.store.commitAnswers(ctx, j); err != nil {
 			return err
 		}
 	}
-	c.Session, c.Release = x, j.permit
-	made, err := j.all.config.Sessions.Create(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.TransactionID()), c)
-	j.returnPermit(made.Released)
+	creation.Session, creation.Release = sess, j.pendingRelease
+	created, err := j.journeys.config.Sessions.Create(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.TransactionID()), creation)
+	j.releasePermit(created.Released)
 	var size *session.TokenSizeError
 	switch {
 	case errors.Is(err, session.ErrNotFound):
-		return journey.ErrGone // its session was created before, and has ended
+		return journey.ErrGone // an earlier attempt created this login's session, which has since ended
 	case errors.Is(err, session.ErrQuotaExceeded):
 		j.done = &journey.Done{Message: session.ErrQuotaExceeded.Error(), URL: done.FailureURL}
-		j.denied = x.Handle()
+		j.deniedSession = sess.Handle()
 		return nil
 	case errors.As(err, &size):
-		j.done = &journey.Done{Message: tooLarge, Err: err, URL: done.FailureURL}
+		j.done = &journey.Done{Message: msgSessionTooLarge, Err: err, URL: done.FailureURL}
 		return nil
 	case err != nil:
 		return err
 	}
-	if !samePrincipal(made.Session.Principal, x.Principal) {
-		return journey.ErrGone // its session was created before, by other answers
+	if !samePrincipal(created.Session.Principal, sess.Principal) {
+		return journey.ErrGone // an earlier attempt created this login's session for another user
 	}
-	if gone, err := j.outlived(ctx); err != nil || gone {
-		if gone {
-			_, err = j.all.config.Sessions.End(ctx, session.Cause{Reason: session.Destroyed}, made.Session)
+	if revoked, err := j.isAccountRevoked(ctx); err != nil || revoked {
+		if revoked {
+			_, err = j.journeys.config.Sessions.End(ctx, session.Cause{Reason: session.Destroyed}, created.Session)
 		}
 		return cmp.Or(err, journey.ErrGone)
 	}
-	done.Session, j.token = made.Session, made.Token
-	if c.ClientSide && !c.KeepReplaced && c.Replaces != nil && (!c.Replaces.ClientSide || j.settings.ClientSide.DenylistEnabled) {
-		j.replaced = c.Replaces
+	done.Session, j.sessionToken = created.Session, created.Token
+	if creation.ClientSide && !creation.KeepReplaced && creation.Replaces != nil && (!creation.Replaces.ClientSide || j.settings.ClientSide.DenylistEnabled) {
+		j.replacedSession = creation.Replaces
 	}
 	return nil
 }
 
-// holds reports whether a session is to be kept by its holder: nobody's who may
-// administer.
-func holds(settings *realm.Settings, x session.Session) bool {
-	return settings.ClientSideSessions && !x.Admin
+// isClientSideSession reports whether the session should be stored in its token instead of on the
+// server. Administrators always get server-side sessions.
+func isClientSideSession(settings *realm.Settings, sess session.Session) bool {
+	return settings.ClientSideSessions && !sess.Admin
 }
 
-// holding is what the id of a client-side session is made of: its journey and
-// its user. No store knows that the journey has made a session, so that one whose
-// record was lost could end again, for somebody else: that is another session, and
-// the end of one must not be that of the other. Members of the first protocols
-// make the same id.
-func holding(id journey.ID, of session.Principal) [16]byte {
-	sum := sha256.Sum256(append(id[:], strings.ToLower(realm.UnescapeUniversalID(of.UniversalID))...))
+// clientSideSessionSeed returns the hash of login ID and user from which a client-side session's ID
+// is derived. A login whose record was lost can finish again for a different user, and revoking one
+// of the two sessions must not revoke the other. Earlier releases compute the same value.
+func clientSideSessionSeed(id journey.ID, principal session.Principal) [16]byte {
+	sum := sha256.Sum256(append(id[:], strings.ToLower(realm.UnescapeUniversalID(principal.UniversalID))...))
 	return [16]byte(sum[:16])
 }
 
-// samePrincipal reports whether two sessions are of one user. The first answers
-// that reach the end of a journey decide whose it is: who comes to another end,
-// at another member or in a repeated step, must not get that session.
+// samePrincipal reports whether a and b are the same user in the same realm. A login's session
+// belongs to the first user who completes it, and must not be returned to a retry that
+// authenticated another user.
 func samePrincipal(a, b session.Principal) bool {
 	return a.Realm == b.Realm && realm.IsSameUser(a.UniversalID, b.UniversalID)
 }
 
-// endedOf is what is kept of a step that has ended its journey.
-func endedOf(j *Journey) *record.End {
+// newFinalReply returns the part of a finished login's reply that is stored for retries.
+func newFinalReply(j *Journey) *record.FinalReply {
 	done := j.done
-	e := &record.End{
+	reply := &record.FinalReply{
 		Success: done.Success, NoSession: done.NoSession, Lockout: done.Lockout, Transaction: done.Transaction,
-		URL: done.URL, Message: done.Message, Details: done.ResponseDetails(), Cookies: done.Because.AppendToCookies(done.Cookies), Token: j.token,
+		URL: done.URL, Message: done.Message, Details: done.ResponseDetails(), Cookies: done.Because.AppendToCookies(done.Cookies), Token: j.sessionToken,
 	}
-	if e.Replaced = j.denied; j.replaced != nil {
-		e.Replaced = j.replaced.Handle()
+	if reply.Replaced = j.deniedSession; j.replacedSession != nil {
+		reply.Replaced = j.replacedSession.Handle()
 	}
-	return e
+	return reply
 }
 
-// audit writes the one line that each finished journey gives.
-func (j *Journey) audit() {
+// logResult counts a successful login and writes one log line for each finished login. The level is
+// Warn if the login ended with an error, and Debug otherwise.
+func (j *Journey) logResult() {
 	if j.done.Success {
-		j.all.counts.succeeded.Add(1)
+		j.journeys.counts.succeeded.Add(1)
 	}
 	level := slog.LevelDebug
 	if j.done.Err != nil {
 		level = slog.LevelWarn
 	}
-	if !j.all.logger.Enabled(context.Background(), level) {
+	if !j.journeys.logger.Enabled(context.Background(), level) {
 		return
 	}
 	attrs := []any{
@@ -228,16 +230,15 @@ func (j *Journey) audit() {
 	if j.done.Err != nil {
 		attrs = append(attrs, "err", j.done.Err)
 	}
-	j.all.logger.Log(context.Background(), level, "journey ended", attrs...)
+	j.journeys.logger.Log(context.Background(), level, "journey ended", attrs...)
 }
 
-// mayApprove reports whether an effect may be run for the session that the
-// request carries: a transaction that was begun in somebody's session is
-// authorised in it, or not at all.
-func (j *Journey) mayApprove(t *journey.Transaction, wanted any) bool {
-	settle, ok := wanted.(node.SettleTransaction)
+// mayApproveTransaction returns false if effectReq would approve a transaction that was started in
+// a different session than the request's. It returns true for all other effects.
+func (j *Journey) mayApproveTransaction(t *journey.Transaction, effectReq any) bool {
+	settle, ok := effectReq.(node.SettleTransaction)
 	if !ok || !settle.Approved || t == nil || !t.Known {
 		return true
 	}
-	return j.caller != nil && j.caller.ID == t.Session
+	return j.callerSession != nil && j.callerSession.ID == t.Session
 }

@@ -13,124 +13,127 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Peers asks other members of the cluster.
-type Peers = replica.Link
+// Transport sends messages to other members of the cluster.
+type Transport = replica.Transport
 
-// Serve does what another member asks, here and nowhere else: a request makes
-// one hop at most. from is that member's name for the log. What came of it, a
-// refusal included, is in the answer; the error is always nil.
-func (all *Journeys) Serve(ctx context.Context, from string, body []byte) ([]byte, error) {
-	answer := all.serve(ctx, from, body)
-	return answer.Encode(), nil
+// Serve handles an encoded request from another member and returns the encoded response. It never
+// forwards the request again. from identifies the sender in the log. Failures are encoded in the
+// response, so the error is always nil.
+func (js *Journeys) Serve(ctx context.Context, from string, body []byte) ([]byte, error) {
+	resp := js.handlePeerRequest(ctx, from, body)
+	return resp.Encode(), nil
 }
 
-// ServeAtOnce is Serve for what takes no waiting, for effects, for the store or for other members:
-// records to keep, and steps that the asker commits, if the journey is idle. It leaves
-// all else to Serve, and then has done nothing.
-func (all *Journeys) ServeAtOnce(from string, body []byte) (raw []byte, done bool) {
-	if !all.running.Enter() {
+// TryServeInline is a fast path of Serve for the goroutine that reads the connection. It handles
+// Paxos accept requests, and forwarded steps of idle logins that need no side effects, store access
+// or replication wait. For any other request it does nothing and returns false, and the caller must
+// use Serve.
+func (js *Journeys) TryServeInline(from string, body []byte) (raw []byte, handled bool) {
+	if !js.tasks.Enter() {
 		return nil, false
 	}
-	defer all.running.Leave()
+	defer js.tasks.Leave()
 	message, err := record.Decode(body)
 	if err != nil {
 		return nil, false
 	}
-	var a record.Answer
+	var resp record.Response
 	switch m := message.(type) {
-	case *record.Accept:
-		a.Accepted = all.replicas.Accept(from, m)
-	case *record.Advance:
-		settings, err := all.config.Catalog.Settings(all.instant, m.Request.Ref.Realm)
-		if err != nil || !all.peers.Reads() {
+	case *record.AcceptRequest:
+		resp.Accepted = js.replicas.HandleAccept(from, m)
+	case *record.ForwardedStep:
+		settings, err := js.config.Catalog.Settings(js.noWaitCtx, m.Request.Ref.Realm)
+		if err != nil || !js.peers.CanServeReads() {
 			return nil, false
 		}
-		options := stepOptions{Until: time.Now().Add(all.config.StepTimeout), Settings: settings}
-		e := newEnvelope(all.instant, m.Request.Ref.Journey, &answerMessage{stepOptions: options, Request: m.Request, Digest: m.Digest, Asker: m.Asker})
-		if _, err := all.activations.send(e, 1); err != nil {
+		options := stepOptions{Deadline: time.Now().Add(js.config.StepTimeout), Settings: settings}
+		e := newEnvelope(js.noWaitCtx, m.Request.Ref.Journey, &answerMessage{stepOptions: options, Request: m.Request, Digest: m.Digest, Forwarder: m.Forwarder})
+		if _, err := js.activations.send(e, 1); err != nil {
 			return nil, false
 		}
-		a = e.awaitReply()
-		if errors.Is(a.Err, errWaits) {
+		resp = e.awaitReply()
+		if errors.Is(resp.Err, errWouldBlock) {
 			return nil, false
 		}
-		if a.Err != nil {
-			a.Err = all.handOn(unavailable.FromContextError(a.Err))
+		if resp.Err != nil {
+			resp.Err = js.retryableIfNoLease(unavailable.FromContextError(resp.Err))
 		}
 	default:
 		return nil, false
 	}
-	all.counts.served.Add(1)
-	return a.Encode(), true
+	js.counts.served.Add(1)
+	return resp.Encode(), true
 }
 
-func (all *Journeys) serve(ctx context.Context, from string, body []byte) (a record.Answer) {
+// handlePeerRequest decodes a request from another member and dispatches it by type. It converts a
+// panic to an error response.
+func (js *Journeys) handlePeerRequest(ctx context.Context, from string, body []byte) (resp record.Response) {
 	defer func() {
-		if fault := recover(); fault != nil {
-			all.logger.Error("panic while handling a request from another member", "member", from,
-				"fault", fmt.Sprintf("%T", fault), "stack", string(debug.Stack()))
-			a = record.Answer{Err: fmt.Errorf("a request of member %s panicked", from)}
+		if panicValue := recover(); panicValue != nil {
+			js.logger.Error("panic while handling a request from another member", "member", from,
+				"fault", fmt.Sprintf("%T", panicValue), "stack", string(debug.Stack()))
+			resp = record.Response{Err: fmt.Errorf("a request of member %s panicked", from)}
 		}
 	}()
-	if !all.running.Enter() {
-		return record.Answer{Err: &record.RefusedError{Reason: errClosing.Reason}}
+	if !js.tasks.Enter() {
+		return record.Response{Err: &record.RefusedError{Reason: errClosing.Reason}}
 	}
-	defer all.running.Leave()
+	defer js.tasks.Leave()
 	message, err := record.Decode(body)
-	if _, answers := message.(*record.Answer); answers {
+	if _, isResponse := message.(*record.Response); isResponse {
 		err = record.ErrMalformed
 	}
 	if err != nil {
-		all.logger.Warn("cannot decode a request from another member", "member", from, "bytes", len(body), "err", err)
-		return record.Answer{Err: &record.RefusedError{Reason: err.Error()}}
+		js.logger.Warn("cannot decode a request from another member", "member", from, "bytes", len(body), "err", err)
+		return record.Response{Err: &record.RefusedError{Reason: err.Error()}}
 	}
-	all.counts.served.Add(1)
+	js.counts.served.Add(1)
 	switch m := message.(type) {
-	case *record.Start:
-		if !all.peers.Reads() { // and there is the one who asks
-			return record.Answer{Err: &record.RefusedError{Reason: record.ErrCutOff.Error()}}
+	case *record.ForwardedStart:
+		if !js.peers.CanServeReads() { // without a read lease, let the sender choose another member
+			return record.Response{Err: &record.RefusedError{Reason: record.ErrNoQuorum.Error()}}
 		}
-		a.Reply, a.Err = all.receive(ctx, m)
-	case *record.Advance:
-		if !all.peers.Reads() { // and there is the one who asks
-			return record.Answer{Err: record.ErrCutOff}
+		resp.Reply, resp.Err = js.handleForwardedStart(ctx, m)
+	case *record.ForwardedStep:
+		if !js.peers.CanServeReads() { // without a read lease, let the sender choose another member
+			return record.Response{Err: record.ErrNoQuorum}
 		}
-		own := &answerMessage{stepOptions: all.stepOptions(ctx), Request: m.Request, Digest: m.Digest, Asker: m.Asker}
-		own.Newcomer = m.Newcomer
-		a = all.here(ctx, own)
-	case *record.Promise:
-		said, err := all.replicas.Promise(m)
-		a.Promised, a.Err = &said, err
-	case *record.Accept:
-		a.Accepted = all.replicas.Accept(from, m)
-	case *record.Survey:
-		said := record.Surveyed(all.replicas.Own(m.Leaving))
-		a.Surveyed = &said
-	case *record.Holdings:
-		a.Held, a.Err = all.replicas.Holdings(ctx)
-	case *record.Heir:
-		a.Stands = new(all.replicas.Stands(m.ID))
+		msg := &answerMessage{stepOptions: js.newStepOptions(ctx), Request: m.Request, Digest: m.Digest, Forwarder: m.Forwarder}
+		msg.NewLogin = m.NewLogin
+		resp = js.executeLocally(ctx, msg)
+	case *record.PrepareRequest:
+		result, err := js.replicas.HandlePrepare(m)
+		resp.Promised, resp.Err = &result, err
+	case *record.AcceptRequest:
+		resp.Accepted = js.replicas.HandleAccept(from, m)
+	case *record.StatsRequest:
+		result := record.StatsResponse(js.replicas.LocalStats(m.Leaving))
+		resp.Stats = &result
+	case *record.LoginFilterRequest:
+		resp.LoginFilter, resp.Err = js.replicas.LoginFilter(ctx)
+	case *record.SubstituteRequest:
+		resp.CanSubstitute = new(js.replicas.CanSubstitute(m.ID))
 	}
-	return a
+	return resp
 }
 
-// receive begins a journey for a member that may not keep it. The tree's start
-// is run here, on the version that this member has.
-func (all *Journeys) receive(ctx context.Context, m *record.Start) (journey.Reply, error) {
-	if all.replicas.Full() {
+// handleForwardedStart starts a login that another member handed off. It runs the journey from the
+// beginning, using this member's version of it.
+func (js *Journeys) handleForwardedStart(ctx context.Context, m *record.ForwardedStart) (journey.Reply, error) {
+	if js.replicas.IsFull() {
 		return journey.Reply{}, replica.ErrFull
 	}
-	r := m.Request
-	settings, err := all.settings(ctx, r.Realm)
+	req := m.Request
+	settings, err := js.realmSettings(ctx, req.Realm)
 	if err != nil {
 		return journey.Reply{}, err
 	}
-	plan, err := all.config.Catalog.CurrentPlan(ctx, r.Realm, r.Tree)
+	plan, err := js.config.Catalog.CurrentPlan(ctx, req.Realm, req.Tree)
 	if err != nil {
 		return journey.Reply{}, err
 	}
-	own := all.started(m.ID, r, plan, settings)
-	own.Until = all.stepOptions(ctx).Until
-	a := all.here(ctx, own)
-	return a.Reply, a.Err
+	msg := js.newStartMessage(m.ID, req, plan, settings)
+	msg.Deadline = js.newStepOptions(ctx).Deadline
+	resp := js.executeLocally(ctx, msg)
+	return resp.Reply, resp.Err
 }

@@ -15,7 +15,7 @@ import (
 func TestServeRefuses(t *testing.T) {
 	c := newCluster(t, 1)
 	m := c.members[0]
-	good, err := record.Encode(&record.Advance{})
+	good, err := record.Encode(&record.ForwardedStep{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func TestServeRefuses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := record.DecodeAnswer(raw)
+		answer, err := record.DecodeResponse(raw)
 		var refused *record.RefusedError
 		if err != nil || !errors.As(answer.Err, &refused) {
 			t.Errorf("%s: %v, %v", name, answer.Err, err)
@@ -34,7 +34,7 @@ func TestServeRefuses(t *testing.T) {
 	refused("nothing", nil)
 	refused("another version", []byte{9, 9, 9})
 	refused("cut", good[:len(good)-1])
-	refused("an answer", record.Answer{}.Encode())
+	refused("an answer", record.Response{}.Encode())
 	m.Close()
 	refused("a member that stops", good)
 }
@@ -52,7 +52,7 @@ func TestLogsKeepSecrets(t *testing.T) {
 	if _, err := c.members[1].Resume(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
-	body, err := record.Encode(&record.Advance{Request: request})
+	body, err := record.Encode(&record.ForwardedStep{Request: request})
 	if err != nil {
 		t.Fatal(err)
 	}

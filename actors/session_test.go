@@ -13,7 +13,7 @@ import (
 func TestAdministratorsSessionIsStored(t *testing.T) {
 	settings := realm.DefaultSettings()
 	settings.ClientSideSessions = true
-	if !holds(&settings, session.Session{}) || holds(&settings, session.Session{Admin: true}) {
+	if !isClientSideSession(&settings, session.Session{}) || isClientSideSession(&settings, session.Session{Admin: true}) {
 		t.Error("an administrator's session is kept by its holder, or nobody's is")
 	}
 }
@@ -25,7 +25,7 @@ func TestHoldingAsOthersDo(t *testing.T) {
 	for _, name := range []string{"Demo", "a+b@example.com", "#a"} {
 		theirs := session.Principal{Realm: realm.Root, Username: name, UniversalID: "id=" + strings.ToLower(name) + ",ou=user,ou=am-config"}
 		ours := session.Principal{Realm: realm.Root, Username: name, UniversalID: realm.Root.UniversalID(name, "ou=am-config")}
-		if holding(id, ours) != holding(id, theirs) || !samePrincipal(ours, theirs) {
+		if clientSideSessionSeed(id, ours) != clientSideSessionSeed(id, theirs) || !samePrincipal(ours, theirs) {
 			t.Errorf("%s: %s is another session or user than %s", name, ours.UniversalID, theirs.UniversalID)
 		}
 	}
@@ -59,7 +59,7 @@ func TestEnded(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := endedOf(&Journey{outcome: outcome{done: &tc.done, token: "token"}}).Reply("/r")
+			got := newFinalReply(&Journey{stepResult: stepResult{done: &tc.done, sessionToken: "token"}}).ToReply("/r")
 			want := journey.Reply{Realm: "/r", Token: "token", Done: &tc.want}
 			if !reflect.DeepEqual(got, want) {
 				t.Errorf("given again: %+v\nwant %+v", *got.Done, *want.Done)

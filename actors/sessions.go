@@ -10,77 +10,79 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Sessions is where sessions are created.
-type Sessions interface {
-	// Create makes the session of a journey, durably, and the token that opens
-	// it. Called again for the same journey it returns what the first call made;
-	// it is session.ErrNotFound when that session has ended, session.ErrQuota
-	// when the user may have no more. Many calls at once share one flush of the
-	// log; how many may wait is bounded there.
+// SessionStore creates and revokes the sessions of logins.
+type SessionStore interface {
+	// Create durably stores the session of a login and returns it with its token. It is idempotent:
+	// a second call for the same login returns the first call's session, or session.ErrNotFound if
+	// that has ended. It returns session.ErrQuotaExceeded if the user has too many sessions.
+	// Concurrent calls share a log flush (group commit), and the store limits how many may wait.
 	//
-	// A session that its holder keeps is nothing but its token: nothing is
-	// written, nothing ends, each call makes another token of one session. One
-	// that does not fit into a token is a *session.SizeError.
+	// For a client-side session, Create stores and revokes nothing, and each call issues another
+	// token for the same session. It returns a *session.TokenSizeError if the session does not fit
+	// into a token.
 	Create(ctx context.Context, c session.CreateRequest) (session.CreateResult, error)
-	// End ends sessions and tells which of them were there, EndByHandle of each
-	// handle whether it names no session any more. Both return when no member
-	// calls any of them valid.
-	End(ctx context.Context, why session.Cause, all ...session.Session) ([]bool, error)
-	EndByHandle(ctx context.Context, why session.Cause, handles ...session.Handle) ([]bool, error)
+	// End revokes sessions and reports which of them existed. The variant that takes handles
+	// reports for each handle whether its session is now gone. Both return only when no member
+	// accepts the sessions any more.
+	End(ctx context.Context, cause session.Cause, sessions ...session.Session) ([]bool, error)
+	EndByHandle(ctx context.Context, cause session.Cause, handles ...session.Handle) ([]bool, error)
 }
 
-// tooLarge is what a user reads whose session does not fit into a cookie.
-const tooLarge = "The session is too large."
+// msgSessionTooLarge is shown to a user whose client-side session does not fit into a cookie.
+const msgSessionTooLarge = "The session is too large."
 
-// outlived reports whether the journey's account was deleted, or revoked the journey, while the session
-// was being created. Both end the user's sessions afterwards, so either they find this session or this
-// check finds them. A deletion in an LDAP directory is not detected.
-func (j *Journey) outlived(ctx context.Context) (bool, error) {
-	met := j.state.Account
-	users, ok := j.all.config.Effects.Users.(revocations)
-	if met == nil || !ok {
+// isAccountRevoked reports whether the login's account was deleted, or had its access revoked,
+// while the session was being created. Both operations revoke the user's sessions afterward, so
+// either they find the new session or this check detects them. A deletion in an LDAP directory is
+// not detected.
+func (j *Journey) isAccountRevoked(ctx context.Context) (bool, error) {
+	account := j.state.Account
+	users, ok := j.journeys.config.Effects.Users.(revocationReader)
+	if account == nil || !ok {
 		return false, nil
 	}
-	id, marker, err := users.Revocation(ctx, j.plan.Realm, met.Name)
+	id, marker, err := users.Revocation(ctx, j.plan.Realm, account.Name)
 	if errors.Is(err, identity.ErrNotFound) {
 		return true, nil
 	}
-	return err == nil && (id != "" && id != met.ID || j.state.IsRevokedBy(j.id, met.Name, marker)), err
+	return err == nil && (id != "" && id != account.ID || j.state.IsRevokedBy(j.id, account.Name, marker)), err
 }
 
-// revocations is implemented by userstore.ByRealm.
-type revocations interface {
+// revocationReader returns an account's ID and its revocation marker, which changes whenever the
+// account's access is revoked. userstore.ByRealm implements it.
+type revocationReader interface {
 	Revocation(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error)
 }
 
-// endReplaced ends the session that an upgrade has left behind. The token store
-// does that in the instant in which it creates the new one; a session that its
-// holder keeps is there once its journey's end is committed, and not before.
-func (j *Journey) endReplaced(ctx context.Context) error {
-	if j.replaced == nil {
+// revokeReplacedSession revokes the old session after an upgrade to a client-side session. Call it
+// only after the login's result is committed, because the new session does not exist before that.
+// For server-side sessions, the store revokes the old one atomically.
+func (j *Journey) revokeReplacedSession(ctx context.Context) error {
+	if j.replacedSession == nil {
 		return nil
 	}
-	_, err := j.all.config.Sessions.End(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.TransactionID()), superseded(j.replaced.Principal.UniversalID), *j.replaced)
+	_, err := j.journeys.config.Sessions.End(session.WithClient(ctx, j.env.Request.ClientIP, j.env.Request.TransactionID()), upgradeCause(j.replacedSession.Principal.UniversalID), *j.replacedSession)
 	return err
 }
 
-// endReplacedAgain is endReplaced for an answer that is repeated: whether the member
-// that committed the end has come to it is not known. A session that was made
-// where the end is that a quota denies it ends as well: nobody was told of it, or
-// will be.
-func (all *Journeys) endReplacedAgain(ctx context.Context, e *record.End) error {
-	if e == nil || e.Replaced == "" {
+// revokeReplacedOnRetry revokes the session that a finished login's stored reply names, because the
+// member that committed the result may have failed before doing so. That session is the old one of
+// a session upgrade or, if a quota denied the login, one that another member may have created.
+func (js *Journeys) revokeReplacedOnRetry(ctx context.Context, reply *record.FinalReply) error {
+	if reply == nil || reply.Replaced == "" {
 		return nil
 	}
-	if err := mayWait(ctx); err != nil {
+	if err := checkMayBlock(ctx); err != nil {
 		return err
 	}
-	why := superseded("")
-	if !e.Success {
-		why.Reason = session.Destroyed
+	cause := upgradeCause("")
+	if !reply.Success {
+		cause.Reason = session.Destroyed
 	}
-	_, err := all.config.Sessions.EndByHandle(ctx, why, e.Replaced)
+	_, err := js.config.Sessions.EndByHandle(ctx, cause, reply.Replaced)
 	return err
 }
 
-func superseded(by string) session.Cause { return session.Cause{Reason: session.Upgraded, By: by} }
+func upgradeCause(userID string) session.Cause {
+	return session.Cause{Reason: session.Upgraded, By: userID}
+}

@@ -14,58 +14,60 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// open starts a journey. If none of its nodes has left a trace until the first question,
-// that is the reply, and nothing is kept; else it has to begin.
-func (all *Journeys) open(id journey.ID, r journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) (journey.Reply, *startMessage, error) {
-	begun := all.started(id, r, plan, settings)
-	all.counts.started.Add(1)
-	ask, ok := begun.step.(journey.Ask)
-	if !ok || begun.state.MustStore {
-		return journey.Reply{}, begun, nil
+// startStateless tries to start a login without storing anything. If only pure nodes run before the
+// first prompt, it returns that prompt, with a trace from which any member can rebuild the state.
+// Otherwise it returns a startMessage, which the caller must route to a journey actor.
+func (js *Journeys) startStateless(id journey.ID, req journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) (journey.Reply, *startMessage, error) {
+	msg := js.newStartMessage(id, req, plan, settings)
+	js.counts.started.Add(1)
+	ask, ok := msg.step.(journey.Ask)
+	if !ok || msg.state.MustStore {
+		return journey.Reply{}, msg, nil
 	}
-	t := record.Trace{Tree: plan.Name, Version: plan.Version, NoSession: r.NoSession, Request: begun.state.Request}
-	if begun.Store != realm.CTS {
-		t.Set = all.replicas.Beginners(id, settings.JourneyReplicas)
+	trace := record.Trace{Tree: plan.Name, Version: plan.Version, NoSession: req.NoSession, Request: msg.state.Request}
+	if msg.Store != realm.CTS {
+		trace.Set = js.replicas.InitialSet(id, settings.JourneyReplicas)
 	}
-	raw, err := t.Encode()
+	raw, err := trace.Encode()
 	if err != nil {
 		return journey.Reply{}, nil, fmt.Errorf("encode trace: %w", err)
 	}
-	if len(raw) > record.MaxTrace {
-		return journey.Reply{}, begun, nil
+	if len(raw) > record.MaxTraceBytes {
+		return journey.Reply{}, msg, nil
 	}
 	ref := journey.Ref{
-		Journey: id, Step: begun.state.Step, Realm: r.Realm, IndexType: r.IndexType, IndexValue: r.IndexValue,
-		Started: begun.state.Started, Expires: begun.state.Deadline(plan.Plan, settings), Trace: raw, Store: begun.Store,
+		Journey: id, Step: msg.state.Step, Realm: req.Realm, IndexType: req.IndexType, IndexValue: req.IndexValue,
+		Started: msg.state.Started, Expires: msg.state.Deadline(plan.Plan, settings), Trace: raw, Store: msg.Store,
 	}
 	if settings.AllowlistClaims {
-		all.list(&ref)
+		js.setAllowlistValue(&ref)
 	}
-	return journey.Reply{Ref: ref, Ask: &ask, Realm: r.Realm}, nil, nil
+	return journey.Reply{Ref: ref, Ask: &ask, Realm: req.Realm}, nil, nil
 }
 
-// started runs the start of a journey that must be kept, as far as that needs nobody.
-func (all *Journeys) started(id journey.ID, r journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) *startMessage {
-	state, step, _ := plan.Start(all.env(id, record.Digest{}, settings, &r.Request), r.NoSession, r.Transaction) // without a World there is one error: drive runs it again
-	b := &startMessage{ID: id, Store: settings.JourneyStore, Request: r, plan: plan, state: state, step: step}
-	b.Newcomer, b.Settings = true, settings
-	return b
+// newStartMessage runs a journey's first nodes as far as possible without side effects, and returns
+// the message with which a journey actor continues from there.
+func (js *Journeys) newStartMessage(id journey.ID, req journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) *startMessage {
+	state, step, _ := plan.Start(js.newEnv(id, record.Digest{}, settings, &req.Request), req.NoSession, req.Transaction) // the only error is that a node needs a side effect; runNodes then runs the start again
+	msg := &startMessage{ID: id, Store: settings.JourneyStore, Request: req, plan: plan, state: state, step: step}
+	msg.NewLogin, msg.Settings = true, settings
+	return msg
 }
 
-// fill answers steps from what the first request brought along: the first one with
-// its answers, which must fit, and then for as long as its credentials can answer a
-// whole one (zero-page login). Each credential is used once.
-func (all *Journeys) fill(ctx context.Context, r journey.StartRequest, reply journey.Reply) (journey.Reply, error) {
+// answerFromRequest implements zero-page login: it answers prompts with data from the login's first
+// request. It submits req.Answers, if any, to the first prompt, and then continues while the
+// username and password can answer a whole prompt. Each credential is used once.
+func (js *Journeys) answerFromRequest(ctx context.Context, req journey.StartRequest, reply journey.Reply) (journey.Reply, error) {
 	for reply.Ask != nil {
-		answers, ok := r.Answers, len(r.Answers) > 0
-		if r.Answers = nil; !ok {
-			answers, ok = fillable(reply.Ask.Callbacks, &r.Username, &r.Password)
+		answers, ok := req.Answers, len(req.Answers) > 0
+		if req.Answers = nil; !ok {
+			answers, ok = answersFromCredentials(reply.Ask.Callbacks, &req.Username, &req.Password)
 		}
 		if !ok {
 			return reply, nil
 		}
-		next, err := all.resume(ctx, journey.ResumeRequest{
-			Ref: reply.Ref, Answers: answers, Request: r.Request, Session: r.Session,
+		next, err := js.routeAnswers(ctx, journey.ResumeRequest{
+			Ref: reply.Ref, Answers: answers, Request: req.Request, Session: req.Session,
 		}, true)
 		if err != nil {
 			return journey.Reply{}, err
@@ -75,13 +77,15 @@ func (all *Journeys) fill(ctx context.Context, r journey.StartRequest, reply jou
 	return reply, nil
 }
 
-func fillable(asked []callback.Callback, username **string, password **identity.Secret) ([]callback.Answer, bool) {
+// answersFromCredentials answers name and password callbacks with the given credentials, and sets
+// the ones that it used to nil. It returns false and uses none unless it can answer all callbacks.
+func answersFromCredentials(callbacks []callback.Callback, username **string, password **identity.Secret) ([]callback.Answer, bool) {
 	name, secret := *username, *password
 	if name == nil && secret == nil {
 		return nil, false
 	}
-	answers := make([]callback.Answer, 0, len(asked))
-	for _, c := range asked {
+	answers := make([]callback.Answer, 0, len(callbacks))
+	for _, c := range callbacks {
 		switch {
 		case c.Type == callback.Name && name != nil:
 			answers = append(answers, callback.Answer{Type: c.Type, Values: []any{*name}})
@@ -97,32 +101,37 @@ func fillable(asked []callback.Callback, username **string, password **identity.
 	return answers, len(answers) > 0
 }
 
-// satisfied reports whether the session that the request carries makes the
-// journey superfluous (am-contract section 1.6).
-func satisfied(r journey.StartRequest, plan *journey.Plan) bool {
-	if r.Session == nil || r.ForceAuth || plan.MustRun || r.Session.Principal.Realm != r.Realm {
+// sessionSatisfiesJourney reports whether the request's session makes a new login unnecessary. As
+// in PingAM, that is the case if the session belongs to the realm and has completed the journey, or
+// no particular journey was requested. ForceAuth and the journey's MustRun setting override this.
+func sessionSatisfiesJourney(req journey.StartRequest, plan *journey.Plan) bool {
+	if req.Session == nil || req.ForceAuth || plan.MustRun || req.Session.Principal.Realm != req.Realm {
 		return false
 	}
-	if r.Wanted == nil && r.Tree == "" {
+	if req.Wanted == nil && req.Tree == "" {
 		return true
 	}
-	return slices.Contains(r.Session.Trees, plan.Name)
+	return slices.Contains(req.Session.Trees, plan.Name)
 }
 
-// leveled reports whether that session has the level that alone is wanted.
-func leveled(r journey.StartRequest) bool {
-	return r.Session != nil && !r.ForceAuth && r.Session.Principal.Realm == r.Realm && len(r.Request.Parameters[journey.ParameterRequireMFA]) == 0 &&
-		r.Wanted != nil && r.Wanted.ByLevel && len(r.Wanted.Trees) == 0 && r.Session.AuthLevel >= r.Wanted.Level
+// sessionSatisfiesLevel reports whether the request asks only for an authentication level, and its
+// session already has that level.
+func sessionSatisfiesLevel(req journey.StartRequest) bool {
+	return req.Session != nil && !req.ForceAuth && req.Session.Principal.Realm == req.Realm && len(req.Request.Parameters[journey.ParameterRequireMFA]) == 0 &&
+		req.Wanted != nil && req.Wanted.ByLevel && len(req.Wanted.Trees) == 0 && req.Session.AuthLevel >= req.Wanted.Level
 }
 
-func existing(r journey.StartRequest, settings *realm.Settings) journey.Reply {
+// existingSessionReply returns the success reply for a request whose session makes a login
+// unnecessary. The redirect URL is the goto parameter, the realm's success URL or the console, in
+// that order.
+func existingSessionReply(req journey.StartRequest, settings *realm.Settings) journey.Reply {
 	url := cmp.Or(settings.SuccessURL, settings.Deployment.ConsolePath)
-	if goal := r.Request.Parameters["goto"]; len(goal) > 0 && goal[0] != "" {
-		url = goal[0]
+	if gotoURL := req.Request.Parameters["goto"]; len(gotoURL) > 0 && gotoURL[0] != "" {
+		url = gotoURL[0]
 	}
 	return journey.Reply{
-		Done:     &journey.Done{Success: true, URL: url, Session: *r.Session, NoSession: r.NoSession},
-		Realm:    r.Realm,
+		Done:     &journey.Done{Success: true, URL: url, Session: *req.Session, NoSession: req.NoSession},
+		Realm:    req.Realm,
 		Existing: true,
 	}
 }

@@ -13,293 +13,302 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// run executes one step: it loads the record, runs the nodes and commits the result. It leaves the
-// reply or the error in j.
-func (j *Journey) run(ctx context.Context) {
-	j.began, j.replicas, j.store = j.all.config.Now(), j.settings.JourneyReplicas, storeOf(j.ref.Store)
-	if j.replicas == 0 {
-		j.replicas = j.all.config.Replicas
+// runStep executes one login step: it loads the record, runs the nodes and commits the result. If a
+// concurrent request commits first, it classifies the answers again. It leaves the reply or the
+// error in j.
+func (j *Journey) runStep(ctx context.Context) {
+	j.startedAt, j.replicaCount, j.store = j.journeys.config.Now(), j.settings.JourneyReplicas, storeFor(j.ref.Store)
+	if j.replicaCount == 0 {
+		j.replicaCount = j.journeys.config.DefaultReplicas
 	}
 	if j.start != nil {
-		j.store.begin(j)
-	} else if err := j.load(ctx); err != nil {
+		j.store.initNew(j)
+	} else if err := j.loadRecord(ctx); err != nil {
 		j.err = err
 		return
 	}
-	j.act(ctx)
-	for j.answer != nil && errors.Is(j.err, errOvertaken) {
-		if j.err = unavailable.FromContextError(mayWait(ctx)); j.err != nil {
+	j.applyVerdict(ctx)
+	for j.answer != nil && errors.Is(j.err, errWriteConflict) {
+		if j.err = unavailable.FromContextError(checkMayBlock(ctx)); j.err != nil {
 			return
 		}
-		j.outcome = outcome{}
-		j.decide(ctx)
-		j.act(ctx)
+		j.stepResult = stepResult{}
+		j.classifyAndRestore(ctx)
+		j.applyVerdict(ctx)
 	}
 }
 
-// load learns how the journey stands, and what the answers mean to it.
-func (j *Journey) load(ctx context.Context) error {
-	if len(j.ref.Trace) > 0 { // without its tree the journey is better left where it is
-		if err := j.recall(ctx); err != nil {
+// loadRecord fetches the login's newest record, classifies the request's answers against it, and
+// restores the login's state.
+func (j *Journey) loadRecord(ctx context.Context) error {
+	if len(j.ref.Trace) > 0 { // do not take the login over if this member lacks its journey version
+		if err := j.loadTracePlan(ctx); err != nil {
 			return err
 		}
 	}
-	if err := j.store.find(ctx, j); err != nil {
+	if err := j.store.fetch(ctx, j); err != nil {
 		return err
 	}
-	j.decide(ctx)
-	if j.verdict == unknown && j.lead != nil && !j.lead.Asked { // others may know more
-		j.behind = true
-		if err := j.store.find(ctx, j); err != nil {
+	j.classifyAndRestore(ctx)
+	if j.verdict == verdictAhead && j.leadership != nil && !j.leadership.Prepared { // the local copy may be stale, so consult the other replicas
+		j.localCopyStale = true
+		if err := j.store.fetch(ctx, j); err != nil {
 			return err
 		}
-		j.decide(ctx)
+		j.classifyAndRestore(ctx)
 	}
 	return nil
 }
 
-// tree is the name of the journey's tree, empty while that is not known.
-func (j *Journey) tree() string {
+// treeName returns the name of the journey definition that this login runs, or "" if it is not
+// loaded yet.
+func (j *Journey) treeName() string {
 	if j.plan == nil {
 		return ""
 	}
 	return j.plan.Name
 }
 
-// errOvertaken says that another answer to the step was faster. What that has
-// left is the newest record now, which tells what to make of this one.
-var errOvertaken = errors.New("another request answered the step first")
+// errWriteConflict means that a concurrent request committed the step first. Its record is now
+// loaded, and the request must be classified again.
+var errWriteConflict = errors.New("another request answered the step first")
 
-// act does what the verdict on the answers says.
-func (j *Journey) act(ctx context.Context) {
+// applyVerdict acts on the classification of the request: it runs and commits a new step, repeats
+// the stored reply for a retry, or sets an error.
+func (j *Journey) applyVerdict(ctx context.Context) {
 	switch j.verdict {
-	case advances:
-		j.err = j.drive(ctx)
-		if j.err == nil || errors.Is(j.err, journey.ErrOtherUser) && !j.body.Taken {
-			if err := j.finish(ctx); err != nil {
+	case verdictAdvance:
+		j.err = j.runNodes(ctx)
+		if j.err == nil || errors.Is(j.err, journey.ErrOtherUser) && !j.status.AnswersChosen {
+			if err := j.commitStep(ctx); err != nil {
 				j.err = err
 			}
 		}
-	case duplicate, stale:
-		if j.err = j.store.confirm(ctx, j); j.err != nil {
+	case verdictDuplicate, verdictStale:
+		if j.err = j.store.ensureCommitted(ctx, j); j.err != nil {
 			return
 		}
 		switch {
-		case j.verdict == duplicate && j.body.Kind == record.Suspends && len(j.body.State) > 0:
-			j.err = j.storeSuspended(ctx, &j.body)
+		case j.verdict == verdictDuplicate && j.status.Kind == record.Suspended && len(j.status.State) > 0:
+			j.err = j.storeSuspended(ctx, &j.status)
 		default:
-			j.err = j.all.endReplacedAgain(ctx, j.body.End)
+			j.err = j.journeys.revokeReplacedOnRetry(ctx, j.status.FinalReply)
 		}
 		if j.err == nil {
-			j.repeat()
+			j.replyFromRecord()
 		}
-	case unknown:
-		j.err = record.ErrNotHere
-	case failedAlready:
+	case verdictAhead:
+		j.err = record.ErrLoginNotFound
+	case verdictError:
 	}
 }
 
-// errWaits is why Journeys.instant has ended: whoever works a step on it may wait for
-// nothing. What would have to wait says so before it has done anything.
-var errWaits = errors.New("the step has to wait")
+// errWouldBlock is the cancellation cause of Journeys.noWaitCtx. A step on the non-blocking fast
+// path fails with it, before any side effect, if it would have to wait.
+var errWouldBlock = errors.New("the step has to wait")
 
-// mayWait returns the cause of ctx's end, if it has ended. It is asked before a step waits for
-// anybody.
-func mayWait(ctx context.Context) error {
+// checkMayBlock returns the cancellation cause of ctx, or nil if ctx is not done. A step calls it
+// before each blocking operation, so that it stops at its deadline, or with errWouldBlock on the
+// non-blocking fast path.
+func checkMayBlock(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	return nil
 }
 
-// repeat answers by what the journey's record says, which is certain.
-func (j *Journey) repeat() {
+// replyFromRecord rebuilds the original reply to a retried request from the login's committed
+// record. It sets journey.ErrGone if the request is outdated or the reply is no longer retained.
+func (j *Journey) replyFromRecord() {
 	switch {
-	case j.verdict == stale, (j.body.Carried || j.body.Kind == record.Suspends) && len(j.body.State) == 0,
-		j.body.Kind.Ends() && (j.body.End == nil || !j.all.config.Now().Before(j.body.Expires)):
+	case j.verdict == verdictStale, (j.status.ClientSide || j.status.Kind == record.Suspended) && len(j.status.State) == 0,
+		j.status.Kind.IsFinal() && (j.status.FinalReply == nil || !j.journeys.config.Now().Before(j.status.Expires)):
 		j.err = journey.ErrGone
 		return
-	case j.body.Kind.Ends():
-		j.reply = j.body.End.Reply(j.ref.Realm)
+	case j.status.Kind.IsFinal():
+		j.reply = j.status.FinalReply.ToReply(j.ref.Realm)
 	default:
-		state, err := j.body.Waiting()
+		state, err := j.status.DecodeState()
 		if err != nil {
 			j.err = err
 			return
 		}
-		j.reply = journey.Reply{Ref: j.refer(&j.body), Ask: &state.Asked, Realm: j.ref.Realm}
+		j.reply = journey.Reply{Ref: j.newRef(&j.status), Ask: &state.Asked, Realm: j.ref.Realm}
 	}
-	j.all.counts.replayed.Add(1)
+	j.journeys.counts.replayed.Add(1)
 }
 
-// finish has what came of a step accepted by a majority, and makes its reply.
-// The success of a journey is the exception: which answers make its session a
-// majority knows already (choose), the command that created it has decided the
-// rest, and whoever runs the step again comes to the same. A session that its
-// holder keeps is created by no command, and one that a quota may deny is not
-// always: their end is one like any other.
-func (j *Journey) finish(ctx context.Context) error {
-	if j.err != nil { // another user's: the journey is over
-		return j.end(ctx, record.Failed, &record.End{Message: j.err.Error()})
+// commitStep commits the result of a step as the login's next record, and builds the reply.
+//
+// A success with a server-side session does not wait for a quorum. Its answers were committed
+// before (commitAnswers) and the stored session decides the rest, so a retry gives the same result.
+// This does not apply to a client-side session, or to one that a quota could deny.
+func (j *Journey) commitStep(ctx context.Context) error {
+	if j.err != nil { // the login authenticated a different user than the request's session, so it fails
+		return j.storeResult(ctx, record.Ended, &record.FinalReply{Message: j.err.Error()})
 	}
 	if j.done != nil {
-		kind := record.Failed
-		if j.done.Success && !j.done.NoSession && !j.undecided {
-			kind = record.Decided
+		kind := record.Ended
+		if j.done.Success && !j.done.NoSession && !j.needsCommit {
+			kind = record.SessionCreated
 		}
-		if err := j.end(ctx, kind, endedOf(j)); err != nil {
+		if err := j.storeResult(ctx, kind, newFinalReply(j)); err != nil {
 			return err
 		}
-		j.audit() //nolint:contextcheck // a log line is not the request's
-		if err := j.endReplaced(ctx); err != nil {
+		j.logResult() //nolint:contextcheck // logging does not depend on the request's context
+		if err := j.revokeReplacedSession(ctx); err != nil {
 			return err
 		}
-		j.reply = journey.Reply{Realm: j.plan.Realm, Done: j.done, Token: j.token}
+		j.reply = journey.Reply{Realm: j.plan.Realm, Done: j.done, Token: j.sessionToken}
 		return nil
 	}
-	if j.answer != nil && j.state.Step == j.step { // values were judged, and the step waits as it did
+	if j.answer != nil && j.state.Step == j.step { // a validateOnly request does not advance the login, so there is nothing to commit
 		j.reply = journey.Reply{Ref: j.answer.Request.Ref, Ask: j.ask, Realm: j.plan.Realm}
 		return nil
 	}
-	state, err := j.state.Encode(j.all.stateFormat())
+	state, err := j.state.Encode(j.journeys.stateFormat())
 	if err != nil {
 		return err
 	}
 	j.ref.Started = j.state.Started
 	expires := j.state.Deadline(j.plan, j.env.Settings)
-	b := record.Status{Kind: record.Waits, Step: j.state.Step, Digest: j.digest, Expires: expires, Replicas: j.replicas, State: state}
+	status := record.Status{Kind: record.Waiting, Step: j.state.Step, Digest: j.digest, Expires: expires, ReplicaCount: j.replicaCount, State: state}
 	if j.state.Suspended != nil {
-		b.Kind = record.Suspends
+		status.Kind = record.Suspended
 	}
-	if err := j.store.commit(ctx, j, &b); err != nil {
+	if err := j.store.commit(ctx, j, &status); err != nil {
 		return err
 	}
-	if b.Kind == record.Suspends {
-		if err := j.storeSuspended(ctx, &b); err != nil {
+	if status.Kind == record.Suspended {
+		if err := j.storeSuspended(ctx, &status); err != nil {
 			return err
 		}
 	}
-	j.reply = journey.Reply{Ref: j.refer(&b), Ask: j.ask, Realm: j.plan.Realm}
+	j.reply = journey.Reply{Ref: j.newRef(&status), Ask: j.ask, Realm: j.plan.Realm}
 	return nil
 }
 
-// refer is a reference to the step that the journey waits in as b says.
-func (j *Journey) refer(b *record.Status) journey.Ref {
+// newRef returns the reference (the content of the authId) with which the client can answer the
+// step that status describes.
+func (j *Journey) newRef(status *record.Status) journey.Ref {
 	ref := j.ref
-	ref.Step, ref.Expires, ref.Trace, ref.Index, ref.State = b.Step, b.Expires, nil, 0, nil
-	if j.version != nil {
-		ref.Index = j.version.Index
+	ref.Step, ref.Expires, ref.Trace, ref.Index, ref.State = status.Step, status.Expires, nil, 0, nil
+	if j.storedToken != nil {
+		ref.Index = j.storedToken.Index
 	}
 	switch {
-	case b.Carried:
-		ref.State = record.Carried{Set: j.lead.Record.Replicas, State: b.State}.Encode()
-	case ref.Store == realm.JWT: // suspended: its client carries nothing
+	case status.ClientSide:
+		ref.State = record.ClientPayload{Set: j.leadership.Record.Replicas, State: status.State}.Encode()
+	case ref.Store == realm.JWT: // a suspended client-side login leaves no state with the client
 		ref.Store = realm.InMemory
 	}
 	if ref.Allowlist != [16]byte{} {
-		j.all.list(&ref)
+		j.journeys.setAllowlistValue(&ref)
 	}
 	return ref
 }
 
-// end notes that the journey is over.
-func (j *Journey) end(ctx context.Context, kind record.Kind, e *record.End) error {
-	if j.start != nil { // nobody holds a reference to a journey that ended as it started
+// storeResult writes the final record of a finished login. It commits the record, unless a stored
+// session has already decided the result, in which case the write is best effort.
+func (j *Journey) storeResult(ctx context.Context, kind record.Kind, reply *record.FinalReply) error {
+	if j.start != nil { // the login ended in its first request, so no authId exists that could be retried
 		return nil
 	}
-	b := record.Status{Kind: kind, Step: j.step, Digest: j.digest, Expires: j.ref.Expires, Replicas: j.replicas, End: e}
-	if kind != record.Decided {
-		return j.store.commit(ctx, j, &b)
+	status := record.Status{Kind: kind, Step: j.step, Digest: j.digest, Expires: j.ref.Expires, ReplicaCount: j.replicaCount, FinalReply: reply}
+	if kind != record.SessionCreated {
+		return j.store.commit(ctx, j, &status)
 	}
-	j.store.note(ctx, j, &b)
+	j.store.writeBestEffort(ctx, j, &status)
 	return nil
 }
 
-// Report is what a request has done to a journey: it has come to its end, to a question, or
-// to a suspension.
+// Report describes one executed login step for Config.OnStep. The step ended with a prompt, a
+// suspension or the login's result.
 type Report struct {
 	Journey journey.ID
 	Realm   realm.Name
 	Tree    string
-	// User is whom the journey speaks of, empty while that is nobody.
+	// User is the username that the login refers to so far, or empty if there is none yet.
 	User string
-	// Level is the authentication level that it has reached.
-	Level int
-	// Started is when the journey began, Asked when its turn came to do the step, At when it came
-	// to where it is, and Expires when it ends if nobody goes on with it.
-	Started, Asked, At, Expires time.Time
+	// AuthLevel is the authentication level that the login has reached.
+	AuthLevel int
+	// Started is when the login began. StepStarted and At are when this step began and ended.
+	// Expires is when the login times out unless the client continues it.
+	Started, StepStarted, At, Expires time.Time
 
 	Request *node.Request
 	Visits  []journey.Visit
-	// Suspended says that the journey waits for somebody to come back to it, Resumed that
-	// somebody has.
+	// Suspended is true if the login now waits for the user to open a resume link. Resumed is true
+	// if this step was triggered by such a link.
 	Suspended, Resumed bool
 	// Rejected says why the step rejected a password or code, if the login continues nevertheless.
 	Rejected string
-	// Done is set at the journey's end. Why then says what it has failed by, and Cause the
-	// same as a value, for what has one.
-	Done  *journey.Done
-	Why   string
-	Cause node.Reason
+	// Done is set if the login has finished. For a failed login, FailureText describes the cause,
+	// and FailureReason is its code if it has one.
+	Done          *journey.Done
+	FailureText   string
+	FailureReason node.Reason
 }
 
-// report tells of a step that was done. One that was not, or that was done before, changes
-// nothing.
-func (j *Journey) report() {
-	if j.all.config.Report == nil || j.err != nil || j.verdict != advances {
+// reportStep passes a Report of the executed step to Config.OnStep. Retries and steps that failed
+// with an error are not reported, because they do not change the login.
+func (j *Journey) reportStep() {
+	if j.journeys.config.OnStep == nil || j.err != nil || j.verdict != verdictAdvance {
 		return
 	}
 	r := Report{
-		Journey: j.id, Realm: j.ref.Realm, Tree: j.tree(), User: j.state.UserForLog(), Level: int(j.state.Values.GetNumber(node.KeyAuthLevel)), Started: j.state.Started, Asked: j.began, At: j.all.config.Now(),
-		Expires: j.reply.Ref.Expires, Request: j.env.Request, Visits: j.state.Visits(), Suspended: j.state.Suspended != nil, Resumed: j.comes(), Done: j.done,
+		Journey: j.id, Realm: j.ref.Realm, Tree: j.treeName(), User: j.state.UserForLog(), AuthLevel: int(j.state.Values.GetNumber(node.KeyAuthLevel)), Started: j.state.Started, StepStarted: j.startedAt, At: j.journeys.config.Now(),
+		Expires: j.reply.Ref.Expires, Request: j.env.Request, Visits: j.state.Visits(), Suspended: j.state.Suspended != nil, Resumed: j.isResuming(), Done: j.done,
 	}
 	switch {
 	case j.done == nil:
 		r.Rejected = j.describeRejection()
 	case j.done.Success:
 		r.User = j.done.Session.Principal.Username
-	case j.denied != "":
-		r.Why = "the user has reached the session limit"
+	case j.deniedSession != "":
+		r.FailureText = "the user has reached the session limit"
 	default:
-		why := j.done.ExplainFailure(r.Visits)
-		r.Why, r.Cause = why.Text, why.Reason
+		failure := j.done.ExplainFailure(r.Visits)
+		r.FailureText, r.FailureReason = failure.Text, failure.Reason
 	}
-	j.all.config.Report(r)
+	j.journeys.config.OnStep(r)
 }
 
-// decide says what the answer means to the journey as this member knows it.
-func (j *Journey) decide(ctx context.Context) {
-	raw, written := j.store.newest(j)
+// classifyAndRestore sets j.verdict by comparing the request with the loaded record. If the step
+// should run, it also restores the login's state from the record, the first page's trace or the
+// suspended state.
+func (j *Journey) classifyAndRestore(ctx context.Context) {
+	raw, written := j.store.latestBody(j)
 	if written && j.suspended == nil {
-		if j.body, j.err = record.DecodeStatus(raw); j.err != nil {
-			j.verdict, j.err = failedAlready, record.ErrNewer
+		if j.status, j.err = record.DecodeStatus(raw); j.err != nil {
+			j.verdict, j.err = verdictError, record.ErrNewerFormat
 			return
 		}
-		if j.verdict = judge(&j.body, j.step, j.digest); j.verdict != advances {
+		if j.verdict = classifyAnswers(&j.status, j.step, j.digest); j.verdict != verdictAdvance {
 			return
 		}
 	}
-	j.verdict = advances
+	j.verdict = verdictAdvance
 	switch {
 	case j.suspended != nil:
-		j.err = j.comeBack(ctx)
-	case !written, j.body.Taken && len(j.body.State) == 0: // all that is written, if anything, is who answers it
-		j.err = j.replay(ctx)
+		j.err = j.restoreSuspended(ctx)
+	case !written, j.status.AnswersChosen && len(j.status.State) == 0: // no state is stored yet, so rebuild it from the first page's trace
+		j.err = j.replayStart(ctx)
 	default:
-		if j.state, j.err = j.body.Waiting(); j.err == nil {
-			j.err = j.prepare(ctx)
+		if j.state, j.err = j.status.DecodeState(); j.err == nil {
+			j.err = j.loadPlan(ctx)
 		}
 	}
 	if j.err != nil {
-		j.verdict = failedAlready
+		j.verdict = verdictError
 	}
 }
 
-// fits says what is wrong with the answers to a journey's first question, as far as that is
-// known without an effect. It is asked before any member has to promise something of a
-// journey that may never begin: promises are kept for as long as its page is good.
-func (j *Journey) fits(ctx context.Context) error {
-	err := j.replay(ctx)
+// validateFirstAnswers checks the answers to a login's first page, as far as that is possible
+// without side effects. It runs before a takeover, so that invalid requests do not make members
+// store Paxos promises, which are retained as long as the page is valid.
+func (j *Journey) validateFirstAnswers(ctx context.Context) error {
+	err := j.replayStart(ctx)
 	if err == nil {
 		_, _, err = journey.Advance(j.plan, j.state, journey.Input{Answers: j.answer.Request.Answers}, j.env)
 	}
@@ -309,99 +318,105 @@ func (j *Journey) fits(ctx context.Context) error {
 	return err
 }
 
-// judge says what answers to a step mean to a journey of this body.
-func judge(b *record.Status, step uint32, d record.Digest) verdict {
-	over, next := b.Kind.Ends(), b.Step
-	if over {
+// classifyAnswers compares a request's step number and answer digest with the login's stored
+// status. It determines whether the request advances the login, is a retry, is outdated, or is
+// ahead of the status.
+func classifyAnswers(status *record.Status, step uint32, digest record.Digest) verdict {
+	finished, next := status.Kind.IsFinal(), status.Step
+	if finished {
 		next++
 	}
 	switch {
-	case step+1 == next && d == b.Digest:
-		return duplicate
-	case step > b.Step:
-		return unknown
-	case over || b.Kind == record.Suspends || step != b.Step || b.Taken && d != b.Chosen || b.Carried && len(b.State) == 0:
-		return stale
+	case step+1 == next && digest == status.Digest:
+		return verdictDuplicate
+	case step > status.Step:
+		return verdictAhead
+	case finished || status.Kind == record.Suspended || step != status.Step || status.AnswersChosen && digest != status.ChosenDigest || status.ClientSide && len(status.State) == 0:
+		return verdictStale
 	}
-	return advances
+	return verdictAdvance
 }
 
-// prepare finds the plan of the step's journey.
-func (j *Journey) prepare(ctx context.Context) error {
-	plan, err := j.all.config.Catalog.PlanAtVersion(ctx, j.ref.Realm, j.state.Tree, j.state.Version)
+// loadPlan loads the compiled journey version that the login started with, and sets up the
+// environment for its nodes.
+func (j *Journey) loadPlan(ctx context.Context) error {
+	plan, err := j.journeys.config.Catalog.PlanAtVersion(ctx, j.ref.Realm, j.state.Tree, j.state.Version)
 	if err != nil {
 		return err
 	}
 	j.plan = plan.Plan
-	j.env = j.all.env(j.id, j.digest, j.settings, &j.answer.Request.Request)
+	j.env = j.journeys.newEnv(j.id, j.digest, j.settings, &j.answer.Request.Request)
 	return nil
 }
 
-// env is what a step is computed with, but for its World.
-func (all *Journeys) env(id journey.ID, answers record.Digest, settings *realm.Settings, r *node.Request) journey.Env {
+// newEnv returns the environment in which the nodes of one login step run. It has no effect
+// function yet, so a node that needs a side effect fails.
+func (js *Journeys) newEnv(id journey.ID, answersDigest record.Digest, settings *realm.Settings, req *node.Request) journey.Env {
 	return journey.Env{
-		Now: all.config.Now(), Rand: all.config.Rand, Settings: settings, Request: r,
-		SuspendIDs: all, JourneyID: id, AnswersDigest: answers, LoginPage: all.config.LoginPage, MixedCluster: all.mixed(),
+		Now: js.config.Now(), Rand: js.config.Rand, Settings: settings, Request: req,
+		SuspendIDs: js, JourneyID: id, AnswersDigest: answersDigest, LoginPage: js.config.LoginPage, MixedCluster: js.isMixedCluster(),
 	}
 }
 
-// mixed reports whether the cluster has members of release 0.3.0 or earlier.
-func (all *Journeys) mixed() bool {
-	if all.config.Mixed != nil {
-		return all.config.Mixed()
+// isMixedCluster reports whether the cluster has members of release 0.3.0 or earlier.
+func (js *Journeys) isMixedCluster() bool {
+	if js.config.IsMixedCluster != nil {
+		return js.config.IsMixedCluster()
 	}
-	return !all.config.View().AllSupport(placement.ProtocolAccountSecurity)
+	return !js.config.View().AllSupport(placement.ProtocolAccountSecurity)
 }
 
-// stateFormat returns the newest format of a waiting journey that all members read.
-func (all *Journeys) stateFormat() journey.Format {
+// stateFormat returns the newest encoding of login state that all members can read.
+func (js *Journeys) stateFormat() journey.Format {
 	switch {
-	case !all.mixed():
+	case !js.isMixedCluster():
 		return journey.FormatWithLogin
-	case all.config.View().AllSupport(placement.ProtocolBinaryLoginState):
+	case js.config.View().AllSupport(placement.ProtocolBinaryLoginState):
 		return journey.FormatBinary
 	}
 	return journey.FormatJSON
 }
 
-// recall finds the plan that a trace names. A member that began such a journey
-// has it.
-func (j *Journey) recall(ctx context.Context) error {
-	if j.opens != nil {
-		j.plan = j.opens.Plan
+// loadTracePlan loads the compiled journey version that is named in the trace of the login's first
+// page. If this member lacks that version, it returns record.ErrLoginNotFound, so that the router
+// tries other members.
+func (j *Journey) loadTracePlan(ctx context.Context) error {
+	if j.catalogPlan != nil {
+		j.plan = j.catalogPlan.Plan
 		return nil
 	}
-	plan, err := j.all.config.Catalog.PlanAtVersion(ctx, j.ref.Realm, j.trace.Tree, j.trace.Version)
+	plan, err := j.journeys.config.Catalog.PlanAtVersion(ctx, j.ref.Realm, j.trace.Tree, j.trace.Version)
 	if errors.Is(err, journey.ErrGone) {
-		return record.ErrNotHere
+		return record.ErrLoginNotFound
 	}
 	if err == nil {
-		j.opens, j.plan = plan, plan.Plan
+		j.catalogPlan, j.plan = plan, plan.Plan
 	}
 	return err
 }
 
-// replay makes a waiting journey of its trace.
-func (j *Journey) replay(ctx context.Context) error {
+// replayStart rebuilds the state of a login's first page, which is not stored, by running the first
+// nodes again with the data in the authId's trace.
+func (j *Journey) replayStart(ctx context.Context) error {
 	if len(j.ref.Trace) == 0 {
-		return record.ErrNotHere
+		return record.ErrLoginNotFound
 	}
-	if err := j.recall(ctx); err != nil {
+	if err := j.loadTracePlan(ctx); err != nil {
 		return err
 	}
-	j.env = j.all.env(j.id, j.digest, j.settings, &j.answer.Request.Request)
-	then := j.env
-	then.Now, then.Rand, then.Request = j.ref.Started, noRandom{}, &j.trace.Request
-	state, step, err := j.opens.Start(then, j.trace.NoSession, nil)
-	if _, asks := step.(journey.Ask); err != nil || !asks || state.MustStore || state.Step != j.ref.Step {
+	j.env = j.journeys.newEnv(j.id, j.digest, j.settings, &j.answer.Request.Request)
+	startEnv := j.env
+	startEnv.Now, startEnv.Rand, startEnv.Request = j.ref.Started, noRandom{}, &j.trace.Request
+	state, step, err := j.catalogPlan.Start(startEnv, j.trace.NoSession, nil)
+	if _, prompts := step.(journey.Ask); err != nil || !prompts || state.MustStore || state.Step != j.ref.Step {
 		return errors.New("replaying the start of the login gave a different result")
 	}
 	j.state = state
 	return nil
 }
 
-// noRandom is the random source of a replay: a start that draws is not one
-// that can be replayed.
+// noRandom is an io.Reader that always fails. It is the random source for replaying a login's
+// start, which must be deterministic.
 type noRandom struct{}
 
 var errReplayRandom = errors.New("a replayed start must not use random bytes")

@@ -9,32 +9,35 @@ import (
 	"sojourn/internal/realm"
 )
 
-// store is where the record of a journey is kept between its steps, and how
-// it is agreed what the next one says. A journey stays with the one it began
-// with, which its reference names (journey.Ref.Store). What answers mean to a
-// journey, and what becomes of it, does not depend on it.
-type store interface {
-	// begin makes a step one that begins a journey, of which nobody knows yet.
-	begin(j *Journey)
-	// find learns the newest record, so that the next one may be written.
-	find(ctx context.Context, j *Journey) error
-	// newest is the body of that record; false says that nobody has written one.
-	newest(j *Journey) (body []byte, written bool)
-	// confirm makes certain the record that is to be spoken of.
-	confirm(ctx context.Context, j *Journey) error
-	// choose makes it certain which answers a session is made of, before it is
-	// made, unless the session itself or the end of the journey will.
-	choose(ctx context.Context, j *Journey) error
-	// commit makes a body the newest one. It is certain when that returns, or
-	// will be before the asker is told of it.
-	commit(ctx context.Context, j *Journey, b *record.Status) error
-	// note keeps the end of a journey that is decided without it.
-	note(ctx context.Context, j *Journey, b *record.Status)
+// loginStore stores a login's record between steps, and decides between concurrent writes. A login
+// keeps the store that it started with, which its authId names (journey.Ref.Store). The logic of a
+// step is the same for all stores.
+type loginStore interface {
+	// initNew prepares j to write the first record of a login that no other member knows yet.
+	initNew(j *Journey)
+	// fetch loads the login's newest record into j, so that the next record can be written.
+	fetch(ctx context.Context, j *Journey) error
+	// latestBody returns the body of the record that fetch loaded. written is false if the login
+	// has no record yet.
+	latestBody(j *Journey) (body []byte, written bool)
+	// ensureCommitted makes sure that the loaded record is committed, before a reply is based on
+	// it.
+	ensureCommitted(ctx context.Context, j *Journey) error
+	// commitAnswers commits the digest of the login's final answers before the session is created,
+	// so that no other answers can complete the login. It may do nothing if the session or the
+	// final record decides between competing answers.
+	commitAnswers(ctx context.Context, j *Journey) error
+	// commit writes status as the login's next record. The record is committed on return, or else
+	// the forwarding member commits it before it replies to the client.
+	commit(ctx context.Context, j *Journey, status *record.Status) error
+	// writeBestEffort writes the final record of a login whose result the stored session has
+	// already decided. A failure is harmless.
+	writeBestEffort(ctx context.Context, j *Journey, status *record.Status)
 }
 
-// storeOf is where journeys of a store are kept.
-func storeOf(s realm.JourneyStore) store {
-	switch s {
+// storeFor returns the loginStore for a realm's storage setting: CTS, JWT or in-memory.
+func storeFor(kind realm.JourneyStore) loginStore {
+	switch kind {
 	case realm.CTS:
 		return tokenStore{}
 	case realm.JWT:
@@ -44,92 +47,100 @@ func storeOf(s realm.JourneyStore) store {
 	return memoryStore{}
 }
 
-// memoryStore keeps journeys in the memory of a set of members, as registers.
+// memoryStore is the loginStore that holds each login in the memory of a replica set, as a Paxos
+// register.
 type memoryStore struct{}
 
-func (k memoryStore) begin(j *Journey) { j.lead = j.all.replicas.Begin(j.id, j.replicas) }
+func (s memoryStore) initNew(j *Journey) {
+	j.leadership = j.journeys.replicas.LeadNewLogin(j.id, j.replicaCount)
+}
 
-// leads reports whether this member leads the journey already, and knows enough of it.
-func (k memoryStore) leads(j *Journey) (bool, error) {
-	if j.behind {
+// useLocalLeadership sets j.leadership from local state, and reports whether this member can run
+// the step without a takeover. It returns false if the local record is known to be stale.
+func (s memoryStore) useLocalLeadership(j *Journey) (bool, error) {
+	if j.localCopyStale {
 		return false, nil
 	}
-	l, err := j.all.replicas.Leading(j.id, j.replicas, j.trace.Set)
-	j.lead = l
+	l, err := j.journeys.replicas.LocalLeadership(j.id, j.replicaCount, j.trace.Set)
+	j.leadership = l
 	return l != nil, err
 }
 
-func (k memoryStore) find(ctx context.Context, j *Journey) error {
-	if leads, err := k.leads(j); leads || err != nil {
+// fetch makes this member the login's Paxos leader, by a takeover if necessary. The answers to a
+// first page are validated before other members are asked for promises.
+func (s memoryStore) fetch(ctx context.Context, j *Journey) error {
+	if leads, err := s.useLocalLeadership(j); leads || err != nil {
 		return err
 	}
-	if err := mayWait(ctx); err != nil {
+	if err := checkMayBlock(ctx); err != nil {
 		return err
 	}
-	if len(j.ref.Trace) > 0 && !j.all.replicas.Knows(j.id) {
-		if err := j.fits(ctx); err != nil {
+	if len(j.ref.Trace) > 0 && !j.journeys.replicas.Contains(j.id) {
+		if err := j.validateFirstAnswers(ctx); err != nil {
 			return err
 		}
 	}
-	return k.take(ctx, j, replica.Bid{First: j.trace.Set})
+	return s.takeOver(ctx, j, replica.TakeoverRequest{InitialSet: j.trace.Set})
 }
 
-// take has this member lead the journey.
-func (k memoryStore) take(ctx context.Context, j *Journey, q replica.Bid) (err error) {
-	q.ID, q.Expires, q.Replicas = j.id, ceil(j.ref.Expires), j.replicas
-	j.lead, err = j.all.replicas.TakeOver(ctx, q)
+// takeOver makes this member the login's Paxos leader, and stores the result in j.leadership.
+func (s memoryStore) takeOver(ctx context.Context, j *Journey, req replica.TakeoverRequest) (err error) {
+	req.ID, req.Expires, req.ReplicaCount = j.id, ceilUnix(j.ref.Expires), j.replicaCount
+	j.leadership, err = j.journeys.replicas.TakeOver(ctx, req)
 	return err
 }
 
-func (k memoryStore) newest(j *Journey) ([]byte, bool) {
-	if j.lead.Record == nil {
+// latestBody returns the body of the login's newest replicated record, or false if there is none. A
+// record that reports a stored session counts as committed.
+func (s memoryStore) latestBody(j *Journey) ([]byte, bool) {
+	if j.leadership.Record == nil {
 		return nil, false
 	}
-	if record.KindOf(j.lead.Record.Body) == record.Decided {
-		j.lead.Certain = true // by the token store
+	if record.KindOf(j.leadership.Record.Body) == record.SessionCreated {
+		j.leadership.Committed = true // the session in the token store has already decided the result
 	}
-	return j.lead.Record.Body, true
+	return j.leadership.Record.Body, true
 }
 
-func (k memoryStore) confirm(ctx context.Context, j *Journey) error {
-	return j.all.replicas.Confirm(ctx, j.lead)
+func (s memoryStore) ensureCommitted(ctx context.Context, j *Journey) error {
+	return j.journeys.replicas.EnsureCommitted(ctx, j.leadership)
 }
 
-// choose has a majority know which answers the session is made of, before it is
-// made: the session's command names the journey and not the step, so that it
-// would not tell the answers of a member that is no longer the leader from
-// those that the leader has answered. A journey that nobody has a record of is
-// decided by its session alone, or by its end where its holder keeps the session.
-func (k memoryStore) choose(ctx context.Context, j *Journey) error {
-	if j.all.replicas.Alone(j.lead) || j.lead.Record == nil && !j.lead.Founded || j.body.Taken && j.lead.Mine && j.lead.Certain {
+// commitAnswers makes a majority of the replicas accept the digest of the final answers before the
+// session is created. The session store knows only the login ID, so it could not reject a session
+// from a deposed leader with different answers. The write is skipped for a sole replica, and for a
+// login without a record, which the first session or final record decides.
+func (s memoryStore) commitAnswers(ctx context.Context, j *Journey) error {
+	if j.journeys.replicas.IsSoleReplica(j.leadership) || j.leadership.Record == nil && !j.leadership.Reassigned || j.status.AnswersChosen && j.leadership.OwnRecord && j.leadership.Committed {
 		return nil
 	}
-	b := j.body
-	b.Taken, b.Chosen = true, j.digest
-	_, err := j.all.replicas.Follow(ctx, j.lead, j.entry(&b), "")
+	status := j.status
+	status.AnswersChosen, status.ChosenDigest = true, j.digest
+	_, err := j.journeys.replicas.CommitNext(ctx, j.leadership, j.newReplicaEntry(&status), "")
 	return err
 }
 
-// commit may leave it to the asker to commit the record, if nothing but the reply comes after.
-func (k memoryStore) commit(ctx context.Context, j *Journey, b *record.Status) (err error) {
-	if b.Kind == record.Waits && j.lead.Record == nil && j.all.replicas.Full() {
+// commit replicates status as the login's next record. If only the reply remains to be sent, it may
+// delegate the last vote to the member that forwarded the request.
+func (s memoryStore) commit(ctx context.Context, j *Journey, status *record.Status) (err error) {
+	if status.Kind == record.Waiting && j.leadership.Record == nil && j.journeys.replicas.IsFull() {
 		return replica.ErrFull
 	}
-	var asker placement.MemberID
-	if j.err == nil && j.replaced == nil && j.answer != nil && b.Kind != record.Suspends {
-		asker = j.answer.Asker
+	var forwarder placement.MemberID
+	if j.err == nil && j.replacedSession == nil && j.answer != nil && status.Kind != record.Suspended {
+		forwarder = j.answer.Forwarder
 	}
-	j.delegated, err = j.all.replicas.Follow(ctx, j.lead, j.entry(b), asker)
+	j.delegatedRecord, err = j.journeys.replicas.CommitNext(ctx, j.leadership, j.newReplicaEntry(status), forwarder)
 	return err
 }
 
-func (k memoryStore) note(_ context.Context, j *Journey, b *record.Status) {
-	j.all.replicas.Note(j.lead, j.entry(b)) //nolint:contextcheck // goes on after the request
+func (s memoryStore) writeBestEffort(_ context.Context, j *Journey, status *record.Status) {
+	j.journeys.replicas.WriteNextAsync(j.leadership, j.newReplicaEntry(status)) //nolint:contextcheck // replication continues after the request
 }
 
-// entry is the record's of a status. It lasts as long as the reference that was answered,
-// though a node may have cut the journey's time: without it that would begin the
-// journey again.
-func (j *Journey) entry(b *record.Status) replica.Entry {
-	return replica.Entry{Body: b.Encode(), Expires: max(ceil(b.Expires), ceil(j.ref.Expires))}
+// newReplicaEntry encodes status as the content of the login's next record. The record lasts at
+// least as long as the submitted authId, even if a node shortened the login's timeout. Otherwise
+// that authId could start the login again.
+func (j *Journey) newReplicaEntry(status *record.Status) replica.Entry {
+	return replica.Entry{Body: status.Encode(), Expires: max(ceilUnix(status.Expires), ceilUnix(j.ref.Expires))}
 }

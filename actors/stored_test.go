@@ -206,7 +206,7 @@ func TestStoreAway(t *testing.T) {
 			t.Errorf("the same answers: %+v, %v", reply, err)
 		}
 	})
-	m := newMemberWith(t, time.Now, func(c *Config) { c.Stored = nil })
+	m := newMemberWith(t, time.Now, func(c *Config) { c.Tokens = nil })
 	inStore().choose(m)
 	first := m.start(t, "Steps")
 	_, err := m.answer(t, first.Ref, "demo")
@@ -377,7 +377,7 @@ func TestShortenedJourney(t *testing.T) {
 		if left := third.Ref.Expires.Sub(third.Ref.Started); left != time.Minute {
 			t.Fatalf("the journey has %v", left)
 		}
-		time.Sleep(time.Minute + replica.Grace + 2*time.Second)
+		time.Sleep(time.Minute + replica.ExpiryGrace + 2*time.Second)
 		_, err = m.answer(t, third.Ref, "yes")
 		wantGone(t, err)
 		_, err = m.answer(t, first.Ref, "other")

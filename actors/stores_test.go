@@ -135,7 +135,7 @@ func (m *memoryTokens) random(seed uint64, p float64, delay time.Duration) {
 
 func pass(ctx context.Context, d time.Duration) error {
 	if d > 0 {
-		shutdown.Rest(ctx, d)
+		shutdown.Sleep(ctx, d)
 	}
 	return ctx.Err()
 }

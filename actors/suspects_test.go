@@ -40,7 +40,7 @@ func TestFrozenOwnerIsAskedLast(t *testing.T) {
 		}
 		c.net.inject(nil)
 		time.Sleep(2 * time.Second)
-		if !other.peers.Trusted() {
+		if !other.peers.AllHealthy() {
 			t.Error("a member that answers is suspected")
 		}
 	})
@@ -75,20 +75,20 @@ func TestProbesAreCheap(t *testing.T) {
 	c := newCluster(t, 1)
 	m := c.members[0]
 	for i := range 1000 {
-		r := register.Begin(register.First("member-0"), nil, register.Set{"member-0"})
-		r.Expires, r.Body = time.Now().Add(time.Hour).Unix(), (&record.Status{Kind: record.Waits}).Encode()
+		r := register.FirstRecord(register.InitialEpoch("member-0"), nil, register.ReplicaSet{"member-0"})
+		r.Expires, r.Body = time.Now().Add(time.Hour).Unix(), (&record.Status{Kind: record.Waiting}).Encode()
 		if said := m.accepts(t, journey.ID{byte(i), byte(i >> 8)}, r); !said.OK {
 			t.Fatalf("%+v", said)
 		}
 	}
-	body, err := record.Encode(&record.Accept{})
+	body, err := record.Encode(&record.AcceptRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	allocations := testing.AllocsPerRun(1, func() {
 		c.see("member-0") // no figure is known of a new view
 		raw, err := m.Serve(t.Context(), "two", body)
-		if a, bad := record.DecodeAnswer(raw); err != nil || bad != nil || a.Err != nil {
+		if a, bad := record.DecodeResponse(raw); err != nil || bad != nil || a.Err != nil {
 			t.Errorf("answered %+v, %v", a, bad)
 		}
 	})

@@ -22,271 +22,282 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// suspended is what the store has of a suspended journey, under a hash of the
-// id that opens it, and sealed under that id: who has the store alone cannot go
-// on with it, or read what it says. It is never changed. What came of it stands
-// in the journey's own token, which follows Seq: whoever writes that has gone on
-// with the journey, and nobody else can any more.
+// suspendedState is the stored form of a suspended login. It is stored under a hash of the secret
+// ID in the resume link, and encrypted with a key derived from that ID, so access to the store is
+// not enough to read or resume it. It is never updated. Resuming writes the login's own token with
+// a compare-and-swap on Seq, so only one request can succeed.
 type suspendedState struct {
-	Journey    journey.ID `json:"journey"`
-	Realm      realm.Name `json:"realm"`
-	IndexType  string     `json:"indexType,omitempty"`
-	IndexValue string     `json:"indexValue,omitempty"`
-	Started    time.Time  `json:"started"`
-	Expires    time.Time  `json:"expires"` // the journey
-	Until      time.Time  `json:"until"`   // what can be resumed
-	// Seq and Index are of the journey's token as it was written when the journey
-	// was suspended; zero when it waited elsewhere.
+	Journey     journey.ID `json:"journey"`
+	Realm       realm.Name `json:"realm"`
+	IndexType   string     `json:"indexType,omitempty"`
+	IndexValue  string     `json:"indexValue,omitempty"`
+	Started     time.Time  `json:"started"`
+	Expires     time.Time  `json:"expires"` // when the login times out
+	ResumeUntil time.Time  `json:"until"`   // when the resume link expires
+	// Seq and Index identify the version of the login's token at the time of the suspension. They
+	// are zero if the login was not in the token store.
 	Seq   uint64 `json:"seq,omitempty"`
 	Index uint64 `json:"index,omitempty"`
-	// Bound says that the cookie is needed which was set then.
-	Bound bool `json:"bound,omitempty"`
-	// Allowlisted says that its steps carry AM's whitelist-state.
+	// BrowserBound is true if resuming requires the cookie that was set when the login was
+	// suspended.
+	BrowserBound bool `json:"bound,omitempty"`
+	// Allowlisted is true if the login's authIds carry a whitelist-state value, PingAM's replay
+	// protection.
 	Allowlisted bool `json:"allowlisted,omitempty"`
-	// State is as journey.State.Encode wrote it.
+	// State is the login's state, encoded with journey.State.Encode.
 	State []byte `json:"state"`
 }
 
-// suspending makes ids of suspended journeys, which nobody can make who does not
-// have the cluster's key.
-type suspending struct{ key []byte }
+// suspendSigner derives the secret IDs and browser cookies of suspended logins with an HMAC, so
+// they cannot be forged without the cluster's key.
+type suspendSigner struct{ key []byte }
 
-func newSuspending(secret []byte) (suspending, error) {
+func newSuspendSigner(secret []byte) (suspendSigner, error) {
 	key, err := hkdf.Key(sha256.New, secret, nil, "sojourn: ids of suspended journeys", sha256.Size)
-	return suspending{key}, err
+	return suspendSigner{key}, err
 }
 
-// suspendedLen is how many bytes an id has: as many as make 27 characters.
-const suspendedLen = 20
+// suspendIDBytes is the length of a suspension ID, which is 27 characters in base64url.
+const suspendIDBytes = 20
 
-func (s suspending) mark(about string, parts ...[]byte) string {
+// sign returns the HMAC-SHA256 of parts, truncated to suspendIDBytes and encoded as base64url.
+// purpose separates the uses of the key.
+func (s suspendSigner) sign(purpose string, parts ...[]byte) string {
 	mac := hmac.New(sha256.New, s.key)
-	mac.Write([]byte(about + "\x00"))
+	mac.Write([]byte(purpose + "\x00"))
 	for _, part := range parts {
 		mac.Write(part)
 	}
-	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:suspendedLen])
+	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:suspendIDBytes])
 }
 
-// Suspend implements journey.Suspending. The id is made, not drawn: a step that
-// is run again, here or elsewhere, is suspended under the id that the first run
-// has mailed.
-func (all *Journeys) DeriveID(id journey.ID, step uint32, answers [16]byte) journey.SuspendedID {
-	return journey.SuspendedID(all.suspending.mark("id", id[:], binary.BigEndian.AppendUint32(nil, step), answers[:]))
+// DeriveID returns the secret ID for the resume link of a login that is suspended at the given
+// step. The ID is an HMAC, not random, so a retry of the step on any member produces the link that
+// was already emailed.
+func (js *Journeys) DeriveID(id journey.ID, step uint32, answersDigest [16]byte) journey.SuspendedID {
+	return journey.SuspendedID(js.suspendSigner.sign("id", id[:], binary.BigEndian.AppendUint32(nil, step), answersDigest[:]))
 }
 
-// tokenOf names the token of an id.
-func tokenOf(id journey.SuspendedID) token.ID {
+// suspendedTokenID returns the key under which a suspended login is stored: a hash of its secret
+// ID.
+func suspendedTokenID(id journey.SuspendedID) token.ID {
 	sum := sha256.Sum256([]byte(id))
 	return token.ID(sum[:16])
 }
 
-// proof is the cookie by which a browser shows that a journey was suspended in it.
-func (s suspending) proof(id journey.SuspendedID) node.Cookie {
+// browserCookie returns the cookie that proves that a resume link is opened in the browser in which
+// the login was suspended.
+func (s suspendSigner) browserCookie(id journey.SuspendedID) node.Cookie {
 	return node.Cookie{
-		Name: id.CookieName(), Value: s.mark("cookie", []byte(id)),
+		Name: id.CookieName(), Value: s.sign("cookie", []byte(id)),
 		SameSite: "lax", HTTPOnly: true,
 	}
 }
 
-// suspends makes what came of a step a suspension: the client is shown what the
-// node says, with the cookie that the realm may want.
-func (j *Journey) suspends(at journey.Suspended) {
+// setSuspendedPrompt makes the suspending node's message the reply of this step. If the realm
+// allows resuming only in the same browser, it adds the cookie that identifies the browser.
+func (j *Journey) setSuspendedPrompt(suspension journey.Suspended) {
 	if j.settings.ResumeInSameBrowser {
-		cookie := j.all.suspending.proof(j.all.DeriveID(j.id, j.step, j.digest))
+		cookie := j.journeys.suspendSigner.browserCookie(j.journeys.DeriveID(j.id, j.step, j.digest))
 		cookie.Secure = j.settings.Deployment.Cookies.Secure
-		cookie.MaxAge = max(time.Second, at.Until.Sub(j.env.Now)).Truncate(time.Second)
-		at.Cookies = append(slices.Clip(at.Cookies), cookie)
-		j.state.Asked.Cookies = at.Cookies
+		cookie.MaxAge = max(time.Second, suspension.Until.Sub(j.env.Now)).Truncate(time.Second)
+		suspension.Cookies = append(slices.Clip(suspension.Cookies), cookie)
+		j.state.Asked.Cookies = suspension.Cookies
 	}
-	j.ask = &at.Ask
+	j.ask = &suspension.Ask
 }
 
-// storeSuspended stores a journey that its record says is suspended. It is done before
-// anybody is told, and again by whoever tells it again: it makes no difference.
-func (j *Journey) storeSuspended(ctx context.Context, b *record.Status) error {
-	if j.all.config.Stored == nil {
+// storeSuspended encrypts a suspended login's state and writes it to the replicated store, which
+// activates the resume link. It must run before the reply is sent. It is idempotent, so a retry
+// calls it again.
+func (j *Journey) storeSuspended(ctx context.Context, status *record.Status) error {
+	if j.journeys.config.Tokens == nil {
 		return errNoStore
 	}
-	state, err := b.Waiting()
+	state, err := status.DecodeState()
 	if err != nil {
 		return err
 	}
-	if state.Suspended == nil || !j.all.config.Now().Before(state.Suspended.Until) {
-		return nil // nobody could resume it
+	if state.Suspended == nil || !j.journeys.config.Now().Before(state.Suspended.Until) {
+		return nil // there is no valid resume link, so the state is not needed
 	}
-	if err := mayWait(ctx); err != nil {
+	if err := checkMayBlock(ctx); err != nil {
 		return err
 	}
-	id := j.all.DeriveID(j.id, b.Step-1, b.Digest)
-	kept := suspendedState{
+	id := j.journeys.DeriveID(j.id, status.Step-1, status.Digest)
+	saved := suspendedState{
 		Journey: j.id, Realm: j.ref.Realm, IndexType: j.ref.IndexType, IndexValue: j.ref.IndexValue,
-		Started: state.Started, Expires: b.Expires, Until: state.Suspended.Until,
-		Bound: j.settings.ResumeInSameBrowser, Allowlisted: j.ref.Allowlist != [16]byte{}, State: b.State,
+		Started: state.Started, Expires: status.Expires, ResumeUntil: state.Suspended.Until,
+		BrowserBound: j.settings.ResumeInSameBrowser, Allowlisted: j.ref.Allowlist != [16]byte{}, State: status.State,
 	}
-	if j.version != nil {
-		kept.Seq, kept.Index = j.version.Seq, j.version.Index
+	if j.storedToken != nil {
+		saved.Seq, saved.Index = j.storedToken.Seq, j.storedToken.Index
 	}
-	plain, err := json.Marshal(kept)
+	plaintext, err := json.Marshal(saved)
 	if err != nil {
 		return fmt.Errorf("encode a suspended login: %w", err)
 	}
-	p := token.Put{Kind: token.Suspended, ID: tokenOf(id), Expires: kept.Until.Add(replica.Grace)}
-	own, err := j.all.sealer.Under(string(id))
+	put := token.Put{Kind: token.Suspended, ID: suspendedTokenID(id), Expires: saved.ResumeUntil.Add(replica.ExpiryGrace)}
+	sealer, err := j.journeys.sealer.WithSalt(string(id))
 	if err == nil {
-		p.Body, err = own.Seal(p.Kind, p.ID, plain)
+		put.Body, err = sealer.Seal(put.Kind, put.ID, plaintext)
 	}
 	if err != nil {
 		return err
 	}
-	if len(p.Body) > token.MaxBodyBytes {
-		return fmt.Errorf("a suspended login of %d bytes is too large to store", len(p.Body))
+	if len(put.Body) > token.MaxBodyBytes {
+		return fmt.Errorf("a suspended login of %d bytes is too large to store", len(put.Body))
 	}
-	if !j.all.admission.add(p.Expires) {
-		return errManyIn
+	if !j.journeys.admission.tryAdd(put.Expires) {
+		return errStoreFull
 	}
-	_, won, err := j.all.config.Stored.PutToken(ctx, p)
-	j.all.admission.settle(p, won, err)
+	_, swapped, err := j.journeys.config.Tokens.PutToken(ctx, put)
+	j.journeys.admission.undoIfNotCreated(put, swapped, err)
 	switch {
 	case err != nil:
 		return unavailable.FromContextError(err)
-	case won:
-		j.all.counts.suspended.Add(1)
-		j.all.logger.Debug("journey suspended", "realm", j.ref.Realm, "journey", j.id, "until", kept.Until)
+	case swapped:
+		j.journeys.counts.suspended.Add(1)
+		j.journeys.logger.Debug("journey suspended", "realm", j.ref.Realm, "journey", j.id, "until", saved.ResumeUntil)
 	}
 	return nil
 }
 
-// back is a suspended journey that somebody comes back to.
-type back struct {
+// suspendedLogin is a suspended login that was loaded from the store and decrypted, to be resumed.
+type suspendedLogin struct {
 	suspendedState
-	waiting journey.State
-	stored  token.Token
+	state journey.State
+	token token.Token
 }
 
-// returning is the request of somebody who comes back to a suspended journey. It is
-// journey.ErrSuspended if that cannot be gone on with, or not by who asks for it.
-func (all *Journeys) returning(ctx context.Context, r journey.ResumeSuspendedRequest) (*resumeMessage, error) {
-	kept, err := all.suspended(ctx, r)
+// newResumeMessage loads the suspended login that a resume link refers to, and builds the message
+// that continues it in the token store. It returns journey.ErrCannotResume if the link is not valid
+// for this request.
+func (js *Journeys) newResumeMessage(ctx context.Context, req journey.ResumeSuspendedRequest) (*resumeMessage, error) {
+	saved, err := js.loadSuspended(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	m := &resumeMessage{suspended: kept}
+	m := &resumeMessage{suspended: saved}
 	m.Request = journey.ResumeRequest{
 		Ref: journey.Ref{
-			Journey: kept.Journey, Step: kept.waiting.Step, Realm: kept.Realm, IndexType: kept.IndexType, IndexValue: kept.IndexValue,
-			Started: kept.Started, Expires: kept.Expires, Store: realm.CTS, Index: kept.Index,
+			Journey: saved.Journey, Step: saved.state.Step, Realm: saved.Realm, IndexType: saved.IndexType, IndexValue: saved.IndexValue,
+			Started: saved.Started, Expires: saved.Expires, Store: realm.CTS, Index: saved.Index,
 		},
-		Request: r.Request, Session: r.Session,
+		Request: req.Request, Session: req.Session,
 	}
-	if kept.Allowlisted {
-		all.list(&m.Request.Ref)
+	if saved.Allowlisted {
+		js.setAllowlistValue(&m.Request.Ref)
 	}
-	m.Digest = all.digester.Sum([]byte(r.ID)) // of every try: effects are done once
+	m.Digest = js.digester.HashBytes([]byte(req.ID)) // every attempt has the same digest, so side effects are deduplicated
 	return m, nil
 }
 
-// suspended reads a suspended journey, if the one who asks for it may have it.
-func (all *Journeys) suspended(ctx context.Context, r journey.ResumeSuspendedRequest) (*back, error) {
-	if raw, err := base64.RawURLEncoding.Strict().DecodeString(string(r.ID)); err != nil || len(raw) != suspendedLen {
+// loadSuspended reads and decrypts the suspended login that a resume link refers to. It returns
+// journey.ErrCannotResume if the link is unknown, used, expired or for another realm, or if a
+// required browser cookie is missing.
+func (js *Journeys) loadSuspended(ctx context.Context, req journey.ResumeSuspendedRequest) (*suspendedLogin, error) {
+	if raw, err := base64.RawURLEncoding.Strict().DecodeString(string(req.ID)); err != nil || len(raw) != suspendIDBytes {
 		return nil, journey.ErrCannotResume
 	}
-	if all.config.Stored == nil {
+	if js.config.Tokens == nil {
 		return nil, errNoStore
 	}
-	t, err := all.config.Stored.Token(ctx, token.Suspended, tokenOf(r.ID), 0)
+	t, err := js.config.Tokens.Token(ctx, token.Suspended, suspendedTokenID(req.ID), 0)
 	switch {
 	case errors.Is(err, token.ErrNotFound):
 		return nil, journey.ErrCannotResume
 	case err != nil:
 		return nil, unavailable.FromContextError(err)
-	case len(t.Body) == 0: // used
+	case len(t.Body) == 0: // an empty body means that the resume link was already used
 		return nil, journey.ErrCannotResume
 	}
-	kept, err := all.unseal(r.ID, t)
+	saved, err := js.decryptSuspended(req.ID, t)
 	if err != nil {
 		return nil, fmt.Errorf("decode a suspended login: %w", err)
 	}
-	proof := all.suspending.proof(r.ID)
-	shown := kept.Bound && slices.ContainsFunc(r.Request.Cookies(proof.Name), func(value string) bool {
-		return hmac.Equal([]byte(value), []byte(proof.Value))
+	cookie := js.suspendSigner.browserCookie(req.ID)
+	hasCookie := saved.BrowserBound && slices.ContainsFunc(req.Request.Cookies(cookie.Name), func(value string) bool {
+		return hmac.Equal([]byte(value), []byte(cookie.Value))
 	})
-	if kept.Realm != r.Realm || !all.config.Now().Before(kept.Until) || kept.Bound && !shown {
+	if saved.Realm != req.Realm || !js.config.Now().Before(saved.ResumeUntil) || saved.BrowserBound && !hasCookie {
 		return nil, journey.ErrCannotResume
 	}
-	return kept, nil
+	return saved, nil
 }
 
-func (all *Journeys) unseal(id journey.SuspendedID, t token.Token) (*back, error) {
-	own, err := all.sealer.Under(string(id))
+// decryptSuspended decrypts and decodes the stored token of a suspended login, with the key derived
+// from its secret ID.
+func (js *Journeys) decryptSuspended(id journey.SuspendedID, t token.Token) (*suspendedLogin, error) {
+	sealer, err := js.sealer.WithSalt(string(id))
 	if err != nil {
 		return nil, err
 	}
-	plain, err := own.Open(t)
+	plaintext, err := sealer.Open(t)
 	if err != nil {
 		return nil, err
 	}
-	kept := &back{stored: t}
-	if err := json.Unmarshal(plain, &kept.suspendedState); err != nil {
+	saved := &suspendedLogin{token: t}
+	if err := json.Unmarshal(plaintext, &saved.suspendedState); err != nil {
 		return nil, err
 	}
-	kept.waiting, err = journey.Decode(kept.State)
-	return kept, err
+	saved.state, err = journey.Decode(saved.State)
+	return saved, err
 }
 
-// comeBack takes a suspended journey to where its node is called again, unless
-// somebody has come back to it before.
-func (j *Journey) comeBack(ctx context.Context) error {
-	kept := j.suspended
-	if j.version.Seq != kept.Seq {
+// restoreSuspended restores a suspended login's state, so that the node that suspended it runs
+// again. It returns journey.ErrCannotResume if another request has already resumed the login.
+func (j *Journey) restoreSuspended(ctx context.Context) error {
+	saved := j.suspended
+	if j.storedToken.Seq != saved.Seq {
 		return journey.ErrCannotResume
 	}
-	j.body = record.Status{Kind: record.Waits, Step: j.step, Expires: j.ref.Expires, Replicas: j.replicas}
-	j.state = kept.waiting
-	return j.prepare(ctx)
+	j.status = record.Status{Kind: record.Waiting, Step: j.step, Expires: j.ref.Expires, ReplicaCount: j.replicaCount}
+	j.state = saved.state
+	return j.loadPlan(ctx)
 }
 
-// clearTime bounds the time that this takes.
-const clearTime = 5 * time.Second
+// deleteSuspendedTimeout limits the background deletion of a resumed login's suspended state.
+const deleteSuspendedTimeout = 5 * time.Second
 
-// resumed notes that a request of returning was answered: what was suspended is taken from the
-// store. If that fails it stays until it expires, of no use to anybody.
-func (all *Journeys) resumed(id journey.SuspendedID, m *resumeMessage) {
-	kept := m.suspended
-	all.logger.Debug("journey resumed", "realm", kept.Realm, "journey", kept.Journey)
-	p := token.Put{Kind: token.Suspended, ID: tokenOf(id), Seq: kept.stored.Seq, Expires: kept.stored.Expires}
-	all.running.Go(func() {
-		if _, _, err := all.config.Stored.PutToken(all.running.Until(time.Now().Add(clearTime)), p); err != nil {
-			all.logger.Debug("cannot delete the stored state of a resumed login", "journey", kept.Journey, "err", err)
+// deleteSuspended clears the stored state of a resumed login in the background. If that fails, the
+// state remains until it expires, but cannot be used again.
+func (js *Journeys) deleteSuspended(id journey.SuspendedID, m *resumeMessage) {
+	saved := m.suspended
+	js.logger.Debug("journey resumed", "realm", saved.Realm, "journey", saved.Journey)
+	put := token.Put{Kind: token.Suspended, ID: suspendedTokenID(id), Seq: saved.token.Seq, Expires: saved.token.Expires}
+	js.tasks.Go(func() {
+		if _, _, err := js.config.Tokens.PutToken(js.tasks.ContextUntil(time.Now().Add(deleteSuspendedTimeout)), put); err != nil {
+			js.logger.Debug("cannot delete the stored state of a resumed login", "journey", saved.Journey, "err", err)
 		}
 	})
 }
 
-// comes reports whether a step is somebody's who comes back to a suspended journey.
-func (j *Journey) comes() bool { return j.suspended != nil }
+// isResuming reports whether the current step continues a suspended login from its resume link.
+func (j *Journey) isResuming() bool { return j.suspended != nil }
 
-// ResumeSuspended goes on with a suspended journey, from any member and browser
-// that the realm allows, once. It is journey.ErrSuspended for an id that is not
-// known, was used or has expired; after a *unavailable.Error the id may
-// still be good. Other errors are those of Resume.
-func (all *Journeys) ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error) {
-	if !all.running.Enter() {
+// ResumeSuspended continues a suspended login from its resume link, on any member. A link works
+// only once. The error is journey.ErrCannotResume if the link is unknown, used or expired, or needs
+// a different browser. After an *unavailable.Error, the link may still be valid. Other errors are
+// the same as for Resume.
+func (js *Journeys) ResumeSuspended(ctx context.Context, req journey.ResumeSuspendedRequest) (journey.Reply, error) {
+	if !js.tasks.Enter() {
 		return journey.Reply{}, errClosing
 	}
-	defer all.running.Leave()
-	m, err := all.returning(ctx, r)
-	var a record.Answer
+	defer js.tasks.Leave()
+	m, err := js.newResumeMessage(ctx, req)
+	var resp record.Response
 	if err == nil {
-		m.stepOptions = all.stepOptions(ctx)
-		a = all.here(ctx, m)
-		err = a.Err
+		m.stepOptions = js.newStepOptions(ctx)
+		resp = js.executeLocally(ctx, m)
+		err = resp.Err
 	}
 	switch {
 	case errors.Is(err, journey.ErrCannotResume):
-		all.counts.notResumed.Add(1)
+		js.counts.notResumed.Add(1)
 	case err == nil:
-		all.counts.resumed.Add(1)
-		all.resumed(r.ID, m) //nolint:contextcheck // goes on after the request
+		js.counts.resumed.Add(1)
+		js.deleteSuspended(req.ID, m) //nolint:contextcheck // the deletion continues after the request
 	}
-	return a.Reply, all.final(err)
+	return resp.Reply, js.clientError(err)
 }

@@ -13,171 +13,178 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Stored is the part of the replicated store in which journeys are kept. What
-// one member has written, every member finds.
-type Stored interface {
-	// Token returns the token as this member knows it, not older than the log's
-	// index. That there is none (token.ErrNotFound) is certain as of that index,
-	// or as of now for an index of zero, which costs a write.
-	Token(ctx context.Context, k token.Kind, id token.ID, index uint64) (token.Token, error)
-	// LatestToken is the token as it was acknowledged last, at whatever member. It costs
-	// a write.
-	LatestToken(ctx context.Context, k token.Kind, id token.ID) (token.Token, error)
-	// PutToken replaces the token if it is the one that p names, and says whether
-	// it did and what is there now. Asked again with the same body it has won
-	// again. It is token.ErrNotFound when what was to be replaced has ended; a
-	// *unavailable.Error may mean that it was done.
-	PutToken(ctx context.Context, p token.Put) (now token.Token, won bool, err error)
+// TokenBackend is the part of the Raft-replicated store that holds logins in progress, as tokens.
+// Every member can read what another has written.
+type TokenBackend interface {
+	// Token reads a token from this member's copy of the store, after waiting for the given Raft
+	// log index. token.ErrNotFound is accurate as of that index. With index zero it is accurate as
+	// of now, which costs a write.
+	Token(ctx context.Context, kind token.Kind, id token.ID, index uint64) (token.Token, error)
+	// LatestToken returns the latest version of a token that any member has acknowledged. This
+	// linearizable read costs a write.
+	LatestToken(ctx context.Context, kind token.Kind, id token.ID) (token.Token, error)
+	// PutToken is a compare-and-swap: it writes the token if its sequence number is still put.Seq,
+	// and returns the current token. Repeating a successful call with the same body succeeds again.
+	// The error is token.ErrNotFound if the token to replace no longer exists. After an
+	// *unavailable.Error, the write may have happened.
+	PutToken(ctx context.Context, put token.Put) (current token.Token, swapped bool, err error)
 }
 
-// tokenStore keeps journeys in the replicated store, each as one token. Any member
-// works a step on what it reads there and writes what came of it in place of
-// that. Whoever is overtaken meanwhile reads again.
+// tokenStore is the loginStore that holds each login as one token in the Raft-replicated store. It
+// uses optimistic concurrency: any member reads the token, runs the step, and writes the result
+// with a compare-and-swap.
 type tokenStore struct{}
 
-// version is a journey's token as it was read or written last; a Seq of zero says
-// that there is none.
-type version struct {
+// loginToken is a login's token as this step last read or wrote it. A Seq of zero means that the
+// token does not exist yet.
+type loginToken struct {
 	token.Token
-	body []byte // opened
+	plaintext []byte // the decrypted Body of the token
 }
 
 var (
-	errNoStore = &unavailable.Error{Reason: "this member has no store for logins in progress", RetryAfter: 5 * time.Second}
-	errManyIn  = &unavailable.Error{Reason: "too many logins in progress in the store", RetryAfter: 5 * time.Second}
+	errNoStore   = &unavailable.Error{Reason: "this member has no store for logins in progress", RetryAfter: 5 * time.Second}
+	errStoreFull = &unavailable.Error{Reason: "too many logins in progress in the store", RetryAfter: 5 * time.Second}
 )
 
-func (k tokenStore) begin(j *Journey) { j.version = &version{} }
+func (s tokenStore) initNew(j *Journey) { j.storedToken = &loginToken{} }
 
-// find reads the journey's token. If there is none of the write that the
-// reference names, the journey has ended; if it names none, nobody has answered
-// the journey yet, as far as this member knows. If somebody has, the write tells.
-func (k tokenStore) find(ctx context.Context, j *Journey) error {
-	if j.all.config.Stored == nil {
+// fetch reads the login's token, at least as recent as the write that the authId names. If the
+// token is missing, the login has ended, unless the request is for its first page or resumes it
+// from another store. A stale read is safe in those cases, because the later compare-and-swap
+// detects it.
+func (s tokenStore) fetch(ctx context.Context, j *Journey) error {
+	if j.journeys.config.Tokens == nil {
 		return errNoStore
 	}
-	if err := mayWait(ctx); err != nil {
+	if err := checkMayBlock(ctx); err != nil {
 		return err
 	}
-	t, err := j.all.config.Stored.Token(ctx, token.Journey, token.ID(j.id), max(j.ref.Index, known))
+	t, err := j.journeys.config.Tokens.Token(ctx, token.Journey, token.ID(j.id), max(j.ref.Index, anyLogIndex))
 	switch {
-	case errors.Is(err, token.ErrNotFound) && (len(j.ref.Trace) > 0 || j.comes() && j.suspended.Seq == 0):
-		j.version = &version{}
+	case errors.Is(err, token.ErrNotFound) && (len(j.ref.Trace) > 0 || j.isResuming() && j.suspended.Seq == 0):
+		j.storedToken = &loginToken{}
 		return nil
-	case errors.Is(err, token.ErrNotFound) && j.comes():
+	case errors.Is(err, token.ErrNotFound) && j.isResuming():
 		return journey.ErrCannotResume
 	case errors.Is(err, token.ErrNotFound):
 		return journey.ErrGone
 	case err != nil:
 		return unavailable.FromContextError(err)
 	}
-	return k.learn(j, t)
+	return s.setCurrentToken(j, t)
 }
 
-// known is an index that every member has: of what is as of that nobody has to
-// be certain.
-const known = 1
+// anyLogIndex is a Raft log index that every member has applied. Reading at this index neither
+// waits nor confirms that a missing token is really absent.
+const anyLogIndex = 1
 
-// learn takes a token for the newest one.
-func (k tokenStore) learn(j *Journey, t token.Token) error {
-	raw, err := j.all.sealer.Open(t)
+// setCurrentToken decrypts t and stores it in j as the login's newest record.
+func (s tokenStore) setCurrentToken(j *Journey, t token.Token) error {
+	raw, err := j.journeys.sealer.Open(t)
 	if err != nil {
 		return fmt.Errorf("the token of a journey: %w", err)
 	}
-	j.version = &version{t, raw}
+	j.storedToken = &loginToken{t, raw}
 	return nil
 }
 
-func (k tokenStore) newest(j *Journey) ([]byte, bool) { return j.version.body, j.version.Seq > 0 }
+func (s tokenStore) latestBody(j *Journey) ([]byte, bool) {
+	return j.storedToken.plaintext, j.storedToken.Seq > 0
+}
 
-// confirm has nothing to do: what is in the store is committed.
-func (k tokenStore) confirm(context.Context, *Journey) error { return nil }
+// ensureCommitted does nothing, because every token that is read from the Raft-replicated store is
+// committed.
+func (s tokenStore) ensureCommitted(context.Context, *Journey) error { return nil }
 
-// choose writes whose answers the session is made of. The start of a journey
-// has no rival: nobody else knows of it.
-func (k tokenStore) choose(ctx context.Context, j *Journey) error {
-	if j.start != nil || j.body.Taken {
+// commitAnswers writes the digest of the final answers to the login's token before the session is
+// created. A login that finishes in its first request skips this, because no other request can
+// compete with it.
+func (s tokenStore) commitAnswers(ctx context.Context, j *Journey) error {
+	if j.start != nil || j.status.AnswersChosen {
 		return nil
 	}
-	b := j.body
-	if j.version.Seq == 0 {
-		b = record.Status{Kind: record.Waits, Step: j.step, Expires: j.ref.Expires, Replicas: j.replicas}
+	status := j.status
+	if j.storedToken.Seq == 0 {
+		status = record.Status{Kind: record.Waiting, Step: j.step, Expires: j.ref.Expires, ReplicaCount: j.replicaCount}
 	}
-	b.Taken, b.Chosen = true, j.digest
-	return k.put(ctx, j, &b)
+	status.AnswersChosen, status.ChosenDigest = true, j.digest
+	return s.put(ctx, j, &status)
 }
 
-func (k tokenStore) commit(ctx context.Context, j *Journey, b *record.Status) error {
-	return k.put(ctx, j, b)
+func (s tokenStore) commit(ctx context.Context, j *Journey, status *record.Status) error {
+	return s.put(ctx, j, status)
 }
 
-// noteTime bounds how long a reply waits for its end to be written.
-const noteTime = 500 * time.Millisecond
+// finalWriteTimeout limits how long the reply to a successful login waits for its final record to
+// be written.
+const finalWriteTimeout = 500 * time.Millisecond
 
-// note writes the end, so that a repeat has not to be worked again. It may fail:
-// the answers that have made the session are chosen, and make it the same again.
-func (k tokenStore) note(ctx context.Context, j *Journey, b *record.Status) {
-	ctx, cancel := context.WithTimeout(ctx, noteTime)
+// writeBestEffort writes a successful login's final record, so that a retry need not run the step
+// again. A failure is only logged, because the answers are already committed and a retry produces
+// the same session.
+func (s tokenStore) writeBestEffort(ctx context.Context, j *Journey, status *record.Status) {
+	ctx, cancel := context.WithTimeout(ctx, finalWriteTimeout)
 	defer cancel()
-	if err := k.put(ctx, j, b); err != nil && !errors.Is(err, errOvertaken) {
-		j.all.logger.Debug("the end of a journey was not stored", "journey", j.id, "err", err)
+	if err := s.put(ctx, j, status); err != nil && !errors.Is(err, errWriteConflict) {
+		j.journeys.logger.Debug("the end of a journey was not stored", "journey", j.id, "err", err)
 	}
 }
 
-// put replaces the journey's token. Its error is errOvertaken when that is
-// another by now, which is the newest then.
-func (k tokenStore) put(ctx context.Context, j *Journey, b *record.Status) error {
-	if j.all.config.Stored == nil {
+// put encrypts status and writes it as the login's token with a compare-and-swap. If another
+// request has changed the token, put loads the new token into j and returns errWriteConflict.
+func (s tokenStore) put(ctx context.Context, j *Journey, status *record.Status) error {
+	if j.journeys.config.Tokens == nil {
 		return errNoStore
 	}
-	now := j.all.config.Now()
-	if b.Kind.Ends() { // the reply is not given for longer
-		ended := *b
-		ended.Expires = now.Add(replica.ReplyGrace)
-		b = &ended
+	now := j.journeys.config.Now()
+	if status.Kind.IsFinal() { // retries get a finished login's reply only for a short time
+		ended := *status
+		ended.Expires = now.Add(replica.ReplyRetention)
+		status = &ended
 	}
-	p := token.Put{Kind: token.Journey, ID: token.ID(j.id), Seq: j.version.Seq, Expires: k.lasts(j, b)}
-	raw := b.Encode()
+	put := token.Put{Kind: token.Journey, ID: token.ID(j.id), Seq: j.storedToken.Seq, Expires: s.tokenExpiry(j, status)}
+	raw := status.Encode()
 	var err error
-	if p.Body, err = j.all.sealer.Seal(p.Kind, p.ID, raw); err != nil {
+	if put.Body, err = j.journeys.sealer.Seal(put.Kind, put.ID, raw); err != nil {
 		return err
 	}
-	if len(p.Body) > token.MaxBodyBytes {
-		return fmt.Errorf("a login of %d bytes is too large to store", len(p.Body))
+	if len(put.Body) > token.MaxBodyBytes {
+		return fmt.Errorf("a login of %d bytes is too large to store", len(put.Body))
 	}
-	if p.Seq == 0 && !j.all.admission.add(p.Expires) {
-		return errManyIn
+	if put.Seq == 0 && !j.journeys.admission.tryAdd(put.Expires) {
+		return errStoreFull
 	}
-	t, won, err := j.all.config.Stored.PutToken(ctx, p)
-	j.all.admission.settle(p, won, err)
+	t, swapped, err := j.journeys.config.Tokens.PutToken(ctx, put)
+	j.journeys.admission.undoIfNotCreated(put, swapped, err)
 	switch {
 	case errors.Is(err, token.ErrNotFound):
 		return journey.ErrGone
 	case err != nil:
 		return unavailable.FromContextError(err)
-	case won:
-		if p.Seq > 0 {
-			j.all.admission.move(j.version.Expires, p.Expires)
+	case swapped:
+		if put.Seq > 0 {
+			j.journeys.admission.changeExpiry(j.storedToken.Expires, put.Expires)
 		}
-		j.version = &version{token.Token{Kind: p.Kind, ID: p.ID, Seq: t.Seq, Index: t.Index, Expires: p.Expires}, raw}
+		j.storedToken = &loginToken{token.Token{Kind: put.Kind, ID: put.ID, Seq: t.Seq, Index: t.Index, Expires: put.Expires}, raw}
 		return nil
 	}
-	if err := k.learn(j, t); err != nil {
+	if err := s.setCurrentToken(j, t); err != nil {
 		return err
 	}
-	return errOvertaken
+	return errWriteConflict
 }
 
-// lasts is until when a token is stored: as long as any reference to the journey
-// that was given out may be used, and longer by what clocks may differ. What is
-// missing could be begun again.
-func (k tokenStore) lasts(j *Journey, b *record.Status) time.Time {
-	end := j.ref.Expires
-	if !b.Kind.Ends() && b.Expires.After(end) {
-		end = b.Expires
+// tokenExpiry returns when the login's token may be deleted: after every issued authId has expired,
+// plus a margin for clock skew. If the token were deleted earlier, a client could resubmit the
+// first page and start the login again.
+func (s tokenStore) tokenExpiry(j *Journey, status *record.Status) time.Time {
+	expiry := j.ref.Expires
+	if !status.Kind.IsFinal() && status.Expires.After(expiry) {
+		expiry = status.Expires
 	}
-	if end = end.Add(replica.Grace); end.Before(j.version.Expires) {
-		return j.version.Expires
+	if expiry = expiry.Add(replica.ExpiryGrace); expiry.Before(j.storedToken.Expires) {
+		return j.storedToken.Expires
 	}
-	return end
+	return expiry
 }

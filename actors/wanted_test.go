@@ -148,7 +148,7 @@ func TestWanted(t *testing.T) {
 		}
 	}
 	chosen := m.wants(t, reaches).Ref
-	name, _ := record.DecodeTrace(chosen.Trace, m.replicas.Name)
+	name, _ := record.DecodeTrace(chosen.Trace, m.replicas.InternMemberID)
 	if _, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: name.Tree}); !errors.Is(err, journey.ErrNoTree) {
 		t.Errorf("the name of a choice as that of a tree: %v", err)
 	}

@@ -119,7 +119,7 @@ type actorOptions struct {
 // becomes the leader.
 func newActor(opts actorOptions) *Actor {
 	a := &Actor{opts: opts, locks: newStripedLocks(), system: actorsystem.New(opts.Log), drained: make(chan struct{})}
-	a.self = a.system.Root.Spawn(actorsystem.Props(func() actor.Actor { return a }))
+	a.self = a.system.Root.Spawn(actorsystem.InlineProps(func() actor.Actor { return a }))
 	return a
 }
 

@@ -9,109 +9,111 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// gatherTime is how long a copy that no reply waits for is held back at most.
-const gatherTime = 10 * time.Millisecond
+// maxBatchDelay is the longest time that a replica write is delayed for batching.
+const maxBatchDelay = 10 * time.Millisecond
 
-// gathering holds back copies of records that are on nobody's way to an answer: a
-// majority decides, and the replicas beyond it are told a moment later, in one message
-// for all journeys. A message costs many times what a copy in it does.
-type gathering struct {
-	rs    *Replicas
-	timer *time.Timer // runs while something is held
+// writeBatcher batches the replica writes that no reply waits for. A majority commits a record
+// immediately, and the remaining replicas receive it slightly later, in one message with the
+// records of other logins. A message costs far more than an additional record in it.
+type writeBatcher struct {
+	replicas *Replicas
+	timer    *time.Timer // calls flush; runs while writes are pending
 
-	mu    sync.Mutex
-	held  []spare
-	bytes int
+	mu      sync.Mutex
+	pending []delayedWrite
+	bytes   int
 }
 
-// spare is a copy that is held back.
-type spare struct {
+// delayedWrite is one record that waits in a writeBatcher to be sent to one member.
+type delayedWrite struct {
 	to       placement.MemberID
 	proposal proposal
-	raw      []byte
+	encoded  []byte
 	done     func(batchResult)
 }
 
-func newGathering(rs *Replicas) *gathering {
-	g := &gathering{rs: rs}
-	g.timer = time.AfterFunc(gatherTime, g.send)
-	return g
+func newWriteBatcher(rs *Replicas) *writeBatcher {
+	b := &writeBatcher{replicas: rs}
+	b.timer = time.AfterFunc(maxBatchDelay, b.flush)
+	return b
 }
 
-// add holds a record's copies for some members. It does not wait; done is called with
-// what came of each, and must not wait either.
-func (g *gathering) add(to register.Set, p proposal, raw []byte, done func(batchResult)) {
+// add queues a record for delayed delivery to the members in to, without blocking. done is called
+// with each member's result, and must not block.
+func (b *writeBatcher) add(to register.ReplicaSet, p proposal, encoded []byte, done func(batchResult)) {
 	if len(to) == 0 {
 		return
 	}
-	g.mu.Lock()
-	if len(g.held) == 0 {
-		g.rs.config.Running.Begin() // until they are sent
-		g.timer.Reset(gatherTime)
+	b.mu.Lock()
+	if len(b.pending) == 0 {
+		b.replicas.config.Tasks.BeginTask() // shutdown waits until flush has sent the writes
+		b.timer.Reset(maxBatchDelay)
 	}
 	for _, m := range to {
-		g.held = append(g.held, spare{m, p, raw, done})
-		g.bytes += len(raw)
+		b.pending = append(b.pending, delayedWrite{m, p, encoded, done})
+		b.bytes += len(encoded)
 	}
-	full := g.bytes >= maxParcel
-	g.mu.Unlock()
+	full := b.bytes >= maxBatchBytes
+	b.mu.Unlock()
 	if full {
-		g.send()
+		b.flush()
 	}
 }
 
-// send sends what is held, and does not wait.
-func (g *gathering) send() {
-	g.mu.Lock()
-	held := g.held
-	g.held, g.bytes = nil, 0
-	g.mu.Unlock()
-	if len(held) == 0 {
+// flush sends all pending replica writes, in one message per member. It does not wait for the
+// responses.
+func (b *writeBatcher) flush() {
+	b.mu.Lock()
+	pending := b.pending
+	b.pending, b.bytes = nil, 0
+	b.mu.Unlock()
+	if len(pending) == 0 {
 		return
 	}
-	defer g.rs.config.Running.End()
+	defer b.replicas.config.Tasks.EndTask()
 	var (
-		list    = make([]proposal, len(held))
-		raw     = make([][]byte, len(held))
-		parcels []batch
+		proposals = make([]proposal, len(pending))
+		encoded   = make([][]byte, len(pending))
+		batches   []batch
 	)
-	for i, s := range held {
-		list[i], raw[i] = s.proposal, s.raw
-		at := slices.IndexFunc(parcels, func(p batch) bool { return p.to == s.to })
+	for i, w := range pending {
+		proposals[i], encoded[i] = w.proposal, w.encoded
+		at := slices.IndexFunc(batches, func(p batch) bool { return p.to == w.to })
 		if at < 0 {
-			at = len(parcels)
-			parcels = append(parcels, batch{to: s.to})
+			at = len(batches)
+			batches = append(batches, batch{to: w.to})
 		}
-		parcels[at].which = append(parcels[at].which, i)
+		batches[at].indexes = append(batches[at].indexes, i)
 	}
-	g.rs.send(parcels, list, raw, func(got batchResult) {
-		for k, i := range got.which {
-			one := batchResult{batch: batch{to: got.to, which: []int{0}}}
-			if got.accepted != nil {
-				one.accepted = got.accepted[k : k+1]
+	b.replicas.sendBatches(batches, proposals, encoded, func(result batchResult) {
+		for k, i := range result.indexes {
+			single := batchResult{batch: batch{to: result.to, indexes: []int{0}}}
+			if result.accepted != nil {
+				single.accepted = result.accepted[k : k+1]
 			}
-			held[i].done(one)
+			pending[i].done(single)
 		}
 	})
 }
 
-// prompt returns the first batches of a record that make a majority with this member,
-// and has the others gathered. While any member is in doubt all go at once.
-func (g *gathering) prompt(parcels []batch, p proposal, raw []byte, done func(batchResult)) []batch {
-	if !g.rs.Peers.Trusted() {
-		return parcels
+// delayBeyondQuorum splits the writes of one record. It returns the first batches, which form a
+// quorum with this member and must be sent now, and queues the rest for delayed delivery. Nothing
+// is delayed while any member is suspected of having failed.
+func (b *writeBatcher) delayBeyondQuorum(batches []batch, p proposal, encoded []byte, done func(batchResult)) []batch {
+	if !b.replicas.Peers.AllHealthy() {
+		return batches
 	}
-	asked := register.Set{g.rs.config.Self}
-	for n, next := range parcels {
-		if register.Quorum(p.record, asked.Has, g.rs.dead) {
-			var later register.Set
-			for _, spare := range parcels[n:] {
-				later = append(later, spare.to)
+	quorum := register.ReplicaSet{b.replicas.config.Self}
+	for n, next := range batches {
+		if register.IsQuorum(p.record, quorum.Has, b.replicas.isTerminated) {
+			var later register.ReplicaSet
+			for _, delayed := range batches[n:] {
+				later = append(later, delayed.to)
 			}
-			g.add(later, p, raw, done)
-			return parcels[:n]
+			b.add(later, p, encoded, done)
+			return batches[:n]
 		}
-		asked = append(asked, next.to)
+		quorum = append(quorum, next.to)
 	}
-	return parcels
+	return batches
 }

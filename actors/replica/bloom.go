@@ -9,77 +9,81 @@ import (
 	"sojourn/actors/journey"
 )
 
-// filter says of which journeys a member holds anything, a promise, a record or
-// that they are over, in a few bytes for each: a Bloom filter. It may name a few that the
-// member has never heard of, and never misses one.
-type filter []byte
+// bloomFilter is a Bloom filter of the logins for which a member holds a promise, a record or a
+// finished marker. It needs a few bytes per login. It has false positives, but no false negatives.
+type bloomFilter []byte
 
 const (
-	// probes is how many bits stand for one journey, and share how many
-	// there are for each at least: of 5,000 others one is named.
-	probes = 7
-	share  = 20
-	// least and most bound a filter, in bytes. Beyond 800,000 journeys it
-	// names more of the others: of 1,700,000, one in a hundred.
-	least = 1 << 10
-	most  = 2 << 20
+	// The Bloom filter sets bloomHashes bits per login and has at least bloomBitsPerLogin bits per
+	// login, which gives a false positive rate of about 1 in 5,000.
+	bloomHashes       = 7
+	bloomBitsPerLogin = 20
+	// minBloomBytes and maxBloomBytes limit the filter's size. Above 800,000 logins, false
+	// positives increase, to about 1% at 1,700,000 logins.
+	minBloomBytes = 1 << 10
+	maxBloomBytes = 2 << 20
 )
 
-// newFilter has room for n journeys. Its length is a power of two.
-func newFilter(n int64) filter {
-	size := uint64(max(n*share/8, least)) //nolint:gosec // a positive number
-	return make(filter, min(1<<bits.Len64(size-1), most))
+// newBloomFilter returns an empty Bloom filter that is sized for n logins. Its length is a power of
+// two.
+func newBloomFilter(n int64) bloomFilter {
+	size := uint64(max(n*bloomBitsPerLogin/8, minBloomBytes)) //nolint:gosec // the value is positive
+	return make(bloomFilter, min(1<<bits.Len64(size-1), maxBloomBytes))
 }
 
-// each calls f with the bits of a journey, until it returns false. Ids are random, so
-// they are their own hash.
-func (h filter) each(id journey.ID, f func(at int, bit byte) bool) {
-	first, step := binary.LittleEndian.Uint64(id[:8]), binary.LittleEndian.Uint64(id[8:])|1
-	for range probes {
-		at := first % uint64(8*len(h))
-		if !f(int(at/8), 1<<(at%8)) { //nolint:gosec // within the filter
+// forEachBit calls visit with the byte index and bit mask of each filter bit for the login id,
+// until visit returns false. It uses double hashing on the two halves of the ID, which is random
+// and needs no further hashing.
+func (b bloomFilter) forEachBit(id journey.ID, visit func(index int, bit byte) bool) {
+	hash, step := binary.LittleEndian.Uint64(id[:8]), binary.LittleEndian.Uint64(id[8:])|1
+	for range bloomHashes {
+		index := hash % uint64(8*len(b))
+		if !visit(int(index/8), 1<<(index%8)) { //nolint:gosec // the index is within the filter
 			return
 		}
-		first += step
+		hash += step
 	}
 }
 
-func (h filter) add(id journey.ID) {
-	h.each(id, func(at int, bit byte) bool {
-		h[at] |= bit
+func (b bloomFilter) add(id journey.ID) {
+	b.forEachBit(id, func(index int, bit byte) bool {
+		b[index] |= bit
 		return true
 	})
 }
 
-func (h filter) has(id journey.ID) bool {
-	all := true
-	h.each(id, func(at int, bit byte) bool {
-		all = h[at]&bit != 0
-		return all
+// mayContain reports whether the login id may have been added to the Bloom filter. The result false
+// is always correct.
+func (b bloomFilter) mayContain(id journey.ID) bool {
+	found := true
+	b.forEachBit(id, func(index int, bit byte) bool {
+		found = b[index]&bit != 0
+		return found
 	})
-	return all
+	return found
 }
 
-// errForgetful is the answer of a member that had too many ended journeys to remember
-// them all.
-var errForgetful = errors.New("some logins were evicted before they expired")
+// errIncompleteFilter means that a member cannot list all its logins, because it evicted finished
+// ones that have not expired yet.
+var errIncompleteFilter = errors.New("some logins were evicted before they expired")
 
-// Holdings tells of which journeys anything is held here.
-func (s *table) Holdings(now time.Time) (filter, error) {
-	if now.Unix() < s.forgot.Load() {
-		return nil, errForgetful
+// BuildFilter returns a Bloom filter of all login IDs in the table. It returns errIncompleteFilter
+// while any evicted login could still be valid.
+func (t *table) BuildFilter(now time.Time) (bloomFilter, error) {
+	if now.Unix() < t.evictedUntil.Load() {
+		return nil, errIncompleteFilter
 	}
-	all := newFilter(s.waiting.Load() + s.ended.Load())
-	for i := range s.shards {
-		shard := &s.shards[i]
+	filter := newBloomFilter(t.waiting.Load() + t.ended.Load())
+	for i := range t.shards {
+		shard := &t.shards[i]
 		shard.RLock()
 		for id := range shard.byID {
-			all.add(id)
+			filter.add(id)
 		}
-		for id := range shard.over {
-			all.add(id)
+		for id := range shard.finished {
+			filter.add(id)
 		}
 		shard.RUnlock()
 	}
-	return all, nil
+	return filter, nil
 }

@@ -17,16 +17,16 @@ func TestHoldings(t *testing.T) {
 		return id
 	}
 	for _, n := range []int{0, 1, 100, 10_000} {
-		h := newFilter(int64(n))
+		h := newBloomFilter(int64(n))
 		for range n {
 			one := id()
-			if h.add(one); !h.has(one) {
+			if h.add(one); !h.mayContain(one) {
 				t.Fatalf("%v is missed among %d", one, n)
 			}
 		}
 		wrong := 0
 		for range 10_000 {
-			if h.has(id()) {
+			if h.mayContain(id()) {
 				wrong++
 			}
 		}

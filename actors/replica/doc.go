@@ -1,12 +1,14 @@
-// Package replica keeps each journey in the memory of several members.
+// Package replica replicates each login in progress in the memory of several members, using Paxos.
 //
-// A journey is one record, which a majority of its replicas has accepted before anybody is
-// told of it. [Replicas] are a member's part in that: a table of the records that it holds,
-// the journeys that it leads, and repair, which gives journeys new replicas when members
-// leave or die. Whoever works on a journey has its [Lead]: from this member's own table
-// ([Replicas.Leading]), or after a majority has promised to accept no older leader's
-// records ([Replicas.TakeOver]). Then [Replicas.Follow] commits the next record.
+// A login's state is one record, which a majority of its replicas must accept before the client
+// gets a reply. [Replicas] plays this member's roles in the protocol: it stores records and
+// promises as an acceptor, proposes records as a leader, and repairs replica sets when members
+// leave or fail.
 //
-// Package register has the protocol and why it is safe. Of what a record says about its
-// journey this package knows no more than record.Status tells.
+// To run a step, a member needs the login's [Leadership]. It either has that already
+// ([Replicas.LocalLeadership]) or gains it with Paxos phase 1 ([Replicas.TakeOver]).
+// [Replicas.CommitNext] then commits the next record with Paxos phase 2.
+//
+// Package register implements the protocol and contains its safety proof. This package inspects the
+// body of a record only through record.Status.
 package replica

@@ -11,41 +11,43 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// Between two looks of a member that drains. The pause doubles.
+// A draining member checks its progress with exponential backoff between these two intervals.
 const (
 	firstDrainPause = 10 * time.Millisecond
 	maxDrainPause   = 200 * time.Millisecond
 )
 
-// ErrNobody says that no other member could take a leaving member's journeys.
-var ErrNobody = errors.New("no other member can take over the logins in progress")
+// ErrNoDrainTarget means that no other member can take over the logins of a draining member.
+var ErrNoDrainTarget = errors.New("no other member can take over the logins in progress")
 
-// Drain moves the journeys of this member to others, and returns when no
-// record names it any more. Its view must say that it is draining. Until Close
-// it goes on answering requests, by asking other members. ErrNobody: nobody is
-// there to take them. Any other error is that of ctx, and tells how many
-// journeys are left.
+// Drain moves this member's logins to other members before a shutdown. It returns when no record
+// lists this member as a replica and no step is running. The membership view must already mark the
+// member as draining.
+//
+// Drain returns ErrNoDrainTarget if no other member can take the logins. If ctx ends first, the
+// error wraps its cause and gives the number of remaining logins.
 func (rs *Replicas) Drain(ctx context.Context) error {
 	for pause := firstDrainPause; ; pause = min(2*pause, maxDrainPause) {
-		if !rs.relieved() {
-			return ErrNobody
+		if !rs.hasDrainTarget() {
+			return ErrNoDrainTarget
 		}
-		left := rs.repairs.sweep(ctx)
-		if left == 0 {
-			left = rs.stillNamed(ctx)
+		remaining := rs.repairer.scan(ctx)
+		if remaining == 0 {
+			remaining = rs.countReferences(ctx)
 		}
-		if left == 0 && rs.config.Actors.Active() == 0 {
+		if remaining == 0 && rs.config.Actors.Active() == 0 {
 			return nil
 		}
-		shutdown.Rest(ctx, pause)
+		shutdown.Sleep(ctx, pause)
 		if ctx.Err() != nil {
-			return fmt.Errorf("drain: %d logins still have a replica on this member: %w", left, context.Cause(ctx))
+			return fmt.Errorf("drain: %d logins still have a replica on this member: %w", remaining, context.Cause(ctx))
 		}
 	}
 }
 
-// relieved reports whether another member may hold what this one holds.
-func (rs *Replicas) relieved() bool {
+// hasDrainTarget reports whether another member, which is neither draining nor starting, can take
+// over this member's logins.
+func (rs *Replicas) hasDrainTarget() bool {
 	for _, m := range rs.config.View().Members() {
 		if m.ID != rs.config.Self && !m.Draining && !m.Starting {
 			return true
@@ -54,62 +56,62 @@ func (rs *Replicas) relieved() bool {
 	return false
 }
 
-// stillNamed counts the records that name this member, its own and those at others.
-// A member that cannot be asked counts for one: it may have some.
-func (rs *Replicas) stillNamed(ctx context.Context) int64 {
-	n := rs.repairs.count(rs.config.Self)
+// countReferences counts the login records in the whole cluster that still list this member as a
+// replica. An unreachable member counts as one record, because it may hold some.
+func (rs *Replicas) countReferences(ctx context.Context) int64 {
+	n := rs.repairer.countPending(rs.config.Self)
 	for _, m := range rs.config.View().Members() {
 		if m.ID == rs.config.Self {
 			continue
 		}
-		if said, err := rs.Survey(ctx, m.ID, rs.config.Self); err != nil {
+		if stats, err := rs.MemberStats(ctx, m.ID, rs.config.Self); err != nil {
 			n++
 		} else {
-			n += said.Naming
+			n += stats.Referencing
 		}
 	}
 	return n
 }
 
-// Survey is what a member says of the journeys that it holds.
-type Survey struct {
-	// Waiting journeys wait for their client, those included that others lead.
-	// Those that are Outstanding ought to have other replicas; Naming are those
-	// that name the member which was asked about, and ought not to when it has
-	// left.
-	Waiting, Outstanding, Naming int64
+// LoginStats counts the logins that one member holds.
+type LoginStats struct {
+	// Waiting counts the logins that wait for their client, including those that other members
+	// lead. PendingRepairs counts the logins that need a new replica set. Referencing counts the
+	// records that must still move off the draining member that the caller named.
+	Waiting, PendingRepairs, Referencing int64
 }
 
-// surveyTime bounds the wait for one member's survey.
-const surveyTime = time.Second
+// statsTimeout limits the wait for another member's LoginStats.
+const statsTimeout = time.Second
 
-// Survey asks a member, which may be this one, about its journeys, and about
-// those that name another member; leaving is empty for none.
-func (rs *Replicas) Survey(ctx context.Context, m, leaving placement.MemberID) (Survey, error) {
+// MemberStats returns the login counts of the member m, which may be the local member. If leaving
+// is not empty, the result also counts the records on m that still list leaving as a replica.
+func (rs *Replicas) MemberStats(ctx context.Context, m, leaving placement.MemberID) (LoginStats, error) {
 	if m == rs.config.Self {
-		return rs.Own(leaving), nil
+		return rs.LocalStats(leaving), nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, surveyTime)
+	ctx, cancel := context.WithTimeout(ctx, statsTimeout)
 	defer cancel()
-	body, err := record.Encode(&record.Survey{Leaving: leaving})
+	body, err := record.Encode(&record.StatsRequest{Leaving: leaving})
 	if err != nil {
-		return Survey{}, err
+		return LoginStats{}, err
 	}
-	a, err := rs.Peers.Ask(ctx, m, body)
+	resp, err := rs.Peers.CallByID(ctx, m, body)
 	if err != nil {
-		return Survey{}, fmt.Errorf("query member %s for its logins: %w", m, err)
+		return LoginStats{}, fmt.Errorf("query member %s for its logins: %w", m, err)
 	}
-	if a.Surveyed == nil {
-		return Survey{}, fmt.Errorf("member %s did not report its number of logins", m)
+	if resp.Stats == nil {
+		return LoginStats{}, fmt.Errorf("member %s did not report its number of logins", m)
 	}
-	return Survey(*a.Surveyed), nil
+	return LoginStats(*resp.Stats), nil
 }
 
-// Own tells of the journeys here, and of those that name a member; leaving is empty for none.
-func (rs *Replicas) Own(leaving placement.MemberID) Survey {
-	s := Survey{Waiting: rs.waiting.Load(), Outstanding: rs.repairs.outstanding()}
+// LocalStats returns this member's login counts. If leaving is not empty, the result also counts
+// the local records that still list leaving as a replica.
+func (rs *Replicas) LocalStats(leaving placement.MemberID) LoginStats {
+	s := LoginStats{Waiting: rs.waiting.Load(), PendingRepairs: rs.repairer.pendingCount()}
 	if leaving != "" {
-		s.Naming = rs.repairs.count(leaving)
+		s.Referencing = rs.repairer.countPending(leaving)
 	}
 	return s
 }

@@ -10,144 +10,150 @@ import (
 	"sojourn/actors/journey"
 )
 
-// ReplyGrace is how long the last reply of a journey can be asked for again:
-// longer than clients retry on a broken connection. After it the journey is
-// only known to be over.
-const ReplyGrace = time.Minute
+// ReplyRetention is how long a login's last reply is retained for retries. It is longer than
+// clients retry after a broken connection. After that, members remember only that the login has
+// finished.
+const ReplyRetention = time.Minute
 
-// Grace is how long after the end of a journey its replica is kept: a member
-// that forgets earlier than another one, whose clock is late, could promise
-// what it must not.
-const Grace = time.Minute
+// ExpiryGrace is how long a login's record and promises are retained after the login expires. It
+// allows for clock skew: an acceptor that forgets a login too early could give a promise that it
+// must refuse.
+const ExpiryGrace = time.Minute
 
-// plan wants id looked at in a second of Unix time.
-func (s *table) plan(second int64, id journey.ID) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.due[second] = append(s.due[second], id)
+// scheduleExpiry schedules an expiry check of the login id for the given Unix time in seconds.
+func (t *table) scheduleExpiry(second int64, id journey.ID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.due[second] = append(t.due[second], id)
 }
 
-// sweep drops what need not be known any more. It is called about once a
-// second.
-func (s *table) sweep(now time.Time) {
-	for _, id := range s.take(now.Unix()) {
-		if again := s.expire(id, now.Unix()); again != 0 {
-			s.plan(again, id)
+// expireDue runs all expiry checks that are due, and evicts finished logins if there are more than
+// MaxEnded. It is called about once a second.
+func (t *table) expireDue(now time.Time) {
+	for _, id := range t.takeDue(now.Unix()) {
+		if nextCheck := t.expire(id, now.Unix()); nextCheck != 0 {
+			t.scheduleExpiry(nextCheck, id)
 		}
 	}
-	if s.ended.Load() > s.config.MaxEnded {
-		s.forget()
+	if t.ended.Load() > t.config.MaxEnded {
+		t.evictFinished()
 	}
 }
 
-func (s *table) take(second int64) []journey.ID {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// takeDue removes and returns the IDs of the logins whose expiry check is scheduled at or before
+// the given Unix second.
+func (t *table) takeDue(second int64) []journey.ID {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	var ids []journey.ID
-	for at, list := range s.due {
+	for at, list := range t.due {
 		if at <= second {
 			ids = append(ids, list...)
-			delete(s.due, at)
+			delete(t.due, at)
 		}
 	}
 	return ids
 }
 
-// expire looks at a replica, and says when to look again if nothing else does. What it
-// finds may be younger than the plan to look.
-func (s *table) expire(id journey.ID, now int64) (again int64) {
-	shard := s.shard(id)
+// expire deletes a login whose retention period is over, or drops the data that only retries need.
+// The entry may have changed since the check was scheduled, so all deadlines are tested again. The
+// result is the Unix time of a further check that the caller must schedule, or 0.
+func (t *table) expire(id journey.ID, now int64) (nextCheck int64) {
+	shard := t.shard(id)
 	shard.Lock()
 	defer shard.Unlock()
-	was, ok := shard.byID[id]
+	stored, ok := shard.byID[id]
 	if !ok {
-		if end, over := shard.over[id]; over && end <= now {
-			delete(shard.over, id)
-			s.ended.Add(-1)
+		if end, finished := shard.finished[id]; finished && end <= now {
+			delete(shard.finished, id)
+			t.ended.Add(-1)
 		}
 		return 0
 	}
-	h := s.open(was)
+	state := t.decodeEntry(stored)
 	var end int64
-	if h.Record != nil {
-		end = endOf(h.Record.Expires)
+	if state.Record != nil {
+		end = retentionEnd(state.Record.Expires)
 	}
-	if p := was.promise; p != nil && endOf(p.expires) > end {
-		end = endOf(p.expires)
-		again = end
+	if p := stored.promise; p != nil && retentionEnd(p.expires) > end {
+		end = retentionEnd(p.expires)
+		nextCheck = end
 	}
 	switch {
 	case end <= now:
 		delete(shard.byID, id)
-		s.count(was, kept{})
-		if was.kind.Lives() && h.Record.Epoch.Member == s.config.Self {
-			s.ranOut(h.Record.Body)
+		t.updateCounts(stored, tableEntry{})
+		if stored.kind.InProgress() && state.Record.Epoch.Member == t.config.Self {
+			t.countTimeout(state.Record.Body)
 		}
 		return 0
-	case was.lean == 0 || int64(was.lean) > now:
-	case was.kind == record.Decided, was.kind == record.Failed && was.certain:
+	case stored.trimAt == 0 || int64(stored.trimAt) > now:
+	case stored.kind == record.SessionCreated, stored.kind == record.Ended && stored.committed:
 		delete(shard.byID, id)
-		shard.over[id] = end
+		shard.finished[id] = end
 	default:
-		was.record, was.lean = withoutReply(h.Record), 0
-		shard.byID[id] = was
+		stored.record, stored.trimAt = encodeWithoutRetryData(state.Record), 0
+		shard.byID[id] = stored
 	}
-	return again
+	return nextCheck
 }
 
-// ranOut counts a journey that this member led and nobody ended.
-func (s *table) ranOut(body []byte) {
-	if b, err := record.DecodeStatus(body); err == nil && b.Carried {
-		s.carried.Add(1)
+// countTimeout updates the metrics for a login that expired unfinished while this member was its
+// leader. body is the body of its record.
+func (t *table) countTimeout(body []byte) {
+	if status, err := record.DecodeStatus(body); err == nil && status.ClientSide {
+		t.timedOutClientSide.Add(1)
 		return
 	}
-	s.timedOut.Add(1)
+	t.timedOut.Add(1)
 }
 
-// endOf is the second in which the replica of a journey that expires is dropped.
-func endOf(expires int64) int64 { return expires + int64(Grace/time.Second) + 1 }
+// retentionEnd returns the Unix time in seconds at which a login with the given expiry time may be
+// deleted.
+func retentionEnd(expires int64) int64 { return expires + int64(ExpiryGrace/time.Second) + 1 }
 
-// withoutReply is a record less what it keeps for requests that come again:
-// smaller, and the same to the register.
-func withoutReply(r *register.Record) []byte {
-	shorter := *r
-	shorter.Body = record.Shed(r.Body)
-	return shorter.Encode()
+// encodeWithoutRetryData encodes r without the reply or state that only retries need. The result
+// has the same Epoch and Seq, so Paxos treats it as the same record.
+func encodeWithoutRetryData(r *register.Record) []byte {
+	trimmed := *r
+	trimmed.Body = record.DropRetryData(r.Body)
+	return trimmed.Encode()
 }
 
-// forget drops ended journeys, those first whose second is due first, until there
-// are no more than there may be.
-func (s *table) forget() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, at := range slices.Sorted(maps.Keys(s.due)) {
-		if s.ended.Load() <= s.config.MaxEnded {
+// evictFinished deletes finished logins, in the order of their scheduled expiry checks, until at
+// most MaxEnded remain.
+func (t *table) evictFinished() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, at := range slices.Sorted(maps.Keys(t.due)) {
+		if t.ended.Load() <= t.config.MaxEnded {
 			return
 		}
-		s.due[at] = slices.DeleteFunc(s.due[at], s.drop)
-		if len(s.due[at]) == 0 {
-			delete(s.due, at)
+		t.due[at] = slices.DeleteFunc(t.due[at], t.evictIfFinished)
+		if len(t.due[at]) == 0 {
+			delete(t.due, at)
 		}
 	}
 }
 
-// drop forgets a journey if it has ended.
-func (s *table) drop(id journey.ID) bool {
-	shard := s.shard(id)
+// evictIfFinished deletes the login id if it has finished or is suspended, and reports whether it
+// did. The caller must hold t.mu.
+func (t *table) evictIfFinished(id journey.ID) bool {
+	shard := t.shard(id)
 	shard.Lock()
 	defer shard.Unlock()
-	_, ended := shard.over[id]
-	kept, ok := shard.byID[id]
-	if ended = ended || ok && (kept.kind.Ends() || kept.kind == record.Suspends); !ended {
+	_, ended := shard.finished[id]
+	stored, ok := shard.byID[id]
+	if ended = ended || ok && (stored.kind.IsFinal() || stored.kind == record.Suspended); !ended {
 		return false
 	}
-	end := shard.over[id]
+	end := shard.finished[id]
 	if ok {
-		end = endOf(s.open(kept).Record.Expires)
+		end = retentionEnd(t.decodeEntry(stored).Record.Expires)
 	}
-	s.forgot.Store(max(s.forgot.Load(), end)) // under mu, which forget has
-	delete(shard.over, id)
+	t.evictedUntil.Store(max(t.evictedUntil.Load(), end)) // no race: the caller holds t.mu
+	delete(shard.finished, id)
 	delete(shard.byID, id)
-	s.ended.Add(-1)
+	t.ended.Add(-1)
 	return true
 }

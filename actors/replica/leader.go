@@ -11,222 +11,235 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// Lead is a journey that this member may write the next record of.
-type Lead struct {
+// Leadership is this member's right, as the Paxos leader of one login, to propose the login's next
+// record.
+type Leadership struct {
 	id journey.ID
-	// replicas is how many members its realm wants to hold it.
-	replicas int
-	epoch    register.Epoch
-	// Record is the newest, nil for a journey that nobody has written of;
-	// implicit is the set that may begin it then, nil when nobody else knows
-	// of the journey.
-	Record   *register.Record
-	implicit register.Set
-	// Asked says that a majority has promised the epoch. Nobody has to for the
-	// first of the implicit set.
-	Asked bool
-	// Mine says that Record was written under epoch, and Certain that a
-	// majority has accepted it.
-	Mine, Certain bool
-	// Founded says that who knew the journey is gone, and that Record is what is
-	// left of it, nil for nothing: the client may carry a later step.
-	Founded bool
+	// replicaCount is the number of members that should hold the login, according to its realm.
+	replicaCount int
+	epoch        register.Epoch
+	// Record is the login's newest record, or nil if none has been written. In that case,
+	// initialSet is the replica set named in the login's first page, or nil if no other member
+	// knows the login.
+	Record     *register.Record
+	initialSet register.ReplicaSet
+	// Prepared is true if this Leadership results from a takeover, in which a majority promised the
+	// epoch (Paxos phase 1). It is false if it is based only on local state.
+	Prepared bool
+	// OwnRecord is true if Record was proposed under this leader's epoch, not just adopted from an
+	// earlier leader. Committed is true if a majority is known to have accepted Record.
+	OwnRecord, Committed bool
+	// Reassigned is true if a client-side login has lost its replicas and was given new ones.
+	// Record is then the newest surviving copy or nil, and the client may hold a later step.
+	Reassigned bool
 }
 
-// Begin leads a journey that nobody knows of yet.
-func (rs *Replicas) Begin(id journey.ID, n int) *Lead {
-	return &Lead{id: id, replicas: n, epoch: register.First(rs.config.Self), Mine: true}
+// LeadNewLogin returns the Leadership of a new login. No other member knows the login yet, so Paxos
+// phase 1 is unnecessary.
+func (rs *Replicas) LeadNewLogin(id journey.ID, replicaCount int) *Leadership {
+	return &Leadership{id: id, replicaCount: replicaCount, epoch: register.InitialEpoch(rs.config.Self), OwnRecord: true}
 }
 
-// Leading returns the lead of a journey that this member has already, as far as it knows by
-// itself, and nil if it has not. first is the set that may begin the journey, if that is known.
-func (rs *Replicas) Leading(id journey.ID, n int, first register.Set) (*Lead, error) {
-	l, h := rs.Begin(id, n), rs.Held(id)
+// LocalLeadership returns the Leadership of a login if local state shows that this member is its
+// Paxos leader, or may write its first record without phase 1. It returns nil if a takeover is
+// needed, and journey.ErrGone if the login has finished. initialSet is the replica set named in the
+// login's first page, if known.
+func (rs *Replicas) LocalLeadership(id journey.ID, replicaCount int, initialSet register.ReplicaSet) (*Leadership, error) {
+	l, state := rs.LeadNewLogin(id, replicaCount), rs.Lookup(id)
 	switch {
-	case h.Over:
+	case state.Finished:
 		return nil, journey.ErrGone
-	case h.Leads(rs.config.Self):
-		l.epoch, l.Record, l.Certain = h.Promised, h.Record, h.Certain
+	case state.IsLeader(rs.config.Self):
+		l.epoch, l.Record, l.Committed = state.Promised, state.Record, state.Committed
 		return l, nil
-	case h.Record != nil, !h.Promised.IsZero(), len(first) == 0, first[0] != rs.config.Self:
+	case state.Record != nil, !state.Promised.IsZero(), len(initialSet) == 0, initialSet[0] != rs.config.Self:
 		return nil, nil
-	case len(first) > 1 && (rs.majorityLost(first) || rs.bereaved(first)): // too few could accept it, now or when the next one dies
+	case len(initialSet) > 1 && (rs.isMajorityLost(initialSet) || rs.needsSubstitute(initialSet)): // a takeover must first replace the terminated replicas
 		return nil, nil
 	}
-	l.implicit = first
+	l.initialSet = initialSet
 	return l, nil
 }
 
-// Alone reports whether this member alone holds a journey, and is to.
-func (rs *Replicas) Alone(l *Lead) bool {
-	if l.replicas > 1 && rs.config.View().Len() > 1 {
+// IsSoleReplica reports whether this member is the login's only replica, both now and for its next
+// record.
+func (rs *Replicas) IsSoleReplica(l *Leadership) bool {
+	if l.replicaCount > 1 && rs.config.View().Len() > 1 {
 		return false
 	}
-	set := l.implicit
+	set := l.initialSet
 	if l.Record != nil {
 		set = l.Record.Members()
 	}
 	return len(set) == 0 || len(set) == 1 && set[0] == rs.config.Self
 }
 
-// Confirm has the newest record accepted by a majority, unless it is
-// known to be: nothing is said of a record, not even that an answer comes too
-// late for it, while another member may know better.
-func (rs *Replicas) Confirm(ctx context.Context, l *Lead) error {
+// EnsureCommitted makes a majority accept the login's newest record, unless that is known to have
+// happened. Call it before basing any reply on the record, even a rejection, because another member
+// may have committed a newer one.
+func (rs *Replicas) EnsureCommitted(ctx context.Context, l *Leadership) error {
 	switch {
-	case l.Certain:
+	case l.Committed:
 		return nil
-	case l.Mine:
-		return rs.put(ctx, l, l.Record)
+	case l.OwnRecord:
+		return rs.commit(ctx, l, l.Record)
 	}
-	return rs.put(ctx, l, rs.successor(l, Entry{Body: l.Record.Body}))
+	return rs.commit(ctx, l, rs.nextRecord(l, Entry{Body: l.Record.Body}))
 }
 
-// Entry is what the next record says, and the second of Unix time until which it is kept.
+// Entry is the content of a login's next record: its body, and its expiry as Unix time in seconds.
 type Entry struct {
 	Body    []byte
 	Expires int64
 }
 
-// Follow commits the record that follows the newest one, or leaves that to the asker, another
-// member, if it can: then the record is what the asker has to accept before it answers its
-// client.
-func (rs *Replicas) Follow(ctx context.Context, l *Lead, e Entry, asker placement.MemberID) (record []byte, err error) {
-	r := rs.successor(l, e)
-	steady := len(r.Prev) == 0 && (l.Record == nil || len(l.Record.Prev) == 0)
-	if asker != "" && steady && register.Quorum(r, register.Set{rs.config.Self, asker}.Has, nil) { // these two decide it
-		return rs.delegate(l, r, asker) //nolint:contextcheck // what is sent goes on after the request
+// CommitNext proposes e as the login's next record and waits until a majority has accepted it
+// (Paxos phase 2).
+//
+// forwarder is the member that forwarded the request, or empty. If it forms a quorum with this
+// member, CommitNext does not wait and returns the encoded record instead. The forwarder must then
+// pass that record to AcceptDelegated before it replies to the client.
+func (rs *Replicas) CommitNext(ctx context.Context, l *Leadership, e Entry, forwarder placement.MemberID) (delegated []byte, err error) {
+	r := rs.nextRecord(l, e)
+	stableSet := len(r.PrevReplicas) == 0 && (l.Record == nil || len(l.Record.PrevReplicas) == 0)
+	if forwarder != "" && stableSet && register.IsQuorum(r, register.ReplicaSet{rs.config.Self, forwarder}.Has, nil) { // this member and the forwarder form a quorum
+		return rs.delegateCommit(l, r, forwarder) //nolint:contextcheck // the replica writes outlive the request
 	}
-	return nil, rs.put(ctx, l, r)
+	return nil, rs.commit(ctx, l, r)
 }
 
-// Note keeps a record that something else has decided, and does not wait for the others.
-func (rs *Replicas) Note(l *Lead, e Entry) {
-	r := rs.successor(l, e)
-	said := rs.accept(l.id, r, r.Encode(), true, rs.config.Now())
-	if said.OK && l.Record != nil { // elsewhere it is still known to wait, also where it has just left
-		known := register.Record{Replicas: r.Replicas, Prev: l.Record.Members()}
-		rs.tell(known.Members(), l.id, r)
+// WriteNextAsync stores e as the login's next record and sends it to the other replicas without
+// waiting for a quorum. Use it only for a result that is already decided elsewhere, such as by a
+// session in the token store.
+func (rs *Replicas) WriteNextAsync(l *Leadership, e Entry) {
+	r := rs.nextRecord(l, e)
+	result := rs.accept(l.id, r, r.Encode(), true, rs.config.Now())
+	if result.OK && l.Record != nil { // other replicas, including former ones, still hold the login as waiting
+		recipients := register.Record{Replicas: r.Replicas, PrevReplicas: l.Record.Members()}
+		rs.sendAsync(recipients.Members(), l.id, r)
 	}
-	l.Certain = false // a change of the set, if it was one, is not committed
+	l.Committed = false // the record may change the replica set, and that change is not committed
 }
 
-// delegate leaves it to the asker to commit a record: it accepts what it gets
-// with the reply, or does not answer its client. That saves a message and its answer, a quarter
-// of what a step between members costs. The other replicas are told a moment
-// later, and a majority of them tells this member that the record is certain.
-func (rs *Replicas) delegate(l *Lead, r *register.Record, asker placement.MemberID) ([]byte, error) {
+// delegateCommit accepts r locally and returns it encoded, to be sent with the reply. The forwarder
+// completes the quorum by accepting the record before it responds to the client. This saves one
+// round trip, about a quarter of the cost of a forwarded step. The other replicas get the record in
+// a delayed batch, and this member marks it as committed once their responses show a quorum.
+func (rs *Replicas) delegateCommit(l *Leadership, r *register.Record, forwarder placement.MemberID) ([]byte, error) {
 	raw, p := r.Encode(), proposal{id: l.id, record: r}
-	if err := refusal(rs.accept(l.id, r, raw, false, rs.config.Now())); err != nil {
+	if err := acceptError(rs.accept(l.id, r, raw, false, rs.config.Now())); err != nil {
 		return nil, err
 	}
-	l.Record, l.Mine, l.Certain = r, true, false
-	var others register.Set
+	l.Record, l.OwnRecord, l.Committed = r, true, false
+	var others register.ReplicaSet
 	for _, m := range r.Replicas {
-		if m != rs.config.Self && m != asker {
+		if m != rs.config.Self && m != forwarder {
 			others = append(others, m)
 		}
 	}
-	rs.gathering.add(others, p, raw, func(got batchResult) {
-		have := register.Set{rs.config.Self, got.to}
-		if got.accepted != nil && got.accepted[0].OK && register.Quorum(r, have.Has, nil) {
-			rs.settle(l.id, r)
+	rs.batcher.add(others, p, raw, func(result batchResult) {
+		voters := register.ReplicaSet{rs.config.Self, result.to}
+		if result.accepted != nil && result.accepted[0].OK && register.IsQuorum(r, voters.Has, nil) {
+			rs.markCommitted(l.id, r)
 		}
 	})
 	return raw, nil
 }
 
-// AcceptDelegated accepts a record that came with a reply, which is good if it is
-// committed by that.
+// AcceptDelegated accepts a login record that the leader sent along with its reply to a forwarded
+// step. A nil error means that the record is now committed, so the reply may go to the client.
 func (rs *Replicas) AcceptDelegated(id journey.ID, raw []byte) error {
-	r, err := register.ReadRecord(raw, rs.Name)
+	r, err := register.DecodeRecord(raw, rs.InternMemberID)
 	if err != nil {
-		return ErrLost
+		return ErrNoResponse
 	}
-	if err := refusal(rs.accept(id, r, raw, false, rs.config.Now())); err != nil {
+	if err := acceptError(rs.accept(id, r, raw, false, rs.config.Now())); err != nil {
 		return err
 	}
-	if !register.Quorum(r, register.Set{rs.config.Self, r.Epoch.Member}.Has, nil) {
-		return record.ErrCutOff
+	if !register.IsQuorum(r, register.ReplicaSet{rs.config.Self, r.Epoch.Member}.Has, nil) {
+		return record.ErrNoQuorum
 	}
-	rs.settle(id, r)
+	rs.markCommitted(id, r)
 	return nil
 }
 
-// successor is the record after the newest one, and lasts as long as any before it. It moves the
-// journey to the members that should hold it by now, and ends such a move.
-func (rs *Replicas) successor(l *Lead, e Entry) *register.Record {
-	members := rs.wanted
-	if l.Record == nil && l.implicit == nil && l.replicas > 1 {
-		members = rs.Beginners // nobody else could say where it is
+// nextRecord builds the login's next record from e. The record also begins a change of the replica
+// set if the membership calls for one, or settles a committed change. It never expires earlier than
+// the previous record.
+func (rs *Replicas) nextRecord(l *Leadership, e Entry) *register.Record {
+	chooseSet := rs.targetSet
+	if l.Record == nil && l.initialSet == nil && l.replicaCount > 1 {
+		chooseSet = rs.InitialSet // no other member knows the login yet, so include unreachable members if needed
 	}
-	want := members(l.id, l.replicas)
+	target := chooseSet(l.id, l.replicaCount)
 	var r *register.Record
 	switch {
 	case l.Record == nil:
-		r = register.Begin(l.epoch, l.implicit, want)
-	case len(l.Record.Prev) > 0 && l.Certain:
-		r = register.Settle(l.Record)
+		r = register.FirstRecord(l.epoch, l.initialSet, target)
+	case len(l.Record.PrevReplicas) > 0 && l.Committed:
+		r = register.SettleChange(l.Record)
 	default:
-		r = register.Change(l.Record, want)
+		r = register.BeginChange(l.Record, target)
 	}
 	r.Epoch, r.Body, r.Expires = l.epoch, e.Body, max(r.Expires, e.Expires)
 	return r
 }
 
-// put has a record accepted by a majority. From then on it is the journey's
-// newest.
-func (rs *Replicas) put(ctx context.Context, l *Lead, r *register.Record) error {
+// commit makes a majority accept r (Paxos phase 2), and updates l to hold r as the login's newest
+// record. If r settles a change of the replica set, commit also notifies the removed members.
+func (rs *Replicas) commit(ctx context.Context, l *Leadership, r *register.Record) error {
 	if members := r.Members(); ctx.Err() != nil && (len(members) > 1 || members[0] != rs.config.Self) {
-		return context.Cause(ctx) // before anybody has heard of it
+		return context.Cause(ctx) // give up before any replica has seen the record
 	}
 	before := l.Record
-	steady := len(r.Prev) == 0 && (before == nil || len(before.Prev) == 0)
-	if err := rs.write(ctx, proposal{id: l.id, record: r, steady: steady})[0]; err != nil {
+	stableSet := len(r.PrevReplicas) == 0 && (before == nil || len(before.PrevReplicas) == 0)
+	if err := rs.replicate(ctx, proposal{id: l.id, record: r, stableSet: stableSet})[0]; err != nil {
 		return err
 	}
-	l.Record, l.Mine, l.Certain = r, true, true
-	if before != nil && len(before.Prev) > 0 && len(r.Prev) == 0 {
-		rs.leave(l.id, before.Prev, r) //nolint:contextcheck // goes on after the request
+	l.Record, l.OwnRecord, l.Committed = r, true, true
+	if before != nil && len(before.PrevReplicas) > 0 && len(r.PrevReplicas) == 0 {
+		rs.notifyRemovedReplicas(l.id, before.PrevReplicas, r) //nolint:contextcheck // the notification outlives the request
 	}
 	return nil
 }
 
-// leave tells those that no longer hold a journey where it is.
-func (rs *Replicas) leave(id journey.ID, from register.Set, r *register.Record) {
-	var left register.Set
-	for _, m := range from {
+// notifyRemovedReplicas sends a stub of r, which points to the new replica set, to the members of
+// oldSet that no longer hold the login. It does not wait for responses.
+func (rs *Replicas) notifyRemovedReplicas(id journey.ID, oldSet register.ReplicaSet, r *register.Record) {
+	var removed register.ReplicaSet
+	for _, m := range oldSet {
 		if !r.Replicas.Has(m) {
-			left = append(left, m)
+			removed = append(removed, m)
 		}
 	}
-	if len(left) > 0 {
-		rs.tell(left, id, r.WithoutBody())
+	if len(removed) > 0 {
+		rs.sendAsync(removed, id, r.WithoutBody())
 	}
 }
 
-// SettleMessage asks a journey's actor to complete a change of its replica set that a step began.
-// The actor passes it to [Replicas.HandleSettle].
+// SettleMessage asks a journey actor to complete a change of its replica set that a step began. The
+// actor passes it to [Replicas.HandleSettle].
 type SettleMessage struct{}
 
-// Settle sends a SettleMessage if the last step left the journey in joint consensus. It does not
-// block. A busy journey needs no message, because its next step completes the change.
-func (rs *Replicas) Settle(l *Lead) {
-	if l.Certain && l.Record != nil && len(l.Record.Prev) > 0 {
-		rs.config.Actors.TrySend(rs.config.Running.Until(time.Now().Add(stragglerTime)), l.id, SettleMessage{})
+// Settle sends a SettleMessage to the login's actor if the last step left its replica set in joint
+// consensus. It does not block. A busy login needs no message, because its next step completes the
+// change.
+func (rs *Replicas) Settle(l *Leadership) {
+	if l.Committed && l.Record != nil && len(l.Record.PrevReplicas) > 0 {
+		rs.config.Actors.TrySend(rs.config.Tasks.ContextUntil(time.Now().Add(replicationTimeout)), l.id, SettleMessage{})
 	}
 }
 
-// HandleSettle writes a journey's record to only its new replica set, and notifies the members that
-// left the set. Only the journey's actor may call it.
+// HandleSettle ends joint consensus for a login: it writes the record to only the new replica set,
+// and notifies the removed members. Only the login's actor may call it.
 func (rs *Replicas) HandleSettle(ctx context.Context, id journey.ID) {
-	h := rs.Held(id)
-	if !h.Leads(rs.config.Self) || !h.Certain || len(h.Record.Prev) == 0 {
+	state := rs.Lookup(id)
+	if !state.IsLeader(rs.config.Self) || !state.Committed || len(state.Record.PrevReplicas) == 0 {
 		return
 	}
-	r := register.Settle(h.Record)
-	if err := rs.write(ctx, proposal{id: id, record: r})[0]; err == nil {
-		rs.leave(id, h.Record.Prev, r) //nolint:contextcheck // the notification outlives the message
+	r := register.SettleChange(state.Record)
+	if err := rs.replicate(ctx, proposal{id: id, record: r})[0]; err == nil {
+		rs.notifyRemovedReplicas(id, state.Record.PrevReplicas, r) //nolint:contextcheck // the notification outlives the message
 	} else if !errors.Is(err, journey.ErrGone) {
 		rs.config.Logger.Debug("a change of a login's replicas is not complete yet", "journey", id, "err", err)
 	}

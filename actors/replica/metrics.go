@@ -4,34 +4,37 @@ import (
 	"sync/atomic"
 )
 
-// counters are those behind Metrics.
+// counters holds the atomic counters that Metrics reports.
 type counters struct {
-	takeovers, repaired, acceptsSent, acceptsServed atomic.Int64
+	takeovers, repaired, acceptsSent, acceptsReceived atomic.Int64
 }
 
-// Metrics count since the start of the process, but for Waiting, Ended and Outstanding.
+// Metrics describes login replication on this member. Waiting, Ended and PendingRepairs are gauges.
+// The other fields count since the process started.
 type Metrics struct {
-	// Waiting and Ended count journeys that this member has a record of, its own
-	// and those that others lead.
+	// Waiting counts the logins in progress that this member holds, including those that other
+	// members lead. Ended counts all other entries: finished and suspended logins, stubs and bare
+	// promises.
 	Waiting, Ended int64
-	// TimedOut counts those that waited at this member, as the one that led them, until
-	// their time was over, and TimedOutCarried those whose clients kept them. Both come a
-	// minute late.
-	TimedOut, TimedOutCarried int64
-	// Takeovers counts tries to lead a journey, Repaired journeys that were given new
-	// replicas. Outstanding ones ought to have other replicas than they have, as far as
-	// this member knows them.
-	Takeovers, Repaired, Outstanding int64
-	// Accepts count records sent to other replicas and taken from them.
-	AcceptsSent, AcceptsServed int64
+	// TimedOut counts the server-side logins that expired while this member was their leader, and
+	// TimedOutClientSide counts the client-side ones. A login is counted one minute after it
+	// expires.
+	TimedOut, TimedOutClientSide int64
+	// Takeovers counts the attempts to become a login's Paxos leader. Repaired counts the logins
+	// that were given a new replica set. PendingRepairs is the number of local logins that still
+	// need one.
+	Takeovers, Repaired, PendingRepairs int64
+	// AcceptsSent and AcceptsReceived count the login records sent to and received from other
+	// replicas.
+	AcceptsSent, AcceptsReceived int64
 }
 
-// Metrics returns the current figures.
+// Metrics returns a snapshot of this member's replication counters and gauges.
 func (rs *Replicas) Metrics() Metrics {
 	c, t := &rs.counts, rs.table
 	return Metrics{
-		Waiting: t.waiting.Load(), Ended: t.ended.Load(), TimedOut: t.timedOut.Load(), TimedOutCarried: t.carried.Load(),
-		Takeovers: c.takeovers.Load(), Repaired: c.repaired.Load(), Outstanding: rs.repairs.outstanding(),
-		AcceptsSent: c.acceptsSent.Load(), AcceptsServed: c.acceptsServed.Load(),
+		Waiting: t.waiting.Load(), Ended: t.ended.Load(), TimedOut: t.timedOut.Load(), TimedOutClientSide: t.timedOutClientSide.Load(),
+		Takeovers: c.takeovers.Load(), Repaired: c.repaired.Load(), PendingRepairs: rs.repairer.pendingCount(),
+		AcceptsSent: c.acceptsSent.Load(), AcceptsReceived: c.acceptsReceived.Load(),
 	}
 }

@@ -15,304 +15,311 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Link carries messages to other members. Its methods are called concurrently.
-type Link interface {
-	// Call hands body to Serve of m's Journeys and returns what that returned.
-	// It ends with ctx, whose deadline reaches the other side. body is not
-	// changed by either, and may be sent again.
+// Transport sends messages to other members. Implementations must be safe for concurrent use.
+type Transport interface {
+	// Call sends body to the member m and returns the result of Journeys.Serve on that member. The
+	// deadline of ctx is propagated to the receiver. body is not modified, so it can be sent again.
 	Call(ctx context.Context, m placement.Member, body []byte) ([]byte, error)
-	// Send is Call for who does not wait: then is told once what came of it, also before Send
-	// returns, and must not wait either. body is not changed until then. It ends at until, or a
-	// little later.
-	Send(until time.Time, m placement.Member, body []byte, then func(answer []byte, err error))
-	// NotDone reports whether an error of Call or Send means for certain that m has not
-	// seen the body and will not. After any other error it is not known.
+	// Send is the asynchronous form of Call, and times out at the deadline or slightly later.
+	// callback is called exactly once, possibly before Send returns, and must not block. The caller
+	// must not modify body until then.
+	Send(deadline time.Time, m placement.Member, body []byte, callback func(resp []byte, err error))
+	// IsUndelivered reports whether an error from Call or Send guarantees that the message was not
+	// delivered and never will be. After any other error, delivery is unknown.
 	IsUndelivered(err error) bool
-	// Silent reports whether m owes a sign of life: calls to it may be waited
-	// for in vain. It does not block.
+	// Silent reports, without blocking, whether the member m has stopped responding, so that calls
+	// to it may hang.
 	Silent(m placement.Member) bool
 }
 
-// Peers are the other members of the cluster: they are asked for journeys, and those first that
-// have answered of late. A wrong guess costs a detour and nothing else, since whoever is asked
-// takes the journey over.
+// Peers sends requests to the other members of the cluster, and tracks which of them are suspected
+// of having failed. Suspected members are tried last. A false suspicion is harmless, because any
+// member that receives a request can take the login over.
 type Peers struct {
 	config   Config
-	suspects suspects
-	// nothing asks a member to accept no records at all, which costs it nothing, however
-	// many journeys it has: it is there if it answers.
-	nothing []byte
-	// Asked counts the messages to other members.
-	Asked atomic.Int64
+	detector failureDetector
+	// pingBody is an encoded AcceptRequest without records. It serves as a liveness probe, because
+	// it costs the receiver nothing, however many logins it holds.
+	pingBody []byte
+	// MessagesSent counts the requests sent to other members.
+	MessagesSent atomic.Int64
 }
 
 func newPeers(c Config) (*Peers, error) {
 	p := &Peers{config: c}
 	var err error
-	if p.nothing, err = record.Encode(&record.Accept{}); err != nil {
+	if p.pingBody, err = record.Encode(&record.AcceptRequest{}); err != nil {
 		return nil, fmt.Errorf("encode a request: %w", err)
 	}
-	p.suspects.are, p.suspects.hails = map[placement.MemberID]bool{}, map[placement.MemberID]bool{}
-	p.suspects.begin = func(m placement.Member) { c.Running.Go(func() { p.probe(m) }) }
+	p.detector.suspected, p.detector.pinging = map[placement.MemberID]bool{}, map[placement.MemberID]bool{}
+	p.detector.startProbe = func(m placement.Member) { c.Tasks.Go(func() { p.probe(m) }) }
 	return p, nil
 }
 
 var (
-	// ErrNotAsked is a message that has certainly done nothing, ErrLost one whose outcome
-	// is not known.
-	ErrNotAsked = errors.New("not delivered")
-	ErrLost     = errors.New("no answer")
-	// ErrUnread is the answer to a client when a member has answered what cannot be read.
-	ErrUnread = &unavailable.Error{
+	// ErrNotDelivered means that the other member certainly did not process the request. After
+	// ErrNoResponse, it may or may not have processed it.
+	ErrNotDelivered = errors.New("not delivered")
+	ErrNoResponse   = errors.New("no answer")
+	// ErrOutcomeUnknown is the error for a client whose request was forwarded to another member, if
+	// the response was lost or could not be decoded.
+	ErrOutcomeUnknown = &unavailable.Error{
 		Reason: "the member that holds the login does not respond", RetryAfter: time.Second, Unknown: true,
 	}
 )
 
-// Any reports whether there can be any.
-func (p *Peers) Any() bool { return p.config.Link != nil }
+// HasTransport reports whether this member can communicate with other members at all.
+func (p *Peers) HasTransport() bool { return p.config.Transport != nil }
 
-// Ask sends a message to a member by its id.
-func (p *Peers) Ask(ctx context.Context, to placement.MemberID, body []byte) (record.Answer, error) {
+// CallByID looks up a member in the membership view and sends it a request, like Call. It returns
+// ErrNotDelivered if the member is not in the view.
+func (p *Peers) CallByID(ctx context.Context, to placement.MemberID, body []byte) (record.Response, error) {
 	member, ok := p.config.View().Member(to)
 	if !ok {
-		return record.Answer{}, ErrNotAsked
+		return record.Response{}, ErrNotDelivered
 	}
 	return p.Call(ctx, member, body)
 }
 
-// Call sends a message to another member. Its error is ErrNotAsked, ErrLost, ErrUnread or what
-// the member answered.
-func (p *Peers) Call(ctx context.Context, to placement.Member, body []byte) (record.Answer, error) {
-	if p.config.Link == nil {
-		return record.Answer{}, ErrNotAsked
+// Call sends an encoded request to another member and waits for the response. The error is
+// ErrNotDelivered, ErrNoResponse, ErrOutcomeUnknown, or the error that the member returned.
+func (p *Peers) Call(ctx context.Context, to placement.Member, body []byte) (record.Response, error) {
+	if p.config.Transport == nil {
+		return record.Response{}, ErrNotDelivered
 	}
-	p.Asked.Add(1)
-	raw, err := p.config.Link.Call(ctx, to, body)
-	return p.heard(to, raw, err, ctx.Err() != nil)
+	p.MessagesSent.Add(1)
+	raw, err := p.config.Transport.Call(ctx, to, body)
+	return p.handleResponse(to, raw, err, ctx.Err() != nil)
 }
 
-// Post is Ask for who does not wait: then is told what came of it, and must not wait. It
-// ends at until.
-func (p *Peers) Post(until time.Time, to placement.MemberID, body []byte, then func(record.Answer, error)) {
-	member, there := p.config.View().Member(to)
-	if !there || p.config.Link == nil {
-		then(record.Answer{}, ErrNotAsked)
+// CallAsync sends a request to another member without waiting. callback receives the response, or
+// an error if none arrives by the deadline, and must not block.
+func (p *Peers) CallAsync(deadline time.Time, to placement.MemberID, body []byte, callback func(record.Response, error)) {
+	member, ok := p.config.View().Member(to)
+	if !ok || p.config.Transport == nil {
+		callback(record.Response{}, ErrNotDelivered)
 		return
 	}
-	p.Asked.Add(1)
-	p.config.Link.Send(until, member, body, func(raw []byte, err error) {
-		if !p.config.Running.Enter() {
-			then(record.Answer{}, ErrLost)
+	p.MessagesSent.Add(1)
+	p.config.Transport.Send(deadline, member, body, func(raw []byte, err error) {
+		if !p.config.Tasks.Enter() {
+			callback(record.Response{}, ErrNoResponse)
 			return
 		}
-		defer p.config.Running.Leave()
-		then(p.heard(member, raw, err, !time.Now().Before(until)))
+		defer p.config.Tasks.Leave()
+		callback(p.handleResponse(member, raw, err, !time.Now().Before(deadline)))
 	})
 }
 
-// heard is what a member answered, or the error of Call. late says that it was given no more
-// time, so that nothing is to be thought of its silence.
-func (p *Peers) heard(to placement.Member, raw []byte, err error, late bool) (record.Answer, error) {
+// handleResponse decodes another member's response, or maps a transport error to ErrNotDelivered or
+// ErrNoResponse and marks the member as suspected. If timedOut is true, the caller stopped waiting,
+// so a missing response does not make the member suspect.
+func (p *Peers) handleResponse(to placement.Member, raw []byte, err error, timedOut bool) (record.Response, error) {
 	switch {
-	case err != nil && p.config.Link.IsUndelivered(err):
+	case err != nil && p.config.Transport.IsUndelivered(err):
 		p.suspect(to)
-		return record.Answer{}, ErrNotAsked
+		return record.Response{}, ErrNotDelivered
 	case err != nil:
-		if !late {
+		if !timedOut {
 			p.suspect(to)
 		}
-		return record.Answer{}, ErrLost
+		return record.Response{}, ErrNoResponse
 	}
-	answer, err := record.DecodeAnswer(raw)
+	resp, err := record.DecodeResponse(raw)
 	if err != nil {
 		p.config.Logger.Warn("cannot decode a response from another member", "member", to.ID, "bytes", len(raw), "err", err)
-		return record.Answer{}, ErrUnread
+		return record.Response{}, ErrOutcomeUnknown
 	}
-	if _, refused := errors.AsType[*record.RefusedError](answer.Err); refused {
-		return record.Answer{}, ErrNotAsked
+	if _, refused := errors.AsType[*record.RefusedError](resp.Err); refused {
+		return record.Response{}, ErrNotDelivered
 	}
-	return answer, answer.Err
+	return resp, resp.Err
 }
 
-// How often a suspected member is asked whether it is there again. The pause
-// between two probes doubles; one that gets no answer ends after probeTime.
+// A suspected member is probed with exponential backoff from minProbeBackoff to maxProbeBackoff.
+// Each probe times out after probeTimeout.
 const (
-	firstProbe = 50 * time.Millisecond
-	maxProbe   = 500 * time.Millisecond
-	probeTime  = time.Second
+	minProbeBackoff = 50 * time.Millisecond
+	maxProbeBackoff = 500 * time.Millisecond
+	probeTimeout    = time.Second
 )
 
-// suspects are members that did not answer just now, by this member's own
-// experience. They are asked last until a probe is answered, or until gossip
-// drops them: a time limit would have a request run into each of them again
-// and again for as long as they are cut off.
-type suspects struct {
-	begin func(m placement.Member) // has m probed, and does not wait
-	some  atomic.Bool
+// failureDetector tracks the members that recently failed to respond to this member. A suspected
+// member is tried last until it responds to a probe or gossip removes it. Suspicion has no timeout,
+// because client requests would then stall on an unreachable member again and again.
+type failureDetector struct {
+	startProbe   func(m placement.Member) // starts probing a suspected member in the background
+	anySuspected atomic.Bool
 
-	mu    sync.Mutex
-	are   map[placement.MemberID]bool
-	hails map[placement.MemberID]bool // under way
+	mu        sync.Mutex
+	suspected map[placement.MemberID]bool
+	pinging   map[placement.MemberID]bool // members with a ping in flight
 }
 
-// hailing begins a hail, and is false while one is under way; hailed ends it.
-func (s *suspects) hailing(m placement.MemberID) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	under := s.hails[m]
-	s.hails[m] = true
-	return !under
+// tryBeginPing marks a ping to the member m as in flight. It returns false if one already is. Call
+// endPing when the ping completes.
+func (d *failureDetector) tryBeginPing(m placement.MemberID) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	inFlight := d.pinging[m]
+	d.pinging[m] = true
+	return !inFlight
 }
 
-func (s *suspects) hailed(m placement.MemberID) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.hails, m)
+func (d *failureDetector) endPing(m placement.MemberID) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.pinging, m)
 }
 
-// Trusted reports whether no member is in doubt.
-func (p *Peers) Trusted() bool { return !p.suspects.some.Load() }
+// AllHealthy reports whether no member is suspected of having failed.
+func (p *Peers) AllHealthy() bool { return !p.detector.anySuspected.Load() }
 
-func (p *Peers) suspected(m placement.MemberID) bool {
-	if p.Trusted() { // most requests take no lock
+func (p *Peers) isSuspected(m placement.MemberID) bool {
+	if p.AllHealthy() { // fast path that avoids the lock
 		return false
 	}
-	p.suspects.mu.Lock()
-	defer p.suspects.mu.Unlock()
-	return p.suspects.are[m]
+	p.detector.mu.Lock()
+	defer p.detector.mu.Unlock()
+	return p.detector.suspected[m]
 }
 
-// suspect doubts a member until it answers.
+// suspect marks the member m as possibly failed, and probes it in the background until it responds.
 func (p *Peers) suspect(m placement.Member) {
-	if p.config.Running.Base.Err() != nil {
+	if p.config.Tasks.Ctx.Err() != nil {
 		return
 	}
-	s := &p.suspects
-	s.mu.Lock()
-	known := s.are[m.ID]
-	s.are[m.ID] = true
-	s.some.Store(true)
-	s.mu.Unlock()
-	if !known {
-		s.begin(m)
+	d := &p.detector
+	d.mu.Lock()
+	wasSuspected := d.suspected[m.ID]
+	d.suspected[m.ID] = true
+	d.anySuspected.Store(true)
+	d.mu.Unlock()
+	if !wasSuspected {
+		d.startProbe(m)
 	}
 }
 
-func (p *Peers) trust(m placement.MemberID) {
-	s := &p.suspects
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.are, m)
-	s.some.Store(len(s.are) > 0)
+func (p *Peers) clearSuspicion(m placement.MemberID) {
+	d := &p.detector
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.suspected, m)
+	d.anySuspected.Store(len(d.suspected) > 0)
 }
 
-// probe asks a member until it answers, whatever that is, or has gone. It
-// outlasts the request that met the silence.
+// probe pings a suspected member with backoff, and clears the suspicion once the member responds or
+// leaves the membership view. It outlives the request that raised the suspicion.
 func (p *Peers) probe(m placement.Member) {
-	defer p.trust(m.ID)
-	running := p.config.Running
-	for pause := firstProbe; ; pause = min(2*pause, maxProbe) {
-		shutdown.Rest(running.Base, pause)
-		if _, there := p.config.View().Member(m.ID); !there || running.Base.Err() != nil {
+	defer p.clearSuspicion(m.ID)
+	running := p.config.Tasks
+	for pause := minProbeBackoff; ; pause = min(2*pause, maxProbeBackoff) {
+		shutdown.Sleep(running.Ctx, pause)
+		if _, ok := p.config.View().Member(m.ID); !ok || running.Ctx.Err() != nil {
 			return
 		}
-		if _, err := p.config.Link.Call(running.Until(time.Now().Add(probeTime)), m, p.nothing); err == nil {
+		if _, err := p.config.Transport.Call(running.ContextUntil(time.Now().Add(probeTimeout)), m, p.pingBody); err == nil {
 			return
 		}
 	}
 }
 
-// silenceLook is how often a member that works on a request is looked at.
-const silenceLook = 100 * time.Millisecond
+// livenessInterval is how often a member is pinged while it handles a forwarded request.
+const livenessInterval = 100 * time.Millisecond
 
-// WhileHeard returns a context that ends when a member has fallen silent. A step may take
-// long, a sign of life does not: who gives none is left for another member before the link
-// gives it up.
-func (p *Peers) WhileHeard(ctx context.Context, m placement.Member) (context.Context, func()) {
+// CancelIfUnresponsive returns a child of ctx that is canceled when the member m stops responding
+// to pings. A forwarded step may be slow, but a ping is not, so the caller can fail over before the
+// transport times out. Call the returned function to stop the pings.
+func (p *Peers) CancelIfUnresponsive(ctx context.Context, m placement.Member) (context.Context, func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	if p.config.Link.Silent(m) { // since the members were ranked
+	if p.config.Transport.Silent(m) { // the member stopped responding after it was chosen
 		cancel()
 		return ctx, cancel
 	}
-	doubted := p.suspected(m.ID) // and asked for want of others
-	var look func()
-	look = func() {
+	wasSuspected := p.isSuspected(m.ID) // an already suspected member is a last resort, so suspicion alone does not cancel the call
+	var check func()
+	check = func() {
 		switch {
 		case ctx.Err() != nil:
-		case p.config.Link.Silent(m), !doubted && p.suspected(m.ID):
+		case p.config.Transport.Silent(m), !wasSuspected && p.isSuspected(m.ID):
 			cancel()
 		default:
-			p.hail(m)
-			time.AfterFunc(silenceLook, look)
+			p.ping(m)
+			time.AfterFunc(livenessInterval, check)
 		}
 	}
-	first := time.AfterFunc(silenceLook, look)
+	timer := time.AfterFunc(livenessInterval, check)
 	return ctx, func() {
-		first.Stop()
+		timer.Stop()
 		cancel()
 	}
 }
 
-// Ranked are the members by rank for a journey, those last that did not answer
-// just now, and before them this one if it is blind.
-func (p *Peers) Ranked(view placement.View, id [16]byte) []placement.Member {
-	all := view.Rank(id)
-	if p.config.Link == nil {
-		return all
+// RoutingOrder returns the members in the order in which to try them for the login id. It uses
+// rendezvous hashing, but moves suspected members to the end. If this member lacks a read lease, it
+// comes just before them.
+func (p *Peers) RoutingOrder(view placement.View, id [16]byte) []placement.Member {
+	members := view.Rank(id)
+	if p.config.Transport == nil {
+		return members
 	}
-	for _, m := range all {
-		if m.ID != p.config.Self && p.config.Link.Silent(m) {
+	for _, m := range members {
+		if m.ID != p.config.Self && p.config.Transport.Silent(m) {
 			p.suspect(m)
 		}
 	}
-	blind := p.Blind()
-	if p.Trusted() && !blind {
-		return all
+	lacksLease := p.LacksReadLease()
+	if p.AllHealthy() && !lacksLease {
+		return members
 	}
-	doubt := make(map[placement.MemberID]int, len(all))
-	for _, m := range all {
+	penalty := make(map[placement.MemberID]int, len(members))
+	for _, m := range members {
 		switch {
-		case p.suspected(m.ID):
-			doubt[m.ID] = 2
-		case m.ID == p.config.Self && blind:
-			doubt[m.ID] = 1
+		case p.isSuspected(m.ID):
+			penalty[m.ID] = 2
+		case m.ID == p.config.Self && lacksLease:
+			penalty[m.ID] = 1
 		}
 	}
-	slices.SortStableFunc(all, func(a, b placement.Member) int { return doubt[a.ID] - doubt[b.ID] })
-	return all
+	slices.SortStableFunc(members, func(a, b placement.Member) int { return penalty[a.ID] - penalty[b.ID] })
+	return members
 }
 
-// A member whose store answers no reads is blind: it was frozen, is cut off, or has
-// not caught up since. A step that reads a user or a setting would wait there for as
-// long as the store has patience, and then fail. So a blind member hands journeys on:
-// it asks all others before itself, and tells those who ask it to go elsewhere. If
-// the others are blind as well, while the cluster has no leader, whoever was asked by
-// the client does the step, and waits.
+// A member's store cannot serve reads without a read lease, which it loses when it is paused,
+// partitioned or catching up. A step that reads a user or a setting would block there until it
+// timed out. Such a member therefore tries all others before itself, and rejects forwarded steps.
+// If no member has a lease because the cluster has no Raft leader, the member that received the
+// client's request runs the step and waits.
 
-// Blind reports whether another member had better do what this one is asked for.
-func (p *Peers) Blind() bool { return !p.Reads() && p.running(p.config.View()) > 1 }
+// LacksReadLease reports whether this member's store cannot serve reads and other members are
+// running. Login steps should then be forwarded to them.
+func (p *Peers) LacksReadLease() bool {
+	return !p.CanServeReads() && p.runningCount(p.config.View()) > 1
+}
 
-// Reads reports whether this member's store answers reads.
-func (p *Peers) Reads() bool { return p.config.Reads == nil || p.config.Reads() }
+// CanServeReads reports, without blocking, whether this member's store can currently serve reads.
+func (p *Peers) CanServeReads() bool {
+	return p.config.CanServeReads == nil || p.config.CanServeReads()
+}
 
-// running is how many members run, as far as this one knows: gossip drops those that are
-// out of reach.
-func (p *Peers) running(view placement.View) int {
-	if p.config.Runs == nil {
+// runningCount returns the number of running members. It also consults the process registry,
+// because gossip drops unreachable members from the view.
+func (p *Peers) runningCount(view placement.View) int {
+	if p.config.Registry == nil {
 		return view.Len()
 	}
-	return max(view.Len(), len(p.config.Runs.Known()))
+	return max(view.Len(), len(p.config.Registry.Known()))
 }
 
-// Stranded reports whether this member does not reach a majority of those that run. Gossip
-// knows that seconds later, and the link too late for a client that waits: so when the store
-// has not heard of the others either, they are hailed whenever this is asked.
-func (p *Peers) Stranded(view placement.View) bool {
-	late := !p.Reads()
-	if p.config.Late != nil {
-		late = p.config.Late()
+// LostQuorum reports whether this member cannot reach a majority of the running members. Gossip and
+// the transport detect a partition too slowly for a waiting client. While the store's read lease is
+// overdue, each call therefore also pings the other members.
+func (p *Peers) LostQuorum(view placement.View) bool {
+	overdue := !p.CanServeReads()
+	if p.config.IsLeaseOverdue != nil {
+		overdue = p.config.IsLeaseOverdue()
 	}
-	if !late || p.running(view) < 2 {
+	if !overdue || p.runningCount(view) < 2 {
 		return false
 	}
 	reached := 0
@@ -320,27 +327,27 @@ func (p *Peers) Stranded(view placement.View) bool {
 		switch {
 		case m.ID == p.config.Self:
 			reached++
-		case !p.suspected(m.ID) && !p.config.Link.Silent(m):
+		case !p.isSuspected(m.ID) && !p.config.Transport.Silent(m):
 			reached++
-			p.hail(m)
+			p.ping(m)
 		}
 	}
-	return 2*reached <= p.running(view)
+	return 2*reached <= p.runningCount(view)
 }
 
-// hailTime is how long a member that is well may take to give a sign of life, though its
-// processors are busy.
-const hailTime = 300 * time.Millisecond
+// pingTimeout is the time within which a healthy member responds to a ping, even under CPU load.
+const pingTimeout = 300 * time.Millisecond
 
-// hail suspects a member that gives no sign of life.
-func (p *Peers) hail(m placement.Member) {
-	if !p.suspects.hailing(m.ID) {
+// ping checks in the background that the member m responds, and marks it as suspected if it does
+// not. At most one ping per member is in flight.
+func (p *Peers) ping(m placement.Member) {
+	if !p.detector.tryBeginPing(m.ID) {
 		return
 	}
-	p.Post(time.Now().Add(hailTime), m.ID, p.nothing, func(_ record.Answer, err error) {
-		if errors.Is(err, ErrLost) || errors.Is(err, ErrNotAsked) {
+	p.CallAsync(time.Now().Add(pingTimeout), m.ID, p.pingBody, func(_ record.Response, err error) {
+		if errors.Is(err, ErrNoResponse) || errors.Is(err, ErrNotDelivered) {
 			p.suspect(m)
 		}
-		p.suspects.hailed(m.ID)
+		p.detector.endPing(m.ID)
 	})
 }

@@ -10,101 +10,108 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// foundingEpoch is the counter from which on a journey that nobody has begun begins only
-// with whom the replicated store names. Who would found it anew has all members promise such an
-// epoch first. Otherwise another one, which goes by heirs and does not know yet that too
-// many of the first set are over, could begin it there at the same time.
-const foundingEpoch = 1 << 32
+// reassignmentEpoch is the epoch counter that fences a login's original replica set. Before a
+// member chooses new replicas for a login that has no record, it has all members promise an epoch
+// above this counter. Under such an epoch, the login may start only on the set that is recorded in
+// the replicated store.
+//
+// Without this fence, a member that has not yet learned of the terminations could start the login a
+// second time, on the original set and its restarted processes.
+const reassignmentEpoch = 1 << 32
 
-// majorityLost reports whether nobody can begin a journey any more by what its
-// reference says: so many of the members that it names are certainly dead that
-// the others are no majority of them.
-func (rs *Replicas) majorityLost(set register.Set) bool {
-	if len(set) == 0 || rs.config.Founding == nil {
+// isMajorityLost reports whether so many members of the set have terminated that the rest can never
+// form a quorum. One survivor of two is still a quorum. The result is always false if
+// Config.ReplicaChoices is nil.
+func (rs *Replicas) isMajorityLost(set register.ReplicaSet) bool {
+	if len(set) == 0 || rs.config.ReplicaChoices == nil {
 		return false
 	}
 	alive := 0
 	for _, m := range set {
-		if !rs.dead(m) {
+		if !rs.isTerminated(m) {
 			alive++
 		}
 	}
 	return alive == 0 || 2*alive <= len(set) && len(set) != 2
 }
 
-// unbegun reports whether all that a take-over has heard of is a first record
-// that cannot be accepted any more: its writer has lost the others while it wrote.
-// Of a journey that its client carries it may be any record: the client tells
-// which step was decided.
-func (rs *Replicas) unbegun(t *register.Takeover, q *Bid) bool {
-	newest, all := t.Known()
-	if q.Carried {
-		return all && !q.kept
+// mayReassign reports whether the responses to a takeover allow the login to get a new replica set.
+// That is the case if no acceptor has a record, or the only record is a first record that can no
+// longer be committed.
+//
+// A client-side login may be reassigned at any step, because the client holds the committed state.
+// All members must have promised, and none may have a usable record.
+func (rs *Replicas) mayReassign(t *register.Takeover, req *TakeoverRequest) bool {
+	newest, allPromised := t.Newest()
+	if req.ClientSide {
+		return allPromised && !req.usableRecordSeen
 	}
-	return newest == nil || rs.draft(newest)
+	return newest == nil || rs.isOrphanedFirstRecord(newest)
 }
 
-func (rs *Replicas) draft(r *register.Record) bool {
-	return r.Seq == 1 && !r.Stub() && rs.lost(r)
+// isOrphanedFirstRecord reports whether r is the first record of a login and too many of its
+// replicas have terminated to commit it.
+func (rs *Replicas) isOrphanedFirstRecord(r *register.Record) bool {
+	return r.Seq == 1 && !r.IsStub() && rs.isQuorumLost(r)
 }
 
-// lost reports whether so many of those that would have to accept a record are
-// certainly dead that it cannot be followed.
-func (rs *Replicas) lost(r *register.Record) bool {
-	return rs.majorityLost(r.Replicas) || rs.majorityLost(r.Prev)
+// isQuorumLost reports whether so many of the record's replicas have terminated that no further
+// record can be committed.
+func (rs *Replicas) isQuorumLost(r *register.Record) bool {
+	return rs.isMajorityLost(r.Replicas) || rs.isMajorityLost(r.PrevReplicas)
 }
 
-// filterDraft keeps a draft from a take-over that goes by the replicated store, and
-// remembers it.
-func (rs *Replicas) filterDraft(q *Bid, r *register.Record) *register.Record {
+// filterOrphan returns the record that a takeover should count for an acceptor that reported r.
+// After the login has a new replica set, it returns nil for a record whose old replicas have lost
+// their quorum, and saves the newest such record in req.orphan.
+func (rs *Replicas) filterOrphan(req *TakeoverRequest, r *register.Record) *register.Record {
 	if r == nil {
 		return nil
 	}
-	draft := rs.draft(r)
-	if q.Carried {
-		draft = rs.lost(r)
-		q.kept = q.kept || !draft
+	orphaned := rs.isOrphanedFirstRecord(r)
+	if req.ClientSide {
+		orphaned = rs.isQuorumLost(r)
+		req.usableRecordSeen = req.usableRecordSeen || !orphaned
 	}
-	if !q.refounded || !draft {
+	if !req.reassigned || !orphaned {
 		return r
 	}
-	if !r.Stub() && r.Compare(q.draft) > 0 {
-		q.draft = r
+	if !r.IsStub() && r.Compare(req.orphan) > 0 {
+		req.orphan = r
 	}
 	return nil
 }
 
-// reseated is a record as if another set had been to accept it.
-func reseated(r *register.Record, set register.Set) *register.Record {
+// withReplicaSet returns a copy of r that names only the given replica set.
+func withReplicaSet(r *register.Record, set register.ReplicaSet) *register.Record {
 	moved := *r
-	moved.Replicas, moved.Prev = set, nil
+	moved.Replicas, moved.PrevReplicas = set, nil
 	return &moved
 }
 
-// reseed gives a journey that is extinct, and that nobody has answered yet,
-// other members to begin at: those that the replicated store has for it, or, if
-// it has none or they are dead as well, those that should hold it by now. unknown says that every member that
-// may know the journey has been asked and does not; without that only what is
-// stored counts. The result is nil when there is nothing to go by.
-func (rs *Replicas) reseed(ctx context.Context, q Bid, unknown bool) (register.Set, error) {
-	set, err := rs.config.Founding.Founded(ctx, q.ID)
+// reassignReplicas returns a replacement for a login's initial replica set, most of which has
+// terminated. It uses the set that is recorded in the replicated store. If there is none, or that
+// set is lost too, it chooses and stores a new one, but only if noCopyExists says that every member
+// has reported no usable record. It returns nil if there is no set other than req.InitialSet.
+func (rs *Replicas) reassignReplicas(ctx context.Context, req TakeoverRequest, noCopyExists bool) (register.ReplicaSet, error) {
+	set, err := rs.config.ReplicaChoices.Founded(ctx, req.ID)
 	if err != nil {
 		return nil, unavailable.FromContextError(err)
 	}
-	if unknown && (set == nil || rs.majorityLost(set)) {
-		n := max(len(q.First), rs.config.Replicas)
-		if q.Replicas == 1 {
+	if noCopyExists && (set == nil || rs.isMajorityLost(set)) {
+		n := max(len(req.InitialSet), rs.config.DefaultReplicas)
+		if req.ReplicaCount == 1 {
 			n = 1
 		}
-		want := rs.config.View().Replicas(nil, q.ID, n)
-		if len(want) == 0 {
-			want = []placement.MemberID{rs.config.Self}
+		target := rs.config.View().Replicas(nil, req.ID, n)
+		if len(target) == 0 {
+			target = []placement.MemberID{rs.config.Self}
 		}
-		if set, err = rs.config.Founding.Found(ctx, q.ID, set, want, time.Unix(q.Expires, 0)); err != nil {
+		if set, err = rs.config.ReplicaChoices.Found(ctx, req.ID, set, target, time.Unix(req.Expires, 0)); err != nil {
 			return nil, unavailable.FromContextError(err)
 		}
 	}
-	if slices.Equal(set, q.First) {
+	if slices.Equal(set, req.InitialSet) {
 		return nil, nil
 	}
 	return set, nil

@@ -14,285 +14,292 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// Times of repair. After a change of the view nothing is done for a moment:
-// changes come in groups. Then all journeys are looked at, again and again, for
-// what was lost on its way and for those that were written under an old view.
-// The pause between two looks doubles, up to a limit, which is lower while
-// there is something to repair.
+// Timing of the scan for logins that need new replicas. A scan starts once the membership view has
+// been stable for repairDelay, because changes come in bursts. Scans then repeat with exponential
+// backoff, to catch lost messages and records written under an outdated view. The maximum interval
+// is shorter while repairs are pending.
 const (
-	repairDelay    = 100 * time.Millisecond
-	repairRetry    = 100 * time.Millisecond
-	maxRepairRetry = 2 * time.Second
-	repairRound    = 10 * time.Second
-	// repairPatience bounds the wait for the answers to a batch: its journeys
-	// cannot be answered meanwhile.
-	repairPatience = time.Second
-	// repairTurn is how long a journey is left to the member whose turn it is:
-	// two that take journeys over at a time hinder each other.
-	repairTurn = 3 * time.Second
-	// drainTurn is that of a member that leaves, which only waits for it.
-	drainTurn = 300 * time.Millisecond
+	repairDelay         = 100 * time.Millisecond
+	minScanInterval     = 100 * time.Millisecond
+	maxScanIntervalBusy = 2 * time.Second
+	maxScanIntervalIdle = 10 * time.Second
+	// repairBatchTimeout limits the time for repairing one batch of logins. Those logins cannot run
+	// steps in the meantime.
+	repairBatchTimeout = time.Second
+	// repairFallbackDelay is how long a replica waits for the responsible member to repair a login
+	// before doing so itself. Concurrent takeovers would fence each other.
+	repairFallbackDelay = 3 * time.Second
+	// drainFallbackDelay replaces repairFallbackDelay on a draining member, whose shutdown waits
+	// for the repairs.
+	drainFallbackDelay = 300 * time.Millisecond
 )
 
-// Bounds of repair: how many journeys are written with one message to each
-// replica, how many such batches are under way at a time, and how many journeys
-// of a batch are taken over at a time.
+// Limits of repair: the logins per message to a replica, the batches in flight, and the concurrent
+// takeovers within one batch.
 const (
-	repairBatch     = 256
-	repairBatches   = 8
-	repairTakeovers = 16
-	// repairWatch is how many journeys are remembered from one sweep to the
-	// next for which it was another member's turn.
-	repairWatch = 4096
+	repairBatchSize        = 256
+	maxConcurrentBatches   = 8
+	maxConcurrentTakeovers = 16
+	// maxWatchedLogins limits the logins that are tracked between scans while another member is
+	// responsible for repairing them.
+	maxWatchedLogins = 4096
 )
 
-// repairs gives journeys the replicas that they ought to have, when those that
-// hold them leave or die.
-type repairs struct {
-	rs *Replicas
+// repairer runs in the background and gives logins new replicas when members drain or fail.
+type repairer struct {
+	replicas *Replicas
 
-	// sweeping is held by one sweep at a time. A channel: who holds it waits
-	// for other members.
-	sweeping chan struct{}
-	// watched are journeys that wanted another member's turn at the last sweep,
-	// since when; some of them if they were many. It belongs to who holds sweeping.
-	watched map[journey.ID]time.Time
+	// scanLock allows only one scan at a time. It is a channel so that waiting for it can be
+	// canceled, because a scan blocks on other members.
+	scanLock chan struct{}
+	// watchedSince records since when each login has been waiting for another member to repair it.
+	// It has about maxWatchedLogins entries at most, and is guarded by scanLock.
+	watchedSince map[journey.ID]time.Time
 
-	// mu is held by who counts: others wait for the figure. It is good for a
-	// while, in the view that it was counted in.
-	mu      sync.Mutex
-	counted uint64
-	until   time.Time
-	left    int64
+	// mu guards the cached result of pendingCount, and is held while counting. The result is valid
+	// until countExpiry, for the membership view with version countVersion.
+	mu           sync.Mutex
+	countVersion uint64
+	countExpiry  time.Time
+	cachedCount  int64
 }
 
-// run repairs until Close.
-func (r *repairs) run() {
-	look := time.NewTicker(repairDelay)
-	defer look.Stop()
+// run scans for logins that need new replicas, after each membership change and periodically, until
+// the member shuts down.
+func (r *repairer) run() {
+	ticker := time.NewTicker(repairDelay)
+	defer ticker.Stop()
 	var (
-		seen, swept uint64 // versions of the view
-		retry       time.Duration
-		next        time.Time
+		seen, scanned uint64 // versions of the membership view at the last tick and at the last scan
+		interval      time.Duration
+		next          time.Time
 	)
 	for {
 		select {
-		case <-look.C:
-		case <-r.rs.config.Running.Base.Done():
+		case <-ticker.C:
+		case <-r.replicas.config.Tasks.Ctx.Done():
 			return
 		}
-		version := r.rs.config.View().Version
-		settled := version == seen
+		version := r.replicas.config.View().Version
+		stable := version == seen
 		seen = version
-		changed := settled && version != swept
+		changed := stable && version != scanned
 		if !changed && time.Now().Before(next) {
 			continue
 		}
 		if changed {
-			retry = 0
+			interval = 0
 		}
-		swept = version
-		limit := repairRound
-		if r.sweep(r.rs.config.Running.Base) > 0 {
-			limit = maxRepairRetry
+		scanned = version
+		limit := maxScanIntervalIdle
+		if r.scan(r.replicas.config.Tasks.Ctx) > 0 {
+			limit = maxScanIntervalBusy
 		}
-		retry = min(max(2*retry, repairRetry), limit)
-		next = time.Now().Add(retry)
+		interval = min(max(2*interval, minScanInterval), limit)
+		next = time.Now().Add(interval)
 	}
 }
 
-// outlook is how the members stand, as repair sees them at one time.
-type outlook struct {
-	rs      *Replicas
-	view    placement.View
-	leaving placement.MemberID // leaves, whatever the view says
-	room    [register.MaxSet]placement.MemberID
+// repairPlanner decides which logins need new replicas, based on one snapshot of the membership
+// view.
+type repairPlanner struct {
+	replicas *Replicas
+	view     placement.View
+	leaving  placement.MemberID // a member to treat as draining even if the membership view does not mark it as draining
+	setBuf   [register.MaxSetSize]placement.MemberID
 }
 
-func (o *outlook) standing(m placement.MemberID) register.Standing {
-	if o.rs.dead(m) {
-		return register.Dead
+// statusOf classifies the member m as terminated, unreachable, draining or alive.
+func (p *repairPlanner) statusOf(m placement.MemberID) register.MemberStatus {
+	if p.replicas.isTerminated(m) {
+		return register.Terminated
 	}
-	switch member, ok := o.view.Member(m); {
+	switch member, ok := p.view.Member(m); {
 	case !ok:
-		return register.Absent
-	case member.Draining || m == o.leaving:
-		return register.Leaving
+		return register.Unreachable
+	case member.Draining || m == p.leaving:
+		return register.Draining
 	}
-	return register.Present
+	return register.Alive
 }
 
-func (o *outlook) mayAnswer(m placement.MemberID) bool { return !o.rs.dead(m) }
+func (p *repairPlanner) mayRespond(m placement.MemberID) bool { return !p.replicas.isTerminated(m) }
 
-// want is the set that a journey would get if it began now. It is valid until
-// the next call.
-func (o *outlook) want(id journey.ID, rec *register.Record) register.Set {
-	if len(rec.Body) == 0 { // a stub: decoding it would only build an error, in every scan
+// targetSet returns the replica set that the login would get if it started now, or nil if rec is a
+// stub or cannot be decoded. The result is valid only until the next call.
+func (p *repairPlanner) targetSet(id journey.ID, rec *register.Record) register.ReplicaSet {
+	if len(rec.Body) == 0 { // skip stubs, because decoding one would allocate an error in every scan
 		return nil
 	}
-	n := record.Replicas(rec.Body)
+	n := record.ReplicaCount(rec.Body)
 	if n == 0 {
 		return nil
 	}
-	return o.view.Replicas(o.room[:0], id, n)
+	return p.view.Replicas(p.setBuf[:0], id, n)
 }
 
-// need is what a journey needs of this member.
-type need byte
+// repairRole is this member's role in repairing the replica set of one login.
+type repairRole byte
 
 const (
-	nothing need = iota
-	// watching: it ought to have other replicas. This member is one of them,
-	// and it is the turn of another to write it again, if that one knows of it.
-	watching
-	// acting: it is this member's turn.
-	acting
+	roleNone repairRole = iota
+	// roleFallback means that another member should repair the login. This member is a replica too,
+	// and steps in after a delay.
+	roleFallback
+	// roleResponsible means that this member should repair the login now.
+	roleResponsible
 )
 
-func (o *outlook) need(id journey.ID, h Held) need {
-	if h.Record == nil || h.Over || record.KindOf(h.Record.Body) == record.Decided {
-		return nothing // the end of a journey that succeeded is in the token store
+// roleFor returns this member's role in repairing the login id. It returns roleNone if the login
+// needs no repair, or has lost too many replicas to be repaired.
+func (p *repairPlanner) roleFor(id journey.ID, state LocalState) repairRole {
+	if state.Record == nil || state.Finished || record.KindOf(state.Record.Body) == record.SessionCreated {
+		return roleNone // no record to repair, or the login's result no longer depends on it
 	}
-	self, want := o.rs.config.Self, o.want(id, h.Record)
+	self, target := p.replicas.config.Self, p.targetSet(id, state.Record)
 	switch {
-	case !register.Wanting(h.Record, o.standing, want):
-	case !register.Quorum(h.Record, o.mayAnswer, o.rs.dead): // nobody can
-	case register.Repair(h.Record, self, o.standing, want):
-		return acting
-	case named(h.Record, self):
-		return watching
+	case !register.NeedsRepair(state.Record, p.statusOf, target):
+	case !register.IsQuorum(state.Record, p.mayRespond, p.replicas.isTerminated): // too many replicas have terminated to commit a repair
+	case register.ShouldRepair(state.Record, self, p.statusOf, target):
+		return roleResponsible
+	case listsReplica(state.Record, self):
+		return roleFallback
 	}
-	return nothing
+	return roleNone
 }
 
-// named reports whether a record is to be held by a member.
-func named(r *register.Record, m placement.MemberID) bool { return r.Replicas.Has(m) || r.Prev.Has(m) }
+// listsReplica reports whether the member m is in the record's current or previous replica set.
+func listsReplica(r *register.Record, m placement.MemberID) bool {
+	return r.Replicas.Has(m) || r.PrevReplicas.Has(m)
+}
 
-func (r *repairs) outlook() *outlook { return &outlook{rs: r.rs, view: r.rs.config.View()} }
+func (r *repairer) newPlanner() *repairPlanner {
+	return &repairPlanner{replicas: r.replicas, view: r.replicas.config.View()}
+}
 
-// sweep writes all journeys again that it is this member's turn to write, and
-// returns how many copies here still want it, others' turns included. Those
-// whose turn it is may not have the record, or a newer one that was lost on its
-// way here: what they have not done after a while is done here, some at a time.
-func (r *repairs) sweep(ctx context.Context) (left int64) {
+// scan repairs all logins for which this member is responsible, and returns the number of local
+// logins that still need repair by any member. It also repairs up to one batch of logins that the
+// responsible member has left unrepaired for too long. That member may lack the record, or this
+// member's copy may be stale.
+func (r *repairer) scan(ctx context.Context) (remaining int64) {
 	select {
-	case r.sweeping <- struct{}{}:
+	case r.scanLock <- struct{}{}:
 	case <-ctx.Done():
 		return 0
 	}
-	defer func() { <-r.sweeping }()
+	defer func() { <-r.scanLock }()
 	var (
-		missed atomic.Int64
-		work   sync.WaitGroup
-		free   = make(chan struct{}, repairBatches)
-		o      = r.outlook()
+		missed  atomic.Int64
+		wg      sync.WaitGroup
+		slots   = make(chan struct{}, maxConcurrentBatches)
+		planner = r.newPlanner()
 	)
-	give := func(batch []journey.ID) {
+	startBatch := func(ids []journey.ID) {
 		select {
-		case free <- struct{}{}:
+		case slots <- struct{}{}:
 		case <-ctx.Done():
-			missed.Add(int64(len(batch)))
+			missed.Add(int64(len(ids)))
 			return
 		}
-		work.Go(func() {
-			missed.Add(r.repair(ctx, batch, acting))
-			<-free
+		wg.Go(func() {
+			missed.Add(r.repairBatch(ctx, ids, roleResponsible))
+			<-slots
 		})
 	}
 	var (
-		ours, others []journey.ID
-		watched      int64
-		before       = r.watched
+		responsible, overdue []journey.ID
+		watched              int64
+		before               = r.watchedSince
 	)
-	r.watched = map[journey.ID]time.Time{}
-	now, turn := time.Now(), repairTurn
-	if o.standing(r.rs.config.Self) == register.Leaving {
-		turn = drainTurn
+	r.watchedSince = map[journey.ID]time.Time{}
+	now, fallbackDelay := time.Now(), repairFallbackDelay
+	if planner.statusOf(r.replicas.config.Self) == register.Draining {
+		fallbackDelay = drainFallbackDelay
 	}
-	for id, h := range r.rs.all() {
+	for id, state := range r.replicas.all() {
 		if ctx.Err() != nil {
 			break
 		}
-		switch o.need(id, h) {
-		case acting:
-			ours = append(ours, id)
-		case watching:
+		switch planner.roleFor(id, state) {
+		case roleResponsible:
+			responsible = append(responsible, id)
+		case roleFallback:
 			watched++
 			since, known := before[id]
 			switch {
 			case known:
-				r.watched[id] = since // also if it is tried here now: that may fail
-				if now.Sub(since) >= turn && len(others) < repairBatch {
-					others = append(others, id)
+				r.watchedSince[id] = since // keep watching even if this scan tries the repair, which may fail
+				if now.Sub(since) >= fallbackDelay && len(overdue) < repairBatchSize {
+					overdue = append(overdue, id)
 				}
-			case len(r.watched) < repairWatch:
-				r.watched[id] = now
+			case len(r.watchedSince) < maxWatchedLogins:
+				r.watchedSince[id] = now
 			}
-		case nothing:
+		case roleNone:
 		}
-		if len(ours) == repairBatch {
-			give(ours)
-			ours = nil
+		if len(responsible) == repairBatchSize {
+			startBatch(responsible)
+			responsible = nil
 		}
 	}
-	if len(ours) > 0 {
-		give(ours)
+	if len(responsible) > 0 {
+		startBatch(responsible)
 	}
-	work.Wait()
-	if len(others) > 0 {
-		r.repair(ctx, others, watching)
+	wg.Wait()
+	if len(overdue) > 0 {
+		r.repairBatch(ctx, overdue, roleFallback)
 	}
 	return missed.Load() + watched
 }
 
-// repair writes some journeys again, and returns how many of them still want
-// it: each is written to the set that it is to have, jointly with the one that
-// it has, and then once more without that one. Without the second write the old
-// set would be needed for ever.
-func (r *repairs) repair(ctx context.Context, batch []journey.ID, least need) (left int64) {
-	ctx, cancel := context.WithTimeout(ctx, repairPatience)
+// repairBatch moves the given logins to their target replica sets, and returns the number that
+// still need repair. It commits two records per login: one to both the old and the new set (joint
+// consensus), then one to only the new set. Logins for which this member's role is below minRole
+// are skipped.
+func (r *repairer) repairBatch(ctx context.Context, ids []journey.ID, minRole repairRole) (remaining int64) {
+	ctx, cancel := context.WithTimeout(ctx, repairBatchTimeout)
 	defer cancel()
 	written := make(chan struct{})
 	defer close(written)
-	changes, left := r.collectProposals(ctx, batch, least, written)
-	changes, n := r.write(ctx, changes)
-	left += n
-	var amid, whole []proposal
-	before := make(map[journey.ID]register.Set, len(changes))
+	changes, remaining := r.collectProposals(ctx, ids, minRole, written)
+	changes, n := r.commitAll(ctx, changes)
+	remaining += n
+	var settling, unchanged []proposal
+	oldSets := make(map[journey.ID]register.ReplicaSet, len(changes))
 	for _, c := range changes {
-		if len(c.record.Prev) == 0 { // taken over, and found to be in order
-			whole = append(whole, c)
+		if len(c.record.PrevReplicas) == 0 { // the takeover showed that the replica set needs no change
+			unchanged = append(unchanged, c)
 			continue
 		}
-		before[c.id] = c.record.Prev
-		amid = append(amid, proposal{id: c.id, record: register.Settle(c.record), repairs: true})
+		oldSets[c.id] = c.record.PrevReplicas
+		settling = append(settling, proposal{id: c.id, record: register.SettleChange(c.record), isRepair: true})
 	}
-	settled, n := r.write(ctx, amid)
-	r.rs.counts.repaired.Add(int64(len(settled)))
-	r.release(append(whole, settled...), before) //nolint:contextcheck // nobody waits for it
-	return left + n
+	settled, n := r.commitAll(ctx, settling)
+	r.replicas.counts.repaired.Add(int64(len(settled)))
+	r.sendStubs(append(unchanged, settled...), oldSets) //nolint:contextcheck // the stubs are sent in the background
+	return remaining + n
 }
 
-// RepairMessage asks a journey's actor to move its record to the replica set that it should have,
-// after members failed or for the handoff of a member that is draining. The actor passes it to
+// RepairMessage asks a journey actor to move its record to the replica set that it should have,
+// after members failed or for the handoff of a draining member. The actor passes it to
 // [Replicas.HandleRepair].
 //
 // Repairs use group commit: each actor proposes its own record, and the sender replicates the
 // proposals of a whole batch together.
 type RepairMessage struct {
-	least   need                // the journey is skipped if its need is lower
-	replyTo chan<- repairResult // has room for the result
+	minRole repairRole          // the login is skipped if this member's repair role is lower
+	replyTo chan<- repairResult // buffered, so that sending the result never blocks
 	written <-chan struct{}     // closed when the batch has been written or has failed
 }
 
 // repairResult is an actor's reply to a RepairMessage.
 type repairResult struct {
-	proposal proposal // has no record if the journey needs no repair
+	proposal proposal // has no record if the login needs no repair
 	ok       bool
 }
 
-// HandleRepair proposes a journey's next record and blocks until its batch has been written, so that
-// no step runs in between. Only the journey's actor may call it.
+// HandleRepair proposes a record with a new replica set for the login, and blocks until its batch
+// has been written, so that no step runs in between. Only the login's actor may call it.
 func (rs *Replicas) HandleRepair(ctx context.Context, id journey.ID, m RepairMessage) {
 	var result repairResult
 	defer func() { // the sender needs a reply even after a panic
@@ -301,21 +308,21 @@ func (rs *Replicas) HandleRepair(ctx context.Context, id journey.ID, m RepairMes
 			<-m.written
 		}
 	}()
-	p, err := rs.repairs.change(ctx, id, m.least)
+	p, err := rs.repairer.proposeRepair(ctx, id, m.minRole)
 	result = repairResult{proposal: p, ok: err == nil}
 }
 
-// collectProposals sends a RepairMessage to each journey, at most repairTakeovers at a time. It returns
-// the proposals, and the number of journeys that were busy or failed.
-func (r *repairs) collectProposals(ctx context.Context, ids []journey.ID, least need, written <-chan struct{}) (list []proposal, left int64) {
-	results := make(chan repairResult, repairTakeovers)
-	message := RepairMessage{least: least, replyTo: results, written: written}
+// collectProposals sends a RepairMessage to each login's actor, at most maxConcurrentTakeovers at a
+// time. It returns the proposed records, and the number of logins that were busy or failed.
+func (r *repairer) collectProposals(ctx context.Context, ids []journey.ID, minRole repairRole, written <-chan struct{}) (proposals []proposal, remaining int64) {
+	results := make(chan repairResult, maxConcurrentTakeovers)
+	message := RepairMessage{minRole: minRole, replyTo: results, written: written}
 	for pending := 0; len(ids) > 0 || pending > 0; {
-		if len(ids) > 0 && pending < repairTakeovers {
-			if r.rs.config.Actors.TrySend(ctx, ids[0], message) {
+		if len(ids) > 0 && pending < maxConcurrentTakeovers {
+			if r.replicas.config.Actors.TrySend(ctx, ids[0], message) {
 				pending++
 			} else {
-				left++ // the running step writes to the new replica set
+				remaining++ // the login is busy; its running step writes to the new replica set
 			}
 			ids = ids[1:]
 			continue
@@ -324,30 +331,30 @@ func (r *repairs) collectProposals(ctx context.Context, ids []journey.ID, least 
 		pending--
 		switch {
 		case !result.ok:
-			left++
+			remaining++
 		case result.proposal.record != nil:
-			list = append(list, result.proposal)
+			proposals = append(proposals, result.proposal)
 		}
 	}
-	return list, left
+	return proposals, remaining
 }
 
-// change is the record by which a journey gets the set that it is to have, none
-// if it has it. One that is led by a member which is no longer there is taken
-// over first.
-func (r *repairs) change(ctx context.Context, id journey.ID, least need) (proposal, error) {
-	o, h := r.outlook(), r.rs.Held(id)
-	if o.need(id, h) < least {
+// proposeRepair returns the proposal that moves a login to its target replica set. It first takes
+// the login over if this member is not its leader. The proposal is empty if the login has finished
+// or this member's role is below minRole.
+func (r *repairer) proposeRepair(ctx context.Context, id journey.ID, minRole repairRole) (proposal, error) {
+	planner, state := r.newPlanner(), r.replicas.Lookup(id)
+	if planner.roleFor(id, state) < minRole {
 		return proposal{}, nil
 	}
-	if h.Leads(r.rs.config.Self) && len(h.Record.Prev) > 0 { // amid a change: sure of this one first
-		return proposal{id: id, record: h.Record, repairs: true}, nil
+	if state.IsLeader(r.replicas.config.Self) && len(state.Record.PrevReplicas) > 0 { // commit the unfinished change of the replica set first
+		return proposal{id: id, record: state.Record, isRepair: true}, nil
 	}
-	rec, epoch := h.Record, h.Record.Epoch
-	if !h.Leads(r.rs.config.Self) {
-		l, err := r.rs.TakeOver(ctx, Bid{ID: id, Expires: rec.Expires})
-		if errors.Is(err, journey.ErrGone) { // as somebody knows who saw its end
-			r.rs.bury(id)
+	rec, epoch := state.Record, state.Record.Epoch
+	if !state.IsLeader(r.replicas.config.Self) {
+		l, err := r.replicas.TakeOver(ctx, TakeoverRequest{ID: id, Expires: rec.Expires})
+		if errors.Is(err, journey.ErrGone) { // another replica knows that the login has finished
+			r.replicas.markFinished(id)
 			return proposal{}, nil
 		}
 		if err != nil {
@@ -355,78 +362,79 @@ func (r *repairs) change(ctx context.Context, id journey.ID, least need) (propos
 		}
 		rec, epoch = l.Record, l.epoch
 	}
-	next := register.Change(rec, slices.Clone(o.want(id, rec)))
+	next := register.BeginChange(rec, slices.Clone(planner.targetSet(id, rec)))
 	next.Epoch = epoch
-	return proposal{id: id, record: next, repairs: true}, nil
+	return proposal{id: id, record: next, isRepair: true}, nil
 }
 
-// write is Replicas.write; it returns those that are committed, in order, and
-// how many are not.
-func (r *repairs) write(ctx context.Context, list []proposal) (committed []proposal, left int64) {
-	for i, err := range r.rs.write(ctx, list...) {
+// commitAll replicates the proposals together. It returns the committed ones in their original
+// order, and the number that failed.
+func (r *repairer) commitAll(ctx context.Context, proposals []proposal) (committed []proposal, remaining int64) {
+	for i, err := range r.replicas.replicate(ctx, proposals...) {
 		if err != nil {
-			left++
+			remaining++
 		} else {
-			committed = append(committed, list[i])
+			committed = append(committed, proposals[i])
 		}
 	}
-	return committed, left
+	return committed, remaining
 }
 
-// release tells those that are in the sets before, and not in the settled ones,
-// where the journeys went: they need not keep them any more. It does not wait;
-// who misses it keeps the journey until it expires.
-func (r *repairs) release(settled []proposal, before map[journey.ID]register.Set) {
+// sendStubs lets the members that a repair removed from a replica set drop the login's state, by
+// sending them a stub that points to the new set. It does not wait. A member that misses the stub
+// retains the state until the login expires.
+func (r *repairer) sendStubs(settled []proposal, oldSets map[journey.ID]register.ReplicaSet) {
 	var (
-		raw     = make([][]byte, len(settled))
-		parcels []batch
+		encoded = make([][]byte, len(settled))
+		batches []batch
 		to      = map[placement.MemberID][]int{}
-		self    = r.rs.config.Self
+		self    = r.replicas.config.Self
 	)
 	stubs := make([]proposal, len(settled))
 	for i, p := range settled {
 		stub := p.record.WithoutBody()
-		stubs[i], raw[i] = proposal{id: p.id, record: stub, repairs: true}, stub.Encode()
+		stubs[i], encoded[i] = proposal{id: p.id, record: stub, isRepair: true}, stub.Encode()
 		if !stub.Replicas.Has(self) {
-			r.rs.shed(p.id, p.record)
+			r.replicas.replaceWithStub(p.id, p.record)
 		}
-		for _, m := range before[p.id] {
+		for _, m := range oldSets[p.id] {
 			if m != self && !stub.Replicas.Has(m) {
 				to[m] = append(to[m], i)
 			}
 		}
 	}
-	for m, which := range to {
-		parcels = append(parcels, batch{to: m, which: which})
+	for m, indexes := range to {
+		batches = append(batches, batch{to: m, indexes: indexes})
 	}
-	r.rs.send(parcels, stubs, raw, func(batchResult) {})
+	r.replicas.sendBatches(batches, stubs, encoded, func(batchResult) {})
 }
 
-// countShare is how much longer a figure is good than it took to count.
-const countShare = 20
+// countCacheFactor is how many times longer the count of pending repairs is cached than it took to
+// compute.
+const countCacheFactor = 20
 
-// outstanding counts the journeys here that ought to have other replicas. It
-// looks at all of them, but not more often than it is worth.
-func (r *repairs) outstanding() int64 {
-	view := r.rs.config.View()
+// pendingCount returns the number of local logins that need a new replica set. Counting scans the
+// whole table, so the result is cached briefly, or until the membership changes.
+func (r *repairer) pendingCount() int64 {
+	view := r.replicas.config.View()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	begun := time.Now()
-	if r.counted != view.Version || !begun.Before(r.until) {
-		r.left = r.count("")
+	start := time.Now()
+	if r.countVersion != view.Version || !start.Before(r.countExpiry) {
+		r.cachedCount = r.countPending("")
 		now := time.Now()
-		r.counted, r.until = view.Version, now.Add(max(repairDelay, countShare*now.Sub(begun)))
+		r.countVersion, r.countExpiry = view.Version, now.Add(max(repairDelay, countCacheFactor*now.Sub(start)))
 	}
-	return r.left
+	return r.cachedCount
 }
 
-// count counts the journeys here that ought to have other replicas once leaving
-// has left, and if there is such a member, name it.
-func (r *repairs) count(leaving placement.MemberID) (n int64) {
-	o := r.outlook()
-	o.leaving = leaving
-	for id, h := range r.rs.all() {
-		if o.need(id, h) > nothing && (leaving == "" || named(h.Record, leaving)) {
+// countPending counts the local logins that need a new replica set. If leaving is not empty, it
+// treats that member as draining, and counts only the logins that list it as a replica.
+func (r *repairer) countPending(leaving placement.MemberID) (n int64) {
+	planner := r.newPlanner()
+	planner.leaving = leaving
+	for id, state := range r.replicas.all() {
+		if planner.roleFor(id, state) > roleNone && (leaving == "" || listsReplica(state.Record, leaving)) {
 			n++
 		}
 	}

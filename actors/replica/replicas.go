@@ -12,162 +12,169 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// Runs knows which processes are members, or have been, from the replicated
-// store: whether one that cannot be asked may come back.
-type Runs interface {
-	// Dead reports whether a member has certainly ended, and whatever it knew
-	// with it. It does not block, and false means that nothing is certain.
+// ProcessRegistry lists the current and former server processes of the cluster, as recorded in the
+// replicated store. It distinguishes a member that has terminated from one that is only unreachable
+// and may come back.
+type ProcessRegistry interface {
+	// IsRetired reports, without blocking, whether the process m is known to have exited and lost
+	// its in-memory state. The result false does not prove that it is running.
 	Dead(m placement.MemberID) bool
-	// Heir returns the member that has taken the place of one that is Dead, on its data
-	// folder; empty for none. It does not block.
+	// Successor returns, without blocking, the process that now uses the data directory of the
+	// terminated process m, or "" if there is none.
 	Heir(m placement.MemberID) placement.MemberID
-	// Known returns the members that have begun and are not known to have
-	// ended, as this one knew them last. It does not block, and the result is
-	// not to be changed.
+	// CachedLive returns the processes that have started and are not known to have exited, from a
+	// local cache. It does not block. The caller must not modify the result.
 	Known() []placement.MemberID
-	// Current returns the members that have begun and are not known to have
-	// ended, as a quorum of the store knows them now.
+	// ReadLive returns the processes that have started and are not known to have exited, using a
+	// linearizable read of the store.
 	Current(ctx context.Context) ([]placement.MemberID, error)
 }
 
-// Founding gives a journey that nobody has answered new members to begin at,
-// when those that its reference names are dead.
-type Founding interface {
-	// Found stores that a journey, which ends at expires, begins at set instead
-	// of before, nil for what its reference says, unless others are stored
-	// already, and returns whom all are to use.
-	Found(ctx context.Context, id journey.ID, before, set []placement.MemberID, expires time.Time) ([]placement.MemberID, error)
-	// Founded returns what Found stored, nil for nothing.
+// ReplicaChoices stores the replacement replica set of a login whose original replicas have
+// terminated, so that all members agree on it.
+type ReplicaChoices interface {
+	// ChooseReplicas stores set as the login's replica set until expires, and returns the set that
+	// all members must use. It is a compare-and-swap against previous, which is nil if no set was
+	// stored: if another member has stored a set first, that set is returned.
+	Found(ctx context.Context, id journey.ID, previous, set []placement.MemberID, expires time.Time) ([]placement.MemberID, error)
+	// ChosenReplicas returns the replacement replica set that is stored for the login, or nil if
+	// there is none.
 	Founded(ctx context.Context, id journey.ID) ([]placement.MemberID, error)
 }
 
-// Actors are this member's journey actors. This member proposes a record for a journey only while
-// that journey's actor handles a message, so a repair never races with a step.
+// Actors gives access to this member's journey actors. This member proposes a record for a login
+// only while that login's actor handles a message, so a repair never races with a step.
 type Actors interface {
-	// TrySend sends a RepairMessage or a SettleMessage to an idle journey without blocking. The actor
-	// handles the message under ctx. TrySend returns false if the journey is busy or the member is stopping.
+	// TrySend sends a RepairMessage or a SettleMessage to the actor of an idle login, without
+	// blocking. The actor handles the message under ctx. TrySend returns false if the login is busy
+	// or the member is stopping.
 	TrySend(ctx context.Context, id journey.ID, message any) bool
-	// Active returns the number of journeys that have pending messages.
+	// Active returns the number of journey actors that have pending messages.
 	Active() int
 }
 
-// Config is what replicas need.
+// Config holds the dependencies and limits of Replicas.
 type Config struct {
-	Self placement.MemberID
-	View func() placement.View
-	Link Link // nil when the view never has anybody else
-	// Reads reports, without blocking, whether this member's store answers reads now; nil:
-	// always. Late reports whether it has not heard of the others when it should have; nil:
-	// while it reads nothing.
-	Reads, Late func() bool
-	// Replicas is how many members hold a journey whose realm does not say.
-	Replicas int
-	// Runs knows who has certainly ended; nil: nobody has. Founding stores with
-	// whom journeys are begun anew; nil: they are not.
-	Runs     Runs
-	Founding Founding
-	// MaxWaiting bounds the journeys kept in memory, MaxEnded the memory of those that
-	// have ended.
+	Self      placement.MemberID
+	View      func() placement.View
+	Transport Transport // nil if the cluster never has other members
+	// CanServeReads reports, without blocking, whether this member's store can serve reads; nil
+	// means always. IsLeaseOverdue reports whether the store's read lease was not renewed in time,
+	// which suggests a partition; nil means whenever CanServeReads is false.
+	CanServeReads, IsLeaseOverdue func() bool
+	// DefaultReplicas is the number of members that hold a login if its realm does not specify one.
+	DefaultReplicas int
+	// Registry reports which member processes have terminated; if it is nil, none is assumed to
+	// have. ReplicaChoices stores new replica sets for logins whose replicas have terminated; if it
+	// is nil, such logins get none.
+	Registry       ProcessRegistry
+	ReplicaChoices ReplicaChoices
+	// MaxWaiting limits the logins in progress that this member holds in memory. MaxEnded limits
+	// the finished logins that it remembers.
 	MaxWaiting, MaxEnded int64
 	Actors               Actors
-	Running              *shutdown.Group
+	Tasks                *shutdown.Group
 	Logger               *slog.Logger
 	Now                  func() time.Time
 }
 
-// Replicas are this member's: what it holds of journeys, those that it leads, and its part
-// in their repair.
+// Replicas is this member's part in the replication of logins. It acts as Paxos acceptor and
+// proposer, and repairs replica sets.
 type Replicas struct {
 	Peers  *Peers
 	config Config
 	*table
-	itself    register.Set // this member alone
-	gathering *gathering
-	repairs   *repairs
-	heirs     *heirs
-	resent    chan struct{} // holds one for each batch that is being sent again
-	counts    counters
+	selfOnly    register.ReplicaSet // the replica set that consists of only this member
+	batcher     *writeBatcher
+	repairer    *repairer
+	successor   *successor
+	resendSlots chan struct{} // semaphore that limits concurrent resends of repair batches
+	counts      counters
 }
 
-// New returns those of a member that has promised and accepted nothing.
+// New returns a Replicas that holds no promises or records. Call Run to start its background tasks.
 func New(c Config) (*Replicas, error) {
 	peers, err := newPeers(c)
-	rs := &Replicas{Peers: peers, config: c, itself: register.Set{c.Self}, resent: make(chan struct{}, maxResent)}
-	rs.table = newTable(c, rs.dead)
-	rs.gathering, rs.repairs, rs.heirs = newGathering(rs), &repairs{rs: rs, sweeping: make(chan struct{}, 1)}, &heirs{rs: rs}
+	rs := &Replicas{Peers: peers, config: c, selfOnly: register.ReplicaSet{c.Self}, resendSlots: make(chan struct{}, maxConcurrentResends)}
+	rs.table = newTable(c, rs.isTerminated)
+	rs.batcher, rs.repairer, rs.successor = newWriteBatcher(rs), &repairer{replicas: rs, scanLock: make(chan struct{}, 1)}, &successor{replicas: rs}
 	return rs, err
 }
 
-// Run begins what goes on until the end: journeys expire, and get the replicas that they ought
-// to have.
+// Run starts the background tasks, which expire logins, repair replica sets and fetch the other
+// members' login filters. It returns immediately, and the tasks stop at shutdown.
 func (rs *Replicas) Run() {
-	rs.config.Running.Every(time.Second, func() { rs.sweep(rs.config.Now()) })
-	rs.config.Running.Go(rs.repairs.run)
-	if rs.config.Runs != nil && rs.Peers.Any() {
-		rs.config.Running.Go(rs.heirs.run)
+	rs.config.Tasks.RunEvery(time.Second, func() { rs.expireDue(rs.config.Now()) })
+	rs.config.Tasks.Go(rs.repairer.run)
+	if rs.config.Registry != nil && rs.Peers.HasTransport() {
+		rs.config.Tasks.Go(rs.successor.run)
 	}
 }
 
-// Accept keeps the records that another member wrote.
-func (rs *Replicas) Accept(from string, m *record.Accept) []record.Accepted {
-	rs.counts.acceptsServed.Add(int64(len(m.Copies)))
-	said := make([]record.Accepted, len(m.Copies))
+// HandleAccept handles a batch of Paxos phase 2 requests from another member, and returns one
+// result per record. from identifies the sender in the log.
+func (rs *Replicas) HandleAccept(from string, req *record.AcceptRequest) []record.AcceptResult {
+	rs.counts.acceptsReceived.Add(int64(len(req.Entries)))
+	results := make([]record.AcceptResult, len(req.Entries))
 	now := rs.config.Now()
-	for i, c := range m.Copies {
-		r, err := register.ReadRecord(c.Record, rs.Name)
+	for i, entry := range req.Entries {
+		r, err := register.DecodeRecord(entry.Record, rs.InternMemberID)
 		if err != nil {
-			rs.config.Logger.Warn("cannot decode a login record from another member", "member", from, "journey", c.ID, "bytes", len(c.Record), "err", err)
-			said[i].Full = true // not this member's to keep
+			rs.config.Logger.Warn("cannot decode a login record from another member", "member", from, "journey", entry.ID, "bytes", len(entry.Record), "err", err)
+			results[i].Full = true // reject the undecodable record without fencing its leader
 			continue
 		}
-		said[i] = rs.accept(c.ID, r, c.Record, false, now)
+		results[i] = rs.accept(entry.ID, r, entry.Record, false, now)
 	}
-	return said
+	return results
 }
 
-// Promise answers another member that would lead a journey.
-func (rs *Replicas) Promise(m *record.Promise) (record.Promised, error) {
-	return rs.promise(m.ID, m.Epoch, m.Expires)
+// HandlePrepare handles the Paxos phase 1 request of a member that wants to take over a login. It
+// returns ErrFull if there is no room to remember the promise.
+func (rs *Replicas) HandlePrepare(req *record.PrepareRequest) (record.PromiseResponse, error) {
+	return rs.promise(req.ID, req.Epoch, req.Expires)
 }
 
-// wanted is the set that is to hold a journey of this member's, n members if
-// there are as many: nil when this member should not be one of them.
-func (rs *Replicas) wanted(id journey.ID, n int) register.Set {
-	if n == 1 {
-		return rs.itself
+// targetSet returns the replica set, of up to replicaCount members, for a login that this member
+// leads. It returns nil, which leaves the current set unchanged, if rendezvous hashing does not
+// select this member.
+func (rs *Replicas) targetSet(id journey.ID, replicaCount int) register.ReplicaSet {
+	if replicaCount == 1 {
+		return rs.selfOnly
 	}
-	set := rs.placed(rs.config.View(), id, n)
+	set := rs.rankedSet(rs.config.View(), id, replicaCount)
 	if !set.Has(rs.config.Self) {
 		return nil
 	}
 	return set
 }
 
-// placed is where a view has a journey of n members; this one alone where it has nobody.
-func (rs *Replicas) placed(view placement.View, id journey.ID, n int) register.Set {
+// rankedSet returns the replicaCount members of the view that rendezvous hashing ranks highest for
+// the login. It returns only this member if the view offers no others.
+func (rs *Replicas) rankedSet(view placement.View, id journey.ID, replicaCount int) register.ReplicaSet {
 	if view.Len() > 1 {
-		if set := view.Replicas(make([]placement.MemberID, 0, n), id, n); len(set) > 0 {
+		if set := view.Replicas(make([]placement.MemberID, 0, replicaCount), id, replicaCount); len(set) > 0 {
 			return set
 		}
 	}
-	return rs.itself
+	return rs.selfOnly
 }
 
-// Beginners are the members that may begin a journey, the first by rank. Where
-// the view has too few, those that it has not are named as well, as long as they
-// are not known to have ended: it may be this member that is cut off, and then
-// they are the ones who can go on.
-func (rs *Replicas) Beginners(id journey.ID, n int) register.Set {
-	if n == 0 {
-		n = rs.config.Replicas
+// InitialSet returns the replica set for a new login, in rendezvous hashing order. A replicaCount
+// of 0 means the default. If too few members are reachable, it adds unreachable ones that have not
+// terminated: this member may be on the minority side of a partition, and then only they can
+// continue the login.
+func (rs *Replicas) InitialSet(id journey.ID, replicaCount int) register.ReplicaSet {
+	if replicaCount == 0 {
+		replicaCount = rs.config.DefaultReplicas
 	}
 	view := rs.config.View()
-	set := rs.placed(view, id, n)
-	if len(set) == n || view.Len() == 1 || rs.config.Runs == nil {
+	set := rs.rankedSet(view, id, replicaCount)
+	if len(set) == replicaCount || view.Len() == 1 || rs.config.Registry == nil {
 		return set
 	}
-	for _, m := range rs.config.Runs.Known() {
-		if _, there := view.Member(m); !there && len(set) < n {
+	for _, m := range rs.config.Registry.Known() {
+		if _, inView := view.Member(m); !inView && len(set) < replicaCount {
 			set = append(set, m)
 		}
 	}

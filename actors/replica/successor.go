@@ -15,160 +15,169 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// heirs lets this member take the place of the runs before it on its data folder.
+// successor lets a restarted member act as a Paxos acceptor in place of its previous incarnations,
+// the earlier processes that used its data directory.
 //
-// A page names the members that may begin its journey, and nothing else is kept of it.
-// When one of three was restarted since, and another dies, the third alone cannot know
-// whether those two have begun the journey. So each new run of a folder, the heir, asks all
-// others of which journeys they hold anything. For those that nobody has heard of it
-// promises and accepts in the place of the one that is over.
+// A login's first page names its initial replica set, and the server stores nothing else. If one of
+// three members has restarted since and another then fails, the third cannot know whether those two
+// have started the login. Each new incarnation, the successor, therefore fetches from every other
+// member a Bloom filter of the logins that it holds. For logins in none of the filters, the
+// successor promises and accepts in place of its predecessor.
 //
-// # Why that is safe
+// # Why substitution is safe
 //
-// Let d be over and h its heir. Let every member that runs have told h what it holds, after it
-// knew who is over, and let journey x not be among that. Then nothing that d has ever
-// promised or accepted of x matters any more:
+// Let d be a terminated acceptor and s its successor. Suppose that every running member has sent s
+// its filter after learning which members have terminated, and that login x is in no filter. Then
+// nothing that d promised or accepted for x matters any more:
 //
-//   - Whoever had d promise an epoch had promised it to itself before, and whoever had d accept
-//     a record had accepted that before. Both are kept for as long as the page is good.
-//     If that member runs it would have told of x. If it is over nobody takes its
-//     records any more (table.go), so it completes nothing with what d has said.
-//   - If d was one of a majority that decided a record of x, then one of the others would
-//     have told of x, or all of them are over. What only members knew that are over is
-//     lost, with heirs and without.
+//   - A proposer promises an epoch, or accepts a record, locally before it sends the request to d.
+//     It retains both as long as the first page is valid. If that proposer is running, its filter
+//     would contain x. If it has terminated, no acceptor takes its records any more (table.accept),
+//     so it can commit nothing with d's responses.
+//   - If d was part of a majority that committed a record of x, then another member of that
+//     majority would have reported x, or all of them have terminated. A record that only terminated
+//     members held is lost, with or without successors.
 //
-// So d's place is that of a member that has never heard of x, and h can fill it, since it
-// remembers what it promises and accepts from then on. Its own heir will ask in the same way.
-// Of a journey that somebody does hold, an heir says nothing: the records of that name its
-// members, and repair sees to it that they live.
+// So d is equivalent to an acceptor that has never seen x, and s can replace it, because s
+// remembers its own promises and records from then on. The successor of s repeats the procedure. A
+// successor never substitutes for a login that some member holds: that login's records name its
+// replicas, and repair replaces the terminated ones.
 //
-// # Who must know of heirs
+// # Proposers that do not know of the successor
 //
-// A take-over that does not, because it has not heard yet that d is over, needs a majority
-// without d, which meets every majority with h. But a journey is also founded anew when too
-// many of its first set are over: foundingEpoch keeps that apart from those who go by heirs.
-type heirs struct {
-	rs *Replicas
-	// held is what the others told, nil until all have.
-	held atomic.Pointer[[]filter]
+// A proposer that has not yet learned of d's termination needs a majority without d, which
+// intersects every majority that includes s. A login can also get a new replica set when most of
+// its initial set has terminated. reassignmentEpoch fences off the proposers that use successors in
+// that case.
+type successor struct {
+	replicas *Replicas
+	// filters holds each other member's Bloom filter of login IDs. It is nil until all members have
+	// responded.
+	filters atomic.Pointer[[]bloomFilter]
 }
 
-// Times of heirs: between two rounds of asking the others what they hold, doubling; for
-// such a round; and for the question whether an heir stands in for a journey.
+// Timing of the successor protocol: the exponential backoff between rounds of fetching the Bloom
+// filters, the timeout of one round, and the timeout for asking successors whether they can
+// substitute for a login.
 const (
-	firstHeirPause = 20 * time.Millisecond
-	maxHeirPause   = time.Second
-	heirRound      = 2 * time.Second
-	heirTime       = 250 * time.Millisecond
+	minFilterBackoff   = 20 * time.Millisecond
+	maxFilterBackoff   = time.Second
+	filterRoundTimeout = 2 * time.Second
+	substituteTimeout  = 250 * time.Millisecond
 )
 
-// run asks all other members until each has answered in one round.
-func (h *heirs) run() {
-	for pause := firstHeirPause; h.rs.config.Running.Base.Err() == nil; pause = min(2*pause, maxHeirPause) {
-		held, err := h.ask(h.rs.config.Running.Base)
+// run fetches the other members' Bloom filters of login IDs. It retries with backoff until all
+// members respond within one round, or this member shuts down.
+func (s *successor) run() {
+	for pause := minFilterBackoff; s.replicas.config.Tasks.Ctx.Err() == nil; pause = min(2*pause, maxFilterBackoff) {
+		filters, err := s.fetchFilters(s.replicas.config.Tasks.Ctx)
 		switch {
 		case err == nil:
-			h.held.Store(&held)
+			s.filters.Store(&filters)
 			return
 		case errors.Is(err, errUnregistered):
-			pause = firstHeirPause
+			pause = minFilterBackoff
 		}
-		shutdown.Rest(h.rs.config.Running.Base, pause)
+		shutdown.Sleep(s.replicas.config.Tasks.Ctx, pause)
 	}
 }
 
 var errUnregistered = errors.New("this process is not registered yet, so the member's previous process may still be running")
 
-// ask asks everybody once. A member that is over by the end of a round may have given
-// journeys to one that had answered before: only an answer of each counts.
-func (h *heirs) ask(ctx context.Context) ([]filter, error) {
-	rs := h.rs
-	ctx, end := context.WithTimeout(ctx, heirRound)
-	defer end()
-	if !slices.Contains(rs.config.Runs.Known(), rs.config.Self) {
+// fetchFilters requests a Bloom filter of login IDs from every other running member, and fails
+// unless all respond. A member that terminates during the round cannot be skipped, because it may
+// have moved logins to a member that had already responded.
+func (s *successor) fetchFilters(ctx context.Context) ([]bloomFilter, error) {
+	rs := s.replicas
+	ctx, cancel := context.WithTimeout(ctx, filterRoundTimeout)
+	defer cancel()
+	if !slices.Contains(rs.config.Registry.Known(), rs.config.Self) {
 		return nil, errUnregistered
 	}
-	others, err := rs.candidates(ctx, false)
+	others, err := rs.candidateMembers(ctx, false)
 	if err != nil {
 		return nil, err
 	}
-	body, err := record.Encode(&record.Holdings{})
+	body, err := record.Encode(&record.LoginFilterRequest{})
 	if err != nil {
 		return nil, err
 	}
-	var work sync.WaitGroup
-	held, errs := make([]filter, len(others)), make([]error, len(others))
+	var wg sync.WaitGroup
+	filters, errs := make([]bloomFilter, len(others)), make([]error, len(others))
 	for i, m := range others {
 		if m == rs.config.Self {
 			continue
 		}
-		work.Go(func() {
-			var a record.Answer
-			if a, errs[i] = rs.Peers.Ask(ctx, m, body); errs[i] == nil && a.Held == nil {
-				errs[i] = ErrNotAsked
+		wg.Go(func() {
+			var resp record.Response
+			if resp, errs[i] = rs.Peers.CallByID(ctx, m, body); errs[i] == nil && resp.LoginFilter == nil {
+				errs[i] = ErrNotDelivered
 			}
-			held[i] = a.Held
+			filters[i] = resp.LoginFilter
 		})
 	}
-	work.Wait()
-	return slices.DeleteFunc(held, func(one filter) bool { return one == nil }), errors.Join(errs...)
+	wg.Wait()
+	return slices.DeleteFunc(filters, func(f bloomFilter) bool { return f == nil }), errors.Join(errs...)
 }
 
-// Holdings answers the heir of another folder. The registry is read first: from then on this
-// member knows who is over, and takes no records of theirs.
-func (rs *Replicas) Holdings(ctx context.Context) (filter, error) {
-	if rs.config.Runs == nil {
-		return nil, ErrNotAsked
+// LoginFilter returns a Bloom filter of the logins that this member holds, for a member that has
+// restarted. It first refreshes the process registry, so that this member rejects later records
+// from terminated processes, which the filter would miss.
+func (rs *Replicas) LoginFilter(ctx context.Context) (bloomFilter, error) {
+	if rs.config.Registry == nil {
+		return nil, ErrNotDelivered
 	}
-	if _, err := rs.config.Runs.Current(ctx); err != nil {
+	if _, err := rs.config.Registry.Current(ctx); err != nil {
 		return nil, unavailable.FromContextError(err)
 	}
-	return rs.table.Holdings(rs.config.Now())
+	return rs.table.BuildFilter(rs.config.Now())
 }
 
-// Stands reports whether this member stands in for the runs before it, for a journey.
-func (rs *Replicas) Stands(id journey.ID) bool {
-	held := rs.heirs.held.Load()
-	if held == nil {
+// CanSubstitute reports whether this member may vote on the login id in place of its previous
+// process. That is safe only if no other member knew the login when this process started.
+func (rs *Replicas) CanSubstitute(id journey.ID) bool {
+	filters := rs.successor.filters.Load()
+	if filters == nil {
 		return false
 	}
-	return !slices.ContainsFunc(*held, func(one filter) bool { return one.has(id) })
+	return !slices.ContainsFunc(*filters, func(f bloomFilter) bool { return f.mayContain(id) })
 }
 
-// seated is the first set of a journey with heirs in the places of members that are over.
-func (rs *Replicas) seated(ctx context.Context, id journey.ID, set register.Set) register.Set {
-	if !rs.bereaved(set) {
+// substituteSuccessors returns a login's initial replica set with each terminated member replaced
+// by its restarted process, if that process confirms that it can substitute for this login.
+func (rs *Replicas) substituteSuccessors(ctx context.Context, id journey.ID, set register.ReplicaSet) register.ReplicaSet {
+	if !rs.needsSubstitute(set) {
 		return set
 	}
-	body, err := record.Encode(&record.Heir{ID: id})
+	body, err := record.Encode(&record.SubstituteRequest{ID: id})
 	if err != nil {
 		return set
 	}
-	ctx, end := context.WithTimeout(ctx, heirTime)
-	defer end()
-	seats := slices.Clone(set)
+	ctx, cancel := context.WithTimeout(ctx, substituteTimeout)
+	defer cancel()
+	result := slices.Clone(set)
 	for i, m := range set {
-		if !rs.dead(m) {
+		if !rs.isTerminated(m) {
 			continue
 		}
-		heir := rs.config.Runs.Heir(m)
+		successorID := rs.config.Registry.Heir(m)
 		switch {
-		case heir == "" || seats.Has(heir): // one member has one vote
-		case heir == rs.config.Self:
-			if rs.Stands(id) {
-				seats[i] = heir
+		case successorID == "" || result.Has(successorID): // no successor, or it is already in the set and must not vote twice
+		case successorID == rs.config.Self:
+			if rs.CanSubstitute(id) {
+				result[i] = successorID
 			}
 		default:
-			if a, err := rs.Peers.Ask(ctx, heir, body); err == nil && a.Stands != nil && *a.Stands {
-				seats[i] = heir
+			if resp, err := rs.Peers.CallByID(ctx, successorID, body); err == nil && resp.CanSubstitute != nil && *resp.CanSubstitute {
+				result[i] = successorID
 			}
 		}
 	}
-	return seats
+	return result
 }
 
-// bereaved reports whether a member of a set is over whose heir might help. Of a pair
-// the other one is enough.
-func (rs *Replicas) bereaved(set register.Set) bool {
-	return len(set) > 2 && slices.ContainsFunc(set, rs.dead)
+// needsSubstitute reports whether the set contains a terminated member that its restarted process
+// could replace. A set of two needs no substitute, because the survivor alone is a quorum.
+func (rs *Replicas) needsSubstitute(set register.ReplicaSet) bool {
+	return len(set) > 2 && slices.ContainsFunc(set, rs.isTerminated)
 }

@@ -15,328 +15,346 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// ErrFull says that there is no room for another journey.
+// ErrFull means that this member cannot hold another login in memory.
 var ErrFull = &unavailable.Error{Reason: "too many logins in progress", RetryAfter: 5 * time.Second}
 
-// table is what this member holds of journeys as one of their replicas: what it
-// promised and the newest record that it accepted, by the rules of package
-// register. A journey between two requests is its record, as bytes, and little
-// else.
+// table stores this member's Paxos acceptor state for all logins: the highest promise and the
+// newest accepted record of each, according to the rules of package register. Records are stored
+// encoded, to save memory.
 //
-// It is bounded: a journey that would wait beyond MaxWaiting is not begun, and
-// a copy that another member sends is refused a quarter beyond it, so that
-// journeys already begun go first; of ended ones beyond MaxEnded the oldest are
-// forgotten (the session that one created still names it). A promise may not be
-// forgotten: of journeys that are not here half of MaxEnded are promised, and no
-// more.
+// The table is bounded:
+//   - No new login starts once MaxWaiting logins are in progress.
+//   - Records from other members are accepted up to 25% above MaxWaiting, which favors logins that
+//     have already started.
+//   - Above MaxEnded, the oldest finished logins are evicted. A login's session still records its
+//     ID.
+//   - Promises must never be evicted, so promises for unknown logins are refused once half of
+//     MaxEnded is reached.
 type table struct {
 	config Config
-	// over reports whether a member is certainly over: its records are taken no more.
-	over func(placement.MemberID) bool
+	// isTerminated reports whether a member is known to have exited. Records that such a member
+	// proposed are rejected.
+	isTerminated func(placement.MemberID) bool
 
-	// ended counts all that do not wait, bare those of them of which nothing is
-	// here but a promise or a stub.
-	waiting, ended, bare atomic.Int64
-	shards               [shards]section
-	timedOut, carried    atomic.Int64
-	names
-	// forgot is the second until which a journey may have been forgotten too early.
-	forgot atomic.Int64
+	// waiting counts the logins in progress, and ended counts all other entries. bare counts the
+	// ended entries that hold only a promise or a stub.
+	waiting, ended, bare         atomic.Int64
+	shards                       [shardCount]tableShard
+	timedOut, timedOutClientSide atomic.Int64
+	memberInterner
+	// evictedUntil is the Unix time in seconds until which the table may lack a login that was
+	// evicted early.
+	evictedUntil atomic.Int64
 
-	// due lists, by the second, journeys whose replica is to be looked at then.
+	// mu guards due, which maps a Unix time in seconds to the logins whose expiry must be checked
+	// then.
 	mu  sync.Mutex
 	due map[int64][]journey.ID
 }
 
-const shards = 64
+const shardCount = 64
 
-type section struct {
+// tableShard is an independently locked part of the table.
+type tableShard struct {
 	sync.RWMutex
-	byID map[journey.ID]kept
-	// over holds journeys that are over for good and whose last reply is kept
-	// no longer, as the second from which they need not be known.
-	over map[journey.ID]int64
+	byID map[journey.ID]tableEntry
+	// finished holds tombstones for the finished logins whose last reply was dropped. Each value is
+	// the Unix time in seconds at which the tombstone expires.
+	finished map[journey.ID]int64
 }
 
-// kept is never changed, only replaced.
-type kept struct {
-	record []byte // encoded; nil for none
-	// promise is set when it is another than that of the record.
-	promise *promise
-	kind    record.Kind // of the record's body; zero for none
-	// certain says that a majority has accepted the record.
-	certain bool
-	// lean, when not zero, is the second of Unix time from which the record need
-	// not have what it keeps for requests that come again: the last reply, or the
-	// state of a journey that is suspended or with its client.
-	lean uint32
+// tableEntry is the compact form of one login's acceptor state. It is replaced as a whole, never
+// modified in place.
+type tableEntry struct {
+	record []byte // the encoded register.Record, or nil if there is only a promise
+	// promise is the highest Paxos promise for the login. It is nil if it equals the record's
+	// epoch.
+	promise *storedPromise
+	kind    record.Kind // the kind of the record's body; zero for a stub or no record
+	// committed is true if a majority of the replicas is known to have accepted the record.
+	committed bool
+	// trimAt, if not zero, is the Unix time in seconds at which the record drops the data that only
+	// retries need: the last reply, or the state of a suspended or client-side login.
+	trimAt uint32
 }
 
-type promise struct {
+type storedPromise struct {
 	epoch   register.Epoch
 	expires int64
 }
 
-// Held is a replica as register knows it.
-type Held struct {
-	register.Slot
-	Certain, Over bool
+// LocalState is this member's decoded acceptor state for one login. Committed is true if a majority
+// is known to have accepted the record. Finished is true if only a tombstone of the login remains.
+type LocalState struct {
+	register.Acceptor
+	Committed, Finished bool
 }
 
-// newTable returns that of a member that has promised and accepted nothing.
-func newTable(c Config, over func(placement.MemberID) bool) *table {
-	s := &table{config: c, over: over, due: map[int64][]journey.ID{}}
-	for i := range s.shards {
-		s.shards[i].byID = map[journey.ID]kept{}
-		s.shards[i].over = map[journey.ID]int64{}
+// newTable returns an empty table of Paxos acceptor state. isTerminated reports whether a member is
+// known to have exited.
+func newTable(c Config, isTerminated func(placement.MemberID) bool) *table {
+	t := &table{config: c, isTerminated: isTerminated, due: map[int64][]journey.ID{}}
+	for i := range t.shards {
+		t.shards[i].byID = map[journey.ID]tableEntry{}
+		t.shards[i].finished = map[journey.ID]int64{}
 	}
-	return s
+	return t
 }
 
-// Full reports whether no further journey may begin to wait here.
-func (s *table) Full() bool { return s.waiting.Load() >= s.config.MaxWaiting }
+// IsFull reports whether this member holds MaxWaiting logins in progress, and so must not start
+// another.
+func (t *table) IsFull() bool { return t.waiting.Load() >= t.config.MaxWaiting }
 
-func (s *table) shard(id journey.ID) *section { return &s.shards[id[1]%shards] }
+func (t *table) shard(id journey.ID) *tableShard { return &t.shards[id[1]%shardCount] }
 
-// Held is what this member holds of a journey.
-func (s *table) Held(id journey.ID) Held {
-	shard := s.shard(id)
+// Lookup returns this member's acceptor state for a login. The result is the zero value if the
+// login is unknown.
+func (t *table) Lookup(id journey.ID) LocalState {
+	shard := t.shard(id)
 	shard.RLock()
-	kept := shard.byID[id]
-	_, over := shard.over[id]
+	entry := shard.byID[id]
+	_, finished := shard.finished[id]
 	shard.RUnlock()
-	h := s.open(kept)
-	h.Over = over
-	return h
+	state := t.decodeEntry(entry)
+	state.Finished = finished
+	return state
 }
 
-// open decodes a replica. Its record was checked when it was accepted.
-func (s *table) open(kept kept) Held {
-	h := Held{Certain: kept.certain}
-	if kept.record != nil {
-		r, err := register.ReadRecord(kept.record, s.Name)
+// decodeEntry converts a table entry to acceptor state. It panics if the record is malformed,
+// because records are validated before they are stored.
+func (t *table) decodeEntry(entry tableEntry) LocalState {
+	state := LocalState{Committed: entry.committed}
+	if entry.record != nil {
+		r, err := register.DecodeRecord(entry.record, t.InternMemberID)
 		if err != nil {
 			panic("a record that was accepted cannot be read")
 		}
-		h.Record, h.Promised = r, r.Epoch
+		state.Record, state.Promised = r, r.Epoch
 	}
-	if kept.promise != nil {
-		h.Promised = kept.promise.epoch
+	if entry.promise != nil {
+		state.Promised = entry.promise.epoch
 	}
-	return h
+	return state
 }
 
-// crowded reports whether nothing may be promised of further journeys.
-func (s *table) crowded() bool { return s.bare.Load() >= s.config.MaxEnded/2 }
+// promisesFull reports whether the table has reached its limit of entries that hold only a promise
+// or a stub.
+func (t *table) promisesFull() bool { return t.bare.Load() >= t.config.MaxEnded/2 }
 
-// promise promises an epoch, if that is possible. Its error is that of pledge.
-func (s *table) promise(id journey.ID, e register.Epoch, expires int64) (record.Promised, error) {
-	var said register.Promised
-	before, h, err := s.pledge(id, expires, func(at register.Slot) (register.Slot, bool) {
-		at, said = at.Promise(e)
-		return at, said.OK
+// promise handles a Paxos prepare request for a login, and promises the epoch e unless a higher one
+// was promised. It returns ErrFull if the login is unknown and the table holds too many promises.
+func (t *table) promise(id journey.ID, e register.Epoch, expires int64) (record.PromiseResponse, error) {
+	var resp register.PromiseResponse
+	before, state, err := t.updatePromise(id, expires, func(acceptor register.Acceptor) (register.Acceptor, bool) {
+		acceptor, resp = acceptor.Promise(e)
+		return acceptor, resp.OK
 	})
-	return record.Promised{OK: said.OK, Over: h.Over, Epoch: said.Epoch, Record: before.record}, err
+	return record.PromiseResponse{OK: resp.OK, Finished: state.Finished, Epoch: resp.Epoch, Record: before.record}, err
 }
 
-// ballot promises an epoch of this member's own, newer than all it knows of,
-// and returns it with what is held. Its error is that of pledge.
-func (s *table) ballot(id journey.ID, self placement.MemberID, expires int64, seen ...register.Epoch) (e register.Epoch, h Held, err error) {
-	_, h, err = s.pledge(id, expires, func(at register.Slot) (register.Slot, bool) {
-		at, e = at.Campaign(self, seen...)
-		return at, true
+// promiseNextEpoch picks a Paxos ballot for a takeover by this member, higher than its current
+// promise and all epochs in seen, and promises it locally. It returns the epoch and the updated
+// acceptor state, or ErrFull if there is no room for the promise.
+func (t *table) promiseNextEpoch(id journey.ID, self placement.MemberID, expires int64, seen ...register.Epoch) (e register.Epoch, state LocalState, err error) {
+	_, state, err = t.updatePromise(id, expires, func(acceptor register.Acceptor) (register.Acceptor, bool) {
+		acceptor, e = acceptor.PromiseNextEpoch(self, seen...)
+		return acceptor, true
 	})
-	return e, h, err
+	return e, state, err
 }
 
-// pledge has draw promise an epoch, and returns what was held before and is now. Nothing is
-// promised for what is over. The error is ErrFull when nothing is known of the journey and too
-// much is promised of others.
-func (s *table) pledge(id journey.ID, expires int64, draw func(register.Slot) (register.Slot, bool)) (before kept, h Held, err error) {
-	shard := s.shard(id)
+// updatePromise atomically applies update to a login's acceptor, and stores the resulting promise
+// if update returns true. It returns the previous entry and the new state. For a finished login it
+// only sets state.Finished. It returns ErrFull if the login is unknown and the table holds too many
+// promises.
+func (t *table) updatePromise(id journey.ID, expires int64, update func(register.Acceptor) (register.Acceptor, bool)) (before tableEntry, state LocalState, err error) {
+	shard := t.shard(id)
 	shard.Lock()
-	if _, over := shard.over[id]; over {
+	if _, finished := shard.finished[id]; finished {
 		shard.Unlock()
-		return kept{}, Held{Over: true}, nil
+		return tableEntry{}, LocalState{Finished: true}, nil
 	}
 	before = shard.byID[id]
-	if before.empty() && s.crowded() {
+	if before.isEmpty() && t.promisesFull() {
 		shard.Unlock()
-		return kept{}, Held{}, ErrFull
+		return tableEntry{}, LocalState{}, ErrFull
 	}
-	h = s.open(before)
-	next, ok := draw(h.Slot)
+	state = t.decodeEntry(before)
+	next, ok := update(state.Acceptor)
 	after := before
-	if h.Slot = next; ok && (next.Record == nil || next.Promised != next.Record.Epoch) {
-		after.promise = &promise{next.Promised, expires}
+	if state.Acceptor = next; ok && (next.Record == nil || next.Promised != next.Record.Epoch) {
+		after.promise = &storedPromise{next.Promised, expires}
 		shard.byID[id] = after
 	}
 	shard.Unlock()
-	s.count(before, after)
-	if before.empty() && !after.empty() {
-		s.plan(endOf(expires), id)
+	t.updateCounts(before, after)
+	if before.isEmpty() && !after.isEmpty() {
+		t.scheduleExpiry(retentionEnd(expires), id)
 	}
-	return before, h, nil
+	return before, state, nil
 }
 
-// accept keeps a record as the bytes raw: one of this member's own if it still leads the journey,
-// or begins it. certain says that no other replica has to accept it.
-func (s *table) accept(id journey.ID, r *register.Record, raw []byte, certain bool, now time.Time) record.Accepted {
-	kind, lean := record.KindOf(r.Body), uint32(0)
-	if record.Sheds(r.Body) {
-		lean = uint32(now.Add(ReplyGrace).Unix() + 1) //nolint:gosec // until the year 2106
+// accept is the Paxos acceptor's phase 2: it stores the record r, whose encoding is raw, unless a
+// higher epoch was promised. This member's own record is accepted only if the member still leads
+// the login or is starting it. If committed is true, the record needs no votes from other replicas.
+func (t *table) accept(id journey.ID, r *register.Record, raw []byte, committed bool, now time.Time) record.AcceptResult {
+	kind, trimAt := record.KindOf(r.Body), uint32(0)
+	if record.HasRetryData(r.Body) {
+		trimAt = uint32(now.Add(ReplyRetention).Unix() + 1) //nolint:gosec // fits in a uint32 until the year 2106
 	}
-	shard := s.shard(id)
+	shard := t.shard(id)
 	shard.Lock()
-	if _, over := shard.over[id]; over {
+	if _, finished := shard.finished[id]; finished {
 		shard.Unlock()
-		return record.Accepted{Over: true}
+		return record.AcceptResult{Finished: true}
 	}
 	before := shard.byID[id]
-	// Asked under the lock: who tells an heir what is held here knows who is over, and what
-	// comes from those afterwards is not in it.
-	own := r.Epoch.Member == s.config.Self
-	if !own && (s.over(r.Epoch.Member) || s.refuses(before, kind)) {
+	// Check for a terminated proposer while holding the shard lock. Otherwise its record could be
+	// stored after BuildFilter has listed this shard's logins for a restarted member.
+	own := r.Epoch.Member == t.config.Self
+	if !own && (t.isTerminated(r.Epoch.Member) || t.lacksRoomFor(before, kind)) {
 		shard.Unlock()
-		return record.Accepted{Full: true}
+		return record.AcceptResult{Full: true}
 	}
-	was := s.open(before)
-	if own && was.Leads(s.config.Self) && bytes.Equal(before.record, raw) { // it is sent again
+	old := t.decodeEntry(before)
+	if own && old.IsLeader(t.config.Self) && bytes.Equal(before.record, raw) { // the leader is proposing the same record again
 		shard.Unlock()
-		return record.Accepted{OK: true}
+		return record.AcceptResult{OK: true}
 	}
-	slot, take := was.Slot, register.Slot.Accept
+	acceptor, acceptFunc := old.Acceptor, register.Acceptor.Accept
 	if own {
-		take = register.Slot.Propose
-		if r.Seq == 1 && r.Epoch == register.First(s.config.Self) {
-			slot, _, _ = slot.Begin(s.config.Self)
+		acceptFunc = register.Acceptor.Propose
+		if r.Seq == 1 && r.Epoch == register.InitialEpoch(t.config.Self) {
+			acceptor, _, _ = acceptor.PromiseInitialEpoch(t.config.Self)
 		}
 	}
-	next, said := take(slot, r)
-	if !said.OK {
+	next, resp := acceptFunc(acceptor, r)
+	if !resp.OK {
 		shard.Unlock()
-		return record.Accepted{Epoch: said.Epoch}
+		return record.AcceptResult{Epoch: resp.Epoch}
 	}
 	after := before
 	after.promise = nil
 	if next.Record == r {
-		after.record, after.kind, after.certain, after.lean = raw, kind, certain, lean
+		after.record, after.kind, after.committed, after.trimAt = raw, kind, committed, trimAt
 	}
 	if next.Record.Epoch != next.Promised {
-		after.promise = &promise{next.Promised, r.Expires}
+		after.promise = &storedPromise{next.Promised, r.Expires}
 	}
 	shard.byID[id] = after
 	shard.Unlock()
-	s.count(before, after)
-	if after.lean != before.lean && after.lean != 0 {
-		s.plan(int64(after.lean), id)
+	t.updateCounts(before, after)
+	if after.trimAt != before.trimAt && after.trimAt != 0 {
+		t.scheduleExpiry(int64(after.trimAt), id)
 	}
-	if was.Record == nil || was.Record.Expires != r.Expires {
-		s.plan(endOf(r.Expires), id)
+	if old.Record == nil || old.Record.Expires != r.Expires {
+		t.scheduleExpiry(retentionEnd(r.Expires), id)
 	}
-	return record.Accepted{OK: true}
+	return record.AcceptResult{OK: true}
 }
 
-// refuses reports whether there is no room for what another member sends of a
-// journey. What is known here has its place.
-func (s *table) refuses(known kept, kind record.Kind) bool {
+// lacksRoomFor reports whether a record from another member must be rejected because the table is
+// full. Updates to a record that the table already holds are always allowed.
+func (t *table) lacksRoomFor(existing tableEntry, kind record.Kind) bool {
 	switch {
-	case kind.Lives():
-		return known.record == nil && s.waiting.Load() >= s.config.MaxWaiting+s.config.MaxWaiting/4
+	case kind.InProgress():
+		return existing.record == nil && t.waiting.Load() >= t.config.MaxWaiting+t.config.MaxWaiting/4
 	case kind == 0:
-		return known.empty() && s.crowded()
+		return existing.isEmpty() && t.promisesFull()
 	}
 	return false
 }
 
-// Knows reports whether anything is held of a journey.
-func (s *table) Knows(id journey.ID) bool {
-	shard := s.shard(id)
+// Contains reports whether this member holds a record, a promise or a tombstone for the login.
+func (t *table) Contains(id journey.ID) bool {
+	shard := t.shard(id)
 	shard.RLock()
 	defer shard.RUnlock()
-	_, kept := shard.byID[id]
-	_, over := shard.over[id]
-	return kept || over
+	_, stored := shard.byID[id]
+	_, finished := shard.finished[id]
+	return stored || finished
 }
 
-// settle notes that a majority has accepted a record.
-func (s *table) settle(id journey.ID, r *register.Record) {
-	shard := s.shard(id)
+// markCommitted notes that a majority has accepted r, if r is still the login's stored record.
+func (t *table) markCommitted(id journey.ID, r *register.Record) {
+	shard := t.shard(id)
 	shard.Lock()
 	defer shard.Unlock()
-	kept, ok := shard.byID[id]
-	if ok && !kept.certain && kept.record != nil && s.open(kept).Record.Compare(r) == 0 {
-		kept.certain = true
-		shard.byID[id] = kept
+	entry, ok := shard.byID[id]
+	if ok && !entry.committed && entry.record != nil && t.decodeEntry(entry).Record.Compare(r) == 0 {
+		entry.committed = true
+		shard.byID[id] = entry
 	}
 }
 
-// shed gives up the body of a journey that has moved to others, if r is still
-// what is held of it: its settled record, which a majority has.
-func (s *table) shed(id journey.ID, r *register.Record) {
-	shard := s.shard(id)
+// replaceWithStub drops the state of a login that has moved to other members, and retains only the
+// pointer to its new replica set. r is the committed record that settled the move. Nothing changes
+// unless r is still the stored record.
+func (t *table) replaceWithStub(id journey.ID, r *register.Record) {
+	shard := t.shard(id)
 	shard.Lock()
 	before := shard.byID[id]
-	h := s.open(before)
-	if h.Record == nil || h.Record.Stub() || h.Record.Compare(r) != 0 {
+	state := t.decodeEntry(before)
+	if state.Record == nil || state.Record.IsStub() || state.Record.Compare(r) != 0 {
 		shard.Unlock()
 		return
 	}
 	after := before
-	after.record, after.kind, after.lean = h.Record.WithoutBody().Encode(), 0, 0
+	after.record, after.kind, after.trimAt = state.Record.WithoutBody().Encode(), 0, 0
 	shard.byID[id] = after
 	shard.Unlock()
-	s.count(before, after)
+	t.updateCounts(before, after)
 }
 
-// bury notes that a journey is over for good, as another member knows.
-func (s *table) bury(id journey.ID) {
-	shard := s.shard(id)
+// markFinished replaces a login's record with a tombstone, after another member reported that the
+// login has finished.
+func (t *table) markFinished(id journey.ID) {
+	shard := t.shard(id)
 	shard.Lock()
 	before, ok := shard.byID[id]
-	h := s.open(before)
-	if !ok || h.Record == nil {
+	state := t.decodeEntry(before)
+	if !ok || state.Record == nil {
 		shard.Unlock()
 		return
 	}
 	delete(shard.byID, id)
-	shard.over[id] = endOf(h.Record.Expires)
+	shard.finished[id] = retentionEnd(state.Record.Expires)
 	shard.Unlock()
-	s.count(before, kept{})
-	s.ended.Add(1)
+	t.updateCounts(before, tableEntry{})
+	t.ended.Add(1)
 }
 
-func (k kept) empty() bool { return k.record == nil && k.promise == nil }
+func (e tableEntry) isEmpty() bool { return e.record == nil && e.promise == nil }
 
-// count moves a replica from one counter to another.
-func (s *table) count(before, after kept) {
-	n := int64(-1)
-	for _, k := range [...]kept{before, after} {
+// updateCounts adjusts the table's gauges after the entry before was replaced by the entry after.
+func (t *table) updateCounts(before, after tableEntry) {
+	delta := int64(-1)
+	for _, e := range [...]tableEntry{before, after} {
 		switch {
-		case k.empty():
-		case k.kind.Lives():
-			s.waiting.Add(n)
-		case k.kind == 0:
-			s.bare.Add(n)
+		case e.isEmpty():
+		case e.kind.InProgress():
+			t.waiting.Add(delta)
+		case e.kind == 0:
+			t.bare.Add(delta)
 			fallthrough
 		default:
-			s.ended.Add(n)
+			t.ended.Add(delta)
 		}
-		n = 1
+		delta = 1
 	}
 }
 
-// all yields what is held. Replicas may change meanwhile: those that come or go may be
-// missed.
-func (s *table) all() iter.Seq2[journey.ID, Held] {
-	return func(yield func(journey.ID, Held) bool) {
-		for i := range s.shards {
-			shard := &s.shards[i]
+// all iterates over the acceptor state of every login, except tombstones. It copies one shard at a
+// time, so it may miss concurrent changes.
+func (t *table) all() iter.Seq2[journey.ID, LocalState] {
+	return func(yield func(journey.ID, LocalState) bool) {
+		for i := range t.shards {
+			shard := &t.shards[i]
 			shard.RLock()
-			all := maps.Clone(shard.byID)
+			entries := maps.Clone(shard.byID)
 			shard.RUnlock()
-			for id, kept := range all {
-				if !yield(id, s.open(kept)) {
+			for id, entry := range entries {
+				if !yield(id, t.decodeEntry(entry)) {
 					return
 				}
 			}
@@ -344,30 +362,31 @@ func (s *table) all() iter.Seq2[journey.ID, Held] {
 	}
 }
 
-// names keeps one string for each member that records name. It holds few more
-// than there are members.
-type names struct {
-	naming sync.RWMutex
-	known  map[string]placement.MemberID
+// memberInterner interns member IDs, so that all decoded records share one string per member.
+type memberInterner struct {
+	internMu sync.RWMutex
+	interned map[string]placement.MemberID
 }
 
-// maxNames bounds the names that are kept; then they are learnt again.
-const maxNames = 1024
+// maxInternedIDs limits the interned member IDs. When the limit is reached, the map is cleared and
+// fills again.
+const maxInternedIDs = 1024
 
-// Name keeps one string for each member that is named again and again. It is a register.Names.
-func (n *names) Name(encoded []byte) placement.MemberID {
-	n.naming.RLock()
-	id, ok := n.known[string(encoded)]
-	n.naming.RUnlock()
+// InternMemberID decodes a member ID, and returns the same string for every occurrence to avoid
+// allocations. It is a register.MemberDecoder.
+func (in *memberInterner) InternMemberID(encoded []byte) placement.MemberID {
+	in.internMu.RLock()
+	id, ok := in.interned[string(encoded)]
+	in.internMu.RUnlock()
 	if ok {
 		return id
 	}
-	id = register.Member(encoded)
-	n.naming.Lock()
-	defer n.naming.Unlock()
-	if n.known == nil || len(n.known) >= maxNames {
-		n.known = map[string]placement.MemberID{}
+	id = register.DecodeMemberID(encoded)
+	in.internMu.Lock()
+	defer in.internMu.Unlock()
+	if in.interned == nil || len(in.interned) >= maxInternedIDs {
+		in.interned = map[string]placement.MemberID{}
 	}
-	n.known[string(encoded)] = id
+	in.interned[string(encoded)] = id
 	return id
 }

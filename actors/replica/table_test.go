@@ -23,12 +23,12 @@ func idOf(n uint64) (id journey.ID) {
 
 // recordOf is a record under the first epoch of a member.
 func recordOf(writer placement.MemberID, seq uint64, kind record.Kind, expires time.Time) *register.Record {
-	b := record.Status{Kind: kind, Step: uint32(seq), Expires: expires, Replicas: 3} //nolint:gosec // small
-	if kind > record.Waits {
-		b.End = &record.End{Message: "over"}
+	b := record.Status{Kind: kind, Step: uint32(seq), Expires: expires, ReplicaCount: 3} //nolint:gosec // small
+	if kind > record.Waiting {
+		b.FinalReply = &record.FinalReply{Message: "over"}
 	}
 	return &register.Record{
-		Epoch: register.First(writer), Seq: seq, Replicas: register.Set{"a", "b", "c"}, Expires: expires.Unix() + 1, Body: b.Encode(),
+		Epoch: register.InitialEpoch(writer), Seq: seq, Replicas: register.ReplicaSet{"a", "b", "c"}, Expires: expires.Unix() + 1, Body: b.Encode(),
 	}
 }
 
@@ -39,34 +39,34 @@ func (s *table) take1(id journey.ID, r *register.Record, now time.Time) bool {
 func TestSlotsKeepWhatRegisterSays(t *testing.T) {
 	s, now := tableOf(10, 10), time.Unix(1000, 0)
 	id, end := idOf(1), now.Add(time.Minute)
-	one, two := recordOf("a", 1, record.Waits, end), recordOf("a", 2, record.Waits, end)
+	one, two := recordOf("a", 1, record.Waiting, end), recordOf("a", 2, record.Waiting, end)
 	if !s.take1(id, two, now) || !s.take1(id, one, now) {
 		t.Error("records of the promised epoch were refused")
 	}
-	if got := s.Held(id); got.Record.Compare(two) != 0 || got.Record.String() != two.String() || got.Certain {
-		t.Errorf("kept %v, certain %v", got.Record, got.Certain)
+	if got := s.Lookup(id); got.Record.Compare(two) != 0 || got.Record.String() != two.String() || got.Committed {
+		t.Errorf("kept %v, certain %v", got.Record, got.Committed)
 	}
 	later := register.Epoch{Counter: 5, Member: "b"}
 	if said, err := s.promise(id, later, end.Unix()); err != nil || !said.OK || said.Record == nil {
 		t.Errorf("promise: %+v, %v", said, err)
 	}
-	said := s.accept(id, recordOf("a", 3, record.Waits, end), nil, false, now)
+	said := s.accept(id, recordOf("a", 3, record.Waiting, end), nil, false, now)
 	if said.OK || said.Epoch != later {
 		t.Errorf("a record of a fenced epoch: %+v", said)
 	}
-	if said := s.accept(id, recordOf(s.config.Self, 3, record.Waits, end), nil, false, now); said.OK {
+	if said := s.accept(id, recordOf(s.config.Self, 3, record.Waiting, end), nil, false, now); said.OK {
 		t.Error("a fenced leader went on")
 	}
-	if e, h, err := s.ballot(id, "a", end.Unix()); err != nil || e.Compare(later) <= 0 || h.Record.Compare(two) != 0 {
+	if e, h, err := s.promiseNextEpoch(id, "a", end.Unix()); err != nil || e.Compare(later) <= 0 || h.Record.Compare(two) != 0 {
 		t.Errorf("campaign: %+v with %v, %v", e, h.Record, err)
 	}
-	s.settle(id, one)
-	if s.Held(id).Certain {
+	s.markCommitted(id, one)
+	if s.Lookup(id).Committed {
 		t.Error("a record is certain because an older one is")
 	}
-	s.settle(id, two)
-	if !s.Held(id).Certain || s.waiting.Load() != 1 || s.ended.Load() != 0 {
-		t.Errorf("%+v, %d waiting, %d ended", s.Held(id), s.waiting.Load(), s.ended.Load())
+	s.markCommitted(id, two)
+	if !s.Lookup(id).Committed || s.waiting.Load() != 1 || s.ended.Load() != 0 {
+		t.Errorf("%+v, %d waiting, %d ended", s.Lookup(id), s.waiting.Load(), s.ended.Load())
 	}
 }
 
@@ -75,24 +75,24 @@ func TestSlotsKeepWhatRegisterSays(t *testing.T) {
 func TestSlotsForgetTheOldestEnds(t *testing.T) {
 	s, start := tableOf(100, 5), time.Unix(1000, 0)
 	waiting, promised := idOf(99), idOf(98)
-	s.take1(waiting, recordOf("a", 1, record.Waits, start.Add(time.Minute)), start)
-	if _, err := s.promise(promised, register.First("b"), start.Add(time.Minute).Unix()); err != nil {
+	s.take1(waiting, recordOf("a", 1, record.Waiting, start.Add(time.Minute)), start)
+	if _, err := s.promise(promised, register.InitialEpoch("b"), start.Add(time.Minute).Unix()); err != nil {
 		t.Fatal(err)
 	}
 	for n := range uint64(8) {
 		at := start.Add(time.Duration(n) * time.Second)
-		s.take1(idOf(n), recordOf("a", 1, record.Failed, at.Add(5*time.Minute)), at)
+		s.take1(idOf(n), recordOf("a", 1, record.Ended, at.Add(5*time.Minute)), at)
 	}
-	s.sweep(start.Add(10 * time.Second))
+	s.expireDue(start.Add(10 * time.Second))
 	if s.ended.Load() != 5 {
 		t.Errorf("%d ended journeys known, want 5", s.ended.Load())
 	}
 	for n := range uint64(8) {
-		if known := s.Knows(idOf(n)); known != (n >= 4) {
+		if known := s.Contains(idOf(n)); known != (n >= 4) {
 			t.Errorf("journey %d known: %v", n, known)
 		}
 	}
-	if !s.Knows(waiting) || !s.Knows(promised) {
+	if !s.Contains(waiting) || !s.Contains(promised) {
 		t.Error("a waiting journey or a promise was forgotten with the ended ones")
 	}
 }
@@ -103,7 +103,7 @@ func TestSlotsForgetTheOldestEnds(t *testing.T) {
 func TestPromisesAreBounded(t *testing.T) {
 	s, now := tableOf(100, 10), time.Unix(1000, 0)
 	end, next := now.Add(5*time.Minute), register.Epoch{Counter: 2, Member: "b"}
-	s.take1(idOf(1), recordOf("a", 1, record.Failed, end), now)
+	s.take1(idOf(1), recordOf("a", 1, record.Ended, end), now)
 	given := 0
 	for n := range uint64(1000) {
 		id := idOf(1000 + n)
@@ -112,9 +112,9 @@ func TestPromisesAreBounded(t *testing.T) {
 		case 0:
 			_, err = s.promise(id, next, end.Unix())
 		case 1:
-			_, _, err = s.ballot(id, "a", end.Unix())
+			_, _, err = s.promiseNextEpoch(id, "a", end.Unix())
 		case 2:
-			if !s.take1(id, recordOf("a", 1, record.Waits, end).WithoutBody(), now) {
+			if !s.take1(id, recordOf("a", 1, record.Waiting, end).WithoutBody(), now) {
 				err = ErrFull
 			}
 		}
@@ -124,17 +124,17 @@ func TestPromisesAreBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.sweep(now.Add(time.Second))
+	s.expireDue(now.Add(time.Second))
 	if given != 5 || s.ended.Load() != 6 {
 		t.Errorf("%d promises and stubs, %d kept in all, the limit is 10", given, s.ended.Load())
 	}
-	if !s.Knows(idOf(1)) {
+	if !s.Contains(idOf(1)) {
 		t.Error("a journey that ended a second ago is forgotten")
 	}
 	if said, err := s.promise(idOf(1), next, end.Unix()); err != nil || !said.OK {
 		t.Errorf("nothing can be promised of a journey that is here: %+v, %v", said, err)
 	}
-	s.sweep(end.Add(2 * time.Minute))
+	s.expireDue(end.Add(2 * time.Minute))
 	if s.ended.Load() != 0 || s.bare.Load() != 0 {
 		t.Errorf("when all are over %d are kept, %d of them promises", s.ended.Load(), s.bare.Load())
 	}
@@ -156,13 +156,13 @@ func TestUnreadBodiesAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := tableOf(100, 100)
-			r := recordOf("a", 1, record.Failed, end)
+			r := recordOf("a", 1, record.Ended, end)
 			r.Body = change(r.Body)
 			if !s.take1(idOf(1), r, now) {
 				t.Fatal("refused")
 			}
-			s.sweep(now.Add(ReplyGrace + 2*time.Second))
-			if got := s.Held(idOf(1)); got.Over || got.Record == nil || !bytes.Equal(got.Record.Body, r.Body) {
+			s.expireDue(now.Add(ReplyRetention + 2*time.Second))
+			if got := s.Lookup(idOf(1)); got.Finished || got.Record == nil || !bytes.Equal(got.Record.Body, r.Body) {
 				t.Errorf("a minute later: %+v", got)
 			}
 			want := int64(1)
@@ -172,8 +172,8 @@ func TestUnreadBodiesAreKept(t *testing.T) {
 			if s.waiting.Load() != want {
 				t.Errorf("%d wait, want %d", s.waiting.Load(), want)
 			}
-			s.sweep(end.Add(2 * time.Minute))
-			if s.Knows(idOf(1)) || s.waiting.Load()+s.ended.Load() != 0 {
+			s.expireDue(end.Add(2 * time.Minute))
+			if s.Contains(idOf(1)) || s.waiting.Load()+s.ended.Load() != 0 {
 				t.Error("it is kept for good")
 			}
 		})
@@ -183,7 +183,7 @@ func TestUnreadBodiesAreKept(t *testing.T) {
 func TestSlotsAreBounded(t *testing.T) {
 	s, now := tableOf(4, 10), time.Unix(1000, 0)
 	for n := range uint64(8) {
-		r := recordOf("a", 1, record.Waits, now.Add(time.Minute))
+		r := recordOf("a", 1, record.Waiting, now.Add(time.Minute))
 		if said := s.accept(idOf(n), r, r.Encode(), false, now); said.OK != (n < 5) || said.Full == said.OK {
 			t.Errorf("copy %d: %+v", n, said)
 		}
@@ -191,7 +191,7 @@ func TestSlotsAreBounded(t *testing.T) {
 	if s.waiting.Load() < s.config.MaxWaiting {
 		t.Error("a journey could begin")
 	}
-	if !s.take1(idOf(1), recordOf("a", 2, record.Waits, now.Add(time.Minute)), now) {
+	if !s.take1(idOf(1), recordOf("a", 2, record.Waiting, now.Add(time.Minute)), now) {
 		t.Error("a journey that is here cannot go on")
 	}
 }
@@ -214,10 +214,10 @@ func TestSlotsAgainstModel(t *testing.T) {
 			switch rapid.IntRange(0, 2).Draw(t, "operation") {
 			case 0, 1:
 				old, known := model[id]
-				if known && old.kind > record.Waits || past[id] {
+				if known && old.kind > record.Waiting || past[id] {
 					continue // nothing follows an end, and no id is used twice
 				}
-				kind := rapid.SampledFrom([]record.Kind{record.Waits, record.Waits, record.Decided, record.Failed}).Draw(t, "kind")
+				kind := rapid.SampledFrom([]record.Kind{record.Waiting, record.Waiting, record.SessionCreated, record.Ended}).Draw(t, "kind")
 				seq, expires := uint64(1), now.Add(time.Duration(rapid.IntRange(1, 300).Draw(t, "life"))*time.Second)
 				if known {
 					seq, expires = old.r.Seq+1, time.Unix(old.r.Expires, 0)
@@ -228,14 +228,14 @@ func TestSlotsAgainstModel(t *testing.T) {
 				}
 				f := fact{r, kind, now, rapid.Bool().Draw(t, "certain")}
 				if f.certain {
-					s.settle(id, r)
+					s.markCommitted(id, r)
 				}
 				model[id] = f
 			case 2:
 				now = now.Add(time.Duration(rapid.IntRange(0, 90).Draw(t, "pause")) * time.Second)
-				s.sweep(now)
+				s.expireDue(now)
 				for id, f := range model {
-					if endOf(f.r.Expires) <= now.Unix() {
+					if retentionEnd(f.r.Expires) <= now.Unix() {
 						delete(model, id)
 						past[id] = true
 					}
@@ -244,26 +244,26 @@ func TestSlotsAgainstModel(t *testing.T) {
 			var waiting, ended int64
 			for n := range uint64(10) {
 				f, known := model[idOf(n)]
-				h := s.Held(idOf(n))
-				aged := now.Sub(f.since) > ReplyGrace+2*time.Second
+				h := s.Lookup(idOf(n))
+				aged := now.Sub(f.since) > ReplyRetention+2*time.Second
 				switch {
-				case known != s.Knows(idOf(n)):
-					t.Fatalf("journey %d known: %v, want %v", n, s.Knows(idOf(n)), known)
+				case known != s.Contains(idOf(n)):
+					t.Fatalf("journey %d known: %v, want %v", n, s.Contains(idOf(n)), known)
 				case !known:
-				case f.kind == record.Waits:
+				case f.kind == record.Waiting:
 					waiting++
-					if h.Record.Compare(f.r) != 0 || h.Over {
-						t.Fatalf("journey %d: %v, over %v", n, h.Record, h.Over)
+					if h.Record.Compare(f.r) != 0 || h.Finished {
+						t.Fatalf("journey %d: %v, over %v", n, h.Record, h.Finished)
 					}
 				default:
 					ended++
-					if h.Over && f.kind == record.Failed && !f.certain {
+					if h.Finished && f.kind == record.Ended && !f.certain {
 						t.Fatalf("journey %d is over for good, and nobody knows of a majority", n)
 					}
-					if h.Over && now.Sub(f.since) < ReplyGrace {
+					if h.Finished && now.Sub(f.since) < ReplyRetention {
 						t.Fatalf("the reply of journey %d was forgotten after %v", n, now.Sub(f.since))
 					}
-					if b, err := decodeBodyOf(h); !h.Over && (err != nil || aged && b.End != nil && s.dueBy(now)) {
+					if b, err := decodeBodyOf(h); !h.Finished && (err != nil || aged && b.FinalReply != nil && s.dueBy(now)) {
 						t.Fatalf("journey %d: %+v, %v, %v after its end", n, b, err, now.Sub(f.since))
 					}
 				}
@@ -275,7 +275,7 @@ func TestSlotsAgainstModel(t *testing.T) {
 	})
 }
 
-func decodeBodyOf(h Held) (record.Status, error) {
+func decodeBodyOf(h LocalState) (record.Status, error) {
 	if h.Record == nil {
 		return record.Status{}, nil
 	}

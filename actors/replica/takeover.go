@@ -12,233 +12,243 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Bid is what a take-over is told of a journey, and what it learns.
-type Bid struct {
-	ID      journey.ID
-	Expires int64        // seconds of Unix time
-	First   register.Set // the set that may begin it; nil: not known
-	// Replicas is how many members its realm wants to hold it; 0: not known.
-	Replicas int
-	// refounded says that First is from the replicated store, instead of members
-	// that are dead; draft is then what is left of a first record that they were
-	// to accept.
-	refounded bool
-	draft     *register.Record
-	// Carried says that the client has the journey: First is the set that was told
-	// of its step. kept says that somebody has a record which others could still
-	// accept.
-	Carried, kept bool
+// TakeoverRequest describes the login that Replicas.TakeOver should take over. Its unexported
+// fields track what the takeover has learned.
+type TakeoverRequest struct {
+	ID         journey.ID
+	Expires    int64               // the login's expiry, as Unix time in seconds
+	InitialSet register.ReplicaSet // the replica set named in the client's authId; nil if unknown
+	// ReplicaCount is the number of members that should hold the login, according to its realm, or
+	// 0 if unknown.
+	ReplicaCount int
+	// reassigned is true if InitialSet was replaced by the set in the replicated store, because the
+	// original members have terminated. orphan is then the newest surviving record of the original
+	// set, if any.
+	reassigned bool
+	orphan     *register.Record
+	// ClientSide is true if the client holds the login's state, in which case InitialSet is the
+	// replica set of the client's current step. usableRecordSeen is true once an acceptor has
+	// reported a record whose replicas can still form a quorum.
+	ClientSide, usableRecordSeen bool
 }
 
-// begins reports whether the journey may have to begin, by what its page says.
-func (q *Bid) begins() bool { return len(q.First) > 0 && !q.refounded && !q.Carried }
+// mayStartLogin reports whether the takeover may have to write the login's first record, on the
+// replica set named in its first page.
+func (req *TakeoverRequest) mayStartLogin() bool {
+	return len(req.InitialSet) > 0 && !req.reassigned && !req.ClientSide
+}
 
-// everybody reports whether all members that run must have answered: a journey
-// that its client carries was begun, so that it can be gone from one set and live
-// on in another.
-func (q *Bid) everybody() bool { return q.refounded && q.Carried }
+// needsAllMembers reports whether the takeover must contact every running member, not just a
+// quorum. That applies to a client-side login with a new replica set: it has already started, so it
+// may have moved to any other set.
+func (req *TakeoverRequest) needsAllMembers() bool { return req.reassigned && req.ClientSide }
 
-// TakeOver makes this member the one that leads a journey: a majority of its
-// replicas promises to accept no record of an earlier epoch. Its errors are
-// journey.ErrGone when the journey is over for good, record.ErrNotHere when
-// all members answered and none knows it, or the one that had it is gone,
-// *record.FencedError, and record.ErrCutOff when too few can be asked.
-func (rs *Replicas) TakeOver(ctx context.Context, q Bid) (*Lead, error) {
+// TakeOver makes this member the leader of a login by running Paxos phase 1: a majority of the
+// replicas promises to reject lower epochs, and reports its newest record. If most of the login's
+// initial replicas have terminated, TakeOver may choose new ones.
+//
+// It returns these errors:
+//   - journey.ErrGone if the login has finished;
+//   - record.ErrLoginNotFound if no member has the login, or the replicas that held it are gone;
+//   - *record.FencedError if an acceptor has promised a higher epoch;
+//   - record.ErrNoQuorum if too few acceptors respond.
+func (rs *Replicas) TakeOver(ctx context.Context, req TakeoverRequest) (*Leadership, error) {
 	rs.counts.takeovers.Add(1)
 	var seen []register.Epoch
-	if q.begins() {
-		q.First = rs.seated(ctx, q.ID, q.First)
-		if rs.majorityLost(q.First) {
-			seen = append(seen, register.Epoch{Counter: foundingEpoch})
+	if req.mayStartLogin() {
+		req.InitialSet = rs.substituteSuccessors(ctx, req.ID, req.InitialSet)
+		if rs.isMajorityLost(req.InitialSet) {
+			seen = append(seen, register.Epoch{Counter: reassignmentEpoch})
 		}
 	}
-	epoch, h, err := rs.ballot(q.ID, rs.config.Self, q.Expires, seen...)
+	epoch, state, err := rs.promiseNextEpoch(req.ID, rs.config.Self, req.Expires, seen...)
 	switch {
 	case err != nil:
 		return nil, err
-	case h.Over:
+	case state.Finished:
 		return nil, journey.ErrGone
 	}
-	t := register.NewTakeover(rs.config.Self, epoch, q.First, rs.dead)
-	if q.everybody() {
-		if err := rs.widen(ctx, t, &q); err != nil {
+	t := register.NewTakeover(rs.config.Self, epoch, req.InitialSet, rs.isTerminated)
+	if req.needsAllMembers() {
+		if err := rs.contactAllMembers(ctx, t, &req); err != nil {
 			return nil, err
 		}
 	}
-	t.Heard(rs.config.Self, register.Promised{OK: true, Epoch: epoch, Record: rs.filterDraft(&q, h.Record)})
-	o := register.Outcome{State: register.Unavailable}
-	if h.Record != nil || len(q.First) > 0 {
+	t.AddResponse(rs.config.Self, register.PromiseResponse{OK: true, Epoch: epoch, Record: rs.filterOrphan(&req, state.Record)})
+	outcome := register.Outcome{State: register.Unavailable}
+	if state.Record != nil || len(req.InitialSet) > 0 {
 		var err error
-		if o, err = rs.prepare(ctx, t, &q); err != nil {
+		if outcome, err = rs.collectPromises(ctx, t, &req); err != nil {
 			return nil, err
 		}
 	}
-	if o.State == register.Unavailable && !q.everybody() { // what is known here may be old, and the journey elsewhere
-		err := rs.widen(ctx, t, &q)
+	if outcome.State == register.Unavailable && !req.needsAllMembers() { // the known replica set may be outdated, so ask all members
+		err := rs.contactAllMembers(ctx, t, &req)
 		if err != nil {
 			return nil, err
 		}
-		if o, err = rs.prepare(ctx, t, &q); err != nil {
+		if outcome, err = rs.collectPromises(ctx, t, &req); err != nil {
 			return nil, err
 		}
 	}
 	switch {
-	case o.State == register.Adopt && o.Record == nil && q.begins() && epoch.Counter > foundingEpoch:
-		set, err := rs.reseed(ctx, q, true)
+	case outcome.State == register.Adopt && outcome.Record == nil && req.mayStartLogin() && epoch.Counter > reassignmentEpoch:
+		set, err := rs.reassignReplicas(ctx, req, true)
 		if err != nil {
 			return nil, err
 		}
 		if set != nil {
-			q.First = set
+			req.InitialSet = set
 		}
-		q.refounded = true
-		return rs.TakeOver(ctx, q)
-	case o.State == register.Adopt:
-		founded := q.everybody() && o.Record == nil
-		if _, all := t.Known(); founded && !all {
-			return nil, record.ErrCutOff
+		req.reassigned = true
+		return rs.TakeOver(ctx, req)
+	case outcome.State == register.Adopt:
+		reassigned := req.needsAllMembers() && outcome.Record == nil
+		if _, allPromised := t.Newest(); reassigned && !allPromised {
+			return nil, record.ErrNoQuorum
 		}
-		if o.Record == nil && q.draft != nil {
-			o.Record = reseated(q.draft, o.Set)
+		if outcome.Record == nil && req.orphan != nil {
+			outcome.Record = withReplicaSet(req.orphan, outcome.Set)
 		}
-		return &Lead{id: q.ID, replicas: q.Replicas, epoch: epoch, Record: o.Record, implicit: o.Set, Asked: true, Founded: founded}, nil
-	case o.State == register.Fenced:
-		return nil, rs.fenced(q.ID, o.Epoch, q.Expires)
-	case !q.refounded && (q.Carried || epoch.Counter > foundingEpoch) && rs.majorityLost(q.First) && rs.unbegun(t, &q):
-		_, all := t.Known()
-		set, err := rs.reseed(ctx, q, all)
+		return &Leadership{id: req.ID, replicaCount: req.ReplicaCount, epoch: epoch, Record: outcome.Record, initialSet: outcome.Set, Prepared: true, Reassigned: reassigned}, nil
+	case outcome.State == register.Fenced:
+		return nil, rs.stepDown(req.ID, outcome.Epoch, req.Expires)
+	case !req.reassigned && (req.ClientSide || epoch.Counter > reassignmentEpoch) && rs.isMajorityLost(req.InitialSet) && rs.mayReassign(t, &req):
+		_, allPromised := t.Newest()
+		set, err := rs.reassignReplicas(ctx, req, allPromised)
 		if err != nil {
 			return nil, err
 		}
 		if set != nil {
-			q.First, q.refounded = set, true
-			return rs.TakeOver(ctx, q)
+			req.InitialSet, req.reassigned = set, true
+			return rs.TakeOver(ctx, req)
 		}
-	case o.State == register.Nothing && len(q.First) == 0, rs.wentWith(h.Record, &q):
-		return nil, record.ErrNotHere
+	case outcome.State == register.NotFound && len(req.InitialSet) == 0, rs.isSoleReplicaGone(state.Record, &req):
+		return nil, record.ErrLoginNotFound
 	}
-	if newest, all := t.Known(); all && newest != nil && !q.Carried && rs.lost(newest) {
-		return nil, record.ErrNotHere // what was decided last only those could say who are over
+	if newest, allPromised := t.Newest(); allPromised && newest != nil && !req.ClientSide && rs.isQuorumLost(newest) {
+		return nil, record.ErrLoginNotFound // only terminated members could know the last committed record
 	}
-	return nil, record.ErrCutOff
+	return nil, record.ErrNoQuorum
 }
 
-// wentWith reports whether the one member that had a journey, by all that is
-// known here, has gone: as in AM, the journey has gone with it.
-func (rs *Replicas) wentWith(r *register.Record, q *Bid) bool {
-	if q.Carried && rs.config.Founding != nil {
+// isSoleReplicaGone reports whether the login had only one replica and that member is gone. The
+// login is then lost, as in PingAM. r is the local record, or nil.
+func (rs *Replicas) isSoleReplicaGone(r *register.Record, req *TakeoverRequest) bool {
+	if req.ClientSide && rs.config.ReplicaChoices != nil {
 		return false
 	}
-	set := q.First
+	set := req.InitialSet
 	if r != nil {
 		set = r.Members()
 	}
 	if len(set) != 1 {
 		return false
 	}
-	_, there := rs.config.View().Member(set[0])
-	return rs.dead(set[0]) || q.Replicas == 1 && !there
+	_, inView := rs.config.View().Member(set[0])
+	return rs.isTerminated(set[0]) || req.ReplicaCount == 1 && !inView
 }
 
-// promised is one member's answer to a Promise.
-type promised struct {
+// prepareResult is the result of sending a Paxos prepare request to one member.
+type prepareResult struct {
 	from placement.MemberID
-	said *record.Promised // nil when there was no answer
+	resp *record.PromiseResponse // nil if the member did not respond or returned an error
 }
 
-// prepare asks whom a take-over wants asked until it is decided.
-func (rs *Replicas) prepare(ctx context.Context, t *register.Takeover, q *Bid) (register.Outcome, error) {
-	body, err := record.Encode(&record.Promise{ID: q.ID, Epoch: t.Epoch(), Expires: q.Expires})
+// collectPromises sends Paxos prepare requests concurrently to the members that the takeover
+// selects, and waits until the takeover has an outcome. It returns record.ErrNoQuorum if ctx ends
+// first.
+func (rs *Replicas) collectPromises(ctx context.Context, t *register.Takeover, req *TakeoverRequest) (register.Outcome, error) {
+	body, err := record.Encode(&record.PrepareRequest{ID: req.ID, Epoch: t.Epoch(), Expires: req.Expires})
 	if err != nil {
 		return register.Outcome{}, fmt.Errorf("ask for a promise: %w", err)
 	}
-	pledges := make(chan promised, register.MaxSet)
-	open := 0
+	results := make(chan prepareResult, register.MaxSetSize)
+	inFlight := 0
 	for {
-		for _, m := range t.Ask() {
-			open++
-			rs.config.Running.Go(func() {
-				p := promised{from: m}
-				if a, err := rs.Peers.Ask(ctx, m, body); err == nil {
-					p.said = a.Promised
+		for _, m := range t.NextTargets() {
+			inFlight++
+			rs.config.Tasks.Go(func() {
+				result := prepareResult{from: m}
+				if resp, err := rs.Peers.CallByID(ctx, m, body); err == nil {
+					result.resp = resp.Promised
 				}
 				select {
-				case pledges <- p:
+				case results <- result:
 				case <-ctx.Done():
 				}
 			})
 		}
-		o := t.Outcome()
-		more := open > 0 && q.everybody() && o.State == register.Adopt && o.Record == nil
-		if o.State != register.Asking && !more {
-			return o, nil
+		outcome := t.Outcome()
+		awaitRest := inFlight > 0 && req.needsAllMembers() && outcome.State == register.Adopt && outcome.Record == nil
+		if outcome.State != register.Pending && !awaitRest {
+			return outcome, nil
 		}
 		select {
-		case p := <-pledges:
-			open--
-			if err := rs.hear(t, q, p); err != nil {
-				return o, err
+		case result := <-results:
+			inFlight--
+			if err := rs.addPrepareResult(t, req, result); err != nil {
+				return outcome, err
 			}
 		case <-ctx.Done():
-			return o, record.ErrCutOff
+			return outcome, record.ErrNoQuorum
 		}
 	}
 }
 
-// hear tells a take-over what a member answered. A journey that is over for
-// good needs no further question.
-func (rs *Replicas) hear(t *register.Takeover, q *Bid, p promised) error {
-	if p.said == nil {
-		t.Failed(p.from)
+// addPrepareResult passes one member's response to the takeover. It returns journey.ErrGone, which
+// ends the takeover, if that member knows that the login has finished.
+func (rs *Replicas) addPrepareResult(t *register.Takeover, req *TakeoverRequest, result prepareResult) error {
+	if result.resp == nil {
+		t.AddFailure(result.from)
 		return nil
 	}
-	if p.said.Over {
+	if result.resp.Finished {
 		return journey.ErrGone
 	}
-	said := register.Promised{OK: p.said.OK, Epoch: p.said.Epoch}
-	if p.said.Record != nil {
-		r, err := register.ReadRecord(p.said.Record, rs.Name)
+	resp := register.PromiseResponse{OK: result.resp.OK, Epoch: result.resp.Epoch}
+	if result.resp.Record != nil {
+		r, err := register.DecodeRecord(result.resp.Record, rs.InternMemberID)
 		if err != nil {
-			rs.config.Logger.Warn("cannot decode a login record from another member", "member", p.from, "bytes", len(p.said.Record), "err", err)
-			t.Failed(p.from)
+			rs.config.Logger.Warn("cannot decode a login record from another member", "member", result.from, "bytes", len(result.resp.Record), "err", err)
+			t.AddFailure(result.from)
 			return nil
 		}
-		said.Record = rs.filterDraft(q, r)
+		resp.Record = rs.filterOrphan(req, r)
 	}
-	t.Heard(p.from, said)
+	t.AddResponse(result.from, resp)
 	return nil
 }
 
-// widen has a take-over ask all members that may know of the journey. One that
-// its client carries does not go with the one member that held it: that may have
-// given it to another before it left.
-func (rs *Replicas) widen(ctx context.Context, t *register.Takeover, q *Bid) error {
-	candidates, err := rs.candidates(ctx, q.Replicas == 1 && !q.Carried)
+// contactAllMembers extends a takeover to every member that might hold the login. For a server-side
+// login with one replica, only reachable members count. A client-side login needs all running
+// members, because its replica may have handed it over before leaving.
+func (rs *Replicas) contactAllMembers(ctx context.Context, t *register.Takeover, req *TakeoverRequest) error {
+	candidates, err := rs.candidateMembers(ctx, req.ReplicaCount == 1 && !req.ClientSide)
 	if err == nil {
-		t.Widen(candidates)
+		t.SetCandidates(candidates)
 	}
 	return err
 }
 
-// candidates are all members that may know of a journey: those of the view,
-// and those that may run unseen. A journey that one member holds is gone when
-// that has left the view.
-func (rs *Replicas) candidates(ctx context.Context, alone bool) (all register.Set, err error) {
+// candidateMembers returns every member that might hold a login: those in the membership view and,
+// unless viewOnly is true, the unreachable ones that the process registry lists as running.
+func (rs *Replicas) candidateMembers(ctx context.Context, viewOnly bool) (members register.ReplicaSet, err error) {
 	var current []placement.MemberID
-	if rs.config.Runs != nil && !alone {
-		if current, err = rs.config.Runs.Current(ctx); err != nil {
+	if rs.config.Registry != nil && !viewOnly {
+		if current, err = rs.config.Registry.Current(ctx); err != nil {
 			return nil, unavailable.FromContextError(err)
 		}
 	}
-	all = register.Set{rs.config.Self}
-	current = slices.Clip(current) // it is the registry's
+	members = register.ReplicaSet{rs.config.Self}
+	current = slices.Clip(current) // appending must not modify the registry's slice
 	for _, m := range rs.config.View().Members() {
 		current = append(current, m.ID)
 	}
 	for _, m := range current {
-		if !all.Has(m) {
-			all = append(all, m)
+		if !members.Has(m) {
+			members = append(members, m)
 		}
 	}
-	return all, nil
+	return members, nil
 }

@@ -13,159 +13,168 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// proposal is a record on its way to the members that its sets name. Its
-// writer leads the journey.
+// proposal is a login record that this member, as the login's Paxos leader, wants its replicas to
+// accept.
 type proposal struct {
 	id     journey.ID
 	record *register.Record
-	// repairs says that no step follows soon, with which the record would come to
-	// who has missed it.
-	repairs bool
-	// steady says that the journey keeps its members: those that no majority needs are
-	// told a moment later. It is written by itself.
-	steady bool
+	// isRepair is true for a background repair. A lost message is then resent, because no later
+	// step would deliver the record.
+	isRepair bool
+	// stableSet is true if the replica set is not changing, so that writes beyond the quorum may be
+	// delayed for batching. Such a proposal must be replicated on its own.
+	stableSet bool
 }
 
-// batch is what one member is sent of several proposals: which, in order.
+// batch is one accept message for one member. It lists its records as indexes into a slice of
+// proposals.
 type batch struct {
-	to    placement.MemberID
-	which []int
+	to      placement.MemberID
+	indexes []int
 }
 
 type batchResult struct {
 	batch
-	accepted []record.Accepted // nil when there was no answer
+	accepted []record.AcceptResult // one result per record; nil if the member did not respond
 }
 
-// maxResent bounds the batches of repair that are sent again at a time.
-const maxResent = 32
+// maxConcurrentResends limits the repair batches that are being resent at the same time.
+const maxConcurrentResends = 32
 
-// maxParcel is about how many bytes of records one message carries.
-const maxParcel = 256 << 10
+// maxBatchBytes is the approximate limit on the total size of the records in one message.
+const maxBatchBytes = 256 << 10
 
-// stragglerTime is how long a record is still on its way to the other replicas
-// after a majority has it.
-const stragglerTime = 5 * time.Second
+// replicationTimeout limits the background delivery of a record to its replicas, which continues
+// after a majority has accepted it.
+const replicationTimeout = 5 * time.Second
 
-// write has records accepted, each by a majority of its replicas: first here,
-// then by the others, which are asked all at once and in few messages, or as
-// proposal.steady says. The error of each is nil once it is committed; a
-// *record.FencedError when another member leads the journey; journey.ErrGone
-// when that is over for good; record.ErrCutOff when too few replicas answer,
-// and table.ErrFull when they have no room. After any error the record may be
-// committed all the same.
-func (rs *Replicas) write(ctx context.Context, list ...proposal) []error {
-	errs := make([]error, len(list))
-	rounds := make([]register.Round, len(list))
-	raw := make([][]byte, len(list))
-	open := 0
+// replicate runs Paxos phase 2 for each proposal. It accepts the records locally, sends them to the
+// other replicas in parallel batches, and waits for the quorums. It returns one error per proposal:
+//   - nil if the record is committed;
+//   - *record.FencedError if another member leads the login;
+//   - journey.ErrGone if the login has finished;
+//   - record.ErrNoQuorum if too few replicas accepted the record;
+//   - ErrFull if the local table refused the record.
+//
+// A record may be committed even if its error is not nil.
+func (rs *Replicas) replicate(ctx context.Context, proposals ...proposal) []error {
+	errs := make([]error, len(proposals))
+	rounds := make([]register.AcceptRound, len(proposals))
+	encoded := make([][]byte, len(proposals))
+	pending := 0
 	now := rs.config.Now()
-	for i, p := range list {
-		raw[i] = p.record.Encode()
-		rounds[i] = register.NewRound(p.record, rs.dead)
-		if errs[i] = refusal(rs.accept(p.id, p.record, raw[i], false, now)); errs[i] == nil {
-			rounds[i].Heard(rs.config.Self, register.Accepted{OK: true})
-			open += rs.conclude(p, &rounds[i], &errs[i])
+	for i, p := range proposals {
+		encoded[i] = p.record.Encode()
+		rounds[i] = register.NewAcceptRound(p.record, rs.isTerminated)
+		if errs[i] = acceptError(rs.accept(p.id, p.record, encoded[i], false, now)); errs[i] == nil {
+			rounds[i].AddResponse(rs.config.Self, register.AcceptResponse{OK: true})
+			pending += rs.updateProposalStatus(p, &rounds[i], &errs[i])
 		}
 	}
-	parcels := rs.pack(list, raw, errs)
-	receipts := make(chan batchResult, len(parcels))
-	done, prompt := func(got batchResult) { receipts <- got }, parcels
-	if open > 0 && list[0].steady {
-		prompt = rs.gathering.prompt(parcels, list[0], raw[0], done) //nolint:contextcheck // as below
+	batches := rs.packBatches(proposals, encoded, errs)
+	results := make(chan batchResult, len(batches))
+	done, immediate := func(result batchResult) { results <- result }, batches
+	if pending > 0 && proposals[0].stableSet {
+		immediate = rs.batcher.delayBeyondQuorum(batches, proposals[0], encoded[0], done) //nolint:contextcheck // delayed writes outlive the request
 	}
-	rs.send(prompt, list, raw, done) //nolint:contextcheck // stragglers get it after the request
-	for heard := 0; open > 0 && heard < len(parcels); {
+	rs.sendBatches(immediate, proposals, encoded, done) //nolint:contextcheck // writes to slow replicas outlive the request
+	for received := 0; pending > 0 && received < len(batches); {
 		select {
-		case got := <-receipts:
-			heard++
-			for k, i := range got.which {
-				if errs[i] == errOpen { //nolint:errorlint // a mark, never wrapped
-					note(&rounds[i], got, k, &errs[i])
-					open += rs.conclude(list[i], &rounds[i], &errs[i]) - 1
+		case result := <-results:
+			received++
+			for k, i := range result.indexes {
+				if errs[i] == errPending { //nolint:errorlint // errPending is never wrapped
+					addAcceptResult(&rounds[i], result, k, &errs[i])
+					pending += rs.updateProposalStatus(proposals[i], &rounds[i], &errs[i]) - 1
 				}
 			}
-			if open > 0 && len(prompt) < len(parcels) {
-				rs.gathering.send() //nolint:contextcheck // another one has to be asked, for other requests too
+			if pending > 0 && len(immediate) < len(batches) {
+				rs.batcher.flush() //nolint:contextcheck // the quorum needs a delayed write now; the batch also serves other requests
 			}
 		case <-ctx.Done():
-			open = 0
+			pending = 0
 		}
 	}
 	for i := range errs {
-		if errs[i] == errOpen { //nolint:errorlint // a mark, never wrapped
-			errs[i] = record.ErrCutOff
+		if errs[i] == errPending { //nolint:errorlint // errPending is never wrapped
+			errs[i] = record.ErrNoQuorum
 		}
 	}
 	return errs
 }
 
-// errOpen marks a proposal that is neither committed nor refused yet.
-var errOpen = errors.New("not decided yet")
+// errPending marks a proposal that is not yet committed or rejected.
+var errPending = errors.New("not decided yet")
 
-// refusal is why this member does not accept a record, nil if it does.
-func refusal(a record.Accepted) error {
+// acceptError converts an acceptor's rejection of a record to an error. It returns nil if the
+// record was accepted.
+func acceptError(resp record.AcceptResult) error {
 	switch {
-	case a.OK:
+	case resp.OK:
 		return nil
-	case a.Over:
+	case resp.Finished:
 		return journey.ErrGone
-	case a.Full:
+	case resp.Full:
 		return ErrFull
 	}
-	return &record.FencedError{Epoch: a.Epoch}
+	return &record.FencedError{Epoch: resp.Epoch}
 }
 
-// note counts one member's answer.
-func note(r *register.Round, got batchResult, k int, err *error) {
-	if got.accepted == nil {
-		r.Failed(got.to)
+// addAcceptResult counts a member's response to the record at the given index of a batch toward
+// that record's Paxos round. It sets *err to journey.ErrGone if the member reports that the login
+// has finished.
+func addAcceptResult(round *register.AcceptRound, result batchResult, index int, err *error) {
+	if result.accepted == nil {
+		round.AddFailure(result.to)
 		return
 	}
-	a := got.accepted[k]
-	if a.Over {
+	resp := result.accepted[index]
+	if resp.Finished {
 		*err = journey.ErrGone
 	}
-	if a.OK || !a.Over && !a.Full {
-		r.Heard(got.to, register.Accepted{OK: a.OK, Epoch: a.Epoch})
+	if resp.OK || !resp.Finished && !resp.Full {
+		round.AddResponse(result.to, register.AcceptResponse{OK: resp.OK, Epoch: resp.Epoch})
 	} else {
-		r.Failed(got.to)
+		round.AddFailure(result.to)
 	}
 }
 
-// conclude says 1 while a proposal is open.
-func (rs *Replicas) conclude(p proposal, r *register.Round, err *error) int {
-	fence, fenced := r.Fenced()
+// updateProposalStatus sets *err from the responses to a proposal so far, and marks the record as
+// committed if it has a quorum. It returns 1 if the proposal is still pending and 0 otherwise, so
+// that the caller can sum the results.
+func (rs *Replicas) updateProposalStatus(p proposal, round *register.AcceptRound, err *error) int {
+	higher, fenced := round.Fenced()
 	switch {
 	case errors.Is(*err, journey.ErrGone):
-	case r.Committed():
+	case round.Committed():
 		*err = nil
-		rs.settle(p.id, p.record)
+		rs.markCommitted(p.id, p.record)
 	case fenced:
-		*err = rs.fenced(p.id, fence, p.record.Expires)
-	case r.Hopeless():
-		*err = record.ErrCutOff
+		*err = rs.stepDown(p.id, higher, p.record.Expires)
+	case round.CannotCommit():
+		*err = record.ErrNoQuorum
 	default:
-		*err = errOpen
+		*err = errPending
 		return 1
 	}
 	return 0
 }
 
-// fenced is the error of whoever met a newer epoch than its own. This member promises that
-// one too, and so knows that it does not lead the journey: its next try draws a later one.
-func (rs *Replicas) fenced(id journey.ID, by register.Epoch, expires int64) error {
-	_, _ = rs.promise(id, by, expires)
-	return &record.FencedError{Epoch: by}
+// stepDown handles a rejection by an acceptor that promised a higher epoch, and returns a
+// *record.FencedError. This member promises that epoch too, so it stops acting as the login's
+// leader and its next takeover picks a higher epoch.
+func (rs *Replicas) stepDown(id journey.ID, higher register.Epoch, expires int64) error {
+	_, _ = rs.promise(id, higher, expires)
+	return &record.FencedError{Epoch: higher}
 }
 
-// pack says who is to be sent what. A record that was refused here is sent to
-// nobody.
-func (rs *Replicas) pack(list []proposal, raw [][]byte, errs []error) []batch {
+// packBatches groups the proposals by receiving member, into batches of about maxBatchBytes at
+// most. It skips the proposals that errs marks as failed.
+func (rs *Replicas) packBatches(proposals []proposal, encoded [][]byte, errs []error) []batch {
 	var out []batch
 	size := map[placement.MemberID]int{}
-	for i, p := range list {
-		if errs[i] != nil && errs[i] != errOpen { //nolint:errorlint // a mark, never wrapped
+	for i, p := range proposals {
+		if errs[i] != nil && errs[i] != errPending { //nolint:errorlint // errPending is never wrapped
 			continue
 		}
 		for _, to := range p.record.Members() {
@@ -176,86 +185,87 @@ func (rs *Replicas) pack(list []proposal, raw [][]byte, errs []error) []batch {
 			for at >= 0 && out[at].to != to {
 				at--
 			}
-			if at < 0 || size[to]+len(raw[i]) > maxParcel {
+			if at < 0 || size[to]+len(encoded[i]) > maxBatchBytes {
 				out = append(out, batch{to: to})
 				at, size[to] = len(out)-1, 0
 			}
-			out[at].which = append(out[at].which, i)
-			size[to] += len(raw[i])
+			out[at].indexes = append(out[at].indexes, i)
+			size[to] += len(encoded[i])
 		}
 	}
 	return out
 }
 
-// send sends batches and calls done with what came of each. It does not wait,
-// and done must not. What several members are sent is encoded once.
-func (rs *Replicas) send(parcels []batch, list []proposal, raw [][]byte, done func(batchResult)) {
-	until := time.Now().Add(stragglerTime)
+// sendBatches sends each batch as a Paxos accept request, without waiting. done is called with each
+// result, and must not block. Consecutive batches with the same records are encoded only once.
+func (rs *Replicas) sendBatches(batches []batch, proposals []proposal, encoded [][]byte, done func(batchResult)) {
+	deadline := time.Now().Add(replicationTimeout)
 	var body []byte
-	for n, p := range parcels {
-		if n == 0 || !slices.Equal(p.which, parcels[n-1].which) {
-			m := &record.Accept{Copies: make([]record.Copy, len(p.which))}
-			for k, i := range p.which {
-				m.Copies[k] = record.Copy{ID: list[i].id, Record: raw[i]}
+	for n, b := range batches {
+		if n == 0 || !slices.Equal(b.indexes, batches[n-1].indexes) {
+			m := &record.AcceptRequest{Entries: make([]record.AcceptEntry, len(b.indexes))}
+			for k, i := range b.indexes {
+				m.Entries[k] = record.AcceptEntry{ID: proposals[i].id, Record: encoded[i]}
 			}
 			var err error
 			if body, err = record.Encode(m); err != nil {
-				rs.config.Logger.Error("cannot send login records to another member", "member", p.to, "err", err)
-				done(batchResult{batch: p})
+				rs.config.Logger.Error("cannot send login records to another member", "member", b.to, "err", err)
+				done(batchResult{batch: b})
 				continue
 			}
 		}
-		rs.counts.acceptsSent.Add(int64(len(p.which)))
-		sent, again := body, list[p.which[0]].repairs
-		rs.Peers.Post(until, p.to, sent, func(a record.Answer, err error) {
-			got := batchResult{batch: p}
-			if err == nil && len(a.Accepted) == len(p.which) {
-				got.accepted = a.Accepted
+		rs.counts.acceptsSent.Add(int64(len(b.indexes)))
+		sent, isRepair := body, proposals[b.indexes[0]].isRepair
+		rs.Peers.CallAsync(deadline, b.to, sent, func(resp record.Response, err error) {
+			result := batchResult{batch: b}
+			if err == nil && len(resp.Accepted) == len(b.indexes) {
+				result.accepted = resp.Accepted
 			}
-			done(got)
-			if got.accepted == nil && again && rs.config.Running.Base.Err() == nil {
-				rs.config.Running.Go(func() { rs.resend(rs.config.Running.Until(until), p.to, sent) })
+			done(result)
+			if result.accepted == nil && isRepair && rs.config.Tasks.Ctx.Err() == nil {
+				rs.config.Tasks.Go(func() { rs.resend(rs.config.Tasks.ContextUntil(deadline), b.to, sent) })
 			}
 		})
 	}
 }
 
-// resend sends a batch that may have been lost until it has arrived. Beyond
-// maxResent that is left to the one who has missed it, and would find out late.
+// resend retries a repair batch with backoff until the member responds, leaves the view, or ctx
+// ends. If maxConcurrentResends batches are already being resent, it gives up, and the member
+// repairs its stale copies later.
 func (rs *Replicas) resend(ctx context.Context, to placement.MemberID, body []byte) {
 	select {
-	case rs.resent <- struct{}{}:
-		defer func() { <-rs.resent }()
+	case rs.resendSlots <- struct{}{}:
+		defer func() { <-rs.resendSlots }()
 	default:
 		return
 	}
 	for pause := 10 * time.Millisecond; ctx.Err() == nil; pause = min(2*pause, 200*time.Millisecond) {
-		shutdown.Rest(ctx, pause)
-		if _, there := rs.config.View().Member(to); !there {
+		shutdown.Sleep(ctx, pause)
+		if _, inView := rs.config.View().Member(to); !inView {
 			return
 		}
-		if _, err := rs.Peers.Ask(ctx, to, body); err == nil {
+		if _, err := rs.Peers.CallByID(ctx, to, body); err == nil {
 			return
 		}
 	}
 }
 
-// tell sends records to members without waiting for any of them: what they say
-// is known for good already.
-func (rs *Replicas) tell(to register.Set, id journey.ID, r *register.Record) {
-	list := []proposal{{id: id, record: r}}
-	var parcels []batch
+// sendAsync sends a login's record to the other members in to, and ignores their responses. Use it
+// only for a record whose content is already decided.
+func (rs *Replicas) sendAsync(to register.ReplicaSet, id journey.ID, r *register.Record) {
+	proposals := []proposal{{id: id, record: r}}
+	var batches []batch
 	for _, m := range to {
 		if m != rs.config.Self {
-			parcels = append(parcels, batch{to: m, which: []int{0}})
+			batches = append(batches, batch{to: m, indexes: []int{0}})
 		}
 	}
-	if len(parcels) > 0 {
-		rs.send(parcels, list, [][]byte{r.Encode()}, func(batchResult) {})
+	if len(batches) > 0 {
+		rs.sendBatches(batches, proposals, [][]byte{r.Encode()}, func(batchResult) {})
 	}
 }
 
-// dead reports whether a member has certainly ended.
-func (rs *Replicas) dead(m placement.MemberID) bool {
-	return rs.config.Runs != nil && rs.config.Runs.Dead(m)
+// isTerminated reports whether the process of the member m is known to have exited.
+func (rs *Replicas) isTerminated(m placement.MemberID) bool {
+	return rs.config.Registry != nil && rs.config.Registry.Dead(m)
 }

@@ -17,7 +17,7 @@ type PoolDispatcher struct {
 }
 
 // Throughput implements actor.Dispatcher.
-func (*PoolDispatcher) Throughput() int { return messages }
+func (*PoolDispatcher) Throughput() int { return messagesPerTurn }
 
 // Schedule implements actor.Dispatcher. It never blocks.
 func (d *PoolDispatcher) Schedule(task func()) {

@@ -8,34 +8,39 @@ import (
 	"sojourn/internal/octets"
 )
 
-// Carried is what the reference of such a journey holds.
-type Carried struct {
-	// Set are the members that the guard was written to.
-	Set   register.Set
-	State []byte // as journey.State.Encode wrote it; never empty
+// ClientPayload is the data in the authId of a client-side login (the JWT store).
+type ClientPayload struct {
+	// Set lists the members that hold the login's guard record, which prevents replay of an older
+	// authId.
+	Set   register.ReplicaSet
+	State []byte // the output of journey.State.Encode; never empty
 }
 
-// The encoding is: version byte, set, and the state as the rest.
-const carriedVersion = 1
+// clientPayloadVersion is the first byte of an encoded ClientPayload. The replica set follows, and
+// then the state, up to the end of the input.
+const clientPayloadVersion = 1
 
-var errCarried = errors.New("not what a client carries of a journey")
+var errMalformedPayload = errors.New("not what a client carries of a journey")
 
-func (c Carried) Encode() journey.ClientState {
-	f := octets.NewEncoder(append(make([]byte, 0, 2+17*len(c.Set)+len(c.State)), carriedVersion), errCarried)
-	c.Set.Pass(&f, nil)
-	raw := f.Bytes()
-	return append(raw, c.State...)
+// Encode returns the binary form of the payload. The HTTP layer encrypts it into the authId.
+func (p ClientPayload) Encode() journey.ClientState {
+	c := octets.NewEncoder(append(make([]byte, 0, 2+17*len(p.Set)+len(p.State)), clientPayloadVersion), errMalformedPayload)
+	p.Set.Serialize(&c, nil)
+	raw := c.Bytes()
+	return append(raw, p.State...)
 }
 
-func DecodeCarried(raw journey.ClientState, names register.Names) (*Carried, error) {
-	f, c := octets.NewDecoder(raw, errCarried), &Carried{}
+// DecodeClientPayload parses the state that a client-side login's authId carries. It rejects an
+// empty replica set or state. decodeID may be nil.
+func DecodeClientPayload(raw journey.ClientState, decodeID register.MemberDecoder) (*ClientPayload, error) {
+	c, p := octets.NewDecoder(raw, errMalformedPayload), &ClientPayload{}
 	var version byte
-	if f.Serialize(&version); version != carriedVersion {
-		return nil, errCarried
+	if c.Serialize(&version); version != clientPayloadVersion {
+		return nil, errMalformedPayload
 	}
-	c.Set.Pass(&f, names)
-	if f.SerializeRest(&c.State); f.Err() != nil || len(c.Set) == 0 || len(c.State) == 0 {
-		return nil, errCarried
+	p.Set.Serialize(&c, decodeID)
+	if c.SerializeRest(&p.State); c.Err() != nil || len(p.Set) == 0 || len(p.State) == 0 {
+		return nil, errMalformedPayload
 	}
-	return c, nil
+	return p, nil
 }

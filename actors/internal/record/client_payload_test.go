@@ -11,23 +11,23 @@ import (
 // TestDecodeCarried: what a reference holds is read as it was written, and
 // nothing else is.
 func TestDecodeCarried(t *testing.T) {
-	want := Carried{register.Set{"a", "b"}, []byte("state")}
+	want := ClientPayload{register.ReplicaSet{"a", "b"}, []byte("state")}
 	raw := want.Encode()
 	if hex.EncodeToString(raw) != "01"+"02"+"0361"+"0362"+"7374617465" { // version, set, state
 		t.Errorf("encoded as %x", []byte(raw))
 	}
-	got, err := DecodeCarried(raw, register.Member)
-	if err != nil || !got.Set.Same(want.Set) || string(got.State) != "state" {
+	got, err := DecodeClientPayload(raw, register.DecodeMemberID)
+	if err != nil || !got.Set.SameMembers(want.Set) || string(got.State) != "state" {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for name, raw := range map[string]journey.ClientState{
 		"nothing":         nil,
 		"another version": append([]byte{2}, raw[1:]...),
-		"no set":          Carried{nil, []byte("x")}.Encode(),
-		"no state":        Carried{want.Set, nil}.Encode(),
+		"no set":          ClientPayload{nil, []byte("x")}.Encode(),
+		"no state":        ClientPayload{want.Set, nil}.Encode(),
 		"cut":             raw[:3],
 	} {
-		if got, err := DecodeCarried(raw, register.Member); err == nil {
+		if got, err := DecodeClientPayload(raw, register.DecodeMemberID); err == nil {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

@@ -1,13 +1,14 @@
-// Package record has what is written of journeys, as values and as bytes: for another member, for
-// a replica, for the client that keeps it, for the token store.
+// Package record defines the binary formats of logins in progress: the messages between members,
+// and the login state that replicas, clients and the token store hold.
 //
-//   - [Message] and [Answer] are what members say to each other (envelope.go). A member that a client's
-//     request reached sends it on to the one that is to act; replicas agree by [Promise] and [Accept].
-//   - [Status] is what the record of a journey says: where it waits, or how it ended.
-//   - [Trace] and [Carried] are what a client's reference holds: the start of a journey, to be run
-//     again, or all of it.
-//   - [Sealer] encrypts what the token store keeps.
+//   - [Message] and [Response] are exchanged between members (message.go). Members forward client
+//     requests with [ForwardedStart] and [ForwardedStep], and run Paxos with [PrepareRequest] and
+//     [AcceptRequest].
+//   - [Status] is the body of a login's record: the step at which the login waits, or how it ended.
+//   - [Trace] and [ClientPayload] travel in the client's authId. They hold the data to replay a
+//     login's start, or the whole login state.
+//   - [Sealer] encrypts login state for the token store.
 //
-// All of it may hold passwords, answers and tokens: nothing here prints its content, and no error
-// quotes it. actors/replica/DESIGN.md has the formats. The package is pure.
+// These values may contain passwords and tokens, so the package never prints their content or
+// quotes it in errors. actors/replica/DESIGN.md describes the wire format. The package is pure.
 package record

@@ -14,20 +14,20 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// ErrNotHere says that the member which was asked has no record of the journey
-// and cannot activate it: it was told not to, the journey is no longer at its
-// start, or the member does not have the version of the tree.
-var ErrNotHere = errors.New("the journey is not at this member")
+// ErrLoginNotFound means that the responding member has no record of the login and cannot rebuild
+// it, because the login is past its first page or the member lacks the journey's version. Another
+// member may still have the login.
+var ErrLoginNotFound = errors.New("the journey is not at this member")
 
-// ErrCutOff says that the member which was asked reached too few of the
-// journey's replicas: it could not agree with them on what it has to say. What
-// it was asked to do may yet come to be done, once.
-var ErrCutOff = errors.New("too few replicas of the journey can be reached")
+// ErrNoQuorum means that the responding member could not reach a majority of the login's replicas.
+// The requested step may still be committed later, but at most once.
+var ErrNoQuorum = errors.New("too few replicas of the journey can be reached")
 
-// FencedError says that the member which was asked does not lead the journey
-// and could not take it over: another member has, or is about to.
+// FencedError means that the responding member is not the login's leader and failed to take it
+// over, because another member has a higher epoch (Paxos ballot).
 type FencedError struct {
-	// Epoch is the promise in the way. Its Member is worth asking.
+	// Epoch is the higher Paxos ballot that caused the rejection. Its Member probably leads the
+	// login, so the request should go there next.
 	Epoch register.Epoch
 }
 
@@ -35,41 +35,42 @@ func (e *FencedError) Error() string {
 	return fmt.Sprintf("another member leads the journey, in epoch %d of %s", e.Epoch.Counter, e.Epoch.Member)
 }
 
-// RefusedError says that the member which was asked has done nothing: it is
-// stopping, or does not understand the message.
+// RefusedError means that the responding member did not process the request at all, for example
+// because it is shutting down or cannot decode the message.
 type RefusedError struct{ Reason string }
 
 func (e *RefusedError) Error() string { return "refused: " + e.Reason }
 
-// The codes of errors. A number is never given another meaning.
+// The error codes in responses between members. A number must never be reused with another meaning.
 const (
-	codeOther       = 0
-	codeNotHere     = 1
-	codeRefused     = 2
-	codeGone        = 3
-	codeNoTree      = 4
-	codeNoRealm     = 5
-	codeOtherUser   = 6
-	codeCount       = 7
-	codeType        = 8
-	codeInput       = 9
-	codeValue       = 10
-	codeUnavailable = 11
-	codeIdentities  = 12
-	codeOverloaded  = 13
-	codeFenced      = 14
-	codeCutOff      = 15
+	codeOther               = 0
+	codeLoginNotFound       = 1
+	codeRefused             = 2
+	codeGone                = 3
+	codeNoTree              = 4
+	codeNoRealm             = 5
+	codeOtherUser           = 6
+	codeCount               = 7
+	codeType                = 8
+	codeInput               = 9
+	codeValue               = 10
+	codeUnavailable         = 11
+	codeIdentityUnavailable = 12
+	codeOverloaded          = 13
+	codeFenced              = 14
+	codeNoQuorum            = 15
 )
 
-type coded struct {
+type codedError struct {
 	code byte
-	is   error
+	err  error
 }
 
-// sentinels are the errors that are the same value at every member.
-func sentinels() [11]coded {
-	return [...]coded{
-		{codeNotHere, ErrNotHere},
+// sentinelErrors returns the sentinel errors that can be sent to another member, with their wire
+// codes.
+func sentinelErrors() [11]codedError {
+	return [...]codedError{
+		{codeLoginNotFound, ErrLoginNotFound},
 		{codeGone, journey.ErrGone},
 		{codeNoTree, journey.ErrNoTree},
 		{codeNoRealm, journey.ErrNoRealm},
@@ -77,40 +78,43 @@ func sentinels() [11]coded {
 		{codeCount, callback.ErrCount},
 		{codeType, callback.ErrType},
 		{codeInput, callback.ErrInput},
-		{codeIdentities, identity.ErrUnavailable},
+		{codeIdentityUnavailable, identity.ErrUnavailable},
 		{codeOverloaded, identity.ErrOverloaded},
-		{codeCutOff, ErrCutOff},
+		{codeNoQuorum, ErrNoQuorum},
 	}
 }
 
-// maxText bounds the text of an error, in bytes.
-const maxText = 1 << 10
+// maxErrorBytes limits the length of an error message that is sent to another member.
+const maxErrorBytes = 1 << 10
 
-func cut(text string) string {
-	if len(text) > maxText {
-		text = strings.ToValidUTF8(text[:maxText], "")
+// truncateErrorText shortens message to at most maxErrorBytes bytes, without splitting a UTF-8
+// character.
+func truncateErrorText(message string) string {
+	if len(message) > maxErrorBytes {
+		message = strings.ToValidUTF8(message[:maxErrorBytes], "")
 	}
-	return text
+	return message
 }
 
-// fault is an error on its way to another member.
-type fault struct {
-	code byte
-	text string
-	// What the types with data say beside their text.
+// wireError is the form in which an error is sent to another member.
+type wireError struct {
+	code    byte
+	message string
+	// The following fields hold the data of typed errors. The error code determines which are used.
 	reason, detail string
-	after          time.Duration
-	unknown        bool
+	retryAfter     time.Duration
+	outcomeUnknown bool
 	epoch          register.Epoch
 }
 
-// faultOf is an error as it crosses.
-func faultOf(err error) fault {
-	f := fault{code: codeOther, text: cut(err.Error())}
-	for _, s := range sentinels() {
-		if errors.Is(err, s.is) {
-			f.code = s.code
-			return f
+// newWireError converts err for sending to another member. An error of an unknown type gets
+// codeOther and keeps only its message.
+func newWireError(err error) wireError {
+	w := wireError{code: codeOther, message: truncateErrorText(err.Error())}
+	for _, s := range sentinelErrors() {
+		if errors.Is(err, s.err) {
+			w.code = s.code
+			return w
 		}
 	}
 	var (
@@ -121,77 +125,82 @@ func faultOf(err error) fault {
 	)
 	switch {
 	case errors.As(err, &refused):
-		f.code, f.reason = codeRefused, cut(refused.Reason)
+		w.code, w.reason = codeRefused, truncateErrorText(refused.Reason)
 	case errors.As(err, &value):
-		f.code, f.reason, f.detail = codeValue, cut(string(value.Type)), cut(value.Detail)
+		w.code, w.reason, w.detail = codeValue, truncateErrorText(string(value.Type)), truncateErrorText(value.Detail)
 	case errors.As(err, &outage):
-		f.code, f.reason, f.after, f.unknown = codeUnavailable, cut(outage.Reason), outage.RetryAfter, outage.Unknown
+		w.code, w.reason, w.retryAfter, w.outcomeUnknown = codeUnavailable, truncateErrorText(outage.Reason), outage.RetryAfter, outage.Unknown
 	case errors.As(err, &fenced):
-		f.code, f.epoch = codeFenced, fenced.Epoch
+		w.code, w.epoch = codeFenced, fenced.Epoch
 	}
-	return f
+	return w
 }
 
-// error is one that errors.Is and errors.As find to be what it was, with the same text; nil
-// for a code that this release does not know.
-func (f *fault) error() error {
-	for _, s := range sentinels() {
-		if s.code == f.code {
-			return as(s.is, f.text)
+// toError rebuilds an error that another member sent, so that it has the original message and
+// matches with errors.Is and errors.As. It returns nil if this release does not know the error
+// code.
+func (w *wireError) toError() error {
+	for _, s := range sentinelErrors() {
+		if s.code == w.code {
+			return withMessage(s.err, w.message)
 		}
 	}
-	switch f.code {
+	switch w.code {
 	case codeRefused:
-		return as(&RefusedError{Reason: f.reason}, f.text)
+		return withMessage(&RefusedError{Reason: w.reason}, w.message)
 	case codeValue:
-		return as(&callback.ValueError{Type: callback.Type(f.reason), Detail: f.detail}, f.text)
+		return withMessage(&callback.ValueError{Type: callback.Type(w.reason), Detail: w.detail}, w.message)
 	case codeUnavailable:
-		return as(&unavailable.Error{Reason: f.reason, RetryAfter: f.after, Unknown: f.unknown}, f.text)
+		return withMessage(&unavailable.Error{Reason: w.reason, RetryAfter: w.retryAfter, Unknown: w.outcomeUnknown}, w.message)
 	case codeFenced:
-		return as(&FencedError{Epoch: f.epoch}, f.text)
+		return withMessage(&FencedError{Epoch: w.epoch}, w.message)
 	case codeOther:
-		return errors.New(f.text)
+		return errors.New(w.message)
 	}
 	return nil
 }
 
-// error passes code, text and, for the types with data, the data.
-func passError(f *octets.Codec, err *error) {
-	var e fault
-	if f.IsEncoding() {
-		e = faultOf(*err)
+// serializeError encodes or decodes an error: its code, its message and, for a typed error, its
+// fields.
+func serializeError(c *octets.Codec, err *error) {
+	var w wireError
+	if c.IsEncoding() {
+		w = newWireError(*err)
 	}
-	f.Serialize(&e.code, &e.text)
-	switch e.code {
+	c.Serialize(&w.code, &w.message)
+	switch w.code {
 	case codeRefused:
-		f.Serialize(&e.reason)
+		c.Serialize(&w.reason)
 	case codeValue:
-		f.Serialize(&e.reason, &e.detail)
+		c.Serialize(&w.reason, &w.detail)
 	case codeUnavailable:
-		f.Serialize(&e.reason, &e.after, &e.unknown)
+		c.Serialize(&w.reason, &w.retryAfter, &w.outcomeUnknown)
 	case codeFenced:
-		e.epoch.Pass(f, nil)
+		w.epoch.Serialize(c, nil)
 	}
-	if f.IsEncoding() {
+	if c.IsEncoding() {
 		return
 	}
-	if *err = e.error(); *err == nil {
-		f.Fail("not a value")
+	if *err = w.toError(); *err == nil {
+		c.Fail("not a value")
 	}
 }
 
-// crossed is an error that said more than what it is.
-type crossed struct {
-	text string
-	is   error
+// remoteError is a wrapped error from another member. It has the full original message, and unwraps
+// to the sentinel or typed error.
+type remoteError struct {
+	message string
+	cause   error
 }
 
-func (e *crossed) Error() string { return e.text }
-func (e *crossed) Unwrap() error { return e.is }
+func (e *remoteError) Error() string { return e.message }
+func (e *remoteError) Unwrap() error { return e.cause }
 
-func as(is error, text string) error {
-	if is.Error() == text {
-		return is
+// withMessage returns an error that wraps cause and has the given message. It returns cause itself
+// if the messages are equal.
+func withMessage(cause error, message string) error {
+	if cause.Error() == message {
+		return cause
 	}
-	return &crossed{text, is}
+	return &remoteError{message, cause}
 }

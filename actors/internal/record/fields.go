@@ -10,18 +10,18 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Each function below passes the fields of one type. A field that is missing here
-// does not reach the other member; TestEveryFieldCrosses says which.
+// The functions in this file each encode or decode the fields of one type. A field that is missing
+// here does not reach the other member, which TestEveryFieldCrosses detects.
 
-func passRef(f *octets.Codec, r *journey.Ref) {
-	f.SerializeBytes(r.Journey[:])
-	f.Serialize(&r.Step, (*string)(&r.Realm), &r.IndexType, &r.IndexValue, &r.Started, &r.Expires, (*[]byte)(&r.Trace))
-	if f.Version == Version3 {
+func serializeRef(c *octets.Codec, r *journey.Ref) {
+	c.SerializeBytes(r.Journey[:])
+	c.Serialize(&r.Step, (*string)(&r.Realm), &r.IndexType, &r.IndexValue, &r.Started, &r.Expires, (*[]byte)(&r.Trace))
+	if c.Version == Version3 {
 		store := byte(r.Store)
-		if f.Serialize(&store, &r.Index, (*[]byte)(&r.State)); !f.IsEncoding() {
+		if c.Serialize(&store, &r.Index, (*[]byte)(&r.State)); !c.IsEncoding() {
 			r.Store = realm.JourneyStore(store)
 		}
-		f.SerializeBytes(r.Allowlist[:])
+		c.SerializeBytes(r.Allowlist[:])
 	}
 }
 
@@ -29,56 +29,57 @@ func refNeedsVersion3(r *journey.Ref) bool {
 	return r.Store != realm.InMemory || r.Index != 0 || r.State != nil || r.Allowlist != [16]byte{}
 }
 
-func passRequest(f *octets.Codec, q *node.Request) {
-	f.Serialize(&q.Locales, &q.Parameters, (*map[string][]string)(&q.Headers), &q.ClientIP, &q.Session)
+func serializeRequest(c *octets.Codec, req *node.Request) {
+	c.Serialize(&req.Locales, &req.Parameters, (*map[string][]string)(&req.Headers), &req.ClientIP, &req.Session)
 }
 
-func passSession(f *octets.Codec, x *session.Session) {
-	f.SerializeBytes(x.ID[:])
-	f.Serialize((*string)(&x.Principal.Realm), &x.Principal.Username, &x.Principal.UniversalID, &x.Policy.MaxSession, &x.Policy.MaxIdle, &x.Policy.TouchInterval, &x.Created, &x.LastAccess, &x.AuthLevel, &x.Trees)
-	f.SerializeBytes(x.Journey[:])
-	f.SerializeFlags(&x.Admin, &x.ClientSide) // 1 alone of members that know no others
-	f.Serialize(&x.Properties)
+func serializeSession(c *octets.Codec, s *session.Session) {
+	c.SerializeBytes(s.ID[:])
+	c.Serialize((*string)(&s.Principal.Realm), &s.Principal.Username, &s.Principal.UniversalID, &s.Policy.MaxSession, &s.Policy.MaxIdle, &s.Policy.TouchInterval, &s.Created, &s.LastAccess, &s.AuthLevel, &s.Trees)
+	c.SerializeBytes(s.Journey[:])
+	c.SerializeFlags(&s.Admin, &s.ClientSide) // older releases set only the first flag
+	c.Serialize(&s.Properties)
 }
 
-// done is the end of a journey. Its Err, which is for the operator, keeps its
-// text.
-func passDone(f *octets.Codec, d *journey.Done) {
-	f.Serialize(&d.Success, &d.URL)
-	passSession(f, &d.Session)
+// serializeDone encodes or decodes the final result of a login. Its Err field, which is meant for
+// the log, keeps only its message.
+func serializeDone(c *octets.Codec, d *journey.Done) {
+	c.Serialize(&d.Success, &d.URL)
+	serializeSession(c, &d.Session)
 	failed := d.Err != nil
-	if f.Serialize(&d.NoSession, &d.Details, &d.PropertyDetails, &d.Message, &d.Lockout, &failed); failed {
-		var why string
+	if c.Serialize(&d.NoSession, &d.Details, &d.PropertyDetails, &d.Message, &d.Lockout, &failed); failed {
+		var message string
 		if d.Err != nil {
-			why = cut(d.Err.Error())
+			message = truncateErrorText(d.Err.Error())
 		}
-		if f.Serialize(&why); !f.IsEncoding() {
-			d.Err = errors.New(why)
+		if c.Serialize(&message); !c.IsEncoding() {
+			d.Err = errors.New(message)
 		}
 	}
-	passCookies(f, &d.Cookies, &d.Because)
-	if f.Version == Version3 {
-		f.Serialize(&d.Transaction, &d.Quota)
+	serializeCookies(c, &d.Cookies, &d.Because)
+	if c.Version == Version3 {
+		c.Serialize(&d.Transaction, &d.Quota)
 	}
 }
 
-// cookies are part of a message of Version3 alone, and so is the reason that is among them.
-func passCookies(f *octets.Codec, own *[]node.Cookie, because *node.Reason) {
-	if f.Version != Version3 {
+// serializeCookies encodes or decodes the cookies of a reply, together with a failure reason that
+// travels as an extra cookie. It does nothing unless the message has Version3.
+func serializeCookies(c *octets.Codec, cookies *[]node.Cookie, reason *node.Reason) {
+	if c.Version != Version3 {
 		return
 	}
-	all := because.AppendToCookies(*own)
-	if octets.SerializeList(f, &all, node.SerializeCookie); !f.IsEncoding() {
-		*because, *own = node.ExtractReason(all)
+	withReason := reason.AppendToCookies(*cookies)
+	if octets.SerializeList(c, &withReason, node.SerializeCookie); !c.IsEncoding() {
+		*reason, *cookies = node.ExtractReason(withReason)
 	}
 }
 
-func passTransaction(f *octets.Codec, t *journey.Transaction) {
+func serializeTransaction(c *octets.Codec, t *journey.Transaction) {
 	data := any(t.Data)
-	f.SerializeBytes(t.Key[:])
-	f.Serialize(&t.User, &t.Known)
-	f.SerializeBytes(t.Session[:])
-	if f.Serialize(&data); !f.IsEncoding() {
+	c.SerializeBytes(t.Key[:])
+	c.Serialize(&t.User, &t.Known)
+	c.SerializeBytes(t.Session[:])
+	if c.Serialize(&data); !c.IsEncoding() {
 		t.Data, _ = data.(map[string]any)
 	}
 }

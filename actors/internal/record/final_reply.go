@@ -7,28 +7,27 @@ import (
 	"sojourn/internal/realm"
 )
 
-// End is what is kept of a journey's last reply for a client that did not get
-// it: what an answer says, without the session that it speaks of. Under load
-// these are most of what the collector has to look at, so that they are few and
-// small objects.
-type End struct {
+// FinalReply is the last reply of a finished login, retained for a client that retries. It omits
+// the session and consists of few small objects, because under load these values make up most of
+// the garbage collector's work.
+type FinalReply struct {
 	Success, NoSession, Lockout, Transaction bool
 
 	URL, Message string
-	Details      map[string]string // nil for most
-	Cookies      []node.Cookie     // nil for most; with the reason of a failure
+	Details      map[string]string // extra fields for the response; usually nil
+	Cookies      []node.Cookie     // usually nil; a failure's reason is encoded as one of the cookies
 	Token        session.TokenID
-	// Replaced is the session that has to end before the reply is given; empty
-	// for none, and where the token store has seen to it. Of a login that a quota
-	// has denied it is its own: another member may have found room.
+	// Replaced is a session that must be revoked before the reply is sent. It is empty if there is
+	// none, or if the token store has already revoked it. If the session quota rejected the login,
+	// Replaced is the login's own session, which another member may have created.
 	Replaced session.Handle
 }
 
-// Reply is the last reply again.
-func (e *End) Reply(r realm.Name) journey.Reply {
-	because, cookies := node.ExtractReason(e.Cookies)
-	return journey.Reply{Realm: r, Token: e.Token, Done: &journey.Done{
-		Success: e.Success, NoSession: e.NoSession, Lockout: e.Lockout, Transaction: e.Transaction,
-		URL: e.URL, Message: e.Message, Details: e.Details, Cookies: cookies, Because: because,
+// ToReply rebuilds the finished login's last reply, to send it to a client that retries.
+func (r *FinalReply) ToReply(realmName realm.Name) journey.Reply {
+	reason, cookies := node.ExtractReason(r.Cookies)
+	return journey.Reply{Realm: realmName, Token: r.Token, Done: &journey.Done{
+		Success: r.Success, NoSession: r.NoSession, Lockout: r.Lockout, Transaction: r.Transaction,
+		URL: r.URL, Message: r.Message, Details: r.Details, Cookies: cookies, Because: reason,
 	}}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func FuzzDecode(f *testing.F) {
-	for _, m := range []Message{&Start{}, &Promise{}, &Accept{Copies: []Copy{{Record: []byte("r")}}}, &Survey{}, &Holdings{}, &Heir{}, &Advance{Request: journey.ResumeRequest{
+	for _, m := range []Message{&ForwardedStart{}, &PrepareRequest{}, &AcceptRequest{Entries: []AcceptEntry{{Record: []byte("r")}}}, &StatsRequest{}, &LoginFilterRequest{}, &SubstituteRequest{}, &ForwardedStep{Request: journey.ResumeRequest{
 		Ref:     journey.Ref{Trace: []byte("x")},
 		Answers: []callback.Answer{{Type: callback.Name, Values: []any{"demo", 1.5, 3, nil, []any{true}, []string{"a"}, map[string]any{"b": false}}}},
 		Session: &session.Session{},
@@ -43,32 +43,32 @@ func FuzzDecode(f *testing.F) {
 }
 
 func FuzzDecodeAnswer(f *testing.F) {
-	for _, a := range []Answer{
+	for _, a := range []Response{
 		{Reply: journey.Reply{Ask: &journey.Ask{Callbacks: []callback.Callback{callback.NewChoice("?", []string{"a", "b"}, 1)}}}},
 		{Reply: journey.Reply{Done: &journey.Done{Success: true, Session: session.Session{Properties: map[string]string{"a": "b"}}}}},
 		{Err: &unavailable.Error{Reason: "x"}},
 		{Err: &callback.ValueError{Type: callback.Choice, Detail: "x"}},
 		{Err: journey.ErrGone},
 		{Err: &FencedError{}},
-		{Promised: &Promised{OK: true, Record: []byte("r")}},
-		{Record: []byte("r")},
-		{Accepted: []Accepted{{OK: true}, {Over: true}}},
-		{Surveyed: &Surveyed{Waiting: 1}},
-		{Held: []byte("f")},
-		{Stands: new(true)},
+		{Promised: &PromiseResponse{OK: true, Record: []byte("r")}},
+		{DelegatedRecord: []byte("r")},
+		{Accepted: []AcceptResult{{OK: true}, {Finished: true}}},
+		{Stats: &StatsResponse{Waiting: 1}},
+		{LoginFilter: []byte("f")},
+		{CanSubstitute: new(true)},
 	} {
 		f.Add(a.Encode())
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		a, err := DecodeAnswer(raw)
+		a, err := DecodeResponse(raw)
 		if err != nil {
 			return
 		}
-		if a.Err == nil && a.Promised == nil && a.Accepted == nil && a.Surveyed == nil && a.Held == nil && a.Stands == nil && a.Reply.Ref.Step == 0 && len(raw) < 10 {
+		if a.Err == nil && a.Promised == nil && a.Accepted == nil && a.Stats == nil && a.LoginFilter == nil && a.CanSubstitute == nil && a.Reply.Ref.Step == 0 && len(raw) < 10 {
 			t.Fatalf("a reply of %d bytes", len(raw))
 		}
 		again := a.Encode()
-		same, err := DecodeAnswer(again)
+		same, err := DecodeResponse(again)
 		if err != nil {
 			t.Fatalf("what was written cannot be read: %v", err)
 		}
@@ -79,7 +79,7 @@ func FuzzDecodeAnswer(f *testing.F) {
 }
 
 func BenchmarkResume(b *testing.B) {
-	m := &Advance{Request: journey.ResumeRequest{
+	m := &ForwardedStep{Request: journey.ResumeRequest{
 		Ref:     journey.Ref{Realm: "/", Trace: make([]byte, 24)},
 		Answers: []callback.Answer{{Type: callback.Name, Values: []any{"demo"}}, {Type: callback.Password, Values: []any{"secret"}}},
 		Request: node.Request{Locales: []string{"en"}, ClientIP: "127.0.0.1", Headers: map[string][]string{

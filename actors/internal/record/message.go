@@ -14,419 +14,436 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Version is the first byte of a message, and Version3 that of one whose
-// reference says more than that of a journey in memory: where it waits, what its
-// client carries, its allowlisting. A member refuses a message of a
-// version that it does not know with an Answer of its own.
+// The first byte of a message is its version. Version3 is used only if the message needs fields
+// that version 1 lacks, such as the login's store, client-side state or allowlist value. A member
+// responds to an unknown version with a RefusedError.
 const (
 	Version  = 1
 	Version3 = 3
 )
 
-// MaxSize bounds a message, in bytes. A client's request is far smaller
-// (http/api bounds its body), and so is what a tree asks.
+// MaxSize limits the size of a message between members, in bytes. Client requests, which http/api
+// limits, and login prompts are far smaller.
 const MaxSize = 4 << 20
 
-// Message is what one member asks of another: a *Start, *Advance, *Promise,
-// *Accept, *Survey, *Holdings or *Heir. An *Answer is one as well.
+// Message is a request or response between members. The requests are *ForwardedStart,
+// *ForwardedStep, *PrepareRequest, *AcceptRequest, *StatsRequest, *LoginFilterRequest and
+// *SubstituteRequest. The only response type is *Response.
 type Message interface {
-	// kind is the second byte; more says that the message needs Version3.
-	kind() (kind byte, more bool)
-	pass(f *octets.Codec)
+	// kind returns the message's type code, which is its second byte, and whether it must be
+	// encoded as Version3.
+	kind() (kind byte, needsVersion3 bool)
+	serialize(c *octets.Codec)
 }
 
-// Start begins a journey that must be kept. The receiver runs the tree's start
-// itself: nothing of the sender's attempt has left it.
-type Start struct {
-	// ID is the journey's. The same Start twice is one journey.
+// ForwardedStart asks another member to start a login that needs a stored record. The receiver runs
+// the journey from the beginning, because the sender's attempt had no side effects.
+type ForwardedStart struct {
+	// ID identifies the new login, so a duplicate of this message cannot start a second one.
 	ID journey.ID
-	// Request is without Username and Password: the first callbacks are filled
-	// where the client's request arrived.
+	// Request omits Username and Password. The member that received the client's request submits
+	// those credentials itself.
 	Request journey.StartRequest
 }
 
-// Answer is what came of a Message. That of a Start or Advance is a
-// Reply, or an error of package journey's list, of callback or identity, a
-// *unavailable.Error, ErrNotHere, a *FencedError, ErrCutOff or a
-// *RefusedError; any other error keeps its text alone. A Promise that was not
-// refused has Promised, an Accept Accepted, a Survey Surveyed, Holdings Held, a Heir
-// Stands.
-type Answer struct {
+// Response is a member's response to a Message. Err, or else the field for the type of the request,
+// is set: Reply for a forwarded start or step, Promised for a PrepareRequest, Accepted for an
+// AcceptRequest, and so on.
+//
+// Err keeps its identity across the network if it has an error code (see errors.go). Any other
+// error keeps only its text.
+type Response struct {
 	Reply journey.Reply
 	Err   error
-	// Record, when not nil, is not committed without the receiver: the reply
-	// is good if the receiver accepts it.
-	Record []byte
+	// DelegatedRecord, if not nil, is a login record that needs the receiver's vote to be
+	// committed. Reply is valid only after the receiver has accepted the record.
+	DelegatedRecord []byte
 
-	Promised *Promised
-	Accepted []Accepted
-	Surveyed *Surveyed
-	Held     []byte // never empty
-	Stands   *bool
+	Promised      *PromiseResponse
+	Accepted      []AcceptResult
+	Stats         *StatsResponse
+	LoginFilter   []byte // Bloom filter of the responder's login IDs; never empty if set
+	CanSubstitute *bool
 }
 
-func (s *Start) kind() (byte, bool) { return kindStart, s.Request.Transaction != nil }
+func (s *ForwardedStart) kind() (byte, bool) { return kindStart, s.Request.Transaction != nil }
 
-func (s *Start) pass(f *octets.Codec) {
+func (s *ForwardedStart) serialize(c *octets.Codec) {
 	r := &s.Request
-	f.SerializeBytes(s.ID[:])
-	f.Serialize((*string)(&r.Realm), &r.Tree, &r.IndexType, &r.IndexValue)
-	passRequest(f, &r.Request)
-	octets.SerializeOptional(f, &r.Session, passSession)
-	f.Serialize(&r.NoSession, &r.ForceAuth)
-	if f.Version == Version3 {
-		octets.SerializeOptional(f, &r.Transaction, passTransaction)
+	c.SerializeBytes(s.ID[:])
+	c.Serialize((*string)(&r.Realm), &r.Tree, &r.IndexType, &r.IndexValue)
+	serializeRequest(c, &r.Request)
+	octets.SerializeOptional(c, &r.Session, serializeSession)
+	c.Serialize(&r.NoSession, &r.ForceAuth)
+	if c.Version == Version3 {
+		octets.SerializeOptional(c, &r.Transaction, serializeTransaction)
 	}
 }
 
-func (s *Start) String() string   { return fmt.Sprintf("start of journey %s %s", s.ID, redact.Mark) }
-func (s *Start) GoString() string { return s.String() }
-func (Answer) String() string     { return redact.Mark }
-func (Answer) GoString() string   { return redact.Mark }
+func (s *ForwardedStart) String() string {
+	return fmt.Sprintf("start of journey %s %s", s.ID, redact.Mark)
+}
+func (s *ForwardedStart) GoString() string { return s.String() }
+func (Response) String() string            { return redact.Mark }
+func (Response) GoString() string          { return redact.Mark }
 
-// LogValue redacts.
-func (s *Start) LogValue() slog.Value { return slog.StringValue(s.String()) }
+// LogValue implements slog.LogValuer. It logs only the login ID, because the request may contain
+// secrets.
+func (s *ForwardedStart) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
-// LogValue redacts.
-func (Answer) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
+// LogValue implements slog.LogValuer. It hides the response, which may contain a session token.
+func (Response) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// ErrMalformed says that bytes are not a message of this version.
+// ErrMalformed means that the input is not a valid message.
 var ErrMalformed = errors.New("not a message about a journey")
 
-// ErrSize says that a message is larger than MaxSize or holds values nested
-// deeper than maxDepth.
-var ErrSize = errors.New("a message about a journey is too large")
+// ErrTooLarge means that a message exceeds MaxSize or contains values that are nested too deeply.
+var ErrTooLarge = errors.New("a message about a journey is too large")
 
-// VersionError says that a message is of a version that this member does not
-// speak.
+// VersionError reports a message whose version this release does not support.
 type VersionError struct{ Version byte }
 
 func (e *VersionError) Error() string {
 	return fmt.Sprintf("a message of version %d, not %d", e.Version, Version)
 }
 
-// The second byte of a message; 2 is not used.
+// The message kinds, which are sent as the second byte of a message. 2 is unused.
 const (
-	kindStart    = 1
-	kindReply    = 3
-	kindError    = 4
-	kindAdvance  = 5
-	kindPromise  = 6
-	kindAccept   = 7
-	kindPromised = 8
-	kindAccepted = 9
-	kindSurvey   = 10
-	kindSurveyed = 11
-	kindCarried  = 12
-	kindNewcomer = 13 // kindAdvance with Newcomer
-	kindHoldings = 14
-	kindHeld     = 15
-	kindHeir     = 16
-	kindStands   = 17
+	kindStart              = 1
+	kindReply              = 3
+	kindError              = 4
+	kindStep               = 5
+	kindPrepare            = 6
+	kindAccept             = 7
+	kindPromised           = 8
+	kindAccepted           = 9
+	kindStatsRequest       = 10
+	kindStats              = 11
+	kindDelegatedReply     = 12
+	kindNewLoginStep       = 13 // same layout as kindStep, for a ForwardedStep with NewLogin set
+	kindLoginFilterRequest = 14
+	kindLoginFilter        = 15
+	kindSubstituteRequest  = 16
+	kindCanSubstitute      = 17
 )
 
-// Encode writes a message: its version, its kind and its fields.
+// Encode serializes a message between members: its version byte, its kind byte and its fields. It
+// returns ErrTooLarge if the message exceeds the limits.
 func Encode(m Message) ([]byte, error) {
-	f := octets.NewEncoder(make([]byte, 0, 256), ErrMalformed) // room for most
-	var more bool
-	if f.Kind, more = m.kind(); more {
-		f.Version = Version3
+	c := octets.NewEncoder(make([]byte, 0, 256), ErrMalformed) // 256 bytes fit most messages
+	var needsVersion3 bool
+	if c.Kind, needsVersion3 = m.kind(); needsVersion3 {
+		c.Version = Version3
 	} else {
-		f.Version = Version
+		c.Version = Version
 	}
-	f.Serialize(&f.Version, &f.Kind)
-	m.pass(&f)
-	err := f.Err()
-	if errors.Is(err, octets.ErrDepth) || err == nil && len(f.Bytes()) > MaxSize {
-		err = ErrSize
+	c.Serialize(&c.Version, &c.Kind)
+	m.serialize(&c)
+	err := c.Err()
+	if errors.Is(err, octets.ErrDepth) || err == nil && len(c.Bytes()) > MaxSize {
+		err = ErrTooLarge
 	}
-	return f.Bytes(), err
+	return c.Bytes(), err
 }
 
-// Decode reads what Encode wrote. Its errors are ErrMalformed, ErrSize and
-// *VersionError. The records of an Accept are copies.
+// Decode parses a message that Encode produced. It returns ErrMalformed, ErrTooLarge or a
+// *VersionError for invalid input. The records in an AcceptRequest do not alias raw.
 func Decode(raw []byte) (Message, error) {
 	switch {
 	case len(raw) > MaxSize:
-		return nil, ErrSize
+		return nil, ErrTooLarge
 	case len(raw) > 0 && raw[0] != Version && raw[0] != Version3:
 		return nil, &VersionError{raw[0]}
 	case len(raw) < 2:
 		return nil, ErrMalformed
 	}
-	f := octets.NewDecoder(raw[2:], ErrMalformed)
-	f.Version, f.Kind = raw[0], raw[1]
+	c := octets.NewDecoder(raw[2:], ErrMalformed)
+	c.Version, c.Kind = raw[0], raw[1]
 	var m Message
-	switch f.Kind {
+	switch c.Kind {
 	case kindStart:
-		m = &Start{}
-	case kindAdvance, kindNewcomer:
-		m = &Advance{Newcomer: f.Kind == kindNewcomer}
-	case kindPromise:
-		m = &Promise{}
+		m = &ForwardedStart{}
+	case kindStep, kindNewLoginStep:
+		m = &ForwardedStep{NewLogin: c.Kind == kindNewLoginStep}
+	case kindPrepare:
+		m = &PrepareRequest{}
 	case kindAccept:
-		m = &Accept{}
-	case kindSurvey:
-		m = &Survey{}
-	case kindHoldings:
-		m = &Holdings{}
-	case kindHeir:
-		m = &Heir{}
+		m = &AcceptRequest{}
+	case kindStatsRequest:
+		m = &StatsRequest{}
+	case kindLoginFilterRequest:
+		m = &LoginFilterRequest{}
+	case kindSubstituteRequest:
+		m = &SubstituteRequest{}
 	default:
-		m = &Answer{}
+		m = &Response{}
 	}
-	m.pass(&f)
-	if err := f.Finish(); err != nil {
+	m.serialize(&c)
+	if err := c.Finish(); err != nil {
 		return nil, err
 	}
 	return m, nil
 }
 
-// Encode writes an answer. One that is too large is an error to its receiver
-// too: there is always something to send.
-func (a Answer) Encode() []byte {
-	raw, err := Encode(&a)
-	if err != nil && a.Err == nil {
-		return Answer{Err: err}.Encode()
+// Encode serializes the response. If that fails, for example because the response is too large, it
+// serializes the error instead, so there is always something to send.
+func (r Response) Encode() []byte {
+	raw, err := Encode(&r)
+	if err != nil && r.Err == nil {
+		return Response{Err: err}.Encode()
 	}
 	return raw
 }
 
-// DecodeAnswer is Decode for who waits for an answer.
-func DecodeAnswer(raw []byte) (Answer, error) {
+// DecodeResponse parses another member's response. It returns ErrMalformed if raw holds a request,
+// and otherwise the same errors as Decode.
+func DecodeResponse(raw []byte) (Response, error) {
 	m, err := Decode(raw)
-	if a, ok := m.(*Answer); ok {
-		return *a, nil
+	if resp, ok := m.(*Response); ok {
+		return *resp, nil
 	}
-	return Answer{}, cmp.Or(err, ErrMalformed)
+	return Response{}, cmp.Or(err, ErrMalformed)
 }
 
-func (a *Answer) kind() (kind byte, more bool) {
+// kind derives the response's type code from the field that is set, and reports whether a reply has
+// fields that need Version3.
+func (r *Response) kind() (kind byte, needsVersion3 bool) {
 	switch {
-	case a.Err != nil:
+	case r.Err != nil:
 		return kindError, false
-	case a.Promised != nil:
+	case r.Promised != nil:
 		return kindPromised, false
-	case a.Accepted != nil:
+	case r.Accepted != nil:
 		return kindAccepted, false
-	case a.Surveyed != nil:
-		return kindSurveyed, false
-	case a.Held != nil:
-		return kindHeld, false
-	case a.Stands != nil:
-		return kindStands, false
-	case a.Record != nil:
-		kind = kindCarried
+	case r.Stats != nil:
+		return kindStats, false
+	case r.LoginFilter != nil:
+		return kindLoginFilter, false
+	case r.CanSubstitute != nil:
+		return kindCanSubstitute, false
+	case r.DelegatedRecord != nil:
+		kind = kindDelegatedReply
 	default:
 		kind = kindReply
 	}
-	ask, done := a.Reply.Ask, a.Reply.Done
-	return kind, refNeedsVersion3(&a.Reply.Ref) || ask != nil && (ask.Cookies != nil || ask.Because != "") ||
+	ask, done := r.Reply.Ask, r.Reply.Done
+	return kind, refNeedsVersion3(&r.Reply.Ref) || ask != nil && (ask.Cookies != nil || ask.Because != "") ||
 		done != nil && (done.Cookies != nil || done.Because != "" || done.Transaction)
 }
 
-func (a *Answer) pass(f *octets.Codec) {
-	switch f.Kind {
+// serialize encodes or decodes the fields of the response that belong to the message kind in
+// c.Kind.
+func (r *Response) serialize(c *octets.Codec) {
+	switch c.Kind {
 	case kindError:
-		passError(f, &a.Err)
+		serializeError(c, &r.Err)
 	case kindPromised:
-		octets.AllocIfNil(&a.Promised).pass(f)
+		octets.AllocIfNil(&r.Promised).serialize(c)
 	case kindAccepted:
-		counted(f, &a.Accepted, func(f *octets.Codec, a *Accepted) {
-			if f.SerializeFlags(&a.OK, &a.Over, &a.Full); !a.OK {
-				a.Epoch.Pass(f, nil)
+		serializeAcceptList(c, &r.Accepted, func(c *octets.Codec, r *AcceptResult) {
+			if c.SerializeFlags(&r.OK, &r.Finished, &r.Full); !r.OK {
+				r.Epoch.Serialize(c, nil)
 			}
 		})
-	case kindSurveyed:
-		octets.AllocIfNil(&a.Surveyed).pass(f)
-	case kindHeld:
-		if f.Serialize(&a.Held); a.Held == nil {
-			f.Fail("not a value")
+	case kindStats:
+		octets.AllocIfNil(&r.Stats).serialize(c)
+	case kindLoginFilter:
+		if c.Serialize(&r.LoginFilter); r.LoginFilter == nil {
+			c.Fail("not a value")
 		}
-	case kindStands:
-		f.Serialize(octets.AllocIfNil(&a.Stands))
-	case kindCarried:
-		if f.Serialize(&a.Record); a.Record == nil {
-			f.Fail("not a value")
+	case kindCanSubstitute:
+		c.Serialize(octets.AllocIfNil(&r.CanSubstitute))
+	case kindDelegatedReply:
+		if c.Serialize(&r.DelegatedRecord); r.DelegatedRecord == nil {
+			c.Fail("not a value")
 		}
 		fallthrough
 	case kindReply:
-		r := &a.Reply
-		passRef(f, &r.Ref)
-		octets.SerializeOptional(f, &r.Ask, func(f *octets.Codec, a *journey.Ask) {
-			octets.SerializeList(f, &a.Callbacks, callback.Pass)
-			f.Serialize(&a.Header, &a.Description, &a.Stage)
-			passCookies(f, &a.Cookies, &a.Because)
+		reply := &r.Reply
+		serializeRef(c, &reply.Ref)
+		octets.SerializeOptional(c, &reply.Ask, func(c *octets.Codec, r *journey.Ask) {
+			octets.SerializeList(c, &r.Callbacks, callback.Pass)
+			c.Serialize(&r.Header, &r.Description, &r.Stage)
+			serializeCookies(c, &r.Cookies, &r.Because)
 		})
-		octets.SerializeOptional(f, &r.Done, passDone)
-		f.Serialize((*string)(&r.Realm), (*string)(&r.Token), &r.Existing)
+		octets.SerializeOptional(c, &reply.Done, serializeDone)
+		c.Serialize((*string)(&reply.Realm), (*string)(&reply.Token), &reply.Existing)
 	default:
-		f.Abort(ErrMalformed)
+		c.Abort(ErrMalformed)
 	}
 }
 
-// The messages below are between members that hold replicas of journeys. The
-// records in them are as register.Record.Encode wrote them.
+// The messages below are exchanged between the replicas of a login. Records in them are encoded
+// with register.Record.Encode.
 
-// Advance answers the current step of a journey. The receiver leads the
-// journey, or takes it over: whoever is asked acts.
-type Advance struct {
-	// Digest recognises the same answers when they come again.
+// ForwardedStep carries a client's answers to the member that should run the login's current step.
+// The receiver takes the login over if it is not already its leader.
+type ForwardedStep struct {
+	// Digest is the keyed hash of the answers, by which a retry is recognized.
 	Digest [16]byte
-	// Asker is the sender, if it may be given the record to accept with the
-	// reply; empty if not.
-	Asker placement.MemberID
-	// Newcomer says that the journey began with the client's request that gives
-	// these answers too: where there is a queue, journeys in progress come first.
-	Newcomer bool
+	// Forwarder is the sending member, if it is willing to accept the login's next record along
+	// with the reply. Otherwise it is empty.
+	Forwarder placement.MemberID
+	// NewLogin is true if the login started in the same client request. Under overload, such steps
+	// yield to logins in progress.
+	NewLogin bool
 	Request  journey.ResumeRequest
 }
 
-// Promise asks the receiver to accept no record of an epoch before this one.
-type Promise struct {
+// PrepareRequest is the Paxos phase 1 request. It asks the receiver to promise to reject the
+// login's records with an epoch lower than Epoch.
+type PrepareRequest struct {
 	ID    journey.ID
 	Epoch register.Epoch
-	// Expires is when the journey ends, in seconds of Unix time: what was
-	// promised need not be remembered for much longer.
+	// Expires is the Unix time in seconds at which the login times out. The receiver may forget its
+	// promise shortly after that.
 	Expires int64
 }
 
-// Accept asks the receiver to keep records, each as if it came alone.
-type Accept struct{ Copies []Copy }
+// AcceptRequest is a batch of independent Paxos phase 2 requests. An empty batch serves as a
+// liveness probe.
+type AcceptRequest struct{ Entries []AcceptEntry }
 
-// Copy is one journey's record.
-type Copy struct {
+// AcceptEntry is the encoded record of one login in an AcceptRequest.
+type AcceptEntry struct {
 	ID     journey.ID
 	Record []byte
 }
 
-// Promised answers a Promise.
-type Promised struct {
-	// OK says that it was promised. Epoch is the newest promise, this one or
-	// the one in its way.
+// PromiseResponse is the response to a PrepareRequest.
+type PromiseResponse struct {
+	// OK is true if the acceptor gave the promise. Epoch is its highest promise: the requested
+	// epoch, or the higher one that caused the rejection.
 	OK    bool
 	Epoch register.Epoch
-	// Over says that the journey is over for good, whatever others know.
-	Over bool
-	// Record is what the receiver keeps, nil for nothing.
+	// Finished is true if the acceptor knows that the login has ended permanently, which overrides
+	// all other responses.
+	Finished bool
+	// Record is the acceptor's newest record of the login, or nil if it has none.
 	Record []byte
 }
 
-// Accepted answers one Copy of an Accept, in its place.
-type Accepted struct {
+// AcceptResult is the response to the AcceptEntry at the same index of an AcceptRequest.
+type AcceptResult struct {
 	OK bool
-	// Epoch, when not OK, is the promise in the way.
+	// Epoch is the higher Paxos promise that made the acceptor reject the record. It is set only if
+	// OK is false.
 	Epoch register.Epoch
-	// Over says that the journey is over for good.
-	Over bool
-	// Full says that the receiver keeps as many journeys as it may, and this is
-	// not one of them.
+	// Finished is true if the acceptor knows that the login has ended permanently.
+	Finished bool
+	// Full is true if the acceptor has no room for another login. It is also set if the acceptor
+	// cannot decode the record, or the record's proposer has terminated.
 	Full bool
 }
 
-func (a *Advance) kind() (byte, bool) {
-	more := refNeedsVersion3(&a.Request.Ref)
-	if a.Newcomer {
-		return kindNewcomer, more
+func (s *ForwardedStep) kind() (byte, bool) {
+	needsVersion3 := refNeedsVersion3(&s.Request.Ref)
+	if s.NewLogin {
+		return kindNewLoginStep, needsVersion3
 	}
-	return kindAdvance, more
+	return kindStep, needsVersion3
 }
-func (*Promise) kind() (byte, bool) { return kindPromise, false }
-func (*Accept) kind() (byte, bool)  { return kindAccept, false }
+func (*PrepareRequest) kind() (byte, bool) { return kindPrepare, false }
+func (*AcceptRequest) kind() (byte, bool)  { return kindAccept, false }
 
-func (a *Advance) String() string {
-	return fmt.Sprintf("answers for journey %s %s", a.Request.Ref.Journey, redact.Mark)
+func (s *ForwardedStep) String() string {
+	return fmt.Sprintf("answers for journey %s %s", s.Request.Ref.Journey, redact.Mark)
 }
-func (a *Advance) GoString() string { return a.String() }
-func (a *Accept) String() string {
-	return fmt.Sprintf("records of %d journeys %s", len(a.Copies), redact.Mark)
+func (s *ForwardedStep) GoString() string { return s.String() }
+func (a *AcceptRequest) String() string {
+	return fmt.Sprintf("records of %d journeys %s", len(a.Entries), redact.Mark)
 }
-func (a *Accept) GoString() string { return a.String() }
+func (a *AcceptRequest) GoString() string { return a.String() }
 
-// LogValue redacts.
-func (a *Advance) LogValue() slog.Value { return slog.StringValue(a.String()) }
+// LogValue implements slog.LogValuer. It logs only the login ID, because the answers may contain a
+// password.
+func (s *ForwardedStep) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
-// LogValue redacts.
-func (a *Accept) LogValue() slog.Value { return slog.StringValue(a.String()) }
+// LogValue implements slog.LogValuer. It logs only the number of records, because they may contain
+// passwords.
+func (a *AcceptRequest) LogValue() slog.Value { return slog.StringValue(a.String()) }
 
-// maxCopies bounds the records of one Accept.
-const maxCopies = 1 << 14
+// maxAcceptEntries limits the number of records in one AcceptRequest.
+const maxAcceptEntries = 1 << 14
 
-func (a *Advance) pass(f *octets.Codec) {
-	f.SerializeBytes(a.Digest[:])
-	f.Serialize((*string)(&a.Asker))
-	r := &a.Request
-	passRef(f, &r.Ref)
-	octets.SerializeList(f, &r.Answers, func(f *octets.Codec, a *callback.Answer) { f.Serialize((*string)(&a.Type), &a.Values) })
-	passRequest(f, &r.Request)
-	octets.SerializeOptional(f, &r.Session, passSession)
-}
-
-func (p *Promise) pass(f *octets.Codec) {
-	f.SerializeBytes(p.ID[:])
-	p.Epoch.Pass(f, nil)
-	f.Serialize(&p.Expires)
+func (s *ForwardedStep) serialize(c *octets.Codec) {
+	c.SerializeBytes(s.Digest[:])
+	c.Serialize((*string)(&s.Forwarder))
+	r := &s.Request
+	serializeRef(c, &r.Ref)
+	octets.SerializeList(c, &r.Answers, func(c *octets.Codec, s *callback.Answer) { c.Serialize((*string)(&s.Type), &s.Values) })
+	serializeRequest(c, &r.Request)
+	octets.SerializeOptional(c, &r.Session, serializeSession)
 }
 
-func (a *Accept) pass(f *octets.Codec) {
-	counted(f, &a.Copies, func(f *octets.Codec, c *Copy) {
-		f.SerializeBytes(c.ID[:])
-		f.Serialize(&c.Record)
+func (p *PrepareRequest) serialize(c *octets.Codec) {
+	c.SerializeBytes(p.ID[:])
+	p.Epoch.Serialize(c, nil)
+	c.Serialize(&p.Expires)
+}
+
+func (a *AcceptRequest) serialize(c *octets.Codec) {
+	serializeAcceptList(c, &a.Entries, func(c *octets.Codec, entry *AcceptEntry) {
+		c.SerializeBytes(entry.ID[:])
+		c.Serialize(&entry.Record)
 	})
 }
 
-// counted passes at most maxCopies items.
-func counted[T any](f *octets.Codec, all *[]T, pass func(*octets.Codec, *T)) {
-	n := len(*all)
-	f.SerializeCount(&n, maxCopies, 1)
-	octets.SerializeItems(f, all, n, pass)
+// serializeAcceptList encodes or decodes the entries of an AcceptRequest, or their results, as a
+// count followed by at most maxAcceptEntries items.
+func serializeAcceptList[T any](c *octets.Codec, items *[]T, serializeItem func(*octets.Codec, *T)) {
+	n := len(*items)
+	c.SerializeCount(&n, maxAcceptEntries, 1)
+	octets.SerializeItems(c, items, n, serializeItem)
 }
 
-func (p *Promised) pass(f *octets.Codec) {
-	f.SerializeFlags(&p.OK, &p.Over)
-	p.Epoch.Pass(f, nil)
-	f.Serialize(&p.Record)
+func (p *PromiseResponse) serialize(c *octets.Codec) {
+	c.SerializeFlags(&p.OK, &p.Finished)
+	p.Epoch.Serialize(c, nil)
+	c.Serialize(&p.Record)
 }
 
-// Holdings asks the receiver of which journeys it holds anything, as a member asks
-// all others that follows a run of its data folder that is over.
-type Holdings struct{}
+// LoginFilterRequest asks the receiver for a Bloom filter of all logins that it holds. A member
+// sends it to all others at startup, to learn for which logins it may vote in place of its previous
+// process.
+type LoginFilterRequest struct{}
 
-// Heir asks the receiver whether it may promise and accept, for one journey, in place
-// of the runs before it.
-type Heir struct{ ID journey.ID }
+// SubstituteRequest asks a restarted member whether it may act as a Paxos acceptor for one login in
+// place of its previous process.
+type SubstituteRequest struct{ ID journey.ID }
 
-func (*Holdings) kind() (byte, bool) { return kindHoldings, false }
-func (*Heir) kind() (byte, bool)     { return kindHeir, false }
+func (*LoginFilterRequest) kind() (byte, bool) { return kindLoginFilterRequest, false }
+func (*SubstituteRequest) kind() (byte, bool)  { return kindSubstituteRequest, false }
 
-func (*Holdings) pass(*octets.Codec) {}
-func (h *Heir) pass(f *octets.Codec) { f.SerializeBytes(h.ID[:]) }
+func (*LoginFilterRequest) serialize(*octets.Codec)    {}
+func (s *SubstituteRequest) serialize(c *octets.Codec) { c.SerializeBytes(s.ID[:]) }
 
-// Survey asks the receiver how its journeys stand.
-type Survey struct {
-	// Leaving is a member that is about to leave; empty for none.
+// StatsRequest asks the receiver to count the logins that it holds.
+type StatsRequest struct {
+	// Leaving optionally names a draining member. The response then counts the records that still
+	// list that member as a replica.
 	Leaving placement.MemberID
 }
 
-// Surveyed answers a Survey.
-type Surveyed struct {
-	// Waiting journeys wait for their client, those included that others lead.
-	// Those that are Outstanding ought to have other replicas; Naming are those
-	// that name the leaving member, and ought not to once it has left.
-	Waiting, Outstanding, Naming int64
+// StatsResponse is the response to a StatsRequest.
+type StatsResponse struct {
+	// Waiting counts the logins that wait for their client, including those that other members
+	// lead. PendingRepairs counts the logins that need a new replica set. Referencing counts the
+	// records that must still move off the member in StatsRequest.Leaving.
+	Waiting, PendingRepairs, Referencing int64
 }
 
-// maxMember bounds the id of a member, in bytes, as membership does.
-const maxMember = 64
+// maxMemberIDBytes limits the length of a member ID. Cluster membership has the same limit.
+const maxMemberIDBytes = 64
 
-func (*Survey) kind() (byte, bool) { return kindSurvey, false }
+func (*StatsRequest) kind() (byte, bool) { return kindStatsRequest, false }
 
-func (s *Survey) pass(f *octets.Codec) {
-	if f.Serialize((*string)(&s.Leaving)); len(s.Leaving) > maxMember {
-		f.Fail("not a value")
+func (s *StatsRequest) serialize(c *octets.Codec) {
+	if c.Serialize((*string)(&s.Leaving)); len(s.Leaving) > maxMemberIDBytes {
+		c.Fail("not a value")
 	}
 }
 
-func (s *Surveyed) pass(f *octets.Codec) {
-	f.Serialize(&s.Waiting, &s.Outstanding, &s.Naming)
+func (s *StatsResponse) serialize(c *octets.Codec) {
+	c.Serialize(&s.Waiting, &s.PendingRepairs, &s.Referencing)
 }

@@ -95,18 +95,18 @@ func filled[T any](t *testing.T) (v T, paths []string) {
 // same. A field that is added to a request or reply and forgotten here would
 // make members answer differently.
 func TestEveryFieldCrosses(t *testing.T) {
-	start, paths := filled[Start](t)
+	start, paths := filled[ForwardedStart](t)
 	start.Request.Username, start.Request.Password, start.Request.Answers = nil, nil, nil // stay where they arrived
 	start.Request.Wanted = nil                                                            // has become a tree there
 	crosses(t, &start)
-	advance, more := filled[Advance](t)
+	advance, more := filled[ForwardedStep](t)
 	crosses(t, &advance)
 	if n := len(paths) + len(more); n < 80 {
 		t.Errorf("only %d fields were filled", n)
 	}
 	reply, _ := filled[journey.Reply](t)
 	reply.Done.Quota, reply.Done.FailureURL = 0, "" // count where the session is made
-	got, err := DecodeAnswer(Answer{Reply: reply}.Encode())
+	got, err := DecodeResponse(Response{Reply: reply}.Encode())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,11 +144,11 @@ func TestEveryFieldIsKept(t *testing.T) {
 func TestRecordsCross(t *testing.T) {
 	epoch := register.Epoch{Counter: 7, Member: "0123456789abcdef0123456789abcdef"}
 	for _, m := range []Message{
-		&Promise{ID: journey.ID{1}, Epoch: epoch, Expires: 1_700_000_000},
-		&Accept{Copies: []Copy{}},
-		&Accept{Copies: []Copy{{journey.ID{1}, []byte("record")}, {journey.ID{2}, []byte{}}, {journey.ID{3}, nil}}},
-		&Survey{},
-		&Survey{Leaving: "0123456789abcdef0123456789abcdef"},
+		&PrepareRequest{ID: journey.ID{1}, Epoch: epoch, Expires: 1_700_000_000},
+		&AcceptRequest{Entries: []AcceptEntry{}},
+		&AcceptRequest{Entries: []AcceptEntry{{journey.ID{1}, []byte("record")}, {journey.ID{2}, []byte{}}, {journey.ID{3}, nil}}},
+		&StatsRequest{},
+		&StatsRequest{Leaving: "0123456789abcdef0123456789abcdef"},
 	} {
 		raw, err := Encode(m)
 		if err != nil {
@@ -158,25 +158,25 @@ func TestRecordsCross(t *testing.T) {
 			t.Errorf("%v came back as %#v, %v", m, got, err)
 		}
 	}
-	for _, a := range []Answer{
-		{Promised: &Promised{OK: true, Epoch: epoch, Record: []byte("record")}},
-		{Promised: &Promised{Epoch: register.Epoch{Counter: 1, Member: "one"}}},
-		{Promised: &Promised{Over: true}},
-		{Accepted: []Accepted{}},
-		{Accepted: []Accepted{{OK: true}, {Epoch: epoch}, {Over: true}, {Full: true}}},
-		{Record: []byte("record")},
-		{Surveyed: &Surveyed{}},
-		{Surveyed: &Surveyed{Waiting: 250_000, Outstanding: 3, Naming: 2}},
+	for _, a := range []Response{
+		{Promised: &PromiseResponse{OK: true, Epoch: epoch, Record: []byte("record")}},
+		{Promised: &PromiseResponse{Epoch: register.Epoch{Counter: 1, Member: "one"}}},
+		{Promised: &PromiseResponse{Finished: true}},
+		{Accepted: []AcceptResult{}},
+		{Accepted: []AcceptResult{{OK: true}, {Epoch: epoch}, {Finished: true}, {Full: true}}},
+		{DelegatedRecord: []byte("record")},
+		{Stats: &StatsResponse{}},
+		{Stats: &StatsResponse{Waiting: 250_000, PendingRepairs: 3, Referencing: 2}},
 	} {
-		if got, err := DecodeAnswer(a.Encode()); err != nil || !reflect.DeepEqual(got, a) {
+		if got, err := DecodeResponse(a.Encode()); err != nil || !reflect.DeepEqual(got, a) {
 			t.Errorf("%+v came back as %+v, %v", a.Promised, got.Promised, err)
 		}
 	}
 	for name, raw := range map[string][]byte{
 		"more copies than bytes": {Version, kindAccept, 9, 1},
 		"too many copies":        append([]byte{Version, kindAccept, 0x81, 0x80, 0x01}, make([]byte, 20000)...),
-		"a long name":            append([]byte{Version, kindSurvey, maxMember + 1}, make([]byte, maxMember+1)...),
-		"no epoch":               append([]byte{Version, kindPromise}, make([]byte, 16)...),
+		"a long name":            append([]byte{Version, kindStatsRequest, maxMemberIDBytes + 1}, make([]byte, maxMemberIDBytes+1)...),
+		"no epoch":               append([]byte{Version, kindPrepare}, make([]byte, 16)...),
 	} {
 		if m, err := Decode(raw); !errors.Is(err, ErrMalformed) {
 			t.Errorf("%s: %v, %v", name, m, err)
@@ -186,7 +186,7 @@ func TestRecordsCross(t *testing.T) {
 		"unknown flag":          {Version, kindPromised, 8, 0, 0, 0},
 		"more answers than fit": {Version, kindAccepted, 9, 1},
 	} {
-		if a, err := DecodeAnswer(raw); !errors.Is(err, ErrMalformed) {
+		if a, err := DecodeResponse(raw); !errors.Is(err, ErrMalformed) {
 			t.Errorf("%s: %v, %v", name, a.Accepted, err)
 		}
 	}
@@ -194,16 +194,16 @@ func TestRecordsCross(t *testing.T) {
 
 // TestNothingIsSomething: nil and empty are told apart, as nodes do.
 func TestNothingIsSomething(t *testing.T) {
-	crosses(t, &Start{})
-	crosses(t, &Advance{})
-	crosses(t, &Advance{Request: journey.ResumeRequest{
+	crosses(t, &ForwardedStart{})
+	crosses(t, &ForwardedStep{})
+	crosses(t, &ForwardedStep{Request: journey.ResumeRequest{
 		Ref:     journey.Ref{Trace: []byte{}},
 		Answers: []callback.Answer{{Values: []any{}}, {}},
 		Request: node.Request{Locales: []string{}, Parameters: map[string][]string{"a": nil, "b": {}}, Session: map[string]string{}},
 		Session: &session.Session{},
 	}})
 	for _, reply := range []journey.Reply{{}, {Ask: &journey.Ask{}}, {Done: &journey.Done{Details: map[string]string{}}}} {
-		if got, err := DecodeAnswer(Answer{Reply: reply}.Encode()); err != nil || !reflect.DeepEqual(got.Reply, reply) {
+		if got, err := DecodeResponse(Response{Reply: reply}.Encode()); err != nil || !reflect.DeepEqual(got.Reply, reply) {
 			t.Errorf("%#v came back as %#v, %v", reply, got.Reply, err)
 		}
 	}
@@ -238,15 +238,15 @@ func TestValues(t *testing.T) {
 		map[string]any(nil),
 		map[string]any{"a": map[string]any{"b": nil}},
 	}
-	m := &Advance{Request: journey.ResumeRequest{Answers: []callback.Answer{{Type: callback.Name, Values: all}}}}
+	m := &ForwardedStep{Request: journey.ResumeRequest{Answers: []callback.Answer{{Type: callback.Name, Values: all}}}}
 	crosses(t, m)
-	other := &Advance{Request: journey.ResumeRequest{Answers: []callback.Answer{{Values: []any{map[string]int{"n": 3}}}}}}
+	other := &ForwardedStep{Request: journey.ResumeRequest{Answers: []callback.Answer{{Values: []any{map[string]int{"n": 3}}}}}}
 	raw, err := Encode(other)
 	if err != nil {
 		t.Fatal(err)
 	}
 	got, err := Decode(raw)
-	if want := any(map[string]any{"n": 3.0}); err != nil || !reflect.DeepEqual(got.(*Advance).Request.Answers[0].Values[0], want) {
+	if want := any(map[string]any{"n": 3.0}); err != nil || !reflect.DeepEqual(got.(*ForwardedStep).Request.Answers[0].Values[0], want) {
 		t.Errorf("an unknown type came back as %v, %v, want %v", got, err, want)
 	}
 }
@@ -256,21 +256,21 @@ func TestTooDeepOrTooLarge(t *testing.T) {
 	for range 1001 {
 		deep = []any{deep}
 	}
-	if _, err := Encode(&Advance{Request: journey.ResumeRequest{Answers: []callback.Answer{{Values: []any{deep}}}}}); !errors.Is(err, ErrSize) {
+	if _, err := Encode(&ForwardedStep{Request: journey.ResumeRequest{Answers: []callback.Answer{{Values: []any{deep}}}}}); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("deep value: %v", err)
 	}
 	huge := strings.Repeat("x", MaxSize)
-	if _, err := Encode(&Advance{Request: journey.ResumeRequest{Answers: []callback.Answer{{Values: []any{huge}}}}}); !errors.Is(err, ErrSize) {
+	if _, err := Encode(&ForwardedStep{Request: journey.ResumeRequest{Answers: []callback.Answer{{Values: []any{huge}}}}}); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("huge value: %v", err)
 	}
-	a, err := DecodeAnswer(Answer{Reply: journey.Reply{Ask: &journey.Ask{Header: huge}}}.Encode())
-	if err != nil || a.Err == nil || a.Err.Error() != ErrSize.Error() {
+	a, err := DecodeResponse(Response{Reply: journey.Reply{Ask: &journey.Ask{Header: huge}}}.Encode())
+	if err != nil || a.Err == nil || a.Err.Error() != ErrTooLarge.Error() {
 		t.Errorf("huge reply: %v, %v", a.Err, err)
 	}
-	if _, err := Decode(make([]byte, MaxSize+1)); !errors.Is(err, ErrSize) {
+	if _, err := Decode(make([]byte, MaxSize+1)); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("huge message: %v", err)
 	}
-	nested := append(append([]byte{Version, kindAdvance}, make([]byte, 17)...), bytes.Repeat([]byte{6, 2}, 1<<20)...)
+	nested := append(append([]byte{Version, kindStep}, make([]byte, 17)...), bytes.Repeat([]byte{6, 2}, 1<<20)...)
 	if _, err := Decode(nested); !errors.Is(err, ErrMalformed) {
 		t.Errorf("nested bytes: %v", err)
 	}
@@ -289,8 +289,8 @@ func TestErrorsCross(t *testing.T) {
 		"ErrInput":       callback.ErrInput,
 		"ErrUnavailable": identity.ErrUnavailable,
 		"ErrOverloaded":  identity.ErrOverloaded,
-		"ErrNotHere":     ErrNotHere,
-		"ErrCutOff":      ErrCutOff,
+		"ErrNotHere":     ErrLoginNotFound,
+		"ErrCutOff":      ErrNoQuorum,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := crossing(t, err); !errors.Is(got, err) || got.Error() != err.Error() {
@@ -300,9 +300,9 @@ func TestErrorsCross(t *testing.T) {
 			if got := crossing(t, more); !errors.Is(got, err) || got.Error() != more.Error() {
 				t.Errorf("%v came back as %v", more, got)
 			}
-			for _, s := range sentinels() {
-				if got := crossing(t, err); !errors.Is(err, s.is) && errors.Is(got, s.is) {
-					t.Errorf("became %v as well", s.is)
+			for _, s := range sentinelErrors() {
+				if got := crossing(t, err); !errors.Is(err, s.err) && errors.Is(got, s.err) {
+					t.Errorf("became %v as well", s.err)
 				}
 			}
 		})
@@ -339,7 +339,7 @@ func TestErrorsCross(t *testing.T) {
 		if err.Error() != "a step of journey Login panicked" {
 			t.Errorf("came back as %v", err)
 		}
-		if got := crossing(t, errors.New(strings.Repeat("é", maxText))); len(got.Error()) > maxText {
+		if got := crossing(t, errors.New(strings.Repeat("é", maxErrorBytes))); len(got.Error()) > maxErrorBytes {
 			t.Errorf("a text of %d bytes crossed", len(got.Error()))
 		}
 	})
@@ -347,7 +347,7 @@ func TestErrorsCross(t *testing.T) {
 
 func crossing(t *testing.T, err error) error {
 	t.Helper()
-	a, fault := DecodeAnswer(Answer{Err: err}.Encode())
+	a, fault := DecodeResponse(Response{Err: err}.Encode())
 	if fault != nil {
 		t.Fatal(fault)
 	}
@@ -355,7 +355,7 @@ func crossing(t *testing.T, err error) error {
 }
 
 func TestDecodeRefuses(t *testing.T) {
-	good, err := Encode(&Advance{})
+	good, err := Encode(&ForwardedStep{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -371,13 +371,13 @@ func TestDecodeRefuses(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, m, err)
 		}
 	}
-	if _, err := DecodeAnswer(good); !errors.Is(err, ErrMalformed) {
+	if _, err := DecodeResponse(good); !errors.Is(err, ErrMalformed) {
 		t.Errorf("a message as answer: %v", err)
 	}
-	if _, err := Decode([]byte{2, kindAdvance}); !errors.As(err, &version) || version.Version != 2 {
+	if _, err := Decode([]byte{2, kindStep}); !errors.As(err, &version) || version.Version != 2 {
 		t.Errorf("version 2: %v", err)
 	}
-	if _, err := DecodeAnswer([]byte{0, kindReply}); !errors.As(err, &version) {
+	if _, err := DecodeResponse([]byte{0, kindReply}); !errors.As(err, &version) {
 		t.Errorf("version 0: %v", err)
 	}
 }
@@ -399,11 +399,11 @@ func TestGolden(t *testing.T) {
 		want string
 	}{
 		"start": {
-			encoded(&Start{ID: id, Request: journey.StartRequest{Realm: "/", Tree: "Login", Request: request, ForceAuth: true}}),
+			encoded(&ForwardedStart{ID: id, Request: journey.StartRequest{Realm: "/", Tree: "Login", Request: request, ForceAuth: true}}),
 			"0101 aa0000000000000000000000000000bb 012f 054c6f67696e 00 00 02026465 00 02075265666572657202 0178 033a3a31 00 00 00 01",
 		},
 		"answers": {
-			encoded(&Advance{Digest: [16]byte{1}, Request: journey.ResumeRequest{
+			encoded(&ForwardedStep{Digest: [16]byte{1}, Request: journey.ResumeRequest{
 				Ref:     journey.Ref{Journey: id, Step: 2, Realm: "/", Started: at, Expires: at},
 				Answers: []callback.Answer{{Type: callback.Name, Values: []any{"demo", 1.0, 2, nil, true}}},
 			}}),
@@ -411,22 +411,22 @@ func TestGolden(t *testing.T) {
 				" 02 0c4e616d6543616c6c6261636b 06 030464656d6f 043ff0000000000000 0504 00 02 00 00 00 00 00 00",
 		},
 		"ask": {
-			Answer{Reply: journey.Reply{Realm: "/", Ask: &journey.Ask{Stage: "s", Callbacks: []callback.Callback{callback.NewName("User", "")}}}}.Encode(),
+			Response{Reply: journey.Reply{Realm: "/", Ask: &journey.Ask{Stage: "s", Callbacks: []callback.Callback{callback.NewName("User", "")}}}}.Encode(),
 			"0103 00000000000000000000000000000000 00 00 00 00 ffdb8ff9ce0300 ffdb8ff9ce0300 00 01 02 0c4e616d6543616c6c6261636b" +
 				" 02 0670726f6d7074 030455736572 02 00 0300 00 00 00 00 0173 00 012f 00 00",
 		},
 		"advance": {
-			encoded(&Advance{Digest: [16]byte{1}, Asker: "b", Request: journey.ResumeRequest{Ref: journey.Ref{Journey: id, Step: 2, Realm: "/", Started: at, Expires: at}}}),
+			encoded(&ForwardedStep{Digest: [16]byte{1}, Forwarder: "b", Request: journey.ResumeRequest{Ref: journey.Ref{Journey: id, Step: 2, Realm: "/", Started: at, Expires: at}}}),
 			"0105 01000000000000000000000000000000 0162 aa0000000000000000000000000000bb 02 012f 00 00 80c49fd50c05 80c49fd50c05 00" +
 				" 00 00 00 00 00 00 00",
 		},
 		"advance of a newcomer": {
-			encoded(&Advance{Asker: "b", Newcomer: true, Request: journey.ResumeRequest{Ref: journey.Ref{Journey: id, Step: 2, Realm: "/", Started: at, Expires: at}}}),
+			encoded(&ForwardedStep{Forwarder: "b", NewLogin: true, Request: journey.ResumeRequest{Ref: journey.Ref{Journey: id, Step: 2, Realm: "/", Started: at, Expires: at}}}),
 			"010d 00000000000000000000000000000000 0162 aa0000000000000000000000000000bb 02 012f 00 00 80c49fd50c05 80c49fd50c05 00" +
 				" 00 00 00 00 00 00 00",
 		},
 		"advance of a journey that its client carries": {
-			encoded(&Advance{Digest: [16]byte{1}, Asker: "b", Request: journey.ResumeRequest{Ref: journey.Ref{
+			encoded(&ForwardedStep{Digest: [16]byte{1}, Forwarder: "b", Request: journey.ResumeRequest{Ref: journey.Ref{
 				Journey: id, Step: 2, Realm: "/", Started: at, Expires: at,
 				Store: realm.JWT, Index: 3, State: journey.ClientState("s"), Allowlist: [16]byte{15: 9},
 			}}}),
@@ -434,33 +434,33 @@ func TestGolden(t *testing.T) {
 				" 02 03 0273 00000000000000000000000000000009 00 00 00 00 00 00 00",
 		},
 		"promise": {
-			encoded(&Promise{ID: id, Epoch: register.Epoch{Counter: 2, Member: "000102030405060708090a0b0c0d0e0f"}, Expires: 1_700_000_000}),
+			encoded(&PrepareRequest{ID: id, Epoch: register.Epoch{Counter: 2, Member: "000102030405060708090a0b0c0d0e0f"}, Expires: 1_700_000_000}),
 			"0106 aa0000000000000000000000000000bb 02 01 000102030405060708090a0b0c0d0e0f 80c49fd50c",
 		},
 		"accept": {
-			encoded(&Accept{Copies: []Copy{{id, []byte("r")}}}),
+			encoded(&AcceptRequest{Entries: []AcceptEntry{{id, []byte("r")}}}),
 			"0107 01 aa0000000000000000000000000000bb 02 72",
 		},
 		"promised": {
-			Answer{Promised: &Promised{OK: true, Epoch: register.Epoch{Counter: 2, Member: "b"}, Record: []byte("r")}}.Encode(),
+			Response{Promised: &PromiseResponse{OK: true, Epoch: register.Epoch{Counter: 2, Member: "b"}, Record: []byte("r")}}.Encode(),
 			"0108 01 02 03 62 02 72",
 		},
 		"accepted": {
-			Answer{Accepted: []Accepted{{OK: true}, {Epoch: register.Epoch{Counter: 2, Member: "b"}}}}.Encode(),
+			Response{Accepted: []AcceptResult{{OK: true}, {Epoch: register.Epoch{Counter: 2, Member: "b"}}}}.Encode(),
 			"0109 02 01 00 02 03 62",
 		},
-		"survey":   {encoded(&Survey{Leaving: "b"}), "010a 01 62"},
-		"holdings": {encoded(&Holdings{}), "010e"},
-		"held":     {Answer{Held: []byte("f")}.Encode(), "010f 02 66"},
-		"heir":     {encoded(&Heir{ID: id}), "0110 aa0000000000000000000000000000bb"},
-		"stands":   {Answer{Stands: new(true)}.Encode(), "0111 01"},
-		"surveyed": {Answer{Surveyed: &Surveyed{Waiting: 70, Outstanding: 4, Naming: 1}}.Encode(), "010b 8c01 08 02"},
+		"survey":   {encoded(&StatsRequest{Leaving: "b"}), "010a 01 62"},
+		"holdings": {encoded(&LoginFilterRequest{}), "010e"},
+		"held":     {Response{LoginFilter: []byte("f")}.Encode(), "010f 02 66"},
+		"heir":     {encoded(&SubstituteRequest{ID: id}), "0110 aa0000000000000000000000000000bb"},
+		"stands":   {Response{CanSubstitute: new(true)}.Encode(), "0111 01"},
+		"surveyed": {Response{Stats: &StatsResponse{Waiting: 70, PendingRepairs: 4, Referencing: 1}}.Encode(), "010b 8c01 08 02"},
 		"carried": {
-			Answer{Record: []byte("r")}.Encode(),
+			Response{DelegatedRecord: []byte("r")}.Encode(),
 			"010c 02 72 00000000000000000000000000000000 00 00 00 00 ffdb8ff9ce0300 ffdb8ff9ce0300 00 00 00 00 00 00",
 		},
-		"gone":        {Answer{Err: journey.ErrGone}.Encode(), "0104 03 15 53657373696f6e206861732074696d6564206f7574"},
-		"unavailable": {Answer{Err: &unavailable.Error{Reason: "x", RetryAfter: 1}}.Encode(), "0104 0b 0e 756e617661696c61626c653a2078 0178 02 00"},
+		"gone":        {Response{Err: journey.ErrGone}.Encode(), "0104 03 15 53657373696f6e206861732074696d6564206f7574"},
+		"unavailable": {Response{Err: &unavailable.Error{Reason: "x", RetryAfter: 1}}.Encode(), "0104 0b 0e 756e617661696c61626c653a2078 0178 02 00"},
 	} {
 		if got := hex.EncodeToString(tc.raw); got != strings.ReplaceAll(tc.want, " ", "") {
 			t.Errorf("%s is\n%s, want\n%s", name, got, strings.ReplaceAll(tc.want, " ", ""))
@@ -471,10 +471,10 @@ func TestGolden(t *testing.T) {
 // TestMessagesRedact: no way of printing shows what a client sent.
 func TestMessagesRedact(t *testing.T) {
 	const secret = "pass word"
-	resume := &Advance{Request: journey.ResumeRequest{Answers: []callback.Answer{{Type: callback.Password, Values: []any{secret}}}}}
-	start := &Start{Request: journey.StartRequest{Request: node.Request{Headers: map[string][]string{"X-Openam-Password": {secret}}}}}
-	answer := Answer{Reply: journey.Reply{Ask: &journey.Ask{Callbacks: []callback.Callback{callback.NewHiddenValue("x", secret)}}}}
-	advance, accept := &Advance{Request: resume.Request}, &Accept{Copies: []Copy{{Record: []byte(secret)}}}
+	resume := &ForwardedStep{Request: journey.ResumeRequest{Answers: []callback.Answer{{Type: callback.Password, Values: []any{secret}}}}}
+	start := &ForwardedStart{Request: journey.StartRequest{Request: node.Request{Headers: map[string][]string{"X-Openam-Password": {secret}}}}}
+	answer := Response{Reply: journey.Reply{Ask: &journey.Ask{Callbacks: []callback.Callback{callback.NewHiddenValue("x", secret)}}}}
+	advance, accept := &ForwardedStep{Request: resume.Request}, &AcceptRequest{Entries: []AcceptEntry{{Record: []byte(secret)}}}
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
 	for _, v := range []any{resume, start, advance, accept, answer, &answer} {

@@ -61,28 +61,28 @@ func said(t *testing.T) []byte {
 		}
 		fmt.Fprintf(&b, "%T: %x\n", m, raw)
 	}
-	start, _ := filled[Start](t)
+	start, _ := filled[ForwardedStart](t)
 	start.Request.Username, start.Request.Password, start.Request.Wanted = nil, nil, nil
-	advance, _ := filled[Advance](t)
+	advance, _ := filled[ForwardedStep](t)
 	plain := advance
 	plain.Request.Ref = journey.Ref{Journey: journey.ID{1}, Step: 2, Realm: "/"}
 	epoch := register.Epoch{Counter: 7, Member: "0123456789abcdef0123456789abcdef"}
 	for _, m := range []Message{
 		&start, &advance, &plain,
-		&Promise{ID: journey.ID{1}, Epoch: epoch, Expires: 1_700_000_000},
-		&Accept{Copies: []Copy{{journey.ID{1}, []byte("record")}, {journey.ID{2}, []byte{}}, {journey.ID{3}, nil}}},
-		&Survey{Leaving: "0123456789abcdef0123456789abcdef"},
+		&PrepareRequest{ID: journey.ID{1}, Epoch: epoch, Expires: 1_700_000_000},
+		&AcceptRequest{Entries: []AcceptEntry{{journey.ID{1}, []byte("record")}, {journey.ID{2}, []byte{}}, {journey.ID{3}, nil}}},
+		&StatsRequest{Leaving: "0123456789abcdef0123456789abcdef"},
 	} {
 		message(m)
 	}
 	reply, _ := filled[journey.Reply](t)
-	for name, a := range map[string]Answer{
+	for name, a := range map[string]Response{
 		"reply":    {Reply: reply},
-		"record":   {Reply: reply, Record: []byte("record")},
+		"record":   {Reply: reply, DelegatedRecord: []byte("record")},
 		"error":    {Err: journey.ErrGone},
-		"promised": {Promised: &Promised{OK: true, Epoch: epoch, Record: []byte("record")}},
-		"accepted": {Accepted: []Accepted{{OK: true}, {Epoch: epoch}, {Over: true}, {Full: true}}},
-		"surveyed": {Surveyed: &Surveyed{Waiting: 250_000, Outstanding: 3, Naming: 2}},
+		"promised": {Promised: &PromiseResponse{OK: true, Epoch: epoch, Record: []byte("record")}},
+		"accepted": {Accepted: []AcceptResult{{OK: true}, {Epoch: epoch}, {Finished: true}, {Full: true}}},
+		"surveyed": {Stats: &StatsResponse{Waiting: 250_000, PendingRepairs: 3, Referencing: 2}},
 	} {
 		fmt.Fprintf(&b, "answer, %s: %x\n", name, a.Encode())
 	}
@@ -92,7 +92,7 @@ func said(t *testing.T) []byte {
 // rewritten is a message as it is written after it was read.
 func rewritten(name string, data []byte) ([]byte, error) {
 	if strings.HasPrefix(name, "answer") {
-		a, err := DecodeAnswer(data)
+		a, err := DecodeResponse(data)
 		if err != nil {
 			return nil, err
 		}

@@ -13,231 +13,246 @@ import (
 	"sojourn/internal/octets"
 )
 
-// Status is what a record says of a journey: how it waits, or how it ended.
+// Status is the body of a login's record. It holds the state of a login that waits for its client,
+// or the result of a finished login.
 type Status struct {
 	Kind Kind
-	// Step is the current step of a waiting journey, the last one of an ended
-	// one. Digest is of the answers that led here, so that a repeat of the same
-	// request is known for what it is.
+	// Step is the current step of a waiting login, or the last step of a finished one. Digest is
+	// the hash of the answers that produced this status, by which a retry is recognized.
 	Step   uint32
 	Digest Digest
-	// Expires is when the journey ends unfinished.
+	// Expires is the time at which the login times out if it has not finished.
 	Expires time.Time
-	// Replicas is how many members its realm wanted to hold it.
-	Replicas int
-	State    []byte // encoded, of a waiting journey
-	// Carried says that the client carries the state. Then Sum is a keyed digest
-	// of it, and State may be missing.
-	Carried bool
-	Sum     Digest
-	// Taken says that a session is being made of the answers to the current
-	// step that Chosen is the digest of: no others count any more.
-	Taken  bool
-	Chosen Digest
-	End    *End // of an ended one, until its reply is no longer kept
+	// ReplicaCount is the number of members that should hold the login, according to its realm.
+	ReplicaCount int
+	State        []byte // the encoded journey.State of an unfinished login
+	// ClientSide is true if the client holds the login's state. StateDigest is then a keyed hash of
+	// that state, and State may be empty.
+	ClientSide  bool
+	StateDigest Digest
+	// AnswersChosen is true once the login is creating its session from the answers whose hash is
+	// ChosenDigest. All other answers to the current step are then rejected.
+	AnswersChosen bool
+	ChosenDigest  Digest
+	FinalReply    *FinalReply // the last reply of a finished login; nil once it is no longer retained
 }
 
-// Digest tells whether two requests gave the same answers. It is keyed, so
-// that a record holds nothing that a password could be guessed against.
+// Digest is a keyed hash that shows whether two requests submitted the same answers. The key
+// prevents offline password guessing against a stored record.
 type Digest [16]byte
 
+// Kind classifies a Status: the login is waiting for its client's answers, is suspended, or has
+// finished. The values are part of the wire format.
 type Kind byte
 
 const (
-	Waits Kind = 1
-	// Decided is an end that the token store has decided: the journey's session
-	// was created there.
-	Decided Kind = 2
-	// Failed is any other end, also a success whose session its holder keeps or a
-	// quota may have denied: the record itself decides it.
-	Failed Kind = 3
-	// Suspends is a journey that somebody must come back to. Its state is kept for
-	// a minute, like a reply.
-	Suspends Kind = 4
-	// unread is a body that only a later release can read. It may be that of a
-	// journey which waits, and is kept as it is for as long.
-	unread Kind = 255
+	Waiting Kind = 1
+	// SessionCreated marks a login that finished by creating a server-side session. The session in
+	// the token store is authoritative, so this record needs no quorum.
+	SessionCreated Kind = 2
+	// Ended marks a finished login whose result only this record decides: a failure, or a success
+	// without a session, with a client-side session, or with a session that a quota could have
+	// denied.
+	Ended Kind = 3
+	// Suspended marks a login that is paused until the user opens a resume link. The record retains
+	// the state for only one minute, to serve retries.
+	Suspended Kind = 4
+	// unknownKind marks a record body that only a later release can decode. The body is retained
+	// unchanged, as if the login were still waiting.
+	unknownKind Kind = 255
 )
 
-// Ends reports whether a body of this kind is the end of its journey, Lives
-// whether somebody may still answer that.
-func (k Kind) Ends() bool  { return k == Decided || k == Failed }
-func (k Kind) Lives() bool { return k == Waits || k == unread }
+// IsFinal reports whether the login has finished, successfully or not.
+func (k Kind) IsFinal() bool { return k == SessionCreated || k == Ended }
 
-// The encoding is: version byte, kind, step (uvarint), digest (16), expires
-// (varint, nanoseconds of Unix time), replicas (a byte, whose highest bit says
-// that answers are taken); then the digest of those (16), if it says so, and the
-// state as the rest, or one byte that says whether a reply is kept, and the reply:
-// flags, its texts, then what the flags say of details, the replaced session and
-// cookies (JSON). A waiting journey that its client carries is of version 2:
-// before the state stands its sum (16).
+// InProgress reports whether the login may still accept answers from its client.
+func (k Kind) InProgress() bool { return k == Waiting || k == unknownKind }
+
+// An encoded Status consists of:
+//   - the version byte, the kind, the step (uvarint), the digest (16 bytes) and the expiry (varint,
+//     Unix nanoseconds);
+//   - the replica count (one byte), whose highest bit is AnswersChosen, followed by ChosenDigest
+//     (16 bytes) if that bit is set;
+//   - StateDigest (16 bytes), only in version 2, which is used for a waiting client-side login;
+//   - for an unfinished login, the state, up to the end of the input;
+//   - for a finished login, a byte that says whether the reply follows. The reply consists of flags
+//     and strings, and then, depending on the flags, the details, the replaced session and the
+//     cookies (JSON).
 const (
-	bodyVersion = 1
-	bodyCarried = 2
-	bodyTaken   = 1 << 7
+	bodyVersion           = 1
+	bodyVersionClientSide = 2
+	flagAnswersChosen     = 1 << 7
 )
 
-var errStatus = errors.New("not the body of a journey's record")
+var errMalformedStatus = errors.New("not the body of a journey's record")
 
-// ErrNewer says that a later release has written what is known of a journey. Its
-// members can go on with it.
-var ErrNewer = fmt.Errorf("the journey is as a later release writes it: %w", ErrCutOff)
+// ErrNewerFormat means that a later release wrote the login's state, so only a member of that
+// release can continue it. It wraps ErrNoQuorum, which makes the router try another member.
+var ErrNewerFormat = fmt.Errorf("the journey is as a later release writes it: %w", ErrNoQuorum)
 
-func (b *Status) Encode() []byte {
-	room := 60 + len(b.Sum) + len(b.State)
-	if b.End != nil {
-		room += 8 + len(b.End.URL) + len(b.End.Message) + len(b.End.Token)
+// Encode returns the binary form of the status, for use as the body of a login's record.
+func (s *Status) Encode() []byte {
+	capacity := 60 + len(s.StateDigest) + len(s.State)
+	if s.FinalReply != nil {
+		capacity += 8 + len(s.FinalReply.URL) + len(s.FinalReply.Message) + len(s.FinalReply.Token)
 	}
-	f := octets.NewEncoder(make([]byte, 0, room), errStatus)
-	b.pass(&f)
-	return f.Bytes()
+	c := octets.NewEncoder(make([]byte, 0, capacity), errMalformedStatus)
+	s.serialize(&c)
+	return c.Bytes()
 }
 
-// KindOf is the kind of an encoded body, zero for none. It looks at no more than
-// the first bytes.
-func KindOf(raw []byte) Kind {
+// KindOf returns the Kind of an encoded Status by reading only its first two bytes. It returns zero
+// for a nil body.
+func KindOf(body []byte) Kind {
 	switch {
-	case raw == nil:
+	case body == nil:
 		return 0
-	case len(raw) < 2 || raw[0] != bodyVersion && raw[0] != bodyCarried || raw[1] < byte(Waits) || raw[1] > byte(Suspends):
-		return unread
+	case len(body) < 2 || body[0] != bodyVersion && body[0] != bodyVersionClientSide || body[1] < byte(Waiting) || body[1] > byte(Suspended):
+		return unknownKind
 	}
-	return Kind(raw[1])
+	return Kind(body[1])
 }
 
-// Decode reads what Encode wrote, in this release or one before.
+// DecodeStatus parses a Status that this release or an earlier one encoded.
 func DecodeStatus(raw []byte) (Status, error) {
-	f, b := octets.NewDecoder(raw, errStatus), Status{}
-	b.pass(&f)
-	if err := f.Finish(); err != nil {
+	c, s := octets.NewDecoder(raw, errMalformedStatus), Status{}
+	s.serialize(&c)
+	if err := c.Finish(); err != nil {
 		return Status{}, err
 	}
-	return b, nil
+	return s, nil
 }
 
-func (b *Status) pass(f *octets.Codec) {
-	version, expires, replicas := byte(bodyVersion), b.Expires.UnixNano(), byte(b.Replicas) //nolint:gosec // one of few
-	if b.Carried && b.Kind == Waits {
-		version = bodyCarried
+// serialize encodes or decodes the status, in the layout that is documented at bodyVersion.
+func (s *Status) serialize(c *octets.Codec) {
+	version, expires, replicas := byte(bodyVersion), s.Expires.UnixNano(), byte(s.ReplicaCount) //nolint:gosec // the replica count is small
+	if s.ClientSide && s.Kind == Waiting {
+		version = bodyVersionClientSide
 	}
-	if b.Taken {
-		replicas |= bodyTaken
+	if s.AnswersChosen {
+		replicas |= flagAnswersChosen
 	}
-	f.Serialize(&version, (*byte)(&b.Kind), &b.Step)
-	f.SerializeBytes(b.Digest[:])
-	f.Serialize(&expires, &replicas)
-	if !f.IsEncoding() {
-		b.Expires = time.Unix(0, expires).UTC()
-		b.Carried, b.Taken, b.Replicas = version == bodyCarried, replicas&bodyTaken != 0, int(replicas&^bodyTaken)
+	c.Serialize(&version, (*byte)(&s.Kind), &s.Step)
+	c.SerializeBytes(s.Digest[:])
+	c.Serialize(&expires, &replicas)
+	if !c.IsEncoding() {
+		s.Expires = time.Unix(0, expires).UTC()
+		s.ClientSide, s.AnswersChosen, s.ReplicaCount = version == bodyVersionClientSide, replicas&flagAnswersChosen != 0, int(replicas&^flagAnswersChosen)
 	}
-	if b.Taken {
-		f.SerializeBytes(b.Chosen[:])
+	if s.AnswersChosen {
+		c.SerializeBytes(s.ChosenDigest[:])
 	}
-	if version == bodyCarried {
-		f.SerializeBytes(b.Sum[:])
+	if version == bodyVersionClientSide {
+		c.SerializeBytes(s.StateDigest[:])
 	}
 	switch {
-	case version != bodyVersion && version != bodyCarried, version == bodyCarried && b.Kind != Waits:
-		f.Fail("version %d of kind %d", version, b.Kind)
-	case b.Kind == Waits, b.Kind == Suspends:
-		f.SerializeRest(&b.State)
-	case b.Kind == Decided, b.Kind == Failed:
-		kept := b.End != nil
-		if f.Serialize(&kept); kept {
-			if b.End == nil {
-				b.End = &End{}
+	case version != bodyVersion && version != bodyVersionClientSide, version == bodyVersionClientSide && s.Kind != Waiting:
+		c.Fail("version %d of kind %d", version, s.Kind)
+	case s.Kind == Waiting, s.Kind == Suspended:
+		c.SerializeRest(&s.State)
+	case s.Kind == SessionCreated, s.Kind == Ended:
+		hasReply := s.FinalReply != nil
+		if c.Serialize(&hasReply); hasReply {
+			if s.FinalReply == nil {
+				s.FinalReply = &FinalReply{}
 			}
-			b.End.pass(f)
+			s.FinalReply.serialize(c)
 		}
 	default:
-		f.Fail("kind %d", b.Kind)
+		c.Fail("kind %d", s.Kind)
 	}
 }
 
-func (e *End) pass(f *octets.Codec) {
-	details, replaced, cookies := e.Details != nil, e.Replaced != "", len(e.Cookies) > 0
-	f.SerializeFlags(&e.Success, &e.NoSession, &e.Lockout, &details, &replaced, &cookies, &e.Transaction)
-	if f.Serialize(&e.URL, &e.Message, (*string)(&e.Token)); details {
-		e.passDetails(f)
+func (r *FinalReply) serialize(c *octets.Codec) {
+	details, replaced, cookies := r.Details != nil, r.Replaced != "", len(r.Cookies) > 0
+	c.SerializeFlags(&r.Success, &r.NoSession, &r.Lockout, &details, &replaced, &cookies, &r.Transaction)
+	if c.Serialize(&r.URL, &r.Message, (*string)(&r.Token)); details {
+		r.serializeDetails(c)
 	}
 	if replaced {
-		f.Serialize((*string)(&e.Replaced))
+		c.Serialize((*string)(&r.Replaced))
 	}
 	if cookies {
-		e.passCookies(f)
+		r.serializeCookies(c)
 	}
 }
 
-func (e *End) passDetails(f *octets.Codec) {
-	n := len(e.Details)
-	if f.SerializeCount(&n, math.MaxInt32, 2); f.IsEncoding() {
-		for _, name := range slices.Sorted(maps.Keys(e.Details)) {
-			value := e.Details[name]
-			f.Serialize(&name, &value)
+// serializeDetails encodes or decodes the Details map as a count followed by name-value pairs,
+// sorted by name.
+func (r *FinalReply) serializeDetails(c *octets.Codec) {
+	n := len(r.Details)
+	if c.SerializeCount(&n, math.MaxInt32, 2); c.IsEncoding() {
+		for _, name := range slices.Sorted(maps.Keys(r.Details)) {
+			value := r.Details[name]
+			c.Serialize(&name, &value)
 		}
 		return
 	}
-	e.Details = map[string]string{}
+	r.Details = map[string]string{}
 	for range n {
 		var name, value string
-		f.Serialize(&name, &value)
-		e.Details[name] = value
+		c.Serialize(&name, &value)
+		r.Details[name] = value
 	}
 }
 
-func (e *End) passCookies(f *octets.Codec) {
-	var all string
-	if f.IsEncoding() {
-		raw, err := json.Marshal(e.Cookies)
+// serializeCookies encodes or decodes the reply's cookies as one JSON string. Decoding rejects an
+// empty list.
+func (r *FinalReply) serializeCookies(c *octets.Codec) {
+	var encoded string
+	if c.IsEncoding() {
+		raw, err := json.Marshal(r.Cookies)
 		if err != nil {
-			panic(err) // texts, numbers and flags
+			panic(err) // cannot happen: cookies hold only strings, numbers and booleans
 		}
-		all = string(raw)
+		encoded = string(raw)
 	}
-	if f.Serialize(&all); !f.IsEncoding() && (json.Unmarshal([]byte(all), &e.Cookies) != nil || len(e.Cookies) == 0) {
-		f.Fail("no cookies")
+	if c.Serialize(&encoded); !c.IsEncoding() && (json.Unmarshal([]byte(encoded), &r.Cookies) != nil || len(r.Cookies) == 0) {
+		c.Fail("no cookies")
 	}
 }
 
-// Sheds reports whether an encoded body has something for requests that come again, which
-// it need not keep for long: the last reply, or the state of a journey that is suspended or
-// with its client.
-func Sheds(raw []byte) bool {
-	if k := KindOf(raw); k.Ends() || k == Suspends {
+// HasRetryData reports whether an encoded Status may hold data that only retries need, and that can
+// therefore be dropped early. That data is the last reply of a finished login, or the state of a
+// suspended or client-side login.
+func HasRetryData(body []byte) bool {
+	if k := KindOf(body); k.IsFinal() || k == Suspended {
 		return true
 	}
-	if len(raw) == 0 || raw[0] != bodyCarried {
+	if len(body) == 0 || body[0] != bodyVersionClientSide {
 		return false
 	}
-	b, err := DecodeStatus(raw)
-	return err == nil && len(b.State) > 0
+	s, err := DecodeStatus(body)
+	return err == nil && len(s.State) > 0
 }
 
-// Shed is an encoded body without that. One that this release cannot read stays as it is.
-func Shed(raw []byte) []byte {
-	b, err := DecodeStatus(raw)
+// DropRetryData returns an encoded Status without its last reply and login state. A body that this
+// release cannot decode is returned unchanged.
+func DropRetryData(body []byte) []byte {
+	s, err := DecodeStatus(body)
 	if err != nil {
-		return raw
+		return body
 	}
-	b.End, b.State = nil, nil
-	return b.Encode()
+	s.FinalReply, s.State = nil, nil
+	return s.Encode()
 }
 
-// Replicas is how many members an encoded body wants to hold it, 0 if this release cannot
-// read it: whoever can repairs it.
-func Replicas(raw []byte) int {
-	b, err := DecodeStatus(raw)
+// ReplicaCount returns the number of replicas that an encoded Status asks for. It returns 0 if this
+// release cannot decode the body, which leaves the login's repair to members that can.
+func ReplicaCount(body []byte) int {
+	s, err := DecodeStatus(body)
 	if err != nil {
 		return 0
 	}
-	return b.Replicas
+	return s.ReplicaCount
 }
 
-// Waiting decodes what a waiting journey is waiting in.
-func (b *Status) Waiting() (journey.State, error) {
-	state, err := journey.Decode(b.State)
+// DecodeState decodes the state of an unfinished login. Its errors wrap ErrNewerFormat, because the
+// likely cause is that a later release wrote the state.
+func (s *Status) DecodeState() (journey.State, error) {
+	state, err := journey.Decode(s.State)
 	if err != nil {
-		return state, fmt.Errorf("%w: %w", ErrNewer, err)
+		return state, fmt.Errorf("%w: %w", ErrNewerFormat, err)
 	}
 	return state, nil
 }

@@ -10,33 +10,34 @@ import (
 	"sojourn/internal/octets"
 )
 
-// Trace is all that is needed to replay the start of a journey that is kept
-// nowhere: it travels inside the signed authId. It holds no secret.
+// Trace holds the data needed to replay the start of a login whose first page is not stored on the
+// server. It travels in the signed authId, and contains no secrets.
 type Trace struct {
 	Tree      string
 	Version   journey.Version
 	NoSession bool
-	Request   node.Request // locales and parameters of the first request
-	// Set are the members that may begin the journey, the first by rank first; empty
-	// for one that is kept in the replicated store.
-	Set register.Set
+	Request   node.Request // only the locales and parameters of the login's first request
+	// Set is the login's initial replica set, in rendezvous hashing order. It is empty if the login
+	// is stored in the token store.
+	Set register.ReplicaSet
 }
 
-// MaxTrace bounds an encoded trace, in bytes; a start with a longer one is
-// kept like any other journey.
-const MaxTrace = 2 << 10
+// MaxTraceBytes limits the size of an encoded Trace. A login with a larger trace gets a stored
+// record from its first page on.
+const MaxTraceBytes = 2 << 10
 
-// The encoding is: version byte, flags, tree version (16), set, length of the
-// tree's name (uvarint), name, then the request as JSON unless it is empty.
-// Version 1 has no set.
+// An encoded Trace consists of the version byte, the flags, the tree's version (16 bytes), the
+// replica set, the tree's name with a uvarint length, and the request as JSON unless it is empty.
+// Version 1 has no replica set.
 const (
 	traceVersion   = 2
 	traceNoSession = 1 << 0
 	traceRequest   = 1 << 1
 )
 
-var errTrace = errors.New("not a journey's trace")
+var errMalformedTrace = errors.New("not a journey's trace")
 
+// Encode returns the binary form of the trace, for the authId of a login's first page.
 func (t Trace) Encode() ([]byte, error) {
 	var request []byte
 	if len(t.Request.Locales) > 0 || len(t.Request.Parameters) > 0 {
@@ -45,19 +46,21 @@ func (t Trace) Encode() ([]byte, error) {
 			return nil, err
 		}
 	}
-	f := octets.NewEncoder(make([]byte, 0, 24+17*len(t.Set)+len(t.Tree)+len(request)), errTrace)
-	t.pass(&f, nil, request != nil)
-	raw, err := f.Bytes(), f.Err()
+	c := octets.NewEncoder(make([]byte, 0, 24+17*len(t.Set)+len(t.Tree)+len(request)), errMalformedTrace)
+	t.serialize(&c, nil, request != nil)
+	raw, err := c.Bytes(), c.Err()
 	return append(raw, request...), err
 }
 
-func DecodeTrace(raw []byte, names register.Names) (Trace, error) {
+// DecodeTrace parses the output of Trace.Encode, and rejects input longer than MaxTraceBytes.
+// decodeID may be nil.
+func DecodeTrace(raw []byte, decodeID register.MemberDecoder) (Trace, error) {
 	var t Trace
-	f := octets.NewDecoder(raw, errTrace)
-	requested := t.pass(&f, names, false)
+	c := octets.NewDecoder(raw, errMalformedTrace)
+	hasRequest := t.serialize(&c, decodeID, false)
 	var request []byte
-	if f.SerializeRest(&request); f.Err() != nil || len(raw) > MaxTrace || requested && json.Unmarshal(request, &t.Request) != nil {
-		return t, errTrace
+	if c.SerializeRest(&request); c.Err() != nil || len(raw) > MaxTraceBytes || hasRequest && json.Unmarshal(request, &t.Request) != nil {
+		return t, errMalformedTrace
 	}
 	if len(t.Request.Locales) == 0 {
 		t.Request.Locales = nil
@@ -68,8 +71,9 @@ func DecodeTrace(raw []byte, names register.Names) (Trace, error) {
 	return t, nil
 }
 
-// pass passes all but the request, of which it says whether there is one.
-func (t *Trace) pass(f *octets.Codec, names register.Names, request bool) bool {
+// serialize encodes or decodes all fields of the trace except Request. The parameter hasRequest
+// (when encoding) and the result (when decoding) specify whether the request's JSON follows.
+func (t *Trace) serialize(c *octets.Codec, decodeID register.MemberDecoder, hasRequest bool) bool {
 	version, flags := byte(1), byte(0)
 	if len(t.Set) > 0 {
 		version = traceVersion
@@ -77,19 +81,19 @@ func (t *Trace) pass(f *octets.Codec, names register.Names, request bool) bool {
 	if t.NoSession {
 		flags |= traceNoSession
 	}
-	if request {
+	if hasRequest {
 		flags |= traceRequest
 	}
-	f.Serialize(&version, &flags)
-	f.SerializeBytes(t.Version[:])
+	c.Serialize(&version, &flags)
+	c.SerializeBytes(t.Version[:])
 	switch version {
 	case 1:
 	case traceVersion:
-		t.Set.Pass(f, names)
+		t.Set.Serialize(c, decodeID)
 	default:
-		f.Fail("version %d", version)
+		c.Fail("version %d", version)
 	}
-	if f.Serialize(&t.Tree); !f.IsEncoding() {
+	if c.Serialize(&t.Tree); !c.IsEncoding() {
 		t.NoSession = flags&traceNoSession != 0
 	}
 	return flags&traceRequest != 0

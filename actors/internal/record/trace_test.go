@@ -31,14 +31,14 @@ func TestTraceRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 		out, err := DecodeTrace(raw, nil)
-		if len(raw) <= MaxTrace && (err != nil || !reflect.DeepEqual(in, out)) {
+		if len(raw) <= MaxTraceBytes && (err != nil || !reflect.DeepEqual(in, out)) {
 			t.Fatalf("%+v became %+v, %v", in, out, err)
 		}
 	})
 }
 
 func FuzzDecodeTrace(f *testing.F) {
-	seed, err := Trace{Tree: "Login", Set: register.Set{"one"}, Request: node.Request{Locales: []string{"en"}}}.Encode()
+	seed, err := Trace{Tree: "Login", Set: register.ReplicaSet{"one"}, Request: node.Request{Locales: []string{"en"}}}.Encode()
 	if err != nil {
 		f.Fatal(err)
 	}

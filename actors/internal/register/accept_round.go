@@ -2,58 +2,63 @@ package register
 
 import "sojourn/cluster/placement"
 
-// Round counts who has accepted one record. Its methods are for one goroutine.
-type Round struct {
-	record                 *Record
-	accepted, failed, dead tally
-	fence                  Epoch
+// AcceptRound is the proposer's side of Paxos phase 2: it counts the acceptors that have accepted
+// one record. It is not safe for concurrent use.
+type AcceptRound struct {
+	record                       *Record
+	accepted, failed, terminated jointMask
+	higherEpoch                  Epoch
 }
 
-// tally marks members of Replicas and of Prev.
-type tally struct{ now, prev marks }
+// jointMask selects members of a record's Replicas (current) and PrevReplicas (prev).
+type jointMask struct{ current, prev memberMask }
 
-// NewRound starts to count for r. dead is as in Quorum, and asked now, so a
-// round begins before anybody is asked, this very member too: an answer to an
-// earlier round of the same record does not count.
-func NewRound(r *Record, dead func(placement.MemberID) bool) Round {
-	return Round{record: r, dead: tally{r.Replicas.marked(dead), r.Prev.marked(dead)}}
+// NewAcceptRound starts counting the Paxos accept responses for r. It evaluates terminated
+// immediately (see IsQuorum), so call it before sending r to any acceptor, including the local one.
+// Responses from an earlier round for the same record must not be counted.
+func NewAcceptRound(r *Record, terminated func(placement.MemberID) bool) AcceptRound {
+	return AcceptRound{record: r, terminated: jointMask{r.Replicas.maskOf(terminated), r.PrevReplicas.maskOf(terminated)}}
 }
 
-// Heard counts m's answer.
-func (n *Round) Heard(m placement.MemberID, a Accepted) {
-	if !a.OK {
-		if a.Epoch.Compare(n.fence) > 0 {
-			n.fence = a.Epoch
+// AddResponse counts the response of the acceptor m. A rejection counts as a failure, and its
+// higher epoch is reported by Fenced.
+func (round *AcceptRound) AddResponse(m placement.MemberID, resp AcceptResponse) {
+	if !resp.OK {
+		if resp.Epoch.Compare(round.higherEpoch) > 0 {
+			round.higherEpoch = resp.Epoch
 		}
-		n.Failed(m)
+		round.AddFailure(m)
 		return
 	}
-	n.record.Replicas.mark(&n.accepted.now, m)
-	n.record.Prev.mark(&n.accepted.prev, m)
+	round.record.Replicas.addToMask(&round.accepted.current, m)
+	round.record.PrevReplicas.addToMask(&round.accepted.prev, m)
 }
 
-// Failed says that no answer of m is to be expected.
-func (n *Round) Failed(m placement.MemberID) {
-	n.record.Replicas.mark(&n.failed.now, m)
-	n.record.Prev.mark(&n.failed.prev, m)
+// AddFailure records that the acceptor m is not expected to accept the record, for example because
+// it is unreachable.
+func (round *AcceptRound) AddFailure(m placement.MemberID) {
+	round.record.Replicas.addToMask(&round.failed.current, m)
+	round.record.PrevReplicas.addToMask(&round.failed.prev, m)
 }
 
-// Committed says that the record is decided: it may be answered, and every
-// later leader adopts it or one that follows it.
-func (n *Round) Committed() bool { return n.decided(n.accepted) }
+// Committed reports whether a quorum has accepted the record. The client may then get its reply,
+// because every later leader adopts this record or a descendant of it.
+func (round *AcceptRound) Committed() bool { return round.isQuorum(round.accepted) }
 
-// Fenced says whether a member has promised a newer epoch, and the newest that
-// was told. A record can be committed in spite of it; its writer leads no
-// longer, whether or not it is.
-func (n *Round) Fenced() (Epoch, bool) { return n.fence, !n.fence.IsZero() }
-
-// Hopeless says that this round cannot commit any more, whoever answers yet.
-// The record may be committed all the same: an answer may be lost on its way.
-func (n *Round) Hopeless() bool {
-	return !n.decided(tally{n.accepted.now | ^n.failed.now, n.accepted.prev | ^n.failed.prev})
+// Fenced reports whether an acceptor rejected the record because it had promised a higher epoch,
+// and returns the highest such epoch. The proposer is then no longer the leader, although the
+// record may still be committed.
+func (round *AcceptRound) Fenced() (Epoch, bool) {
+	return round.higherEpoch, !round.higherEpoch.IsZero()
 }
 
-func (n *Round) decided(by tally) bool {
-	r := n.record
-	return r.Replicas.majority(by.now, n.dead.now) && (len(r.Prev) == 0 || r.Prev.majority(by.prev, n.dead.prev))
+// CannotCommit reports whether so many acceptors have failed that the remaining responses cannot
+// form a quorum. The record may be committed nevertheless, because responses can be lost.
+func (round *AcceptRound) CannotCommit() bool {
+	return !round.isQuorum(jointMask{round.accepted.current | ^round.failed.current, round.accepted.prev | ^round.failed.prev})
+}
+
+func (round *AcceptRound) isQuorum(votes jointMask) bool {
+	r := round.record
+	return r.Replicas.hasMajority(votes.current, round.terminated.current) && (len(r.PrevReplicas) == 0 || r.PrevReplicas.hasMajority(votes.prev, round.terminated.prev))
 }

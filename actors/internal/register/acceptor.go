@@ -2,103 +2,104 @@ package register
 
 import "sojourn/cluster/placement"
 
-// Slot is what one member knows of one journey: the acceptor's state. It is a
-// value and never mutated in place; whoever stores it replaces it before the
-// answer that came with it leaves the member. The zero Slot knows nothing.
+// Acceptor is one member's Paxos acceptor state for one login. It is an immutable value: its
+// methods return the updated state, which the caller must store before it sends the response. The
+// zero Acceptor has promised and accepted nothing.
 //
-// A slot may be forgotten a while after its record has expired, and with it
-// all that the member promised: not before, not even when the journey is over
-// or has moved elsewhere. A process that restarts has forgotten its slots, so
-// it is another member.
-type Slot struct {
-	// Promised is the newest epoch that this member has agreed to. It is never
-	// before the Record's.
+// The state may be discarded only some time after the record has expired, even if the login has
+// finished or moved to other members. A restarted process has lost its acceptor state, so it counts
+// as a new member.
+type Acceptor struct {
+	// Promised is the highest epoch (Paxos ballot) that this acceptor has promised. It is never
+	// lower than Record.Epoch.
 	Promised Epoch
 	Record   *Record
 }
 
-// Promised answers Slot.Promise.
-type Promised struct {
+// PromiseResponse is an acceptor's response in Paxos phase 1 (see Acceptor.Promise).
+type PromiseResponse struct {
 	OK bool
-	// Epoch is what the slot has promised so far: the epoch that was asked for
-	// if OK, a newer one if not.
+	// Epoch is the acceptor's highest promise: the requested epoch if OK is true, and otherwise the
+	// higher epoch that caused the rejection.
 	Epoch Epoch
-	// Record is the newest that the member has, possibly a stub; nil for none
-	// and if not OK.
+	// Record is the newest record that the acceptor has accepted, possibly a stub. It is nil if
+	// there is none or OK is false.
 	Record *Record
 }
 
-// Accepted answers Slot.Accept.
-type Accepted struct {
+// AcceptResponse is an acceptor's response in Paxos phase 2 (see Acceptor.Accept).
+type AcceptResponse struct {
 	OK bool
-	// Epoch is what the slot has promised so far: the record's own if OK, a
-	// newer one if not.
+	// Epoch is the acceptor's highest promise: the record's epoch if OK is true, and otherwise the
+	// epoch that caused the rejection.
 	Epoch Epoch
 }
 
-// Promise agrees to accept nothing from before e, unless it has agreed to a
-// newer epoch. The same promise again is granted again.
-func (s Slot) Promise(e Epoch) (Slot, Promised) {
-	if e.Compare(s.Promised) < 0 {
-		return s, Promised{Epoch: s.Promised}
+// Promise handles a Paxos prepare request. The acceptor promises to reject records with an epoch
+// lower than e, unless it has already promised a higher epoch. Repeating a request gives the same
+// promise.
+func (a Acceptor) Promise(e Epoch) (Acceptor, PromiseResponse) {
+	if e.Compare(a.Promised) < 0 {
+		return a, PromiseResponse{Epoch: a.Promised}
 	}
-	s.Promised = e
-	return s, Promised{OK: true, Epoch: e, Record: s.Record}
+	a.Promised = e
+	return a, PromiseResponse{OK: true, Epoch: e, Record: a.Record}
 }
 
-// Accept takes r over, unless the slot has promised a newer epoch. A record
-// that is newer stays, and the answer is the same: it has r's changes in it.
-func (s Slot) Accept(r *Record) (Slot, Accepted) {
-	if r.Epoch.Compare(s.Promised) < 0 {
-		return s, Accepted{Epoch: s.Promised}
+// Accept handles a Paxos accept request. The acceptor stores r unless it has promised a higher
+// epoch. If it already holds a newer record, it keeps that one and still reports success, because
+// the newer record descends from r.
+func (a Acceptor) Accept(r *Record) (Acceptor, AcceptResponse) {
+	if r.Epoch.Compare(a.Promised) < 0 {
+		return a, AcceptResponse{Epoch: a.Promised}
 	}
-	s.Promised = r.Epoch
-	if newer(r, s.Record) {
-		s.Record = r
+	a.Promised = r.Epoch
+	if supersedes(r, a.Record) {
+		a.Record = r
 	}
-	return s, Accepted{OK: true, Epoch: r.Epoch}
+	return a, AcceptResponse{OK: true, Epoch: r.Epoch}
 }
 
-// newer says whether a tells more than b: it is newer, or b is its stub.
-func newer(a, b *Record) bool {
+// supersedes reports whether record a should replace record b: a is newer, or both are the same
+// record and only a has the body.
+func supersedes(a, b *Record) bool {
 	c := a.Compare(b)
-	return c > 0 || c == 0 && a != nil && b.Stub() && !a.Stub()
+	return c > 0 || c == 0 && a != nil && b.IsStub() && !a.IsStub()
 }
 
-// Campaign draws the epoch of a take-over by self, newer than all that the
-// slot has promised and that were seen, and promises it. To read the slot and
-// to store it is one operation: an epoch is drawn once.
-func (s Slot) Campaign(self placement.MemberID, seen ...Epoch) (Slot, Epoch) {
-	s.Promised = s.Promised.Next(self, seen...)
-	return s, s.Promised
+// PromiseNextEpoch starts a takeover by the local member self. It picks an epoch higher than the
+// acceptor's promise and than every epoch in seen, and promises it. The caller must read and store
+// the acceptor atomically, so that no epoch is picked twice.
+func (a Acceptor) PromiseNextEpoch(self placement.MemberID, seen ...Epoch) (Acceptor, Epoch) {
+	a.Promised = a.Promised.Next(self, seen...)
+	return a, a.Promised
 }
 
-// Begin is Campaign for the first member of the journey's first set, which
-// needs to ask nobody if its slot knows nothing yet.
-func (s Slot) Begin(self placement.MemberID) (Slot, Epoch, bool) {
-	if !s.Promised.IsZero() || s.Record != nil {
-		return s, Epoch{}, false
+// PromiseInitialEpoch promises InitialEpoch(self), which lets the first member of a login's initial
+// replica set skip Paxos phase 1. It returns false if the acceptor has already promised or accepted
+// anything.
+func (a Acceptor) PromiseInitialEpoch(self placement.MemberID) (Acceptor, Epoch, bool) {
+	if !a.Promised.IsZero() || a.Record != nil {
+		return a, Epoch{}, false
 	}
-	s.Promised = First(self)
-	return s, s.Promised, true
+	a.Promised = InitialEpoch(self)
+	return a, a.Promised, true
 }
 
-// Propose is Accept of a record of this very member, before any other is sent
-// it. It is refused unless r is the first record under the epoch that the slot
-// has promised, or follows the one that is here: two that write at a time
-// under one epoch, as an actor and what is left of the one before it, cannot
-// both have their way.
-func (s Slot) Propose(r *Record) (Slot, Accepted) {
-	if r.Epoch != s.Promised || s.Record != nil && s.Record.Epoch == r.Epoch && s.Record.Seq+1 != r.Seq {
-		return s, Accepted{Epoch: s.Promised}
+// Propose accepts the local member's own record, before it is sent to other acceptors. The record
+// must have the promised epoch, and must be the first under that epoch or directly follow the
+// stored one. Two local writers, such as an actor and leftover work of its predecessor, therefore
+// cannot propose different records with the same Epoch and Seq.
+func (a Acceptor) Propose(r *Record) (Acceptor, AcceptResponse) {
+	if r.Epoch != a.Promised || a.Record != nil && a.Record.Epoch == r.Epoch && a.Record.Seq+1 != r.Seq {
+		return a, AcceptResponse{Epoch: a.Promised}
 	}
-	return s.Accept(r)
+	return a.Accept(r)
 }
 
-// Leads says whether self, whose slot s is, may write the journey's next
-// record: it wrote or adopted the one that is here, and nobody has asked for a
-// newer epoch here since. That this holds everywhere is known only when a
-// majority has accepted a record.
-func (s Slot) Leads(self placement.MemberID) bool {
-	return s.Record != nil && !s.Record.Stub() && s.Promised.Member == self && s.Record.Epoch == s.Promised
+// IsLeader reports whether the local member self may propose the login's next record without a
+// takeover: it proposed the stored record and has promised no higher epoch since. This is only the
+// local view. Leadership is confirmed when a majority accepts a record.
+func (a Acceptor) IsLeader(self placement.MemberID) bool {
+	return a.Record != nil && !a.Record.IsStub() && a.Promised.Member == self && a.Record.Epoch == a.Promised
 }

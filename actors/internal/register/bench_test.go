@@ -8,13 +8,13 @@ import (
 
 func benchRecord() *Record {
 	return &Record{
-		Epoch: Epoch{300, alpha}, Seq: 7, Replicas: Set{alpha, beta, "0123456789abcdef0123456789abcdef"},
+		Epoch: Epoch{300, alpha}, Seq: 7, Replicas: ReplicaSet{alpha, beta, "0123456789abcdef0123456789abcdef"},
 		Expires: 1_700_000_000, Body: make([]byte, 1024),
 	}
 }
 
 func BenchmarkPromise(b *testing.B) {
-	s := Slot{Record: benchRecord()}
+	s := Acceptor{Record: benchRecord()}
 	e := Epoch{301, beta}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -25,7 +25,7 @@ func BenchmarkPromise(b *testing.B) {
 }
 
 func BenchmarkAccept(b *testing.B) {
-	s := Slot{Record: benchRecord()}
+	s := Acceptor{Record: benchRecord()}
 	r := s.Record.Next(s.Record.Epoch)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -39,7 +39,7 @@ func BenchmarkQuorum(b *testing.B) {
 	r := benchRecord()
 	b.ReportAllocs()
 	for b.Loop() {
-		if !Quorum(r, func(m placement.MemberID) bool { return m != alpha }, nil) {
+		if !IsQuorum(r, func(m placement.MemberID) bool { return m != alpha }, nil) {
 			b.Fatal("none")
 		}
 	}
@@ -48,12 +48,12 @@ func BenchmarkQuorum(b *testing.B) {
 // BenchmarkRound is what a leader counts for one step.
 func BenchmarkRound(b *testing.B) {
 	r := benchRecord()
-	yes := Accepted{OK: true, Epoch: r.Epoch}
+	yes := AcceptResponse{OK: true, Epoch: r.Epoch}
 	b.ReportAllocs()
 	for b.Loop() {
-		n := NewRound(r, nil)
-		n.Heard(alpha, yes)
-		if n.Heard(beta, yes); !n.Committed() || n.Hopeless() {
+		n := NewAcceptRound(r, nil)
+		n.AddResponse(alpha, yes)
+		if n.AddResponse(beta, yes); !n.Committed() || n.CannotCommit() {
 			b.Fatal("not committed")
 		}
 	}
@@ -75,12 +75,12 @@ func BenchmarkReadRecord(b *testing.B) {
 		if id, ok := known[string(encoded)]; ok {
 			return id
 		}
-		known[string(encoded)] = Member(encoded)
+		known[string(encoded)] = DecodeMemberID(encoded)
 		return known[string(encoded)]
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := ReadRecord(raw, names); err != nil {
+		if _, err := DecodeRecord(raw, names); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -27,7 +27,7 @@ func TestGolden(t *testing.T) {
 	}{
 		"a step of three replicas, amid a change": {
 			&Record{
-				Epoch: Epoch{300, alpha}, Seq: 7, Replicas: Set{alpha, beta, "c"}, Prev: Set{beta},
+				Epoch: Epoch{300, alpha}, Seq: 7, Replicas: ReplicaSet{alpha, beta, "c"}, PrevReplicas: ReplicaSet{beta},
 				Expires: 1_700_000_000, Body: []byte("step"),
 			},
 			"01" + // version
@@ -39,7 +39,7 @@ func TestGolden(t *testing.T) {
 				"05" + "73746570", // body
 		},
 		"a stub": {
-			&Record{Epoch: Epoch{1, beta}, Seq: 1, Replicas: Set{beta}},
+			&Record{Epoch: Epoch{1, beta}, Seq: 1, Replicas: ReplicaSet{beta}},
 			"01" + "01" + "01" + string(beta) + "01" + "01" + "01" + string(beta) + "00" + "00" + "00",
 		},
 		"nothing in it": {&Record{Body: []byte{}}, "01" + "00" + "00" + "00" + "00" + "00" + "00" + "01"},
@@ -49,12 +49,12 @@ func TestGolden(t *testing.T) {
 			if got := hex.EncodeToString(raw); got != c.hex {
 				t.Errorf("\n got %s\nwant %s", got, c.hex)
 			}
-			back, err := ReadRecord(raw, Member)
+			back, err := DecodeRecord(raw, DecodeMemberID)
 			if err != nil || !reflect.DeepEqual(back, c.record) {
 				t.Errorf("%+v, %v", back, err)
 			}
 			for n := range raw {
-				if _, err := ReadRecord(raw[:n], Member); !errors.Is(err, ErrMalformed) {
+				if _, err := DecodeRecord(raw[:n], DecodeMemberID); !errors.Is(err, ErrMalformed) {
 					t.Errorf("the first %d bytes: %v", n, err)
 				}
 			}
@@ -64,15 +64,15 @@ func TestGolden(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	epoch := func(raw string) func() error {
-		return func() error { return read(raw, func(f *octets.Codec) { new(Epoch).Pass(f, nil) }) }
+		return func() error { return read(raw, func(f *octets.Codec) { new(Epoch).Serialize(f, nil) }) }
 	}
 	set := func(raw string) func() error {
-		return func() error { return read(raw, passed(new(Set))) }
+		return func() error { return read(raw, passed(new(ReplicaSet))) }
 	}
 	record := func(raw string) func() error {
-		return func() error { _, err := ReadRecord([]byte(raw), Member); return err }
+		return func() error { _, err := DecodeRecord([]byte(raw), DecodeMemberID); return err }
 	}
-	many := make(Set, MaxSet+1)
+	many := make(ReplicaSet, MaxSetSize+1)
 	for i := range many {
 		many[i] = placement.MemberID(strings.Repeat("m", i+1))
 	}
@@ -98,14 +98,14 @@ func TestRefused(t *testing.T) {
 			}
 		})
 	}
-	var back Set
-	many = many[:MaxSet]
-	if err := read(written(passed(&many)), passed(&back)); err != nil || len(back) != MaxSet {
+	var back ReplicaSet
+	many = many[:MaxSetSize]
+	if err := read(written(passed(&many)), passed(&back)); err != nil || len(back) != MaxSetSize {
 		t.Errorf("a set of the greatest size: %d, %v", len(back), err)
 	}
 }
 
-func passed(s *Set) func(*octets.Codec) { return func(f *octets.Codec) { s.Pass(f, nil) } }
+func passed(s *ReplicaSet) func(*octets.Codec) { return func(f *octets.Codec) { s.Serialize(f, nil) } }
 
 func written(pass func(*octets.Codec)) string {
 	f := octets.NewEncoder(nil, ErrMalformed)
@@ -127,7 +127,7 @@ func drawMember(t *rapid.T) placement.MemberID {
 	return placement.MemberID(rapid.StringMatching("[0-9A-Fa-f]{1,40}|.{1,9}").Draw(t, "member"))
 }
 
-func drawSet(t *rapid.T, most int) Set {
+func drawSet(t *rapid.T, most int) ReplicaSet {
 	s := rapid.SliceOfNDistinct(rapid.Custom(drawMember), 0, most, rapid.ID).Draw(t, "set")
 	if len(s) == 0 {
 		return nil
@@ -140,7 +140,7 @@ func TestEveryRecordComesBack(t *testing.T) {
 		r := &Record{
 			Epoch:    Epoch{Counter: rapid.Uint64Max(maxCounter).Draw(t, "counter")},
 			Seq:      rapid.Uint64().Draw(t, "seq"),
-			Replicas: drawSet(t, 5), Prev: drawSet(t, 5),
+			Replicas: drawSet(t, 5), PrevReplicas: drawSet(t, 5),
 			Expires: rapid.Int64().Draw(t, "expires"),
 		}
 		if rapid.Bool().Draw(t, "written") {
@@ -151,7 +151,7 @@ func TestEveryRecordComesBack(t *testing.T) {
 			r.Body = append([]byte{}, r.Body...)
 		}
 		raw := r.Encode()
-		back, err := ReadRecord(raw, Member)
+		back, err := DecodeRecord(raw, DecodeMemberID)
 		if err != nil || !reflect.DeepEqual(back, r) {
 			t.Fatalf("%v, %v; want %v", back, err, r)
 		}
@@ -161,7 +161,7 @@ func TestEveryRecordComesBack(t *testing.T) {
 // TestReadWithoutCopies: bodies are the bytes that were read, and all records
 // share the ids of their members.
 func TestReadWithoutCopies(t *testing.T) {
-	r := &Record{Epoch: Epoch{3, alpha}, Seq: 7, Replicas: Set{alpha, beta, "c"}, Prev: Set{"c"}, Body: []byte("step")}
+	r := &Record{Epoch: Epoch{3, alpha}, Seq: 7, Replicas: ReplicaSet{alpha, beta, "c"}, PrevReplicas: ReplicaSet{"c"}, Body: []byte("step")}
 	raw := r.Encode()
 	known := map[string]placement.MemberID{}
 	var asked int
@@ -170,12 +170,12 @@ func TestReadWithoutCopies(t *testing.T) {
 			return id
 		}
 		asked++
-		id := Member(encoded)
+		id := DecodeMemberID(encoded)
 		known[string(encoded)] = id
 		return id
 	}
 	for range 3 {
-		got, err := ReadRecord(raw, names)
+		got, err := DecodeRecord(raw, names)
 		if err != nil || !reflect.DeepEqual(got, r) {
 			t.Fatalf("%v, %v", got, err)
 		}
@@ -186,11 +186,11 @@ func TestReadWithoutCopies(t *testing.T) {
 	if asked != 3 {
 		t.Errorf("%d ids were made for three members", asked)
 	}
-	if _, err := ReadRecord(append(raw, 0), names); !errors.Is(err, ErrMalformed) {
+	if _, err := DecodeRecord(append(raw, 0), names); !errors.Is(err, ErrMalformed) {
 		t.Errorf("with a byte behind it: %v", err)
 	}
 	for name, encoded := range map[string]string{"nothing": "", "no member": "\x00", "cut": "\x01abc", "too long": "\x03abc"} {
-		if id := Member([]byte(encoded)); id != "" {
+		if id := DecodeMemberID([]byte(encoded)); id != "" {
 			t.Errorf("%s is read as %q", name, id)
 		}
 	}
@@ -198,17 +198,17 @@ func TestReadWithoutCopies(t *testing.T) {
 
 // FuzzReadRecord: no bytes do harm, and a record has one form.
 func FuzzReadRecord(f *testing.F) {
-	f.Add((&Record{Epoch: Epoch{300, alpha}, Seq: 7, Replicas: Set{alpha, beta, "c"}, Prev: Set{beta}, Expires: -5, Body: []byte("step")}).Encode())
-	f.Add((&Record{Epoch: Epoch{1, beta}, Seq: 1, Replicas: Set{beta}}).Encode())
+	f.Add((&Record{Epoch: Epoch{300, alpha}, Seq: 7, Replicas: ReplicaSet{alpha, beta, "c"}, PrevReplicas: ReplicaSet{beta}, Expires: -5, Body: []byte("step")}).Encode())
+	f.Add((&Record{Epoch: Epoch{1, beta}, Seq: 1, Replicas: ReplicaSet{beta}}).Encode())
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		r, err := ReadRecord(raw, Member)
+		r, err := DecodeRecord(raw, DecodeMemberID)
 		if err != nil {
 			return
 		}
 		if again := r.Encode(); !bytes.Equal(again, raw) {
 			t.Errorf("%x was read as %v, which is %x", raw, r, again)
 		}
-		for _, set := range []Set{r.Replicas, r.Prev} {
+		for _, set := range []ReplicaSet{r.Replicas, r.PrevReplicas} {
 			for i, m := range set {
 				if m == "" || set[:i].Has(m) {
 					t.Errorf("%q stands in %q", m, set)

@@ -1,82 +1,93 @@
-// Package register is the core of replicated journeys: a register per journey
-// that a majority of its replicas holds, written by one leader at a time.
+// Package register implements a Paxos register, the consensus protocol that replicates the state of
+// a login in progress. It is Multi-Paxos with a single value instead of a log: each login has one
+// [Record], which one leader at a time overwrites and a majority of the login's replicas stores.
+//
+// The package is pure: it has no I/O, clock or goroutine. Package replica sends the messages. The
+// tests run randomized simulations with network faults, false suspicions and crashes, and show that
+// each rule below is necessary.
+//
+// # Paxos terms
+//
+//   - An [Epoch] is a ballot number.
+//   - An [Acceptor] is one member's acceptor state for one login: the highest epoch that it has
+//     promised, and the newest record that it has accepted.
+//   - A [Takeover] is the proposer's side of phase 1 (prepare and promise).
+//   - An [AcceptRound] is the proposer's side of phase 2 (accept).
+//   - The leader is the proposer that has completed phase 1. It is unrelated to the cluster's Raft
+//     leader.
+//   - A record is committed (chosen) when a majority of its replica set has accepted it.
 //
 // # The protocol
 //
-// Every member keeps a Slot per journey it has heard of: the newest epoch it
-// has promised, and the newest record. A leader writes record after record
-// under its epoch; one is decided when a majority of the set that it names has
-// accepted it (Round), and only then is anybody told what it says. Whoever
-// else is asked for the journey takes it over (Takeover): it draws a higher
-// epoch, has a majority promise to accept nothing older, adopts the newest
-// record that they have, and writes that under its own epoch before it goes
-// on. Clocks, leases and membership have no part in it: a wrong suspicion
-// costs a round and nothing else.
+// The leader proposes one record after another under its epoch, with one phase 2 round each. A
+// client learns the content of a record only after the record is committed.
 //
-// A journey that is nowhere is one that was not begun: its trace names the set
-// that may begin it, and that is taken for a record of epoch zero. The first
-// of that set may begin it without asking (Slot.Begin), under the lowest epoch
-// that exists, so there is nothing older that it would have to find.
+// Any other member that receives a request for the login takes it over. The new proposer picks a
+// higher epoch, and collects promises from a majority of the acceptors to reject all lower epochs.
+// It adopts the newest record that they report, and commits that record, or the next one, under its
+// own epoch before it replies. Safety does not depend on clocks, leases or membership: a false
+// suspicion costs only one extra round.
 //
-// # Why two leaders never complete different steps
+// A login that has only shown its first page has no record. Its trace names the initial replica
+// set, and the protocol treats that set as an implicit record with epoch zero. The first member of
+// the initial set may skip phase 1 ([Acceptor.PromiseInitialEpoch]). It uses the lowest possible
+// epoch, so there is no earlier record that it would have to adopt.
 //
-// Let a record r be decided under epoch E, and another leader go on under a
-// later one, F. A majority promised F, a majority accepted r, so one member
-// did both. It accepted r first, for after its promise it would have refused;
-// so it told the new leader of r or of something newer. Newer is what r's own
-// leader wrote after it, or what a leader between E and F did, and by the same
-// argument, from E upwards, all of that follows r. So the new leader goes on
-// from r. It does not matter whether r's leader knew that r was decided, or
-// whether the new leader does: it writes what it has found under its own epoch
-// before it is used, for what a minority had accepted under an old epoch is
-// found by one take-over and missed by the next, until a majority has it under
-// a new one.
+// # Safety: two leaders never commit different steps
 //
-// For this a record must be told by its Epoch and Seq: an epoch is drawn once
-// (Slot.Campaign), by one process, and a record follows the one before
-// (Slot.Propose). A leader follows what it wrote last even if it is not sure
-// that it was decided. And a slot must not forget while it may be asked, so a
-// process that has restarted is another member.
+// Suppose that record r is committed under epoch E, and another proposer completes phase 1 with a
+// higher epoch F. A majority accepted r and a majority promised F, so at least one acceptor did
+// both. That acceptor accepted r first, because after promising F it would have rejected r. Its
+// promise therefore reported r or a newer record. A newer record was proposed after r under E, or
+// under an epoch between E and F. By induction on the epochs from E upward, every such record
+// descends from r. The new leader therefore continues from r or from a descendant of r.
 //
-// # Changes of the set
+// Neither leader needs to know that r was committed. However, the new leader must commit what it
+// adopted under its own epoch before relying on it. A record that only a minority accepted can be
+// found by one takeover and missed by the next, until a majority has accepted it under a newer
+// epoch.
 //
-// A majority of one set and a majority of another need not meet. So a change
-// names both (Replicas and Prev) and needs a majority of each. Who asks a
-// majority of the old set either finds the change, and then must ask the new
-// set too, or has fenced it, as it needs the old set to be decided. One change
-// begins when the one before is decided and settled.
+// The proof requires that Epoch and Seq identify a record uniquely. Each epoch is therefore used
+// for one takeover by one process ([Acceptor.PromiseNextEpoch]), and each record directly follows
+// the previous one ([Acceptor.Propose]). A leader continues from its last proposal even if it does
+// not know whether that proposal was committed. The proof also requires that acceptors never
+// forget. Acceptor state is held in memory, so a restarted process counts as a new member.
 //
-// The change is settled by a second write, without Prev. Until then the
-// journey needs majorities of both sets, and a journey at which nobody works
-// would be lost with the second member that ends, as the first one, which was
-// replaced, still counts. It comes after the change is decided: before, the
-// old set may not know of the new one.
+// # Changing the replica set (joint consensus)
 //
-// A member that has left keeps a stub, which names the set that was settled,
-// until the journey has expired. If it forgot, a majority of the old set might
-// know nothing, and a search among them would begin the journey again. A stub
-// is told when the settled record is decided, so the body is with a majority
-// of the set that the stub names: it leads there and is never the last word.
-// Before that the body of one who leaves may be the only one.
+// Majorities of two different sets need not intersect. As in Raft's joint consensus, a record that
+// changes the set therefore names both sets (Replicas and PrevReplicas) and needs a majority of
+// each. A proposer that collects promises from a majority of the old set either finds the change,
+// and must then contact the new set too, or has fenced it, because the change cannot commit without
+// the old set. A change begins only after the previous change is committed and settled.
 //
-// # Pairs
+// A second record, without PrevReplicas, settles the change. Until then, the login needs majorities
+// of both sets, and the replaced member still counts. An idle login would therefore be lost when a
+// second member terminates. The settling record must wait until the change is committed, because
+// before that the old set may not know of the new one.
 //
-// A majority of two is both. If one is certainly dead, as the list of retired
-// processes tells and no failure detector can, the other alone is enough:
-// everything decided is decided by both or by this one, after that death. The
-// death must be known before the other is asked. Else a leader could put an
-// answer of one, who has died since, together with the death of the other,
-// while another leader has done the same the other way round.
+// A member that has left the set retains a stub until the login expires: the settled record without
+// its body. If former replicas forgot the login, a majority of the old set might report no record,
+// and a proposer would start the login again. Stubs are sent only after the settled record is
+// committed, because until then a departing member may hold the only body. A majority of the set
+// that a stub names thus has the body, so a proposer follows a stub to that set and never adopts
+// it.
 //
-// # What is up to the shell
+// # Sets of two members
 //
-// It stores a slot before it answers from it, and keeps one as long as any
-// authId of the journey may be used, even if nothing but a promise is in it: a
-// record never expires before the one that it follows. It tells nobody anything about a journey,
-// not even a refusal, before a majority has accepted the record that says so,
-// be it once more: what it has may be old. Of a member that cannot be asked it
-// takes nothing for granted, so the outcome is Unavailable, not Nothing.
+// A majority of two is both members. If one has terminated, the other is a quorum by itself,
+// because every committed record was accepted by both, or by the survivor after the termination.
+// Only the registry of retired processes can establish a termination; a failure detector cannot.
+// The proposer must know of the termination before it contacts the survivor. Otherwise, one
+// proposer could combine an old response from A with the termination of B, while another combines
+// an old response from B with the termination of A.
 //
-// The package is pure. Its tests walk a register through every disorder of
-// network, suspicion and death, and show that each rule above is needed.
+// # Obligations of the caller
+//
+//   - Store the updated Acceptor before sending its response.
+//   - Retain an Acceptor as long as any authId of the login is valid, even if it holds only a
+//     promise. A record never expires earlier than its predecessor.
+//   - Base every reply to a client, even a rejection, on a committed record. A local copy may be
+//     stale, so propose it again if necessary.
+//   - Assume nothing about an unreachable member. The outcome is then Unavailable, not NotFound.
 package register

@@ -13,212 +13,219 @@ import (
 	"sojourn/internal/octets"
 )
 
-// Epoch is the number under which one member writes a journey's records. No
-// two members share one, and a member uses one for one take-over only: it
-// draws it with Slot.Campaign. The zero Epoch is before all others.
+// Epoch is a Paxos ballot number, under which one member proposes the records of a login. Epochs
+// are unique per member, and a member uses each one for only one takeover (see
+// Acceptor.PromiseNextEpoch). The zero Epoch is lower than all others.
 type Epoch struct {
 	Counter uint64
-	// Member wrote, or means to write, under this epoch. It orders epochs of
-	// one counter.
+	// Member is the proposer that owns this epoch. It breaks ties between equal counters.
 	Member placement.MemberID
 }
 
-// firstTakeover is the lowest counter of a take-over. Counter 1 belongs to the
-// one member that may begin without asking (First): whatever is lower than its
-// epoch must not exist.
-const firstTakeover = 2
+// minTakeoverCounter is the lowest epoch counter of a takeover. Counter 1 is reserved for the one
+// member that may skip Paxos phase 1 (see InitialEpoch), which is safe only if no lower epoch
+// exists.
+const minTakeoverCounter = 2
 
-// maxCounter leaves room for take-overs after any epoch that can be received.
+// maxCounter limits the counter of a decoded epoch, so that later takeovers cannot overflow it.
 const maxCounter = math.MaxInt64
 
-// First is the epoch under which the first member of a journey's first set
-// begins it without asking anybody. Nobody else may use counter 1.
-func First(self placement.MemberID) Epoch { return Epoch{Counter: 1, Member: self} }
+// InitialEpoch returns the lowest Paxos ballot, with which self can start a login without running
+// phase 1. Only the first member of the login's initial replica set may use it.
+func InitialEpoch(self placement.MemberID) Epoch { return Epoch{Counter: 1, Member: self} }
 
-// IsZero says that nobody has promised or written anything.
+// IsZero reports whether e is the zero epoch, which means that nothing was promised or accepted.
 func (e Epoch) IsZero() bool { return e == Epoch{} }
 
-// Compare orders epochs: negative if e is before o.
-func (e Epoch) Compare(o Epoch) int {
-	if c := cmp.Compare(e.Counter, o.Counter); c != 0 {
+// Compare returns a negative number if e is lower than other, zero if they are equal, and a
+// positive number otherwise.
+func (e Epoch) Compare(other Epoch) int {
+	if c := cmp.Compare(e.Counter, other.Counter); c != 0 {
 		return c
 	}
-	return cmp.Compare(e.Member, o.Member)
+	return cmp.Compare(e.Member, other.Member)
 }
 
-// Next is an epoch of self that comes after e and all that were seen.
+// Next returns a new epoch (Paxos ballot) for the member self that is higher than e and than every
+// epoch in seen.
 func (e Epoch) Next(self placement.MemberID, seen ...Epoch) Epoch {
-	top := e.Counter
+	highest := e.Counter
 	for _, s := range seen {
-		top = max(top, s.Counter)
+		highest = max(highest, s.Counter)
 	}
-	return Epoch{Counter: max(top+1, firstTakeover), Member: self}
+	return Epoch{Counter: max(highest+1, minTakeoverCounter), Member: self}
 }
 
-// Set is the members that hold a journey, sorted by rank; none stands in it
-// twice. It is never mutated.
-type Set []placement.MemberID
+// ReplicaSet lists the members that hold a login's record, in rendezvous hashing order and without
+// duplicates. It is immutable.
+type ReplicaSet []placement.MemberID
 
-// Has says whether m is in s.
-func (s Set) Has(m placement.MemberID) bool { return slices.Contains(s, m) }
+// Has reports whether the member m is in the set.
+func (s ReplicaSet) Has(m placement.MemberID) bool { return slices.Contains(s, m) }
 
-// Same says whether s and o have the same members, in any order.
-func (s Set) Same(o Set) bool {
-	if len(s) != len(o) {
+// SameMembers reports whether both sets have the same members, in any order.
+func (s ReplicaSet) SameMembers(other ReplicaSet) bool {
+	if len(s) != len(other) {
 		return false
 	}
 	for _, m := range s {
-		if !o.Has(m) {
+		if !other.Has(m) {
 			return false
 		}
 	}
 	return true
 }
 
-// marks are some members of a set: bit i is its member i.
-type marks uint32
+// memberMask is a subset of a ReplicaSet: bit i is set if the member at index i is included.
+type memberMask uint32
 
-// MaxSet is how many members a set may have.
-const MaxSet = 32
+// MaxSetSize is the maximum number of members in a ReplicaSet, which is the number of bits in a
+// memberMask.
+const MaxSetSize = 32
 
-// marked marks those of whom have is true; nil: nobody.
-func (s Set) marked(have func(placement.MemberID) bool) marks {
-	var had marks
+// maskOf returns the bitmask of the members for which include returns true. A nil function selects
+// no member.
+func (s ReplicaSet) maskOf(include func(placement.MemberID) bool) memberMask {
+	var mask memberMask
 	for i, m := range s {
-		if have != nil && have(m) {
-			had |= 1 << i
+		if include != nil && include(m) {
+			mask |= 1 << i
 		}
 	}
-	return had
+	return mask
 }
 
-// mark adds m to the marks if it is in s.
-func (s Set) mark(had *marks, m placement.MemberID) {
+// addToMask sets the bit of the member m in mask. It does nothing if m is not in the set.
+func (s ReplicaSet) addToMask(mask *memberMask, m placement.MemberID) {
 	for i, x := range s {
 		if x == m {
-			*had |= 1 << i
+			*mask |= 1 << i
 		}
 	}
 }
 
-// majority says whether the marked are more than half of s. Of a pair, one is
-// enough if the other was certainly dead before it was asked: whatever was
-// decided, both have accepted or this one alone.
-func (s Set) majority(had, dead marks) bool {
-	had &= 1<<len(s) - 1
-	n := bits.OnesCount32(uint32(had))
-	return 2*n > len(s) || len(s) == 2 && n == 1 && dead&^had != 0
+// hasMajority reports whether votes covers more than half of the set. In a set of two, one vote is
+// enough if the other member was known to have terminated before the vote was requested, because
+// the survivor has accepted every committed record.
+func (s ReplicaSet) hasMajority(votes, terminated memberMask) bool {
+	votes &= 1<<len(s) - 1
+	n := bits.OnesCount32(uint32(votes))
+	return 2*n > len(s) || len(s) == 2 && n == 1 && terminated&^votes != 0
 }
 
-// Pass passes an epoch: the counter as a varint, the member.
-func (e *Epoch) Pass(f *octets.Codec, names Names) {
-	if f.Serialize(&e.Counter); e.Counter > maxCounter {
-		f.Fail("no room for a later epoch")
+// Serialize encodes or decodes the epoch: the counter as a varint, then the member ID. decodeID may
+// be nil.
+func (e *Epoch) Serialize(c *octets.Codec, decodeID MemberDecoder) {
+	if c.Serialize(&e.Counter); e.Counter > maxCounter {
+		c.Fail("no room for a later epoch")
 	}
-	passMember(f, &e.Member, names)
+	serializeMemberID(c, &e.Member, decodeID)
 }
 
-// Pass passes a set: how many as a varint, then the members. A set of more than MaxSet,
-// or one with an empty or a doubled member, is refused; one of none is nil.
-func (s *Set) Pass(f *octets.Codec, names Names) {
+// Serialize encodes or decodes the set: the count as a varint, then the member IDs. Decoding
+// rejects empty IDs, duplicates and more than MaxSetSize members. An empty set decodes as nil.
+func (s *ReplicaSet) Serialize(c *octets.Codec, decodeID MemberDecoder) {
 	n := uint64(len(*s))
-	if f.Serialize(&n); f.IsEncoding() {
+	if c.Serialize(&n); c.IsEncoding() {
 		for i := range *s {
-			passMember(f, &(*s)[i], names)
+			serializeMemberID(c, &(*s)[i], decodeID)
 		}
 		return
 	}
-	if n > MaxSet {
-		f.Fail("%d members in a set", n)
+	if n > MaxSetSize {
+		c.Fail("%d members in a set", n)
 	}
-	if f.Err() != nil || n == 0 {
+	if c.Err() != nil || n == 0 {
 		return
 	}
-	*s = make(Set, 0, n)
+	*s = make(ReplicaSet, 0, n)
 	for range n {
 		var m placement.MemberID
-		if passMember(f, &m, names); m == "" || s.Has(m) {
-			f.Fail("not a set")
+		if serializeMemberID(c, &m, decodeID); m == "" || s.Has(m) {
+			c.Fail("not a set")
 			return
 		}
 		*s = append(*s, m)
 	}
 }
 
-// What stands before a member: 0 for the empty one, rawMember before sixteen
-// bytes (what the thirty-two hex digits of a process's id say), n+2 before
-// any other id of n bytes.
+// An encoded member ID starts with a varint tag. The empty ID is only tagEmptyID. An ID of 32 hex
+// digits is tagHexID followed by 16 bytes. Any other ID of n bytes is n+tagStringID followed by
+// those bytes.
 const (
-	noMember   = 0
-	rawMember  = 1
-	textMember = 2
+	tagEmptyID  = 0
+	tagHexID    = 1
+	tagStringID = 2
 )
 
-const rawSize = 16
+const hexIDBytes = 16
 
-// Names gives the id of a member for its encoding, which it does not keep: so
-// all records that name a member can share one string. Member is one that
-// shares none. An encoding that is none of a member gives the empty id.
-type Names func(encoded []byte) placement.MemberID
+// MemberDecoder converts an encoded member ID to a string, and returns "" if the encoding is
+// invalid. It must not retain encoded. An implementation can intern the IDs, so that all records
+// share one string per member. DecodeMemberID is the implementation without interning.
+type MemberDecoder func(encoded []byte) placement.MemberID
 
-// Member reads the encoding of a member's id, as Names gets it.
-func Member(encoded []byte) placement.MemberID {
+// DecodeMemberID decodes one member ID, including its leading tag. It returns "" if the encoding is
+// invalid or not canonical.
+func DecodeMemberID(encoded []byte) placement.MemberID {
 	n, size := binary.Uvarint(encoded)
 	if size <= 0 {
 		return ""
 	}
 	id := placement.MemberID(encoded[size:])
-	if n == rawMember && len(id) == rawSize {
+	if n == tagHexID && len(id) == hexIDBytes {
 		return placement.MemberID(hex.EncodeToString(encoded[size:]))
 	}
-	if _, shorter := unhex(id); shorter || n != uint64(len(id))+textMember {
+	if _, isHex := parseHexID(id); isHex || n != uint64(len(id))+tagStringID {
 		return ""
 	}
 	return id
 }
 
-// passMember passes an id. With names, one that is read is checked once for each that is new.
-func passMember(f *octets.Codec, m *placement.MemberID, names Names) {
-	if f.IsEncoding() {
-		kind := uint64(len(*m)) + textMember
-		raw, short := unhex(*m)
+// serializeMemberID encodes or decodes the member ID m. Decoding uses decodeID, which can intern
+// IDs and so validate each only once, or DecodeMemberID if decodeID is nil.
+func serializeMemberID(c *octets.Codec, m *placement.MemberID, decodeID MemberDecoder) {
+	if c.IsEncoding() {
+		tag := uint64(len(*m)) + tagStringID
+		raw, isHex := parseHexID(*m)
 		switch {
-		case short:
-			kind = rawMember
+		case isHex:
+			tag = tagHexID
 		case *m == "":
-			kind = noMember
+			tag = tagEmptyID
 		}
-		if f.Serialize(&kind); short {
-			f.SerializeBytes(raw[:])
+		if c.Serialize(&tag); isHex {
+			c.SerializeBytes(raw[:])
 		} else {
-			f.SerializeBytes([]byte(*m))
+			c.SerializeBytes([]byte(*m))
 		}
 		return
 	}
-	encoded := f.Bytes()
-	var kind uint64
-	switch f.Serialize(&kind); kind {
-	case noMember:
+	encoded := c.Bytes()
+	var tag uint64
+	switch c.Serialize(&tag); tag {
+	case tagEmptyID:
 		return
-	case rawMember:
-		f.ReadN(rawSize)
+	case tagHexID:
+		c.ReadN(hexIDBytes)
 	default:
-		f.ReadN(int(kind - textMember)) //nolint:gosec // nothing is taken for what is no length
+		c.ReadN(int(tag - tagStringID)) //nolint:gosec // Take rejects a negative or oversized length
 	}
-	if f.Err() != nil {
+	if c.Err() != nil {
 		return
 	}
-	if names == nil {
-		names = Member
+	if decodeID == nil {
+		decodeID = DecodeMemberID
 	}
-	if *m = names(encoded[:len(encoded)-len(f.Bytes())]); *m == "" {
-		f.Fail("not a member")
+	if *m = decodeID(encoded[:len(encoded)-len(c.Bytes())]); *m == "" {
+		c.Fail("not a member")
 	}
 }
 
-// unhex reads an id of thirty-two lower-case hex digits.
-func unhex(m placement.MemberID) (raw [rawSize]byte, ok bool) {
-	if len(m) != 2*rawSize || strings.ToLower(string(m)) != string(m) {
+// parseHexID converts a member ID of 32 lowercase hex digits to its 16 bytes. It returns false for
+// any other ID.
+func parseHexID(m placement.MemberID) (raw [hexIDBytes]byte, ok bool) {
+	if len(m) != 2*hexIDBytes || strings.ToLower(string(m)) != string(m) {
 		return raw, false
 	}
 	_, err := hex.Decode(raw[:], []byte(m))

@@ -9,62 +9,64 @@ import (
 	"sojourn/internal/octets"
 )
 
-// Version is the first byte of an encoded Record. An Epoch or a Set has none:
-// it stands in something that has.
+// Version is the first byte of an encoded Record. An Epoch or ReplicaSet has no version byte,
+// because it is always part of a versioned format.
 const Version = 1
 
-// ErrMalformed says that bytes are not a record, an epoch or a set of this
-// version. It never quotes them.
+// ErrMalformed means that the input is not a valid encoding of a record, epoch or replica set. The
+// error never quotes the input.
 var ErrMalformed = errors.New("not a journey's record")
 
-// Record is one journey as its leader wrote it. It is a draft until its leader
-// has accepted it in its own slot; from then on it is never mutated, and no
-// other record has its Epoch and Seq.
+// Record is the value of the Paxos register: the state of one login, as its leader proposed it. The
+// leader may modify a record until its own acceptor has accepted it. After that the record is
+// immutable, and no other record has the same Epoch and Seq.
 type Record struct {
-	// Epoch and Seq order records. Seq is one more than that of the record
-	// that this one follows, whoever wrote that.
+	// Epoch and Seq order the records of a login. Seq increases by one with each record, even when
+	// the leader changes.
 	Epoch Epoch
 	Seq   uint64
-	// Replicas hold the journey. Prev is empty but during a change of the set:
-	// then it is the set before, and a majority of it must accept as well.
-	Replicas, Prev Set
-	// Expires is when the journey ends by itself, in Unix seconds. It is never
-	// before that of the record which this one follows.
+	// Replicas lists the members that hold the login. PrevReplicas is set only while the replica
+	// set is changing (joint consensus). It then lists the old members, a majority of which must
+	// also accept the record.
+	Replicas, PrevReplicas ReplicaSet
+	// Expires is the Unix time in seconds at which the login times out. It is never earlier than in
+	// the previous record.
 	Expires int64
-	// Body is the journey, opaque here. It is nil in a stub: what a member
-	// keeps that has left the set, to say where the journey went.
+	// Body is the login's state, which this package treats as opaque. It is nil in a stub, the
+	// record that a former replica retains to point to the new replica set.
 	Body []byte
 }
 
-// Compare orders records by Epoch, then Seq: negative if r is older than o. A
-// nil record is the oldest. A stub equals the record that it is left of.
-func (r *Record) Compare(o *Record) int {
+// Compare orders records by Epoch and then Seq, and returns a negative number if r is older than
+// other. A nil record is the oldest. A stub compares equal to the record that it was made from.
+func (r *Record) Compare(other *Record) int {
 	switch {
-	case r == nil && o == nil:
+	case r == nil && other == nil:
 		return 0
 	case r == nil:
 		return -1
-	case o == nil:
+	case other == nil:
 		return 1
 	}
-	if c := r.Epoch.Compare(o.Epoch); c != 0 {
+	if c := r.Epoch.Compare(other.Epoch); c != 0 {
 		return c
 	}
-	return cmp.Compare(r.Seq, o.Seq)
+	return cmp.Compare(r.Seq, other.Seq)
 }
 
-// Stub says that r tells where the journey is and not what it is.
-func (r *Record) Stub() bool { return r.Body == nil }
+// IsStub reports whether the record has no body, and so only points to the members that now hold
+// the login.
+func (r *Record) IsStub() bool { return r.Body == nil }
 
-// Members are all that a record is sent to: its Replicas, then those of Prev
-// that are not among them. The result is not to be mutated.
-func (r *Record) Members() Set {
-	if len(r.Prev) == 0 {
+// Members returns every member that must receive the record: Replicas, followed by the other
+// members of PrevReplicas. The caller must not modify the result.
+func (r *Record) Members() ReplicaSet {
+	if len(r.PrevReplicas) == 0 {
 		return r.Replicas
 	}
-	all := make(Set, 0, len(r.Replicas)+len(r.Prev))
+	all := make(ReplicaSet, 0, len(r.Replicas)+len(r.PrevReplicas))
 	all = append(all, r.Replicas...)
-	for _, m := range r.Prev {
+	for _, m := range r.PrevReplicas {
 		if !r.Replicas.Has(m) {
 			all = append(all, m)
 		}
@@ -72,129 +74,129 @@ func (r *Record) Members() Set {
 	return all
 }
 
-// Begin is the first record of a journey, without Expires and Body. implicit
-// is the set that may begin it (the one in its trace), want the set that is to
-// hold it: if they differ the record is a joint change. implicit is nil for a
-// journey whose id nobody else knows yet.
-func Begin(e Epoch, implicit, want Set) *Record {
-	r := &Record{Epoch: e, Seq: 1, Replicas: want}
+// FirstRecord returns the first record of a login, without Expires and Body. initial is the replica
+// set named in the login's first page, or nil if no other member knows the login yet. target is the
+// set that should hold the login. If the two differ, the record begins a joint-consensus change
+// from initial to target.
+func FirstRecord(e Epoch, initial, target ReplicaSet) *Record {
+	r := &Record{Epoch: e, Seq: 1, Replicas: target}
 	switch {
-	case len(want) == 0:
-		r.Replicas = implicit
-	case len(implicit) > 0 && !implicit.Same(want):
-		r.Prev = implicit
+	case len(target) == 0:
+		r.Replicas = initial
+	case len(initial) > 0 && !initial.SameMembers(target):
+		r.PrevReplicas = initial
 	}
 	return r
 }
 
-// Next is a draft of the record that follows r under e: one Seq further, all
-// else as in r. A leader follows only the newest record that it has written or
-// adopted itself, committed or not.
+// Next returns a copy of r with epoch e and the next sequence number. A leader must call it only on
+// the newest record that it has proposed or adopted, whether or not that record is committed.
 func (r *Record) Next(e Epoch) *Record {
-	n := *r
-	n.Epoch, n.Seq = e, r.Seq+1
-	return &n
+	next := *r
+	next.Epoch, next.Seq = e, r.Seq+1
+	return &next
 }
 
-// Change is a draft of the record that follows r and moves the journey to
-// want, jointly with r's own set. While r is amid a change itself, or want is
-// empty, the sets stay as they are: a change is settled before another begins.
-// The caller may set Epoch and Body: a step or an adoption can carry a change.
-func Change(r *Record, want Set) *Record {
-	n := r.Next(r.Epoch)
-	if len(r.Prev) > 0 || len(want) == 0 {
-		return n
+// BeginChange returns the record after r, which moves the login to the target replica set by joint
+// consensus. The sets stay unchanged if target is empty or r is already in the middle of a change.
+// The caller may set Epoch and Body, so that one record both changes the set and commits a step or
+// a takeover.
+func BeginChange(r *Record, target ReplicaSet) *Record {
+	next := r.Next(r.Epoch)
+	if len(r.PrevReplicas) > 0 || len(target) == 0 {
+		return next
 	}
-	n.Replicas = want
-	if !r.Replicas.Same(want) {
-		n.Prev = r.Replicas
+	next.Replicas = target
+	if !r.Replicas.SameMembers(target) {
+		next.PrevReplicas = r.Replicas
 	}
-	return n
+	return next
 }
 
-// Settle is a draft of the record that ends the change which r is amid: r
-// without Prev, one Seq further. r must be committed. Those of r.Prev that are
-// not in its Replicas are sent the settled record's WithoutBody once that is
-// committed too, and not before: till then theirs may be the only body left.
-func Settle(r *Record) *Record {
-	n := r.Next(r.Epoch)
-	n.Prev = nil
-	return n
+// SettleChange returns the record after r that ends joint consensus, by dropping PrevReplicas. r
+// must be committed. Send the removed members a stub (WithoutBody) only after the new record is
+// committed too, because until then they may hold the only copy of the body.
+func SettleChange(r *Record) *Record {
+	next := r.Next(r.Epoch)
+	next.PrevReplicas = nil
+	return next
 }
 
-// WithoutBody is the stub of r.
+// WithoutBody returns a stub: a copy of the record that names the replicas but omits the login's
+// state.
 func (r *Record) WithoutBody() *Record {
-	n := *r
-	n.Body = nil
-	return &n
+	next := *r
+	next.Body = nil
+	return &next
 }
 
-// String tells no content: a body holds what a user has answered.
+// String describes the record without its body, which may contain a user's password.
 func (r Record) String() string {
-	return fmt.Sprintf("record %d.%s/%d of %v, before %v, body [redacted]", r.Epoch.Counter, r.Epoch.Member, r.Seq, r.Replicas, r.Prev)
+	return fmt.Sprintf("record %d.%s/%d of %v, before %v, body [redacted]", r.Epoch.Counter, r.Epoch.Member, r.Seq, r.Replicas, r.PrevReplicas)
 }
 
-// GoString redacts.
+// GoString redacts the record's body when it is formatted with %#v.
 func (r Record) GoString() string { return r.String() }
 
-// MarshalText redacts, in JSON and in logs.
+// MarshalText redacts the record's body in JSON and in logs.
 func (r Record) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// Quorum says whether those that are had decide r: more than half of its
-// Replicas, and more than half of Prev if it is set.
+// IsQuorum reports whether the members selected by voted are enough to commit r: a majority of
+// Replicas and, during joint consensus, also a majority of PrevReplicas.
 //
-// dead says which members are certainly dead: their process has ended and is
-// known to have. It counts in a set of two only: there the other one is enough,
-// if it was asked when the death was known. Else an answer that one of a pair
-// gave long ago, and the death of the other, would make a majority of two that
-// are both gone. Nil means that none is known.
-func Quorum(r *Record, have, dead func(placement.MemberID) bool) bool {
-	return r.Replicas.majority(r.Replicas.marked(have), r.Replicas.marked(dead)) &&
-		(len(r.Prev) == 0 || r.Prev.majority(r.Prev.marked(have), r.Prev.marked(dead)))
+// terminated reports whether a member's process is known to have exited, and may be nil. It matters
+// only in a set of two, where the survivor alone is a quorum. The termination must be known before
+// the survivor's vote is requested. Otherwise an old vote of one member and the termination of the
+// other could form a quorum although both are gone.
+func IsQuorum(r *Record, voted, terminated func(placement.MemberID) bool) bool {
+	return r.Replicas.hasMajority(r.Replicas.maskOf(voted), r.Replicas.maskOf(terminated)) &&
+		(len(r.PrevReplicas) == 0 || r.PrevReplicas.hasMajority(r.PrevReplicas.maskOf(voted), r.PrevReplicas.maskOf(terminated)))
 }
 
-// Encode writes r into no more room than it needs: records are kept for long.
+// Encode returns the binary form of the record. It sizes the buffer tightly, because encoded
+// records stay in memory for a long time.
 func (r *Record) Encode() []byte {
-	room := 32 + len(r.Body)
-	for _, set := range []Set{{r.Epoch.Member}, r.Replicas, r.Prev} {
+	capacity := 32 + len(r.Body)
+	for _, set := range []ReplicaSet{{r.Epoch.Member}, r.Replicas, r.PrevReplicas} {
 		for _, m := range set {
-			room += min(len(m), rawSize) + 2
+			capacity += min(len(m), hexIDBytes) + 2
 		}
 	}
-	f := octets.NewEncoder(make([]byte, 0, room), ErrMalformed)
-	r.pass(&f, nil)
-	return f.Bytes()
+	c := octets.NewEncoder(make([]byte, 0, capacity), ErrMalformed)
+	r.serialize(&c, nil)
+	return c.Bytes()
 }
 
-// ReadRecord reads all of raw as what Encode wrote. It copies nothing:
-// the record's body is raw's own bytes, and its members are those of names.
-func ReadRecord(raw []byte, names Names) (*Record, error) {
-	f, r := octets.NewDecoder(raw, ErrMalformed), &Record{}
-	r.pass(&f, names)
-	if err := f.Finish(); err != nil {
+// DecodeRecord parses the output of Record.Encode and rejects trailing bytes. The record's Body
+// aliases raw, and its member IDs come from decodeID.
+func DecodeRecord(raw []byte, decodeID MemberDecoder) (*Record, error) {
+	c, r := octets.NewDecoder(raw, ErrMalformed), &Record{}
+	r.serialize(&c, decodeID)
+	if err := c.Finish(); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-// pass: version, epoch, Seq, Replicas, Prev, Expires, one more than the body's length
-// (0 for none), the body. Numbers are varints.
-func (r *Record) pass(f *octets.Codec, names Names) {
+// serialize encodes or decodes the record in this order: version, Epoch, Seq, Replicas,
+// PrevReplicas, Expires, the body's length plus one (0 for a stub), and the body. Numbers are
+// varints.
+func (r *Record) serialize(c *octets.Codec, decodeID MemberDecoder) {
 	version := byte(Version)
-	if f.Serialize(&version); version != Version {
-		f.Fail("version %d", version)
+	if c.Serialize(&version); version != Version {
+		c.Fail("version %d", version)
 	}
-	r.Epoch.Pass(f, names)
-	f.Serialize(&r.Seq)
-	r.Replicas.Pass(f, names)
-	r.Prev.Pass(f, names)
+	r.Epoch.Serialize(c, decodeID)
+	c.Serialize(&r.Seq)
+	r.Replicas.Serialize(c, decodeID)
+	r.PrevReplicas.Serialize(c, decodeID)
 	var size uint64
 	if r.Body != nil {
 		size = uint64(len(r.Body)) + 1
 	}
-	if f.Serialize(&r.Expires, &size); f.IsEncoding() {
-		f.SerializeBytes(r.Body)
+	if c.Serialize(&r.Expires, &size); c.IsEncoding() {
+		c.SerializeBytes(r.Body)
 	} else if size > 0 {
-		r.Body = f.ReadN(int(size - 1)) //nolint:gosec // nothing is taken for what is no length
+		r.Body = c.ReadN(int(size - 1)) //nolint:gosec // Take rejects a negative or oversized length
 	}
 }

@@ -55,37 +55,37 @@ func TestManyHistories(t *testing.T) {
 func TestMutants(t *testing.T) {
 	for name, mutate := range map[string]func(*rules){
 		"no epoch check in accept": func(r *rules) {
-			r.accept = func(s Slot, rec *Record) (Slot, Accepted) {
-				if newer(rec, s.Record) {
+			r.accept = func(s Acceptor, rec *Record) (Acceptor, AcceptResponse) {
+				if supersedes(rec, s.Record) {
 					s.Record = rec
 				}
-				return s, Accepted{OK: true, Epoch: rec.Epoch}
+				return s, AcceptResponse{OK: true, Epoch: rec.Epoch}
 			}
 		},
 		"set changed in one step": func(r *rules) {
-			r.change = func(rec *Record, want Set) *Record {
-				n := Change(rec, want)
-				n.Prev = nil
+			r.change = func(rec *Record, want ReplicaSet) *Record {
+				n := BeginChange(rec, want)
+				n.PrevReplicas = nil
 				return n
 			}
 		},
 		"second change before the first is settled": func(r *rules) {
-			r.change = func(rec *Record, want Set) *Record {
+			r.change = func(rec *Record, want ReplicaSet) *Record {
 				n := rec.Next(rec.Epoch)
-				n.Replicas, n.Prev = want, rec.Replicas
+				n.Replicas, n.PrevReplicas = want, rec.Replicas
 				return n
 			}
 		},
 		"settled before the change is committed": func(r *rules) {
 			r.settle = func(rec *Record, _ bool) *Record {
-				if len(rec.Prev) == 0 {
+				if len(rec.PrevReplicas) == 0 {
 					return nil
 				}
-				return Settle(rec)
+				return SettleChange(rec)
 			}
 		},
 		"forgotten without a stub": func(r *rules) {
-			r.leave = func(s Slot, _ *Record) Slot { return Slot{Promised: s.Promised} }
+			r.leave = func(s Acceptor, _ *Record) Acceptor { return Acceptor{Promised: s.Promised} }
 		},
 		"stub before the settled record is committed": func(r *rules) { r.early = true },
 		"first record found adopted": func(r *rules) {
@@ -97,13 +97,13 @@ func TestMutants(t *testing.T) {
 			}
 		},
 		"taken over with counter one": func(r *rules) {
-			r.campaign = func(s Slot, self placement.MemberID) (Slot, Epoch) {
+			r.campaign = func(s Acceptor, self placement.MemberID) (Acceptor, Epoch) {
 				s.Promised = Epoch{s.Promised.Counter + 1, self}
 				return s, s.Promised
 			}
 		},
 		"unknown said though not all could be asked": func(r *rules) {
-			r.nothing = func(s State) bool { return s != Fenced }
+			r.nothing = func(s TakeoverState) bool { return s != Fenced }
 		},
 		"suspicion for death":                    func(r *rules) { r.suspicion = true },
 		"death learnt while answers are awaited": func(r *rules) { r.late = true },
@@ -125,16 +125,16 @@ func TestMutants(t *testing.T) {
 // TestWhyAChangeIsSettled: one member is replaced, then another ends. With the
 // second write the journey is still there.
 func TestWhyAChangeIsSettled(t *testing.T) {
-	joint := Change(&Record{Epoch: First("a"), Seq: 1, Replicas: Set{"a", "b", "c"}, Body: []byte("x")}, Set{"a", "b", "d"})
-	living := Set{"a", "b", "d"} // c has ended
-	if !Quorum(joint, living.Has, nil) {
+	joint := BeginChange(&Record{Epoch: InitialEpoch("a"), Seq: 1, Replicas: ReplicaSet{"a", "b", "c"}, Body: []byte("x")}, ReplicaSet{"a", "b", "d"})
+	living := ReplicaSet{"a", "b", "d"} // c has ended
+	if !IsQuorum(joint, living.Has, nil) {
 		t.Fatal("the change cannot be committed")
 	}
-	living = Set{"a", "d"} // and now b
-	if Quorum(joint, living.Has, nil) {
+	living = ReplicaSet{"a", "d"} // and now b
+	if IsQuorum(joint, living.Has, nil) {
 		t.Error("before the second write it would be available: the write is not needed")
 	}
-	if !Quorum(Settle(joint), living.Has, nil) {
+	if !IsQuorum(SettleChange(joint), living.Has, nil) {
 		t.Error("after the second write it is not available")
 	}
 }

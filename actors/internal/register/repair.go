@@ -2,82 +2,88 @@ package register
 
 import "sojourn/cluster/placement"
 
-// Standing is how a member stands in the view of whoever asks.
-type Standing uint8
+// MemberStatus is the state of a cluster member, as the local member currently sees it.
+type MemberStatus uint8
 
-// The standings of a member.
+// The member statuses, from least to most available. chooseRepairer depends on this order.
 const (
-	// Absent members are not in the view; they may come back.
-	Absent Standing = iota
-	// Dead members never come back.
-	Dead
-	// Leaving members are in the view and drain.
-	Leaving
-	// Present members are in the view and stay.
-	Present
+	// Unreachable members are missing from the membership view, but may come back.
+	Unreachable MemberStatus = iota
+	// Terminated members are known to have exited, and never come back.
+	Terminated
+	// Draining members are reachable, but are moving their logins away before they shut down.
+	Draining
+	// Alive members are reachable and are not shutting down.
+	Alive
 )
 
-// Repair says whether self is to write r again, with Change(r, want) or, if r
-// is amid a change, by committing it and Settle. want is the set that the
-// journey would get if it began now.
+// ShouldRepair reports whether the login with record r needs a new replica set (see NeedsRepair)
+// and the member self is responsible for writing it. target is the set that the login would get if
+// it started now.
 //
-// It is so when r is amid a change; when a replica is leaving or dead; when
-// one is absent and want has another in its place (a set is not made smaller
-// for a member that may come back: of three, any two suffice, of two both are
-// needed); or when the set is smaller than want. A set whose members are all
-// present stays, whatever the ranks: a newcomer takes a journey over when it
-// is asked for it.
-//
-// Who writes is r's leader, as long as it is in the view, else the first
-// replica that is present, by rank, or leaving if none is. Members that have
-// different records or views may both act: that costs a round and is safe.
-func Repair(r *Record, self placement.MemberID, standing func(placement.MemberID) Standing, want Set) bool {
-	return r != nil && !r.Stub() && repairer(r, standing) == self && wanting(r, standing, want)
+// The responsible member calls BeginChange or, if a change is in progress, commits r and calls
+// SettleChange. Members with different records or views may both act, which is safe and costs one
+// extra round.
+func ShouldRepair(r *Record, self placement.MemberID, statusOf func(placement.MemberID) MemberStatus, target ReplicaSet) bool {
+	return r != nil && !r.IsStub() && chooseRepairer(r, statusOf) == self && needsNewSet(r, statusOf, target)
 }
 
-// Wanting says whether r is to be written again, whoever's turn it is.
-func Wanting(r *Record, standing func(placement.MemberID) Standing, want Set) bool {
-	return r != nil && !r.Stub() && wanting(r, standing, want)
+// NeedsRepair reports whether the login with record r needs a new replica set, regardless of which
+// member should write it. target is the set that the login would get if it started now. Stubs are
+// never repaired.
+func NeedsRepair(r *Record, statusOf func(placement.MemberID) MemberStatus, target ReplicaSet) bool {
+	return r != nil && !r.IsStub() && needsNewSet(r, statusOf, target)
 }
 
-func wanting(r *Record, standing func(placement.MemberID) Standing, want Set) bool {
-	if len(r.Prev) > 0 {
+// needsNewSet reports whether the replica set of r must be rewritten, which is the case if:
+//   - a change of the set is unfinished;
+//   - a replica is draining or has terminated;
+//   - a replica is unreachable and target has a replacement for it; or
+//   - the set is smaller than target.
+//
+// A set does not shrink for a member that may come back, because a majority is two members in a set
+// of three and in a set of two. A set whose members are all alive stays even if a new member ranks
+// higher. The new member takes the login over when it receives a request for it.
+func needsNewSet(r *Record, statusOf func(placement.MemberID) MemberStatus, target ReplicaSet) bool {
+	if len(r.PrevReplicas) > 0 {
 		return true
 	}
-	if len(want) == 0 {
+	if len(target) == 0 {
 		return false
 	}
-	fresh := 0
-	for _, m := range want {
+	replacements := 0
+	for _, m := range target {
 		if !r.Replicas.Has(m) {
-			fresh++
+			replacements++
 		}
 	}
 	for _, m := range r.Replicas {
-		if want.Has(m) {
+		if target.Has(m) {
 			continue
 		}
-		switch standing(m) {
-		case Leaving, Dead:
+		switch statusOf(m) {
+		case Draining, Terminated:
 			return true
-		case Absent:
-			if fresh > 0 {
+		case Unreachable:
+			if replacements > 0 {
 				return true
 			}
-		case Present:
+		case Alive:
 		}
 	}
-	return len(want) > len(r.Replicas)
+	return len(target) > len(r.Replicas)
 }
 
-// repairer is who writes r again; empty if nobody is there to do it.
-func repairer(r *Record, standing func(placement.MemberID) Standing) placement.MemberID {
-	if leader := r.Epoch.Member; standing(leader) >= Leaving {
+// chooseRepairer returns the member that should give the record a new replica set: its leader if
+// reachable, otherwise the first alive replica, otherwise the first draining one. It returns "" if
+// none is reachable.
+func chooseRepairer(r *Record, statusOf func(placement.MemberID) MemberStatus) placement.MemberID {
+	if leader := r.Epoch.Member; statusOf(leader) >= Draining {
 		return leader
 	}
-	for _, least := range []Standing{Present, Leaving} {
+	for _, status := range []MemberStatus{Alive, Draining} {
 		for _, m := range r.Members() {
-			if standing(m) == least {
+			if statusOf(m) == status {
 				return m
 			}
 		}

@@ -2,144 +2,149 @@ package register
 
 import "sojourn/cluster/placement"
 
-// Takeover is one member's way to lead a journey under a new epoch. It does
-// nothing itself: Ask says whom to send Promise to, Heard and Failed take what
-// came of it, Outcome says where it stands. It is used for one epoch and by
-// one goroutine.
+// Takeover is the proposer's side of Paxos phase 1, by which a member becomes the leader of a
+// login. It sends nothing itself: NextTargets returns the members that need a prepare request,
+// AddResponse and AddFailure record the results, and Outcome reports the state. A Takeover serves
+// one epoch and is not safe for concurrent use.
 type Takeover struct {
 	self  placement.MemberID
 	epoch Epoch
-	// first is the set that may begin the journey, candidates are all that may
-	// know where it is. Either may be empty.
-	first, candidates Set
-	dead              func(placement.MemberID) bool
-	// judged is what dead said of each member when it first mattered.
-	judged map[placement.MemberID]bool
+	// initial is the replica set named in the login's first page. candidates lists all members that
+	// might hold a record of the login. Either may be empty.
+	initial, candidates ReplicaSet
+	terminated          func(placement.MemberID) bool
+	// terminatedCache stores the first result of the terminated function for each member, so that
+	// the result cannot change during the takeover.
+	terminatedCache map[placement.MemberID]bool
 
-	asked, granted, failed Set
-	newest                 *Record
-	fence                  Epoch
+	contacted, promised, failed ReplicaSet
+	newest                      *Record
+	higherEpoch                 Epoch
 }
 
-// State is where a take-over stands.
-type State uint8
+// TakeoverState is the progress or result of a Takeover.
+type TakeoverState uint8
 
-// The states of a take-over. All but Asking are final, but that an answer
-// which comes late can still turn Unavailable into another.
+// The states of a takeover. All except Pending are final, but a late response can still change
+// Unavailable to another state.
 const (
-	// Asking: somebody is still to be asked or to be heard.
-	Asking State = iota
-	// Adopt: no older epoch can commit any more, and Outcome.Record is the
-	// journey as it stands. It must be written under the new epoch and
-	// committed before anything is said of it, for it may not have been.
+	// Pending means that some acceptors have not been contacted or have not responded yet.
+	Pending TakeoverState = iota
+	// Adopt means that a quorum has promised, so no lower epoch can commit any more. Outcome.Record
+	// is the login's newest record. It may be uncommitted, so the new leader must commit it under
+	// the new epoch before replying to a client.
 	Adopt
-	// Fenced: a member has promised Outcome.Epoch, which is newer. Another
-	// try takes an epoch after that.
+	// Fenced means that an acceptor has promised the higher epoch in Outcome.Epoch. A retry needs
+	// an even higher epoch.
 	Fenced
-	// Unavailable: too few can be asked. It may be otherwise later.
+	// Unavailable means that too few acceptors are reachable to form a quorum. A later attempt may
+	// succeed.
 	Unavailable
-	// Nothing: all candidates that are not certainly dead have answered, and
-	// none knows the journey.
-	Nothing
+	// NotFound means that every candidate member has responded or has terminated, and none has a
+	// record of the login.
+	NotFound
 )
 
-// Outcome is what a Takeover has come to.
+// Outcome is the current result of a Takeover.
 type Outcome struct {
-	State State
-	// Record is what to adopt, with its body; nil means that the journey is as
-	// it was when it was begun (the implicit record), held by Set.
+	State TakeoverState
+	// Record is the record that the new leader must adopt, with its body. In the state Adopt, nil
+	// means that the login has no record yet and Set is its initial replica set.
 	Record *Record
-	Set    Set
+	Set    ReplicaSet
 	Epoch  Epoch
 }
 
-// NewTakeover asks for a journey of which self has a record, or knows the set
-// that may begin it. epoch is what Slot.Campaign gave. first is the set in
-// the journey's trace; it may be nil if self has a record, even a stub. dead is
-// as in Quorum, and asked of a member once.
-func NewTakeover(self placement.MemberID, epoch Epoch, first Set, dead func(placement.MemberID) bool) *Takeover {
-	return &Takeover{self: self, epoch: epoch, first: first, dead: dead, judged: map[placement.MemberID]bool{}}
+// NewTakeover starts Paxos phase 1 for the member self, with an epoch from
+// Acceptor.PromiseNextEpoch. initial is the replica set named in the login's first page, and may be
+// nil if self holds a record or a stub. terminated reports whether a member is known to have exited
+// (see IsQuorum), and is called at most once per member.
+func NewTakeover(self placement.MemberID, epoch Epoch, initial ReplicaSet, terminated func(placement.MemberID) bool) *Takeover {
+	return &Takeover{self: self, epoch: epoch, initial: initial, terminated: terminated, terminatedCache: map[placement.MemberID]bool{}}
 }
 
-// Epoch is the one that is asked for.
+// Epoch returns the Paxos ballot that the acceptors are asked to promise.
 func (t *Takeover) Epoch() Epoch { return t.epoch }
 
-// Widen has all candidates asked, beside those that the take-over comes to by
-// itself. It goes on where it was Unavailable: the sets that self knew may be
-// old, and gone, while the journey lives on with others.
-func (t *Takeover) Widen(candidates Set) { t.candidates = candidates }
+// SetCandidates extends the takeover to the given members, in addition to the known replicas. Use
+// it after the outcome Unavailable: the locally known replicas may be outdated and gone, while
+// other members now hold the login.
+func (t *Takeover) SetCandidates(candidates ReplicaSet) { t.candidates = candidates }
 
-// Ask returns the members that are to be asked now and were not yet. Self is
-// among them unless its own slot was heard before, replica or not: its promise
-// is needed too. What is heard may name members that nobody had thought of, so
-// Ask is called again after each answer.
-func (t *Takeover) Ask() []placement.MemberID {
-	var ask []placement.MemberID
-	t.each(func(m placement.MemberID) {
-		if !t.asked.Has(m) && !t.granted.Has(m) && !t.isDead(m) {
-			t.asked = append(t.asked, m)
-			ask = append(ask, m)
+// NextTargets returns the members that still need a prepare request, and marks them as contacted.
+// The local member must promise too, even if it is not a replica, so it is included until its
+// response is recorded. Call NextTargets again after each response, because a reported record may
+// name further replicas.
+func (t *Takeover) NextTargets() []placement.MemberID {
+	var targets []placement.MemberID
+	t.forEachTarget(func(m placement.MemberID) {
+		if !t.contacted.Has(m) && !t.promised.Has(m) && !t.isTerminated(m) {
+			t.contacted = append(t.contacted, m)
+			targets = append(targets, m)
 		}
 	})
-	return ask
+	return targets
 }
 
-// each calls f for all who matter as of now, some perhaps twice.
-func (t *Takeover) each(f func(placement.MemberID)) {
-	f(t.self)
-	known := t.first
+// forEachTarget calls visit for the local member, the newest known replica set and all candidates.
+// A member may be visited more than once.
+func (t *Takeover) forEachTarget(visit func(placement.MemberID)) {
+	visit(t.self)
+	replicas := t.initial
 	if t.newest != nil {
-		known = t.newest.Members()
+		replicas = t.newest.Members()
 	}
-	for _, m := range known {
-		f(m)
+	for _, m := range replicas {
+		visit(m)
 	}
 	for _, m := range t.candidates {
-		f(m)
+		visit(m)
 	}
 }
 
-func (t *Takeover) isDead(m placement.MemberID) bool {
-	dead, ok := t.judged[m]
+// isTerminated reports whether the member m was known to have exited when this takeover first
+// checked it.
+func (t *Takeover) isTerminated(m placement.MemberID) bool {
+	terminated, ok := t.terminatedCache[m]
 	if !ok {
-		dead = t.dead != nil && t.dead(m)
-		t.judged[m] = dead
+		terminated = t.terminated != nil && t.terminated(m)
+		t.terminatedCache[m] = terminated
 	}
-	return dead
+	return terminated
 }
 
-// Heard takes m's answer. One to another epoch is not regarded.
-func (t *Takeover) Heard(m placement.MemberID, p Promised) {
-	if !p.OK {
-		if p.Epoch.Compare(t.epoch) > 0 && p.Epoch.Compare(t.fence) > 0 {
-			t.fence = p.Epoch
+// AddResponse records the response of the acceptor m to the prepare request. It ignores duplicates
+// and promises for another epoch.
+func (t *Takeover) AddResponse(m placement.MemberID, resp PromiseResponse) {
+	if !resp.OK {
+		if resp.Epoch.Compare(t.epoch) > 0 && resp.Epoch.Compare(t.higherEpoch) > 0 {
+			t.higherEpoch = resp.Epoch
 		}
 		return
 	}
-	if p.Epoch != t.epoch || t.granted.Has(m) {
+	if resp.Epoch != t.epoch || t.promised.Has(m) {
 		return
 	}
-	t.granted = append(t.granted, m)
-	if p.Record != nil && newer(p.Record, t.newest) {
-		t.newest = p.Record
+	t.promised = append(t.promised, m)
+	if resp.Record != nil && supersedes(resp.Record, t.newest) {
+		t.newest = resp.Record
 	}
 }
 
-// Failed says that no answer of m is to be expected. If one comes after all,
-// it counts.
-func (t *Takeover) Failed(m placement.MemberID) {
+// AddFailure records that the acceptor m is not expected to respond. A late response still counts.
+func (t *Takeover) AddFailure(m placement.MemberID) {
 	if !t.failed.Has(m) {
 		t.failed = append(t.failed, m)
 	}
 }
 
-// Outcome says where the take-over stands.
+// Outcome returns the state of the takeover, based on the responses so far.
 func (t *Takeover) Outcome() Outcome {
 	switch {
-	case !t.fence.IsZero():
-		return Outcome{State: Fenced, Epoch: t.fence}
-	case t.granted.Has(t.self) && t.decided():
-		o := Outcome{State: Adopt, Record: t.newest, Set: t.first, Epoch: t.epoch}
+	case !t.higherEpoch.IsZero():
+		return Outcome{State: Fenced, Epoch: t.higherEpoch}
+	case t.promised.Has(t.self) && t.hasQuorum():
+		o := Outcome{State: Adopt, Record: t.newest, Set: t.initial, Epoch: t.epoch}
 		if t.newest != nil {
 			o.Set = t.newest.Replicas
 		}
@@ -148,45 +153,44 @@ func (t *Takeover) Outcome() Outcome {
 	waiting, missing := false, false
 	count := func(m placement.MemberID) {
 		switch {
-		case t.granted.Has(m) || t.isDead(m):
+		case t.promised.Has(m) || t.isTerminated(m):
 		case t.failed.Has(m):
 			missing = true
 		default:
 			waiting = true
 		}
 	}
-	t.each(count)
-	for _, m := range t.asked { // an answer may name a set that is not known yet
+	t.forEachTarget(count)
+	for _, m := range t.contacted { // a late response may name a replica set that is still unknown
 		count(m)
 	}
 	switch {
 	case waiting:
-		return Outcome{State: Asking}
+		return Outcome{State: Pending}
 	case len(t.candidates) > 0 && t.newest == nil && !missing:
-		return Outcome{State: Nothing}
+		return Outcome{State: NotFound}
 	}
 	return Outcome{State: Unavailable}
 }
 
-// Known is the newest record that was heard of, nil for none, and whether all
-// who are not certainly dead have promised: those that the take-over came to by
-// itself, and the candidates that it was widened to.
-func (t *Takeover) Known() (newest *Record, all bool) {
-	all = len(t.candidates) > 0
-	count := func(m placement.MemberID) { all = all && (t.granted.Has(m) || t.isDead(m)) }
-	t.each(count)
-	for _, m := range t.asked {
+// Newest returns the newest record that any acceptor has reported, or nil. allPromised is true if
+// SetCandidates was called and every replica and candidate has promised or has terminated.
+func (t *Takeover) Newest() (newest *Record, allPromised bool) {
+	allPromised = len(t.candidates) > 0
+	count := func(m placement.MemberID) { allPromised = allPromised && (t.promised.Has(m) || t.isTerminated(m)) }
+	t.forEachTarget(count)
+	for _, m := range t.contacted {
 		count(m)
 	}
-	return t.newest, all
+	return t.newest, allPromised
 }
 
-// decided says that enough have promised. Who has left a set holds a stub that
-// was written when the set after it had the body committed: a majority of that
-// one knows the body or something newer, so a stub is never the last word.
-func (t *Takeover) decided() bool {
+// hasQuorum reports whether a quorum of the newest record's replicas has promised, or of the
+// initial set if there is no record. A stub is never enough, because a majority of the set that it
+// names holds the body or a newer record.
+func (t *Takeover) hasQuorum() bool {
 	if t.newest != nil {
-		return !t.newest.Stub() && Quorum(t.newest, t.granted.Has, t.isDead)
+		return !t.newest.IsStub() && IsQuorum(t.newest, t.promised.Has, t.isTerminated)
 	}
-	return t.first.majority(t.first.marked(t.granted.Has), t.first.marked(t.isDead))
+	return t.initial.hasMajority(t.initial.maskOf(t.promised.Has), t.initial.maskOf(t.isTerminated))
 }

@@ -11,14 +11,14 @@ import (
 
 // rules are what the members of a walk go by. A mutant has one of them broken.
 type rules struct {
-	campaign func(Slot, placement.MemberID) (Slot, Epoch)
-	accept   func(Slot, *Record) (Slot, Accepted)
-	change   func(*Record, Set) *Record
-	settle   func(*Record, bool) *Record // nil: not now
-	leave    func(Slot, *Record) Slot    // a stub has come
+	campaign func(Acceptor, placement.MemberID) (Acceptor, Epoch)
+	accept   func(Acceptor, *Record) (Acceptor, AcceptResponse)
+	change   func(*Record, ReplicaSet) *Record
+	settle   func(*Record, bool) *Record      // nil: not now
+	leave    func(Acceptor, *Record) Acceptor // a stub has come
 	adopt    func(Outcome, []*Record) *Record
 	// nothing says whether a search that ended so says that there is none.
-	nothing   func(State) bool
+	nothing   func(TakeoverState) bool
 	early     bool // stubs are told before the settled record is committed
 	suspicion bool // who is suspected counts as dead
 	late      bool // a death that is learnt counts for what was asked before
@@ -26,39 +26,39 @@ type rules struct {
 
 func sound() rules {
 	return rules{
-		campaign: func(s Slot, self placement.MemberID) (Slot, Epoch) { return s.Campaign(self) },
-		accept:   Slot.Accept,
-		change:   Change,
+		campaign: func(s Acceptor, self placement.MemberID) (Acceptor, Epoch) { return s.PromiseNextEpoch(self) },
+		accept:   Acceptor.Accept,
+		change:   BeginChange,
 		settle: func(r *Record, committed bool) *Record {
-			if !committed || len(r.Prev) == 0 {
+			if !committed || len(r.PrevReplicas) == 0 {
 				return nil
 			}
-			return Settle(r)
+			return SettleChange(r)
 		},
-		leave: func(s Slot, stub *Record) Slot {
+		leave: func(s Acceptor, stub *Record) Acceptor {
 			s, _ = s.Accept(stub)
 			return s
 		},
 		adopt:   func(o Outcome, _ []*Record) *Record { return o.Record },
-		nothing: func(s State) bool { return s == Nothing },
+		nothing: func(s TakeoverState) bool { return s == NotFound },
 	}
 }
 
 // process is one member: its slot, and what it is about.
 type process struct {
 	id    placement.MemberID
-	slot  Slot
+	slot  Acceptor
 	ended bool
 	// knows and suspects are the members that it takes for dead.
-	knows, suspects Set
+	knows, suspects ReplicaSet
 
 	take  *Takeover
 	heard []*Record // of take, with bodies, as they came
 	// holders had a record when take began to ask them all.
 	holders  []placement.MemberID
 	search   bool
-	round    *Round
-	accepted Set // those that round has heard
+	round    *AcceptRound
+	accepted ReplicaSet // those that round has heard
 }
 
 // message is a call on its way or the answer to one.
@@ -67,12 +67,12 @@ type message struct {
 	// The call: a promise for take, or a record for round; round is nil for a
 	// stub, which nobody waits for.
 	take   *Takeover
-	round  *Round
+	round  *AcceptRound
 	record *Record
 	// The answer, if answer is set.
 	answer   bool
-	promised Promised
-	accepted Accepted
+	promised PromiseResponse
+	accepted AcceptResponse
 }
 
 // walk is one history of a journey among members. Everything that is not fixed
@@ -81,7 +81,7 @@ type walk struct {
 	pick  func(n int) int
 	rules rules
 	all   []*process
-	trace Set
+	trace ReplicaSet
 	net   []*message
 	nonce int
 	quiet bool // nothing ends any more
@@ -98,12 +98,12 @@ type walk struct {
 // acceptances of a record: by each member, and who had ended by then.
 type acceptances struct {
 	record *Record
-	by     map[placement.MemberID]Set
+	by     map[placement.MemberID]ReplicaSet
 	chosen bool
 }
 
 // decided is the rule of majorities and pairs, in the plainest words.
-func (a *acceptances) decided(set Set) bool {
+func (a *acceptances) decided(set ReplicaSet) bool {
 	n := 0
 	for _, m := range set {
 		if _, ok := a.by[m]; ok {
@@ -206,10 +206,10 @@ func (w *walk) lost(m *message) {
 	switch {
 	case w.pick(2) == 0 || caller.ended:
 	case m.take != nil && caller.take == m.take:
-		m.take.Failed(callee.id)
+		m.take.AddFailure(callee.id)
 		w.proceed(caller)
 	case m.round != nil:
-		m.round.Failed(callee.id)
+		m.round.AddFailure(callee.id)
 	}
 }
 
@@ -224,14 +224,14 @@ func (w *walk) receive(m *message) {
 		}
 	case m.answer:
 		if p.round == m.round {
-			m.round.Heard(m.from.id, m.accepted)
+			m.round.AddResponse(m.from.id, m.accepted)
 			if m.accepted.OK {
 				p.accepted = append(p.accepted, m.from.id)
 			}
 			w.observe(p)
 		}
 	case m.take != nil:
-		var back Promised
+		var back PromiseResponse
 		p.slot, back = p.slot.Promise(m.take.Epoch())
 		w.net = append(w.net, &message{from: p, to: m.from, take: m.take, answer: true, promised: back})
 	case m.round == nil:
@@ -243,8 +243,8 @@ func (w *walk) receive(m *message) {
 	}
 }
 
-func (w *walk) accept(p *process, r *Record) Accepted {
-	var back Accepted
+func (w *walk) accept(p *process, r *Record) AcceptResponse {
+	var back AcceptResponse
 	p.slot, back = w.rules.accept(p.slot, r)
 	if back.OK {
 		w.wrote(p, r)
@@ -257,13 +257,13 @@ func (w *walk) wrote(p *process, r *Record) {
 	at := slices.IndexFunc(w.written, func(a *acceptances) bool { return a.record.Compare(r) == 0 })
 	if at < 0 {
 		at = len(w.written)
-		w.written = append(w.written, &acceptances{record: r, by: map[placement.MemberID]Set{}})
+		w.written = append(w.written, &acceptances{record: r, by: map[placement.MemberID]ReplicaSet{}})
 	}
 	a := w.written[at]
 	if !bytes.Equal(a.record.Body, r.Body) {
 		w.fail("two records of epoch %v, number %d", r.Epoch, r.Seq)
 	}
-	a.by[p.id] = Set{}
+	a.by[p.id] = ReplicaSet{}
 	for _, x := range w.all {
 		if x.ended {
 			a.by[p.id] = append(a.by[p.id], x.id)
@@ -277,7 +277,7 @@ func (w *walk) wrote(p *process, r *Record) {
 // later epoch has gone on from it.
 func (w *walk) judge() {
 	for _, a := range w.written {
-		if a.chosen || !a.decided(a.record.Replicas) || len(a.record.Prev) > 0 && !a.decided(a.record.Prev) {
+		if a.chosen || !a.decided(a.record.Replicas) || len(a.record.PrevReplicas) > 0 && !a.decided(a.record.PrevReplicas) {
 			continue
 		}
 		a.chosen = true
@@ -348,14 +348,14 @@ func (w *walk) calm() {
 	alive := func(m placement.MemberID) bool { return !w.ended(m) }
 	var newest *Record
 	for _, m := range living {
-		if s := w.find(m).slot; s.Record != nil && newer(s.Record, newest) {
+		if s := w.find(m).slot; s.Record != nil && supersedes(s.Record, newest) {
 			newest = s.Record
 		}
 	}
-	possible := w.trace.majority(w.trace.marked(alive), w.trace.marked(w.ended))
+	possible := w.trace.hasMajority(w.trace.maskOf(alive), w.trace.maskOf(w.ended))
 	if newest != nil {
-		possible = Quorum(newest, alive, w.ended)
-		if possible && newest.Stub() {
+		possible = IsQuorum(newest, alive, w.ended)
+		if possible && newest.IsStub() {
 			w.fail("all that is left of the journey is %v", newest)
 		}
 	}
@@ -364,7 +364,7 @@ func (w *walk) calm() {
 	switch {
 	case possible != (o.State == Adopt):
 		w.fail("%s ends in state %d, newest %v, living %v", p.id, o.State, newest, living)
-	case o.State == Nothing && newest != nil:
+	case o.State == NotFound && newest != nil:
 		w.fail("nothing was found, but there is %v", newest)
 	case o.State == Adopt:
 		w.adopted(p, o)
@@ -384,19 +384,19 @@ func (w *walk) inPeace(p *process) (*Takeover, Outcome) {
 	var seen Epoch
 	for {
 		var e Epoch
-		p.slot, e = p.slot.Campaign(p.id, seen)
+		p.slot, e = p.slot.PromiseNextEpoch(p.id, seen)
 		t := NewTakeover(p.id, e, w.trace, w.dead(p))
-		t.Widen(w.living())
-		for ask := t.Ask(); len(ask) > 0 && t.Outcome().State == Asking; ask = t.Ask() {
+		t.SetCandidates(w.living())
+		for ask := t.NextTargets(); len(ask) > 0 && t.Outcome().State == Pending; ask = t.NextTargets() {
 			for _, m := range ask {
 				x := w.find(m)
 				if x.ended {
-					t.Failed(m)
+					t.AddFailure(m)
 					continue
 				}
-				var got Promised
+				var got PromiseResponse
 				x.slot, got = x.slot.Promise(e)
-				t.Heard(m, got)
+				t.AddResponse(m, got)
 			}
 		}
 		o := t.Outcome()

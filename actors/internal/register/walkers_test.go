@@ -21,11 +21,11 @@ func (w *walk) campaign(p *process) {
 		p.take = NewTakeover(p.id, e, w.trace, w.dead(p))
 	}
 	w.note("%s takes over as %d (search %v)", p.id, e.Counter, p.search)
-	w.promised(p, p, Promised{OK: true, Epoch: e, Record: p.slot.Record})
+	w.promised(p, p, PromiseResponse{OK: true, Epoch: e, Record: p.slot.Record})
 }
 
-func (w *walk) living() Set {
-	var s Set
+func (w *walk) living() ReplicaSet {
+	var s ReplicaSet
 	for _, p := range w.all {
 		if !p.ended {
 			s = append(s, p.id)
@@ -34,29 +34,29 @@ func (w *walk) living() Set {
 	return s
 }
 
-func (w *walk) promised(p, from *process, got Promised) {
-	if got.Record != nil && !got.Record.Stub() && got.OK {
+func (w *walk) promised(p, from *process, got PromiseResponse) {
+	if got.Record != nil && !got.Record.IsStub() && got.OK {
 		p.heard = append(p.heard, got.Record)
 	}
-	p.take.Heard(from.id, got)
+	p.take.AddResponse(from.id, got)
 	w.proceed(p)
 }
 
 // proceed asks whom p's take-over wants asked, and ends it if it is at its end.
 func (w *walk) proceed(p *process) {
-	for _, m := range p.take.Ask() {
+	for _, m := range p.take.NextTargets() {
 		w.net = append(w.net, &message{from: p, to: w.find(m), take: p.take})
 	}
 	o := p.take.Outcome()
 	switch {
-	case o.State == Asking:
+	case o.State == Pending:
 		return
 	case o.State == Adopt:
 		w.adopted(p, o)
 		return
 	case o.State == Unavailable && !p.search && w.pick(2) == 0:
 		p.search = true
-		p.take.Widen(w.living())
+		p.take.SetCandidates(w.living())
 		w.proceed(p)
 		return
 	case p.search && w.rules.nothing(o.State):
@@ -74,7 +74,7 @@ func (w *walk) adopted(p *process, o Outcome) {
 	p.take = nil
 	var r *Record
 	if found == nil {
-		r = Begin(o.Epoch, o.Set, w.want())
+		r = FirstRecord(o.Epoch, o.Set, w.want())
 		r.Body = w.more(p, nil)
 		w.note("%s begins with %s", p.id, r.Body)
 		found = &Record{}
@@ -102,8 +102,8 @@ func (w *walk) more(p *process, body []byte) []byte {
 }
 
 // want is a set for the journey: of any one, two or three, or five.
-func (w *walk) want() Set {
-	from, all := Set{}, !w.quiet && w.pick(8) == 0
+func (w *walk) want() ReplicaSet {
+	from, all := ReplicaSet{}, !w.quiet && w.pick(8) == 0
 	for _, p := range w.all {
 		if all || !p.ended {
 			from = append(from, p.id)
@@ -113,7 +113,7 @@ func (w *walk) want() Set {
 		return w.trace
 	}
 	at, n := w.pick(len(from)), []int{3, 2, 3, 2, 1, 5}[w.pick(6)]
-	var s Set
+	var s ReplicaSet
 	for i := range min(n, len(from)) {
 		s = append(s, from[(at+i)%len(from)])
 	}
@@ -124,12 +124,12 @@ func (w *walk) begin(p *process) {
 	if p.id != w.trace[0] {
 		return
 	}
-	slot, e, ok := p.slot.Begin(p.id)
+	slot, e, ok := p.slot.PromiseInitialEpoch(p.id)
 	if !ok {
 		return
 	}
 	p.slot = slot
-	r := Begin(e, w.trace, w.want())
+	r := FirstRecord(e, w.trace, w.want())
 	r.Body = w.more(p, nil)
 	w.note("%s begins at once with %s", p.id, r.Body)
 	w.propose(p, r)
@@ -146,10 +146,10 @@ func (w *walk) propose(p *process, r *Record) {
 	w.send(p, r, own)
 }
 
-func (w *walk) send(p *process, r *Record, own Accepted) {
-	n := NewRound(r, w.dead(p))
-	p.round, p.accepted = &n, Set{p.id}
-	n.Heard(p.id, own)
+func (w *walk) send(p *process, r *Record, own AcceptResponse) {
+	n := NewAcceptRound(r, w.dead(p))
+	p.round, p.accepted = &n, ReplicaSet{p.id}
+	n.AddResponse(p.id, own)
 	for _, m := range r.Members() {
 		if m != p.id {
 			w.net = append(w.net, &message{from: p, to: w.find(m), round: p.round, record: r})
@@ -173,7 +173,7 @@ func (w *walk) observe(p *process) {
 // lead has a leader write its record again, if it is not sure of it, or the
 // next, or what ends a change.
 func (w *walk) lead(p *process) {
-	if !p.slot.Leads(p.id) || p.take != nil {
+	if !p.slot.IsLeader(p.id) || p.take != nil {
 		return
 	}
 	r := p.slot.Record
@@ -189,7 +189,7 @@ func (w *walk) lead(p *process) {
 	switch choice := w.pick(8); {
 	case choice == 0 && !sure:
 		w.send(p, r, w.accept(p, r))
-	case choice < 4 && sure && len(r.Prev) == 0:
+	case choice < 4 && sure && len(r.PrevReplicas) == 0:
 		w.tell(p, r)
 	case sure || choice == 1: // a leader may go on before it is sure
 		next := r.Next(r.Epoch)
@@ -209,14 +209,14 @@ func (w *walk) tell(p *process, r *Record) {
 }
 
 func (w *walk) change(p *process) {
-	if !p.slot.Leads(p.id) || p.take != nil {
+	if !p.slot.IsLeader(p.id) || p.take != nil {
 		return
 	}
 	next := w.rules.change(p.slot.Record, w.want())
 	if w.pick(2) == 0 {
 		next.Body = w.more(p, p.slot.Record.Body)
 	}
-	w.note("%s moves it from %v to %v (with %s)", p.id, next.Prev, next.Replicas, next.Body)
+	w.note("%s moves it from %v to %v (with %s)", p.id, next.PrevReplicas, next.Replicas, next.Body)
 	w.propose(p, next)
 }
 
@@ -227,9 +227,9 @@ func (w *walk) learn(p *process) {
 		p.knows = append(p.knows, x.id)
 	}
 	if w.rules.late && p.round != nil { // counts again, with the answers that it has
-		n := NewRound(p.round.record, w.dead(p))
+		n := NewAcceptRound(p.round.record, w.dead(p))
 		for _, m := range p.accepted {
-			n.Heard(m, Accepted{OK: true, Epoch: n.record.Epoch})
+			n.AddResponse(m, AcceptResponse{OK: true, Epoch: n.record.Epoch})
 		}
 		*p.round = n
 		w.observe(p)

@@ -6,71 +6,74 @@ import (
 	"time"
 )
 
-// deadlines gives contexts that end at a given time, or up to Grain
-// later. Those that end in the same grain are one context, so that a step costs
-// no timer and no place among the children of base.
-type deadlines struct {
-	base context.Context // ends all of them
+// deadlinePool shares contexts among callers with similar deadlines. Deadlines are rounded up to a
+// multiple of Granularity, so a login step usually needs neither its own timer nor its own child
+// context of base.
+type deadlinePool struct {
+	base context.Context // parent of all contexts in the pool
 
-	mu    sync.Mutex
-	open  map[int64]deadline // by the grain at whose end they end
-	watch func()             // runs while any is open; nil for none
-	runs  bool
+	mu              sync.Mutex
+	active          map[int64]sharedContext // keyed by the deadline, in units of Granularity since the Unix epoch
+	startWatchdog   func()                  // starts the goroutine that may cancel the contexts early; may be nil
+	watchdogRunning bool
 }
 
-type deadline struct {
+type sharedContext struct {
 	context.Context
 	cancel context.CancelCauseFunc
 }
 
-// Grain is how much later than asked a context may end.
-const Grain = 100 * time.Millisecond
+// Granularity is the maximum time by which a context from Group.ContextUntil outlives the requested
+// deadline.
+const Granularity = 100 * time.Millisecond
 
-func newDeadlines(base context.Context) *deadlines {
-	return &deadlines{base: base, open: map[int64]deadline{}}
+func newDeadlinePool(base context.Context) *deadlinePool {
+	return &deadlinePool{base: base, active: map[int64]sharedContext{}}
 }
 
-// at returns the context that ends at t.
-func (d *deadlines) at(t time.Time) context.Context {
-	grain := t.UnixNano()/int64(Grain) + 1
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if open, ok := d.open[grain]; ok {
-		return open.Context
+// contextFor returns a shared context that expires at t or up to Granularity later. It starts the
+// watchdog if one is set and is not running.
+func (p *deadlinePool) contextFor(t time.Time) context.Context {
+	bucket := t.UnixNano()/int64(Granularity) + 1
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if shared, ok := p.active[bucket]; ok {
+		return shared.Context
 	}
-	timed, release := context.WithDeadline(d.base, time.Unix(0, grain*int64(Grain)))
+	timed, release := context.WithDeadline(p.base, time.Unix(0, bucket*int64(Granularity)))
 	ctx, cancel := context.WithCancelCause(timed)
-	d.open[grain] = deadline{ctx, cancel}
+	p.active[bucket] = sharedContext{ctx, cancel}
 	context.AfterFunc(ctx, func() {
 		release()
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		if d.open[grain].Context == ctx {
-			delete(d.open, grain)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if p.active[bucket].Context == ctx {
+			delete(p.active, bucket)
 		}
 	})
-	if d.watch != nil && !d.runs {
-		d.runs = true
-		d.watch()
+	if p.startWatchdog != nil && !p.watchdogRunning {
+		p.watchdogRunning = true
+		p.startWatchdog()
 	}
 	return ctx
 }
 
-// idle reports whether none is open: then whoever watches them ends.
-func (d *deadlines) idle() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.runs = len(d.open) > 0
-	return !d.runs
+// stopWatchdogIfIdle reports whether the pool has no active context. If so, it marks the watchdog
+// as stopped, and the watchdog's goroutine must exit.
+func (p *deadlinePool) stopWatchdogIfIdle() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.watchdogRunning = len(p.active) > 0
+	return !p.watchdogRunning
 }
 
-// interrupt ends all that are open.
-func (d *deadlines) interrupt(why error) {
-	d.mu.Lock()
-	all := d.open
-	d.open = map[int64]deadline{}
-	d.mu.Unlock()
-	for _, ctx := range all {
-		ctx.cancel(why)
+// cancelAll cancels every active context in the pool with the given cause.
+func (p *deadlinePool) cancelAll(cause error) {
+	p.mu.Lock()
+	active := p.active
+	p.active = map[int64]sharedContext{}
+	p.mu.Unlock()
+	for _, ctx := range active {
+		ctx.cancel(cause)
 	}
 }

@@ -1,4 +1,5 @@
-// Package shutdown lets a member stop in order: it knows what runs, and waits for that.
+// Package shutdown tracks a member's requests and background tasks, so that a graceful shutdown can
+// cancel them and wait for them.
 package shutdown
 
 import (
@@ -7,97 +8,103 @@ import (
 	"time"
 )
 
-// Group is all that runs at a member.
+// Group tracks the requests in flight and the background tasks of one member.
 type Group struct {
-	// Base ends when Close is called.
-	Base      context.Context
+	// Ctx is canceled when Close is called.
+	Ctx       context.Context
 	cancel    context.CancelCauseFunc
-	deadlines *deadlines
-	running   sync.WaitGroup
+	deadlines *deadlinePool
+	tasks     sync.WaitGroup
 
-	// door is held for a moment by who enters; sealed says that nobody does any more.
-	door   sync.RWMutex
-	sealed bool
-	served sync.WaitGroup
+	// enterMu guards closed, so that no request can enter after Close has started to wait.
+	enterMu  sync.RWMutex
+	closed   bool
+	requests sync.WaitGroup
 }
 
-// New returns a group in which nothing runs.
+// New returns an open Group with no requests or tasks.
 func New() *Group {
 	g := &Group{}
-	g.Base, g.cancel = context.WithCancelCause(context.Background())
-	g.deadlines = newDeadlines(g.Base)
+	g.Ctx, g.cancel = context.WithCancelCause(context.Background())
+	g.deadlines = newDeadlinePool(g.Ctx)
 	return g
 }
 
-// Enter counts somebody who serves a client or another member, until Leave. It is false after
-// Close. Who has not entered, and does not run in the group, may begin nothing in it.
+// Enter registers a request in flight, which Close waits for until Leave is called. It returns
+// false after Close. After startup, only a registered request or a task of the group may start new
+// tasks.
 func (g *Group) Enter() bool {
-	g.door.RLock()
-	defer g.door.RUnlock()
-	if !g.sealed {
-		g.served.Add(1)
+	g.enterMu.RLock()
+	defer g.enterMu.RUnlock()
+	if !g.closed {
+		g.requests.Add(1)
 	}
-	return !g.sealed
+	return !g.closed
 }
 
-// Leave is described at Enter.
-func (g *Group) Leave() { g.served.Done() }
+// Leave ends a request that Enter registered.
+func (g *Group) Leave() { g.requests.Done() }
 
-// Go runs f on a goroutine, also when whoever has begun it has left.
-func (g *Group) Go(f func()) { g.running.Go(f) }
+// Go runs f in a new goroutine that Close waits for. The goroutine may outlive the request that
+// started it.
+func (g *Group) Go(f func()) { g.tasks.Go(f) }
 
-// Every has f run again and again, with a pause between, until Close.
-func (g *Group) Every(pause time.Duration, f func()) {
+// RunEvery calls f once per interval in a background goroutine, until the group is closed.
+func (g *Group) RunEvery(interval time.Duration, f func()) {
 	g.Go(func() {
-		tick := time.NewTicker(pause)
+		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
 			select {
 			case <-tick.C:
 				f()
-			case <-g.Base.Done():
+			case <-g.Ctx.Done():
 				return
 			}
 		}
 	})
 }
 
-// Begin says that something runs until End, without a goroutine of its own.
-func (g *Group) Begin() { g.running.Add(1) }
+// BeginTask registers background work that has no goroutine, such as a pending timer. Close waits
+// until EndTask is called.
+func (g *Group) BeginTask() { g.tasks.Add(1) }
 
-// End is described at Begin.
-func (g *Group) End() { g.running.Done() }
+// EndTask ends the work that BeginTask registered.
+func (g *Group) EndTask() { g.tasks.Done() }
 
-// Until returns a context that ends at t, or up to Grain later, and with Base.
-func (g *Group) Until(t time.Time) context.Context { return g.deadlines.at(t) }
+// ContextUntil returns a shared context that expires at t or up to Granularity later. Closing the
+// group also cancels it.
+func (g *Group) ContextUntil(t time.Time) context.Context { return g.deadlines.contextFor(t) }
 
-// Guard has the contexts of Until end early: while any is open, reason is asked again and
-// again, with a pause between, and an error ends those that are. It is called before Until.
-func (g *Group) Guard(pause time.Duration, reason func() error) {
-	g.deadlines.watch = func() {
+// SetWatchdog makes the group call check once per interval while any context from ContextUntil is
+// active. If check returns an error, all those contexts are canceled with that cause. Call
+// SetWatchdog before the first ContextUntil.
+func (g *Group) SetWatchdog(interval time.Duration, check func() error) {
+	g.deadlines.startWatchdog = func() {
 		g.Go(func() {
-			for Rest(g.Base, pause); g.Base.Err() == nil && !g.deadlines.idle(); Rest(g.Base, pause) {
-				if why := reason(); why != nil {
-					g.deadlines.interrupt(why)
+			for Sleep(g.Ctx, interval); g.Ctx.Err() == nil && !g.deadlines.stopWatchdogIfIdle(); Sleep(g.Ctx, interval) {
+				if cause := check(); cause != nil {
+					g.deadlines.cancelAll(cause)
 				}
 			}
 		})
 	}
 }
 
-// Close lets nobody in any more, ends Base for a reason, and waits for all that runs.
-func (g *Group) Close(why error) {
-	g.door.Lock()
-	g.sealed = true
-	g.door.Unlock()
-	g.cancel(why)
-	g.served.Wait()
-	g.running.Wait()
+// Close rejects new requests, cancels Ctx with the given cause, and waits for all requests and
+// tasks to finish.
+func (g *Group) Close(cause error) {
+	g.enterMu.Lock()
+	g.closed = true
+	g.enterMu.Unlock()
+	g.cancel(cause)
+	g.requests.Wait()
+	g.tasks.Wait()
 }
 
-// Rest waits, or less when ctx ends.
-func Rest(ctx context.Context, pause time.Duration) {
-	timer := time.NewTimer(pause)
+// Sleep waits for the duration d, or until ctx is done.
+func Sleep(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-timer.C:

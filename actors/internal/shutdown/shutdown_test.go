@@ -15,28 +15,28 @@ func TestDeadlines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		base, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		d := newDeadlines(base)
+		d := newDeadlinePool(base)
 		begun := time.Now()
-		first := d.at(begun.Add(time.Second))
-		if d.at(begun.Add(time.Second)) != first {
+		first := d.contextFor(begun.Add(time.Second))
+		if d.contextFor(begun.Add(time.Second)) != first {
 			t.Error("two steps with one deadline got two contexts")
 		}
-		later := d.at(begun.Add(2 * time.Second))
+		later := d.contextFor(begun.Add(2 * time.Second))
 		<-first.Done()
-		if took := time.Since(begun); took < time.Second || took > time.Second+Grain {
+		if took := time.Since(begun); took < time.Second || took > time.Second+Granularity {
 			t.Errorf("cut after %s, want 1s to 1.1s", took)
 		}
 		if !errors.Is(context.Cause(first), context.DeadlineExceeded) {
 			t.Errorf("cut because of %v", context.Cause(first))
 		}
 		synctest.Wait()
-		if later.Err() != nil || len(d.open) != 1 {
-			t.Errorf("a later step: %v; %d contexts open, want 1", later.Err(), len(d.open))
+		if later.Err() != nil || len(d.active) != 1 {
+			t.Errorf("a later step: %v; %d contexts open, want 1", later.Err(), len(d.active))
 		}
 		cancel()
 		synctest.Wait()
-		if later.Err() == nil || len(d.open) != 0 {
-			t.Errorf("after the end of all: %v, %d contexts open", later.Err(), len(d.open))
+		if later.Err() == nil || len(d.active) != 0 {
+			t.Errorf("after the end of all: %v, %d contexts open", later.Err(), len(d.active))
 		}
 	})
 }
@@ -50,27 +50,27 @@ func TestGuard(t *testing.T) {
 		why := errors.New("cut off")
 		var away atomic.Bool
 		var asked atomic.Int64
-		g.Guard(Grain, func() error {
+		g.SetWatchdog(Granularity, func() error {
 			if asked.Add(1); away.Load() {
 				return why
 			}
 			return nil
 		})
 		for range 2 {
-			ctx := g.Until(time.Now().Add(time.Second))
-			time.Sleep(Grain + Grain/2)
+			ctx := g.ContextUntil(time.Now().Add(time.Second))
+			time.Sleep(Granularity + Granularity/2)
 			away.Store(true)
-			time.Sleep(Grain)
+			time.Sleep(Granularity)
 			if !errors.Is(context.Cause(ctx), why) {
 				t.Errorf("ended because of %v", context.Cause(ctx))
 			}
 			away.Store(false)
-			later := g.Until(time.Now().Add(time.Second))
-			time.Sleep(time.Second - Grain)
+			later := g.ContextUntil(time.Now().Add(time.Second))
+			time.Sleep(time.Second - Granularity)
 			if later.Err() != nil {
 				t.Errorf("a later one has ended: %v", context.Cause(later))
 			}
-			time.Sleep(3 * Grain)
+			time.Sleep(3 * Granularity)
 			before := asked.Load()
 			if time.Sleep(time.Minute); asked.Load() != before {
 				t.Errorf("asked %d times while nothing was open", asked.Load()-before)

@@ -1,7 +1,6 @@
-// Package transcript plays scripts that a person can read against code under
-// test. A file is a list of blocks, parted by blank lines: commands, a line
-// "----", and what was said to them. A block without that line only says
-// something about the file. With -rewrite the files are written anew.
+// Package transcript runs data-driven tests from readable golden files. A file consists of blocks
+// that are separated by blank lines. A block holds commands, the line "----", and the expected
+// output. A block without that line is a comment. The -rewrite flag updates the expected output.
 package transcript
 
 import (
@@ -12,15 +11,17 @@ import (
 	"testing"
 )
 
-// Flag registers -rewrite. Call it once in a test package.
-func Flag() *bool { return flag.Bool("rewrite", false, "write the transcripts anew") }
+// RewriteFlag registers the -rewrite flag, which updates the golden files. Call it once per test
+// package.
+func RewriteFlag() *bool { return flag.Bool("rewrite", false, "write the transcripts anew") }
 
-// Do carries out one command and returns what is to be said to it.
-type Do func(command string) string
+// CommandFunc executes one command of a transcript and returns its output.
+type CommandFunc func(command string) string
 
-// Play runs the files of a pattern, each as a subtest with a Do of its own. It
-// reports whether all of them ran.
-func Play(t *testing.T, pattern string, rewrite bool, start func(t *testing.T) Do) (all bool) {
+// Play runs each transcript file that matches the glob pattern as a subtest, with a fresh
+// CommandFunc from newRunner. It compares the output with the file, or updates the file if rewrite
+// is true. It reports whether all files ran, which is false if -run skipped some.
+func Play(t *testing.T, pattern string, rewrite bool, newRunner func(t *testing.T) CommandFunc) (allRan bool) {
 	t.Helper()
 	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) == 0 {
@@ -34,9 +35,9 @@ func Play(t *testing.T, pattern string, rewrite bool, start func(t *testing.T) D
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := play(string(want), start(t))
+			got := renderTranscript(string(want), newRunner(t))
 			if rewrite {
-				if err := os.WriteFile(file, []byte(got), 0o644); err != nil { //nolint:gosec // test data is for all to read
+				if err := os.WriteFile(file, []byte(got), 0o644); err != nil { //nolint:gosec // test data may be world-readable
 					t.Fatal(err)
 				}
 				return
@@ -49,9 +50,11 @@ func Play(t *testing.T, pattern string, rewrite bool, start func(t *testing.T) D
 	return played == len(files)
 }
 
-func play(text string, do Do) string {
+// renderTranscript executes the commands of a transcript, and returns the transcript with the
+// actual output in place of the expected output.
+func renderTranscript(transcript string, run CommandFunc) string {
 	var out strings.Builder
-	for i, block := range strings.Split(strings.TrimRight(text, "\n"), "\n\n") {
+	for i, block := range strings.Split(strings.TrimRight(transcript, "\n"), "\n\n") {
 		if i > 0 {
 			out.WriteString("\n")
 		}
@@ -66,7 +69,7 @@ func play(text string, do Do) string {
 			if line == "" || strings.HasPrefix(line, "#") {
 				continue
 			}
-			out.WriteString(do(line))
+			out.WriteString(run(line))
 		}
 	}
 	return out.String()

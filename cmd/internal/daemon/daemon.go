@@ -240,7 +240,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, fmt.Errorf("start journeys: %w", err)
 	}
 	d.atEnd(surely(d.journeys.Close))
-	d.links.Serve(d.journeys.ServeAtOnce, d.journeys.Serve)
+	d.links.Serve(d.journeys.TryServeInline, d.journeys.Serve)
 
 	if d.metrics, err = metrics.New(d.sample); err != nil {
 		return nil, err

@@ -412,7 +412,7 @@ func (n storeNetwork) Peers() []placement.Member {
 }
 
 // Journeys is the network of the journeys.
-func (n *memberLinks) Journeys() actors.Peers { return journeyPeers{n} }
+func (n *memberLinks) Journeys() actors.Transport { return journeyPeers{n} }
 
 type journeyPeers struct{ *memberLinks }
 

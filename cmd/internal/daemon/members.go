@@ -55,7 +55,7 @@ func (m members) Members(ctx context.Context) ([]wire.ClusterMember, error) {
 			Version: said[p.ID].Version, Median: said[p.ID].Median, Flush: said[p.ID].Flush,
 		}
 		if s, ok := journeys[p.ID]; alive && ok {
-			one.Waiting, one.Outstanding = &s.Waiting, &s.Outstanding
+			one.Waiting, one.Outstanding = &s.Waiting, &s.PendingRepairs
 		}
 		if alive {
 			one.State, one.Name, one.Address, one.LastSeen = wire.MemberAlive, p.Name, p.Address, now
@@ -87,15 +87,15 @@ func diskLevel(level int) string {
 
 // survey asks the members of the view about their journeys. It lacks those that
 // do not answer within a second.
-func (m members) survey(ctx context.Context) map[placement.MemberID]actors.Survey {
+func (m members) survey(ctx context.Context) map[placement.MemberID]actors.LoginStats {
 	var (
 		mu     sync.Mutex
-		all    = map[placement.MemberID]actors.Survey{}
+		all    = map[placement.MemberID]actors.LoginStats{}
 		asking sync.WaitGroup
 	)
 	for _, p := range m.links.View().Members() {
 		asking.Go(func() {
-			if s, err := m.journeys.Survey(ctx, p.ID, ""); err == nil {
+			if s, err := m.journeys.MemberStats(ctx, p.ID, ""); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				all[p.ID] = s

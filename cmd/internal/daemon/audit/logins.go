@@ -33,7 +33,7 @@ func (t *Trail) Moved(r actors.Report) {
 	if !t.Wanted() {
 		return
 	}
-	e, level := loginOf(r.Journey, r.Realm, r.Request.TransactionID()), strconv.Itoa(r.Level)
+	e, level := loginOf(r.Journey, r.Realm, r.Request.TransactionID()), strconv.Itoa(r.AuthLevel)
 	whole := Info{Tree: r.Tree, Level: level, Address: r.Request.ClientIP}
 	if r.Resumed {
 		e.Name, e.Result, e.Entries = started, "continue", []Entry{{whole}}
@@ -60,7 +60,7 @@ func (t *Trail) Moved(r actors.Report) {
 	if r.Done.Success {
 		e.User = r.Done.Session.Principal.UniversalID
 	} else {
-		e.Result, whole.Extra = failed, &Extra{Reason: r.Done.Message, Cause: r.Why}
+		e.Result, whole.Extra = failed, &Extra{Reason: r.Done.Message, Cause: r.FailureText}
 	}
 	e.Entries = []Entry{{whole}}
 	t.tell(e)

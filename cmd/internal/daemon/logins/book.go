@@ -88,7 +88,7 @@ const (
 // Moved notes a step that was done.
 func (b *Book) Moved(r actors.Report) {
 	visits := r.Visits[:min(len(r.Visits), maxNodes)]
-	s := logbook.Step{At: r.At, Member: b.config.Member, Outcome: logbook.Waits, Reason: kept(r.Why, maxReason), Nodes: make([]logbook.Node, len(visits))}
+	s := logbook.Step{At: r.At, Member: b.config.Member, Outcome: logbook.Waits, Reason: kept(r.FailureText, maxReason), Nodes: make([]logbook.Node, len(visits))}
 	device := from(&s, r.Request)
 	for i := range visits {
 		v := &visits[i]

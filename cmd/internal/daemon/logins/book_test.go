@@ -102,7 +102,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	for n := range 5 {
 		for range 20 {
 			r := report(n, c, nil)
-			r.User, r.Why = strings.Repeat("é", 1000), strings.Repeat("x", 1<<20)
+			r.User, r.FailureText = strings.Repeat("é", 1000), strings.Repeat("x", 1<<20)
 			b.Moved(r)
 		}
 	}

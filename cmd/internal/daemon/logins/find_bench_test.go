@@ -46,12 +46,12 @@ func (p people) login(b *Book, at time.Time) {
 		r.Journey[i] = byte(p.Uint32())
 	}
 	if p.IntN(12) == 0 {
-		r.Done, r.Why = &journey.Done{}, "wrong password"
-		r.Visits[1].Outcome, r.Visits[1].Found = "FALSE", r.Why
+		r.Done, r.FailureText = &journey.Done{}, "wrong password"
+		r.Visits[1].Outcome, r.Visits[1].Found = "FALSE", r.FailureText
 	}
 	if p.IntN(3) == 0 {
 		first := r
-		first.Done, first.Why, first.Visits, first.At = nil, "", r.Visits[:1], at.Add(-10*time.Second)
+		first.Done, first.FailureText, first.Visits, first.At = nil, "", r.Visits[:1], at.Add(-10*time.Second)
 		b.Moved(first)
 		r.Visits = r.Visits[1:]
 	}

@@ -67,7 +67,7 @@ func TestFindAsOneWhoLooksAtAll(t *testing.T) {
 			case "succeeds":
 				r.Done, s.Outcome = &journey.Done{Success: true}, logbook.Succeeded
 			case "fails":
-				r.Done, r.Why, s.Outcome, s.Reason = &journey.Done{}, "wrong password", logbook.Failed, "wrong password"
+				r.Done, r.FailureText, s.Outcome, s.Reason = &journey.Done{}, "wrong password", logbook.Failed, "wrong password"
 			case "refused":
 				s.Outcome, s.Reason = logbook.Refused, plain(journey.ErrGone)
 			}

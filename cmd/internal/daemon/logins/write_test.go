@@ -128,9 +128,9 @@ func TestJournalBeginsAnew(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := closed(t, book(t, "one", folder, c))
 	r := report(1, c, nil)
-	r.Why = strings.Repeat("x", maxReason)
+	r.FailureText = strings.Repeat("x", maxReason)
 	for n := range 10_000 {
-		r.Why = fmt.Sprint(n, r.Why)
+		r.FailureText = fmt.Sprint(n, r.FailureText)
 		b.Moved(r)
 		b.write()
 	}
@@ -263,7 +263,7 @@ func TestDiskIsBounded(t *testing.T) {
 	}
 	for n := range 3000 {
 		r := report(n, c, &journey.Done{})
-		r.Why = strings.Repeat(fmt.Sprint(n), 100)
+		r.FailureText = strings.Repeat(fmt.Sprint(n), 100)
 		if b.Moved(r); n%10 == 0 {
 			b.write()
 		}

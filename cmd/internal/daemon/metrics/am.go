@@ -83,7 +83,7 @@ func authentications(r *rows, now, _ *Sample) {
 	}
 	r.total(now.Logins.Succeeded, success)
 	r.total(failed, failure)
-	r.total(whole(now.Journeys.TimedOut+now.Journeys.TimedOutCarried), "timeout")
+	r.total(whole(now.Journeys.TimedOut+now.Journeys.TimedOutClientSide), "timeout")
 }
 
 // whole is a count that cannot be negative.
@@ -95,7 +95,7 @@ func sessionCounts(r *rows, now, _ *Sample) {
 	r.total(begun[realm.CTS], journeyInStore, "create", success)
 	r.total(begun[realm.JWT], journeyWithClient, "create", success)
 	r.total(whole(now.Journeys.TimedOut), journeyInMemory, "max-timeout", success)
-	r.total(whole(now.Journeys.TimedOutCarried), journeyWithClient, "max-timeout", success)
+	r.total(whole(now.Journeys.TimedOutClientSide), journeyWithClient, "max-timeout", success)
 	for _, of := range [...]struct {
 		kind  string
 		lives *sessions.LifecycleStats

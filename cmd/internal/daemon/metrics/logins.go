@@ -65,7 +65,7 @@ func (c *LoginCounter) Reported(r actors.Report) {
 	case r.Done.Success:
 		c.Succeeded()
 	default:
-		c.Failed(reasonOf(r.Cause))
+		c.Failed(reasonOf(r.FailureReason))
 	}
 }
 

@@ -23,7 +23,7 @@ func TestLogins(t *testing.T) {
 	for _, cause := range []node.Reason{
 		node.WrongPassword, node.WrongCode, node.NoSuchUser, node.NoPasskey, node.AccountLocked, node.AccountInactive, node.InternalError, node.NameTaken, "",
 	} {
-		c.Reported(actors.Report{Done: &journey.Done{}, Cause: cause})
+		c.Reported(actors.Report{Done: &journey.Done{}, FailureReason: cause})
 	}
 	want := Logins{Begun: [3]uint64{0, 1, 2}, Succeeded: 1, Failed: [reasons]uint64{4, 2, 1, 2}}
 	if got := c.Counts(); got != want {

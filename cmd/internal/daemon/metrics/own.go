@@ -54,7 +54,7 @@ func ofClients() []family {
 			func(r *rows, now, _ *Sample) {
 				r.total(now.Logins.Failed[Credentials], "credentials")
 				r.total(now.Logins.Failed[Locked], "locked")
-				r.total(whole(now.Journeys.TimedOut+now.Journeys.TimedOutCarried), "timeout")
+				r.total(whole(now.Journeys.TimedOut+now.Journeys.TimedOutClientSide), "timeout")
 				r.total(now.Logins.Failed[Fault], "error")
 				r.total(now.Logins.Failed[Other], "other")
 			},
@@ -116,10 +116,10 @@ func ofJourneys() []family {
 	return []family{
 		{"sojourn_journeys_waiting", "Logins in progress that this member holds, as their owner or as a replica.", gauge, nil, of(func(s *Sample) float64 { return float64(s.Journeys.Waiting) })},
 		{"sojourn_journeys_active", "Logins for which this member is processing a request.", gauge, nil, of(func(s *Sample) float64 { return float64(s.Journeys.Active) })},
-		{"sojourn_journeys_outstanding", "Logins in progress whose replicas need to be repaired or moved.", gauge, nil, of(func(s *Sample) float64 { return float64(s.Journeys.Outstanding) })},
+		{"sojourn_journeys_outstanding", "Logins in progress whose replicas need to be repaired or moved.", gauge, nil, of(func(s *Sample) float64 { return float64(s.Journeys.PendingRepairs) })},
 		{
 			"sojourn_journeys_lost_total", "Requests for an unexpired login that no member could find, because all of its replicas were lost.",
-			counter, nil, of(func(s *Sample) float64 { return float64(s.Journeys.Unknown) }),
+			counter, nil, of(func(s *Sample) float64 { return float64(s.Journeys.LostLogins) }),
 		},
 		{"sojourn_journey_takeovers_total", "Attempts by this member to take over a login from another member.", counter, nil, of(func(s *Sample) float64 { return float64(s.Journeys.Takeovers) })},
 		{"sojourn_journey_repairs_total", "Logins that were copied to new replicas, including handovers from a member that is shutting down.", counter, nil, of(func(s *Sample) float64 { return float64(s.Journeys.Repaired) })},
@@ -150,7 +150,7 @@ func ofJourneys() []family {
 			[]string{"direction"},
 			func(r *rows, now, _ *Sample) {
 				r.total(whole(now.Journeys.AcceptsSent), "sent")
-				r.total(whole(now.Journeys.AcceptsServed), "served")
+				r.total(whole(now.Journeys.AcceptsReceived), "served")
 			},
 		},
 		{
@@ -159,7 +159,7 @@ func ofJourneys() []family {
 			counter,
 			[]string{"reason"},
 			func(r *rows, now, _ *Sample) {
-				r.total(whole(now.Journeys.UnavailableCutOff), "replicas")
+				r.total(whole(now.Journeys.UnavailableReplicas), "replicas")
 				r.total(whole(now.Journeys.UnavailableLost), "lost")
 				r.total(whole(now.Journeys.UnavailableQuorum), "cut-off")
 			},

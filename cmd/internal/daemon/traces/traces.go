@@ -102,7 +102,7 @@ func (t *Tracer) Moved(r actors.Report) {
 	if !trace.SpanContextFromContext(ctx).IsSampled() {
 		return
 	}
-	_, span := t.tracer.Start(ctx, "step "+r.Tree, trace.WithTimestamp(r.Asked), trace.WithAttributes(
+	_, span := t.tracer.Start(ctx, "step "+r.Tree, trace.WithTimestamp(r.StepStarted), trace.WithAttributes(
 		attribute.String("sojourn.journey", r.Journey.String()), attribute.String("sojourn.tree", r.Tree), attribute.String("sojourn.realm", string(r.Realm)),
 	))
 	for _, v := range r.Visits {
@@ -110,8 +110,8 @@ func (t *Tracer) Moved(r actors.Report) {
 			attribute.String("sojourn.node.type", v.Type), attribute.String("sojourn.node.outcome", string(v.Outcome)),
 		))
 	}
-	if r.Why != "" {
-		span.SetStatus(codes.Error, r.Why)
+	if r.FailureText != "" {
+		span.SetStatus(codes.Error, r.FailureText)
 	}
 	span.End(trace.WithTimestamp(r.At))
 }

@@ -36,7 +36,7 @@ func TestStepJoinsTheTrace(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	report := func(flags string) actors.Report {
 		return actors.Report{
-			Journey: journey.ID{1}, Tree: "Login", Started: at.Add(-time.Minute), Asked: at, At: at.Add(5 * time.Millisecond), Why: "wrong password",
+			Journey: journey.ID{1}, Tree: "Login", Started: at.Add(-time.Minute), StepStarted: at, At: at.Add(5 * time.Millisecond), FailureText: "wrong password",
 			Request: &node.Request{Headers: map[string][]string{"Traceparent": {"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-" + flags}}},
 			Visits:  []journey.Visit{{Tree: "Login", Type: "DataStoreDecisionNode", Name: "Check", Outcome: "false", After: time.Minute}},
 		}
